@@ -351,6 +351,7 @@ export const GROUPS: readonly CommandGroup[] = [
       'peers:info': 'show a peer',
       'peers:drain': 'move all dynos off a peer',
       'peers:collect': 'free disk space on a peer',
+      'peers:recover': "let the copies of a silent peer's data take over",
       'peers:replace': "recover a dead peer's data, then remove it",
       'peers:remove': 'permanently remove a peer',
       sites: 'list the clusters that are linked to this one',

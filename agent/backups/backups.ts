@@ -11,7 +11,7 @@ import { isRepositoryInUse } from '../../src/backups/restic-rules.ts';
 import { unreachableData } from '../../src/backups/obstacles.ts';
 import { type StoredBackup, storedBackups } from '../../src/ledger/backups/stored-backups.ts';
 import { PlatformError } from '../../src/errors.ts';
-import type { OpId } from '../../src/ids.ts';
+import type { OpId, PeerId } from '../../src/ids.ts';
 import {
   BACKUP_SECRETS,
   type Backups,
@@ -166,6 +166,10 @@ export class AgentBackups implements Backups {
 
   recover(recovery: VolumeRecovery): Promise<readonly string[]> {
     return this.#recoveries.recover(recovery);
+  }
+
+  promote(volume: VolumeRef, silent: PeerId): Promise<readonly string[] | null> {
+    return this.#recoveries.promote(volume, silent);
   }
 
   backUpCluster(passphrase: string, isPartial: boolean): Chunks {

@@ -6,6 +6,7 @@ import { recoveryHosts, tiedHost } from '../../src/backups/recovery-host.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
 import type { VolumeRecovery } from '../../src/interfaces/backups.ts';
+import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { scheduledCopy } from '../../src/ledger/backups/copies.ts';
 import { repositoryOfFile } from '../../src/ledger/backups/snapshots.ts';
 import { askBackupPeer, mustReachPeer } from './backup-service.ts';
@@ -32,6 +33,13 @@ export class Recoveries {
     const promoted = (await promoteFollower(parts, recovery)) ?? (await promoteMirror(parts, recovery));
     if (promoted !== null && ownedVolume(parts, recovery).volume.recovery === undefined) return promoted;
     return [...(promoted ?? []), ...(await this.#fromBackup(recovery))];
+  }
+
+  async promote(volume: VolumeRef, silent: PeerId): Promise<readonly string[] | null> {
+    const asked = { ...volume, peer: null, backup: null };
+    // The host stays a member. `replaces` only accepts a follower that has just taken over by itself.
+    const notes = await promoteFollower(this.#parts, { ...asked, replaces: silent });
+    return notes ?? promoteMirror(this.#parts, asked);
   }
 
   /** A recovery outlives its client, so a repeated request waits for the same result. */

@@ -10,7 +10,7 @@ import type { Client } from '../lib/api/client.ts';
 import type { VolumeResource } from '../../src/api/data/volume.ts';
 import { volumesPath } from '../lib/data/volumes.ts';
 import { describeReplacement } from '../../src/api/hosts/describe-removal.ts';
-import { recoverHost } from '../../src/api/hosts/recover-host.ts';
+import { recoverHost, volumesToRecover } from '../../src/api/hosts/recover-host.ts';
 import { showAccessChange } from '../lib/issued.ts';
 
 export default defineCommand({
@@ -21,7 +21,7 @@ export default defineCommand({
     confirm: confirmFlag('NAME', 'name of the dead peer, to confirm'),
   },
   details:
-    "Recovers the peer's volumes and databases from their live copies or newest backups, then removes the peer. A database server with a follower goes on with that instead. If a volume cannot be recovered, the peer stays a member, and you can repeat the command.",
+    "Recovers the peer's volumes and databases from their live copies or newest backups, then removes the peer. A database server with a follower goes on with that instead. If a volume cannot be recovered, the peer stays a member, and you can repeat the command. If the host may return, use `kith peers:recover` instead.",
   examples: ['kith peers:replace pi --peer attic'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
@@ -44,7 +44,7 @@ export default defineCommand({
       screen.warn(`If you go on now, Kith recovers only what it can, and "${name}" stays a member`);
     await confirm(world, name, flags.confirm, describeReplacement(name));
     const { notes, failures } = await recoverHost(
-      dead,
+      volumesToRecover(dead),
       (volume) =>
         requestRecovery(context, volume, {
           peer: flags.peer ?? flags.with,
@@ -54,9 +54,9 @@ export default defineCommand({
     );
     if (failures.length > 0) {
       throw new CliError(
-        `"${name}" was not ${state === null ? 'replaced' : 'removed'}. ${failures.map(({ message }) => message).join('. ')}`,
+        `"${name}" was not ${state === null ? 'replaced' : 'removed'}. ${failures.map(({ error }) => error.message).join('. ')}`,
         {
-          hint: failures[0]?.hint ?? 'See `kith doctor`',
+          hint: failures[0]?.error.hint ?? 'See `kith doctor`',
         },
       );
     }

@@ -3,6 +3,7 @@ import { mayAdminister } from '../lib/rights.ts';
 import { BringBack } from './bring-back.tsx';
 import { Drain, DrainProgress, EndDrain } from './drain.tsx';
 import type { HostProps, HostsProps } from './props.ts';
+import { RecoverHost } from './recover-host.tsx';
 import { Remove } from './remove.tsx';
 import { Replace } from './replace.tsx';
 import { Stolen } from './stolen.tsx';
@@ -16,6 +17,7 @@ export function HostActions({ peer, peers }: HostProps & HostsProps): VNode | nu
       <div class="row">
         {isAlive && (peer.draining ? <EndDrain peer={peer} /> : <Drain peer={peer} peers={peers} />)}
         {!isAlive && !peer.self && <BringBack peer={peer} />}
+        <RecoverHost peer={peer} />
         {!isAlive && peer.state !== 'unreachable' && !peer.self && <Replace peer={peer} peers={peers} />}
         {!peer.self && <Remove peer={peer} />}
         {!peer.self && <Stolen peer={peer} />}

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { describeLostCopies, describeReplacement } from '../../src/api/hosts/describe-removal.ts';
-import { recoverHost } from '../../src/api/hosts/recover-host.ts';
+import { recoverHost, volumesToRecover } from '../../src/api/hosts/recover-host.ts';
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
 import { promotionWarnings } from '../../src/api/servers/describe-server.ts';
 import { WHILE_COPYING } from '../data/limits.ts';
@@ -62,13 +62,13 @@ async function replace({ id }: PeerResource, heir: string | undefined): Promise<
   const peer = await api.get(`/kith/peers/${id}`);
   if (peer.state === 'alive') throw new InputError(`Cannot replace "${peer.name}": it is alive again`);
   const { notes, failures } = await recoverHost(
-    peer,
+    volumesToRecover(peer),
     ({ app, name }) =>
       api.post(`/kith/apps/${app}/volumes/${name}/recover`, { peer: heir, replaces: id }, WHILE_COPYING),
     (error) => error instanceof ApiError,
   );
-  const reasons = failures.map(({ message }) => message).join('. ');
+  const reasons = failures.map(({ error }) => error.message).join('. ');
   if (failures.length > 0)
-    throw new InputError(`"${peer.name}" was not removed. ${reasons}`, failures[0]?.hint);
+    throw new InputError(`"${peer.name}" was not removed. ${reasons}`, failures[0]?.error.hint);
   await removeHost(peer, { force: false, notes });
 }

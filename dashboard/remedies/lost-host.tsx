@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { volumesToRecover } from '../../src/api/hosts/recover-host.ts';
 import type { HostProps, HostsProps } from '../hosts/props.ts';
+import { RecoverHost } from '../hosts/recover-host.tsx';
 import { Remove } from '../hosts/remove.tsx';
 import { Replace } from '../hosts/replace.tsx';
 import { useSteady } from '../lib/steady.ts';
@@ -12,6 +13,7 @@ export function LostHost({ peer, peers }: HostProps & HostsProps): VNode {
   return (
     <>
       <BringBack peer={peer} />
+      <RecoverHost peer={peer} />
       <details>
         <summary>Is {peer.name} gone for good?</summary>
         {hasData ? <Replace peer={peer} peers={peers} /> : <Remove peer={peer} />}

@@ -91,6 +91,8 @@ export interface Backups {
   restoreVolume(source: DataSource, volume: VolumeRef, path: string | null): Promise<void>;
   /** Recreates a volume whose host is dead from its newest copy. */
   recover(recovery: VolumeRecovery): Promise<readonly string[]>;
+  /** The same, but only from a follower or a mirror. Null if it would need a backup. */
+  promote(volume: VolumeRef, silent: PeerId): Promise<readonly string[] | null>;
   /** A sealed backup of the cluster. Throws if some data is unreachable, unless `isPartial` is set. */
   backUpCluster(passphrase: string, isPartial: boolean): AsyncIterable<Uint8Array>;
   /** Replaces this peer's empty cluster with the one in a backup, and restarts the agent. */

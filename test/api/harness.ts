@@ -245,6 +245,7 @@ export const NO_BACKUPS: Backups = {
   restoreDatabase: noBackups,
   restoreVolume: noBackups,
   recover: noBackups,
+  promote: noBackups,
   backUpCluster: noBackups,
   restoreCluster: noBackups,
   restoreStep: () => null,

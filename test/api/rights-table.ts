@@ -329,6 +329,8 @@ user           read            GET    /kith/peers
 admin          global          DELETE /kith/peers/:peer
 admin          global          PATCH  /kith/peers/:peer
 user           read            GET    /kith/peers/:peer
+admin          global          GET    /kith/peers/:peer/recover
+admin          global          POST   /kith/peers/:peer/recover
 admin          global          GET    /kith/thefts
 admin          global          POST   /kith/thefts
 admin          global          POST   /kith/thefts/dismissals

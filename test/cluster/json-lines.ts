@@ -258,6 +258,7 @@ export const WITHOUT_JSON: Readonly<Record<string, readonly string[]>> = {
     'cluster:backup',
     'cluster:restore',
     'volumes:recover',
+    'peers:recover',
     'peers:replace',
   ],
   'needs images to run': [

@@ -2,6 +2,7 @@ import { backupScheduleRoutes } from './backup-schedules.ts';
 import { backupRoutes } from './backups.ts';
 import { copyRoutes } from './copies.ts';
 import { historyRoutes } from './history.ts';
+import { hostRecoveryRoutes } from './host-recovery.ts';
 import { inventoryRoutes } from './inventory.ts';
 import { keptDataRoutes } from './kept-data.ts';
 import { fileRoutes } from './files.ts';
@@ -160,6 +161,7 @@ const RESOURCES: readonly Route[] = [
   ...volumeShareRoutes,
   ...liveCopyRoutes,
   ...backupRoutes,
+  ...hostRecoveryRoutes,
   ...copyRoutes,
   ...downloadRoutes,
   ...backupScheduleRoutes,

@@ -18,6 +18,7 @@ export const NOTED_ACTIONS: Readonly<Record<string, string>> = {
   'POST /kith/copies/:backup/restore': 'Restored data from backup :backup',
   'DELETE /kith/backups/:backup': 'Deleted backup :backup',
   'DELETE /kith/kept-copies/:copy': 'Deleted the kept data :copy',
+  'POST /kith/peers/:peer/recover': 'Requested the takeover of the data of :peer',
   'POST /kith/providers/:provider/actions/switch': 'Requested a switch of :provider to its follower',
 };
 
@@ -33,7 +34,12 @@ export function withNote(route: Route): Route {
       const app =
         name === undefined ? copy && ownerOfCopy(request.view(), copy) : findApp(request.view(), name);
       const nameOf = (given: string): string =>
-        app?.volumes.values().find(({ id }) => id === given)?.name ?? given;
+        app?.volumes.values().find(({ id }) => id === given)?.name ??
+        request
+          .view()
+          .members.values()
+          .find(({ peer }) => peer === given)?.name ??
+        given;
       const reply = await handle(request);
       await noteAction(
         request,

@@ -127,3 +127,18 @@ export function aboutBackup(view: View, subject: BackupSubject, target: BackupTa
     location: target === null ? 'trash' : backupTargetText(view, target),
   };
 }
+
+export type HostRecoveryPreviewResource = {
+  /** What the takeover may lose, and which data it leaves out. */
+  readonly warnings: readonly string[];
+};
+
+export type HostRecoveryResource = RecoveryResource & {
+  /** The volumes that were not recovered. `hint` is the next step. */
+  readonly failures: readonly {
+    readonly app: string;
+    readonly volume: string;
+    readonly message: string;
+    readonly hint: string;
+  }[];
+};

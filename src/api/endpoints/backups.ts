@@ -6,6 +6,8 @@ import type { Warned } from '../data/volume.ts';
 import type {
   BackupResource,
   BackupScheduleResource,
+  HostRecoveryPreviewResource,
+  HostRecoveryResource,
   RecoveryResource,
   UndeletionResource,
 } from '../data/backup.ts';
@@ -180,6 +182,17 @@ export const backupEndpoints = {
     body: recover,
     status: 200,
     result: json<RecoveryResource>(),
+  }),
+  previewHostRecovery: get('/kith/peers/:peer/recover', {
+    title: "Show what the takeover of a silent host's data would lose",
+    needs: 'admin',
+    result: json<HostRecoveryPreviewResource>(),
+  }),
+  recoverHost: post('/kith/peers/:peer/recover', {
+    title: "Let the live copies and followers of a silent host's data take over now",
+    needs: 'admin',
+    status: 200,
+    result: json<HostRecoveryResource>(),
   }),
   backUpCluster: get('/kith/cluster/backup', {
     title: 'Download a sealed backup of the cluster',

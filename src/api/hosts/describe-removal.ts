@@ -19,3 +19,7 @@ export function describeLostCopies({
 export function describeReplacement(host: string): string {
   return `This permanently removes ${host}, and returns its data to the newest backups, unless a live copy or follower has it`;
 }
+
+export function describeHostRecovery(host: string): string {
+  return `This continues the data of ${host} on other hosts. Make sure that ${host} is really off: if it is only cut off, its apps may go on writing, and those writes are never merged`;
+}

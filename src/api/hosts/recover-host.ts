@@ -3,6 +3,7 @@ import type { PeerVolume } from '../data/peer-volumes.ts';
 import type { PeerResource } from './peer.ts';
 
 export type HostVolumes = Pick<PeerResource, 'volumes' | 'recovering' | 'failed_over'>;
+type Failure<Volume, Refusal> = { readonly volume: Volume; readonly error: Refusal };
 
 export function volumesToRecover({
   recovering = [],
@@ -13,20 +14,20 @@ export function volumesToRecover({
 }
 
 /** Recovers each volume of a dead host. Remove the host only if there are no failures. */
-export async function recoverHost<Refusal>(
-  host: HostVolumes,
-  recover: (volume: PeerVolume) => Promise<RecoveryResource>,
+export async function recoverHost<Volume, Refusal>(
+  volumes: readonly Volume[],
+  recover: (volume: Volume) => Promise<RecoveryResource>,
   isRefusal: (error: unknown) => error is Refusal,
-): Promise<{ readonly notes: readonly string[]; readonly failures: readonly Refusal[] }> {
+): Promise<{ readonly notes: readonly string[]; readonly failures: readonly Failure<Volume, Refusal>[] }> {
   const notes: string[] = [];
-  const failures: Refusal[] = [];
-  for (const volume of volumesToRecover(host)) {
+  const failures: Failure<Volume, Refusal>[] = [];
+  for (const volume of volumes) {
     try {
       notes.push(...(await recover(volume)).notes);
     } catch (error) {
       // One volume without a backup must not keep the other apps down.
       if (!isRefusal(error)) throw error;
-      failures.push(error);
+      failures.push({ volume, error });
     }
   }
   return { notes, failures };

@@ -1,0 +1,32 @@
+import { describeHostRecovery } from '../../src/api/hosts/describe-removal.ts';
+import { COPY_MS } from '../lib/data/volumes.ts';
+import { CliError } from '../lib/line/cli-error.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
+import { confirm } from '../lib/line/confirm.ts';
+import { peerPath } from '../lib/peers.ts';
+
+export default defineCommand({
+  args: { host: { is: 'required', summary: 'name or id of the silent peer' } },
+  flags: { confirm: confirmFlag('NAME', 'name of the peer, to confirm') },
+  details:
+    "Continues all of the host's volumes and databases from their live copies and followers, without the usual wait. Make sure that the host is really off. Writes that the copies lack will be missing. The peer stays a member, and keeps those writes aside when it returns. No backup is used: the command recovers what it can, names the rest, and then fails. You can repeat it.",
+  examples: ['kith peers:recover attic'],
+  async run({ api, screen, args, flags, world }) {
+    const { id, name } = await api.get(peerPath(args.host));
+    const path = `/kith/peers/${id}/recover` as const;
+    for (const warning of (await api.get(path)).warnings) screen.warn(warning);
+    await confirm(world, name, flags.confirm, describeHostRecovery(name));
+    const recovery = await screen.progress(`Asking the copies to take over from ${name}`, () =>
+      api.post(path, undefined, { timeoutMs: COPY_MS }),
+    );
+    const { notes, failures } = recovery;
+    if (screen.isJson) screen.json(recovery);
+    else for (const note of notes) screen.line(note);
+    for (const { message, hint } of failures) screen.warn(`${message}. ${hint}`);
+    if (failures.length > 0)
+      throw new CliError(
+        `Not recovered: ${failures.map(({ app, volume }) => `${volume} of ${app}`).join(', ')}`,
+      );
+    screen.note(`No data waits for ${name} now. It is still a member`);
+  },
+});

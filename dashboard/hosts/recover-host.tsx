@@ -1,0 +1,49 @@
+import type { VNode } from 'preact';
+import type { HostRecoveryResource } from '../../src/api/data/backup.ts';
+import { describeHostRecovery } from '../../src/api/hosts/describe-removal.ts';
+import { WHILE_COPYING } from '../data/limits.ts';
+import { Notes } from '../data/notes.tsx';
+import { type Opened, Opener } from '../data/opener.tsx';
+import { api } from '../lib/api.ts';
+import { useResource } from '../lib/resource.ts';
+import { Dialog } from '../parts/dialog.tsx';
+import { Loaded, Notice } from '../parts/notice.tsx';
+import type { HostProps } from './props.ts';
+
+/** Lets the live copies and followers of a silent host's data take over now. */
+export function RecoverHost({ peer }: HostProps): VNode {
+  const isUp = peer.state === 'alive' || peer.state === 'restarting';
+  const hasCopies = peer.volumes.some((volume) => (volume.live_copy ?? volume.follower) !== undefined);
+  return (
+    <Opener label="Take over now" title={`Take over now from ${peer.name}`} isHidden={isUp || !hasCopies}>
+      {(opened) => <RecoverDialog peer={peer} {...opened} />}
+    </Opener>
+  );
+}
+
+function RecoverDialog({ peer, ...opened }: HostProps & Opened): VNode {
+  const path = `/kith/peers/${peer.id}/recover` as const;
+  const preview = useResource(path, { everyMs: null });
+  const run = (): Promise<HostRecoveryResource> => api.post(path, undefined, WHILE_COPYING);
+  const result = ({ notes, failures }: HostRecoveryResource): VNode => (
+    <>
+      <Notes
+        outcome={`${failures.length > 0 ? 'Some data still' : 'No data'} waits for ${peer.name}.`}
+        notes={notes}
+      />
+      {failures.map(({ message, hint }) => (
+        <Notice tone="warning" message={`${message}. ${hint}`} />
+      ))}
+    </>
+  );
+  // Nobody should agree before the losses are shown.
+  const action = preview.data === null ? undefined : { name: 'Take over', run, result, confirm: peer.name };
+  return (
+    <Dialog {...opened} action={action}>
+      <p>{describeHostRecovery(peer.name)}. If you can start the host again, do that instead.</p>
+      <Loaded from={preview}>
+        {({ warnings }) => warnings.map((warning) => <Notice tone="warning" message={warning} />)}
+      </Loaded>
+    </Dialog>
+  );
+}
