@@ -13,11 +13,16 @@ import { plainLine } from '../../src/text/plain-text.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
-import { deliver } from './deliver.ts';
+import { deliver, probe } from './deliver.ts';
 import type { Message } from '../../src/notifications/alarm.ts';
 
+const names = z.array(z.string()).exactOptional();
+
 /** The reply is the reason for a failure, or null. */
-const notifyService: PeerService<{ readonly channel: string; readonly message: Message }, string | null> = {
+const notifyService: PeerService<
+  { readonly channel: string; readonly message: Message; readonly isProbe?: boolean },
+  string | null
+> = {
   name: 'notify',
   request: z.object({
     channel: z.string(),
@@ -27,7 +32,11 @@ const notifyService: PeerService<{ readonly channel: string; readonly message: M
       title: z.string(),
       text: z.string(),
       isProblem: z.boolean(),
+      apps: names,
+      hosts: names,
+      covers: names,
     }),
+    isProbe: z.boolean().exactOptional(),
   }),
   reply: z.string().nullable(),
 };
@@ -50,24 +59,36 @@ export class Courier implements Notifications {
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    serve(parts.mesh, notifyService, ({ channel, message }) =>
-      this.send(parts.localPeer.self, channel, message),
+    serve(parts.mesh, notifyService, ({ channel, message, isProbe }) =>
+      this.send(parts.localPeer.self, channel, message, isProbe),
     );
   }
 
   /** Resolves with the reason for a failure, or null. */
-  async send(via: PeerId, channel: string, message: Message): Promise<string | null> {
+  async send(
+    via: PeerId,
+    channel: string,
+    message: Message,
+    isProbe: boolean = false,
+  ): Promise<string | null> {
     const { localPeer, mesh } = this.#parts;
     const signal = AbortSignal.timeout(DELIVERY_MS_MAX);
     try {
       if (via !== localPeer.self)
-        return await askPeer(mesh, via, notifyService, { channel, message }, { withinMs: RELAY_MS_MAX });
+        return await askPeer(
+          mesh,
+          via,
+          notifyService,
+          { channel, message, isProbe },
+          { withinMs: RELAY_MS_MAX },
+        );
       const view = localPeer.view();
       const sealed = view.channels.get(channel)?.url;
       if (sealed === undefined) return 'The peer does not know this channel';
       const target = parseChannelUrl(localPeer.open('cluster', CHANNEL_URL_KEY, sealed));
       const letter = { ...message, cluster: view.clusterName, peer: peerRef(view, via).name };
-      await deliver(target, letter, { allowed: view.allowedNetworks, trustsProxy: true }, signal);
+      const rules = { allowed: view.allowedNetworks, trustsProxy: true };
+      await (isProbe ? probe(target, rules, signal) : deliver(target, letter, rules, signal));
       return null;
     } catch (error) {
       return signal.aborted

@@ -1,3 +1,5 @@
+import { dial } from '../../outside/dial.ts';
+import { openLink } from '../../outside/open-link.ts';
 import { send } from '../../outside/send.ts';
 import type { UrlRules } from '../../src/outside/url-rules.ts';
 import type { HttpTarget, Target } from '../../src/names/channel-url.ts';
@@ -33,14 +35,34 @@ export async function deliver(
   if (status < 200 || status >= 300) throw new Error(`The server answered with status ${status}`);
 }
 
+/** Connects to the receiver, and sends nothing. */
+export async function probe(target: Target, rules: UrlRules, signal: AbortSignal): Promise<void> {
+  const socket =
+    target.kind === 'email'
+      ? await dial(target.host, target.port, rules, signal)
+      : (await openLink(new URL(target.url), { rules, signal })).socket;
+  socket.destroy();
+}
+
 export function bodyFor(
   target: HttpTarget,
-  { id, event, isProblem, title, text, cluster, peer }: Letter,
+  { id, event, isProblem, title, text, cluster, peer, apps, hosts, covers }: Letter,
 ): object {
   if (target.kind === 'webhook') {
     const whole = `${title}\n${text}`;
     return (
-      chatBody(target.url, whole) ?? { id, event, problem: isProblem, cluster, peer, title, text: whole }
+      chatBody(target.url, whole) ?? {
+        id,
+        event,
+        problem: isProblem,
+        cluster,
+        peer,
+        title,
+        text: whole,
+        apps,
+        hosts,
+        covers,
+      }
     );
   }
   // https://docs.ntfy.sh/publish/#publish-as-json

@@ -81,12 +81,13 @@ export class Notifier implements AsyncDisposable {
 
   async #send(send: Send): Promise<void> {
     const { channel, subject } = send.record;
-    const error = await this.#courier.send(send.via, channel, send.message);
-    if (error === null) this.#log.info({ channel, subject }, 'notification sent');
+    const error = await this.#courier.send(send.via, channel, send.message, send.isProbe);
+    if (error === null)
+      this.#log.info({ channel, subject }, send.isProbe ? 'receiver reached' : 'notification sent');
     else this.#log.warn({ channel, subject, peer: send.via, reason: error }, 'notification failed');
     // Only admins may see the reason, which names the receiver.
     if (error !== null) this.#setbacks.failed({ kind: 'channel', key: channel }, '');
-    else this.#setbacks.succeeded({ kind: 'channel', key: channel });
+    else if (!send.isProbe) this.#setbacks.succeeded({ kind: 'channel', key: channel });
     this.#perform(settleSend(this.#state, send, error, performance.now()));
   }
 

@@ -91,6 +91,8 @@ export const FORMAT_WITH_RESPONSE_RULES = 16;
 export const FORMAT_WITH_HEARTBEATS = 16;
 /** Placement prefers the host of an app's database for its only dyno. */
 export const FORMAT_WITH_NEAR_DATABASES = 16;
+/** The first version that connects to a channel's receiver on request, without sending a message. */
+export const FORMAT_WITH_PROBED_CHANNELS = 17;
 /** The first version in which the voters of a mirror's roles grant the volume's lease. */
 export const FORMAT_WITH_PLEDGES = 17;
 /** The first version that moves volumes and databases back to their home. */

@@ -3,8 +3,13 @@ import { STATUS_CLASSES, sumOf } from './request-counts.ts';
 
 export type Answers = { readonly all: number; readonly errors: number };
 
-/** Between `failing` and `sound` lies a gap, so that an app near either limit does not flap. */
-export type ErrorRate = ({ readonly tag: 'failing' } & Answers) | { readonly tag: 'sound' | 'unclear' };
+/**
+ * Between `failing` and `sound` lies a gap, so that an app near either limit does not flap.
+ * `isPaused` means that the last two minutes had no error.
+ */
+export type ErrorRate =
+  | ({ readonly tag: 'failing'; readonly isPaused?: true } & Answers)
+  | { readonly tag: 'sound' | 'unclear' };
 
 /** A short burst can fall into two minutes, but not into three. */
 const MINUTES_MIN = 3;
@@ -36,7 +41,7 @@ export function judgeErrors(minutes: readonly Answers[]): ErrorRate {
   const sum = total(window);
   const isLasting = window.filter(isMostlyErrors).length >= MINUTES_MIN;
   return isLasting && isMostlyErrors(sum) && sum.errors >= ERRORS_MIN
-    ? { tag: 'failing', ...sum }
+    ? { tag: 'failing', ...sum, ...(total(minutes.slice(0, 2)).errors === 0 && { isPaused: true }) }
     : { tag: 'unclear' };
 }
 

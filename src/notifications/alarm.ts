@@ -1,5 +1,8 @@
 import type { Notice } from '../problems/alarm-rules.ts';
 
+/** Leaves room for the title within Discord's limit. */
+export const TEXT_CHARS_MAX = 1_700;
+
 /** `id` is the same on every peer and in every attempt, so that a receiver can drop a repeat. */
 export type Message = Notice & { readonly id: string; readonly isProblem: boolean };
 
@@ -14,6 +17,10 @@ export type Alarm = {
   readonly subject: string;
   /** Recorded with the message. See `Told`. */
   readonly occasion?: string;
+  /** The subject of the silent host whose message tells of this alarm. */
+  readonly coveredBy?: string;
+  /** Alarms of one group and event share a message if they are due together. */
+  readonly group?: string;
 } & (
   | { readonly state: 'bad'; readonly notice: Notice; readonly holdMs: number }
   | { readonly state: 'good' | 'once'; readonly notice: Notice }
@@ -32,4 +39,8 @@ export function good(subject: string, event: string, title: string): Alarm {
 
 export function unclear(subject: string): Alarm {
   return { subject, state: 'unclear' };
+}
+
+export function isAboutHost({ subject }: Pick<Alarm, 'subject'>): boolean {
+  return subject.startsWith('host/');
 }

@@ -36,3 +36,8 @@ export function alarmSender(statuses: readonly PeerStatus[]): PeerId | undefined
 export function answersRoutinely(facts: PeerFacts | undefined): boolean {
   return (facts?.format ?? 1) >= FORMAT_WITH_OUTCOMES;
 }
+
+/** If not, this host may be the one that is cut off. */
+export function seesMajority(statuses: readonly PeerStatus[]): boolean {
+  return 2 * statuses.filter(({ verdict }) => verdict === 'alive').length > statuses.length;
+}

@@ -2,7 +2,10 @@
  * Every peer watches the cluster, and one of them sends. The sender compares what it sees with what the ledger says each
  * channel was told, sends the difference, and then records it. The next sender continues from that record.
  *
- * There is no queue. A host that was cut off therefore has no stale "all others are down" to deliver when it returns.
+ * There is no queue, so a message whose trouble has ended is never sent. But a host that was cut off reaches the
+ * receiver sooner than it finds the other hosts, and would report them as down. A sender in doubt therefore first probes
+ * the receiver, and sends only what is still true `RECONNECT_MS` later.
+ *
  * A sender that dies between sending and recording causes a repeat, which is better than a lost alarm.
  */
 import { unitOf } from '../prng.ts';
@@ -15,9 +18,11 @@ import type { Channel, ToldRecord } from '../ledger/notifications/notify-types.t
 import { plainLine } from '../text/plain-text.ts';
 import type { Step } from '../step.ts';
 import { changesFor } from './changes.ts';
-import type { Alarm, Message } from './alarm.ts';
-import { alarmSender, sendersAmong } from './senders.ts';
-import { nextWatch, type Watch } from './watch.ts';
+import { mergeChanges } from './merge-changes.ts';
+import { FORMAT_WITH_PROBED_CHANNELS } from '../ledger/format.ts';
+import { isAboutHost, type Alarm, type Message } from './alarm.ts';
+import { alarmSender, seesMajority, sendersAmong } from './senders.ts';
+import { nextWatch, RECONNECT_MS, type Watch } from './watch.ts';
 
 export const LOOK_EVERY_MS = 2_000;
 export const DELIVERY_MS_MAX = 15_000;
@@ -34,8 +39,14 @@ export type Send = {
   readonly record: ToldRecord;
   readonly message: Message;
   readonly via: PeerId;
+  /** The records of the further subjects that the message tells of. */
+  readonly others: readonly ToldRecord[];
+  /** Only connect to the receiver. */
+  readonly isProbe: boolean;
 };
 export type NotifierEffect = Send | { readonly tag: 'record'; readonly record: ToldRecord };
+
+type Retry = { readonly attempts: number; readonly at: number; readonly isProbed?: true };
 
 /** Times are in monotonic ms. */
 export type NotifierState = {
@@ -48,7 +59,7 @@ export type NotifierState = {
   /** Channels with a delivery under way. */
   readonly busy: readonly string[];
   /** By message id. */
-  readonly retries: ReadonlyMap<string, { readonly attempts: number; readonly at: number }>;
+  readonly retries: ReadonlyMap<string, Retry>;
   /** Records that the ledger lacks so far, one per channel and subject. */
   readonly unrecorded: readonly ToldRecord[];
 };
@@ -81,18 +92,26 @@ export function stepNotifier(
   const effects = state.unrecorded.map((record): NotifierEffect => ({ tag: 'record', record }));
   if (state.senderSince === null || now - state.senderSince < TAKEOVER_MS) return { state, effects };
   const sendsAll = state.firstSince !== null && now - state.firstSince >= TAKEOVER_MS;
-  const changes = [...sight.channels.values()]
-    .flatMap((channel) => changesFor(channel, state.watch, state.unrecorded))
-    .filter(({ record }) => sendsAll || isNewerSubject(record.subject));
+  const changes = [...sight.channels.values()].flatMap((channel) =>
+    mergeChanges(
+      changesFor(channel, state.watch, state.unrecorded).filter(
+        ({ record }) => sendsAll || isNewerSubject(record.subject),
+      ),
+    ),
+  );
   const busy = [...state.busy];
-  for (const { record, message } of changes) {
+  for (const { record, message, others } of changes) {
     if (message === null) effects.push({ tag: 'record', record });
     if (message === null || busy.includes(record.channel)) continue;
-    const { attempts, at } = state.retries.get(message.id) ?? { attempts: 0, at: now };
+    const { attempts, at, isProbed }: Retry = state.retries.get(message.id) ?? { attempts: 0, at: now };
     if (at > now) continue;
     busy.push(record.channel);
     // Each attempt goes through the next peer, because this host may have no way to the receiver.
-    effects.push({ tag: 'send', record, message, via: senders[attempts % senders.length] ?? sight.self });
+    const via = senders[attempts % senders.length] ?? sight.self;
+    const isInDoubt =
+      record.told.isOpen && (!seesMajority(sight.statuses) || (attempts > 0 && isAboutHost(record)));
+    const isProbe = isInDoubt && isProbed !== true && canProbe(sight, via);
+    effects.push({ tag: 'send', record, message, others, via, isProbe });
   }
   const due = new Set(changes.map(({ message }) => message?.id));
   const retries = new Map([...state.retries].filter(([id]) => due.has(id)));
@@ -106,21 +125,36 @@ export function settleSend(
   error: string | null,
   now: number,
 ): Step<NotifierState, NotifierEffect> {
-  const { channel, subject, told } = send.record;
+  const { channel } = send.record;
   const { id } = send.message;
   const state = { ...before, busy: before.busy.filter((each) => each !== channel) };
   const attempts = (state.retries.get(id)?.attempts ?? 0) + 1;
+  if (error === null && send.isProbe) {
+    const retry: Retry = { attempts: attempts - 1, at: now + RECONNECT_MS, isProbed: true };
+    return { state: { ...state, retries: new Map(state.retries).set(id, retry) }, effects: [] };
+  }
   if (error !== null && attempts < ATTEMPTS_MAX) {
     const at = now + backOffMs(RETRY, attempts, unitOf(`${id} ${attempts}`));
     return { state: { ...state, retries: new Map(state.retries).set(id, { attempts, at }) }, effects: [] };
   }
-  const record = {
-    channel,
-    subject,
-    told: { ...told, error: error === null ? null : plainLine(error, TOLD_CHARS_MAX) },
+  const records = [send.record, ...send.others].map((each) => ({
+    ...each,
+    told: { ...each.told, error: error === null ? null : plainLine(error, TOLD_CHARS_MAX) },
+  }));
+  const rest = state.unrecorded.filter(
+    (each) => each.channel !== channel || !records.some(({ subject }) => subject === each.subject),
+  );
+  return {
+    state: { ...state, unrecorded: [...rest, ...records] },
+    effects: records.map((record) => ({ tag: 'record', record })),
   };
-  const others = state.unrecorded.filter((each) => each.channel !== channel || each.subject !== subject);
-  return { state: { ...state, unrecorded: [...others, record] }, effects: [{ tag: 'record', record }] };
+}
+
+/** An older agent would deliver the message. */
+function canProbe({ statuses }: Sight, via: PeerId): boolean {
+  return statuses.some(
+    ({ peer, facts }) => peer === via && (facts?.format ?? 1) >= FORMAT_WITH_PROBED_CHANNELS,
+  );
 }
 
 function observe(

@@ -1,5 +1,14 @@
 /** What a person reads. `event` is for programs, such as `host.down`. */
-export type Notice = { readonly event: string; readonly title: string; readonly text: string };
+export type Notice = {
+  readonly event: string;
+  readonly title: string;
+  readonly text: string;
+  /** The names of what it concerns. */
+  readonly apps?: readonly string[];
+  readonly hosts?: readonly string[];
+  /** The events that it stands for, which are not sent separately. */
+  readonly covers?: readonly string[];
+};
 
 /** Each event, and the event that ends it. Null marks a single event. */
 export const RECOVERIES = {
@@ -43,6 +52,19 @@ export const RECOVERIES = {
 
 export type AlarmEvent = keyof typeof RECOVERIES;
 
+/** An alarm that a silent host explains. */
+export type HostEffect = {
+  /** These two identify the alarm. `about` is its problem's. */
+  readonly event: AlarmEvent;
+  readonly about: string;
+  /** The apps that users miss. */
+  readonly apps?: readonly string[];
+  /** A sentence for the host's message. */
+  readonly note?: string;
+  /** A takeover should end it. If that does not come, the host's message was wrong, and the alarm must be sent. */
+  readonly shouldEnd?: boolean;
+};
+
 /** When a kind of problem causes a notification. */
 export type AlarmRule = {
   readonly event: AlarmEvent;
@@ -52,12 +74,17 @@ export type AlarmRule = {
   readonly topic?: string;
   /** Several hosts may report the same problem. */
   readonly isShared?: true;
+  /** One event often causes several of these, so those that are due together share a message. */
+  readonly isGrouped?: true;
   /** Facts may give `why` as "CAUSE: OUTPUT". A program's output can hold a secret, so it is not sent. */
   readonly hidesOutput?: true;
 };
 
 /** Longer than an agent's restart, and than a takeover of dynos. */
 export const DOWN_MS = 60_000;
+
+/** For a host whose data waits or has moved. The databases fail over first, so that the message can say so. */
+export const URGENT_MS = 12_000;
 
 /** For dynos that are expected to come up: a first start on a slow host, or a volume that is being copied. */
 export const EXPECTED_MS = 15 * 60_000;

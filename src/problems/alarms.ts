@@ -9,7 +9,7 @@ import { TOLD_CHARS_MAX } from '../ledger/notifications/notify-bodies.ts';
 import type { View } from '../ledger/view.ts';
 import { hideUrlSecrets } from '../names/secret-url.ts';
 import { bad, good, unclear, type Alarm } from '../notifications/alarm.ts';
-import { RECOVERIES, type AlarmEvent, type AlarmRule, type Notice } from './alarm-rules.ts';
+import { EXPECTED_MS, RECOVERIES, type AlarmEvent, type AlarmRule, type Notice } from './alarm-rules.ts';
 import { causesAmong } from './causes.ts';
 import { releaseProblems } from './checks/work.ts';
 import { recordedEvents, vitalProblems } from './diagnose.ts';
@@ -56,12 +56,13 @@ export function alarmsOf(
       rule.topic !== undefined && (alarms.has(subject) || RECOVERIES[rule.event] === null),
   );
   const causesOf = causesAmong(diagnosis?.problems ?? []);
+  const covered = coverBy(outages);
   // One message is enough for an app's outage and its failing dynos.
   const quoted = new Set<string | undefined>();
   for (const each of outages) {
     const [cause] = each.rule.event === 'app.down' ? causesOf(each.found) : [];
     if (cause !== undefined) quoted.add(cause.about);
-    for (const alarm of [alarmOf(each, cause), ...furtherOccasion(each, channels)])
+    for (const alarm of [covered(each, alarmOf(each, cause)), ...furtherOccasion(each, channels)])
       alarms.set(alarm.subject, alarm);
   }
   const outagesBehind = causesAmong(
@@ -74,7 +75,7 @@ export function alarmsOf(
     if (rule.topic !== undefined) continue;
     const isCovered =
       rule.event === 'app.degraded' && (quoted.has(found.about) || outagesBehind(found).length > 0);
-    alarms.set(subject, isCovered ? unclear(subject) : alarmOf(each));
+    alarms.set(subject, isCovered ? unclear(subject) : covered(each, alarmOf(each)));
   }
   // Closed alarms keep a state, so that one which returns counts as flapping.
   const told = [...channels.values()]
@@ -117,11 +118,28 @@ function raise(problems: readonly Problem[]): readonly Raised[] {
   return [...raised.values()];
 }
 
+/** Returns a function that marks an alarm if one of `causes` explains it. */
+function coverBy(causes: readonly Raised[]): (raised: Raised, alarm: Alarm) => Alarm {
+  const effects = new Map(
+    causes.flatMap(({ subject, found }) =>
+      (found.effects ?? []).map((each) => [`${each.event} ${each.about}`, { ...each, subject }] as const),
+    ),
+  );
+  return ({ rule, found }, alarm) => {
+    const effect = effects.get(`${rule.event} ${found.about}`);
+    if (effect === undefined) return alarm;
+    if (effect.shouldEnd === true && alarm.state === 'bad') return { ...alarm, holdMs: EXPECTED_MS };
+    return { ...alarm, coveredBy: effect.subject };
+  };
+}
+
 function alarmOf({ subject, rule, found }: Raised, cause?: Problem): Alarm {
   if (found.isMuted === true) return unclear(subject);
   const notice = { ...noticeOf(rule, found), ...(cause && { text: `${cause.what}. ${textOf(cause)}` }) };
-  if (RECOVERIES[rule.event] === null) return { subject, state: 'once', notice };
+  const grouped = rule.isGrouped && { group: rule.topic ?? rule.event };
+  if (RECOVERIES[rule.event] === null) return { subject, state: 'once', notice, ...grouped };
   return {
+    ...grouped,
     ...bad(subject, found.holdMs ?? rule.holdMs, notice),
     ...(found.occasion && { occasion: found.occasion.name }),
   };
@@ -141,7 +159,14 @@ function furtherOccasion({ subject, rule, found }: Raised, channels: View['chann
 }
 
 function noticeOf({ event }: AlarmRule, found: Problem): Notice {
-  return { event, title: hideUrlSecrets(found.what ?? found.message), text: textOf(found), ...found.notice };
+  const app = found.app ?? found.involves?.app;
+  return {
+    event,
+    ...(app !== undefined && { apps: [app] }),
+    title: hideUrlSecrets(found.what ?? found.message),
+    text: textOf(found),
+    ...found.notice,
+  };
 }
 
 function textOf({ id, why, detail, hint }: Problem): string {
@@ -154,9 +179,16 @@ function textOf({ id, why, detail, hint }: Problem): string {
   );
 }
 
-function recoveryOf({ subject, recovery }: WatchedSubject): Alarm {
+function recoveryOf({ subject, recovery, host }: WatchedSubject): Alarm {
   const event = TOPIC_RECOVERIES.get(subject.split('/')[0]);
-  return recovery === null || event == null ? unclear(subject) : good(subject, event, recovery);
+  if (recovery === null || event == null) return unclear(subject);
+  if (host === undefined) return good(subject, event, recovery);
+  return {
+    subject,
+    state: 'good',
+    group: 'host',
+    notice: { event, title: recovery, text: '', hosts: [host] },
+  };
 }
 
 function endOf(subject: string, title: string | null, diagnosis: Diagnosis | null): Alarm {

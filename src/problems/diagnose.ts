@@ -100,7 +100,7 @@ export function vitalProblems(sight: OwnSight): readonly Problem[] {
     ...expiryProblems(view, now),
     ...serverProblems(view, statuses, servers),
     ...liveCopyProblems(view, statuses),
-    ...backupProblems(view),
+    ...backupProblems(view, statuses),
     ...liveApps(view).flatMap((app) => [...appOutages(sight, app), ...releaseProblems(app)]),
     ...liveApps(view).flatMap((app) => unfinishedUpdates(sight, app)),
     ...recordedEvents(view, statuses),

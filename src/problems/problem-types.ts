@@ -1,5 +1,5 @@
 import type { PeerId } from '../ids.ts';
-import type { AlarmRule, Notice } from './alarm-rules.ts';
+import type { AlarmRule, HostEffect, Notice } from './alarm-rules.ts';
 import type { Remedy } from './remedy.ts';
 
 export type Severity = 'error' | 'warning' | 'info';
@@ -38,6 +38,8 @@ export type Description = Pick<ProblemResource, 'hint' | 'remedy'> & {
   readonly isUnlisted?: boolean;
   /** It is expected for now, so it neither starts nor ends an alarm. */
   readonly isMuted?: boolean;
+  /** The alarms that this one's message stands for. */
+  readonly effects?: readonly HostEffect[];
   /** This case causes none of the problems that its kind can. */
   readonly explainsNothing?: boolean;
 };

@@ -23,6 +23,8 @@ export type WatchedSubject = {
   readonly subject: string;
   /** Null if the lack of a problem does not show that all is well. */
   readonly recovery: string | null;
+  /** The subject's name, if it is a host. */
+  readonly host?: string;
 };
 
 /** The subjects of the lasting alarms among `vitalProblems`. Whether one is in trouble is for the checks to say. */
@@ -33,7 +35,7 @@ export function* watchedSubjects(sight: OwnSight): Generator<WatchedSubject> {
     const isLive = verdict === 'alive';
     // A disk that hovers around the limit stays reported.
     const hasRoom = (facts?.disk?.freeMiB ?? 0) >= 2 * FLOOR_MIB;
-    yield watched(`host/${peer}`, isLive, `Host "${name}" is back`);
+    yield { ...watched(`host/${peer}`, isLive, `Host "${name}" is back`), host: name };
     yield watched(`disk/${peer}`, isLive && hasRoom, `The disk of "${name}" has room again`);
     yield watched(
       `messages/${peer}`,

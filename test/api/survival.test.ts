@@ -231,8 +231,8 @@ test.each([
 });
 
 test.each([
-  [{ isDamaged: true }, /has damaged files Unless .* four minutes/],
-  [{ hasLostRounds: true }, /does not take over by itself Start/],
+  [{ isDamaged: true }, /has damaged files The copy will take over in about 5m/],
+  [{ hasLostRounds: true }, /has lost writes The copy will not take over without a command/],
 ])('doctor says what is wrong with the live copy of a dead host: %o', (held, text) => {
   const { view, peers } = build({ ...AUTO, off: ['ash'], held });
   const [problem] = liveCopyProblems(view, peers);

@@ -26,7 +26,22 @@ const server = { app: provider, id, host, title, topic, provider };
 
 /** What a check might find, for each kind of problem. */
 export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
-  peer_not_alive: { host, peer, state: 'down', isDown: true, hasVolumes: true },
+  peer_not_alive: {
+    host,
+    peer,
+    state: 'down',
+    isDown: true,
+    hasVolumes: true,
+    isInMinority: false,
+    effects: [
+      { event: 'database.failover', about: id, apps: ['shop'], note: 'PostgreSQL failed over to "birch"' },
+    ],
+    waiting: [
+      { app, forecast: { tag: 'time', inMs: 290_000 } },
+      { app: 'wiki', forecast: { tag: 'time', inMs: 280_000 } },
+      { app: 'till', forecast: { tag: 'command' } },
+    ],
+  },
   peer_joining: { host },
   peer_drained: { host, peer },
   peer_removed: {},
@@ -265,7 +280,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
     ageMs: 9_000,
     isDamaged: false,
     hasLostRounds: false,
-    failsOver: true,
+    forecast: { tag: 'agent' },
   },
   volume_taken_over: {
     id,

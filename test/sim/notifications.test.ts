@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { ATTEMPTS_MAX } from '../../src/notifications/step-notifier.ts';
+import { MirrorStage } from './mirror-stage.ts';
 import { SimNotifications } from './sim-notifications.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
@@ -57,7 +58,7 @@ test('sends through another peer if the sender has no internet', () => {
 
 test.each([
   ['one side', true, ['host.down', 'host.up']],
-  ['both sides', false, ['host.down', 'host.down', 'host.up', 'host.up']],
+  ['both sides', false, ['host.down', 'host.down', 'host.up']],
 ])('reports a split with internet on %s', (_, isUnplugged, events) => {
   const { stage, phone, sender } = setUp(2);
   if (isUnplugged) phone.offline.add(sender);
@@ -148,31 +149,38 @@ test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
       stage.run(random.between(5_000, MINUTE));
     }
     const lastWords = (): boolean[] => [
-      ...new Map(phone.received.map((each) => [each.subject, each.isProblem])).values(),
+      ...new Map(phone.bySubject.map((each) => [each.subject, each.isProblem])).values(),
     ];
     stage.until('every alarm has its recovery', () => !lastWords().includes(true), 35 * MINUTE);
     // No run of an agent repeats a message. Without a split, a subject's distinct messages alternate.
     expect(new Set(phone.received.map(({ id, run }) => id + run)).size).toBe(phone.received.length);
     if (hasSplits) return;
-    const distinct = new Map(phone.received.map((each) => [each.id, each])).values();
+    const distinct = new Map(phone.bySubject.map((each) => [each.id + each.subject, each])).values();
     for (const messages of Map.groupBy(distinct, ({ subject }) => subject).values()) {
       expect(messages.map(({ isProblem }) => isProblem)).toEqual(messages.map((_, at) => at % 2 === 0));
     }
   },
 );
 
-test('reports repeated backup failures once, and the next success', () => {
+test.each([
+  ['nothing about a backup that works at its next try', ['No space', null], []],
+  [
+    'repeated backup failures once, and the next success',
+    ['No space', 'No space', 'No space', null],
+    ['backup.failed', 'backup.ok'],
+  ],
+])('reports %s', (_, errors, events) => {
   const { stage, phone, sender } = setUp(1);
   const { peer } = sender;
   const what = { id: 'abcd2345', subject: { type: 'cluster' }, target: { type: 'peer', peer } } as const;
   const schedule = { ...what, cron: '0 3 * * *', zone: 'UTC', keep: 7, passphrase: null, isEnded: false };
   stage.do(sender, { type: 'backup.schedule', schedule });
-  for (const error of ['No space', 'No space', null]) {
-    const outcome = { schedule: what.id, attempts: 1, peer, at: sender.now().wall, file: null, error };
+  for (const [at, error] of errors.entries()) {
+    const outcome = { schedule: what.id, attempts: at + 1, peer, at: sender.now().wall, file: null, error };
     stage.do(sender, { type: 'backup.run', outcome });
     stage.run(MINUTE);
   }
-  expect(phone.events).toEqual(['backup.failed', 'backup.ok']);
+  expect(phone.events).toEqual(events);
 });
 
 test('closes all alarms of a host that is removed', () => {
@@ -187,4 +195,61 @@ test('closes all alarms of a host that is removed', () => {
   expect(phone.events).toEqual(['disk.full', 'host.down', 'host.removed', 'alarm.closed']);
   expect(phone.received.map(({ isProblem }) => isProblem)).toEqual([true, true, false, false]);
   expect(phone.received[3]?.title).toBe(`No longer applies: ${phone.received[0]?.title}`);
+});
+
+/** Three hosts, and an app with two volumes on the PC. */
+function house(): { stage: MirrorStage; phone: SimNotifications; pc: SimPeer } {
+  const stage = new MirrorStage(3);
+  const phone = new SimNotifications(stage);
+  stage.run(MINUTE / 2);
+  return { stage, phone, pc: stage.cast().writer };
+}
+
+test('tells of a lost host before its copies take over, and of all takeovers in one message', () => {
+  const { stage, phone, pc } = house();
+  outage(stage, pc, 7 * MINUTE, 4 * MINUTE);
+  expect(phone.events).toEqual(['host.down', 'volume.failover', 'host.up']);
+  expect(phone.received[0]).toMatchObject({ apps: ['notes'], hosts: [pc.name] });
+  expect(phone.received[0]?.text).toMatch(/"notes" will take over in about .*kith peers:recover/);
+  expect(phone.received[1]?.text).toMatch(/"data0".*"data1"/);
+});
+
+test('tells of two hosts that fail and return together as one event', () => {
+  const { stage, phone, pc } = house();
+  const hosts = [pc, stage.cast().holder];
+  for (const host of hosts) host.crash('power-off');
+  stage.run(17 * MINUTE);
+  for (const host of hosts) {
+    host.start();
+    stage.run(10_000);
+  }
+  stage.run(4 * MINUTE);
+  expect(phone.events).toEqual(['host.down', 'host.up']);
+  expect(phone.received[0]?.covers).toContain('app.down');
+  expect(phone.received.map((each) => each.hosts?.length)).toEqual([2, 2]);
+});
+
+test.each([50, 90, 400])('sends nothing stale after the switch was off for %i s', (seconds) => {
+  const { stage, phone } = house();
+  for (const peer of stage.peers) {
+    phone.offline.add(peer);
+    for (const other of stage.peers) if (other !== peer) stage.sim.network.cut(peer.peer, other.peer);
+  }
+  stage.run(seconds * 1_000);
+  // The receiver is reachable before the hosts have dialled each other again.
+  phone.offline.clear();
+  stage.run(25_000);
+  stage.heal();
+  stage.run(4 * MINUTE);
+  expect(phone.attempts).toBeGreaterThan(0);
+  expect(phone.events).toEqual([]);
+});
+
+test('a host that stays away hides no trouble of another host', () => {
+  const { stage, phone, sender } = setUp();
+  stage.peers.find((peer) => peer !== sender)?.crash('power-off');
+  stage.run(2 * MINUTE);
+  sender.dispatch({ tag: 'resources', disk: { freeMiB: 100, totalMiB: 9_000 }, memoryUsedMiB: 1 });
+  stage.run(2 * MINUTE);
+  expect(phone.events).toEqual(['host.down', 'disk.full']);
 });

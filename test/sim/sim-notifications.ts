@@ -18,7 +18,7 @@ const DELIVERY_MS = 300;
 
 /** Runs a notifier on every simulated peer, and receives their messages. */
 export class SimNotifications {
-  readonly received: (Message & { readonly subject: string; readonly run: string })[] = [];
+  readonly received: (Message & { readonly subjects: readonly string[]; readonly run: string })[] = [];
   /** Hosts that cannot reach the receiver. */
   readonly offline = new Set<SimPeer>();
   attempts = 0;
@@ -33,6 +33,11 @@ export class SimNotifications {
 
   get events(): readonly string[] {
     return this.received.map(({ event }) => event);
+  }
+
+  /** Each message once for each of its subjects. */
+  get bySubject(): readonly (Message & { readonly subject: string })[] {
+    return this.received.flatMap((each) => each.subjects.map((subject) => ({ ...each, subject })));
   }
 
   /** The peer that sends while all are up. */
@@ -65,7 +70,12 @@ export class SimNotifications {
     const run = runOf(peer);
     const error = [...this.offline].some((each) => each.peer === send.via) ? 'No route' : null;
     this.attempts += 1;
-    if (error === null) this.received.push({ ...send.message, subject: send.record.subject, run });
+    if (error === null && !send.isProbe)
+      this.received.push({
+        ...send.message,
+        subjects: [send.record, ...send.others].map(({ subject }) => subject),
+        run,
+      });
     this.#stage.sim.clock.after(DELIVERY_MS, () => {
       if (runOf(peer) === run) this.#step(peer, (state) => settleSend(state, send, error, peer.now().mono));
     });

@@ -14,10 +14,13 @@ import { isSingleton, quantityOf } from '../../ledger/apps/placement-rules.ts';
 import { jobsOf } from '../../ledger/jobs/jobs-of.ts';
 import type { View } from '../../ledger/view.ts';
 import { mountedBy } from '../../ledger/volumes/shares.ts';
+import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { CRASHES_FORGIVEN_MS } from '../../limits/crashes.ts';
 import { NORMAL_WAIT_MS_MAX } from '../../limits/lease-waits.ts';
 import { processHealth } from '../../metrics/process-health.ts';
 import type { Unplaced } from '../../placement/types.ts';
+import { DOWN_MS, REPAIR_MS } from '../alarm-rules.ts';
+import { hadOutage } from '../host-effects.ts';
 import type { NamedDyno } from '../kinds/apps.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
@@ -25,18 +28,22 @@ import { liveFacts, type OwnSight } from '../sight.ts';
 import { jobName } from '../../text/job-name.ts';
 
 const SLOW_START_MS = 60_000;
+const ERRORS_COUNT_MS = 3_600_000;
 
 /** A peer may report 100 problems in all. */
 const SLOW_STARTS_MAX = 10;
 
-export function* appOutages({ view, statuses, runsOf, errorRates }: OwnSight, app: App): Generator<Problem> {
+export function* appOutages(
+  { view, statuses, runsOf, errorRates, now }: OwnSight,
+  app: App,
+): Generator<Problem> {
   const { id, name } = app;
   for (const { type, wanted, up, dynos } of processHealth(app, statuses)) {
     if (app.maintenance || wanted === 0 || up > 0) continue;
     const isExpected =
       (isHeldByJob(app) && isInTouch(view, app, statuses)) ||
       dynos.some(({ phase, crashes }) => phase !== 'crashed' && crashes === 0) ||
-      mountedBy(view, app, type).some(({ volume }) => volume && (volume.hold !== null || !volume.ready));
+      mountedBy(view, app, type).some(({ volume }) => volume && isMoving(volume, now));
     yield problem('app_down', { app: name, type, process: `${id}/${type}`, isExpected });
   }
   for (const job of jobsOf(app)) {
@@ -46,7 +53,17 @@ export function* appOutages({ view, statuses, runsOf, errorRates }: OwnSight, ap
     yield problem('job_failed', { app: name, appId: id, id: job.id, name: jobName(job), why });
   }
   const rate = errorRates.get(id);
-  if (rate?.tag === 'failing') yield problem('app_errors', { ...rate, app: name, id });
+  if (rate?.tag !== 'failing') return;
+  const found = problem('app_errors', { ...rate, app: name, id });
+  // The errors of an outage remain an app's latest answers until someone visits it again.
+  yield hadOutage(view, now - ERRORS_COUNT_MS, now)
+    ? { ...found, holdMs: 2 * REPAIR_MS, isMuted: rate.isPaused === true }
+    : found;
+}
+
+/** Includes the time that its dynos need to follow it. */
+function isMoving({ hold, ready, handover }: Volume, now: number): boolean {
+  return hold !== null || !ready || (handover !== undefined && Math.abs(now - handover.at) < DOWN_MS);
 }
 
 /** Reports crashing dynos with their last exit, and dynos that cannot be placed for another reason. */

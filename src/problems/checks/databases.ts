@@ -8,6 +8,7 @@ import { lacksTls } from '../../databases/setup/older-scripts.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { View } from '../../ledger/view.ts';
+import type { Roles } from '../../ledger/volumes/roles-types.ts';
 import type { NamedServer, WayOut } from '../kinds/databases.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
@@ -42,10 +43,14 @@ export function* promotedServers(view: View, app: App): Generator<Problem> {
       ...ENGINE_NAMES[replication.engine],
       app: app.name,
       host: peerRef(view, roles.primary.peer).name,
-      id: `${roles.founder}/${roles.term}/${roles.epoch}`,
+      id: promotionId(roles),
       isForced: roles.cause === 'forced',
     });
   }
+}
+
+export function promotionId({ founder, term, epoch }: Roles): string {
+  return `${founder}/${term}/${epoch}`;
 }
 
 function* flawsOf(server: WatchedServer): Generator<Problem> {

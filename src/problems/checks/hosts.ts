@@ -7,7 +7,8 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { UPGRADE_FORMAT } from '../../ledger/upgrades/plan-upgrade.ts';
 import type { View } from '../../ledger/view.ts';
 import { diskTrouble, FLOOR_MIB } from '../../limits/disk-need.ts';
-import { answersRoutinely } from '../../notifications/senders.ts';
+import { answersRoutinely, seesMajority } from '../../notifications/senders.ts';
+import { effectsOf, waitingVolumes } from '../host-effects.ts';
 import type { LimitController } from '../kinds/runtimes.ts';
 import type { Examination, Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
@@ -43,7 +44,9 @@ const RUNTIME_IDS = {
   broken: 'docker_unfit',
 } as const;
 
-export function* absentHosts({ view, statuses, self, now }: OwnSight): Generator<Problem> {
+export function* absentHosts(sight: OwnSight): Generator<Problem> {
+  const { view, statuses, self, now } = sight;
+  const isInMinority = !seesMajority(statuses);
   const byPeer = new Map(statuses.map((status) => [status.peer, status]));
   for (const { peer, since } of view.members.values().filter(({ state }) => state === 'member')) {
     const { verdict, facts = null } = byPeer.get(peer) ?? {};
@@ -51,9 +54,10 @@ export function* absentHosts({ view, statuses, self, now }: OwnSight): Generator
     if (state === 'alive') continue;
     const host = currentName(view, peer, facts);
     const [isDown, hasVolumes] = [state === 'down' || state === 'gone', volumesAt(view, peer).length > 0];
+    const harm = { effects: effectsOf(sight, peer), waiting: waitingVolumes(sight, peer), isInMinority };
     yield isJoining({ state, version: facts?.version ?? null, since: isoTime(since.ms) }, now)
       ? problem('peer_joining', { host })
-      : onHost(view, peer, problem('peer_not_alive', { host, peer, state, isDown, hasVolumes }));
+      : onHost(view, peer, problem('peer_not_alive', { host, peer, state, isDown, hasVolumes, ...harm }));
   }
 }
 

@@ -13,7 +13,7 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { findAddonById } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { activeBackupSchedules, backupRunsOf } from '../../ledger/backups/backup-duties.ts';
-import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
+import type { BackupRun, BackupSchedule } from '../../ledger/backups/backup-types.ts';
 import { backupSubjectText, backupTargetText } from '../../ledger/backups/describe-backup.ts';
 import { failedCheck } from '../../ledger/backups/failed-backups.ts';
 import { keepsHistory } from '../../ledger/history/history-duties.ts';
@@ -28,6 +28,9 @@ import { mirroredIn } from '../../mirrors/plan-feeds.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 import { findBackupSite } from '../../ledger/backups/backup-sites.ts';
+import { ATTEMPTS_MAX } from '../../backups/next-backup.ts';
+import { hadOutage } from '../host-effects.ts';
+import { forecastOf } from '../takeover-forecast.ts';
 import { proofProblems } from './proofs.ts';
 
 /** A server that no provider uses after this time may hold data from elsewhere. */
@@ -106,9 +109,10 @@ export function liveCopyProblems(view: View, peers: readonly PeerStatus[]): read
       state: describeLiveCopy(copy),
     };
     if (!isAlive(peers, writerOf(volume))) {
-      if (copy.age_seconds === null) return [];
-      const [ageMs, failsOver] = [copy.age_seconds * 1_000, copy.fails_over];
-      return problem('live_copy_available', { ...given, holder, ageMs, isDamaged, hasLostRounds, failsOver });
+      const forecast = forecastOf(view, peers, { app, volume });
+      if (copy.age_seconds === null || forecast === null) return [];
+      const ageMs = copy.age_seconds * 1_000;
+      return problem('live_copy_available', { ...given, holder, ageMs, isDamaged, hasLostRounds, forecast });
     }
     // On a single host, the wish for a live copy only waits.
     if (hostCount(view) <= 1) return [];
@@ -146,7 +150,7 @@ export function* damageProblems(view: View, peers: readonly PeerStatus[], now: n
 }
 
 /** Judges each schedule by its latest backup and check, and each rollback history. */
-export function* backupProblems(view: View): Generator<Problem> {
+export function* backupProblems(view: View, peers: readonly PeerStatus[] = []): Generator<Problem> {
   for (const schedule of activeBackupSchedules(view)) {
     const { id, target } = schedule;
     const [last] = backupRunsOf(view, id);
@@ -157,7 +161,12 @@ export function* backupProblems(view: View): Generator<Problem> {
     if (holder?.state === 'removed') yield problem('backup_target_removed', given);
     if (target.type === 'site' && findBackupSite(view, target.name) === undefined)
       yield problem('backup_site_removed', { id, backup: given.backup, site: target.name });
-    if (last?.error != null) yield problem('backup_failed', { ...given, why: last.error });
+    if (last?.error != null)
+      yield problem('backup_failed', {
+        ...given,
+        why: last.error,
+        mayMend: damage === null && mayMend(view, peers, last),
+      });
     if (damage !== null) yield problem('backup_check_failed', { ...given, why: damage });
     if (last?.file?.isVersioned === true) yield problem('bucket_versioned', given);
   }
@@ -165,6 +174,14 @@ export function* backupProblems(view: View): Generator<Problem> {
   for (const [id, { problem: why }] of view.histories)
     if (why !== null && keepsHistory(view, id))
       yield problem('history_incomplete', { app: view.apps.get(id)?.name ?? id, id, why });
+}
+
+/** Whether the next attempt is likely to work: this was the first, or a host was away. */
+function mayMend(view: View, peers: readonly PeerStatus[], { attempts, at }: BackupRun): boolean {
+  if (attempts >= ATTEMPTS_MAX) return false;
+  // A backup that could not begin counts as no attempt.
+  const awaitsHost = attempts === 0 && peers.some(({ verdict }) => verdict !== 'alive');
+  return attempts === 1 || awaitsHost || hadOutage(view, at, at);
 }
 
 export function scheduleText(view: View, { subject, target }: BackupSchedule): string {

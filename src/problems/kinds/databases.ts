@@ -70,7 +70,7 @@ export const DATABASE_KINDS = {
   database_promoted: {
     subject: 'app',
     severity: 'info',
-    alarm: { event: 'database.failover', topic: 'promotion', holdMs: 0 },
+    alarm: { event: 'database.failover', topic: 'promotion', holdMs: 0, isGrouped: true },
     describe: ({ app, host, title, topic, id, isForced }: DatabasePromoted) => ({
       about: id,
       isUnlisted: true,
@@ -180,7 +180,8 @@ export const DATABASE_KINDS = {
   history_incomplete: {
     subject: 'app',
     severity: 'warning',
-    alarm: { event: 'backup.failed', topic: 'backup', holdMs: 0 },
+    // Kith tries again within seconds, and starts a new base backup after a failover.
+    alarm: { event: 'backup.failed', topic: 'backup', holdMs: 5 * DOWN_MS },
     explainedBy: ['database_down'],
     describe: ({ app, id, why }: Given<'app' | 'id' | 'why'>) => ({
       about: `history-${id}`,

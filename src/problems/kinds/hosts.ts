@@ -6,7 +6,8 @@ import { andMore, DISK_FAULTS } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import { copyText, REMOVED } from '../../reports/removed.ts';
 import { hostTokenHint, issuedHint, type Origin } from '../../api/people/describe-passes.ts';
-type PeerNotAlive = Given<'host' | 'peer' | 'state', { isDown: boolean; hasVolumes: boolean }>;
+import { absenceText } from './absence.ts';
+
 type PeerCopied = Readonly<{ original: Given<'name' | 'api'>; copy: Given<'name' | 'api'> | 'self' }>;
 type CheckFailed = Given<'host', { check: Given<'name' | 'why'> | null; isLate: boolean }>;
 type UpgradeFailed = Given<'host' | 'peer' | 'id' | 'version', { why: string | null }>;
@@ -29,21 +30,8 @@ export const HOST_KINDS = {
   peer_not_alive: {
     subject: 'host',
     severity: 'warning',
-    alarm: { event: 'host.down', topic: 'host', holdMs: DOWN_MS },
-    describe: ({ host, peer, state, isDown, hasVolumes }: PeerNotAlive) => ({
-      about: peer,
-      what: `The peer "${host}" is ${state}`,
-      hint: 'It may be restarting or disconnected. Check again in a moment',
-      ...(isDown && {
-        severity: 'error',
-        hint: `Start its agent. If the host is gone for good, run \`kith peers:${hasVolumes ? 'replace' : 'remove'} ${host}\``,
-        remedy: { type: 'retire_host', peer },
-      }),
-      notice: {
-        title: `Host "${host}" is down`,
-        text: 'Check its power, network and agent. See `kith peers`',
-      },
-    }),
+    alarm: { event: 'host.down', topic: 'host', holdMs: DOWN_MS, isGrouped: true },
+    describe: absenceText,
   },
   peer_joining: {
     subject: 'host',

@@ -5,6 +5,7 @@ import { CLUSTER_ALARM, EXPECTED_MS, HOST_ALARM, type AlarmRule } from '../alarm
 import { HOST_FAULTS } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import type { Remedy } from '../remedy.ts';
+import { forecastText, type Forecast } from '../takeover-forecast.ts';
 import { formatDuration } from '../../text/duration.ts';
 import { FULL_HINT } from '../../sites/backups/quota.ts';
 
@@ -29,6 +30,9 @@ type VolumeChangeUnclear = Given<'host' | 'path', { known: KnownVolume; command:
 
 /** The hold outlasts the replacement of a lost holder. */
 const UNPROTECTED: AlarmRule = { event: 'volume.unprotected', topic: 'mirror', holdMs: EXPECTED_MS };
+const KEPT: AlarmRule = { ...HOST_ALARM, isGrouped: true };
+/** Outlasts all further attempts at a backup. It matters only if they never come. */
+const RETRIES_MS = 4 * 3_600_000;
 const BACKUP: AlarmRule = { event: 'backup.failed', topic: 'backup', holdMs: 0 };
 const BACKUP_SITE: AlarmRule = { event: 'backup.failed', holdMs: 10 * 60_000, isShared: true };
 
@@ -118,7 +122,7 @@ export const VOLUME_KINDS = {
   volume_taken_over: {
     subject: 'app',
     severity: 'info',
-    alarm: { event: 'volume.failover', topic: 'takeover', holdMs: 0 },
+    alarm: { event: 'volume.failover', topic: 'takeover', holdMs: 0, isGrouped: true },
     describe: ({ id, takeover, isUnlisted, kept }: VolumeTakenOver) => ({
       about: id,
       isUnlisted,
@@ -131,8 +135,8 @@ export const VOLUME_KINDS = {
       notice: { event: `volume.${takeover.cause}` },
     }),
   },
-  volume_copy_kept: { subject: 'host', severity: 'warning', alarm: HOST_ALARM, describe: keptText },
-  database_copy_kept: { subject: 'host', severity: 'warning', alarm: HOST_ALARM, describe: keptText },
+  volume_copy_kept: { subject: 'host', severity: 'warning', alarm: KEPT, describe: keptText },
+  database_copy_kept: { subject: 'host', severity: 'warning', alarm: KEPT, describe: keptText },
   volume_damaged: {
     subject: 'app',
     severity: 'warning',
@@ -239,8 +243,14 @@ export const VOLUME_KINDS = {
     severity: 'warning',
     alarm: BACKUP,
     explainedBy: [...HOST_FAULTS, 'backup_target_removed'],
-    describe: ({ id, backup, why }: Given<'id' | 'backup' | 'why', { hosts: readonly string[] }>) => ({
+    describe: ({
+      id,
+      backup,
+      why,
+      mayMend,
+    }: Given<'id' | 'backup' | 'why', { hosts: readonly string[]; mayMend?: boolean }>) => ({
       about: id,
+      ...(mayMend === true && { holdMs: RETRIES_MS }),
       what: `${backup} failed`,
       why,
       hint: `Fix the cause, then run \`kith backups:run ${id}\``,
@@ -335,18 +345,17 @@ function copyAdvice(given: Uncopied, command: string, remedy: Remedy): Omit<Desc
 function strandedText(
   given: Given<
     'app' | 'volume' | 'host' | 'holder',
-    { ageMs: number; isDamaged: boolean; hasLostRounds: boolean; failsOver: boolean }
+    { ageMs: number; isDamaged: boolean; hasLostRounds: boolean; forecast: Forecast }
   >,
 ): Description {
   const { app, volume, host, holder, isDamaged } = given;
   const flaws = [
     isDamaged ? '. The copy has damaged files' : '',
-    given.hasLostRounds ? ". The copy's disk has lost writes, so it does not take over by itself" : '',
+    given.hasLostRounds ? ". The copy's disk has lost writes" : '',
   ].join('');
-  const wait = isDamaged ? 'four minutes' : 'a minute (four after a power cut of all hosts)';
   return {
     what: `The volume "${volume}" of "${app}" is on "${host}", which is not reachable. Its live copy on "${holder}" is ${formatDuration(given.ageMs)} old${flaws}`,
-    hint: `${given.failsOver ? `Unless the copy takes over within ${wait}, start` : 'Start'} "${host}", which loses nothing. To go on with the copy, run \`kith volumes:recover ${volume} -a ${app}\``,
+    hint: `The copy ${forecastText(given.forecast)}. Start "${host}", which loses nothing. To go on with the copy, run \`kith volumes:recover ${volume} -a ${app}\``,
     remedy: { type: 'recover_volume', app, volume },
   };
 }

@@ -1,0 +1,99 @@
+import { RECONNECT_MS } from '../../notifications/watch.ts';
+import { DOWN_MS, URGENT_MS, type HostEffect } from '../alarm-rules.ts';
+import type { Description, Given } from '../problem-types.ts';
+import { forecastText, type Forecast, type WaitingVolume } from '../takeover-forecast.ts';
+import { andMore } from './shared.ts';
+
+type Absence = Given<
+  'host' | 'peer' | 'state',
+  {
+    isDown: boolean;
+    hasVolumes: boolean;
+    isInMinority: boolean;
+    effects: readonly HostEffect[];
+    waiting: readonly WaitingVolume[];
+  }
+>;
+
+const APPS_NAMED_MAX = 10;
+
+/** Describes a silent host with all that follows from it, in the same words for `doctor` and for notifications. */
+export function absenceText(given: Absence): Description {
+  const { host, peer, state, isDown, hasVolumes, effects, waiting } = given;
+  const apps = unique([...effects.flatMap((each) => each.apps ?? []), ...waiting.map(({ app }) => app)]);
+  const detail = sentences(
+    apps.length > 0 && `This affects ${someOf(apps)}`,
+    ...forecastsOf(waiting),
+    ...unique(effects.flatMap(({ note }) => note ?? [])),
+  );
+  const recover =
+    waiting.length > 0 &&
+    `To go on with the copies now, without the last writes, switch the host off and run \`kith peers:recover ${host}\``;
+  const retire = `If the host is gone for good, run \`kith peers:${hasVolumes ? 'replace' : 'remove'} ${host}\``;
+  return {
+    about: peer,
+    what: `The peer "${host}" is ${state}`,
+    hint: 'It may be restarting or disconnected. Check again in a moment',
+    ...(isDown && {
+      severity: 'error',
+      detail,
+      hint: sentences('Start its agent', recover, retire),
+      remedy: { type: 'retire_host', peer },
+    }),
+    effects,
+    holdMs: holdOf(given),
+    notice: {
+      title: `Host "${host}" is down`,
+      text: sentences(detail, 'Check its power, network and agent', recover || 'See `kith doctor`'),
+      hosts: [host],
+      apps,
+      covers: unique(effects.map(({ event }) => event)),
+    },
+  };
+}
+
+function holdOf({ isDown, isInMinority, effects, waiting }: Absence): number {
+  // Such a sender waits for the rest of the time after it has probed the receiver.
+  if (isInMinority) return DOWN_MS - RECONNECT_MS;
+  const isUrgent =
+    waiting.some(({ forecast }) => forecast.tag !== 'command') ||
+    effects.some(({ event }) => event === 'database.failover');
+  return isDown && isUrgent ? URGENT_MS : DOWN_MS;
+}
+
+/** Volumes whose takeovers are less than a minute apart share a sentence, with the earliest time. */
+function forecastsOf(waiting: readonly WaitingVolume[]): readonly string[] {
+  const groups: { readonly forecast: Forecast; readonly apps: string[] }[] = [];
+  for (const { app, forecast } of waiting.toSorted((a, b) => msOf(a.forecast) - msOf(b.forecast))) {
+    const group = groups.find(
+      (each) => each.forecast.tag === forecast.tag && msOf(forecast) - msOf(each.forecast) < 60_000,
+    );
+    if (group === undefined) groups.push({ forecast, apps: [app] });
+    else group.apps.push(app);
+  }
+  return groups.map(
+    ({ forecast, apps }) =>
+      `The live ${apps.length > 1 ? 'copies' : 'copy'} of ${someOf(unique(apps))} ${forecastText(forecast)}`,
+  );
+}
+
+function msOf(forecast: Forecast): number {
+  return forecast.tag === 'time' ? forecast.inMs : 0;
+}
+
+function someOf(apps: readonly string[]): string {
+  return (
+    apps
+      .slice(0, APPS_NAMED_MAX)
+      .map((app) => `"${app}"`)
+      .join(', ') + andMore(apps.length - APPS_NAMED_MAX)
+  );
+}
+
+function unique(names: readonly string[]): readonly string[] {
+  return [...new Set(names)].sort();
+}
+
+function sentences(...parts: readonly (string | false)[]): string {
+  return parts.filter(Boolean).join('. ');
+}
