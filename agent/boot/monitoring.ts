@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { Metrics } from '../../src/interfaces/metrics.ts';
+import { LOSS_LOOK_MS, LostWrites } from '../events/lost-writes.ts';
 import { OutageRecorder } from '../events/outage-recorder.ts';
 import { shareMetrics } from '../metrics/cluster-metrics.ts';
 import { Recorder } from '../metrics/recorder.ts';
@@ -47,6 +48,10 @@ export function startMonitoring(
   agent.tasks.run('record metrics', () => agent.recorder.run(agent.closing));
   every(ERROR_LOOK_MS, agent.closing, () =>
     agent.tasks.run('watch for 5xx', () => agent.errorWatch.look(performance.now())),
+  );
+  const lostWrites = new LostWrites(agent.localPeer, agent.dir.path);
+  every(LOSS_LOOK_MS, agent.closing, () =>
+    agent.tasks.run('measure lost writes', () => lostWrites.look(agent.closing)),
   );
   const sources = { ...agent, hostDomain: agent.config.domain };
   parts.use(

@@ -1,10 +1,11 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { View } from '../../src/ledger/view.ts';
+import { lostMsOf } from '../../src/ledger/events/lost-writes.ts';
 import { takeoverOf } from '../../src/api/survival/takeover.ts';
 import { ownedVolumes } from '../../src/api/data/volume.ts';
 import { serverKind, isMarkedExtra } from '../../src/databases/servers.ts';
-import { appOfKept, keptFolders, type KeptFolder } from '../lib/files/kept-folders.ts';
+import { appOfKept, copyOfKept, keptFolders, type KeptFolder } from '../lib/files/kept-folders.ts';
 import type { Given, Problem } from '../../src/problems/problem-types.ts';
 import { problem } from '../../src/problems/problem.ts';
 import { extraServerOf } from '../../src/databases/redis/extra-servers.ts';
@@ -17,13 +18,14 @@ const COPIES_MAX = 10;
 export async function keptCopies(
   dataDir: string,
   host: string,
-  view: Pick<View, 'apps'>,
+  view: Pick<View, 'apps' | 'timeline'>,
 ): Promise<readonly Problem[]> {
   return (await keptFolders(dataDir)).slice(0, COPIES_MAX).map((folder) => {
     const app = appOfKept(view, folder);
     const isMirrored =
       app?.volumes.values().some(({ id, mirror }) => mirror && folder.path.includes(id)) === true;
-    const given = { ...folder, host, app: app?.name, database: databaseFor(view, folder, app) };
+    const lostMs = lostMsOf(view.timeline, copyOfKept(folder));
+    const given = { ...folder, host, lostMs, app: app?.name, database: databaseFor(view, folder, app) };
     return problem(isMirrored ? 'volume_copy_kept' : 'database_copy_kept', given);
   });
 }

@@ -1,3 +1,4 @@
+import { preciseDuration } from '../../src/text/duration.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
 
@@ -20,5 +21,8 @@ export default defineCommand({
         path,
       ]),
     );
+    for (const { id, lost_seconds: seconds = 0 } of kept.copies)
+      if (seconds > 0)
+        screen.note(`${id} has ${preciseDuration(seconds * 1_000)} of writes that its volume lacks`);
   },
 });

@@ -191,9 +191,13 @@ test.each<[Scene, string]>([
 });
 
 test('a failover says what was lost and where it is, except to a later channel', () => {
-  const { view, peers } = build({ volume: { from: BIRCH, handover: { cause: 'failover', asOf: NOW } } });
+  const { view, peers } = build({
+    volume: { from: BIRCH, handover: { cause: 'failover', asOf: NOW, at: NOW + 33_000 } },
+  });
   const found = alarmsAbout(/^takeover/, sightOf(view, peers));
-  expect(JSON.stringify(found)).toMatch(/volume\.failover.*wrote after 1970-01-01T10:00.*\.kept/);
+  expect(JSON.stringify(found)).toMatch(
+    /volume\.failover.*wrote after 1970-01-01T10:00.*up to 33s of writes.*\.kept/,
+  );
   expect(pastSubjects(view)).toEqual([found[0]?.subject]);
 });
 

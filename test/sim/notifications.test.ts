@@ -1,4 +1,13 @@
+import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { LostWrites } from '../../agent/events/lost-writes.ts';
+import { keptCopies } from '../../agent/peer/kept-copies.ts';
+import { describeEntry } from '../../src/api/events/describe-entry.ts';
+import type { OpId } from '../../src/ids.ts';
+import type { Command } from '../../src/ledger/command.ts';
+import { preciseDuration } from '../../src/text/duration.ts';
+import { tempDir } from '../helpers/temp-dir.ts';
 import { ATTEMPTS_MAX } from '../../src/notifications/step-notifier.ts';
 import { MirrorStage } from './mirror-stage.ts';
 import { SimNotifications } from './sim-notifications.ts';
@@ -211,7 +220,30 @@ test('tells of a lost host before its copies take over, and of all takeovers in 
   expect(phone.events).toEqual(['host.down', 'volume.failover', 'host.up']);
   expect(phone.received[0]).toMatchObject({ apps: ['notes'], hosts: [pc.name] });
   expect(phone.received[0]?.text).toMatch(/"notes" will take over in about .*kith peers:recover/);
-  expect(phone.received[1]?.text).toMatch(/"data0".*"data1"/);
+  expect(phone.received[1]?.text).toMatch(/"data0".*up to .* of writes.*"data1"/);
+});
+
+test('states a limit for lost writes, and their real span once the former host has measured it', async () => {
+  const stage = new MirrorStage(3, 1, [], 1);
+  const { writer, holder } = stage.cast();
+  writer.crash('power-off');
+  stage.until('the copy takes over', () => stage.serves(holder), 7 * MINUTE);
+  const view = () => holder.state.fold.view;
+  const entry = view().timeline.failover.find(({ loss }) => loss !== undefined)!;
+  const { asOf, copy } = entry.loss!;
+  expect(describeEntry(view(), entry).message).toContain(`up to ${preciseDuration(entry.hlc.ms - asOf)} of`);
+
+  await using dir = await tempDir();
+  const folder = join(dir.path, 'volumes', '.kept', `1-volume.${copy}`);
+  mkdirSync(folder, { recursive: true });
+  for (const [name, ms] of Object.entries({ notes: asOf + 24_000, misdated: 2 * Date.now(), '.': asOf })) {
+    if (name !== '.') writeFileSync(join(folder, name), '');
+    utimesSync(join(folder, name), 0, ms / 1_000);
+  }
+  const command = async (note: Command) => stage.do(holder, note) as OpId[];
+  await new LostWrites({ self: writer.peer, view, command }, dir.path).look(new AbortController().signal);
+  expect(describeEntry(view(), entry).message).toMatch(/It lacks 24s of writes$/);
+  expect((await keptCopies(dir.path, 'pc', view()))[0]?.message).toContain('has 24s of writes');
 });
 
 test('tells of two hosts that fail and return together as one event', () => {
@@ -252,4 +284,13 @@ test('a host that stays away hides no trouble of another host', () => {
   sender.dispatch({ tag: 'resources', disk: { freeMiB: 100, totalMiB: 9_000 }, memoryUsedMiB: 1 });
   stage.run(2 * MINUTE);
   expect(phone.events).toEqual(['host.down', 'disk.full']);
+});
+
+test('tells of a reboot of all hosts once, if the PC boots last', () => {
+  const { stage, phone, pc } = house();
+  for (const peer of stage.peers) peer.crash('power-off');
+  stage.run(MINUTE);
+  for (const peer of stage.peers) if (peer !== pc) peer.start();
+  outage(stage, pc, 2 * MINUTE, 4 * MINUTE);
+  expect(phone.events).toEqual(['host.down', 'host.up']);
 });

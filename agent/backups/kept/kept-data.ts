@@ -13,7 +13,8 @@ import type { PeerId } from '../../../src/ids.ts';
 import type { AddonConfig, AddonProvider } from '../../../src/interfaces/addon-provider.ts';
 import type { KeptData, KeptSource } from '../../../src/interfaces/kept-data.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
-import { appOfKept, timeOfKept, volumeOfKept } from '../../lib/files/kept-folders.ts';
+import { lostMsOf } from '../../../src/ledger/events/lost-writes.ts';
+import { appOfKept, copyOfKept, timeOfKept, volumeOfKept } from '../../lib/files/kept-folders.ts';
 import { askPeer, openStream } from '../../lib/peer-service/ask.ts';
 import { serveStream, type StreamReply } from '../../lib/peer-service/serve.ts';
 import { within } from '../../lib/waiting/within.ts';
@@ -55,12 +56,14 @@ export class AgentKeptData implements KeptData {
       return listReply.parse(answer?.reply ?? []).map((folder) => {
         const app = appOfKept(localPeer.view(), folder);
         const [volume, at] = [volumeOfKept(app, folder), timeOfKept(folder)];
+        const lostMs = lostMsOf(localPeer.view().timeline, copyOfKept(folder));
         return {
           ...folder,
           peer,
           app: app === undefined ? null : { id: app.id, name: app.name },
           volume: volume === undefined ? null : { id: volume.id, name: volume.name },
           kept_at: at === null ? null : isoTime(at),
+          ...(lostMs !== null && { lost_seconds: lostMs / 1_000 }),
         };
       });
     });

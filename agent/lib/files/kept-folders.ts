@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename, extname, join } from 'node:path';
 import { timeOfFolder } from '../../../src/api/files/file-sources.ts';
 import { SERVER_KINDS } from '../../../src/databases/servers.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -31,6 +31,10 @@ export function appOfKept({ apps }: Pick<View, 'apps'>, { path }: KeptFolder): A
 
 export function volumeOfKept(app: App | undefined, { path }: KeptFolder): Volume | undefined {
   return app?.volumes.values().find(({ id }) => basename(path).includes(id));
+}
+
+export function copyOfKept({ path }: Pick<KeptFolder, 'path'>): string {
+  return extname(path).slice(1);
 }
 
 export function timeOfKept({ path }: Pick<KeptFolder, 'path'>): number | null {

@@ -13,6 +13,8 @@ export type KeptCopyResource = {
   readonly volume?: { readonly id: string; readonly name: string } | null;
   /** When the host set the data aside, if that is known. */
   readonly kept_at?: string | null;
+  /** After a takeover, the span of the writes that only this copy has. */
+  readonly lost_seconds?: number;
 };
 
 export type KeptDataResource = {

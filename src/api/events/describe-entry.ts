@@ -8,10 +8,7 @@ import type { Entry, Word } from '../../ledger/events/event-types.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import { releasesOfOps } from '../../ledger/releases/release-history.ts';
 import type { View } from '../../ledger/view.ts';
-import { preciseDuration } from '../../text/duration.ts';
-import type { Outage } from './tell-outages.ts';
-
-type Silence = Pick<Outage, 'hosts' | 'from' | 'to' | 'isRough'>;
+import { lostSpanText } from '../../ledger/events/lost-writes.ts';
 
 /** See "What can be lost" in docs/failover.md. */
 const SERVER_LOSSES = {
@@ -20,7 +17,7 @@ const SERVER_LOSSES = {
   unknown: 'Its follower was in sync',
 };
 
-export function describeEntry(view: View, entry: Entry, silences: readonly Silence[]): EventResource {
+export function describeEntry(view: View, entry: Entry): EventResource {
   const { id, type, level = 'info', user, hlc, release, loss } = entry;
   const app = entry.app === undefined ? undefined : view.apps.get(entry.app);
   const message = messageOfEntry(view, entry);
@@ -34,7 +31,7 @@ export function describeEntry(view: View, entry: Entry, silences: readonly Silen
     user,
     ...(app !== undefined && release !== undefined && aboutRelease(app, release, message)),
     ...(loss !== undefined && {
-      message: `${message}. ${lossText(loss, hlc.ms, silences)}`,
+      message: `${message}. It lacks ${lostSpanText(view.timeline, { ...loss, at: hlc.ms })}`,
       data_as_of: isoTime(loss.asOf),
     }),
   };
@@ -69,18 +66,4 @@ function aboutRelease(app: App, op: OpId, description: string): Partial<EventRes
     return { level: 'error', message: `${message} (failed). ${outcome.reason}` };
   if (outcome?.state === 'live') return { level: 'good', message: `${message} (went live)` };
   return { message: outcome?.state === 'pending' ? `${message} (starting)` : message };
-}
-
-/** A host that was only cut off may have gone on writing, so this says where the loss begins and not where it ends. */
-function lossText(
-  { host, asOf }: NonNullable<Entry['loss']>,
-  at: number,
-  silences: readonly Silence[],
-): string {
-  const silence = silences.find(
-    ({ hosts, from, to, isRough }) =>
-      isRough !== true && hosts.includes(host) && asOf <= from && from <= at && at <= to,
-  );
-  const before = silence === undefined ? 'the takeover' : 'the outage';
-  return `It has the data from ${preciseDuration((silence?.from ?? at) - asOf)} before ${before}, and lacks any later writes`;
 }

@@ -40,10 +40,6 @@ export function listEvents(
     ...unrecorded.reports,
     ...view.timeline.outage.flatMap(({ report }) => report ?? []),
   ]);
-  const silences = [
-    ...outages,
-    ...unrecorded.away.map(({ host, since }) => ({ hosts: [host], from: since, to: now })),
-  ];
   const misdated = (at: number): number => Number(at - now > AHEAD_MS_MAX);
   const types = filter.type === undefined ? EVENT_TYPES : [filter.type];
   const entries = Object.values(view.timeline)
@@ -60,7 +56,7 @@ export function listEvents(
   // Describing a release may read the disk, so stop at the limit.
   for (const entry of entries) {
     if (events.length === filter.limit) break;
-    const event = describeEntry(view, entry, silences);
+    const event = describeEntry(view, entry);
     if (!repeats(event, events.at(-1))) events.push(event);
   }
   if (!types.includes('outage')) return events;

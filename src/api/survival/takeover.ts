@@ -1,3 +1,4 @@
+import { lostSpanText } from '../../ledger/events/lost-writes.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
@@ -20,11 +21,16 @@ export function takeoverOf(view: View, { app, volume }: OwnedVolume): Takeover |
   if (handover === undefined || handover.cause === 'switch' || from === null) return null;
   const former = peerRef(view, from.peer).name;
   const verb = handover.cause === 'failover' ? 'failed over to' : 'was recovered from';
+  const span = lostSpanText(view.timeline, {
+    ...handover,
+    copy: from.copy,
+    isForced: handover.cause === 'forced',
+  });
   return {
     cause: handover.cause,
     from,
     title: `The volume "${volume.name}" of "${app.name}" ${verb} its live copy on "${peerRef(view, writerOf(volume)).name}"`,
-    loss: `It lacks what "${former}" wrote after ${isoTime(handover.asOf)}`,
+    loss: `It lacks what "${former}" wrote after ${isoTime(handover.asOf)}: ${span}`,
     whereabouts: `If "${former}" returns, it keeps its files in volumes/.kept/*.${from.copy} of its data directory`,
   };
 }

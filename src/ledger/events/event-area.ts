@@ -15,7 +15,11 @@ export const absenceShape = z.object({
 
 export const eventArea: Area<EventBody, EventCommand> = {
   bodies: {
-    'event.note': z.object({ about: app.nullable(), text: z.string() }),
+    'event.note': z.object({
+      about: app.nullable(),
+      text: z.string(),
+      lost: z.object({ copy: name, ms: count }).exactOptional(),
+    }),
     'outage.record': z.object({ absences: z.array(absenceShape).max(ABSENCES_PER_OP_MAX) }),
   },
   // Every op passes through `withEvents`, and these have no other effect.
@@ -23,7 +27,9 @@ export const eventArea: Area<EventBody, EventCommand> = {
   commands: {
     'event.note': {
       home: anywhere,
-      decide: (_fold, { about, text }) => [{ parents: [], body: { kind: 'event.note', about, text } }],
+      decide: (_fold, { about, text, lost }) => [
+        { parents: [], body: { kind: 'event.note', about, text, ...(lost && { lost }) } },
+      ],
     },
     'outage.record': {
       home: anywhere,

@@ -36,6 +36,9 @@ export type Absence = {
 
 export type Report = Absence & { readonly by: PeerId };
 
+/** For how long a former copy was written to after the `asOf` of its takeover. */
+type LostSpan = { readonly copy: string; readonly ms: number };
+
 /** A piece of a sentence. Names are looked up when it is read, so they follow renames. */
 export type Word =
   | string
@@ -61,7 +64,13 @@ export type Telling = {
   /** The op of a release, whose label and outcome complete the event. */
   readonly release?: OpId;
   /** A volume went on with a copy that has what `host` wrote until `asOf`. */
-  readonly loss?: { readonly host: PeerId; readonly asOf: number };
+  readonly loss?: {
+    readonly host: PeerId;
+    readonly asOf: number;
+    readonly copy?: string;
+    readonly isForced?: boolean;
+  };
+  readonly lost?: LostSpan;
   readonly report?: Report;
 };
 
@@ -75,7 +84,7 @@ export type Timeline = Readonly<Record<Lane, readonly Entry[]>>;
 
 type Absences = { readonly absences: readonly Absence[] };
 /** `about` is not named `app`, because a note does not change the app. */
-type Note = { readonly about: AppId | null; readonly text: string };
+type Note = { readonly about: AppId | null; readonly text: string; readonly lost?: LostSpan };
 
 export type EventBody =
   | ({ readonly kind: 'outage.record' } & Absences)

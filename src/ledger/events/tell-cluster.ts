@@ -4,7 +4,10 @@ import { added, change, forViewers, keysOf, setOrRemoved, tell, turned, type Tel
 export const CLUSTER_TELLERS = {
   'outage.record': ({ absences }, { author }) =>
     absences.map((absence): Telling => ({ type: 'outage', words: [], report: { ...absence, by: author } })),
-  'event.note': ({ about, text }) => ({ ...change`${text}`, ...(about !== null && { app: about }) }),
+  'event.note': ({ about, text, lost }) => ({
+    ...(lost === undefined ? change`${text}` : { ...tell('failover')`${text}`, lost }),
+    ...(about !== null && { app: about }),
+  }),
   'cluster.found': () => forViewers(change`Created the cluster`),
   'member.admit': ({ peer }, { author }) =>
     peer === author ? null : forViewers(change`${{ host: peer }} joined the cluster`),

@@ -92,7 +92,7 @@ function tellMove(move: OpBodyOf<'volume.move'>): Telling | null {
   if (handover !== undefined && handover.cause !== 'switch')
     return {
       ...failover`The live copy of ${{ volume }} on ${to} took over from ${from}`,
-      loss: { ...from, asOf: handover.asOf },
+      loss: { ...from, asOf: handover.asOf, copy: move.from.copy, isForced: handover.cause === 'forced' },
     };
   return from.host === to.host ? null : change`Moved ${{ volume }} from ${from} to ${to}`;
 }

@@ -6,7 +6,7 @@ import { HOST_FAULTS } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import type { Remedy } from '../remedy.ts';
 import { forecastText, type Forecast } from '../takeover-forecast.ts';
-import { formatDuration } from '../../text/duration.ts';
+import { formatDuration, preciseDuration } from '../../text/duration.ts';
 import { FULL_HINT } from '../../sites/backups/quota.ts';
 
 /** `id` is the volume's, and `hosts` has the holder of its live copy. */
@@ -361,9 +361,13 @@ function strandedText(
 }
 
 function keptText(
-  given: Given<'host' | 'id' | 'path', { app: string | undefined; database: Given<'app' | 'name'> | null }>,
+  given: Given<
+    'host' | 'id' | 'path',
+    { app: string | undefined; database: Given<'app' | 'name'> | null; lostMs?: number | null }
+  >,
 ): Description {
-  const { host, app, id, database } = given;
+  const { host, app, id, database, lostMs } = given;
+  const writes = lostMs ? `has ${preciseDuration(lostMs)} of writes` : 'may have writes';
   const howToRead =
     database === null
       ? 'Copy what you need from that folder, or restore it under Files in the dashboard'
@@ -371,7 +375,7 @@ function keptText(
   return {
     about: app === undefined ? [host] : [host, app],
     what: `"${host}" keeps an earlier copy of the data of ${app === undefined ? 'a volume' : `"${app}"`}`,
-    detail: `It may have writes that the current copy lacks: ${given.path}`,
+    detail: `It ${writes} that the current copy lacks: ${given.path}`,
     hint: `${howToRead}. To delete it: \`kith kept:destroy ${id}\``,
   };
 }
