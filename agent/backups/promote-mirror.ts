@@ -31,6 +31,9 @@ export async function promoteMirror(
   const notes = told
     .filter((each) => each.volume.handover !== undefined && writerOf(each.volume) === writerOf(volume))
     .flatMap((each) => promotionNotes(view, each, asked.replaces));
+  // A move to where the volume is makes that host its home.
+  if (asked.peer === writerOf(volume) && asked.replaces === undefined)
+    await volumes.move(ref, writerOf(volume));
   if (asked.peer === null || asked.peer === writerOf(volume)) return [...notes, ...warnings];
   const host = peerRef(view, asked.peer).name;
   const hint = `To move it to "${host}", run \`kith volumes:move ${volume.name} ${host} -a ${app.name}\``;

@@ -17,7 +17,7 @@ import { noteStarted } from './poison.ts';
 import type { AllServices } from './user-services.ts';
 import { followUpgrades } from '../upgrades/follow-upgrades.ts';
 import { PageFeed } from '../pages/page-feed.ts';
-import { drainVolumes } from '../volumes/drain-volumes.ts';
+import { UnattendedMoves } from '../volumes/unattended-moves.ts';
 import { endStaleSessions } from './end-stale-sessions.ts';
 import { followOrder } from './stacks/follow-order.ts';
 import { rebuildServers } from '../databases/setup/rebuild-servers.ts';
@@ -77,6 +77,8 @@ function createFollowers(agent: AllServices): readonly (() => void)[] {
     tasks,
     log: agent.log.child({ component: 'certificates' }),
   });
+  const moves = new UnattendedMoves({ ...agent, state: () => agent.loop.state });
+  moves.repeat(agent.closing);
   const pageFeed = new PageFeed(agent, join(config.dir, 'pages.json'));
   return [
     () => exchange.want(),
@@ -96,7 +98,7 @@ function createFollowers(agent: AllServices): readonly (() => void)[] {
     () => agent.replicas.follow(),
     () => agent.mirrors.follow(),
     () => agent.indexes.follow(agent.loop.state.dynos),
-    drainVolumes({ ...agent, state: () => agent.loop.state }),
+    () => moves.follow(),
     recordServed(agent),
     logExclusion(agent),
   ];

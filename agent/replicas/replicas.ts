@@ -60,17 +60,27 @@ export class AgentReplicas implements Replicas {
     await localPeer.command({ type: 'volume.replicate', app, volume, wish: { ...wish, secret } }, context);
   }
 
-  switchTo({ app, volume }: VolumeRef, to: PeerId): Promise<void> {
-    return this.#promote(writerOf(this.#must({ app, volume }).volume), { do: 'switch', app, volume, to }, to);
+  switchTo({ app, volume }: VolumeRef, to: PeerId, mustBeDue?: () => Promise<void>): Promise<void> {
+    return this.#promote(
+      writerOf(this.#must({ app, volume }).volume),
+      { do: 'switch', app, volume, to },
+      to,
+      mustBeDue,
+    );
   }
 
   force({ app, volume }: VolumeRef, peer: PeerId): Promise<void> {
     return this.#promote(peer, { do: 'force', app, volume }, peer);
   }
 
-  async #promote(decider: PeerId, request: RolesRequest, primary: PeerId): Promise<void> {
+  async #promote(
+    decider: PeerId,
+    request: RolesRequest,
+    primary: PeerId,
+    mustBeDue?: () => Promise<void>,
+  ): Promise<void> {
     const { localPeer, mesh, closing } = this.#parts;
-    if (decider === localPeer.self) await this.#answer(request, decider);
+    if (decider === localPeer.self) await this.#answer(request, decider, mustBeDue);
     else await askPeer(mesh, decider, rolesService, request, { withinMs: SWITCH_MS, signal: closing });
     const isOpen = (): boolean => {
       const { app, volume } = this.#must(request);
@@ -80,9 +90,13 @@ export class AgentReplicas implements Replicas {
       throw this.#failure(request, 'the new primary has not opened yet');
   }
 
-  async #answer(request: RolesRequest, from: PeerId): Promise<boolean | void> {
+  async #answer(
+    request: RolesRequest,
+    from: PeerId,
+    mustBeDue?: () => Promise<void>,
+  ): Promise<boolean | void> {
     if (request.do === 'check') return this.#checkFiles(request);
-    if (request.do === 'switch') return this.#switch(request, request.to);
+    if (request.do === 'switch') return this.#switch(request, request.to, mustBeDue);
     if (request.do === 'force') return this.#force(request);
     const found = this.#keepers.find(request);
     if (found?.base === request.base)
@@ -115,8 +129,9 @@ export class AgentReplicas implements Replicas {
       throw this.#failure(request, "the follower's files are damaged");
   }
 
-  async #switch(ref: VolumeRef, to: PeerId): Promise<void> {
+  async #switch(ref: VolumeRef, to: PeerId, mustBeDue?: () => Promise<void>): Promise<void> {
     await this.#checkFollower(ref, to);
+    await mustBeDue?.();
     const keeper = this.#keepers.of(this.#must(ref));
     const isDone = (): boolean => writerOf(this.#must(ref).volume) === to;
     const obstacle = (): string | null => {

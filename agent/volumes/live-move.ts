@@ -39,6 +39,7 @@ export async function moveLive(
   work: VolumeWork,
   refs: readonly VolumeRef[],
   to: PeerId,
+  mustBeDue?: () => Promise<void>,
 ): Promise<void> {
   const { localPeer, mirrors, closing } = workParts;
   const parts = refs.map((ref) => {
@@ -75,6 +76,7 @@ export async function moveLive(
   // A deploy during a long copy brings another slug.
   if (!dequal(needed(), neededAtStart)) await prepare();
   if (performance.now() - startedAt > SHORT_MS) await copyAhead(feed, Promise.resolve(), closing);
+  await mustBeDue?.();
   // Mounts and formations may have changed during a long copy.
   const along = refs.map(({ volume }) => volume);
   for (const { app, volume } of refs.map((ref) => work.must(ref)))

@@ -17,6 +17,7 @@ const TAKEN_MS = 60_000;
 /**
  * Moves one of this peer's volumes in the way that interrupts its dynos least.
  * @param movePacked sends an archive, which every version of Kith accepts
+ * @param mustBeDue may call the move off
  */
 export function moveVolume(
   parts: VolumeWorkParts & { readonly replicas: Pick<Replicas, 'switchTo'> },
@@ -24,6 +25,7 @@ export function moveVolume(
   ref: VolumeRef,
   to: PeerId,
   movePacked: () => Promise<void>,
+  mustBeDue?: () => Promise<void>,
 ): Promise<void> {
   const { localPeer, replicas } = parts;
   const owned = work.must(ref);
@@ -35,20 +37,21 @@ export function moveVolume(
   return allAlone(work, refs, `move ${to}`, async () => {
     if (writerOf(volume) === to) return;
     await work.reached(to, `Cannot move volume "${volume.name}"`);
+    await mustBeDue?.();
     const [view, peers] = [localPeer.view(), localPeer.peers()];
     const canPrepare = knowsMirrors(peers.find(({ peer }) => peer === to)?.facts);
     const isLive = volume.roles === undefined && canPrepare;
     if (!isLive || refs.length === 1) mustBeMovable(view, app, volume);
     if (hasLeader(app, volume, peers) && whyNotOn(view, peers, owned, to) === null) {
       work.say(ref.volume, 'switching to a follower');
-      return replicas.switchTo(ref, to);
+      return replicas.switchTo(ref, to, mustBeDue);
     }
     for (const each of refs) {
       work.mustHaveNoOneOff(each);
       mustAllowHold(view, work.must(each), 'move');
     }
     if (!isLive && canPrepare) await parts.mirrors.prepare(ref, to);
-    await (isLive ? moveLive(parts, work, refs, to) : movePacked());
+    await (isLive ? moveLive(parts, work, refs, to, mustBeDue) : movePacked());
     const see = `See \`kith volumes:info ${volume.name} -a ${app.name}\``;
     await work.until(TAKEN_MS, () => refs.every((each) => work.must(each).volume.ready), {
       what: `The move of volume "${volume.name}" was not confirmed in time`,

@@ -13,6 +13,9 @@ import { VolumeRestoring } from './volume-restoring.ts';
 import { VolumeWork, type VolumeWorkParts } from './volume-work.ts';
 import type { Replicas } from '../../src/interfaces/replicas.ts';
 import { moveVolume } from './move-volume.ts';
+import { movedTogether } from '../../src/volumes/move-rules.ts';
+import { choiceRecord } from '../../src/volumes/plan-returns.ts';
+import { writerOf } from '../../src/ledger/volumes/holders.ts';
 
 /** Generous because the duration of a copy is unpredictable. */
 export const COPY_MS = 6 * 3_600_000;
@@ -52,8 +55,21 @@ export class VolumeCopying {
     this.restores = new VolumeRestoring(parts, this.#work);
   }
 
-  move(ref: VolumeRef, to: PeerId): Promise<void> {
-    return moveVolume(this.#parts, this.#work, ref, to, () => this.#movePacked(ref, to));
+  move(ref: VolumeRef, to: PeerId, mustBeDue?: () => Promise<void>): Promise<void> {
+    return moveVolume(this.#parts, this.#work, ref, to, () => this.#movePacked(ref, to), mustBeDue);
+  }
+
+  /** Also makes `to` the home of the volumes that got there, even if it confirms them too late. */
+  async moveForUser(ref: VolumeRef, to: PeerId): Promise<void> {
+    const { localPeer } = this.#parts;
+    try {
+      await this.move(ref, to);
+    } finally {
+      for (const owned of movedTogether(localPeer.view(), this.#work.must(ref))) {
+        const record = writerOf(owned.volume) === to ? choiceRecord(owned, to) : null;
+        if (record !== null) await localPeer.command(record, SELF);
+      }
+    }
   }
 
   async #movePacked(ref: VolumeRef, to: PeerId): Promise<void> {

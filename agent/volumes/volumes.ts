@@ -98,9 +98,10 @@ export class AgentVolumes implements Volumes {
   readonly keeper: VolumeKeeper;
   readonly #parts: Parts;
   readonly #copying: VolumeCopying;
+  readonly #busy = new Set<VolumeId>();
 
   constructor(parts: Parts) {
-    const busy = new Set<VolumeId>();
+    const busy = this.#busy;
     this.#parts = parts;
     this.keeper = new VolumeKeeper({ ...parts, busy });
     const send = async (
@@ -125,8 +126,20 @@ export class AgentVolumes implements Volumes {
 
   async move({ app, volume }: VolumeRef, to: PeerId): Promise<void> {
     const owner = this.#owner({ app, volume });
-    if (owner === null) await this.#copying.move({ app, volume }, to);
+    if (owner === null) await this.#copying.moveForUser({ app, volume }, to);
     else await this.#ask(owner, { do: 'move', app, volume, to }, MOVE_MS, anyReply);
+  }
+
+  /**
+   * Moves one of this peer's volumes, and leaves its home as it is.
+   * @param mustBeDue may call the move off, just before it interrupts the app
+   */
+  moveOwn(own: VolumeRef, to: PeerId, mustBeDue?: () => Promise<void>): Promise<void> {
+    return this.#copying.move(own, to, mustBeDue);
+  }
+
+  isBusy(volume: VolumeId): boolean {
+    return this.#busy.has(volume);
   }
 
   async backup({ app, volume }: VolumeRef, cancelled = new AbortController().signal): Promise<VolumeBackup> {
@@ -191,7 +204,7 @@ export class AgentVolumes implements Volumes {
     const { app, volume } = asked;
     switch (asked.do) {
       case 'move':
-        return this.#copying.move({ app, volume }, asked.to);
+        return this.#copying.moveForUser({ app, volume }, asked.to);
       case 'backup':
         return this.#backUpFor(from, { app, volume });
       case 'cancel':

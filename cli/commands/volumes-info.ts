@@ -23,6 +23,7 @@ export default defineCommand({
       Id: volume.id,
       State: `${paintVolumeState(volume, screen.paint)}${doing}`,
       Peer: volume.peer.name,
+      Home: volume.home?.name,
       Follower: volume.follower?.name,
       ...liveCopyFacts(volume),
       ...verificationFacts(volume, world.now()),

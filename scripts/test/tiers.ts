@@ -117,7 +117,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'mirror-engine/{crashes,file-systems,verification}',
     'mirrors/feeds',
     'services/postgresql-{collations,damage,extensions,upgrade}',
-    'sim/{failover-disks,mirrors,volumes}',
+    'sim/{failover-disks,homes,mirrors,volumes}',
   ],
   monitoring: [
     'browser/{events,frame,home}',

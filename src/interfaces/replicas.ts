@@ -37,8 +37,11 @@ export interface ReplicaDriver extends AsyncDisposable {
 export interface Replicas {
   /** Records the wish. The follower is built once there is a suitable host. */
   replicate(ref: VolumeRef, wish: Omit<Replication, 'secret'>, context: CommandContext): Promise<void>;
-  /** Makes `to` the primary without loss, after building the follower there if necessary. Resolves once it is open. */
-  switchTo(ref: VolumeRef, to: PeerId): Promise<void>;
+  /**
+   * Makes `to` the primary without loss, after building the follower there if necessary. Resolves once it is open.
+   * @param mustBeDue on the primary's peer, may call the switch off after the follower has checked its files
+   */
+  switchTo(ref: VolumeRef, to: PeerId, mustBeDue?: () => Promise<void>): Promise<void>;
   /** Makes the copy on `peer` the primary without a vote, which may lose writes. Resolves once it is open. */
   force(ref: VolumeRef, peer: PeerId): Promise<void>;
 }

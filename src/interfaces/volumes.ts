@@ -12,7 +12,7 @@ export type VolumeStatus = {
 
 /** Moves, backs up and restores volumes on any peer. A volume's dynos are stopped only as long as necessary. */
 export interface Volumes {
-  /** Resolves once `to` has the volume and has confirmed that in the ledger. */
+  /** Resolves once `to` has the volume and has confirmed that in the ledger. `to` becomes its home. */
   move(ref: VolumeRef, to: PeerId): Promise<void>;
   /** Creates a `.tar.zst` of the volume, which this peer keeps until `drop` is called. */
   backup(ref: VolumeRef, signal?: AbortSignal): Promise<VolumeBackup>;

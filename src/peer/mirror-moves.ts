@@ -10,6 +10,9 @@ import { knownSlots } from '../placement/wanted.ts';
 import type { HolderChoices } from '../roles/mirrors/holder-choices.ts';
 import { livePeersIn, peerStatusesIn } from './peer-statuses.ts';
 import type { PeerState } from './state.ts';
+import { homeOf, isAway } from '../ledger/volumes/home-of.ts';
+import type { HomeWorld } from '../roles/due-home.ts';
+import { returnWaitMs, whyHomeUnfit } from '../volumes/why-away.ts';
 
 /** A move waits for one or two minutes of failed downloads. */
 const PREFETCH_ATTEMPTS = 9;
@@ -17,9 +20,20 @@ const PREFETCH_ATTEMPTS = 9;
 export function holderChoicesOf(state: PeerState, owned: OwnedVolume): HolderChoices {
   return {
     hosts: () => mirrorHosts(state.fold.view, peerStatusesIn(state), owned),
+    ...homeWorldOf(state, owned),
     previous: () => previousHolder(state, owned),
     tiedHolder: () => tiedHolder(state, owned),
     isComplete: (peer) => state.facts.get(peer)?.mirrors?.[owned.volume.id]?.ageSeconds !== undefined,
+  };
+}
+
+export function homeWorldOf(state: PeerState, owned: OwnedVolume): HomeWorld {
+  const { view } = state.fold;
+  return {
+    fitHome: () =>
+      isAway(view, owned.volume) && whyHomeUnfit(view, peerStatusesIn(state), owned) === null
+        ? { peer: homeOf(view, owned.volume), waitMs: returnWaitMs(view, owned) }
+        : null,
   };
 }
 

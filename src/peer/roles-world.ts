@@ -20,6 +20,7 @@ import { distanceMs } from '../membership/round-trips.ts';
 import { areNear } from '../nearness/places.ts';
 import { placesIn } from './places-in.ts';
 import { travelMs } from '../membership/timing.ts';
+import { homeWorldOf } from './mirror-moves.ts';
 
 const TIGHT_MIB = 128;
 
@@ -44,6 +45,7 @@ export function rolesWorldOf(
   const { roles, place, hold, mount, replication } = volume;
   return {
     ...shell,
+    ...homeWorldOf(state, found),
     self: state.self,
     published: roles ?? firstRoles(place),
     isStopped: hold !== null || mount === null || quantityOf(app, mount.type) === 0,

@@ -22,6 +22,7 @@ import {
   publishedPortProblems,
   routingProblems,
 } from './checks/network.ts';
+import { awayProblems } from './checks/homes.ts';
 import { ignoredFeatures } from './checks/older-agents.ts';
 import { siteLinkProblems } from './checks/site-links.ts';
 import { theftProblems } from './checks/thefts.ts';
@@ -73,6 +74,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...lostDataProblems(view),
     ...uncopiedProblems(view, statuses, servers, now),
     ...damageProblems(view, statuses, now),
+    ...awayProblems(sight),
     ...differingWebPorts(view, statuses),
     ...reservedNameProblems(view, statuses, hostDomain),
     ...toldUrlProblems(sight),

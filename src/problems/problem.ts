@@ -8,6 +8,7 @@
  */
 import { APP_KINDS } from './kinds/apps.ts';
 import { DATABASE_KINDS } from './kinds/databases.ts';
+import { HOME_KINDS } from './kinds/homes.ts';
 import { HOST_KINDS } from './kinds/hosts.ts';
 import { LINK_KINDS } from './kinds/links.ts';
 import { NAME_KINDS } from './kinds/names.ts';
@@ -29,6 +30,7 @@ const DECLARED = {
   ...LINK_KINDS,
   ...DATABASE_KINDS,
   ...VOLUME_KINDS,
+  ...HOME_KINDS,
 };
 
 export type ProblemId = keyof typeof DECLARED;

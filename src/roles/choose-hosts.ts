@@ -2,6 +2,7 @@ import type { PeerId } from '../ids.ts';
 import type { Seat } from '../ledger/volumes/roles-types.ts';
 import { isRunning, type Turn } from './roles-state.ts';
 import { AVOID_MS, FAR_FOLLOWER_MS, NEW_FOLLOWER_MS } from './timing.ts';
+import { dueHome } from './due-home.ts';
 
 /** Where the follower should be. A failing one stays until another host can replace it. */
 export function chooseFollower(turn: Turn): PeerId | null {
@@ -11,7 +12,7 @@ export function chooseFollower(turn: Turn): PeerId | null {
   const isWelcome = (peer: PeerId): boolean =>
     peer !== follower?.peer && (state.avoided.get(peer) ?? 0) <= world.now;
   const preferred = world.preferred?.wish === failedWish ? undefined : world.preferred?.peer;
-  const asked = state.target ?? preferred;
+  const asked = state.target ?? dueHome(world, span, follower?.peer) ?? preferred;
   const isAskedFree =
     asked !== undefined && asked !== follower?.peer && (asked === preferred || isWelcome(asked));
   if (isAskedFree && world.hosts().includes(asked)) return asked;

@@ -5,6 +5,7 @@ import type { ReplicaFact, ServerFault } from '../reports/replica.ts';
 import type { Votes } from './ballot.ts';
 import type { Observation, Order } from './replica-types.ts';
 import type { VoterEffect, VoterEvent, VoterState, VoterTurn, VoterWorld } from './voting.ts';
+import type { HomeWorld } from './due-home.ts';
 
 /** The dyno of a seat. For another peer's seat, this may be out of date. */
 export type SeatDyno = {
@@ -17,19 +18,20 @@ export type SeatDyno = {
 };
 
 /** What this peer knows about one volume and the cluster. */
-export type RolesWorld = VoterWorld & {
-  /** The volume is held, or its type is scaled to 0. */
-  readonly isStopped: boolean;
-  readonly wantsFollower: boolean;
-  /** The host that a user named, and the op of that wish. */
-  readonly preferred: { readonly peer: PeerId; readonly wish: string } | null;
-  /** How much later an answer from a distant peer may come. */
-  readonly travelMs: (peer: PeerId) => number;
-  readonly isDraining: (peer: PeerId) => boolean;
-  /** `tight`: it still takes writes, but too few to relieve a full one. */
-  readonly diskOf: (peer: PeerId) => 'sound' | 'tight' | 'bad';
-  readonly dynoOf: (seat: Seat) => SeatDyno | null;
-};
+export type RolesWorld = VoterWorld &
+  HomeWorld & {
+    /** The volume is held, or its type is scaled to 0. */
+    readonly isStopped: boolean;
+    readonly wantsFollower: boolean;
+    /** The host that a user named, and the op of that wish. */
+    readonly preferred: { readonly peer: PeerId; readonly wish: string } | null;
+    /** How much later an answer from a distant peer may come. */
+    readonly travelMs: (peer: PeerId) => number;
+    readonly isDraining: (peer: PeerId) => boolean;
+    /** `tight`: it still takes writes, but too few to relieve a full one. */
+    readonly diskOf: (peer: PeerId) => 'sound' | 'tight' | 'bad';
+    readonly dynoOf: (seat: Seat) => SeatDyno | null;
+  };
 
 /** The server in this peer's dyno. */
 export type Server = {

@@ -309,4 +309,5 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   backup_unproven: { id, backup, why, isLasting: false },
   bucket_versioned: { backup },
   no_restic: { host, isUsed: true, hasVolume: true },
+  data_away: { app, data: 'The volume "data" of "blog"', at: 'pi', home: host, why, command },
 };

@@ -49,20 +49,8 @@ export class OutcomeStage extends Stage {
     this.sim.clock.after(LOOK_EVERY_MS, () => this.#look(peer, watches));
     if (!peer.isRunning() || isStalled) return;
     const now = peer.now().mono;
-    const {
-      fold: { view },
-      unplaced,
-      dynos,
-    } = peer.state;
-    for (const duty of peer.duties) {
-      const found = releaseOfDuty(view, duty);
-      if (found === null) continue;
-      const sight = { ...found, view, unplaced, peers: peerStatusesIn(peer.state), steadyMs: STEADY_MS };
-      const { state, effects } = stepLaunch(before.get(duty.key) ?? beginWatch(now), sight, now);
-      watches.set(duty.key, state);
-      for (const command of effects) this.ask(peer, command);
-    }
-    for (const { dyno, state } of dynos.values())
+    for (const [key, watch] of judgeLaunches(this, peer, before)) watches.set(key, watch);
+    for (const { dyno, state } of peer.state.dynos.values())
       if (state.tag === 'up' && now - state.at >= this.crashAfterMs) peer.runtime.crash(dyno);
     this.#mustStayLive(peer);
   }
@@ -72,4 +60,27 @@ export class OutcomeStage extends Stage {
     if (this.#outcome(peer) === 'live') this.#live.add(key);
     else expect(this.#live.has(key), `${key} is no longer live`).toBe(false);
   }
+}
+
+/** Performs the peer's duties to watch releases. Returns the watches for the next call. */
+export function judgeLaunches(
+  stage: Stage,
+  peer: SimPeer,
+  before: ReadonlyMap<string, LaunchWatch>,
+): ReadonlyMap<string, LaunchWatch> {
+  const watches = new Map<string, LaunchWatch>();
+  const now = peer.now().mono;
+  const {
+    fold: { view },
+    unplaced,
+  } = peer.state;
+  for (const duty of peer.duties) {
+    const found = releaseOfDuty(view, duty);
+    if (found === null) continue;
+    const sight = { ...found, view, unplaced, peers: peerStatusesIn(peer.state), steadyMs: STEADY_MS };
+    const { state, effects } = stepLaunch(before.get(duty.key) ?? beginWatch(now), sight, now);
+    watches.set(duty.key, state);
+    for (const command of effects) stage.ask(peer, command);
+  }
+  return watches;
 }

@@ -16,6 +16,7 @@ import { whyNotOn } from '../../../src/databases/follower-hosts.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import type { ServerStatus } from '../../../src/api/servers/status-types.ts';
 import { extraServerOf } from '../../../src/databases/redis/extra-servers.ts';
+import { choiceRecord } from '../../../src/volumes/plan-returns.ts';
 
 export const followerRoutes = [
   route(followerEndpoints.status, (request) => ok(mustServer(request).status)),
@@ -104,6 +105,9 @@ async function switchPrimary(
     mustSuit(request, mustServer(request), to);
     await api.replicas.switchTo(ref, to);
   }
+  // Going on without a lost primary does not say where the server belongs.
+  const record = first.tag === 'force' ? null : choiceRecord(mustServer(request), to);
+  if (record !== null) await request.command(record);
   return ok(mustServer(request).status);
 }
 

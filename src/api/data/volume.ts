@@ -10,6 +10,7 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { liveCopyOf } from '../survival/live-copy.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { LiveCopyResource } from '../survival/live-copy-types.ts';
+import { homeOf } from '../../ledger/volumes/home-of.ts';
 
 /** Dynos that mount the volume run only while it is `ready`. */
 export type VolumeState = 'ready' | 'moving' | 'backing-up' | 'restoring' | 'arriving' | 'lost';
@@ -21,6 +22,8 @@ export type VolumeResource = {
   readonly state: VolumeState;
   /** The peer that stores the files. */
   readonly peer: { readonly id: string; readonly name: string };
+  /** The peer to which it returns after a failover or a drain. Older agents leave it out. */
+  readonly home?: VolumeResource['peer'];
   /** The peer with the second copy of a database server's data, if any. */
   readonly follower?: VolumeResource['peer'];
   /** Present if a user asked for one. */
@@ -68,6 +71,7 @@ export function volumeResource(
     app: appRef(app),
     state: lostWith(view, volume) === null ? held : 'lost',
     peer: peerRef(view, place.peer),
+    home: peerRef(view, homeOf(view, volume)),
     ...(volume.roles?.follower && { follower: peerRef(view, volume.roles.follower.peer) }),
     ...(copy && { live_copy: copy }),
     ...(volume.isSilenced && { warn: false }),

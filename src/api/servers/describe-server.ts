@@ -27,6 +27,7 @@ export function describeServer(
   };
   return {
     Status: status.accepts_writes ? 'accepts writes' : `down. ${status.why_down}`,
+    Home: status.home?.name,
     Primary: describeCopy(primary, STATES[primary.state]),
     Follower: follower === null ? 'none' : describeFollower(follower, size),
     'Former follower': former && `${former.peer.name} (kept until the new one is complete)`,

@@ -13,6 +13,7 @@ import type { CopyStatus, ServerStatus } from './status-types.ts';
 import { takesOrders, isMarkedExtra } from '../../databases/servers.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
+import { homeOf } from '../../ledger/volumes/home-of.ts';
 
 export type Server = { readonly engine: Engine; readonly app: App; readonly volume: Volume };
 
@@ -57,6 +58,7 @@ export function serverStatus(view: View, peers: readonly PeerStatus[], server: S
     needs_update: !takesOrders(currentSlug(app)),
     epoch: roles?.epoch ?? null,
     cause: roles?.cause ?? null,
+    home: peerRef(view, homeOf(view, volume)),
     ...hosts,
     ...(roles?.former && { former: hostAt(view, peers, roles.former.peer) }),
     ...(isOpen ? survival(hosts, obstacle) : unprotected('The server is down')),

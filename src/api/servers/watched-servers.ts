@@ -8,6 +8,7 @@ import { SERVER_KINDS, SERVER_TYPE, serverVolume, REDIS_KIND } from '../../datab
 import { PlatformError } from '../../errors.ts';
 import type { AppId } from '../../ids.ts';
 import { addonsOn, extraServers } from '../../databases/redis/extra-servers.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
 
 export type WatchedServer = Server & UsedServer;
 
@@ -53,4 +54,10 @@ function usersOf(view: View, provider: string, server: AppId): UsedServer['users
   return liveApps(view).filter(({ attachments }) =>
     attachments.values().some(({ addon }) => addons.has(addon)),
   );
+}
+
+/** The apps that have a database on the server. */
+export function clientsOf(view: View, servers: readonly WatchedServer[], server: AppId): readonly App[] {
+  const users = servers.find(({ app }) => app.id === server)?.users ?? [];
+  return users.flatMap(({ id }) => view.apps.get(id as AppId) ?? []);
 }

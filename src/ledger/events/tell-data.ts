@@ -39,6 +39,8 @@ export const DATA_TELLERS = {
       : change`${turned(wish.isOn)} the live copy of ${{ volume }}${wish.isOn && wish.failover === 'auto' ? ', with automatic failover' : ''}`,
   'volume.silence': ({ volume, isSilenced }) =>
     change`${turned(!isSilenced)} the warning that ${{ volume }} has no copy`,
+  'volume.home': ({ volume, home }) =>
+    home.cause === 'chosen' ? change`Made ${{ host: home.peer }} the home of ${{ volume }}` : null,
   'volume.ready': null,
   'volume.roles': null,
   'volume.mirror-roles': null,

@@ -13,6 +13,7 @@ import { shareKey, sharesFrom } from './shares.ts';
 import type { Volume } from './volume-types.ts';
 import { mustAllowHold } from './hold-rules.ts';
 import { writerOf } from './holders.ts';
+import type { Home } from './home-types.ts';
 
 const NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,29}$/;
 const VOLUMES_MAX = 50;
@@ -121,7 +122,19 @@ export function recoverVolume(
   mustMember(fold, to.peer, `Cannot recover volume "${volume.name}"`);
   return [
     moveDraft(app, id, state, { to, from: volume.place, cause: 'recovery', ...(recovery && { recovery }) }),
+    ...(volume.home ? [homeDraft(app, id, state, { peer: to.peer, cause: 'chosen' })] : []),
   ];
+}
+
+export function recordHome(
+  fold: Fold,
+  { app, volume: id, home, after }: CommandOf<'volume.home'>,
+): readonly OpDraft[] {
+  const { state, volume } = mustVolume(fold, app, id);
+  if (after !== undefined && after !== (volume.home?.by ?? null)) return [];
+  if (home.cause === 'chosen' && volume.home?.cause === 'chosen' && volume.home.peer === home.peer) return [];
+  mustMember(fold, home.peer, `Cannot change the home of volume "${volume.name}"`);
+  return [homeDraft(app, id, state, home)];
 }
 
 export function recordProgress(
@@ -201,6 +214,13 @@ export function destroyVolume(
 /** The parents for an op about the volume's location: its creation and its latest moves. */
 export function pastOf({ created, moved, echoes }: VolumeState): readonly OpId[] {
   return [...headsOf(created), ...headsOf(moved), ...headsOf(echoes)];
+}
+
+function homeDraft(app: AppId, volume: VolumeId, state: VolumeState, home: Home): OpDraft {
+  return {
+    parents: [...pastOf(state), ...headsOf(state.home)],
+    body: { kind: 'volume.home', app, volume, home },
+  };
 }
 
 function holdDraft(app: AppId, volume: VolumeId, state: VolumeState, why: Volume['hold']): OpDraft {

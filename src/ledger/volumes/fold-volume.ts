@@ -12,6 +12,7 @@ import { gapsAfterRoles, gapsAfterWish, hasOpenGap, NO_GAPS, type LeaseGaps } fr
 import type { MirrorWish } from './mirror-types.ts';
 import { isSameSealed } from '../same-sealed.ts';
 import type { Sealed } from '../values.ts';
+import type { Home } from './home-types.ts';
 
 export type VolumeMove = Pick<OpBodyOf<'volume.move'>, 'to' | 'from' | 'recovery' | 'handover'>;
 
@@ -39,6 +40,7 @@ export type VolumeState = {
   readonly leaseGaps: LeaseGaps;
   /** Copies whose mirror took over without them. They may have later writes. */
   readonly left?: readonly string[];
+  readonly home?: Register<Home>;
   readonly silence: Register<boolean>;
   /** The moves that are only for older agents. */
   readonly echoes: Register<null>;
@@ -127,6 +129,8 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
       };
     case 'volume.silence':
       return { ...state, silence: writtenBy(op, state.silence, body.isSilenced) };
+    case 'volume.home':
+      return { ...state, home: writtenBy(op, state.home, body.home) };
     case 'volume.destroy':
       return { ...state, destroyed: true };
     default:
@@ -149,6 +153,7 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       state.mirror.find(({ value }) => value.inherits === undefined) ??
       state.mirror.find(({ value }) => value.inherits === 'failover') ??
       state.mirror[0];
+    const home = state.home?.find(({ value }) => value.cause === 'chosen') ?? state.home?.[0];
     const base = moved?.id ?? 'created';
     const roles = newestRoles(state.mirrorRoles, base);
     if (state.destroyed || created === undefined) continue;
@@ -183,6 +188,7 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       }),
       ...(moved?.value.handover && { handover: { ...moved.value.handover, at: moved.hlc.ms } }),
       ...(state.silence[0]?.value === true && { isSilenced: true }),
+      ...(home && { home: { ...home.value, by: home.id } }),
       ...(state.left && { overruled: state.left }),
       ...rolesView(state.roles, base, moved?.value.from),
     });

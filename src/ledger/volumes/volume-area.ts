@@ -8,6 +8,7 @@ import {
   mountVolume,
   moveVolume,
   readyVolume,
+  recordHome,
   recordProgress,
   recoverVolume,
   returnVolume,
@@ -41,6 +42,7 @@ export const volumeArea: Area<VolumeBody, VolumeCommand> = {
     'volume.mirror': foldVolume,
     'volume.mirror-roles': foldVolume,
     'volume.silence': foldVolume,
+    'volume.home': foldVolume,
     'volume.destroy': foldVolume,
   },
   commands: {
@@ -62,6 +64,7 @@ export const volumeArea: Area<VolumeBody, VolumeCommand> = {
     'volume.endRoles': { home: anywhere, decide: endRoles },
     'volume.mirror-roles': { home: anywhere, decide: publishMirrorRoles },
     'volume.handOver': { home: anywhere, decide: handOver },
+    'volume.home': { home: anywhere, decide: recordHome },
     // Each backup has a unique id, so backups cannot conflict.
     'volume.backup': { home: anywhere, decide: backupVolume },
     'volume.destroy': { home: atApp, decide: destroyVolume },

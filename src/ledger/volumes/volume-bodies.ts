@@ -104,5 +104,14 @@ export const volumeBodies: BodySchemas<VolumeBody> = {
   }),
   'volume.mirror-roles': z.object({ app, volume, base: text(100), roles: rolesShape }),
   'volume.silence': z.object({ app, volume, isSilenced: z.boolean() }),
+  'volume.home': z.object({
+    app,
+    volume,
+    home: z.object({
+      peer,
+      cause: z.enum(['chosen', 'found', 'failed', 'returned']),
+      failures: z.object({ count, at: count, stay: text(100) }).exactOptional(),
+    }),
+  }),
   'volume.destroy': z.object({ app, volume }),
 };

@@ -4,6 +4,7 @@ import type { Recovery, RecoveryPlan, RecoveryProgress } from './recovery-types.
 import type { Replication, Roles } from './roles-types.ts';
 import type { Handover, Mirror, MirrorBody, MirrorCommand } from './mirror-types.ts';
 import type { Sealed } from '../values.ts';
+import type { Home } from './home-types.ts';
 
 /** The location of a volume's files. Every copy of them gets a unique name. */
 export type VolumePlace = { readonly peer: PeerId; readonly copy: string };
@@ -103,6 +104,7 @@ export type VolumeBody =
       readonly base: string;
       readonly roles: Roles;
     }
+  | { readonly kind: 'volume.home'; readonly app: AppId; readonly volume: VolumeId; readonly home: Home }
   | { readonly kind: 'volume.destroy'; readonly app: AppId; readonly volume: VolumeId };
 
 export type VolumeCommand =
@@ -207,6 +209,14 @@ export type VolumeCommand =
       readonly volume: VolumeId;
       readonly secret: Sealed;
     }
+  /** An agent sets `after` to the record that it has seen, and writes nothing if there is a newer one. */
+  | {
+      readonly type: 'volume.home';
+      readonly app: AppId;
+      readonly volume: VolumeId;
+      readonly home: Home;
+      readonly after?: OpId | null;
+    }
   | { readonly type: 'volume.endRoles'; readonly app: AppId; readonly volume: VolumeId; readonly by: PeerId }
   | { readonly type: 'volume.destroy'; readonly app: AppId; readonly volume: VolumeId };
 
@@ -239,6 +249,8 @@ export type Volume = {
   /** Copies that may hold acknowledged writes which the primary lacks. */
   readonly overruled?: readonly string[];
   readonly mirror?: Mirror;
+  /** The latest record. For the host, see `homeOf`. */
+  readonly home?: Home & { readonly by: OpId };
   /** Present if the latest move went to a mirror. `at` is its time in wall ms. */
   readonly handover?: Handover & { readonly at: number };
   /** A user accepts that it has no copy on another host. */

@@ -1,5 +1,6 @@
 import type { PeerId } from '../../ids.ts';
 import type { MirrorTurn } from './mirror-state.ts';
+import { dueHome } from '../due-home.ts';
 
 /** Long enough for a slow reboot, since a new mirror copies all files. */
 const NEW_HOLDER_MS = 10 * 60_000;
@@ -13,6 +14,8 @@ export function chooseHolder({ state, world, span }: MirrorTurn): PeerId | null 
   const hosts = world.hosts();
   const named = world.wish.peer;
   if (named !== null && hosts.includes(named)) return named;
+  const home = dueHome(world, span, holder);
+  if (home !== undefined && hosts.includes(home)) return home;
   const known = holder ?? world.previous();
   if (known === null || world.verdictOf(known) === 'removed') return hosts[0] ?? null;
   const former = world.previous();

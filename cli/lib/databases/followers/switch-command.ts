@@ -20,7 +20,7 @@ export function switchCommand(engine: Engine): Command {
       ...APP_SERVER_FLAGS,
     },
     details:
-      'While the server is up, primary and follower swap roles, and nothing is lost. While it is down, the remaining copy becomes the primary: the command first says what may be lost, and asks you to confirm. Add-ons keep their URLs. Requires an admin.',
+      'While the server is up, primary and follower swap roles, and nothing is lost. The chosen host becomes the home to which the primary returns, even if it already has the primary. While the server is down, the remaining copy becomes the primary: the command first says what may be lost, and asks you to confirm. Add-ons keep their URLs. Requires an admin.',
     examples: [`kith ${topic}:switch`, `kith ${topic}:switch --peer attic --confirm ${provider}`],
     async run({ api, screen, flags, world }) {
       const asked = flags.peer === undefined ? null : await api.get(peerPath(flags.peer));
