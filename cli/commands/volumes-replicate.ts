@@ -18,7 +18,7 @@ export default defineCommand({
     'no-wait': { kind: 'boolean', summary: 'return before the first copy or the verification is complete' },
   },
   details:
-    'Copies the volume to another host while the app runs, and then sends its changes every few seconds. Applies to all volumes that are mounted together with it. Settings that you do not name stay as they are. With `--failover auto`, the copy takes over when the host dies; the dynos restart once, and then run only while their host reaches a majority of the hosts. A live copy is not a backup: it also copies deletions.',
+    'Copies the volume to another host while the app runs, and then sends its changes every few seconds. Applies to all volumes that are mounted together with it. Settings that you do not name stay as they are. With `--failover auto`, the copy takes over once the host has been silent for 30 seconds, and the dynos stop if their host is cut off for 25. `kith protection:reset` returns to the policy, which waits five minutes by default. A live copy is not a backup: it also copies deletions.',
   examples: [
     'kith volumes:replicate data -a notes',
     'kith volumes:replicate data --peer attic --failover auto -a notes',
@@ -46,10 +46,8 @@ export default defineCommand({
       screen.note(
         `This also applies to ${name} of ${screen.app(owner.name)}, because the volumes are mounted together`,
       );
-    if (copy?.failover === 'auto' && before?.failover !== 'auto')
-      screen.note(
-        `The dynos that mount ${named.name} restart once. They then run only while their host reaches a majority of the hosts`,
-      );
+    if (failover === 'auto')
+      screen.note(`The dynos that mount ${named.name} stop if their host is cut off for 25 seconds`);
 
     const hasNoHost = copy?.state === 'waiting' && copy.problem !== null;
     // Scripts rely on a first request: when it returns, the copy has all earlier writes.

@@ -1,4 +1,4 @@
-/* Automatic failover makes an app depend on a majority. The policy imposes that only where a takeover would work. */
+/* Automatic failover makes an app depend on other hosts. The policy imposes that only where a takeover would work. */
 import { FAILOVER_HOSTS_MIN, hostCount } from '../api/survival/live-copy.ts';
 import type { PeerId } from '../ids.ts';
 import type { Privilege } from '../ledger/containers/privileges.ts';
@@ -60,7 +60,7 @@ export function whyNotBegin(sight: Sight, owned: OwnedVolume, holder: PeerId): s
   return whyNotRunOn(view, peers, owned, holder);
 }
 
-/** Ignores what comes and goes, such as load and mounts, because each change of the mode restarts the app. */
+/** Ignores what comes and goes, such as load and mounts, so that the copy does not move back and forth. */
 export function canNeverRun(sight: Sight, owned: OwnedVolume, holder: PeerId): boolean {
   const host = liveHost(sight, holder);
   if (host === null || host.runtimeDown !== undefined) return false;

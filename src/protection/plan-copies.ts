@@ -1,6 +1,7 @@
 import { peerRef } from '../api/peer-names.ts';
 import { hostCount } from '../api/survival/live-copy.ts';
 import type { PeerId } from '../ids.ts';
+import { FORMAT_WITH_PLEDGES } from '../ledger/format.ts';
 import { copyChoice, failoverChoice } from '../ledger/protection/opt-outs.ts';
 import { policyOf } from '../ledger/protection/policy.ts';
 import { failsOver, mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
@@ -129,9 +130,14 @@ function* planCopy(
   const isDue = (whyManual === null) !== failsOver(volume);
   // Roles that are still in sync from before would let an older agent take over from dynos that have dropped their leases.
   const isLeavingSync = !failsOver(volume) && volume.mirror?.roles?.isInSync === true;
-  const switches = isDue && !isLeavingSync && mayRestart(sight, owned);
+  const restarts = (liveHost(sight, writerOf(volume))?.format ?? 1) < FORMAT_WITH_PLEDGES;
+  const switches = isDue && !isLeavingSync && (!restarts || mayRestart(sight, owned));
   if (isDue && !switches)
-    yield { tag: 'wait', subject, text: 'changes its failover once its dynos have settled' };
+    yield {
+      tag: 'wait',
+      subject,
+      text: `changes its failover once its ${isLeavingSync ? 'hosts have agreed' : 'dynos have settled'}`,
+    };
   const isAuto = switches !== failsOver(volume);
   const isOwn = copyChoice(volume) === 'own';
   // A named host would keep the copy however long it is off, so the name stays only until the copy has begun there.
@@ -143,7 +149,11 @@ function* planCopy(
   if (hasCopy(owned) && !switches && peer === before) return;
   const texts = [
     ...(isOwn || peer === null ? [] : [`gets a live copy on ${peerRef(view, peer).name}`]),
-    ...(switches ? [`${isAuto ? 'gets' : 'loses'} automatic failover, which restarts its dynos once`] : []),
+    ...(switches
+      ? [
+          `${isAuto ? 'gets' : 'loses'} automatic failover${restarts ? ', which restarts its dynos once' : ''}`,
+        ]
+      : []),
   ];
   yield change(
     owned,

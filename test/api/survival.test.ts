@@ -42,6 +42,8 @@ type Scene = {
   readonly volume?: object;
   readonly app?: object;
   readonly view?: object;
+  /** Changes the roles, and gives all hosts agents whose voters grant the lease. */
+  readonly pledged?: object;
 };
 
 const NOW = 10 * 3_600_000;
@@ -50,6 +52,8 @@ const [ASH, BIRCH] = [
   { peer: 'birch', copy: 'b' },
 ];
 const AUTO = { failover: 'auto' } as const;
+const PATIENT = { ...AUTO, pledged: { waitMs: 300_000 } };
+const OUT_OF_SYNC = { ...AUTO, pledged: { waitMs: 300_000, isInSync: false } };
 const MANUAL = { failover: 'manual' } as const;
 const SERVER = { config: new Map([['KITH_PROVIDER', {}]]) };
 const PINNED = { pins: new Map([['web', { peer: 'ash' }]]) };
@@ -57,8 +61,17 @@ const [ledger] = clusterWithApp(1) as [TestPeer];
 ledger.run(deploy('one'));
 
 function build(scene: Scene): { view: View; peers: PeerStatus[]; app: App; volume: Volume } {
-  const { hosts = 3, off = [], failover, age = 10, problem, backupOn, format = 9 } = scene;
-  const roles = { primary: ASH, follower: BIRCH, isInSync: true, witness: 'pi' };
+  const {
+    hosts = 3,
+    off = [],
+    failover,
+    age = 10,
+    problem,
+    backupOn,
+    pledged,
+    format = pledged ? 17 : 9,
+  } = scene;
+  const roles = { primary: ASH, follower: BIRCH, isInSync: true, witness: 'pi', ...pledged };
   const mirror = failover && { isOn: true, peer: 'birch', failover, roles };
   const ready = { createdAt: 0, ready: true, hold: null, from: null, mount: { type: 'web' } };
   const volume = { id: 'v', name: 'data', place: ASH, mirror, ...ready, ...scene.volume } as Volume;
@@ -81,7 +94,7 @@ function build(scene: Scene): { view: View; peers: PeerStatus[]; app: App; volum
   const peers = names.map((peer, at) => ({
     peer,
     verdict: off.includes(peer) ? 'down' : 'alive',
-    facts: peerFacts(peer, { format: 9, ...facts[at] } as never),
+    facts: peerFacts(peer, { format: pledged ? 17 : 9, ...facts[at] } as never),
   })) as PeerStatus[];
   const members = new Map(
     names.map((name) => [name, { peer: name, name, state: 'member', since: { ms: 0 } }]),
@@ -133,6 +146,14 @@ test.each<[string, Scene, RegExp, string]>([
   ['a stale copy', { ...AUTO, age: 300 }, /Stops .*5m old$/, 'live_copy_stale'],
   ['a failing copy', { ...MANUAL, problem: 'No room' }, /10s old/, 'live_copy_failing'],
   ['failover', AUTO, /^ash Comes back .*fails over$/, ''],
+  ['patient failover', PATIENT, /^ash Comes back by itself after 5m: blog.*fails over$/, ''],
+  [
+    'a witness that was just lost',
+    { ...PATIENT, off: ['pi'] },
+    /birch Stops \(no host left/,
+    'live_copy_no_failover',
+  ],
+  ['no need for a lease', { ...OUT_OF_SYNC, off: ['pi'] }, /^ash Stops .*10s old$/, 'live_copy_no_failover'],
   ['failover and a pin', { ...AUTO, app: PINNED }, /Stops \(pinned/, 'live_copy_no_failover'],
   ['no witness', { ...AUTO, off: ['pi'] }, /birch Stops \(no majority/, 'live_copy_no_failover'],
   [
@@ -346,7 +367,12 @@ const STATELESS = { app: { volumes: new Map() } };
 test.each<[Parameters<typeof withoutUplink>, string]>([
   [['nobody', AUTO], ''],
   [['ash', {}], 'Elsewhere, stops (volume across the uplink)'],
-  [['ash', AUTO], 'There, stops (no majority left); Elsewhere, comes back by itself'],
+  [['ash', AUTO], 'There, stops (no majority left); Elsewhere, comes back by itself after 30s'],
+  [
+    ['ash', PATIENT],
+    "There, stops (volume's live copy and witness across the uplink); Elsewhere, comes back by itself after 5m",
+  ],
+  [['ash', OUT_OF_SYNC], 'Elsewhere, stops (volume across the uplink)'],
   [['birch', AUTO], 'There, stops (volume across the uplink)'],
   [['pi', { app: PINNED }], 'There, stops (pinned to a host across the uplink)'],
   [['pi', STATELESS], 'There, comes back by itself'],

@@ -143,7 +143,10 @@ test('does not wait for a dyno that has crashed, or that may wait for its lease'
       type: 'protection.set',
       policy: { ...DEFAULT_POLICY, hasFailover: phase === 'crashed' },
     });
-    scene.facts[0] = { dynos: [dynoFact(wantedSlot('blog/web.1'), { app, phase, since: scene.now })] };
+    scene.facts[0] = {
+      format: 16,
+      dynos: [dynoFact(wantedSlot('blog/web.1'), { app, phase, since: scene.now })],
+    };
     return scene.settle().volume().mirror?.failover;
   });
   expect(modes).toEqual(['auto', 'manual']);

@@ -106,7 +106,21 @@ test('moves the copies of an app to a host that can run it, and ends failover fo
   expectBoth(2, false);
 });
 
-test('restarts no dyno that is starting or has just come up', () => {
+test('begins failover while a dyno starts, because that restarts nothing', () => {
+  const scene = new Scene(3);
+  scene.facts[0] = {
+    dynos: [dynoFact(wantedSlot('blog/web.1'), { app, phase: 'starting', since: scene.now })],
+  };
+  expect(
+    scene
+      .plan()
+      .map(({ text }) => text)
+      .join(),
+  ).not.toContain('restarts');
+  expect(scene.settle().volume().mirror?.failover).toBe('auto');
+});
+
+test('makes an older agent restart no dyno that is starting or has just come up', () => {
   const scene = new Scene(3);
   const modes = (
     [
@@ -115,7 +129,10 @@ test('restarts no dyno that is starting or has just come up', () => {
       ['up', 60_000],
     ] as const
   ).map(([phase, ms]) => {
-    scene.facts[0] = { dynos: [dynoFact(wantedSlot('blog/web.1'), { app, phase, since: scene.now - ms })] };
+    scene.facts[0] = {
+      format: 16,
+      dynos: [dynoFact(wantedSlot('blog/web.1'), { app, phase, since: scene.now - ms })],
+    };
     return scene.settle().volume().mirror?.failover;
   });
   expect(modes).toEqual(['manual', 'manual', 'auto']);

@@ -36,7 +36,7 @@ export async function protectApps(
   if (liveCopies === 'required') await replicateVolumes(context, apps);
   else if (policy === null && liveCopies === 'if-possible' && !isLegacy)
     await replicateIfPossible(context, apps);
-  // The end of automatic failover restarts the dynos.
+  // On an older agent, the end of automatic failover restarts the dynos.
   else if (policy !== null && liveCopies === 'none') for (const app of apps) await waitForApp(context, app);
 }
 

@@ -17,7 +17,7 @@ type Wish = {
 
 /** The agent retries failed rounds, so a short fault does not end the wait. */
 const FAULT_MS_MAX = 30_000;
-/** A first lease can take 30 s, and the dynos then restart. */
+/** The hosts confirm within seconds, but older agents can take 30 s for a first lease. */
 const CONFIRM_MS_MAX = 60_000;
 /** The report of a copy's age may itself be this old. */
 const REPORT_MS = 2_000;

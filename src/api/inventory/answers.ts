@@ -8,6 +8,7 @@ import { formatDuration } from '../../text/duration.ts';
 import { peerRef } from '../peer-names.ts';
 import { wouldFailOver, type Scene } from '../survival/app-losses.ts';
 import { COPY_NOUNS } from '../survival/describe-loss.ts';
+import { failoverWaitMs } from '../survival/live-copy.ts';
 import { flawOf, FLAWS, isBroken } from './copy-flaws.ts';
 import { BEST_FIRST } from './describe-data.ts';
 import type { HeldCopy, Holding } from './holdings.ts';
@@ -35,7 +36,9 @@ export function afterDeadHost(survey: Survey, holding: Holding): SurvivalAnswer 
       return location.type === 'directory' ? ['unknown', 'which helps only if that is another disk'] : null;
     if (!survey.running.some((each) => each.peer === writer)) return ['partly', `and ${host} is down now`];
     if (kind !== 'live' && kind !== 'follower') return ['partly', 'which you would have to restore'];
-    const how = wouldFailOver(survey, store) ? 'by itself' : 'at your command';
+    const wait =
+      kind === 'live' ? ` after ${formatDuration(failoverWaitMs(survey.view, survey.peers, store))}` : '';
+    const how = wouldFailOver(survey, store) ? `by itself${wait}` : 'at your command';
     const loss = holding.type === 'postgresql' ? '' : ', may lack the last writes';
     return ['yes', `takes over ${how}${loss}`];
   });

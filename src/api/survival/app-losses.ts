@@ -9,7 +9,11 @@ import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { misfitFor } from '../../mirrors/mirror-hosts.ts';
 import { dynosByApp } from '../../reports/dynos-by-app.ts';
 import type { WatchedServer } from '../servers/watched-servers.ts';
-import { liveCopyOf } from './live-copy.ts';
+import { failoverWaitMs, liveCopyOf } from './live-copy.ts';
+import type { AppLoss } from './loss-types.ts';
+import { appRef } from '../app.ts';
+import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
+import { haveUpgraded } from '../../upgraded.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { slugFor } from '../../ledger/releases/type-images.ts';
 import { bundledScripts } from '../../databases/setup/bundled-scripts.ts';
@@ -53,22 +57,64 @@ export function wouldFailOver({ view, peers, servers }: Scene, owned: OwnedVolum
     : server.status.survives === 'automatic';
 }
 
+export function appLossOf(
+  { view, peers }: Scene,
+  app: App,
+  whyStops: string | null,
+  isLost: (host: PeerId) => boolean,
+): AppLoss {
+  const waits = wantedTypes(app)
+    .flatMap((type) => volumesOf(view, app, type))
+    .filter(({ volume }) => whyStops === null && failsOver(volume) && isLost(writerOf(volume)))
+    .map((owned) => failoverWaitMs(view, peers, owned) / 1_000);
+  return {
+    app: appRef(app),
+    why_stops: whyStops,
+    ...(waits.length > 0 && { wait_seconds: Math.max(...waits) }),
+  };
+}
+
+export function volumesOf(view: View, app: App, type: ProcessType): readonly OwnedVolume[] {
+  return mountedBy(view, app, type).flatMap(({ owner, volume }) =>
+    owner && volume ? { app: owner, volume } : [],
+  );
+}
+
+/** The majority grants a volume's lease only while the cluster has an older agent. */
+export function needsMajority({ view, peers }: Scene, app: App, type: ProcessType): boolean {
+  if (isSingleton(app, type)) return true;
+  return volumesOf(view, app, type).some(({ volume }) => {
+    if (!failsOver(volume)) return false;
+    const roles = volume.mirror?.roles;
+    return roles?.isInSync === true ? roles.waitMs === undefined : !haveUpgraded(peers, FORMAT_WITH_PLEDGES);
+  });
+}
+
+/** The volume's writer must reach one of these hosts. Empty if it needs neither. */
+export function renewersOf({ volume }: OwnedVolume): readonly PeerId[] {
+  const roles = volume.mirror?.roles;
+  if (!failsOver(volume) || roles?.isInSync !== true || roles.waitMs === undefined) return [];
+  return [roles.follower?.peer, roles.witness].filter((peer) => peer != null);
+}
+
 function* needsOf(scene: Scene, app: App, type: ProcessType): Generator<Need> {
   const { view, running, hosts } = scene;
   const everyHost = (why: string): readonly Need[] => running.map(({ peer }) => [peer, why]);
   if (running.length === 1) yield* everyHost('no other host');
   const pin = app.pins.get(type);
   if (pin !== undefined) yield [pin.peer, 'pinned to this host'];
-  const volumes = mountedBy(view, app, type).flatMap(({ owner, volume }) =>
-    owner && volume ? { app: owner, volume } : [],
-  );
+  const volumes = volumesOf(view, app, type);
   for (const owned of volumes)
     yield [
       writerOf(owned.volume),
       wouldFailOver(scene, owned) ? null : whyVolumeStops(scene, app, type, writerOf(owned.volume)),
     ];
-  const needsLease = isSingleton(app, type) || volumes.some(({ volume }) => failsOver(volume));
-  if (needsLease && running.length - 1 <= hosts / 2) yield* everyHost('no majority left');
+  for (const owned of volumes) {
+    const [last, second] = renewersOf(owned).filter((id) => running.some(({ peer }) => peer === id));
+    if (last !== undefined && second === undefined) yield [last, "no host left to renew its volume's lease"];
+  }
+  if (needsMajority(scene, app, type) && running.length - 1 <= hosts / 2)
+    yield* everyHost('no majority left');
   if (pin === undefined && volumes.length === 0) yield* dynoNeeds(scene, app, type);
 }
 

@@ -1,5 +1,5 @@
 import { formatDuration } from '../../text/duration.ts';
-import type { CopyElsewhere, DataLoss, HostLoss, UplinkLoss } from './loss-types.ts';
+import type { AppLoss, CopyElsewhere, DataLoss, HostLoss, UplinkLoss } from './loss-types.ts';
 
 /** `good` mends itself, `warning` needs a person, and `error` is lost for good. */
 export type LossLine = {
@@ -18,11 +18,10 @@ export const COPY_NOUNS = {
 
 /** What `doctor` and the dashboard say about one host. */
 export function describeLoss({ apps, data }: Pick<HostLoss, 'apps' | 'data'>): readonly LossLine[] {
-  const groups = [...new Set(apps.map(({ why_stops: why }) => why))].map((why): LossLine => {
-    const text = listNames(apps.filter((each) => each.why_stops === why).map(({ app }) => app.name));
-    return why === null
-      ? { tone: 'good', subject: 'Comes back by itself', text }
-      : { tone: 'warning', subject: `Stops (${why})`, text };
+  const groups = [...new Set(apps.map(outcomeOf))].map((subject): LossLine => {
+    const group = apps.filter((each) => outcomeOf(each) === subject);
+    const text = listNames(group.map(({ app }) => app.name));
+    return { tone: group[0]?.why_stops === null ? 'good' : 'warning', subject, text };
   });
   return [...groups, ...data.map(describeData)];
 }
@@ -55,6 +54,11 @@ export function describeData(loss: DataLoss): LossLine {
 export function listNames(names: readonly string[]): string {
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
   return names.toSorted().slice(0, NAMES_MAX).join(', ') + more;
+}
+
+function outcomeOf({ why_stops: why, wait_seconds: wait }: AppLoss): string {
+  if (why !== null) return `Stops (${why})`;
+  return `Comes back by itself${wait === undefined ? '' : ` after ${formatDuration(wait * 1_000)}`}`;
 }
 
 function describeCopy({ kind, location, age_seconds: age, reachable }: CopyElsewhere): string {

@@ -11,7 +11,7 @@ import { peerRef } from '../peer-names.ts';
 import { ENGINE_NAMES } from '../servers/engines.ts';
 import type { WatchedServer } from '../servers/watched-servers.ts';
 import { ownedVolumes } from '../data/volume.ts';
-import { appLosses, wouldFailOver, type Scene } from './app-losses.ts';
+import { appLosses, appLossOf, wouldFailOver, type Scene } from './app-losses.ts';
 import { hostCount } from './live-copy.ts';
 import type { CopyElsewhere, DataLoss, HostLoss } from './loss-types.ts';
 import { addonsOn } from '../../databases/redis/extra-servers.ts';
@@ -39,7 +39,7 @@ export function hostLosses(
   return running
     .map(({ peer }) => ({
       peer: peerRef(view, peer),
-      apps: (apps.get(peer) ?? []).map(({ app, why }) => ({ app: appRef(app), why_stops: why })),
+      apps: (apps.get(peer) ?? []).map(({ app, why }) => appLossOf(scene, app, why, (host) => host === peer)),
       data: (volumes.get(peer) ?? []).flatMap((owned) => dataIn(scene, owned, peer)),
     }))
     .sort((a, b) => (a.peer.name < b.peer.name ? -1 : 1));

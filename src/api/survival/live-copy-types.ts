@@ -20,7 +20,7 @@ export type LiveCopyResource = {
   readonly fails_over: boolean;
   /** Why it would not, although `failover` is `auto`. */
   readonly why_no_failover: string | null;
-  /** Present while only the other hosts' confirmation is missing, which normally takes seconds. */
+  /** Present while only the other hosts' confirmation of the failover or of a new wait is missing, which normally takes seconds. */
   readonly prepares_failover?: true;
   /** Absent until the copying has begun, and if an agent is too old. */
   readonly verification?: VerificationResource;

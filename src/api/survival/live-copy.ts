@@ -29,6 +29,9 @@ export function liveCopyOf(
   const obstacle = failsOver(volume) ? whyStays(view, peers, owned, status) : null;
   const isPreparing = failsOver(volume) && obstacle === null && !hasWitness(peers, owned);
   const why = isPreparing ? 'the other hosts have not confirmed its lease and its copy yet' : obstacle;
+  const waitMs = volume.mirror.roles?.waitMs;
+  const changesWait =
+    failsOver(volume) && why === null && waitMs !== undefined && waitMs !== wantedWaitMs(view, owned);
   return {
     state: stateOf(status),
     peer: status && peerRef(view, status.peer),
@@ -40,7 +43,7 @@ export function liveCopyOf(
     problem: status === null ? whyWaiting(view, peers, owned) : status.problem,
     fails_over: failsOver(volume) && why === null,
     why_no_failover: why,
-    ...(isPreparing && { prepares_failover: true }),
+    ...((isPreparing || changesWait) && { prepares_failover: true }),
     ...(status?.verification && { verification: verificationResource(status.verification) }),
   };
 }

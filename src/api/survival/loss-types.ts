@@ -13,6 +13,8 @@ export type AppLoss = {
   readonly app: AppRef;
   /** Why it would stay down. Null if it would come back by itself. */
   readonly why_stops: string | null;
+  /** Present if it would come back only after its volume's live copy has waited this long. */
+  readonly wait_seconds?: number;
 };
 
 /** A volume or a database that the host writes, or whose copy it has while the writer is away. */

@@ -23,7 +23,7 @@ export type WishPlan = { readonly wish: MirrorWish; readonly volumes: readonly O
 
 /**
  * The one wish for a volume and those tied to it. Turning a copy or its failover off never fails, because that is
- * how a user gets dynos running again without a majority.
+ * how a user gets dynos running again without the other hosts.
  * @throws PlatformError `conflict`
  */
 export function planWishes(

@@ -1,19 +1,25 @@
 import type { PeerId, ProcessType } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { isSingleton } from '../../ledger/apps/placement-rules.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { slugFor } from '../../ledger/releases/type-images.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
-import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
-import { mountedBy } from '../../ledger/volumes/shares.ts';
+import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { misfitFor } from '../../mirrors/mirror-hosts.ts';
 import { peersByPlace, placesOf } from '../../nearness/places.ts';
 import { dynosByApp } from '../../reports/dynos-by-app.ts';
-import { appRef, liveApps } from '../app.ts';
+import { liveApps } from '../app.ts';
 import { peerRef } from '../peer-names.ts';
-import { wantedTypes, wouldFailOver, type Scene } from './app-losses.ts';
+import {
+  appLossOf,
+  needsMajority,
+  renewersOf,
+  volumesOf,
+  wantedTypes,
+  wouldFailOver,
+  type Scene,
+} from './app-losses.ts';
 import type { AppLoss, UplinkLoss } from './loss-types.ts';
 
 /** The hosts that could still reach each other. */
@@ -53,20 +59,21 @@ function lossesOn(scene: Scene, hosts: readonly PeerStatus[]): readonly AppLoss[
     ];
     return breaks.length === 0
       ? []
-      : { app: appRef(app), why_stops: breaks.find((why) => why !== null) ?? null };
+      : appLossOf(scene, app, breaks.find((why) => why !== null) ?? null, (host) => !side.has(host));
   });
 }
 
 function typeBreaks(scene: Scene, side: Side, app: App, type: ProcessType): Breaks {
   const pin = app.pins.get(type);
   if (pin !== undefined && !side.has(pin.peer)) return ['pinned to a host across the uplink'];
-  const volumes = mountedBy(scene.view, app, type).flatMap(({ owner, volume }) =>
-    owner && volume ? { app: owner, volume } : [],
-  );
+  const volumes = volumesOf(scene.view, app, type);
   if (volumes.some((owned) => !side.has(writerOf(owned.volume)) && !movesTo(scene, side, owned)))
     return ['volume across the uplink'];
-  const needsLease = isSingleton(app, type) || volumes.some(({ volume }) => failsOver(volume));
-  if (needsLease && side.size <= scene.hosts / 2) return ['no majority left'];
+  const takesOver = volumes.some(({ volume }) => !side.has(writerOf(volume)));
+  if ((takesOver || needsMajority(scene, app, type)) && side.size <= scene.hosts / 2)
+    return ['no majority left'];
+  if (volumes.map(renewersOf).some((hosts) => hosts.length > 0 && !hosts.some((host) => side.has(host))))
+    return ["volume's live copy and witness across the uplink"];
   return dynoBreaks(side, app, type);
 }
 
