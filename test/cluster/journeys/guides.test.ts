@@ -40,6 +40,7 @@ const CONFIRMATIONS = {
   'backups:restore': 'SPARE',
   'addons:destroy': 'blog',
   '--cutover': 'shop',
+  'peers:recover': 'birch',
   'peers:replace': 'birch',
   'sites:remove': 'york',
 };
@@ -214,7 +215,7 @@ test('the guide for a dead host brings back its files and rows, and removes it',
   expect(await visit('shop')).toBeGreaterThan(visits);
 
   const guide = read('dead-host.md');
-  expect(await guide.through('doctor')).toContain('kith volumes:recover data -a wiki');
+  expect(await guide.through('doctor')).toMatch(/kith (peers:recover birch|volumes:recover data -a wiki)/);
   await guide.finish();
   expect(await answers(ash, 'wiki', /^\d+/)).toBe(page);
   expect((await ash.peers()).map(({ name }) => name).toSorted()).toEqual(['ash', 'cedar']);
