@@ -102,21 +102,39 @@ test('a drain moves both volumes of a dyno to their live copies, and loses nothi
   await ash.kith(['volumes:replicate', 'data', '--verify', '-a', APP]);
 });
 
-test('a command promotes the live copies, and the old host keeps its folders', TEST, async () => {
-  birch.kill();
-  await eventually(
-    async () => (await ash.peers()).some(({ id, state }) => id === birch.id && state !== 'alive'),
-    WITHIN,
-  );
-  await ash.kith(['volumes:recover', 'data', '-a', APP]);
-  expect(await addOn(ash)).toBe(3);
-  expect(await ash.kith(['events', '-a', APP])).toMatch(/volume data on ash took over from birch.*lacks/);
-  await birch.start();
-  await eventually(
-    async () => (await ash.tryKith(['doctor', '--json'])).stdout.split('"volume_copy_kept"').length === 3,
-    WITHIN,
-  );
-});
+test(
+  'one command promotes the live copies but no backup, and the old host keeps its folders',
+  TEST,
+  async () => {
+    const recover = ['peers:recover', 'birch', '--confirm', 'birch'];
+    await ash.kith(['apps:create', 'plain']);
+    await ash.kith(['volumes:create', 'lone', '--peer', 'birch', '-a', 'plain']);
+    await ash.kith(['volumes:backup', 'lone', '--peer', 'ash', '-a', 'plain']);
+    expect((await ash.tryKith(recover)).stderr).toContain('it is alive');
+    birch.kill();
+    await eventually(
+      async () => (await ash.peers()).some(({ id, state }) => id === birch.id && state !== 'alive'),
+      WITHIN,
+    );
+    expect((await ash.tryKith(['peers:recover', 'birch'])).stderr).toMatch(/will be missing.*really off/s);
+    await volumesAre(ash, ({ peer }) => peer.id === birch.id);
+    for (const host of [cedar, ash])
+      expect(await host.tryKith(recover)).toMatchObject({
+        status: 1,
+        stdout: expect.stringMatching(/(now uses its live copy on "ash".*){2}/s),
+        stderr: expect.stringContaining('To return to that backup, run `kith volumes:recover lone -a plain`'),
+      });
+    await ash.kith(['volumes:recover', 'lone', '-a', 'plain']);
+    expect(await ash.json(recover)).toMatchObject({ failures: [] });
+    expect(await addOn(ash)).toBe(3);
+    expect(await ash.kith(['events', '-a', APP])).toMatch(/volume data on ash took over from birch.*lacks/);
+    await birch.start();
+    await eventually(
+      async () => (await ash.tryKith(['doctor', '--json'])).stdout.split('"volume_copy_kept"').length === 3,
+      WITHIN,
+    );
+  },
+);
 
 test('the file browser restores a database that was set aside, with its journal', TEST, async () => {
   const source = await sourceAt(cedar, 'kept');

@@ -124,6 +124,7 @@ test('a release that starts to crash goes back while the office is gone', TEST, 
 });
 
 test('boxes that joined later take over dyno, database and volume without the office', TEST, async () => {
+  await first.kith(['protection:set', 'failover=fast']);
   for (const box of [second, third]) {
     await until<ServerStatus>(
       box,
@@ -133,7 +134,7 @@ test('boxes that joined later take over dyno, database and volume without the of
     await until<VolumeResource>(
       box,
       '/kith/apps/till/volumes/data',
-      ({ live_copy: copy }) => copy?.fails_over === true,
+      ({ live_copy: copy }) => copy?.fails_over === true && copy.failover_wait_seconds === 30,
     );
   }
   first.kill();

@@ -113,6 +113,10 @@ test("returns with its data after the loss of the database's host", LONG, async 
   [lost, host] = [writer, other];
   await ui.moveTo(host);
   await lost.killWithContainers();
+  await expect
+    .poll(() => host.call(`/kith/peers/${lost.id}`), PATIENT)
+    .toMatchObject({ state: expect.stringMatching(/^(down|gone)$/) });
+  await host.kith(['peers:recover', lost.name, '--confirm', lost.name]);
   await expect.poll(async () => (await volumes()).map(({ peer }) => peer.id), PATIENT).not.toContain(lost.id);
   await showsTitle();
   await showsFile();

@@ -142,6 +142,12 @@ export const FEATURES: Readonly<Record<string, (owner: Owner) => Promise<void>>>
     );
     await owner.runs('ps:scale worker=1 -a blog', 'ps:wait -a blog');
     await owner.awaits('/kith/apps/blog/volumes', [{ live_copy: { state: 'current', fails_over: true } }]);
+    for (const [pace, wait] of Object.entries({ fast: 30, patient: 300 })) {
+      await owner.runs(`protection:set failover=${pace}`);
+      await owner.awaits('/kith/apps/blog/volumes', [
+        { live_copy: { fails_over: true, failover_wait_seconds: wait } },
+      ]);
+    }
     const { id } = await owner.creates('backups:schedule volume data --peer host3 -a blog');
     const backups = (): Promise<unknown> => owner.lab.first.api('GET', '/kith/backups');
     await expect
