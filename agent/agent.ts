@@ -16,7 +16,7 @@ import { startLoop } from './boot/start-loop.ts';
 import { openUserServices } from './boot/user-services.ts';
 import type { AgentConfig } from './config/config.ts';
 import { endSpawned } from './lib/processes/side-process.ts';
-import { handOver } from './peer/hand-over.ts';
+import { handOver, sayFarewell } from './peer/hand-over.ts';
 import { isRemoved } from '../src/peer/membership-part.ts';
 import { isSiteInvite, parseSiteInvite } from '../src/sites/link/invite-token.ts';
 import { carryLinks } from './boot/carry-links.ts';
@@ -104,6 +104,7 @@ export async function openAgent(
     rejoin,
     async close(how) {
       agent.releaseRunner.close();
+      await sayFarewell(agent.localPeer, agent.loop, how === 'leave' ? 'shutdown' : 'restart');
       if (how === 'leave') await leave(agent);
       if (how === 'switch') await agent.floating.handOver();
       closing.abort();

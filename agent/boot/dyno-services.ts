@@ -6,7 +6,6 @@ import { volumesOf } from '../../src/placement/slot-volumes.ts';
 import { openVersionSurvey, type VersionSurvey } from '../databases/setup/survey-versions.ts';
 import { volumeMounts } from '../../src/volumes/mount-of.ts';
 import type { AgentJobs } from '../jobs/agent-jobs.ts';
-import { biddersOf } from '../../src/leases/volume-lease.ts';
 import { whyUnleased } from '../../src/peer/leases/guards-part.ts';
 import { OneOffLeases } from '../one-offs/one-off-leases.ts';
 import { OneOffs } from '../one-offs/one-offs.ts';
@@ -142,7 +141,7 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
     leases: new OneOffLeases({
       dispatch: (event) => loop.dispatch(event),
-      whyUnleased: (mounts) => whyUnleased(loop.state, biddersOf(mounts)),
+      whyUnleased: (mounts) => whyUnleased(loop.state, mounts),
       files: new LeaseFiles(agent.dir.leases, findMemoryDir(agent.runtime.kind === 'docker')),
     }),
     mayRemove: (fact) => mayRemove(agent, fact),

@@ -18,6 +18,9 @@ import { now } from '../peer/clock.ts';
 import type { LeaseFiles } from '../peer/lease-files.ts';
 import { decodeMessage, encodeMessage } from '../peer/wire.ts';
 import { renewLeases } from './renew-leases.ts';
+import { bidderOf } from '../../src/leases/volume-lease.ts';
+import { localWriters } from '../../src/peer/leases/guards-part.ts';
+import { leaseEndOf } from '../../src/peer/leases/volume-terms.ts';
 
 type Held = Bid & { readonly until: number };
 
@@ -46,9 +49,16 @@ type Renewal = {
 /** Call only after the loop has closed. */
 export async function saveLeases(store: Store, state: PeerState): Promise<void> {
   if (isOut(state) || Object.keys(state.voter.fences).length === 0) return;
+  const unbound = new Set(
+    localWriters(state)
+      .flatMap(({ mounts }) => mounts)
+      .flatMap((mount) => (leaseEndOf(state, mount) === Infinity ? bidderOf(mount).dyno : [])),
+  );
   const guards = Object.fromEntries(
     [...state.guards].flatMap(([dyno, { leases, isEnding }]) =>
-      isEnding !== true && (isActive(state, dyno) || state.oneOffMounts.has(dyno)) ? [[dyno, leases]] : [],
+      isEnding !== true && (isActive(state, dyno) || state.oneOffMounts.has(dyno))
+        ? [[dyno, leases.filter((each) => !unbound.has(each))]]
+        : [],
     ),
   );
   const needed = new Set(Object.values(guards).flat());

@@ -13,6 +13,8 @@ import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
 import { abstainsForMs } from '../../src/peer/leases/leased-writers.ts';
 import { now } from '../peer/clock.ts';
+import { LeaseFiles } from '../peer/lease-files.ts';
+import { uptimeOf } from '../../src/step.ts';
 
 export type MirrorServices = {
   readonly mirrors: AgentMirrors;
@@ -58,6 +60,9 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
     admits,
     countsDir: join(dir.path, 'volumes', '.mirrors', 'counts'),
     state: () => loop.state,
+    uptime: () => uptimeOf(now()),
+    dispatch: (event) => loop.dispatch(event),
+    guardEnd: (dyno) => new LeaseFiles(dir.leases).read(dyno),
     abstainsForMs: () => abstainsForMs(loop.state, now()),
     folderOf,
     lostFolders: parts.use(lostFolders),

@@ -14,7 +14,7 @@ import type { ListenPorts } from './past.ts';
 import { openWebPorts, tallyHostPorts } from './network/web-ports.ts';
 import type { AllServices } from './user-services.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
-import { needsLease } from '../../src/limits/needs-lease.ts';
+import { needsGuard } from '../../src/limits/needs-lease.ts';
 
 /** Starts the loop with what the last agent left running, and connects the sources of its events. */
 export async function startLoop(parts: AsyncDisposableStack, agent: AllServices): Promise<void> {
@@ -81,7 +81,7 @@ async function adoptDynos(agent: AllServices): Promise<readonly AdoptedDyno[]> {
   return adopted.map((each) => ({
     ...each,
     isUnproven: unproven.has(each.dyno),
-    ...(needsLease(each.slot) && { leasedUntil: leaseFiles.read(each.dyno) }),
+    ...(needsGuard(each.slot) && { leasedUntil: leaseFiles.read(each.dyno) }),
   }));
 }
 

@@ -1,15 +1,15 @@
 import { randomBytes } from 'node:crypto';
-import type { VolumeId } from '../../src/ids.ts';
+import type { DynoId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
 import type { Store } from '../../src/interfaces/store.ts';
-import { holdersOf, mirrorOf } from '../../src/ledger/volumes/holders.ts';
+import { failsOver, holdersOf, mirrorOf } from '../../src/ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
 import { takeOver } from '../../src/mirrors/held-mirrors.ts';
 import { mirroredIn } from '../../src/mirrors/plan-feeds.ts';
-import { mirrorWorldOf } from '../../src/peer/mirror-world.ts';
+import { mirrorWorldOf, pledgedMs } from '../../src/peer/mirror-world.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import { confirmedOf } from '../../src/roles/confirmed.ts';
-import { restoreMirror } from '../../src/roles/mirrors/mirror-state.ts';
+import { restoreMirror, waitFact } from '../../src/roles/mirrors/mirror-state.ts';
 import type { MirrorEffect, MirrorState, MirrorWorld } from '../../src/roles/mirrors/mirror-state.ts';
 import { stepMirror } from '../../src/roles/mirrors/step-mirror.ts';
 import { RESEND_MS } from '../../src/roles/timing.ts';
@@ -19,6 +19,15 @@ import { VotesKeeper } from '../lib/roles/votes-keeper.ts';
 import type { Feeds } from './feeds.ts';
 import { mirrorService } from './mirror-service.ts';
 import type { RollbackGuard } from './rollback-guard.ts';
+import { RouterWatch } from './router-watch.ts';
+import { dequal } from 'dequal';
+import { bidderOf, type Mount } from '../../src/leases/volume-lease.ts';
+import { WAIT_MS } from '../../src/mirrors/failover-wait.ts';
+import type { Stance } from '../../src/mirrors/stance.ts';
+import type { PeerEvent } from '../../src/peer/events.ts';
+import { latestRoles, needsMajority } from '../../src/peer/leases/volume-terms.ts';
+import type { MirrorFact } from '../../src/reports/mirror.ts';
+import { stanceOf, stanceWhileStoring } from '../../src/roles/mirrors/fencing.ts';
 
 export type MirrorKeeper = VotesKeeper<MirrorState, Heard, MirrorWorld, MirrorEffect>;
 
@@ -26,6 +35,10 @@ export type MirrorKeepersParts = VotersParts & {
   readonly store: Pick<Store, 'getRecord' | 'putRecord'>;
   readonly state: () => PeerState;
   readonly engine: MirrorEngine;
+  readonly uptime: () => number;
+  readonly dispatch: (event: PeerEvent) => void;
+  /** What the file of a dyno's guard says. */
+  readonly guardEnd: (dyno: DynoId) => number;
 };
 
 /** The shell of `stepMirror`, for each volume in which this peer has a seat or a vote. */
@@ -34,12 +47,14 @@ export class MirrorKeepers {
   readonly #guard: RollbackGuard;
   readonly #feeds: Feeds;
   readonly #voters: Voters<MirrorKeeper>;
+  readonly #routers: RouterWatch;
 
   constructor(parts: MirrorKeepersParts, feeds: Feeds, guard: RollbackGuard) {
     this.#guard = guard;
     this.#parts = parts;
     this.#feeds = feeds;
     this.#voters = new Voters(parts);
+    this.#routers = new RouterWatch(parts.state);
   }
 
   start(): void {
@@ -62,12 +77,40 @@ export class MirrorKeepers {
     return this.#voters.of(key, () => this.#create(key, volume, current));
   }
 
-  /** Whether this peer's mirror is below the position that the voters have confirmed. */
-  hasLostRounds(id: VolumeId): boolean {
+  /** What the roles add to this peer's report on its mirror. */
+  factOf(id: VolumeId): Partial<MirrorFact> {
     const volume = this.#find(id)?.volume;
-    if (volume === undefined || mirrorOf(volume)?.peer !== this.#parts.localPeer.self) return false;
+    if (volume === undefined || mirrorOf(volume)?.peer !== this.#parts.localPeer.self) return {};
     const state = this.of(id)?.state;
-    return state != null && this.#guard.heldPosition(id, volume.place.peer) < confirmedOf(state);
+    if (state == null) return {};
+    const hasLostRounds = this.#guard.heldPosition(id, volume.place.peer) < confirmedOf(state);
+    return { ...waitFact(state), ...(hasLostRounds && { hasLostRounds }) };
+  }
+
+  /**
+   * How long a takeover by command must wait for the writer's dynos. A user may vouch that a silent host is off, which
+   * spares a patient volume its wait. Infinity if the host is on, and its dynos need no lease.
+   */
+  async forcedWaitMs(owned: OwnedVolume): Promise<number> {
+    const { state, uptime } = this.#parts;
+    const { id, place } = owned.volume;
+    if (!failsOver(owned.volume) || needsMajority(state(), { volume: id })) return 0;
+    const isOn = await this.#routers.ask(place.peer);
+    const roles = latestRoles(state(), owned.volume);
+    if (!roles.isInSync) return isOn && roles.primary.peer === place.peer ? Infinity : 0;
+    return isOn || roles.waitMs === WAIT_MS.fast ? pledgedMs(state(), owned, roles, uptime()) : 0;
+  }
+
+  /** A guard that has missed the first lease would never kill its dyno. */
+  #mustHaveToldGuards(mount: Mount): void {
+    const { state, guardEnd } = this.#parts;
+    for (const [dyno, { leases, until }] of state().guards) {
+      if (
+        leases.includes(bidderOf(mount).dyno) &&
+        (until === Infinity || guardEnd(dyno) !== Math.floor(until))
+      )
+        throw new Error(`Cannot tell the guard of dyno ${dyno} when its lease ends`);
+    }
   }
 
   #find(id: VolumeId): OwnedVolume | undefined {
@@ -75,7 +118,7 @@ export class MirrorKeepers {
   }
 
   #create(key: string, volume: VolumeId, base: string): MirrorKeeper {
-    const { store, state, engine, closing, log } = this.#parts;
+    const { store, state, engine, uptime, dispatch, closing, log } = this.#parts;
     const current = (): OwnedVolume | null => {
       const found = this.#find(volume);
       return found?.volume.mirror?.base === base && !closing.aborted ? found : null;
@@ -93,6 +136,12 @@ export class MirrorKeepers {
       heldPosition: () => this.#guard.heldPosition(volume, writer),
       isBehind: (source: string) => this.#guard.isBehind(source),
       held: () => engine.held(),
+      routerAnswers: (peer: PeerId) => this.#routers.answers(peer),
+    };
+    let reported: Stance | null = null;
+    const report = (stance: Stance): void => {
+      if (!dequal(stance, reported)) dispatch({ tag: 'stance', volume, base, stance });
+      reported = stance;
     };
     return new VotesKeeper({
       key,
@@ -101,12 +150,18 @@ export class MirrorKeepers {
       step: stepMirror,
       world() {
         const found = current();
-        return found && mirrorWorldOf(state(), found, { ...shell, now: performance.now() });
+        return found && mirrorWorldOf(state(), found, { ...shell, now: performance.now(), uptime: uptime() });
       },
       perform: (effect) => {
         const found = current();
         if (found !== null) this.#perform(found, base, effect);
       },
+      beforeStore: (before, next) => {
+        const stance = stanceWhileStoring(before, next);
+        report(stance);
+        if (stance.isUntold === true) this.#mustHaveToldGuards({ volume, copy: stance.roles.primary.copy });
+      },
+      afterStore: (next) => report(stanceOf(next)),
       follow: () => RESEND_MS,
       log: log.child({ volume }),
     });

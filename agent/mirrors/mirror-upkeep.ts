@@ -29,7 +29,7 @@ export type MirrorUpkeepParts = FeedsParts & {
 export class MirrorUpkeep {
   readonly #parts: MirrorUpkeepParts;
   readonly #feeds: Feeds;
-  readonly #hasLostRounds: (volume: VolumeId) => boolean;
+  readonly #rolesFact: (volume: VolumeId) => Partial<MirrorFact>;
   /** When each mirror may go, by name. One that the roles have named and dropped need not wait. */
   #dropAt = new Map<string, number>();
   /** When to prepare each slug again. */
@@ -38,8 +38,8 @@ export class MirrorUpkeep {
   #reported: Facts = {};
   #sources: ReadonlySet<string> | null = null;
 
-  constructor(parts: MirrorUpkeepParts, feeds: Feeds, hasLostRounds: (volume: VolumeId) => boolean) {
-    this.#hasLostRounds = hasLostRounds;
+  constructor(parts: MirrorUpkeepParts, feeds: Feeds, rolesFact: (volume: VolumeId) => Partial<MirrorFact>) {
+    this.#rolesFact = rolesFact;
     this.#parts = parts;
     this.#feeds = feeds;
   }
@@ -57,7 +57,7 @@ export class MirrorUpkeep {
     for (const held of engine.held())
       facts[held.volume] = {
         ...heldFact(localPeer.view(), held, Date.now()),
-        ...(this.#hasLostRounds(held.volume) && { hasLostRounds: true }),
+        ...this.#rolesFact(held.volume),
       };
     for (const { volume } of mirroredIn(localPeer.view().apps)) {
       const copy = mirrorOf(volume)?.copy;

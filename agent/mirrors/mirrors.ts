@@ -38,6 +38,7 @@ import { pause } from '../lib/waiting/pause.ts';
 import { FORMAT_WITH_VERIFIED_COPIES } from '../../src/ledger/format.ts';
 import { wasReplacedWithCopy } from '../../src/ledger/volumes/lost-volume.ts';
 import type { CommandOf } from '../../src/ledger/command.ts';
+import { isAlive } from '../../src/api/survival/live-copy.ts';
 
 const LOOK_MS = 1_000;
 const COLLECT_MS = 60_000;
@@ -87,7 +88,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     this.#upkeep = new MirrorUpkeep(
       { ...parts, engine: { ...parts.engine, drop: (id) => this.#giveUp(id) } },
       this.#feeds,
-      (id) => this.#keepers.hasLostRounds(id),
+      (id) => this.#keepers.factOf(id),
     );
   }
 
@@ -297,6 +298,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
 
   async #promoteHere(ref: VolumeRef): Promise<void> {
     const { localPeer, engine } = this.#parts;
+    await this.#untilWriterStopped(ref);
     const owned = this.#must(ref);
     if (writerOf(owned.volume) === localPeer.self) return;
     const command = takeOver(
@@ -308,6 +310,26 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     if (!command.parts.some(({ volume }) => volume === ref.volume))
       throw this.#failure(ref, 'its live copy is not complete');
     await localPeer.command(command, SELF);
+  }
+
+  async #untilWriterStopped(ref: VolumeRef): Promise<void> {
+    const { localPeer, closing } = this.#parts;
+    const owned = this.#must(ref);
+    const writer = writerOf(owned.volume);
+    const withinMs = writer === localPeer.self ? 0 : await this.#keepers.forcedWaitMs(owned);
+    if (withinMs === 0) return;
+    const { name } = peerRef(localPeer.view(), writer);
+    if (withinMs === Infinity)
+      throw new PlatformError(
+        'conflict',
+        `Cannot recover volume "${owned.volume.name}": "${name}" is on, and may still run the app`,
+        {
+          hint: 'Start Kith there, which loses nothing. Or turn that host off, and try again',
+        },
+      );
+    if (await localPeer.when(() => isAlive(localPeer.peers(), writer), { withinMs, signal: closing }))
+      throw this.#failure(ref, `"${name}" is back`);
+    closing.throwIfAborted();
   }
 
   #find(id: VolumeId): Volume | null {

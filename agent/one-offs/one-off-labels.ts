@@ -20,7 +20,7 @@ export function oneOffLabels({ fact, endsAt, isAttached, mounts }: OneOffMemory)
     endsAt: String(endsAt ?? ''),
     attached: isAttached ? 'yes' : 'no',
     volumes: mounts.map(({ volume }) => volume).join(','),
-    mounts: JSON.stringify(mounts, ['volume', 'copy', 'isLeased']),
+    mounts: JSON.stringify(mounts, ['volume', 'copy', 'isLeased', 'isGuarded']),
   };
 }
 

@@ -3,9 +3,10 @@ import { PlatformError } from '../../src/errors.ts';
 import type { DynoId } from '../../src/ids.ts';
 import type { DynoSpec } from '../../src/interfaces/runtime.ts';
 import { ROUND_MS } from '../../src/leases/lease.ts';
-import { biddersOf, type Mount } from '../../src/leases/volume-lease.ts';
+import type { Mount } from '../../src/leases/volume-lease.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
 import { PROMISE_MS, type LeaseWait } from '../../src/limits/lease-waits.ts';
+import { hasGuard } from '../../src/limits/needs-lease.ts';
 
 export type LeaseParts = {
   readonly dispatch: (event: PeerEvent) => void;
@@ -35,7 +36,7 @@ export class OneOffLeases {
     const leased = Promise.withResolvers<void>();
     this.#entered.set(dyno, leased.resolve);
     dispatch({ tag: 'mounted', dyno, mounts });
-    if (biddersOf(mounts).length === 0) return {};
+    if (!mounts.some(hasGuard)) return {};
     let waitedMs = 0;
     const timer = setInterval(() => {
       waitedMs += ROUND_MS;

@@ -29,7 +29,7 @@ import type { OutputPositions } from './output-positions.ts';
 import { untilStarted } from './starting-file.ts';
 import type { LeaseFiles } from './lease-files.ts';
 import { nameApp } from '../../src/text/name-app.ts';
-import { needsLease } from '../../src/limits/needs-lease.ts';
+import { needsGuard, needsLease } from '../../src/limits/needs-lease.ts';
 
 /** Other routers may still send requests until they learn that a dyno is stopping. */
 const ROUTES_SPREAD_MS = 250;
@@ -141,13 +141,13 @@ export class DynoManager {
     this.#parts.tasks.run('remove dyno', async () => {
       // If the runtime is unavailable, the removal is retried when it returns.
       this.#leftovers.add(dyno);
-      await this.#parts.runtime.remove(dyno);
+      await this.#parts.runtime.remove(dyno).finally(() => this.#parts.leaseFiles.end(dyno));
       this.#leftovers.delete(dyno);
       const slot = this.#slots.get(dyno);
       this.#slots.delete(dyno);
       if (this.#mounted.delete(dyno)) this.#parts.onUnmounted();
       this.#parts.positions.forget(dyno);
-      if (slot !== undefined && needsLease(slot)) await this.#parts.leaseFiles.remove(dyno);
+      if (slot !== undefined && needsGuard(slot)) await this.#parts.leaseFiles.remove(dyno);
     });
   }
 
@@ -266,7 +266,7 @@ export class DynoManager {
         ...withInternalHost(this.#parts.environment(life), this.#parts.runtime.internalHost),
         ...(life.token === undefined ? {} : { KITH_FENCING_TOKEN: String(life.token) }),
       },
-      ...(needsLease(slot) ? { leaseFile: this.#parts.leaseFiles.path(life.dyno) } : {}),
+      ...(needsGuard(slot) ? { leaseFile: this.#parts.leaseFiles.path(life.dyno) } : {}),
       ...(slot.pin === undefined ? {} : { devices: slot.pin.devices }),
       web: slot.listens || slot.hasUdpPort === true,
       ...(!slot.listens && slot.hasUdpPort === true ? { isUdpOnly: true } : {}),

@@ -2,11 +2,24 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import type { AgentPeer } from './agent-peer.ts';
 import type { PeerLoop } from './peer-loop.ts';
+import { isCountedOn } from '../../src/peer/leases/farewell.ts';
 
 /** How long other peers have to take over before the remaining dynos are stopped. */
 const HAND_OVER_MS = 60_000;
 /** The 30 s between SIGTERM and SIGKILL, plus a margin. */
 const STOP_DYNOS_MS = 40_000;
+/** A vote takes two round trips and three writes. An upgrade allows 15 s for the whole close. */
+const FAREWELL_MS = 8_000;
+
+/** Says that this agent will exit, and waits until the writers of volumes and databases can do without its vote. */
+export async function sayFarewell(
+  localPeer: AgentPeer,
+  loop: PeerLoop,
+  why: 'shutdown' | 'restart',
+): Promise<void> {
+  loop.dispatch({ tag: 'closing', why });
+  await localPeer.when(() => !isCountedOn(loop.state), { withinMs: FAREWELL_MS });
+}
 
 /** Moves all dynos to other peers, starting each replacement first. Stops those that are not taken over in time. */
 export async function handOver(localPeer: AgentPeer, loop: PeerLoop, log: Logger): Promise<void> {

@@ -17,6 +17,8 @@ import { textOrEmpty } from '../lib/files/text-or-empty.ts';
 
 /** The installed service's `RuntimeDirectory`. */
 const SERVICE_DIR = '/run/kith';
+/** Bash computes this. An agent from before format 17 reads it as unknown, and replaces the dyno if it needs a lease. */
+const NO_END = '2**62';
 
 /**
  * The files that tell the guards of dynos when their leases end; see `DynoSpec.leaseFile`. They change every few seconds,
@@ -42,7 +44,7 @@ export class LeaseFiles {
     // O_CREAT waits for a frozen disk, even if the link leads elsewhere.
     const file = openSync(this.path(dyno), constants.O_WRONLY | (isNew ? constants.O_CREAT : 0));
     try {
-      const until = Math.floor(untilUptimeMs);
+      const until = untilUptimeMs === Infinity ? NO_END : Math.floor(untilUptimeMs);
       fchmodSync(file, 0o644);
       writeSync(file, `${until} ${until}\n`);
     } finally {
@@ -53,10 +55,17 @@ export class LeaseFiles {
   /** What the dyno's guard was last told; 0 if unknown. */
   read(dyno: DynoId): number {
     const [until, again] = textOrEmpty(this.path(dyno)).split(/\s/);
-    return until === again ? Number(until) || 0 : 0;
+    if (until !== again) return 0;
+    return until === NO_END ? Infinity : Number(until) || 0;
+  }
+
+  /** Lets the guard kill a dyno whose exit nobody saw. */
+  end(dyno: DynoId): void {
+    if (this.read(dyno) > 0) this.extend(dyno, 0);
   }
 
   async remove(dyno: DynoId): Promise<void> {
+    this.end(dyno);
     await rm(this.path(dyno), { force: true });
     if (this.#memoryDir !== null) await rm(resolve(this.#memoryDir, dyno), { force: true });
   }

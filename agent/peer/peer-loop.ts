@@ -24,7 +24,7 @@ const OVERTAKES: { readonly [Tag in EffectTag]: (effect: EffectOf<Tag>) => boole
   send: ({ message }) =>
     message.t === 'lease-ask' || message.t === 'lease-vote' || message.t === 'renewals'
       ? mayRenewVolume(message)
-      : message.t === 'swim' || message.t === 'digest' || message.t === 'release-answer',
+      : ['swim', 'digest', 'release-answer', 'pledge-ask', 'pledge'].includes(message.t),
   answer: ({ result }) => !result.ok,
   persist: () => false,
   sendOps: () => false,
@@ -157,7 +157,7 @@ export class PeerLoop {
   #carryOut(effects: readonly PeerEffect[]): void {
     const persists = effects.some((effect) => effect.tag === 'persist');
     for (const effect of effects) {
-      const waits = persists || !overtakes(effect.tag, effect);
+      const waits = !tellsGuard(effect) && (persists || !overtakes(effect.tag, effect));
       if (effect.tag === 'persist' || effect.tag === 'sendOps' || (waits && this.#isDraining)) {
         this.#ordered.push(effect);
         if (!this.#isDraining) this.#drained = this.#drain();
@@ -233,10 +233,15 @@ function overtakes<Tag extends EffectTag>(tag: Tag, effect: EffectOf<Tag>): bool
   return OVERTAKES[tag](effect);
 }
 
+/** A guard's end can also come nearer, so these effects never wait, which keeps them in order. */
+export function tellsGuard(effect: PeerEffect): boolean {
+  return effect.tag === 'oneOffLease' || (effect.tag === 'dyno' && effect.effect.tag === 'guard');
+}
+
 /** Whether the effect is right even if the write of its own step is lost. */
 export function needsNoDisk(effect: PeerEffect): boolean {
   if (effect.tag === 'dyno') return effect.effect.tag !== 'start';
-  if (!('message' in effect)) return effect.tag !== 'oneOffLease' && overtakes(effect.tag, effect);
+  if (!('message' in effect)) return overtakes(effect.tag, effect);
   const { message } = effect;
   if (message.t === 'result') return !message.result.ok;
   return message.t.startsWith('facts') || message.t === 'swim' || message.t === 'lease-release';

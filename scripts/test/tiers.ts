@@ -53,7 +53,7 @@ const CI = [
   // Most of these wait for a real router's timers.
   'router/{activity,buffering,ciphers,closing,codes,endings,entrance,http2,large-bodies,limits,links,make-way,near}',
   'router/{ports,process,published,replacements,reuse,service-dns,shortcut,streaming,stress,succession,tls,wire}',
-  'sim/{backups,belonging,canaries,error-watch,failover,groups,health,journals,leased-volumes,lived-in,older-home}',
+  'sim/{backups,belonging,canaries,error-watch,failover,groups,health,journals,leased-volumes,lived-in,older-home,pledges}',
   'sim/{policy,published-ports,registry,seeds,sim,slug-waits,stalls,upgrades}',
   'sites/apps/follow-orders',
   'snapshots/snapshots',

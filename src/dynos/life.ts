@@ -28,7 +28,7 @@ import { FETCH_TIMEOUT_MS, KILL_AGAIN_MS } from './timeouts.ts';
 import { backOff, crash, terminate, toUp } from './transitions.ts';
 import type { DynoEvent, DynoLife, DynoState } from './types.ts';
 import { withReplica } from './replica-role.ts';
-import { needsLease } from '../limits/needs-lease.ts';
+import { needsGuard } from '../limits/needs-lease.ts';
 import { awaitNext, nextAttemptAt, onNextPrepared, withAttemptDue, withoutNext } from './next-slug.ts';
 import type { LeaseWait } from '../limits/lease-waits.ts';
 
@@ -178,7 +178,7 @@ export function phaseOf(life: DynoLife): DynoPhase {
 function onSlug(life: DynoLife, event: { ok: boolean; reason?: string }, now: Now): LifeStep {
   if (life.state.tag !== 'fetching') return stay(life);
   if (!event.ok) return onFailed(life, event.reason ?? 'its slug could not be fetched', now);
-  return needsLease(life.slot) ? enter(life, { tag: 'leasing', why: null }, now) : launch(life, now);
+  return needsGuard(life.slot) ? enter(life, { tag: 'leasing', why: null }, now) : launch(life, now);
 }
 
 function onLeased(life: DynoLife, { token, until }: DynoEvent & { tag: 'leased' }, now: Now): LifeStep {

@@ -7,7 +7,7 @@
  * 2. The holder counts from before it asked, and for less time than the voters do. Its lease therefore ends first.
  * 3. A guard outside the agent kills the dyno at that time (`agent/runtimes/lib/lease-guard.sh`).
  *
- * A volume that fails over is leased in the same way (`volume-lease.ts`).
+ * Volumes have the same guards, but other voters (`pledge.ts`).
  *
  * A lease that has ended is never renewed. All times are the host's uptime in ms, and no time is sent to other peers.
  */
@@ -70,7 +70,7 @@ export type Lease = Bid & {
   readonly why: LeaseWait | null;
 };
 
-/** What the guard of a dyno on leased volumes was last told. `leases` names their bidders. */
+/** What the guard of a dyno on volumes was last told, which may be Infinity. `leases` names their bidders. */
 export type Guard = { readonly leases: readonly DynoId[]; readonly until: number; readonly isEnding?: true };
 
 export function newLease({ slot, dyno, token }: Bid, until: number | null = null): Lease {

@@ -1,6 +1,6 @@
 /*
- * The lease of a volume that fails over. It is an ordinary lease (`lease.ts`) whose slot is the volume and whose bidder
- * is one copy, so voters of every version promise a volume to one copy at a time.
+ * The lease of a volume that fails over, while the cluster has an agent from before `pledge.ts`. It is an ordinary lease
+ * (`lease.ts`) whose slot is the volume and whose bidder is one copy, so voters promise a volume to one copy at a time.
  *
  * The writer holds it whether or not a dyno runs, so that deploys, wakes and one-off dynos need no vote. All dynos on
  * the copy share it, and each has a guard (`src/peer/leases/guards-part.ts`).
@@ -14,7 +14,12 @@ import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import type { Bid, LeaseAsk, LeaseVote, Renewals } from './lease.ts';
 
 /** A copy of a volume that a dyno mounts. */
-export type Mount = { readonly volume: VolumeId; readonly copy: string; readonly isLeased?: true };
+export type Mount = {
+  readonly volume: VolumeId;
+  readonly copy: string;
+  readonly isLeased?: true;
+  readonly isGuarded?: true;
+};
 export type Bidder = Omit<Bid, 'token'>;
 
 const withMirrors = fromValues((app: App): readonly OwnedVolume[] =>
@@ -38,11 +43,6 @@ export function isVolumeBid({ dyno }: Pick<Bid, 'dyno'>): boolean {
 
 export function bidderOf({ volume, copy }: Mount): Bidder {
   return { slot: volumeSlot(volume), dyno: `${volume}.${copy}` as DynoId };
-}
-
-/** The leases that a dyno with these mounts needs. */
-export function biddersOf(mounts: readonly Mount[]): readonly Bidder[] {
-  return mounts.filter(({ isLeased }) => isLeased === true).map(bidderOf);
 }
 
 /** Whether the volume has moved on from the bidder's copy. An unknown copy may be newer than this ledger. */

@@ -93,13 +93,14 @@ export function takeOver(
   const parts = tiedVolumes(view, owned).flatMap(({ app, volume }) => {
     const held = here.held.find((each) => each.volume === volume.id);
     if (held?.instant == null || writerOf(volume) !== writerOf(owned.volume)) return [];
+    const isFenced = cause === 'failover' && volume.mirror?.roles?.waitMs !== undefined;
     const asOf = Math.max(0, Math.floor(here.now - ageMsOf(volume, held.instant, here.now)));
     return {
       app: app.id,
       volume: volume.id,
       source: volume.place.copy,
       copy: held.copy,
-      handover: { cause, asOf },
+      handover: { cause, asOf, ...(isFenced && { isFenced }) },
     };
   });
   return { type: 'volume.handOver', to: here.self, parts };

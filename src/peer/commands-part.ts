@@ -32,6 +32,7 @@ import { EXTRA_MS_MAX, TURN_MS } from './turns-part.ts';
 import { withEntry, withoutEntry, type Work } from './work.ts';
 import { distanceMs } from '../membership/round-trips.ts';
 import { travelMs } from '../membership/timing.ts';
+import { takeoverRefusal } from './leases/pledges-part.ts';
 
 /** How long to wait for the ops of a write that an older home peer has made. */
 const CATCH_UP_MS = 5_000;
@@ -92,7 +93,7 @@ export function mustWait({ state }: Work, key: string): boolean {
 function commit(work: Work, { id, command, context }: Pick<Write, 'id' | 'command' | 'context'>): void {
   const { effects } = work;
   const [state, count] = [{ ...work.state }, effects.length];
-  const error = refusal(work);
+  const error = refusal(work) ?? takeoverRefusal(work.state, command);
   try {
     answer(work, id, error === null ? write(work, command, context) : { ok: false, error });
   } catch (cause) {

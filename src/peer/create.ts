@@ -109,6 +109,8 @@ export function restorePeer(
     voter: createVoter(boot.fences ?? {}),
     leases: new Map(),
     leaseAt: Infinity,
+    pledges: new Map(),
+    pledgesAskedAt: -Infinity,
     guards: new Map(),
     oneOffMounts: new Map(),
     oneOffs: [],

@@ -1,6 +1,6 @@
 import type { ErrorRecord } from '../errors.ts';
 import type { DockerFact, DiskFact, OneOffFact, Reach, TookOneOff, UnsentFact } from '../facts.ts';
-import type { AppId, BlobId, DynoId, PeerId } from '../ids.ts';
+import type { AppId, BlobId, DynoId, PeerId, VolumeId } from '../ids.ts';
 import type { Command, CommandContext } from '../ledger/command.ts';
 import type { DynoEvent } from '../dynos/types.ts';
 import type { SeatEvent } from '../floating/seat.ts';
@@ -9,6 +9,7 @@ import type { LinkEnd } from '../interfaces/mesh.ts';
 import type { GossipMessage, PeerMessage } from './messages.ts';
 import type { MirrorFact } from '../reports/mirror.ts';
 import type { Mount } from '../leases/volume-lease.ts';
+import type { Stance } from '../mirrors/stance.ts';
 
 /** Every input to the state machine. Nothing else changes a peer's state. */
 export type PeerEvent =
@@ -72,6 +73,10 @@ export type PeerEvent =
   | { readonly tag: 'folders'; readonly states: Readonly<Record<string, string>> }
   /** `lasts` is set if a user requested the change, which then persists across agent restarts. */
   | { readonly tag: 'draining'; readonly on: boolean; readonly lasts?: boolean }
+  /** This peer's votes on a volume's mirror have changed, or are about to. */
+  | { readonly tag: 'stance'; readonly volume: VolumeId; readonly base: string; readonly stance: Stance }
+  /** Tell all peers that this agent will exit soon. */
+  | { readonly tag: 'closing'; readonly why: 'shutdown' | 'restart' }
   /** Stop every dyno here, whether or not another peer has taken over. */
   | { readonly tag: 'stopAll' }
   /** Tell all peers that this one is leaving. */

@@ -6,6 +6,7 @@ import type { Command, CommandContext, CommandResult } from '../ledger/command.t
 import type { SwimMessage } from '../membership/types.ts';
 import type { Place } from '../place.ts';
 import type { LeaseMessage } from '../leases/lease.ts';
+import type { PledgeMessage } from '../leases/pledge.ts';
 
 /** Versions of the facts that a peer holds: (incarnation, counter) by peer. */
 export type FactVersions = Readonly<Record<string, readonly [number, number]>>;
@@ -13,6 +14,7 @@ export type FactVersions = Readonly<Record<string, readonly [number, number]>>;
 /** A message on the control stream between two peers. Delivered in order, but lost if the connection breaks. */
 export type PeerMessage =
   | LeaseMessage
+  | PledgeMessage
   | FactsMessage
   | { readonly t: 'swim'; readonly message: SwimMessage }
   /** Anti-entropy, cheap round: answered only by a peer whose digest differs. */

@@ -2,7 +2,7 @@ import { witnessHosts } from '../databases/follower-hosts.ts';
 import type { PeerId } from '../ids.ts';
 import type { HeldMirror } from '../interfaces/mirrors.ts';
 import { failsOver, writerOf } from '../ledger/volumes/holders.ts';
-import { firstRoles } from '../ledger/volumes/roles.ts';
+import { firstRoles, isNewer, isPledged } from '../ledger/volumes/roles.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import { verdictOf } from '../membership/membership.ts';
 import { knowsMirrors, tiedUsers, whyNoFailover, whyNotRunOn } from '../mirrors/mirror-hosts.ts';
@@ -15,6 +15,12 @@ import { volumeRoomMiB } from '../limits/disk-need.ts';
 import { areNear } from '../nearness/places.ts';
 import { holderChoicesOf } from './mirror-moves.ts';
 import { placesIn } from './places-in.ts';
+import { bidderOf } from '../leases/volume-lease.ts';
+import type { Roles } from '../ledger/volumes/roles-types.ts';
+import { wantedWaitMs } from '../mirrors/failover-wait.ts';
+import { isGuarded } from './leases/guards-part.ts';
+import { hasFenced } from './leases/pledges-part.ts';
+import { doAllPledge, latestRoles, pledgeOf } from './leases/volume-terms.ts';
 
 /** With less, the holder's disk is about as full as a full writer's. */
 const ROOM_MIB_MIN = 256;
@@ -23,6 +29,8 @@ type Shell = Pick<
   MirrorWorld,
   'now' | 'canPersist' | 'newCopy' | 'fedAgeMs' | 'fedPosition' | 'heldPosition'
 > & {
+  readonly uptime: number;
+  readonly routerAnswers: (peer: PeerId) => boolean;
   readonly isBehind: (source: string) => boolean;
   readonly held: () => readonly HeldMirror[];
 };
@@ -52,7 +60,22 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
       view.members.get(peer)?.state === 'removed' ? 'removed' : verdictOf(state.membership, peer),
     mayFailOverTo: (peer) =>
       (whyNoFailover(view, owned) ?? whyNotRunOn(view, peerStatusesIn(state), owned, peer)) === null,
-    areWritersLeased: () => areWritersLeased(state, id),
+    // The majority's lease does not depend on single voters.
+    isLeaving: (peer) => factsOf(peer)?.closing !== undefined && doAllPledge(state),
+    wantedWaitMs: () => (doAllPledge(state) ? wantedWaitMs(view, owned) : undefined),
+    pledgedMs: (roles) => pledgedMs(state, owned, roles, shell.uptime),
+    hasFenced: () =>
+      tiedVolumes(view, owned).every(
+        ({ volume }) =>
+          latestRoles(state, volume).waitMs === undefined || hasFenced(state, { volume: volume.id }),
+      ),
+    doesRouterAnswer: () =>
+      (factsOf(place.peer)?.disk?.trouble ?? 'full') === 'full' && shell.routerAnswers(place.peer),
+    isWriterSending: () => {
+      const { sentBytes, problem } = factsOf(place.peer)?.mirrors?.[id] ?? {};
+      return sentBytes !== undefined && problem === undefined;
+    },
+    areWritersLeased: () => areWritersLeased(state, { volume: id, copy: place.copy }, shell.uptime),
     heldAgeMs: () => heldAgeMs(tiedVolumes(view, owned), shell.held()),
     isWriterBehind: () => tiedVolumes(view, owned).some(({ volume }) => shell.isBehind(volume.place.copy)),
     isHeldDamaged: () =>
@@ -71,6 +94,19 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
     claim: () => claimOf(state, owned),
     hasMajority: () => livePeersIn(state).length + 1 >= state.electorate.majority,
   };
+}
+
+/** Roles that this peer's leases do not follow yet count as a new pledge. */
+export function pledgedMs(state: PeerState, owned: OwnedVolume, roles: Roles, uptime: number): number {
+  const { id, place } = owned.volume;
+  if (roles.waitMs === undefined) return 0;
+  const own = pledgeOf(state, owned.volume);
+  if (own === undefined || isNewer(roles, own.roles)) return roles.waitMs;
+  if (place.peer === state.self && isGuarded(state, bidderOf({ volume: id, copy: place.copy })))
+    return roles.waitMs;
+  if (!roles.isInSync) return 0;
+  const tied = tiedVolumes(state.fold.view, owned).flatMap(({ volume }) => pledgeOf(state, volume) ?? []);
+  return Math.max(0, ...tied.map((each) => (isPledged(each.roles) ? each.until - uptime : 0)));
 }
 
 function heldAgeMs(tied: readonly OwnedVolume[], held: readonly HeldMirror[]): number | null {

@@ -57,6 +57,7 @@ export function rolesWorldOf(
     verdictOf: (peer) =>
       view.members.get(peer)?.state === 'removed' ? 'removed' : verdictOf(state.membership, peer),
     travelMs: (peer) => travelMs(distanceMs(state.membership, peer), 1),
+    isLeaving: (peer) => state.facts.get(peer)?.closing === 'shutdown',
     isDraining: (peer) => isDraining(state, peer),
     diskOf: (peer) => diskOf(state, peer),
     dynoOf: (seat) => dynoOf(state, found, seat),

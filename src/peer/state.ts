@@ -2,7 +2,7 @@ import type { Exchange } from '../deltas/exchange.ts';
 import type { ErrorRecord } from '../errors.ts';
 import type { DynoLife } from '../dynos/types.ts';
 import type { DiskFact, OneOffFact, PeerFacts, Reach, TookOneOff, UnsentFact } from '../facts.ts';
-import type { AppId, BlobId, ClusterId, DynoId, Epoch, OpId, PeerId, ReleaseId } from '../ids.ts';
+import type { AppId, BlobId, ClusterId, DynoId, Epoch, OpId, PeerId, ReleaseId, VolumeId } from '../ids.ts';
 import type { AuthorLogs, Vector } from '../ledger/author-logs.ts';
 import type { Command, CommandContext } from '../ledger/command.ts';
 import type { Duty } from '../ledger/duty.ts';
@@ -27,6 +27,7 @@ import type { Voter } from '../leases/voter.ts';
 import type { Sleeper } from '../dynos/sleeper.ts';
 import type { NapFact, Naps } from '../reports/nap.ts';
 import type { NearnessState } from '../nearness/nearness-state.ts';
+import type { Pledge } from '../leases/pledge.ts';
 
 /** What a peer knows about itself at startup. Only its addresses and isolation change while the agent runs. */
 export type PeerIdentity = {
@@ -43,6 +44,7 @@ export type PeerIdentity = {
     PeerFacts,
     | 'name'
     | 'version'
+    | 'format'
     | 'arch'
     | 'runtime'
     | 'isolation'
@@ -202,6 +204,9 @@ export type PeerState = {
   /** The leases of local singletons and volumes, by bidder. `leaseAt` is when to check them next, in mono ms. */
   readonly leases: ReadonlyMap<DynoId, Lease>;
   readonly leaseAt: number;
+  readonly pledges: ReadonlyMap<VolumeId, Pledge>;
+  /** By the uptime. */
+  readonly pledgesAskedAt: number;
   readonly guards: ReadonlyMap<DynoId, Guard>;
   /** The volumes of the one-off dynos that run or are about to. */
   readonly oneOffMounts: ReadonlyMap<DynoId, readonly Mount[]>;
@@ -226,6 +231,8 @@ export type PeerState = {
   readonly storage: ErrorRecord | null;
   /** The agent is shutting down: all local dynos stop, and no new ones start. */
   readonly stopping: boolean;
+  /** See `PeerFacts.closing`. */
+  readonly closing?: 'shutdown' | 'restart';
   readonly pending: ReadonlyMap<string, PendingCommand>;
   /** As a home peer: the granted turns by key, and the requests that wait, oldest first. */
   readonly turns: ReadonlyMap<string, Turn>;

@@ -50,6 +50,7 @@ import { onActivity, tendSleep } from './dynos/sleep-part.ts';
 import { followBacklog } from './dynos/outdated-part.ts';
 import { onOneOffMounts } from './leases/guards-part.ts';
 import { nearnessWake, noteLink, tendNearness } from './nearness-part.ts';
+import { onPledgeMessage, onStance } from './leases/pledges-part.ts';
 
 /** Applies one event. Returns the next state and the effects that the shell must perform, in order. */
 export function stepPeer(state: PeerState, event: PeerEvent, now: Now): Step<PeerState, PeerEffect> {
@@ -165,6 +166,12 @@ function take(work: Work, event: PeerEvent): void {
       state.draining = event.on;
       work.replan = true;
       break;
+    case 'stance':
+      onStance(work, event);
+      break;
+    case 'closing':
+      state.closing = event.why;
+      break;
     case 'stopAll':
       stopAll(work);
       break;
@@ -205,6 +212,10 @@ function onMessage(work: Work, from: PeerId, message: PeerMessage): void {
     case 'lease-release':
     case 'renewals':
       onLeaseMessage(work, from, message);
+      break;
+    case 'pledge-ask':
+    case 'pledge':
+      onPledgeMessage(work, from, message);
       break;
     case 'digest':
       if (message.digest !== syncDigest(work)) askForMissing(work, from);

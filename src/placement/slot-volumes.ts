@@ -32,6 +32,7 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
           ...(share?.isReadOnly === true && { isReadOnly: true }),
           ...(owner.id !== app.id && { owner: owner.name }),
           ...(volume.from !== null && volume.from.peer !== writerOf(volume) && { left: volume.from.peer }),
+          ...(volume.replication === undefined && { isGuarded: true }),
           ...(failsOver(volume) && { isLeased: true }),
           ...(volume.hold === 'backup' && lostWith(view, volume) === null && { isInBackup: true }),
           // A job that ran between two tries of the restore would lose its writes.
@@ -47,11 +48,16 @@ export function volumeCommand(verb: 'info' | 'recover', { name, owner = 'APP' }:
   return `kith volumes:${verb} ${name} -a ${owner}`;
 }
 
-/** Extends a slot's generation, so that a changed share, a restored volume or a change of failover replaces its dyno. */
-export function sharesMark(view: Apps, app: App, type: string): string {
+/** Extends a slot's generation, so that a changed share or a restored volume replaces its dyno. See also `followMode`. */
+export function sharesMark(
+  view: Apps,
+  app: App,
+  type: string,
+  isLeased: (volume: Volume) => boolean = failsOver,
+): string {
   const marks = mountedBy(view, app, type).flatMap(({ share, volume }) => [
     ...(share === null ? [] : [`${share.by}/${volume?.place.copy}`]),
-    ...(volume !== null && failsOver(volume) ? [`lease/${volume.id}`] : []),
+    ...(volume !== null && isLeased(volume) ? [`lease/${volume.id}`] : []),
   ]);
   return marks.length === 0 ? '' : `.${digest(marks.sort().join(' ')).slice(0, 8)}`;
 }

@@ -71,7 +71,9 @@ export type SlotVolume = {
   /** The volume has a share, so it needs Docker. */
   readonly isShared?: true;
   readonly isReadOnly?: true;
-  /** The dyno runs only under the volume's lease; see `src/leases/volume-lease.ts`. */
+  /** The dyno has a guard, so the volume can begin to fail over without a restart. */
+  readonly isGuarded?: true;
+  /** The volume fails over, so the dyno has a guard and may need a lease; see `src/leases/pledge.ts`. */
   readonly isLeased?: true;
   /** The name of the volume's app, if it is not the dyno's. */
   readonly owner?: string;

@@ -24,7 +24,12 @@ export type Votes = {
 };
 
 /** Each message also shows all of its sender's votes, so `tell` serves as promise, refusal and result. */
-export type VoteMessage = { readonly kind: 'ask' | 'prepare' | 'accept' | 'tell'; readonly votes: Votes };
+export type VoteMessage = {
+  readonly kind: 'ask' | 'prepare' | 'accept' | 'tell';
+  readonly votes: Votes;
+  /** From a mirror's former primary: its dynos have exited. */
+  readonly hasStopped?: true;
+};
 
 /** Only a follower in sync can compete with the primary. Without one, or without a witness, the primary decides alone. */
 export function votersOf({ primary, follower, isInSync, witness }: Roles): readonly PeerId[] {

@@ -30,6 +30,8 @@ export type VoterWorld = {
   /** Live peers that could vote, the best first. */
   readonly witnesses: () => readonly PeerId[];
   readonly isNear: (peer: PeerId) => boolean;
+  /** The peer has said that it will soon stop voting. */
+  readonly isLeaving: (peer: PeerId) => boolean;
   readonly verdictOf: (peer: PeerId) => Verdict | 'removed';
 };
 
@@ -155,8 +157,10 @@ export function tellConfirmed(turn: VoterTurn): void {
 /** A lost witness goes even without a replacement. Otherwise losing the follower next would stop the primary. */
 export function chooseWitness({ state, world, span }: VoterTurn): PeerId | null {
   const { roles } = state.votes;
-  const able = world.witnesses().filter((peer) => seatAt(roles, peer) === undefined);
-  if (roles.witness === null) return able[0] ?? null;
+  const able = world
+    .witnesses()
+    .filter((peer) => seatAt(roles, peer) === undefined && !world.isLeaving(peer));
+  if (roles.witness === null || world.isLeaving(roles.witness)) return able[0] ?? null;
   // A far witness may have stood in for a near one. It has no data, so it costs nothing to change back.
   const [best] = able;
   const hasNearer =

@@ -3,7 +3,7 @@ import { readLeases, saveLeases } from '../../agent/boot/keep-leases.ts';
 import { ChunkedMap } from '../../src/collections/chunked-map.ts';
 import { beginLife } from '../../src/dynos/life.ts';
 import type { DynoEvent } from '../../src/dynos/types.ts';
-import type { DynoId, PeerId, VolumeId } from '../../src/ids.ts';
+import type { DynoId, PeerId } from '../../src/ids.ts';
 import { electorateId, electorateOf } from '../../src/leases/electorate.ts';
 import {
   LEASE_MS,
@@ -34,6 +34,7 @@ import { deploy } from '../ledger/builders.ts';
 import { Bench, meet, only } from '../peer/builders.ts';
 import { dynoFact, peerFacts, wantedSlot } from '../placement/builders.ts';
 import { A, AT_A, AT_B, AT_C, AUTO, B, C, REF, VOLUME, volumeLedger } from '../volumes/volume-stage.ts';
+import { FORMAT_WITH_PLEDGES } from '../../src/ledger/format.ts';
 
 const [DYNO, RIVAL] = ['dyno' as DynoId, 'rival' as DynoId];
 const SINGLETON = wantedSlot('blog/clock.1', { singleton: true });
@@ -64,12 +65,13 @@ const failOver = (from = AT_A, { peer, copy } = AT_B): Command => ({
 const bench = new Bench(0, { ops: volumeLedger().ops });
 for (const n of [1, 2]) meet(bench, new Bench(n));
 
-/** Peer A, whose dyno has its slug. Only the uptime advances, as on a suspended host. */
+/** Peer A, whose dyno has its slug, in a cluster with an older agent. Only the uptime advances, as on a suspended host. */
 function holderOf(slot: WantedSlot) {
   const ledger = volumeLedger();
   if (slot.volumes.length > 0) ledger.run({ type: 'volume.mirror', ...REF, wish: AUTO });
   const now = { mono: 0, wall: 0, uptime: START };
-  const work = beginWork({ ...bench.state, fold: ledger.fold }, now);
+  const own = { ...bench.state.own, format: FORMAT_WITH_PLEDGES - 1 };
+  const work = beginWork({ ...bench.state, own, fold: ledger.fold }, now);
   const { state, effects } = work;
   const life = beginLife({ dyno: DYNO, slot, claimedAt: { ms: 0, n: 0 }, crashes: 0 }, now).state;
   state.dynos = ChunkedMap.from([[DYNO, life] as const]);
@@ -365,14 +367,19 @@ describe('a volume that fails over', () => {
     const { state, life, now } = holderOf(WRITER);
     const ends = [null, { status: 0, signal: null, outOfMemory: false }].map((exited) => {
       const adopted = [{ ...life, listening: true, launchedAt: null, exited, leasedUntil: END - 1 }];
-      const { leases } = startPeer(state, state.identity, { adopted, blobs: [] }, now).state;
+      const { leases } = startPeer(
+        state,
+        { ...state.identity, format: FORMAT_WITH_PLEDGES - 1 },
+        { adopted, blobs: [] },
+        now,
+      ).state;
       return leases.get(bidderOf(MOUNT).dyno)?.until ?? null;
     });
     expect(ends).toEqual([END - 1, null]);
   });
 
   test('is not fenced while any dyno may run without a guard', () => {
-    const { state, life } = holderOf(WRITER);
+    const { state, life } = running(WRITER);
     const changes: Partial<typeof state>[] = [
       {},
       {
@@ -384,7 +391,7 @@ describe('a volume that fails over', () => {
       { oneOffMounts: new Map([[RIVAL, [UNLEASED]]]) },
       { runtimeDown: {} as never },
     ];
-    expect(changes.map((change) => areWritersLeased({ ...state, ...change }, VOLUME))).toEqual([
+    expect(changes.map((change) => areWritersLeased({ ...state, ...change }, MOUNT, START))).toEqual([
       true,
       false,
       false,
@@ -394,8 +401,8 @@ describe('a volume that fails over', () => {
 });
 
 test('a joint renewal includes no lease that has ended or was never granted', () => {
-  const { state, at, asks } = holderOf(SINGLETON);
-  const mounts = ['a', 'b', 'ended', 'new'].map((copy) => ({ ...MOUNT, volume: copy as VolumeId }));
+  const { state, at, asks } = holderOf(WRITER);
+  const mounts = ['a', 'b', 'ended', 'new'].map((copy) => ({ ...MOUNT, copy }));
   const leases = [END, END, START, null].map((until, n) =>
     newLease({ ...bidderOf(mounts[n]!), token: 5 }, until),
   );

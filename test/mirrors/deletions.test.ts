@@ -134,7 +134,7 @@ describe('a live copy stays', () => {
   ] as const)('%s', async ([, change, deletions]) => {
     const { parts, show, done } = await holder();
     show(change);
-    const upkeep = new MirrorUpkeep(parts as never, { find: () => undefined } as never, () => false);
+    const upkeep = new MirrorUpkeep(parts as never, { find: () => undefined } as never, () => ({}));
     const counts = [1, 60, 62].map((minutes) => {
       using _ = vi.spyOn(performance, 'now').mockReturnValue(minutes * 60_000);
       upkeep.look();

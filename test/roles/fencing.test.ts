@@ -55,6 +55,7 @@ function worldOf(self: PeerId, published: Roles): RolesWorld {
     hosts: () => [],
     witnesses: () => [C],
     isNear: () => true,
+    isLeaving: () => false,
     verdictOf: () => 'alive',
     travelMs: () => 0,
     isDraining: () => false,

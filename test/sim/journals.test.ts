@@ -8,7 +8,7 @@ const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 2) },
 const TAKEOVER_MS = 230_000;
 
 function withBacklog(volumeCount: number, seed = 1): MirrorStage {
-  const stage = new MirrorStage(3, seed, [], volumeCount);
+  const stage = new MirrorStage(3, seed, [], volumeCount).fast();
   const hasBacklog = () => stage.files.journals(stage.cast().holder).every(({ dueCount }) => dueCount > 3);
   stage.until('rounds wait in the journals', hasBacklog, 60_000);
   return stage;

@@ -6,12 +6,16 @@ import type { SimPeer } from './sim-peer.ts';
 import { watchSingleCopy } from './single-copy.ts';
 import { DRIFT, LEASE_FAULTS, restartAgents, WORKER } from './singleton-stage.ts';
 import { Stage } from './stage.ts';
+import { FORMAT_WITH_PLEDGES } from '../../src/ledger/format.ts';
 
 export const VOLUME = '11111111-1111-4111-8111-111111111111' as VolumeId;
 const DYNOS = 3;
 const BLOWS = 6;
 
-/** A volume on the first host, mounted by a web dyno, a worker and another app. Moves need nobody's consent. */
+/**
+ * A volume on the first host, mounted by a web dyno, a worker and another app. The hosts announce an older format, so
+ * the majority grants its lease. Moves need nobody's consent.
+ */
 export class LeasedVolumeStage extends Stage {
   readonly ref: { readonly app: AppId; readonly volume: VolumeId };
   readonly copies: ReadonlySet<string>;
@@ -23,6 +27,7 @@ export class LeasedVolumeStage extends Stage {
     this.hasPolicy = false;
     // Shares need Docker.
     for (const peer of this.peers) peer.runtimeKind = 'docker';
+    for (const peer of this.peers) peer.format = FORMAT_WITH_PLEDGES - 1;
     restartAgents(this.peers);
     this.copies = watchSingleCopy(this.peers);
     const at = this.peer(0);
@@ -59,10 +64,15 @@ export class LeasedVolumeStage extends Stage {
     this.do(this.peer(0), { type: 'volume.mirror', ...this.ref, wish: { isOn: true, peer: null, failover } });
   }
 
+  areLeased(at: SimPeer): boolean {
+    const mount = { volume: VOLUME, copy: this.volume(at)?.place.copy ?? '' };
+    return areWritersLeased(at.state, mount, at.runtime.guards.uptime);
+  }
+
   leased(): this {
     const at = this.peer(0);
     this.wish('auto');
-    this.until('all dynos have leases', () => areWritersLeased(at.state, VOLUME) && this.serves(at), 150_000);
+    this.until('all dynos have leases', () => this.areLeased(at) && this.serves(at), 150_000);
     return this;
   }
 

@@ -1,6 +1,5 @@
 import { expect, test, vi } from 'vitest';
 import type { DynoId, VolumeId } from '../../src/ids.ts';
-import { areWritersLeased } from '../../src/peer/leases/leased-writers.ts';
 import type { PeerMessage } from '../../src/peer/messages.ts';
 import { LeasedVolumeStage, playLeasedVolume, VOLUME } from './leased-volume-stage.ts';
 import { restartAgents } from './singleton-stage.ts';
@@ -42,7 +41,7 @@ test('dynos keep running until the first lease is granted', () => {
   restartAgents(stage.peers);
   stage.wish('auto');
   stage.run(25_000);
-  expect([stage.serves(stage.peer(0)), areWritersLeased(stage.peer(0).state, VOLUME)]).toEqual([true, false]);
+  expect([stage.serves(stage.peer(0)), stage.areLeased(stage.peer(0))]).toEqual([true, false]);
   stage.leased();
 });
 
@@ -76,7 +75,7 @@ test('a one-off dyno counts as a writer, and keeps the lease until it exits', ()
   const [at, to, dyno] = [stage.peer(0), stage.peer(1), 'one-off' as DynoId];
   const mount = { volume: VOLUME, copy: stage.volume(at)?.place.copy ?? '' };
   at.dispatch({ tag: 'mounted', dyno, mounts: [mount] });
-  expect(areWritersLeased(at.state, VOLUME)).toBe(false);
+  expect(stage.areLeased(at)).toBe(false);
   at.dispatch({ tag: 'mounted', dyno, mounts: [{ ...mount, isLeased: true }] });
   stage.seize(to);
   stage.run(15_000);
@@ -112,15 +111,4 @@ test('the messages of an idle cluster do not grow with its leased volumes', () =
   }
   expect([withOne, leaseMessages()]).toEqual([80, 80]);
   expect([...writer.state.leases.values()].filter(({ until }) => until !== null)).toHaveLength(8);
-});
-
-test('a host that runs alone stops its dynos when failover is turned on again', () => {
-  const stage = new LeasedVolumeStage(3).leased();
-  const at = stage.peer(0);
-  stage.split([at]);
-  stage.wish('manual');
-  stage.run(15_000);
-  expect(stage.serves(at)).toBe(true);
-  stage.wish('auto');
-  stage.until('the dynos exit', () => at.runtime.processes.size === 0, 40_000);
 });

@@ -8,6 +8,9 @@ import { SimMirrors } from './sim-mirrors.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
 import { watchSingleCopy } from './single-copy.ts';
+import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
+import { isCountedOn } from '../../src/peer/leases/farewell.ts';
+import { WAIT_MS } from '../../src/mirrors/failover-wait.ts';
 
 const VOLUMES = ['00000000-0000-4000-8000-00000000000a', '00000000-0000-4000-8000-00000000000b'] as [
   VolumeId,
@@ -48,6 +51,31 @@ export class MirrorStage extends Stage {
     this.deploy(at, app);
     this.do(at, { type: 'formation.scale', app, updates: [{ type: 'web', quantity: 2 }] });
     this.untilSafe();
+  }
+
+  /** As `kith protection:set failover=fast`. */
+  fast(): this {
+    this.policy().set(this.peer(0), { ...DEFAULT_POLICY, pace: 'fast' });
+    this.files.waitMs = WAIT_MS.fast;
+    this.run(3_000);
+    this.untilSafe();
+    return this;
+  }
+
+  /** Ends the agent after its farewell, and moves no volume. */
+  close(host: SimPeer, why: 'shutdown' | 'restart'): void {
+    host.dispatch({ tag: 'closing', why });
+    for (let ms = 0; ms < 8_000 && host.isRunning() && isCountedOn(host.state); ms += 10) this.run(10);
+    host.crash(why === 'shutdown' ? 'power-off' : 'agent-down');
+  }
+
+  /** Reboots the host with the ledger and the votes of an image. */
+  restoreDisk(host: SimPeer, restore: () => void): void {
+    host.crash('power-off');
+    restore();
+    host.isRestored = true;
+    for (const voters of this.mirrors.voters) voters.hasForgotten = true;
+    host.start();
   }
 
   wish(at: SimPeer, wish: Partial<MirrorWish>): void {
@@ -104,7 +132,7 @@ export class MirrorStage extends Stage {
 /** Aims faults at the three roles, on top of random ones. Returns how many takeovers lost writes. */
 export function playMirrors(seed: number): number {
   const stage = new MirrorStage([3, 3, 4, 5][seed % 4] ?? 3, seed, KINDS);
-  const { mirrors, files } = stage;
+  const { mirrors, files } = seed % 5 === 1 ? stage : stage.fast();
   // The other seeds keep the bound on lost writes. The cluster's size also depends on the seed.
   const hasBadDisks = seed % 3 !== 0;
   const { random, faults } = stage.sim;
@@ -116,7 +144,7 @@ export function playMirrors(seed: number): number {
     // Races are likeliest during a move, and when the holder claims.
     stage.run(random.pick([random.between(0, 2_000), random.between(22_000, 28_000), 70_000]) ?? 0);
     if (random.chance(0.6)) strike(stage);
-    stage.run(random.pick([0, 0, 30_000, 220_000]) ?? 0);
+    stage.run(random.pick([0, 0, 30_000, 310_000]) ?? 0);
     stage.repair();
     for (const peer of stage.peers) if (random.chance(0.8)) peer.start();
     stage.run(random.between(0, 45_000));

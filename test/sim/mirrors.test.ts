@@ -39,9 +39,9 @@ test.each(SEEDS)('keeps one writer, bounds the loss, and recovers, under the fau
   expect(() => playMirrors(seed)).not.toThrow();
 });
 
-describe('three hosts', () => {
+describe('three hosts with fast failover', () => {
   test('the holder takes over from a writer that lost power, whose folders are later set aside', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, holder } = stage.cast();
     writer.crash('power-off');
     stage.until('the holder serves', () => stage.serves(holder), 40_000);
@@ -52,7 +52,7 @@ describe('three hosts', () => {
   });
 
   test('the holder waits for a writer that said goodbye before its vote was through', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer } = stage.cast();
     for (const voters of stage.mirrors.voters) voters.full = writer;
     writer.dispatch({ tag: 'stopAll' });
@@ -65,7 +65,7 @@ describe('three hosts', () => {
   });
 
   test('a new mirror does not wait for a host that the volume left earlier', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, holder, witness } = stage.cast();
     stage.mirrors.move(writer, holder.peer);
     stage.until('the holder serves', () => stage.serves(holder), 10_000);
@@ -78,7 +78,7 @@ describe('three hosts', () => {
   });
 
   test('a replaced mirror stays while its successor has only old files', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, holder, witness } = stage.cast();
     const needs = (change?: Change) =>
       stage.files
@@ -97,7 +97,7 @@ describe('three hosts', () => {
   });
 
   test('a mirror is needed until it is turned off or its volume is destroyed', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, holder } = stage.cast();
     const held = { ...stage.files.held(holder)[0]!, isFed: false };
     const need = () => needOf(holder.state.fold.view, statusesAt(holder), holder.peer, held);
@@ -111,7 +111,7 @@ describe('three hosts', () => {
   });
 
   test('a volume is at risk unless its writer is sound and its mirror is verified', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, witness } = stage.cast();
     const atRisk = (change?: Change) =>
       volumesAtRisk(witness.state.fold.view, statusesAt(witness, change)).length;
@@ -132,7 +132,7 @@ describe('three hosts', () => {
   });
 
   test('a move whose target lacks the slug stops no dyno, unless staying is no better', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const {
       writer: { state },
       witness,
@@ -162,7 +162,7 @@ describe('three hosts', () => {
   });
 
   test('a short split changes nothing', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer } = stage.cast();
     stage.split([writer]);
     stage.run(12_000);
@@ -175,7 +175,7 @@ describe('three hosts', () => {
     ['recorded that', false],
     ['could not record that', true],
   ])('an old mirror takes over only by command, if the writer %s it fell behind', (_, isFull) => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, holder } = stage.cast();
     for (const voters of stage.mirrors.voters) voters.full = isFull ? writer : null;
     stage.files.full.add(holder);
@@ -188,7 +188,7 @@ describe('three hosts', () => {
   });
 
   test('after all lost power, the others wait for the writer', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, holder, witness } = stage.cast();
     for (const peer of stage.peers) peer.crash('power-off');
     for (const peer of [holder, witness]) peer.start();
@@ -199,7 +199,7 @@ describe('three hosts', () => {
   });
 
   test('a holder that wins only one of two tied volumes hands it back', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, witness } = stage.cast();
     stage.mirrors.voters[0].full = witness;
     writer.crash('power-off');
@@ -212,7 +212,7 @@ describe('three hosts', () => {
   });
 
   test('the last host runs the app again once automatic failover is off', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, holder, witness } = stage.cast();
     for (const peer of [holder, witness]) peer.crash('power-off');
     stage.run(60_000);
@@ -225,7 +225,7 @@ describe('three hosts', () => {
   test.each([true, false])(
     'a holder that stays off is replaced, unless a user named it (named: %s)',
     (isNamed) => {
-      const stage = new MirrorStage(3);
+      const stage = new MirrorStage(3).fast();
       const { writer, holder, witness } = stage.cast();
       if (isNamed) stage.wish(writer, { peer: holder.peer });
       holder.crash('power-off');
@@ -235,7 +235,7 @@ describe('three hosts', () => {
   );
 
   test('a move to the third host keeps the mirror where it is', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, holder, witness } = stage.cast();
     stage.mirrors.move(writer, witness.peer);
     stage.until('the third host serves', () => stage.serves(witness), 10_000);
@@ -245,7 +245,7 @@ describe('three hosts', () => {
 });
 
 test('holder and witness do not take over while the writer has the majority of five', () => {
-  const stage = new MirrorStage(5);
+  const stage = new MirrorStage(5).fast();
   const { writer, holder, witness } = stage.cast();
   stage.split([holder, witness]);
   stage.run(200_000);
@@ -267,7 +267,7 @@ describe('bad disks', () => {
   test.each(['full', 'read-only', 'failing', 'hung'] as const)(
     'a volume leaves a disk that is %s, for good',
     (trouble) => {
-      const stage = new MirrorStage(3);
+      const stage = new MirrorStage(3).fast();
       const { writer, holder } = stage.cast();
       writer.setDisk(trouble);
       stage.until('the holder serves', () => stage.serves(holder), 35_000);
@@ -281,7 +281,7 @@ describe('bad disks', () => {
   test.each(['is nearly full', 'is read-only', 'found its copy damaged'])(
     'a volume stays on a full disk if the other host %s',
     (fault) => {
-      const stage = new MirrorStage(3);
+      const stage = new MirrorStage(3).fast();
       const { writer, holder } = stage.cast();
       holder.setDisk(fault === 'is read-only' ? 'read-only' : null, fault === 'is nearly full' ? 150 : 9_000);
       if (fault === 'found its copy damaged') {
@@ -297,7 +297,7 @@ describe('bad disks', () => {
   test.each([0, 90_000])(
     'after a power cut, only a whole mirror replaces a dead writer (lost: %i ms)',
     (lostMs) => {
-      const stage = new MirrorStage(3);
+      const stage = new MirrorStage(3).fast();
       const { holder, witness } = stage.cast();
       stage.run(100_000);
       for (const peer of stage.peers) peer.crash('power-off');
@@ -331,7 +331,7 @@ describe('bad disks', () => {
   ] as const)(
     "if the writer's disk went back and the holder boots %i ms later, the %s serves",
     (lateMs, role) => {
-      const stage = new MirrorStage(3);
+      const stage = new MirrorStage(3).fast();
       const cast = stage.cast();
       stage.run(30_000);
       for (const peer of stage.peers) peer.crash('power-off');
@@ -349,7 +349,7 @@ describe('bad disks', () => {
   );
 
   test('a damaged mirror gives the writer time to return, whose whole files are then kept', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, holder } = stage.cast();
     stage.files.rot(holder);
     stage.until(
@@ -368,7 +368,7 @@ describe('bad disks', () => {
   });
 
   test('a former mirror with the only whole file outlives a restart of the writer', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { writer, holder, witness } = stage.cast();
     stage.files.rot(writer);
     stage.wish(writer, { peer: witness.peer, failover: 'manual' });
@@ -381,7 +381,7 @@ describe('bad disks', () => {
   });
 
   test('a former mirror is used again if it returns before its successor is complete', () => {
-    const stage = new MirrorStage(3);
+    const stage = new MirrorStage(3).fast();
     const { holder, witness } = stage.cast();
     stage.files.full.add(witness);
     holder.crash('power-off');

@@ -9,11 +9,9 @@ import { volumesAtRisk, type HeldCopy, type VolumeStep } from '../../src/volumes
 import { SimJournal } from './sim-journal.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Sim } from './sim.ts';
-import { LEASE_MS } from '../../src/leases/lease.ts';
+import { leaseMsOf, WAIT_MS } from '../../src/mirrors/failover-wait.ts';
 import { TAKEOVER_AGE_MS_MAX } from '../../src/roles/mirrors/as-holder.ts';
 
-/** The age at which a mirror may take over, and the lease of a writer that is cut off. */
-const LOSS_MS_MAX = TAKEOVER_AGE_MS_MAX + LEASE_MS;
 const SPARE_MS = 30_000;
 /** The rounds of five minutes. */
 const DUE_MAX = 100;
@@ -60,6 +58,7 @@ export class SimMirrorFiles {
   readonly traps = new Map<SimPeer, JournalFault>();
   /** Once a disk has gone back, the loss has no bound. */
   hasGoneBack = false;
+  waitMs: number = WAIT_MS.patient;
   #writes = 0;
   #rots = 0;
   /** For each write, the one that the folder had before it. */
@@ -302,7 +301,9 @@ export class SimMirrorFiles {
       if (folders.some(({ content }) => content !== first.content))
         throw new Error('Tied volumes have different instants');
       const ms = this.#writes - first.content;
-      if (!this.hasGoneBack && ms > (this.promoted.size > 0 ? LOSS_MS_MAX : 0))
+      // The age at which a mirror may take over, and the lease of a writer that is cut off.
+      const lossMsMax = TAKEOVER_AGE_MS_MAX + leaseMsOf(this.waitMs);
+      if (!this.hasGoneBack && ms > (this.promoted.size > 0 ? lossMsMax : 0))
         throw new Error(`${host.name} lacks ${ms} ms of writes`);
       if (ms > 0) this.losses.push({ content: this.#writes, ms });
       if (ms > 0 || this.promoted.has(first.copy)) this.promoted.clear();

@@ -14,6 +14,8 @@ import { SimMirrorFiles } from './sim-mirror-files.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { SimVoters } from './sim-voters.ts';
 import type { Sim } from './sim.ts';
+import type { Stance } from '../../src/mirrors/stance.ts';
+import { stanceOf, stanceWhileStoring } from '../../src/roles/mirrors/fencing.ts';
 
 const LOOK_MS = 250;
 const LOOKS_PER_ROUND = 12;
@@ -25,6 +27,7 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
   protected readonly step = stepMirror;
   readonly #files: SimMirrorFiles;
   readonly #volume: VolumeId;
+  readonly #reported = new Map<SimPeer, unknown>();
 
   constructor(sim: Sim, files: SimMirrorFiles, volume: VolumeId) {
     super(sim, volume.slice(-1));
@@ -70,12 +73,33 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
   protected world(peer: SimPeer, shell: Pick<MirrorWorld, 'now' | 'canPersist' | 'newCopy'>): MirrorWorld {
     return mirrorWorldOf(peer.state, this.at(peer) as OwnedVolume, {
       ...shell,
+      uptime: peer.runtime.guards.uptime,
+      routerAnswers: (id) => {
+        const { peers, network } = this.sim;
+        const isCut = network.isCut(peer.peer, id) || network.isCut(id, peer.peer);
+        return !isCut && peers.some((each) => each.peer === id && each.hostState === 'agent-down');
+      },
       fedAgeMs: (copy) => this.#files.fedAgeMs(peer, copy),
       fedPosition: (copy) => this.#files.fedPosition(peer, copy),
       heldPosition: () => this.#files.heldPosition(peer, this.#volume),
       isBehind: (source) => this.#files.isBehind(peer, source),
       held: () => this.#files.held(peer),
     });
+  }
+
+  protected override beforeStore(peer: SimPeer, before: MirrorState, next: MirrorState): void {
+    this.#report(peer, stanceWhileStoring(before, next));
+  }
+
+  protected override afterStore(peer: SimPeer, state: MirrorState): void {
+    this.#report(peer, stanceOf(state));
+  }
+
+  #report(peer: SimPeer, stance: Stance): void {
+    const base = `${this.baseAt(peer)}`;
+    if (dequal(this.#reported.get(peer), [peer.run, base, stance])) return;
+    this.#reported.set(peer, [peer.run, base, stance]);
+    peer.dispatch({ tag: 'stance', volume: this.#volume, base, stance });
   }
 
   protected perform(peer: SimPeer, effect: MirrorEffect): void {

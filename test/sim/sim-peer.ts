@@ -33,7 +33,7 @@ import { storedLedger } from './sim-snapshots.ts';
 import { SimRuntime } from './sim-runtime.ts';
 import type { Fences } from '../../src/leases/voter.ts';
 import type { Naps } from '../../src/reports/nap.ts';
-import { needsNoDisk } from '../../agent/peer/peer-loop.ts';
+import { needsNoDisk, tellsGuard } from '../../agent/peer/peer-loop.ts';
 import { WakeTimer } from '../../agent/peer/wake-timer.ts';
 import { mayRenewVolume } from '../../src/leases/volume-lease.ts';
 import type { DiskTrouble } from '../../src/limits/disk-health.ts';
@@ -96,6 +96,8 @@ export class SimPeer implements Endpoint {
   /** The duties from the last `duties` effect. */
   duties: readonly Duty[] = [];
   arch = 'x64';
+  /** The format that the next start announces, if it is not the current one. */
+  format: number | undefined;
   memoryMiB = 16_384;
   wallSkewMs = 0;
   /** The host's address has changed, so perhaps only one other host knows it. */
@@ -206,6 +208,7 @@ export class SimPeer implements Endpoint {
       incarnation,
       name: this.name,
       version: '1',
+      ...(this.format !== undefined && { format: this.format }),
       arch: this.arch,
       runtime: this.runtimeKind,
       isolation: 'none',
@@ -344,13 +347,17 @@ export class SimPeer implements Endpoint {
 
   dispatch(event: PeerEvent): void {
     if (this.#state === null) return;
-    const { clock } = this.#options;
-    if (clock.now < this.stalledUntil || this.#held.length > 0) {
+    if (this.isStalled) {
       this.#held.push(event);
       if (this.#held.length === 1) this.#thawLater();
       return;
     }
     this.#step(event);
+  }
+
+  /** An event would wait now. */
+  get isStalled(): boolean {
+    return this.#options.clock.now < this.stalledUntil || this.#held.length > 0;
   }
 
   /** Delivers the held events in order once the stall ends. */
@@ -496,8 +503,9 @@ export class SimPeer implements Endpoint {
         effect.tag !== 'answer' &&
         effect.tag !== 'release' &&
         effect.tag !== 'duties' &&
-        (effect.tag !== 'send' || ['swim', 'digest', 'release-answer'].includes(effect.message.t));
-      const waits = persists || !overtakes;
+        (effect.tag !== 'send' ||
+          ['swim', 'digest', 'release-answer', 'pledge-ask', 'pledge'].includes(effect.message.t));
+      const waits = !tellsGuard(effect) && (persists || !overtakes);
       if (effect.tag === 'persist' || effect.tag === 'sendOps' || (waits && this.#isDraining)) {
         this.#ordered.push(effect);
         if (!this.#isDraining) this.#drain();

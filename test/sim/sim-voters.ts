@@ -40,6 +40,8 @@ export abstract class SimVoters<State extends VoterState, Event, World extends V
   protected abstract restore(votes: Votes, now: number): State;
   protected abstract step(state: State, event: Event | VoterEvent, world: World): Step<State, Effect>;
   protected abstract perform(peer: SimPeer, effect: Effect): void;
+  protected beforeStore?(peer: SimPeer, before: State, next: State): void;
+  protected afterStore?(peer: SimPeer, state: State): void;
   /** `state` is null when the keeper ends. */
   protected follow?(peer: SimPeer, before: State, state: State | null): void;
 
@@ -99,21 +101,23 @@ export abstract class SimVoters<State extends VoterState, Event, World extends V
   #work(peer: SimPeer): void {
     const { clock, random } = this.sim;
     const [keeper, base] = [this.#keeperOf(peer), this.baseAt(peer)];
-    const event =
-      keeper?.isStoring === false && clock.now >= peer.stalledUntil ? keeper.inbox.shift() : undefined;
+    const event = keeper?.isStoring === false && !peer.isStalled ? keeper.inbox.shift() : undefined;
     if (keeper === undefined || event === undefined) return;
     const before = keeper.state;
     const { state, effects } = this.step(before, event, this.#world(peer));
     const finish = (): void => {
       if (this.#keeperOf(peer) !== keeper) return;
+      if (peer.isStalled) return clock.after(100, finish);
       if (state.votes !== before.votes) this.#check(`${base}`, state.votes.roles);
       Object.assign(keeper, { state, isStoring: false });
+      this.afterStore?.(peer, state);
       for (const effect of effects) if (this.baseAt(peer) === base) this.perform(peer, effect);
       this.follow?.(peer, before, state);
       this.#work(peer);
     };
     if (state.votes === before.votes || peer === this.full || peer.trouble !== null) return finish();
     keeper.isStoring = true;
+    this.beforeStore?.(peer, before, state);
     // The agent may die before the write, or between the write and its effects.
     clock.after(random.between(0, peer.diskDelayMs), () => {
       if (this.#keeperOf(peer) === keeper)

@@ -19,5 +19,9 @@ export const voteRequest = z.object({
   do: z.literal('vote'),
   ...refFields,
   base: z.string().max(100),
-  message: z.object({ kind: z.enum(['ask', 'prepare', 'accept', 'tell']), votes: votesShape }),
+  message: z.object({
+    kind: z.enum(['ask', 'prepare', 'accept', 'tell']),
+    votes: votesShape,
+    hasStopped: z.literal(true).exactOptional(),
+  }),
 });

@@ -22,6 +22,10 @@ export type VotesKeeperParts<State, Event, World, Effect> = {
   readonly restore: (votes: Votes, now: number) => State;
   readonly step: (state: State, event: Event | Tick, world: World) => Step<State, Effect>;
   readonly perform: (effect: Effect) => void;
+  /** Called in the same turn as a step whose votes must be stored. If it throws, they are not. */
+  readonly beforeStore?: (before: State, next: State) => void;
+  /** Called after each step, before its effects. */
+  readonly afterStore?: (state: State) => void;
   /** Called after each step. Returns the longest wait for the next, unless the voter is calm. */
   readonly follow: (before: State, state: State, world: World) => number;
   readonly log: Logger;
@@ -64,6 +68,7 @@ export class VotesKeeper<
         const before = this.#state ?? restore(stored ?? freshVotes(world.published), world.now);
         const { state, effects } = await this.#step(before, this.#inbox.shift() ?? { tag: 'tick' }, world);
         this.#state = state;
+        this.#parts.afterStore?.(state);
         for (const effect of effects) perform(effect);
         if (state.votes.roles !== before.votes.roles) log.info({ roles: state.votes.roles }, 'roles changed');
         this.#changes.announce();
@@ -82,6 +87,7 @@ export class VotesKeeper<
     const next = step(before, event, { ...world, canPersist: !this.#isStoreFailing });
     if (next.state.votes === before.votes && !this.#isStoreFailing) return next;
     try {
+      this.#parts.beforeStore?.(before, next.state);
       // After a failure, this first overwrites what the failed write may have left.
       await store.putRecord(key, next.state.votes);
       this.#isStoreFailing = false;

@@ -4,7 +4,7 @@
 #
 # `holds` accepts a later end only before the earlier one has passed, so a host that wakes from suspension cannot
 # revive a lease. `outlast PID` returns when the lease or the process ends. It looks every 0.2 s near the end, and
-# on a host that can be suspended, whose clock may jump past the end. Otherwise once a second is enough.
+# on a host that can be suspended, whose clock may jump past the end. Otherwise, or without an end, once a second is enough.
 read -r END _ <"$LEASE"
 holds() {
   local next again
@@ -18,6 +18,7 @@ outlast() {
   [ -n "$states" ] || [ ! -d /sys/kernel ] || rest=1
   exec 9<> <(:)
   while holds && kill -0 "$1"; do
-    if (( END - 10#${kith_now/./}0 > 5000 )); then read -r -t $rest -u 9; else read -r -t 0.2 -u 9; fi
+    if (( END >= 2**62 )); then read -r -t 1 -u 9
+    elif (( END - 10#${kith_now/./}0 > 5000 )); then read -r -t $rest -u 9; else read -r -t 0.2 -u 9; fi
   done
 }

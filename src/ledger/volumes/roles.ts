@@ -49,6 +49,11 @@ export function isFollowerIndex(app: App, type: string, index: number): boolean 
   return index === 2 && replicatedFor(app, type)?.roles.follower != null;
 }
 
+/** Whether a mirror's writer needs a lease from the other voters; see `src/leases/pledge.ts`. */
+export function isPledged({ isInSync, waitMs }: Roles): boolean {
+  return isInSync && waitMs !== undefined;
+}
+
 export function hasLapsed({ version, lapsedVersion }: Roles): boolean {
   return lapsedVersion === version;
 }

@@ -3,7 +3,7 @@ import { nextDynoWake } from '../../dynos/life.ts';
 import type { DynoLife } from '../../dynos/types.ts';
 import type { PeerState } from '../state.ts';
 import { fromChunks, fromMap, joined, valuesWhere } from '../../collections/from-values.ts';
-import { needsLease } from '../../limits/needs-lease.ts';
+import { needsGuard } from '../../limits/needs-lease.ts';
 
 type BusyDynos = {
   readonly crashed: readonly DynoLife[];
@@ -22,7 +22,7 @@ const busyChunks = fromChunks(
     const checked: DynoLife[] = [];
     let wakeAt = Infinity;
     for (const life of lives) {
-      if (needsLease(life.slot)) leased.push(life);
+      if (needsGuard(life.slot)) leased.push(life);
       if (isChecked(life)) checked.push(life);
       if (life.state.tag === 'up' && life.next === undefined) continue;
       changing.push(life);

@@ -27,7 +27,7 @@ export function onDyno(work: Work, dyno: DynoId, event: DynoEvent): void {
   if (life === undefined) return;
   if (event.tag === 'preparing') return keepWaiting(work, life);
   // A dyno that restarts after a crash has its old slot. Placement then starts one that has a guard.
-  if (event.tag === 'slug' && life.slot.volumes.some((mount) => evadesLease(work.state, mount)))
+  if (event.tag === 'slug' && evadesLease(work.state, life.slot.volumes))
     return live(work, life, { tag: 'stop' });
   live(work, life, event);
   // Other routers may be holding requests for this dyno.

@@ -13,6 +13,7 @@ import type { Work } from '../work.ts';
 import { isBehind } from './outdated-part.ts';
 import { awaitsLease, overtakesLease } from '../leases/leased-writers.ts';
 import { awaitingSlugs } from './busy-dynos.ts';
+import { followMode } from '../leases/follow-mode.ts';
 
 /** The pause between plans grows with the cluster. A small cluster has none. */
 const SLOTS_WITHOUT_PAUSE = 100;
@@ -36,6 +37,7 @@ export function placeIfDue(work: Work): void {
   state.planned = { ...planned, isOwed: !isUrgent && now.mono < planned.pausedUntil };
   if (state.planned.isOwed || state.stopping || !hasBooted(work)) return;
   if (isWantedStale) state.wanted = wantedIn(state);
+  followMode(work);
   const pauseMs = Math.min(
     PAUSE_MS_MAX,
     (state.wanted.slots.length - SLOTS_WITHOUT_PAUSE) * PAUSE_MS_PER_SLOT,
@@ -74,7 +76,7 @@ function place(work: Work): void {
   const members = state.electorate.peers.length;
   // Without a majority, no lease will come, and the other hosts may be taking the volume over.
   const lacksLease = ({ volumes }: WantedSlot): boolean =>
-    volumes.some((mount) => awaitsLease(state, mount)) && !isInMinority(state);
+    volumes.some((mount) => awaitsLease(state, mount, now)) && !isInMinority(state);
   const plan = planPlacement(
     state.placement,
     {

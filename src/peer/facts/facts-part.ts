@@ -31,6 +31,7 @@ export function publishIfDue(work: Work): void {
     state.floating.facts,
     state.mirrors,
     state.folders,
+    state.closing,
     load,
     draining,
     stopping,
@@ -67,6 +68,7 @@ export function ownFacts(work: Work): PeerFacts {
     load: state.load,
     // A stopping peer takes no new work either. It can stay that way for long, for example if it thinks it was removed.
     draining: state.draining || state.stopping,
+    ...(state.closing && { closing: state.closing }),
     ...ofDynos,
     oneOffs: state.oneOffs,
     ...(state.tookOneOffs.length === 0 ? {} : { tookOneOffs: state.tookOneOffs }),
@@ -88,6 +90,7 @@ function saysMore(said: PeerFacts, next: PeerFacts): boolean {
     !areEqual(said.dynos, next.dynos) ||
     said.addrs !== next.addrs ||
     said.draining !== next.draining ||
+    said.closing !== next.closing ||
     said.electorate !== next.electorate ||
     said.unsent !== next.unsent ||
     said.elders !== next.elders ||

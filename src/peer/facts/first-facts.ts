@@ -8,7 +8,7 @@ export function firstFacts(identity: PeerIdentity): PeerFacts {
   return {
     name,
     version,
-    format: FORMAT,
+    format: identity.format ?? FORMAT,
     arch,
     runtime,
     isolation,

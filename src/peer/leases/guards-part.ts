@@ -1,41 +1,51 @@
 /*
- * Tells the guards of dynos on leased volumes when to kill them: at the end of the first of their leases. A dyno that has
- * a guard may be running, so its leases are not released.
+ * Tells the guards of dynos on volumes when to kill them: at the end of the first of their leases, or never. A dyno that
+ * has a guard may be running, so its leases are not released.
  */
 import type { LeaseEvent } from '../../dynos/types.ts';
 import type { DynoId } from '../../ids.ts';
-import { LEASE_MS, newLease, WARNING_MS } from '../../leases/lease.ts';
-import { biddersOf, isReplaced, type Bidder, type Mount } from '../../leases/volume-lease.ts';
+import { LEASE_MS, newLease, WARNING_MS, type Guard } from '../../leases/lease.ts';
+import { bidderOf, isReplaced, type Bidder, type Mount } from '../../leases/volume-lease.ts';
+import { failsOver } from '../../ledger/volumes/holders.ts';
+import { isPledged } from '../../ledger/volumes/roles.ts';
+import { PROMISE_MS, type LeaseWait } from '../../limits/lease-waits.ts';
+import { hasGuard } from '../../limits/needs-lease.ts';
 import { uptimeOf } from '../../step.ts';
 import { busyDynos } from '../dynos/busy-dynos.ts';
 import { onDyno } from '../dynos/dynos-part.ts';
 import type { PeerEvent } from '../events.ts';
-import { explainEnd } from './lease-obstacle.ts';
 import type { PeerState } from '../state.ts';
 import { withEntry, withoutEntry, type Work } from '../work.ts';
-import { PROMISE_MS, type LeaseWait } from '../../limits/lease-waits.ts';
+import { explainEnd } from './lease-obstacle.ts';
+import { isYielded, leaseEndOf, mirroredAt, needsMajority, pledgeOf, whyNoLease } from './volume-terms.ts';
 
-/** A local dyno that runs on leased volumes, or is ready to. */
-export type Writer = { readonly dyno: DynoId; readonly bidders: readonly Bidder[] };
+/** A local dyno that runs on volumes under a guard, or is ready to. */
+export type Writer = { readonly dyno: DynoId; readonly mounts: readonly Mount[] };
 
 /** A dyno does not start on a lease that is about to end. */
 const LEFT_MS_MIN = 2 * WARNING_MS;
+/** How long a dyno may go on if its peer finds that it should have had a lease, because its disk has lost a vote. */
+const GRACE_MS = 10_000;
 
 export function localWriters(state: PeerState): readonly Writer[] {
   const formation = busyDynos(state)
     .leased.filter((life) => life.state.tag !== 'fetching' && life.state.tag !== 'crashed')
     .map(({ dyno, slot }) => [dyno, slot.volumes] as const);
-  return [...formation, ...state.oneOffMounts]
-    .map(([dyno, mounts]) => ({ dyno, bidders: biddersOf(mounts) }))
-    .filter(({ bidders }) => bidders.length > 0);
+  return [...formation, ...state.oneOffMounts].flatMap(([dyno, mounts]) =>
+    mounts.some(hasGuard) ? { dyno, mounts } : [],
+  );
 }
 
 export function tendGuards(work: Work, writers: readonly Writer[]): void {
-  const { state, now } = work;
+  const { state } = work;
+  const now = uptimeOf(work.now);
   for (const writer of writers) tendGuard(work, writer);
-  for (const [dyno, { until }] of state.guards) {
-    const hasKilled = uptimeOf(now) >= until + PROMISE_MS - LEASE_MS;
-    if (hasKilled && !writers.some((each) => each.dyno === dyno)) dropGuard(work, dyno);
+  const running = new Set(writers.map(({ dyno }) => dyno));
+  for (const [dyno, guard] of state.guards) {
+    if (running.has(dyno)) continue;
+    if (now >= guard.until + PROMISE_MS - LEASE_MS) dropGuard(work, dyno);
+    // Nobody saw this dyno exit, and its guard would not hear of a later lease.
+    else if (guard.until > now + LEASE_MS) setGuard(work, dyno, { ...guard, until: now });
   }
 }
 
@@ -55,10 +65,10 @@ export function adoptGuard(
   mounts: readonly Mount[],
   until: number,
 ): void {
-  const bidders = biddersOf(mounts);
-  if (bidders.length === 0) return;
-  state.guards = withEntry(state.guards, dyno, { leases: leasesOf(state, { dyno, bidders }), until });
-  for (const bidder of bidders) {
+  if (!mounts.some(hasGuard)) return;
+  state.guards = withEntry(state.guards, dyno, { leases: leasesOf(state, { dyno, mounts }), until });
+  if (until > uptimeOf(now) + LEASE_MS) return;
+  for (const bidder of mounts.filter((mount) => needsMajority(state, mount)).map(bidderOf)) {
     const known = state.leases.get(bidder.dyno);
     if (until <= (known?.until ?? 0)) continue;
     const token = Math.max(state.voter.fences[bidder.slot] ?? 0, known?.token ?? 0, Math.floor(now.wall)) + 1;
@@ -77,37 +87,65 @@ export function onOneOffMounts(work: Work, event: PeerEvent & { tag: 'mounted' |
   }
 }
 
+/** Why one of these mounts has no lease. */
+export function whyUnleased(state: PeerState, mounts: readonly Mount[]): LeaseWait | null {
+  return mounts.flatMap((mount) => whyNoLease(state, mount) ?? [])[0] ?? null;
+}
+
 function tendGuard(work: Work, writer: Writer): void {
   const { state } = work;
-  const { dyno, bidders } = writer;
+  const { dyno, mounts } = writer;
   const now = uptimeOf(work.now);
   const guard = state.guards.get(dyno);
-  const leases = leasesOf(state, writer);
-  const endOf = (lease: DynoId): number => state.leases.get(lease)?.until ?? -Infinity;
-  const until = Math.min(...leases.map(endOf));
-  const replaced = bidders.find((bidder) => isReplaced(state.fold, bidder));
-  if (replaced === undefined && until > (guard?.until ?? now + LEFT_MS_MIN)) {
-    const token = state.leases.get(dyno)?.token;
-    state.guards = withEntry(state.guards, dyno, { ...guard, leases, until });
-    tell(work, dyno, { tag: 'leased', until, ...(token !== undefined && { token }) });
-  } else if (guard === undefined) {
-    const why = whyUnleased(state, bidders);
+  const ends = mounts.map((mount) => endFor(work, mount, guard));
+  const own = state.leases.get(dyno)?.until ?? guard?.until ?? -Infinity;
+  const until = Math.min(...ends, isSingleton(state, dyno) ? own : Infinity);
+  if (guard === undefined) {
+    if (until > now + LEFT_MS_MIN) return setGuard(work, dyno, { leases: leasesOf(state, writer), until });
+    const why = whyUnleased(state, mounts);
     if (why !== null) onDyno(work, dyno, { tag: 'leaseDenied', why });
-  } else if (guard.isEnding !== true) {
-    const ending = replaced ?? bidders.find((bidder) => now >= endOf(bidder.dyno) - WARNING_MS);
-    if (ending === undefined) return;
-    state.guards = withEntry(state.guards, dyno, { ...guard, isEnding: true });
-    tell(work, dyno, { tag: 'leaseEnding', why: explainEnd(state, ending) });
+    return;
   }
+  // The guard has killed its dyno, or its file is lost. Either way, it obeys no new end.
+  const isDeaf = now >= guard.until;
+  const taken = mounts.find((mount) => isReplaced(state.fold, bidderOf(mount)) || isYielded(state, mount));
+  const ending =
+    taken ??
+    mounts.find((mount, at) => now >= (ends[at] ?? 0) - WARNING_MS || (isDeaf && mayFailOver(state, mount)));
+  if (until !== guard.until && !isDeaf) setGuard(work, dyno, { ...guard, until });
+  if (ending === undefined || guard.isEnding === true) return;
+  state.guards = withEntry(state.guards, dyno, { ...guard, ...state.guards.get(dyno), isEnding: true });
+  tell(work, dyno, { tag: 'leaseEnding', why: explainEnd(state, bidderOf(ending), taken !== undefined) });
 }
 
-/** Why the last bid for one of these leases failed. */
-export function whyUnleased({ leases }: PeerState, bidders: readonly Bidder[]): LeaseWait | null {
-  return bidders.flatMap(({ dyno }) => leases.get(dyno)?.why ?? [])[0] ?? null;
+/** Without a new lease, a guard keeps the end that it has. */
+function endFor({ state, now }: Work, mount: Mount, guard: Guard | undefined): number {
+  const end = leaseEndOf(state, mount);
+  if (guard === undefined || end > uptimeOf(now)) return end;
+  const volume = mirroredAt(state, mount)?.volume;
+  const roles = volume && pledgeOf(state, volume)?.roles;
+  const isBound = (roles !== undefined && isPledged(roles)) || isYielded(state, mount);
+  return guard.until === Infinity && isBound ? uptimeOf(now) + GRACE_MS : guard.until;
 }
 
-function leasesOf({ dynos }: PeerState, { dyno, bidders }: Writer): readonly DynoId[] {
-  return [...bidders.map((each) => each.dyno), ...(dynos.get(dyno)?.slot.singleton === true ? [dyno] : [])];
+function mayFailOver(state: PeerState, mount: Mount): boolean {
+  const volume = mirroredAt(state, mount)?.volume;
+  return volume !== undefined && failsOver(volume);
+}
+
+function setGuard(work: Work, dyno: DynoId, guard: Guard): void {
+  const { state } = work;
+  const token = state.leases.get(dyno)?.token;
+  state.guards = withEntry(state.guards, dyno, guard);
+  tell(work, dyno, { tag: 'leased', until: guard.until, ...(token !== undefined && { token }) });
+}
+
+function leasesOf(state: PeerState, { dyno, mounts }: Writer): readonly DynoId[] {
+  return [...mounts.map((mount) => bidderOf(mount).dyno), ...(isSingleton(state, dyno) ? [dyno] : [])];
+}
+
+function isSingleton({ dynos }: PeerState, dyno: DynoId): boolean {
+  return dynos.get(dyno)?.slot.singleton === true;
 }
 
 function tell(work: Work, dyno: DynoId, event: LeaseEvent): void {

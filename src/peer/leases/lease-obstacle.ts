@@ -8,7 +8,7 @@ import type { WantedSlot } from '../../placement/types.ts';
 import { uptimeOf } from '../../step.ts';
 import type { PeerState } from '../state.ts';
 import type { Work } from '../work.ts';
-import { isReplaced, isVolumeBid, leasableVolumes, type Bidder } from '../../leases/volume-lease.ts';
+import { isVolumeBid, leasableVolumes, type Bidder } from '../../leases/volume-lease.ts';
 import { NORMAL_VOLUME_WAITS, NORMAL_WAITS, type LeaseWait } from '../../limits/lease-waits.ts';
 
 type Words = {
@@ -51,11 +51,9 @@ export function explainDefeat(state: PeerState, bid: Bid, { votes }: Round): Lea
     : stuck(`Too few peers have voted for ${lease}${wayOut}`);
 }
 
-export function explainEnd(state: PeerState, bidder: Bidder): string {
+export function explainEnd(state: PeerState, bidder: Bidder, isTakenOver: boolean = false): string {
   const { lease } = wordsFor(state, bidder);
-  return isReplaced(state.fold, bidder)
-    ? `Another copy takes over ${lease}`
-    : `Too few peers renewed ${lease}`;
+  return isTakenOver ? `Another copy takes over ${lease}` : `Too few peers renewed ${lease}`;
 }
 
 function normal(text: string): LeaseWait {

@@ -1,26 +1,31 @@
-import type { VolumeId } from '../../ids.ts';
-import { bidderOf, leasableVolumes, volumeSlot, type Mount } from '../../leases/volume-lease.ts';
+import { bidderOf, type Mount } from '../../leases/volume-lease.ts';
 import { isTaken } from '../../leases/voter.ts';
 import { failsOver } from '../../ledger/volumes/holders.ts';
+import { hasGuard } from '../../limits/needs-lease.ts';
 import { uptimeOf, type Now } from '../../step.ts';
 import type { PeerState } from '../state.ts';
+import { doAllPledge, leaseEndOf, mirroredAt, needsMajority } from './volume-terms.ts';
 
-/** Whether no local dyno may run on the volume without its lease. While the volume fails over, no such dyno starts. */
-export function areWritersLeased({ dynos, oneOffMounts, runtimeDown }: PeerState, volume: VolumeId): boolean {
+/** Whether a lease would bind all local dynos on the copy. While the volume fails over, no other dyno starts. */
+export function areWritersLeased(state: PeerState, mount: Mount, uptime: number): boolean {
+  const { dynos, oneOffMounts, runtimeDown, guards } = state;
   const isSafe = (mounts: readonly Mount[]): boolean =>
-    mounts.every((mount) => mount.volume !== volume || mount.isLeased === true);
+    mounts.some(hasGuard) || mounts.every(({ volume }) => volume !== mount.volume);
+  const own = [...guards.values()].filter(({ leases }) => leases.includes(bidderOf(mount).dyno));
   // A runtime that is away may have dynos that missed their signal.
   return (
     runtimeDown === null &&
     dynos.values().every(({ slot }) => isSafe(slot.volumes)) &&
-    oneOffMounts.values().every(isSafe)
+    oneOffMounts.values().every(isSafe) &&
+    own.every(({ until }) => until > uptime) &&
+    (!needsMajority(state, mount) || leaseEndOf(state, mount) > uptime)
   );
 }
 
-/** Whether a mount dates from before its volume needed a lease. */
-export function evadesLease({ fold }: PeerState, { volume, isLeased }: Mount): boolean {
-  const owned = leasableVolumes(fold.view.apps).get(volumeSlot(volume));
-  return isLeased !== true && owned !== undefined && failsOver(owned.volume);
+/** Whether a dyno would start without a guard on a volume that fails over. */
+export function evadesLease(state: PeerState, mounts: readonly Mount[]): boolean {
+  const volumes = mounts.flatMap((mount) => mirroredAt(state, mount)?.volume ?? []);
+  return !mounts.some(hasGuard) && volumes.some(failsOver);
 }
 
 /** Whether a mount without a lease would meet dynos on the previous copy, because failover ended just after a takeover. */
@@ -28,15 +33,15 @@ export function overtakesLease({ voter }: PeerState, mount: Mount, now: Now): bo
   return mount.isLeased !== true && isTaken(voter, { ...bidderOf(mount), token: 0 }, uptimeOf(now));
 }
 
-export function awaitsLease({ leases }: PeerState, mount: Mount): boolean {
-  return mount.isLeased === true && (leases.get(bidderOf(mount).dyno)?.until ?? null) === null;
+export function awaitsLease(state: PeerState, mount: Mount, now: Now): boolean {
+  return hasGuard(mount) && !holdsLease(state, mount, now);
 }
 
-export function holdsLease({ leases }: PeerState, mount: Mount, now: Now): boolean {
-  return (leases.get(bidderOf(mount).dyno)?.until ?? -Infinity) > uptimeOf(now);
+export function holdsLease(state: PeerState, mount: Mount, now: Now): boolean {
+  return leaseEndOf(state, mount) > uptimeOf(now);
 }
 
-/** How much longer this peer votes for no new lease. A planned move should wait that long before it stops dynos. */
-export function abstainsForMs({ voter }: PeerState, now: Now): number {
-  return Math.max(0, voter.abstainsUntil - uptimeOf(now));
+/** How much longer this peer would refuse a volume's next writer a lease. A planned move stops no dyno before that. */
+export function abstainsForMs(state: PeerState, now: Now): number {
+  return doAllPledge(state) ? 0 : Math.max(0, state.voter.abstainsUntil - uptimeOf(now));
 }

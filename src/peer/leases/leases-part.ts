@@ -3,10 +3,10 @@ import type { DynoId, PeerId } from '../../ids.ts';
 import { LEASE_MS, newLease, RENEW_MS, RETRY_MS, ROUND_MS, WARNING_MS } from '../../leases/lease.ts';
 import type { Lease, LeaseAsk, LeaseMessage, LeaseVote, Round } from '../../leases/lease.ts';
 import { releasePromise } from '../../leases/voter.ts';
-import { bidderOf, biddersOf, isReplaced, isVolumeBid, leasableVolumes } from '../../leases/volume-lease.ts';
+import { bidderOf, isReplaced, isVolumeBid, leasableVolumes } from '../../leases/volume-lease.ts';
 import type { Bidder } from '../../leases/volume-lease.ts';
 import { FORMAT_WITH_HEARTBEATS } from '../../ledger/format.ts';
-import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
+import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { WantedSlot } from '../../placement/types.ts';
 import { uptimeOf } from '../../step.ts';
 import { busyDynos } from '../dynos/busy-dynos.ts';
@@ -23,6 +23,9 @@ import type { LeaseWait } from '../../limits/lease-waits.ts';
 import { distanceMs } from '../../membership/round-trips.ts';
 import { travelMs } from '../../membership/timing.ts';
 import { verdictOf } from '../../membership/membership.ts';
+import { hasGuard } from '../../limits/needs-lease.ts';
+import { askForPledges } from './pledges-part.ts';
+import { needsMajority } from './volume-terms.ts';
 
 /** Obtains and renews the leases of this peer's singleton dynos and volumes; see `src/leases/lease.ts`. */
 export function tendLeases(work: Work): void {
@@ -36,7 +39,7 @@ export function tendLeases(work: Work): void {
     if (lease.until === null || isVolumeBid(lease)) releaseBid(work, lease);
     state.leases = withoutEntry(state.leases, lease.dyno);
   }
-  state.leaseAt = copies.size + state.guards.size > 0 ? now.mono + RETRY_MS : Infinity;
+  state.leaseAt = askForPledges(work) || copies.size > 0 ? now.mono + RETRY_MS : Infinity;
   const tended = [...copies.values()].filter((bidder) => !letsRunOut(state, bidder));
   renewTogether(work, tended);
   for (const bidder of tended) {
@@ -50,6 +53,7 @@ export function tendLeases(work: Work): void {
     state.leaseAt = now.mono + RETRY_MS;
   }
   tendGuards(work, writers);
+  if (state.guards.values().some(({ until }) => until < Infinity)) state.leaseAt = now.mono + RETRY_MS;
 }
 
 /** Lets the next dyno start without waiting for the lease to run out. */
@@ -95,10 +99,12 @@ function renewTogether(work: Work, bidders: readonly Bidder[]): void {
 
 /** A move frees the lease as soon as the dynos have exited, so that the next writer finds it free. */
 function wantedCopies(state: PeerState, writers: readonly Writer[]): ReadonlyMap<DynoId, Bidder> {
-  const wanted = writers.flatMap(({ bidders }) => bidders).filter((each) => !isReplaced(state.fold, each));
+  const wanted = writers
+    .flatMap(({ mounts }) => mounts.filter((mount) => needsMajority(state, mount)).map(bidderOf))
+    .filter((each) => !isReplaced(state.fold, each));
   for (const { volume } of leasableVolumes(state.fold.view.apps).values()) {
     const isLeaving = state.stopping || (volume.hold === 'move' && volume.ready);
-    if (failsOver(volume) && writerOf(volume) === state.self && !isLeaving)
+    if (writerOf(volume) === state.self && !isLeaving && needsMajority(state, { volume: volume.id }))
       wanted.push(bidderOf({ volume: volume.id, copy: volume.place.copy }));
   }
   return new Map(wanted.map((bidder) => [bidder.dyno, bidder]));
@@ -123,7 +129,7 @@ function tendSingleton(work: Work, { dyno, slot, state }: DynoLife, lease: Lease
     onDyno(work, dyno, { tag: 'leaseEnding', why: explainEnd(work.state, lease) });
   if (state.tag !== 'leasing') return tend(work, lease, slot);
   // Volumes come first, so that two hosts cannot each hold one of the leases.
-  if (slot.volumes.some((mount) => awaitsLease(work.state, mount))) return;
+  if (slot.volumes.some((mount) => awaitsLease(work.state, mount, work.now))) return;
   tend(work, hasEnded(work, lease) ? newLease(lease) : lease, slot);
 }
 
@@ -190,7 +196,7 @@ function win(work: Work, lease: Lease, { askedAt }: Round): void {
   // Placement keeps a volume's dynos until their successors can start.
   if (lease.until === null) work.replan = true;
   const life = work.state.dynos.get(lease.dyno);
-  if (life !== undefined && biddersOf(life.slot.volumes).length === 0)
+  if (life !== undefined && !life.slot.volumes.some(hasGuard))
     onDyno(work, lease.dyno, { tag: 'leased', token: lease.token, until });
 }
 

@@ -33,6 +33,7 @@ const leaseVote = z.object({
   vote: z.enum(VOTES),
   highest: count,
 });
+const pledge = { run: id, askedAt: count, keys: z.array(id).max(RENEWALS_MAX) };
 const vector = record(z.number().int().min(0).max(Number.MAX_SAFE_INTEGER));
 /** Checks only the basic shape. `decide` validates the command, and `readBody` validates the resulting ops. */
 const command = z.looseObject({ type: z.string().max(64) });
@@ -71,6 +72,8 @@ const MESSAGES: { readonly [T in PeerMessage['t']]: Reader<PeerMessage & { t: T 
     }),
   ),
   'lease-release': shaped(z.object({ t: z.literal('lease-release'), ...bid })),
+  'pledge-ask': shaped(z.object({ t: z.literal('pledge-ask'), ...pledge })),
+  pledge: shaped(z.object({ t: z.literal('pledge'), ...pledge })),
   ops: readOps,
   // Records are parsed individually later, so that one bad record does not discard the rest.
   facts: shaped(z.object({ t: z.literal('facts'), records: z.array(z.unknown()).max(ENTRIES_MAX) })),

@@ -1,13 +1,15 @@
 import type { Roles } from '../../ledger/volumes/roles-types.ts';
-import { hasLapsed, seatAt } from '../../ledger/volumes/roles.ts';
+import { hasLapsed, isPledged, seatAt } from '../../ledger/volumes/roles.ts';
 import { CURRENT_MS } from '../../mirrors/mirror-status.ts';
 import { swapped } from '../changes.ts';
 import { confirmedOf } from '../confirmed.ts';
 import { BOOT_MS, RESEND_MS } from '../timing.ts';
-import type { MirrorTurn } from './mirror-state.ts';
+import type { MirrorState, MirrorTurn } from './mirror-state.ts';
+import { FAST_LAG_MS_MAX, WAIT_MS } from '../../mirrors/failover-wait.ts';
 
-/** A failover loses writes, and no dyno can start before the old leases have ended. An earlier claim would gain nothing. */
+/** How long the holder must itself have missed the writer. The pledges end a little later. */
 const CLAIM_MS = 22_000;
+const PATIENT_CLAIM_MS = WAIT_MS.patient - 20_000;
 /** The host of a restarting agent still has all writes. */
 const RESTART_MS = 60_000;
 /** Bounds the loss even if the writer could not record that the mirror fell behind. */
@@ -16,7 +18,7 @@ export const TAKEOVER_AGE_MS_MAX = 2 * CURRENT_MS;
 const HAND_BACK_MS = 5_000;
 /** A disk that is full for a moment causes no failover. */
 const TROUBLE_MS = 4_000;
-/** How long a winner waits for the last writes on a bad disk. */
+/** How long a winner waits for the last writes on a failing disk, if the volume is fast. */
 const LAST_ROUND_MS = 15_000;
 /** How long a newer mirror that may not take over holds up the copying. */
 const KEEP_MS = 20_000;
@@ -30,13 +32,20 @@ export function holderWish(turn: MirrorTurn): Roles | null {
   if (every('keep', RESEND_MS, span('stranded', isStranded(turn)) >= KEEP_MS)) effects.push({ tag: 'keep' });
   // Damage that showed only after the move would send one tied volume back, and leave the others here.
   if (every('apply', APPLY_AGAIN_MS, mayClaimSoon(turn))) effects.push({ tag: 'apply' });
-  const [isLost, isUnable] = [isWriterLost(turn), isWriterUnable(turn)];
+  const [waits, isUnable] = [waitForWriter(turn), isWriterUnable(turn)];
+  const isLost = waits === 0;
   const isAble = world.troubleOf(world.self) === undefined && world.heldPosition() >= confirmedOf(state);
-  const claim = (isLost || isUnable) && isAble ? world.claim() : 'barred';
-  if (roles.primary.peer !== world.self) return claim === 'barred' ? null : swapped(roles, 'failover');
-  if (every('take', RESEND_MS, claim === 'won' && (isLost || isLastRoundOver(turn))))
-    effects.push({ tag: 'take' });
-  return span('cannot take', claim !== 'won') >= HAND_BACK_MS
+  const claim = (waits !== undefined || isUnable) && isAble ? world.claim() : 'barred';
+  state.waits = claim === 'barred' ? undefined : waits;
+  if (roles.primary.peer !== world.self) {
+    const next = claim !== 'barred' && (isLost || isUnable) ? swapped(roles, 'failover') : null;
+    return next && roles.waitMs !== undefined ? { ...next, isEarly: !isLost && !isWriterHung(turn) } : next;
+  }
+  const isDue = claim === 'won' && (isLost || (isUnable && isLastRoundOver(turn)));
+  if (every('take', RESEND_MS, isDue && world.hasFenced())) effects.push({ tag: 'take' });
+  // After a restart, a winner needs a moment to hear the others. The roles are of no use to a silent writer.
+  const isAway = world.verdictOf(world.place.peer) !== 'alive' && isAble && world.claim() === 'won';
+  return span('cannot take', claim !== 'won' && !isAway) >= HAND_BACK_MS
     ? swapped({ ...roles, isInSync: true }, 'switch')
     : null;
 }
@@ -58,45 +67,72 @@ function isStranded({ state, world }: MirrorTurn): boolean {
   );
 }
 
-function isWriterLost(turn: MirrorTurn): boolean {
-  const { world, span } = turn;
-  const verdict = world.verdictOf(world.place.peer);
-  const awayMs = span('writer away', verdict !== 'alive');
-  const seenMs = span('writer lost', awayMs >= 0, awayMs >= 0 && world.hasMajority());
-  if (seenMs < 0 || !world.hasMajority()) return false;
-  // Tied volumes count separately. The first would hand back for good if the others were a few seconds late.
-  const lostMs = world.claim() === 'begun' ? Infinity : seenMs;
-  if (lostMs < (verdict === 'restarting' ? RESTART_MS : CLAIM_MS)) return false;
-  const ageMs = world.heldAgeMs();
-  if (ageMs !== null && ageMs <= TAKEOVER_AGE_MS_MAX && !world.isHeldDamaged()) return true;
+/** Undefined if the writer is there, or the mirror may not replace it. */
+function waitForWriter(turn: MirrorTurn): MirrorState['waits'] {
+  const { state, world, span } = turn;
+  const { roles } = state.votes;
+  const awayMs = span('writer away', world.verdictOf(world.place.peer) !== 'alive');
+  if (awayMs < 0 || (!roles.isInSync && roles.primary.peer !== world.self)) return undefined;
+  const [ageMs, pledgedMs] = [world.heldAgeMs(), world.pledgedMs(roles)];
+  if (awayMs === 0) state.lagMs = (ageMs ?? 0) - (isPledged(roles) ? (roles.waitMs ?? 0) - pledgedMs : 0);
+  // That host has all writes, and can send them as soon as its agent is back.
+  if (roles.waitMs !== undefined && world.doesRouterAnswer()) return 'agent';
+  const seenMs = span('writer lost', true, world.hasMajority());
+  if (!world.hasMajority()) return undefined;
+  const isFresh = ageMs !== null && ageMs <= TAKEOVER_AGE_MS_MAX && !world.isHeldDamaged();
   // After a power cut, or if the mirror is damaged, the writer gets time to boot.
   // Only the roles can then show that the mirror was current.
-  return lostMs >= BOOT_MS && (ageMs ?? 0) - awayMs <= TAKEOVER_AGE_MS_MAX && wasCurrent(turn);
+  if (!isFresh && ((ageMs ?? 0) - awayMs > TAKEOVER_AGE_MS_MAX || !wasCurrent(turn))) return undefined;
+  // Tied volumes count separately. The first would hand back for good if the others were a few seconds late.
+  const claimMs = world.claim() === 'begun' ? 0 : Math.max(silenceMs(turn), isFresh ? 0 : BOOT_MS);
+  return Math.max(claimMs - seenMs, pledgedMs);
+}
+
+function silenceMs({ state, world }: MirrorTurn): number {
+  const { waitMs } = state.votes.roles;
+  if (waitMs === undefined) return world.verdictOf(world.place.peer) === 'restarting' ? RESTART_MS : CLAIM_MS;
+  return waitMs > WAIT_MS.fast || (state.lagMs ?? 0) > FAST_LAG_MS_MAX ? PATIENT_CLAIM_MS : CLAIM_MS;
 }
 
 /** The writer lives, but its disk takes no writes or has lost some. */
 function isWriterUnable(turn: MirrorTurn): boolean {
-  const { world, span } = turn;
+  const { state, world, span } = turn;
+  const { roles } = state.votes;
   const trouble = world.troubleOf(world.place.peer);
-  if (
-    span('writer unable', (trouble !== undefined || world.isWriterBehind()) && world.hasMajority()) <
-    TROUBLE_MS
-  )
-    return false;
+  const isUnable = (trouble !== undefined || world.isWriterBehind()) && world.hasMajority();
+  if (span('writer unable', isUnable) < TROUBLE_MS) return false;
   if (world.isWriterBehind()) return world.heldAgeMs() !== Infinity;
-  return (world.heldAgeMs() ?? Infinity) <= TAKEOVER_AGE_MS_MAX && (trouble !== 'full' || world.hasRoom());
+  if (trouble === 'full' && !world.hasRoom()) return false;
+  const ageMs = world.heldAgeMs() ?? Infinity;
+  if (roles.waitMs === undefined) return ageMs <= TAKEOVER_AGE_MS_MAX;
+  if (roles.primary.peer === world.self) return ageMs < Infinity;
+  // A hung disk sends no last round. Its host asks for no lease, and gets as long to recover as a silent one.
+  if (trouble === 'hung') return world.pledgedMs(roles) === 0 && ageMs - roles.waitMs <= TAKEOVER_AGE_MS_MAX;
+  return ageMs <= TAKEOVER_AGE_MS_MAX;
+}
+
+function isWriterHung({ world }: MirrorTurn): boolean {
+  return world.troubleOf(world.place.peer) === 'hung';
 }
 
 /** An older writer confirms no position, and would not have recorded a lapse. A winner has passed this test. */
 function wasCurrent({ state, world }: MirrorTurn): boolean {
-  return (
-    state.votes.roles.primary.peer === world.self || (confirmedOf(state) > 0 && !hasLapsed(world.published))
-  );
+  const { primary, waitMs } = state.votes.roles;
+  const records = waitMs !== undefined || confirmedOf(state) > 0;
+  return primary.peer === world.self || (records && !hasLapsed(world.published));
 }
 
 /** The new roles stop the writer's dynos. A round that begins after that leaves nothing behind. */
-function isLastRoundOver({ world, span }: MirrorTurn): boolean {
-  if (world.isWriterBehind() || world.troubleOf(world.place.peer) === 'hung') return true;
-  const stoppedMs = span('writer stopped', world.hasWriterStopped());
-  return span('last round', true) >= LAST_ROUND_MS || (world.heldAgeMs() ?? Infinity) < stoppedMs;
+function isLastRoundOver(turn: MirrorTurn): boolean {
+  const { state, world, span } = turn;
+  if (world.isWriterBehind() || isWriterHung(turn)) return true;
+  const { waitMs } = state.votes.roles;
+  const stoppedMs = span(
+    'writer stopped',
+    waitMs === undefined ? world.hasWriterStopped() : world.hasFenced(),
+  );
+  if ((world.heldAgeMs() ?? Infinity) < stoppedMs) return true;
+  const isBrief =
+    waitMs === undefined || (waitMs === WAIT_MS.fast && world.troubleOf(world.place.peer) === 'failing');
+  return span('last round', !world.isWriterSending()) >= (isBrief ? LAST_ROUND_MS : WAIT_MS.patient);
 }

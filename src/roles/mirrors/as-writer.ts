@@ -1,13 +1,13 @@
 import type { Roles, Seat } from '../../ledger/volumes/roles-types.ts';
-import { hasLapsed, isNewer, seatAt, seatsOf } from '../../ledger/volumes/roles.ts';
+import { hasLapsed, isNewer, isPledged, seatAt, seatsOf } from '../../ledger/volumes/roles.ts';
 import { CURRENT_MS } from '../../mirrors/mirror-status.ts';
-import { freshVotes } from '../ballot.ts';
+import { freshVotes, votersOf } from '../ballot.ts';
 import { forced, inSync, outOfSync, withFollower } from '../changes.ts';
 import { confirmedOf } from '../confirmed.ts';
 import { BOOT_MS, RESEND_MS } from '../timing.ts';
 import { chooseWitness } from '../voting.ts';
 import { chooseHolder } from './choose-holder.ts';
-import type { MirrorTurn } from './mirror-state.ts';
+import type { MirrorTurn, MirrorWorld } from './mirror-state.ts';
 
 /** How long the writer waits for voters that a user has given up. */
 const OVERRULE_MS = 10_000;
@@ -31,6 +31,7 @@ export function writerWish(turn: MirrorTurn): Roles | null {
   if (peer !== (roles.follower?.peer ?? null))
     return withFollower(roles, peer && { peer, copy: world.newCopy() });
   if (roles.follower === null) return null;
+  if (mustLeaveSync(turn)) return outOfSync(roles);
   const [fits, awaits] = [isFit(turn, roles.follower), awaitsComparison(turn, roles.follower)];
   if (!fits && awaits) {
     publishLapse(turn);
@@ -38,12 +39,28 @@ export function writerWish(turn: MirrorTurn): Roles | null {
   }
   const witness = fits ? chooseWitness(turn) : null;
   if (witness === roles.witness) return null;
-  return witness === null ? outOfSync(roles) : inSync(roles, witness);
+  // The pledges of one witness would not bind the next.
+  if (witness === null || roles.isInSync) return outOfSync(roles);
+  const { waitMs: _, ...rest } = inSync(roles, witness);
+  const waitMs = world.wantedWaitMs();
+  return waitMs === undefined ? rest : { ...rest, waitMs };
+}
+
+/** A holder that has claimed the volume pledges no more, so a writer that is back needs new roles. */
+function mustLeaveSync({ state, world }: MirrorTurn): boolean {
+  const { roles } = state.votes;
+  if (!roles.isInSync || isHung(world)) return false;
+  return state.contested === roles || votersOf(roles).some(world.isLeaving);
+}
+
+/** The mirror grows old while it waits for the lease's end, and must still take over. */
+function isHung(world: MirrorWorld): boolean {
+  return world.troubleOf(world.self) === 'hung';
 }
 
 /**
- * A writer that cannot leave sync may still get leases from other peers. It says so in the ledger, which reaches the
- * holder through any majority.
+ * A writer that cannot leave sync may still get leases. It says so in the ledger, which reaches the holder through the
+ * peers that grant them.
  */
 export function recordLapse(turn: MirrorTurn, wish: Roles | null): void {
   const { isInSync } = turn.state.votes.roles;
@@ -91,11 +108,14 @@ function isFit({ state, world, span }: MirrorTurn, follower: Seat): boolean {
   if (state.votes.roles.isInSync) {
     const isOutdated = hasLapsed(world.published) || world.wish.hasLeaseGap === true;
     if (isOutdated && !isNewer(state.votes.roles, world.published)) return false;
+    if (isHung(world) && isPledged(state.votes.roles)) return true;
+    if (state.votes.roles.waitMs !== world.wantedWaitMs()) return false;
     // A mirror that was made anew may count from a lower position. New roles forget the old one.
     if ((world.fedPosition(follower.copy) ?? Infinity) < confirmedOf(state)) return false;
     if (span('in sync', true) >= FORGIVE_MS) state.lapses = 0;
     return (ageMs ?? span('unfed', true)) <= CURRENT_MS && span('unable', !isAble) < OBSTACLE_MS;
   }
+  if (world.isLeaving(world.self) || world.isLeaving(follower.peer)) return false;
   const proofMs = Math.min(Math.max(0, state.lapses - LAPSES_FREE) * CURRENT_MS, PROOF_MS_MAX);
   return span('fit', isAble && ageMs !== null && ageMs <= CURRENT_MS) >= proofMs;
 }

@@ -8,14 +8,16 @@
  *    leaves sync before any move. Both change the same version of the roles, so only one goes on to move the volume.
  * 3. The winner writes an ordinary `volume.move`, but only while the reason for its claim lasts. Otherwise it hands the
  *    roles back. Until one of these happens, the dynos stay stopped.
- * 4. Leases keep the new dynos from starting while old ones may run (src/leases/lease.ts).
+ * 4. The volume moves only once the old dynos have stopped (src/leases/pledge.ts).
  */
 import type { Step } from '../../step.ts';
-import { learn, type Votes } from '../ballot.ts';
+import { learn, votersOf, type Votes } from '../ballot.ts';
 import { beginTurn, learnConfirmed, publish, takeVote, tellConfirmed, type VoterEvent } from '../voting.ts';
 import { holderWish } from './as-holder.ts';
 import { mayPublish, recordLapse, writerWish } from './as-writer.ts';
 import type { MirrorEffect, MirrorState, MirrorTurn, MirrorWorld } from './mirror-state.ts';
+import type { PeerId } from '../../ids.ts';
+import { fence, mayCast } from './fencing.ts';
 
 export function stepMirror(
   before: MirrorState,
@@ -33,13 +35,20 @@ export function stepMirror(
   const isWriter = world.place.peer === world.self;
   const { follower } = state.votes.roles;
   learnConfirmed(turn, heard, (isWriter && follower !== null ? world.fedPosition(follower.copy) : null) ?? 0);
+  fence(turn, heard);
   const wish = isWriter ? writerWish(turn) : holderWish(turn);
   if (isWriter) recordLapse(turn, wish);
-  takeVote(turn, heard, wish, adopt);
+  takeVote(turn, heard, wish, (votes) => {
+    if (mayCast(turn, votes)) adopt(votes);
+  });
+  if (wish?.isInSync === true && state.votes.roles === wish) state.entered = wish;
   tellConfirmed(turn);
   if (!isWriter || mayPublish(turn)) publish(turn);
   const { primary, isInSync } = state.votes.roles;
-  if (before.votes.roles.isInSync && !isInSync) state.lapses += 1;
+  const isUp = (peer: PeerId): boolean =>
+    peer === world.self || (world.verdictOf(peer) === 'alive' && !world.isLeaving(peer));
+  const isOver = before.votes.roles.isInSync && !isInSync && world.wish.failover === 'auto';
+  if (isOver && votersOf(before.votes.roles).every(isUp)) state.lapses += 1;
   state.safeUnder = primary.copy === world.place.copy && !isInSync ? world.heldBy : null;
   return { state, effects: turn.effects };
 }

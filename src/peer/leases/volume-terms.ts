@@ -1,0 +1,81 @@
+import { verdictOf } from '../../membership/membership.ts';
+import type { Pledge } from '../../leases/pledge.ts';
+import { bidderOf, leasableVolumes, volumeSlot, type Mount } from '../../leases/volume-lease.ts';
+import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
+import { failsOver } from '../../ledger/volumes/holders.ts';
+import type { Roles } from '../../ledger/volumes/roles-types.ts';
+import { firstRoles, isNewer, isPledged } from '../../ledger/volumes/roles.ts';
+import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
+import type { Volume } from '../../ledger/volumes/volume-types.ts';
+import type { LeaseWait } from '../../limits/lease-waits.ts';
+import { haveUpgraded } from '../../upgraded.ts';
+import { peerStatusesIn } from '../peer-statuses.ts';
+import type { PeerState } from '../state.ts';
+
+/** Undefined if the volume has never had a mirror. */
+export function mirroredAt({ fold }: PeerState, { volume }: Pick<Mount, 'volume'>): OwnedVolume | undefined {
+  return leasableVolumes(fold.view.apps).get(volumeSlot(volume));
+}
+
+/** Undefined until this peer has read its votes, and while they are behind the ledger. */
+export function pledgeOf({ pledges }: PeerState, { id, mirror }: Volume): Pledge | undefined {
+  const pledge = pledges.get(id);
+  if (pledge === undefined || pledge.base !== mirror?.base) return undefined;
+  return mirror.roles !== undefined && isNewer(mirror.roles, pledge.roles) ? undefined : pledge;
+}
+
+export function latestRoles(state: PeerState, volume: Volume): Roles {
+  return pledgeOf(state, volume)?.roles ?? volume.mirror?.roles ?? firstRoles(volume.place);
+}
+
+export function doAllPledge(state: PeerState): boolean {
+  return haveUpgraded(peerStatusesIn(state), FORMAT_WITH_PLEDGES);
+}
+
+/** Whether the volume still has the lease that older agents know; see `src/leases/volume-lease.ts`. */
+export function needsMajority(state: PeerState, mount: Pick<Mount, 'volume'>): boolean {
+  const volume = mirroredAt(state, mount)?.volume;
+  if (volume === undefined || !failsOver(volume)) return false;
+  const { isInSync, primary, waitMs } = latestRoles(state, volume);
+  if (isInSync || primary.copy !== volume.place.copy) return waitMs === undefined;
+  const hasLeasedPredecessor = volume.handover?.cause === 'failover' && volume.handover.isFenced !== true;
+  return (hasLeasedPredecessor && waitMs === undefined) || !doAllPledge(state);
+}
+
+/** Until which uptime this peer may write to its copy. Infinity if it needs no lease, and -Infinity if it lacks one. */
+export function leaseEndOf(state: PeerState, mount: Mount): number {
+  const volume = mirroredAt(state, mount)?.volume;
+  if (volume === undefined) return Infinity;
+  if (volume.place.copy !== mount.copy || isYielded(state, mount)) return -Infinity;
+  if (needsMajority(state, mount)) return state.leases.get(bidderOf(mount).dyno)?.until ?? -Infinity;
+  const [pledge, roles] = [pledgeOf(state, volume), latestRoles(state, volume)];
+  if (isPledged(roles)) return pledge?.until ?? -Infinity;
+  // The stored votes may be ahead of the ledger.
+  return pledge === undefined && roles.follower !== null && failsOver(volume) ? -Infinity : Infinity;
+}
+
+/** Whether the mirror has won the volume, or may have. */
+export function isYielded(state: PeerState, mount: Mount): boolean {
+  const volume = mirroredAt(state, mount)?.volume;
+  if (volume === undefined) return false;
+  const { primary, waitMs } = latestRoles(state, volume);
+  return (
+    waitMs !== undefined && (primary.copy !== mount.copy || pledgeOf(state, volume)?.hasYielded === true)
+  );
+}
+
+/** Why a mount without a lease has none. Null if one should come in a moment. */
+export function whyNoLease(state: PeerState, mount: Mount): LeaseWait | null {
+  if (needsMajority(state, mount)) return state.leases.get(bidderOf(mount).dyno)?.why ?? null;
+  const { app, volume } = mirroredAt(state, mount) ?? {};
+  if (app === undefined || volume === undefined) return null;
+  const { follower, witness } = latestRoles(state, volume);
+  if (follower === null || witness === null) return null;
+  const voters = [follower.peer, witness];
+  if (voters.some((peer) => verdictOf(state.membership, peer) === 'alive')) return null;
+  const names = voters.map((peer) => `"${state.fold.view.members.get(peer)?.name}"`).join(' or ');
+  return {
+    text: `Volume "${volume.name}" waits until ${names} confirms that its live copy has not taken over. If both hosts are off, run \`kith volumes:replicate ${volume.name} --failover manual -a ${app.name}\``,
+    isNormal: false,
+  };
+}
