@@ -61,6 +61,8 @@ export type HostEffect = {
   readonly apps?: readonly string[];
   /** A sentence for the host's message. */
   readonly note?: string;
+  /** A user can end it with a copy on a running host. */
+  readonly hasCopy?: boolean;
   /** A takeover should end it. If that does not come, the host's message was wrong, and the alarm must be sent. */
   readonly shouldEnd?: boolean;
 };

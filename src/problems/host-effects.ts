@@ -4,6 +4,7 @@
  */
 import { liveApps } from '../api/app.ts';
 import { ENGINE_NAMES } from '../api/servers/engines.ts';
+import { planSwitch } from '../api/servers/plan-switch.ts';
 import { isAlive } from '../api/survival/live-copy.ts';
 import { parseSlotKey, type PeerId } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
@@ -112,8 +113,16 @@ function* onServers({ view, statuses, servers }: OwnSight, host: PeerId): Genera
       yield { event: 'database.failover', about: promotionId(roles), apps, note };
     }
     if (isFollower) yield { event: 'database.unprotected', about: app.id };
-    if (status.accepts_writes || !(isPrimary || (isFollower && !seesMajority(statuses)))) continue;
-    yield { event: 'database.down', about: app.id, apps, note: `${title} accepts no writes` };
+    // Out of sync, the primary needs no other host, so its outage has another cause.
+    const lacksVotes = isFollower && roles?.isInSync === true && !seesMajority(statuses);
+    if (status.accepts_writes || !(isPrimary || lacksVotes)) continue;
+    yield {
+      event: 'database.down',
+      about: app.id,
+      apps,
+      note: `${title} accepts no writes`,
+      hasCopy: isPrimary && planSwitch(status, null).tag === 'force',
+    };
     yield { event: 'backup.failed', about: `history-${app.id}` };
     for (const each of liveApps(view).filter(({ id, name }) => id === app.id || apps.includes(name)))
       for (const type of each.formation.keys()) yield* outageOf(each, type, {});

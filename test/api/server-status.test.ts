@@ -190,6 +190,21 @@ test.each<[Scene, string]>([
   expect(names.join(' ').replaceAll('database.', '')).toBe(events);
 });
 
+test.each<[Scene, string, RegExp]>([
+  [{ roles: TWO, off: ['ash'] }, 'host/ash', /Redis accepts no writes.*kith peers:recover ash/],
+  [{ ash: WAITING, off: ['birch', 'pi'] }, 'host/birch', /Redis accepts no writes.*kith doctor/],
+])("with %j, a host's message stands for that of the server", (scene, cause, text) => {
+  const { view, peers, server } = build(scene);
+  const alarms = alarmsAbout(/^(host|database)/, sightOf(view, peers, { servers: [server] }));
+  expect(alarms.at(-1)).toMatchObject({ state: 'bad', coveredBy: cause });
+  expect(JSON.stringify(alarms.find(({ subject }) => subject === cause))).toMatch(text);
+});
+
+test('an absent follower that is out of sync hides no outage of its primary', () => {
+  const [alarm] = serverAlarms({ roles: BEHIND, ash: WAITING, off: ['birch', 'pi'] });
+  expect([alarm?.state, alarm?.coveredBy]).toEqual(['bad', undefined]);
+});
+
 test('a short outage does not delay the message that a server is unprotected', () => {
   let watch: Watch = new Map();
   for (let minute = 0; minute <= 10; minute += 1) {

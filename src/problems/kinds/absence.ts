@@ -27,7 +27,7 @@ export function absenceText(given: Absence): Description {
     ...unique(effects.flatMap(({ note }) => note ?? [])),
   );
   const recover =
-    waiting.length > 0 &&
+    (waiting.length > 0 || effects.some(({ hasCopy }) => hasCopy === true)) &&
     `To go on with the copies now, without the last writes, switch the host off and run \`kith peers:recover ${host}\``;
   const retire = `If the host is gone for good, run \`kith peers:${hasVolumes ? 'replace' : 'remove'} ${host}\``;
   return {
