@@ -25,6 +25,8 @@ import { PUSH_ROUNDS } from './netlab/rounds/pushes.ts';
 import { RESTART_ROUNDS } from './netlab/rounds/restarts.ts';
 import type { Round, Rounds } from './netlab/rounds/round.ts';
 import { playSites, SITES_ROUNDS } from './netlab/sites/play.ts';
+import { describeEvents, isKind, parseEvent, planYear } from './netlab/year/plan.ts';
+import { playYear } from './netlab/year/play.ts';
 
 /**
  * Runs real agents in network namespaces and injects one fault per round. `npm run netlab -- --rounds N --seed S` picks
@@ -39,7 +41,11 @@ import { playSites, SITES_ROUNDS } from './netlab/sites/play.ts';
  *
  * `npm run netlab -- mixed --seed S --minutes M` mixes faults of disks, power and network under writers to PostgreSQL,
  * Redis and a volume. `npm run netlab -- mixed full:pg-primary hang:address+cable:volume-copy` plays the named rounds.
- * With `--docker`, their dynos run in containers, which requires Docker with the stack.
+ * With `--docker`, their dynos run in containers, which requires Docker with the stack. With `--fast`, the cluster
+ * has `failover=fast`.
+ *
+ * `npm run netlab -- year --seed S` plays 60 everyday events, and `year-docker` a few of them with containers.
+ * `npm run netlab -- year reboot:pc@30 switch@90` plays the named events. Both require Python, curl and PostgreSQL.
  */
 const ROUNDS: Rounds = {
   ...LINK_ROUNDS,
@@ -67,7 +73,10 @@ const { values, positionals } = parseArgs({
     seed: { type: 'string', default: `${Date.now() % 100_000}` },
     hosts: { type: 'string', default: '3' },
     labs: { type: 'string', default: '1' },
-    minutes: { type: 'string', default: '10' },
+    minutes: { type: 'string' },
+    events: { type: 'string' },
+    kinds: { type: 'string' },
+    fast: { type: 'boolean', default: false },
     logs: { type: 'string' },
     docker: { type: 'boolean', default: false },
     list: { type: 'boolean', default: false },
@@ -76,46 +85,71 @@ const { values, positionals } = parseArgs({
 
 const named = positionals.filter((name) => Object.hasOwn(ROUNDS, name));
 const isMixed = positionals[0] === 'mixed';
-const unknown = isMixed
-  ? positionals.slice(1).filter((name) => parseRound(name) === null)
-  : positionals.filter((name) => !named.includes(name) && findRounds(DATA_ROUNDS, name).length === 0);
+const isYear = positionals[0] === 'year' || positionals[0] === 'year-docker';
+const kinds = values.kinds?.split(',');
+const unknown = unknownNames();
+const badCount = (['labs', 'events'] as const).find((flag) => !/^[1-9]\d*$/.test(values[flag] ?? '1'));
 if (values.list) {
   for (const [name, { about }] of Object.entries(ROUNDS))
     process.stdout.write(`${name.padEnd(24)} ${about}\n`);
   for (const { name, hosts, round } of DATA_ROUNDS)
     process.stdout.write(`${name.padEnd(24)} ${round.about} (${hosts} hosts)\n`);
-  process.stdout.write(`\n${describeFaults()}`);
-} else if (isMixed && unknown.length > 0) {
-  process.stderr.write(`Cannot play "${unknown[0]}".\n${describeFaults()}`);
+  process.stdout.write(`\n${describeFaults()}\n${describeEvents()}`);
+} else if ((isMixed || isYear) && unknown.length > 0) {
+  process.stderr.write(`Cannot play "${unknown[0]}".\n${isYear ? describeEvents() : describeFaults()}`);
   process.exitCode = 2;
 } else if (unknown.length > 0) {
   process.stderr.write(
-    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files, homelab, pis, sites, mixed. See --list\n`,
+    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files, homelab, pis, sites, mixed, year, year-docker. See --list\n`,
   );
   process.exitCode = 2;
-} else if (!/^[1-9]\d*$/.test(values.labs)) {
-  process.stderr.write(`Expected a positive number for --labs, got "${values.labs}"\n`);
+} else if (badCount !== undefined) {
+  process.stderr.write(`Expected a positive number for --${badCount}, got "${values[badCount]}"\n`);
   process.exitCode = 2;
-} else if (!(Number(values.minutes) > 0)) {
+} else if (!(Number(values.minutes ?? 1) > 0)) {
   process.stderr.write(`Expected a positive number for --minutes, got "${values.minutes}"\n`);
   process.exitCode = 2;
 } else if (process.getuid?.() !== 0) {
   process.stderr.write('The lab requires root to create network namespaces\n');
   process.exitCode = 2;
+} else if (isYear) {
+  enterPrivateMounts();
+  const options = {
+    seed: Number(values.seed),
+    minutes: Number(values.minutes ?? Infinity),
+    logs: values.logs,
+    hasDocker: values.docker || positionals[0] === 'year-docker',
+  };
+  const count = values.events === undefined ? undefined : Number(values.events);
+  const chosen = positionals.slice(1).flatMap((name) => parseEvent(name) ?? []);
+  const events = chosen.length > 0 ? chosen : planYear({ ...options, count, kinds: kinds?.filter(isKind) });
+  process.exitCode = (await playYear(events, options)) ? 0 : 1;
 } else if (isMixed) {
   enterPrivateMounts();
   const rounds = positionals.slice(1).flatMap((name) => parseRound(name) ?? []);
   const options = {
     seed: Number(values.seed),
-    minutes: Number(values.minutes),
+    minutes: Number(values.minutes ?? 10),
     logs: values.logs,
     hasDocker: values.docker,
-  };
+    pace: values.fast ? 'fast' : 'patient',
+  } as const;
   process.exitCode = (await playMixed(rounds, options)) === 0 ? 0 : 1;
 } else {
   enterPrivateMounts();
   const status = positionals.length === 0 || named.length > 0 ? await play() : 0;
   process.exitCode = Math.max(status, await playNamedData());
+}
+
+function unknownNames(): readonly string[] {
+  const rest = positionals.slice(1);
+  if (isMixed) return rest.filter((name) => parseRound(name) === null);
+  if (isYear)
+    return [
+      ...rest.filter((name) => parseEvent(name) === null),
+      ...(kinds ?? []).filter((kind) => !isKind(kind)),
+    ];
+  return positionals.filter((name) => !named.includes(name) && findRounds(DATA_ROUNDS, name).length === 0);
 }
 
 async function playNamedData(): Promise<number> {

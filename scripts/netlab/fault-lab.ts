@@ -13,6 +13,8 @@ export class FaultLab implements AsyncDisposable {
   readonly clients: Clients;
   /** Hosts that were off or cut off, whose writers therefore had to wait. */
   readonly struck: Set<LabHost> = new Set();
+  /** Printed below the round's line. */
+  readonly remarks: string[] = [];
   readonly #off = new Set<LabHost>();
   readonly #full = new Set<LabHost>();
   readonly #notes: { readonly note: string; readonly endedAt: number }[] = [];
@@ -83,8 +85,17 @@ export class FaultLab implements AsyncDisposable {
     this.#notes.push({ note, endedAt: monotonicMs() });
   }
 
-  /** Saves the logs of the agents and the writers. */
+  remark(text: string): void {
+    this.note(text);
+    this.remarks.push(text);
+  }
+
   async saveLogs(to: string): Promise<void> {
+    this.saveOwnLogs(to);
+  }
+
+  /** Saves the logs of the agents and the writers, which needs no answer from the cluster. */
+  saveOwnLogs(to: string): void {
     this.lab.saveLogs(to);
     const zero = Date.now() - monotonicMs();
     const lines = [...this.#notes, ...this.attempts]

@@ -141,11 +141,11 @@ export class Lab implements AsyncDisposable {
     this.#onInterrupt[Symbol.dispose]();
   }
 
-  async joinOthers(): Promise<void> {
+  async joinOthers(env: Readonly<Record<string, string>> = {}): Promise<void> {
     const { first } = this;
     const tokens: string[] = [];
     for (let count = 1; count < this.hosts.length; count += 1) tokens.push(await this.invite(first));
-    await Promise.all(this.others(first).map((host, at) => host.start(['--join', tokens[at] ?? ''])));
+    await Promise.all(this.others(first).map((host, at) => host.start(['--join', tokens[at] ?? ''], env)));
   }
 
   async #startApps(): Promise<void> {

@@ -1,8 +1,16 @@
 import { expect, test } from 'vitest';
-import { KINDS, nameOf, parseRound, planRound, type MixedRound } from '../../scripts/netlab/mixed/plan.ts';
+import {
+  KINDS,
+  nameOf,
+  parseRound,
+  planRound,
+  volumeWaitMs,
+  type MixedRound,
+  type Pace,
+} from '../../scripts/netlab/mixed/plan.ts';
 
-function rounds(seed: number): readonly MixedRound[] {
-  return Array.from({ length: 1_000 }, (_, index) => planRound(seed, index + 1));
+function rounds(seed: number, pace: Pace = 'patient'): readonly MixedRound[] {
+  return Array.from({ length: 1_000 }, (_, index) => planRound(seed, index + 1, pace));
 }
 
 test('the seed decides the rounds', () => {
@@ -24,6 +32,17 @@ test('a round destroys data only with its first fault, while the copies are in s
 
 test("a round's name replays it", () => {
   for (const round of rounds(1)) expect(parseRound(nameOf(round))).toEqual(round);
+});
+
+test('only a patient cluster gets faults that outlast five minutes', () => {
+  expect(rounds(1, 'patient').some(({ holdSeconds }) => holdSeconds > 300)).toBe(true);
+  expect(rounds(1, 'fast').some(({ holdSeconds }) => holdSeconds > 300)).toBe(false);
+});
+
+test('a patient volume gets more time for a silent host, but not for a full disk', () => {
+  expect(volumeWaitMs([{ kind: 'power', role: 'all' }], 'patient')).toBe(270_000);
+  expect(volumeWaitMs([{ kind: 'power', role: 'all' }], 'fast')).toBe(0);
+  expect(volumeWaitMs([{ kind: 'full', role: 'all' }], 'patient')).toBe(0);
 });
 
 test.each([

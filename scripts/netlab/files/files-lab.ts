@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { VolumeResource } from '../../../src/api/data/volume.ts';
 import { FAILOVER_HOSTS_MIN } from '../../../src/api/survival/live-copy.ts';
 import { inNetwork } from '../../lib/agent-process.ts';
+import { builtLauncher } from '../../lib/built-kith.ts';
 import { kith, must, run } from '../../lib/kith.ts';
 import { Clients } from '../databases/clients.ts';
 import type { Verdict } from '../databases/verdict.ts';
@@ -22,7 +23,6 @@ export type Contents = { readonly files: number; readonly databaseBytes: number;
 
 const FILE_BYTES = 4_096;
 const CURRENT_SECONDS = 15;
-/** The policy begins failover only after a running dyno has been up for a minute. */
 const POLICY_MS = 240_000;
 /** The large benchmark copies gigabytes. */
 const COMMAND_MS = 1_800_000;
@@ -39,22 +39,22 @@ export class FilesLab extends FaultLab {
     return this.running.find((host) => !this.struck.has(host)) ?? this.running[0] ?? this.lab.first;
   }
 
-  async deploy({ files, databaseBytes, isTied }: Contents): Promise<void> {
+  async deploy({ files, databaseBytes, isTied }: Contents, app: string = APP): Promise<void> {
     const { first } = this.lab;
-    await first.api('POST', '/apps', { name: APP });
-    await first.api('PUT', `/apps/${APP}/buildpack-installations`, { updates: [{ buildpack: 'procfile' }] });
+    await first.api('POST', '/apps', { name: app });
+    await first.api('PUT', `/apps/${app}/buildpack-installations`, { updates: [{ buildpack: 'procfile' }] });
     for (const name of isTied ? ['data', 'uploads'] : ['data']) {
-      await this.kith('volumes:create', name, '--peer', first.name);
-      await this.kith('volumes:mount', name, `web:/app/${name}`);
+      await this.#kithFor(app, 'volumes:create', name, '--peer', first.name);
+      await this.#kithFor(app, 'volumes:mount', name, `web:/app/${name}`);
     }
-    await this.kith('routing:set', 'timeout=5m');
-    await this.kith('builds:create', '--source', APP_SOURCE);
-    await this.kith('ps:wait');
-    await this.ask('accounts', databaseBytes);
-    await this.ask('files', 'small', 0, files, FILE_BYTES);
+    await this.#kithFor(app, 'routing:set', 'timeout=5m');
+    await this.#kithFor(app, 'builds:create', '--source', APP_SOURCE);
+    await this.#kithFor(app, 'ps:wait');
+    await this.askApp(app, 'accounts', [databaseBytes]);
+    await this.askApp(app, 'files', ['small', 0, files, FILE_BYTES]);
   }
 
-  /** Waits until the cluster's policy has protected the volumes, which may restart the dyno. */
+  /** Waits until the cluster's policy has protected the volumes. */
   async untilProtected(): Promise<void> {
     // Until then, a copy from before the first contents would count as current.
     await this.lab.hold(CURRENT_SECONDS * 1_000);
@@ -71,9 +71,14 @@ export class FilesLab extends FaultLab {
   }
 
   /** Runs a command of the app. */
-  async kith(...args: readonly string[]): Promise<string> {
+  kith(...args: readonly string[]): Promise<string> {
+    return this.#kithFor(APP, ...args);
+  }
+
+  async #kithFor(app: string, ...args: readonly string[]): Promise<string> {
     this.note(`kith ${args.join(' ')}`);
-    return must(await kith(this.sound.dir, [...args, '-a', APP], { withinMs: COMMAND_MS })).stdout.trim();
+    const options = { program: builtLauncher(), withinMs: COMMAND_MS };
+    return must(await kith(this.sound.dir, [...args, '-a', app], options)).stdout.trim();
   }
 
   /** Calls an action of `app/notes.py`. */

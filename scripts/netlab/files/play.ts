@@ -34,6 +34,8 @@ export function playFiles(entries: readonly Entry[], options: PlayOptions): Prom
 
 async function playRound(files: FilesLab, { name, round }: Entry, isNewLab: boolean): Promise<boolean> {
   if (isNewLab) {
+    // Each lost writer would otherwise take five minutes.
+    await files.sound.kith('protection:set', 'failover=fast');
     await files.deploy({ ...CONTENTS, isTied: round.isTied === true });
     await files.untilProtected();
     files.startWriters(PAUSE_MS);

@@ -1,6 +1,7 @@
 import type { KeptCopyResource, KeptDataResource } from '../../../src/api/data/kept-copy.ts';
 import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 import { APP } from '../databases/server.ts';
+import type { FilesLab } from '../files/files-lab.ts';
 import { checkFolders, type Checked } from '../files/folders.ts';
 import { until } from '../until.ts';
 import { dataViolations, STORES, type Outage, type StoreName } from './checker.ts';
@@ -66,7 +67,7 @@ async function searchKept(
   return rows;
 }
 
-async function listKept({ sound }: MixedLab): Promise<readonly KeptCopyResource[]> {
+export async function listKept({ sound }: FilesLab): Promise<readonly KeptCopyResource[]> {
   return (await sound.api<KeptDataResource>('GET', '/kith/kept-copies')).copies;
 }
 

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { FaultLab } from '../fault-lab.ts';
 import type { LabHost } from '../host.ts';
 import { monotonicMs } from '../laptop/plan.ts';
 import { until } from '../until.ts';
@@ -31,14 +32,11 @@ export function watchDoctor(home: MixedLab, diagnoses: Diagnosis[]): Disposable 
   return { [Symbol.dispose]: () => ending.abort() };
 }
 
-/** Waits until the cluster is whole. Starts agents that have exited, as their service would, and follows `doctor`. */
+/** Waits until the cluster is whole. Starts agents that have exited, and follows `doctor`. */
 export function healed(home: MixedLab): Promise<Cast> {
   let since = monotonicMs();
   const look = async (): Promise<Cast> => {
-    for (const host of home.running.filter(({ hasAgent }) => !hasAgent)) {
-      home.remark(`The agent of ${host.name} had exited`);
-      await home.boot(host);
-    }
+    await restartExited(home);
     if (monotonicMs() - since > PATIENCE_MS) {
       await followDoctor(home);
       since = monotonicMs();
@@ -46,6 +44,14 @@ export function healed(home: MixedLab): Promise<Cast> {
     return home.cast();
   };
   return until('the cluster to heal', look, 1_000, HEAL_MS);
+}
+
+/** Does what their service would. */
+export async function restartExited(home: FaultLab): Promise<void> {
+  for (const host of home.running.filter(({ hasAgent }) => !hasAgent)) {
+    home.remark(`The agent of ${host.name} had exited`);
+    await home.boot(host);
+  }
 }
 
 /** Takes the remedies that promote a copy. The checker still holds Kith to every acknowledged write. */
@@ -59,7 +65,7 @@ export async function followDoctor(home: MixedLab): Promise<void> {
 }
 
 /** Null if the host does not answer. */
-export async function askDoctor(home: MixedLab, host: LabHost): Promise<readonly Problem[] | null> {
+export async function askDoctor(home: FaultLab, host: LabHost): Promise<readonly Problem[] | null> {
   const answer = await host
     .api<DoctorResource>('GET', '/kith/doctor', undefined, ANSWER_MS)
     .catch(() => null);

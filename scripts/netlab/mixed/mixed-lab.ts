@@ -16,9 +16,15 @@ import { monotonicMs } from '../laptop/plan.ts';
 import { FLOATING } from '../network.ts';
 import { until } from '../until.ts';
 import { STORES, type StoreName } from './checker.ts';
-import type { Role } from './plan.ts';
+import type { Pace, Role } from './plan.ts';
 
 export type Cast = Readonly<Record<Role, LabHost>>;
+
+/** What `rows-app.ts` needs in PostgreSQL. */
+export const TABLES = [
+  'CREATE TABLE IF NOT EXISTS writes (id text PRIMARY KEY)',
+  'CREATE TABLE IF NOT EXISTS counter AS SELECT 0 AS total',
+] as const;
 
 const TIMEOUT_MS = 6_000;
 /** Both are below one second, which the verdict takes for a pause. */
@@ -36,24 +42,25 @@ export class MixedLab extends FilesLab {
     redis: new Clients('app'),
     volume: this.clients,
   };
-  /** Printed below the round's line. */
-  readonly remarks: string[] = [];
 
   static override async open(options: Pick<LabOptions, 'hosts' | 'seed' | 'hasDocker'>): Promise<MixedLab> {
     return new MixedLab(await Lab.open({ ...options, startsAlone: true }), new Clients('app'));
   }
 
   /** Sets up everything on the first host, and then lets the others join. */
-  async furnish(): Promise<void> {
+  async furnish(pace: Pace): Promise<void> {
     const { lab } = this;
+    if (pace === 'fast') await lab.first.kith('protection:set', 'failover=fast');
     await addAddress(lab, FLOATING.ipv4);
-    await Promise.all([this.deploy({ files: 20, databaseBytes: 1e5, isTied: false }), this.#deployRows()]);
+    await Promise.all([
+      this.deploy({ files: 20, databaseBytes: 1e5, isTied: false }),
+      deployRows(lab, Object.values(this.servers)),
+    ]);
     await lab.joinOthers();
     await allAlive(lab.hosts);
     await lab.first.api('PATCH', `/apps/${ROWS_APP}/formation/web`, { quantity: lab.hosts.length });
     await this.untilProtected();
-    await this.query('CREATE TABLE IF NOT EXISTS writes (id text PRIMARY KEY)');
-    await this.query('CREATE TABLE IF NOT EXISTS counter AS SELECT 0 AS total');
+    for (const text of TABLES) await this.query(text);
     for (const store of STORES) this.#startWriters(store);
   }
 
@@ -107,11 +114,6 @@ export class MixedLab extends FilesLab {
     return until(text, () => this.askRows<readonly unknown[]>('postgresql/query', text), 1_000);
   }
 
-  remark(text: string): void {
-    this.note(text);
-    this.remarks.push(text);
-  }
-
   override async saveLogs(to: string): Promise<void> {
     await super.saveLogs(to);
     for (const { app, topic } of Object.values(this.servers)) {
@@ -129,22 +131,6 @@ export class MixedLab extends FilesLab {
 
   protected override get attempts(): readonly Attempt[] {
     return STORES.flatMap((store) => this.stores[store].attempts);
-  }
-
-  async #deployRows(): Promise<void> {
-    const source = join(this.lab.dir, 'rows');
-    await build({
-      input: join(import.meta.dirname, 'rows-app.ts'),
-      platform: 'node',
-      tsconfig: false,
-      logLevel: 'silent',
-      output: { dir: source, format: 'cjs', entryFileNames: 'web.js' },
-    });
-    writeFileSync(join(source, 'Procfile'), 'web: node web.js\n');
-    writeFileSync(join(source, 'package.json'), '{}');
-    // A container has no Node unless the slug brings it.
-    await this.lab.createApp(ROWS_APP, source, this.lab.first.engine === null ? 'procfile' : 'nodejs');
-    for (const server of Object.values(this.servers)) await server.create();
   }
 
   /** The writers that use a host's own address reach both sides of a split, so they would meet a second primary. */
@@ -168,4 +154,21 @@ export class MixedLab extends FilesLab {
       })),
     );
   }
+}
+
+/** Deploys `rows-app.ts` with an add-on of each server. */
+export async function deployRows(lab: Lab, servers: readonly Server[]): Promise<void> {
+  const source = join(lab.dir, 'rows');
+  await build({
+    input: join(import.meta.dirname, 'rows-app.ts'),
+    platform: 'node',
+    tsconfig: false,
+    logLevel: 'silent',
+    output: { dir: source, format: 'cjs', entryFileNames: 'web.js' },
+  });
+  writeFileSync(join(source, 'Procfile'), 'web: node web.js\n');
+  writeFileSync(join(source, 'package.json'), '{}');
+  // A container has no Node unless the slug brings it.
+  await lab.createApp(ROWS_APP, source, lab.first.engine === null ? 'procfile' : 'nodejs');
+  for (const server of servers) await server.create();
 }

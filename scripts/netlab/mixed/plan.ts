@@ -1,3 +1,4 @@
+import { WAIT_MS } from '../../../src/mirrors/failover-wait.ts';
 import { unitOf } from '../../../src/prng.ts';
 
 const COPIES = [
@@ -12,10 +13,14 @@ const COPIES = [
 const ROLES = [...COPIES, 'pg-witness', 'address', 'all'] as const;
 export type Role = (typeof ROLES)[number];
 
+export type Pace = keyof typeof WAIT_MS;
+
 type Traits = {
   readonly about: string;
   /** If this is the only fault, all writers must write again within this time. It allows for a busy machine. */
   readonly recoverMs?: number;
+  /** The files stay readable, so a volume does not wait for this host. */
+  readonly isReadable?: true;
   /** It needs a working cluster, so it cannot follow another fault. */
   readonly isFirst?: true;
   readonly roles?: readonly Role[];
@@ -26,8 +31,8 @@ const DAMAGE = { isFirst: true, roles: COPIES } as const;
 const TRAITS = {
   power: { about: 'The host loses power', ...FAILOVER },
   house: { about: 'All hosts lose power, and this one stays off', recoverMs: 420_000 },
-  full: { about: 'Its disk fills up', ...FAILOVER },
-  'read-only': { about: 'Its disk turns read-only', ...FAILOVER },
+  full: { about: 'Its disk fills up', ...FAILOVER, isReadable: true },
+  'read-only': { about: 'Its disk turns read-only', ...FAILOVER, isReadable: true },
   fail: { about: 'Its disk fails reads and writes', ...FAILOVER },
   hang: { about: 'Its disk hangs', ...FAILOVER },
   rot: { about: "A bit flips in this role's data", ...DAMAGE },
@@ -53,6 +58,7 @@ export type Fault = { readonly kind: Kind; readonly role: Role };
 export type MixedRound = { readonly faults: readonly Fault[]; readonly holdSeconds: number };
 
 const DISK_KINDS: readonly Kind[] = ['full', 'read-only', 'fail', 'hang'];
+const SILENCING_KINDS: readonly Kind[] = ['power', 'house', 'fail', 'hang', 'cable', 'split', 'deaf'];
 const FIRST_KINDS: readonly Kind[] = [...DISK_KINDS, 'rot', 'revert', 'revert', 'power', 'lock'];
 const SECOND_KINDS: readonly Kind[] = [
   ...DISK_KINDS,
@@ -65,11 +71,13 @@ const SECOND_KINDS: readonly Kind[] = [
   'link',
   'loss',
 ];
-/** Before a volume fails over, after it, and after Kith has begun to replace a follower. */
+/** Before a fast failover of a volume, after it, and after Kith has begun to replace a follower. */
 const HOLD_SECONDS = [15, 50, 80] as const;
+/** Replaces the two longer times if the volume's writer falls silent, so that a patient failover happens too. */
+const PATIENT_SECONDS = WAIT_MS.patient / 1_000 + 30;
 
-/** A round depends only on the seed and its number. One in five has a single fault. */
-export function planRound(seed: number, number: number): MixedRound {
+/** A round depends only on the seed, its number and the pace. One in five has a single fault. */
+export function planRound(seed: number, number: number, pace: Pace): MixedRound {
   const pick = <T>(what: string, list: readonly T[]): T =>
     list[Math.floor(unitOf(`${seed} ${number} ${what}`) * list.length)] as T;
   const lists = number % 5 === 0 ? [Object.keys(KINDS) as Kind[]] : [FIRST_KINDS, SECOND_KINDS];
@@ -77,7 +85,12 @@ export function planRound(seed: number, number: number): MixedRound {
     const kind = pick(`kind ${index}`, kinds);
     return { kind, role: pick(`role ${index}`, KINDS[kind].roles ?? ROLES.filter((role) => role !== 'all')) };
   });
-  return { faults, holdSeconds: pick('hold', HOLD_SECONDS) };
+  const hold = pick('hold', HOLD_SECONDS);
+  const mustOutlast =
+    pace === 'patient' &&
+    hold > HOLD_SECONDS[0] &&
+    faults.some(({ kind, role }) => role === 'volume-writer' && SILENCING_KINDS.includes(kind));
+  return { faults, holdSeconds: mustOutlast ? PATIENT_SECONDS : hold };
 }
 
 /**
@@ -101,12 +114,17 @@ export function recoverMsOf([first, second]: readonly Fault[]): number | null {
   return first === undefined || second !== undefined ? null : (KINDS[first.kind].recoverMs ?? null);
 }
 
+/** How much longer than `recoverMsOf` the volume may stay down. */
+export function volumeWaitMs(faults: readonly Fault[], pace: Pace): number {
+  return faults.every(({ kind }) => KINDS[kind].isReadable) ? 0 : WAIT_MS[pace] - WAIT_MS.fast;
+}
+
 export function describeFaults(): string {
   const lines = Object.entries(KINDS).map(
     ([kind, { about, isFirst, roles = ROLES }]) =>
       `  ${kind.padEnd(10)} ${about}${isFirst ? ` (only as the first fault, for ${roles.join(', ')})` : ''}\n`,
   );
-  return `mixed FAULT:ROLE[+FAULT:ROLE][@SECONDS]\nRoles: ${ROLES.join(', ')}\nFaults:\n${lines.join('')}`;
+  return `mixed FAULT:ROLE[+FAULT:ROLE][@SECONDS] [--fast]\nRoles: ${ROLES.join(', ')}\nFaults:\n${lines.join('')}`;
 }
 
 function parseFault(text: string, index: number): Fault | null {

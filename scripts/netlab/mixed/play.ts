@@ -1,14 +1,15 @@
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { FAST_LAG_MS_MAX } from '../../../src/mirrors/failover-wait.ts';
 import { seconds } from '../databases/verdict.ts';
 import { monotonicMs } from '../laptop/plan.ts';
 import { print } from '../share-rounds.ts';
 import { until } from '../until.ts';
 import { audit, destroyKept } from './audit.ts';
-import { findOutages, silences, STORES, type Diagnosis } from './checker.ts';
+import { findOutages, silences, STORES, type Diagnosis, type StoreName } from './checker.ts';
 import { askDoctor, healed, watchDoctor } from './doctor.ts';
 import { MixedLab } from './mixed-lab.ts';
-import { nameOf, planRound, recoverMsOf, type MixedRound } from './plan.ts';
+import { nameOf, planRound, recoverMsOf, volumeWaitMs, type MixedRound, type Pace } from './plan.ts';
 import { rotOf } from './rot.ts';
 import { spreadDynos, Strike } from './strike.ts';
 
@@ -17,6 +18,7 @@ type Options = {
   readonly minutes: number;
   readonly logs: string | undefined;
   readonly hasDocker: boolean;
+  readonly pace: Pace;
 };
 
 /** A round fills this in as it goes, so that an error loses none of it. */
@@ -31,21 +33,21 @@ const WRITING_MS = 3_000;
  */
 export async function playMixed(
   named: readonly MixedRound[],
-  { seed, minutes, logs, hasDocker }: Options,
+  { seed, minutes, logs, hasDocker, pace }: Options,
 ): Promise<number> {
   const endsAt = monotonicMs() + minutes * 60_000;
   let [played, failed] = [0, 0];
   const hasMore = (): boolean =>
     named.length > 0 ? played < named.length : played === 0 || monotonicMs() < endsAt;
-  process.stdout.write(`Seed ${seed}, pid ${process.pid}\n`);
+  process.stdout.write(`Seed ${seed}, ${pace} failover, pid ${process.pid}\n`);
   while (hasMore()) {
     await using home = await MixedLab.open({ hosts: HOSTS, seed, ...(hasDocker && { hasDocker }) });
     for (let isNew = true, isOk = true; isOk && (isNew || hasMore()); isNew = false) {
-      const round = named[played] ?? planRound(seed, played + 1);
+      const round = named[played] ?? planRound(seed, played + 1, pace);
       played += 1;
       const title = `${played} ${nameOf(round)}`;
       home.note(`Round ${title}`);
-      const { facts, problems } = await playRound(home, round, isNew);
+      const { facts, problems } = await playRound(home, round, pace, isNew);
       isOk = print(problems.length === 0, `${title}: ${facts.join('; ')}`, [
         ...home.remarks.splice(0),
         ...problems,
@@ -62,16 +64,16 @@ export async function playMixed(
   return failed;
 }
 
-async function playRound(home: MixedLab, round: MixedRound, isNewLab: boolean): Promise<Report> {
+async function playRound(home: MixedLab, round: MixedRound, pace: Pace, isNewLab: boolean): Promise<Report> {
   const since = monotonicMs();
   const report: Report = { facts: [], problems: [] };
   try {
-    if (isNewLab) await home.furnish();
+    if (isNewLab) await home.furnish(pace);
     else await Promise.all([destroyKept(home), spreadDynos(home)]);
     const strike = new Strike(home, round.faults);
     await strike.prepare();
     report.facts.push(strike.hosts.map(({ name }) => name).join('+'));
-    await endure(home, round, strike, report);
+    await endure(home, round, await paceNow(home, pace), strike, report);
     for (const { kind, role } of round.faults) if (kind === 'rot') await rotOf(role).reveal?.(home);
     const { counts, problems } = await audit(home, strike.uncopied);
     const written = STORES.flatMap((store) => home.stores[store].acks(since)).length;
@@ -88,6 +90,7 @@ async function playRound(home: MixedLab, round: MixedRound, isNewLab: boolean): 
 async function endure(
   home: MixedLab,
   round: MixedRound,
+  pace: Pace,
   strike: Strike,
   { facts, problems }: Report,
 ): Promise<void> {
@@ -99,8 +102,16 @@ async function endure(
     await strike.begin();
     await home.lab.hold(round.holdSeconds * 1_000);
     const recoverMs = recoverMsOf(round.faults);
-    if (recoverMs !== null)
-      await writesAgain(home, recoverMs).catch((error: unknown) => problems.push(String(error)));
+    if (recoverMs !== null) {
+      const waits = STORES.map((store) =>
+        writesAgain(
+          home,
+          store,
+          recoverMs + (store === 'volume' ? volumeWaitMs(round.faults, pace) : 0),
+        ).catch((error: unknown) => problems.push(String(error))),
+      );
+      await Promise.all(waits);
+    }
     const endedAt = monotonicMs();
     await strike.end();
     await healed(home);
@@ -115,10 +126,15 @@ async function endure(
   }
 }
 
-async function writesAgain(home: MixedLab, withinMs: number): Promise<void> {
+/** A copy that is far behind waits patiently in any cluster. It may fall further behind before the fault strikes. */
+async function paceNow(home: MixedLab, pace: Pace): Promise<Pace> {
+  const [volume] = await home.volumes();
+  return (volume?.live_copy?.age_seconds ?? 0) * 1_000 > FAST_LAG_MS_MAX - WRITING_MS ? 'patient' : pace;
+}
+
+async function writesAgain(home: MixedLab, store: StoreName, withinMs: number): Promise<void> {
   const look = (): true => {
-    const reasons = home.stalled(WRITING_MS).map((store) => home.whyStalled(store));
-    if (reasons.length > 0) throw new Error(reasons.join('; '));
+    if (home.stalled(WRITING_MS).includes(store)) throw new Error(home.whyStalled(store));
     return true;
   };
   // Writes from before the fault do not count.

@@ -48,9 +48,9 @@ const REDIS: Rot = {
 
 const VOLUME: Rot = {
   // A verification also brings the files from the copy's journal into its folder.
-  prepare: async (home) => void (await home.kith('volumes:replicate', 'data', '--verify')),
+  prepare: verify,
   strike: (home, host) => flip(home, host, `volumes/{*,.mirrors/held/*/files}/??/${'?'.repeat(32)}`),
-  reveal: async (home) => void (await home.kith('volumes:replicate', 'data', '--verify')),
+  reveal: verify,
 };
 
 export function rotOf(role: Role): Rot {
@@ -68,8 +68,13 @@ async function flip(home: MixedLab, { dir, disk, name }: LabHost, pattern: strin
   await disk.rot(file.path, Math.floor(file.stat.size / 2) - 1);
 }
 
+/** Like a switch, this is repeated, because the data may be on its way home. */
+async function verify(home: MixedLab): Promise<void> {
+  await until('a verification', () => home.kith('volumes:replicate', 'data', '--verify'), 5_000);
+}
+
 async function switchPrimary(home: MixedLab): Promise<void> {
-  await home.sound.kith('pg:switch');
+  await until('a switch', () => home.sound.kith('pg:switch'), 5_000);
   await healed(home);
 }
 

@@ -179,6 +179,7 @@ async function failOver({ leeds: { box, boxes, customer } }: Chain): Promise<str
   const [address] = await box.api<readonly AddressResource[]>('GET', '/kith/addresses');
   const victim =
     boxes.find(({ name }) => name === address?.holder?.name) ?? assert.fail('The address has no holder');
+  await box.kith('protection:set', 'failover=fast');
   const hosts = await protectedData(box);
   if (hosts.get('database') !== victim.name)
     await box.kith('pg:switch', '--peer', victim.name, '--confirm', 'kith-postgresql');

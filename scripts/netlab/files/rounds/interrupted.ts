@@ -34,7 +34,6 @@ const FAULTS = {
   },
   'full-writer': {
     about: "The writer's disk fills up",
-    mayLose: true,
     strike: (files, { writer }) => last(files, files.fillDisk(writer)),
   },
   'full-target': {

@@ -86,8 +86,7 @@ export const LOST_HOST_ROUNDS: FilesRounds = {
 function inPause(fate: 'dies' | 'hangs'): FilesRound {
   return {
     about: `The agent ${fate} while it has paused the dyno, which goes on until its lease ends`,
-    mayLose: true,
-    async run(files, { writer, holder }) {
+    async run(files, { writer }) {
       const dyno = await stopAgentInPause(writer);
       const since = performance.now();
       if (fate === 'dies') await files.endAgent(writer, 'SIGKILL');
@@ -95,8 +94,11 @@ function inPause(fate: 'dies' | 'hangs'): FilesRound {
       const pausedMs = performance.now() - since;
       await files.written([writer]);
       if (fate === 'hangs') {
-        await files.servedBy(holder);
+        // The router still answers, so the copy must not take over.
+        await files.lab.hold(FAILOVER_MS);
+        await files.mustStayDown(FAILOVER_MS / 2, 'the lease has ended');
         writer.signal('SIGCONT', 'agent');
+        await files.servedBy(writer);
       }
       return `The dyno went on after ${seconds(pausedMs)}`;
     },

@@ -1,6 +1,6 @@
 import type { Cast, FilesLab } from '../files-lab.ts';
 
-/** Long enough for a failover, were one allowed. */
+/** Long enough for a fast failover, were one allowed. */
 export const FAILOVER_MS = 35_000;
 
 /** One event in the life of a volume. The lab undoes all faults afterwards, and checks rows and files. */

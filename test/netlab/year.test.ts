@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import { downtimeMs } from '../../scripts/netlab/year/downtime.ts';
+import { KINDS, nameOf, parseEvent, planYear } from '../../scripts/netlab/year/plan.ts';
+
+const USUAL = { seed: 1, hasDocker: false };
+
+test('the seed decides the events', () => {
+  expect(planYear(USUAL)).toEqual(planYear(USUAL));
+  expect(planYear(USUAL)).not.toEqual(planYear({ ...USUAL, seed: 2 }));
+});
+
+test('a year has 60 events of all kinds, and the longest leaves time to boot within three minutes', () => {
+  const events = planYear(USUAL);
+  expect(events).toHaveLength(60);
+  expect(new Set(events.map(({ kind }) => kind))).toEqual(new Set(Object.keys(KINDS)));
+  expect(Math.max(...events.map(({ seconds }) => seconds))).toBe(150);
+});
+
+test('plans any number of events of the chosen kinds', () => {
+  const events = planYear({ ...USUAL, count: 3, kinds: ['upgrade'] });
+  expect(events.map(nameOf)).toEqual(['upgrade', 'upgrade', 'upgrade']);
+});
+
+test("an event's name replays it", () => {
+  for (const event of planYear(USUAL)) expect(parseEvent(nameOf(event))).toEqual(event);
+});
+
+test.each(['', 'flood', 'power:cellar', 'power@soon'])('rejects the event "%s"', (name) => {
+  expect(parseEvent(name)).toBeNull();
+});
+
+test("downtime includes an outage that has not ended, but not the writer's pauses or a slow answer", () => {
+  const acks = [2_000, 5_000, 17_000].map((at) => ({
+    writer: 'pc',
+    id: `${at}`,
+    server: 'a',
+    sentAt: at,
+    endedAt: at,
+  }));
+  expect(downtimeMs(acks, 0, 18_000)).toBe(10_000);
+  expect(downtimeMs(acks, 0, 24_000)).toBe(15_000);
+});
