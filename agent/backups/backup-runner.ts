@@ -145,13 +145,14 @@ export class BackupRunner {
     return op;
   }
 
-  async #make({ schedule, repository, job }: Order, hasTarget: boolean): Promise<MadeBackup> {
+  async #make({ schedule, repository, job, isManual }: Order, hasTarget: boolean): Promise<MadeBackup> {
     const parts = this.#parts;
     const { target, subject } = schedule;
     job.signal.throwIfAborted();
     if (exportsKeys(schedule)) mustKeepKeysSafe(parts.localPeer.view(), schedule.passphrase);
     job.report(0, null);
-    await mustLeaveRoom(parts, schedule);
+    if (hasTarget || schedule.isInherited === true)
+      job.sparedBytes = await mustLeaveRoom(parts, schedule, isManual);
     if (repository !== null && subject.type === 'volume') {
       const { id } = mustFindVolume(mustFindApp(parts.localPeer.view(), subject.app), subject.name);
       return {

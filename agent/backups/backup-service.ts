@@ -42,6 +42,7 @@ const request = z.discriminatedUnion('do', [
   z.object({ do: z.literal('inspect'), run: z.string() }),
   z.object({
     do: z.literal('prove'),
+    isScheduled: z.boolean().exactOptional(),
     run: z.string(),
     subject: proofSubjectShape,
     volume: idShape<VolumeId>().nullable(),

@@ -24,6 +24,8 @@ const listed = z.array(
 export type BackupJob = {
   /** Aborts when a user cancels the backup, or the agent stops. */
   readonly signal: AbortSignal;
+  /** The part of the target's room that belongs to its disk's reserve, unless the backup may use that. */
+  sparedBytes?: number;
   /** Lists the backup as running. */
   report(doneBytes: number, totalBytes: number | null): void;
   /** Takes it off the list. The cleanup that follows can still be cancelled. */

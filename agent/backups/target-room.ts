@@ -1,6 +1,7 @@
-import { statfs } from 'node:fs/promises';
+import { stat, statfs } from 'node:fs/promises';
 import { volumesOfSchedule } from '../../src/backups/obstacles.ts';
 import { PlatformError } from '../../src/errors.ts';
+import type { PeerId } from '../../src/ids.ts';
 import { backupRunsOf } from '../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule, BackupTarget } from '../../src/ledger/backups/backup-types.ts';
 import { FLOOR_MIB } from '../../src/limits/disk-need.ts';
@@ -8,7 +9,8 @@ import { DirectoryStorage } from './directory-storage.ts';
 import type { BackupParts } from './parts.ts';
 import { SiteClient } from './sites/site-client.ts';
 import { FULL_HINT } from '../../src/sites/backups/quota.ts';
-import { fitsNextBackup, spareMiB } from '../../src/protection/room.ts';
+import { fitsNextBackup } from '../../src/protection/room.ts';
+import { reserveMiB } from '../../src/limits/disk-reserve.ts';
 
 const MIB = 1024 ** 2;
 /** A first archive is assumed to shrink this well, so that a guess rarely refuses one that fits. */
@@ -56,26 +58,45 @@ export async function mustFitArchive(
   mustFit(room, Math.min(bytes, lastBytes ?? (wasFull ? bytes : bytes / COMPRESSION_MAX)), target);
 }
 
-/** A backup that nobody asked for must not take the space that apps need. */
+/**
+ * A backup that nobody asked for must not take the reserve of a host's disk.
+ * @returns how many of the bytes that `roomOnHost` reports there it must leave
+ */
 export async function mustLeaveRoom(
-  { localPeer, volumes }: BackupParts,
+  parts: BackupParts,
   schedule: BackupSchedule,
-): Promise<void> {
+  isManual: boolean,
+): Promise<number> {
+  const { localPeer, volumes } = parts;
   const { target, isInherited } = schedule;
-  if (isInherited !== true || target.type !== 'peer') return;
-  const host = localPeer.peers().find(({ peer }) => peer === target.peer)?.facts;
-  if (host?.disk === undefined) return;
+  if (isManual && (isInherited !== true || target.type !== 'peer')) return 0;
+  const keeper = await hostSharingDisk(parts, target);
+  const host = localPeer.peers().find(({ peer }) => peer === keeper)?.facts;
+  if (host?.disk === undefined) return 0;
+  const mib = reserveMiB(host.disk.totalMiB);
   const [owned] = volumesOfSchedule(localPeer.view(), schedule);
   const status =
     owned && (await volumes.status({ app: owned.app.id, volume: owned.volume.id }).catch(() => null));
-  if (fitsNextBackup(localPeer.view(), schedule, host.disk, status?.bytes ?? null)) return;
+  if (fitsNextBackup(localPeer.view(), schedule, host.disk, status?.bytes ?? null))
+    return isManual ? 0 : Math.max(0, mib - (target.type === 'peer' ? FLOOR_MIB : 0)) * MIB;
   throw new PlatformError(
     'disk_full',
-    `This backup would leave "${host.name}" less than ${spareMiB(host.disk)} MiB of free space`,
+    `This backup would leave "${host.name}" less than ${mib} MiB of free space`,
     {
       hint: 'Free some space, or choose another target: see `kith help backups:schedule`',
     },
   );
+}
+
+/** The host whose data directory is on the target's disk. A disk that is only for backups needs no reserve. */
+async function hostSharingDisk(
+  { dir, localPeer }: BackupParts,
+  target: BackupTarget,
+): Promise<PeerId | null> {
+  if (target.type === 'peer') return target.peer;
+  if (target.type !== 'directory' || target.peer !== localPeer.self) return null;
+  const [own, theirs] = await Promise.all([stat(dir.path), stat(target.path).catch(() => null)]);
+  return own.dev === theirs?.dev ? target.peer : null;
 }
 
 async function roomForArchive(parts: BackupParts, target: BackupTarget): Promise<number | null> {

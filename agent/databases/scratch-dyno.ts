@@ -1,11 +1,11 @@
 import { SERVER_TYPE } from '../../src/databases/servers.ts';
-import { RESERVE_MIB } from '../../src/history/rollback-room.ts';
 import type { KeptSource } from '../../src/interfaces/kept-data.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { backupScript } from './online-backup.ts';
 import { rolesOf } from './postgres/postgres-roles.ts';
 import { Program, type Running } from './program.ts';
 import { startBesideServer } from './server-dyno.ts';
+import { FLOOR_MIB } from '../../src/limits/disk-need.ts';
 
 const NEWLINE = 0x0a;
 
@@ -38,7 +38,7 @@ export function dumpKept(
     SOURCE: 'kept',
     DATABASE: isRedis ? addon : rolesOf(addon).owner,
     NEEDED_MIB: String(sizeMiB),
-    RESERVE_MIB: String(RESERVE_MIB),
+    RESERVE_MIB: String(FLOOR_MIB),
   };
   // Redis needs memory for all its data.
   const size = isRedis ? localPeer.view().apps.get(app)?.formation.get(SERVER_TYPE)?.size : undefined;

@@ -31,6 +31,7 @@ export class FeedLink {
   onSent: (bytes: number) => void = () => undefined;
   readonly #lanes: readonly Lane[];
   readonly #turns: Semaphore;
+  #keepsReserve = true;
 
   /** @param turns of all feeds in the thread. A freeze keeps its turn, so that it never waits for another feed */
   constructor(wire: Wire, sources: readonly Source[], turns: Semaphore) {
@@ -49,7 +50,7 @@ export class FeedLink {
     const parts: (MirrorPart & { token: string })[] = [];
     for (const { part, files } of this.#lanes)
       parts.push({ ...part, token: await this.inTurn(() => files.call('token')) });
-    await this.wire.send({ tag: 'hello', parts });
+    await this.wire.send({ tag: 'hello', parts, keepsReserve: this.#keepsReserve });
     for (;;) {
       const { message, pieces } = await this.wire.receive();
       if (message.tag === 'ok') {
@@ -67,6 +68,11 @@ export class FeedLink {
         throw new Error(`Unexpected message "${message.tag}"`);
       });
     }
+  }
+
+  async keepReserve(keepsReserve: boolean): Promise<void> {
+    if (keepsReserve !== this.#keepsReserve) await this.wire.ask({ tag: 'mark', keepsReserve });
+    this.#keepsReserve = keepsReserve;
   }
 
   async tell(method: 'patrol' | 'suspectAll' | 'settle'): Promise<void> {

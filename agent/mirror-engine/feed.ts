@@ -88,7 +88,13 @@ export class Feed implements MirrorFeed {
     this.#options.onClosed();
   }
 
-  async #run({ signal, isStopped, onProgress, unlessIdle }: RoundOptions): Promise<RoundResult> {
+  async #run({
+    signal,
+    isStopped,
+    mayUseReserve,
+    onProgress,
+    unlessIdle,
+  }: RoundOptions): Promise<RoundResult> {
     for (const each of [signal, this.#closing.signal]) each.throwIfAborted();
     const abort = (): void => this.#link?.wire.close(signal.reason);
     signal.addEventListener('abort', abort);
@@ -99,6 +105,7 @@ export class Feed implements MirrorFeed {
       for (const each of [signal, this.#closing.signal]) each.throwIfAborted();
       const kept = this.#link?.wire.signal.aborted === false ? this.#link : null;
       const link = kept ?? (await this.#connect(AbortSignal.any([signal, this.#closing.signal])));
+      await link.keepReserve(mayUseReserve !== true);
       let sentBytes = 0;
       link.onSent = (bytes) => {
         sentBytes += bytes;

@@ -12,7 +12,8 @@ import { MEMORY_BYTES } from './files/batch-memory.ts';
 import type { MirrorFiles } from './files/mirror-files.ts';
 import type { HeldRecord, HeldRecords } from './held-records.ts';
 import { Journal, JOURNAL_BYTES } from './journal.ts';
-import { needRoom } from './room.ts';
+import { ReserveGuard } from './reserve-guard.ts';
+import { needRoom, NODE_BYTES } from './room.ts';
 import type { Wire } from './wire.ts';
 import type { Ask, Inspection } from './verification/requests.ts';
 import { LIST_START, type Spot, WALK_START } from './verification/spots.ts';
@@ -37,6 +38,7 @@ const READERS_POLL_MS = 200;
 const MIB = 1024 ** 2;
 /** A round waits in the journal for this long at most. The limits keep the work before a failover short. */
 const APPLY_AFTER_MS = 300_000;
+const GIVE_UP_EVERY_MS = 3_600_000;
 const WAITING_NODES_MAX = 1000;
 /** A longer backlog stays in the journal when the agent stops. */
 const STOP_MS = 5000;
@@ -52,10 +54,13 @@ export class Mirror {
   readonly volume: VolumeId;
   readonly dir: string;
   readonly journal: Journal;
+  readonly reserve: ReserveGuard;
+  /** The last round did not fit. */
+  lacksRoom = false;
   feeder: Feeder | null = null;
   measured: Moment | null = null;
   /** When a full disk last made it give up an unfinished round. Monotonic. */
-  gaveUpAt = -Infinity;
+  #gaveUpAt = -Infinity;
   readonly #parts: MirrorParts;
   readonly #readers = new Set<AbortController>();
   /** Of the batch that the file thread is collecting in its memory. Null while it has no such memory. */
@@ -78,6 +83,7 @@ export class Mirror {
       get: () => this.record.journal,
       set: (journal) => parts.records.update([[volume, { journal }]]),
     });
+    this.reserve = new ReserveGuard(dir);
     this.#parts = parts;
   }
 
@@ -121,6 +127,7 @@ export class Mirror {
       copy,
       isFed: this.feeder !== null,
       ...(isDamaged === true && { isDamaged }),
+      ...(this.lacksRoom && { lacksRoom: true }),
     };
     if (instant === null) return { ...held, instant };
     const { measured } = this;
@@ -162,10 +169,7 @@ export class Mirror {
       this.files.hand('collect', data, offset).catch(() => undefined);
       return;
     }
-    if (offset > 0) {
-      this.#collectedBytes = 0;
-      await this.#append(Buffer.from((await this.files.call('takeCollected', offset)).buffer));
-    }
+    await this.#journalCollected();
     await this.#append(Buffer.concat(pieces));
   }
 
@@ -174,7 +178,7 @@ export class Mirror {
     const { journal, dir } = this;
     await this.#direct;
     const bytes = this.#collectedBytes ?? 0;
-    if (bytes > 0) {
+    if (bytes > 0 && (await this.reserve.fits(bytes + newNodes * NODE_BYTES))) {
       await needRoom(dir, bytes, newNodes);
       this.#collectedBytes = 0;
       const turn = Promise.withResolvers<void>();
@@ -186,6 +190,7 @@ export class Mirror {
       // The next batch must not reach the thread before this call.
       return turn.promise;
     }
+    await this.#journalCollected();
     const nodes = journal.stored.reduce((sum, batch) => sum + batch.newNodes, newNodes);
     const isAmple = await needRoom(dir, journal.incomingBytes, nodes);
     const batch = await journal.store({ number: this.lastNumber + 1, token, newNodes });
@@ -194,6 +199,43 @@ export class Mirror {
       nodes > WAITING_NODES_MAX ||
       journal.bytes >= JOURNAL_BYTES ||
       !(await this.#inOrder(() => this.#orGiveUp(() => this.files.call('canWait', journal.path, batch))));
+  }
+
+  /** Throws if the batches that are about to become due would grow the mirror into the disk's reserve. */
+  async mustKeepReserve(): Promise<void> {
+    const { journal } = this;
+    const { through } = this.record;
+    if (this.lastNumber === through) return;
+    const nodes = journal.stored.reduce((sum, batch) => sum + batch.newNodes, 0);
+    const growthUpTo = (last: number): Promise<number> =>
+      this.files.call(
+        'growth',
+        journal.path,
+        journal.stored.filter(({ number }) => number <= last),
+      );
+    await this.reserve.mustAccept(journal.bytes, nodes * NODE_BYTES, () =>
+      this.#inOrder(() =>
+        this.#orGiveUp(async () => (await growthUpTo(Infinity)) - (await growthUpTo(through))),
+      ),
+    );
+  }
+
+  /**
+   * Frees the space of a round that does not fit. The writer must then compare all files, so a round within the
+   * journal's allocated part is seldom dropped.
+   */
+  async giveUpRound(): Promise<void> {
+    const { journal } = this;
+    const { through } = this.record;
+    this.lacksRoom = true;
+    const bytes = journal.stored.reduce(
+      (sum, batch) => sum + (batch.number > through ? batch.bytes : 0),
+      journal.incomingBytes,
+    );
+    if (bytes > JOURNAL_BYTES) await this.reserve.delayRetry(bytes);
+    else if (this.lastNumber === through || performance.now() - this.#gaveUpAt < GIVE_UP_EVERY_MS) return;
+    this.#gaveUpAt = performance.now();
+    await journal.discardAfter(through);
   }
 
   /** Makes all that was stored durable, ahead of a change of the record. */
@@ -355,10 +397,19 @@ export class Mirror {
     }
   }
 
+  async #journalCollected(): Promise<void> {
+    const bytes = this.#collectedBytes ?? 0;
+    if (bytes === 0) return;
+    this.#collectedBytes = 0;
+    await this.#append(Buffer.from((await this.files.call('takeCollected', bytes)).buffer));
+  }
+
   async #append(data: Buffer): Promise<void> {
     const before = this.journal.incomingBytes;
-    if (Math.floor(before / MIB) !== Math.floor((before + data.length) / MIB))
+    if (Math.floor(before / MIB) !== Math.floor((before + data.length) / MIB)) {
+      await this.reserve.mustStage(this.journal.bytes + before + data.length);
       await needRoom(this.dir, before + data.length, 0);
+    }
     await this.journal.append(data, this.record.through);
   }
 

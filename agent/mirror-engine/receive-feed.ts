@@ -18,8 +18,6 @@ export type Reception = {
 };
 type Fed = { readonly part: MirrorPart; readonly mirror: Mirror };
 
-const GIVE_UP_EVERY_MS = 3_600_000;
-
 /** The holder's end of one connection. It always ends with an error. */
 export async function receiveFeed(reception: Reception): Promise<void> {
   const { wire, holder } = reception;
@@ -43,6 +41,7 @@ export async function receiveFeed(reception: Reception): Promise<void> {
       });
     fed.sort((a, b) => parts.indexOf(a.part) - parts.indexOf(b.part));
     for (const [at, { mirror }] of fed.entries()) {
+      mirror.reserve.isOn = message.keepsReserve === true;
       if (!(await mirror.resumeFrom(message.parts[at]?.token ?? '', wire.signal)))
         await sendIndex(wire, mirror, at);
     }
@@ -57,7 +56,7 @@ export async function receiveFeed(reception: Reception): Promise<void> {
   } catch (error) {
     wire.refuse(error);
     if (forUsers(error, 'receiving').code === 'disk_full')
-      for (const { mirror } of fed) await giveUpRound(mirror);
+      for (const { mirror } of fed) await mirror.giveUpRound();
     throw error;
   } finally {
     await Promise.allSettled(fed.map(({ mirror }) => mirror.abandon()));
@@ -102,8 +101,13 @@ async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise
       await wire.send({ tag: 'ok' }, Buffer.from(JSON.stringify(reply)));
       continue;
     }
-    if (message.tag === 'mark') mark = now();
-    else if (message.tag === 'store' && mirror) {
+    if (message.tag === 'mark') {
+      mark = now();
+      for (const {
+        mirror: { reserve },
+      } of fed)
+        reserve.isOn = message.keepsReserve ?? reserve.isOn;
+    } else if (message.tag === 'store' && mirror) {
       mustAdmit(reception, parts);
       await mirror.store(message.token, message.newNodes);
     } else if (message.tag === 'confirm') {
@@ -122,6 +126,8 @@ async function confirm(reception: Reception, fed: readonly Fed[], mark: Moment |
       reception,
       fed.map(({ part }) => part),
     );
+  for (const { mirror } of fed)
+    if (mark !== null || mirror.record.instant === null) await mirror.mustKeepReserve();
   const changed = fed.filter(
     ({ part, mirror: { record, lastNumber } }) =>
       record.through !== lastNumber || record.instant?.source !== part.source,
@@ -144,17 +150,11 @@ async function confirm(reception: Reception, fed: readonly Fed[], mark: Moment |
       }),
     );
   }
+  // A first copy that advances has room again, although it may take days.
+  for (const { mirror } of fed) mirror.lacksRoom &&= mark === null && mirror.record.instant !== null;
   if (mark === null) return;
   for (const { mirror } of fed) mirror.measured = mark;
   onChange();
-}
-
-/** A round that does not fit would otherwise keep its space for ever, even after the app has deleted the files. */
-async function giveUpRound(mirror: Mirror): Promise<void> {
-  const { through } = mirror.record;
-  if (mirror.lastNumber === through || performance.now() - mirror.gaveUpAt < GIVE_UP_EVERY_MS) return;
-  mirror.gaveUpAt = performance.now();
-  await mirror.journal.discardAfter(through);
 }
 
 function mustAdmit({ wire, admits }: Reception, parts: readonly MirrorPart[]): void {

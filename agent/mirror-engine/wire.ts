@@ -21,8 +21,10 @@ function messageShape() {
     z.object({
       tag: z.literal('hello'),
       parts: z.array(z.object({ volume: name, source: name, copy: name, token: name })),
+      keepsReserve: z.boolean().optional(),
     }),
-    z.object({ tag: z.literal('mark') }),
+    // `keepsReserve` replaces that of `hello`. A holder before format 17 ignores both.
+    z.object({ tag: z.literal('mark'), keepsReserve: z.boolean().optional() }),
     z.object({ tag: z.literal('data'), part }),
     z.object({ tag: z.literal('store'), part, token: name, newNodes: z.int().min(0) }),
     z.object({ tag: z.literal('confirm'), isInstant: z.boolean() }),

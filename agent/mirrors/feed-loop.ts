@@ -16,13 +16,17 @@ const LONG_MS = 3_000;
 const FAILURES_QUIET = 2;
 /** Rounds share a heartbeat only if they begin together. */
 const IDLE_ROUNDS = new Metronome(REST_MS);
+const MEASURE_EVERY_MS = 10 * 60_000;
 
 type Request = PromiseWithResolvers<void> & { readonly isStopped: boolean };
 
 /** Sends one feed's rounds: at the pace that the engine suggests, and at once on request. */
 export class FeedLoop {
   readonly plan: FeedPlan;
+  /** A move shares this feed. */
+  isMoving = false;
   readonly #log: Logger;
+  readonly #measure: () => Promise<number>;
   readonly #changes = new Changes();
   readonly #end = new AbortController();
   readonly #requests: Request[] = [];
@@ -32,8 +36,12 @@ export class FeedLoop {
   #failures = 0;
   #problem = '';
   #isAhead = false;
+  #neededBytes: number | null = null;
+  #measuredAt = -Infinity;
 
-  constructor(plan: FeedPlan, log: Logger) {
+  /** @param measure gives the bytes of all its volumes */
+  constructor(plan: FeedPlan, log: Logger, measure: () => Promise<number>) {
+    this.#measure = measure;
     this.plan = plan;
     this.#log = log.child({ peer: plan.to, volumes: plan.parts.map(({ volume }) => volume) });
   }
@@ -54,6 +62,7 @@ export class FeedLoop {
       ...(this.#failures > FAILURES_QUIET && {
         problem: this.#problem.slice(0, PROBLEM_LENGTH_MAX),
         ...(this.#isAhead && { isAhead: true }),
+        ...(this.#neededBytes !== null && { neededBytes: this.#neededBytes }),
       }),
     };
   }
@@ -93,6 +102,13 @@ export class FeedLoop {
     }
   }
 
+  /** The size tells which other host could take the mirror. */
+  async #measureNeed(): Promise<void> {
+    if (performance.now() - this.#measuredAt < MEASURE_EVERY_MS) return;
+    this.#measuredAt = performance.now();
+    this.#neededBytes = await this.#measure().catch(() => null);
+  }
+
   /** Returns the wait before the next round. */
   async #send(feed: MirrorFeed, requests: readonly Request[]): Promise<number> {
     const { signal } = this.#end;
@@ -100,6 +116,7 @@ export class FeedLoop {
     try {
       const result = await feed.round({
         isStopped: requests.some(({ isStopped }) => isStopped),
+        mayUseReserve: this.isMoving,
         signal,
         ...(requests.length === 0 && { unlessIdle: () => Promise.resolve() }),
         onProgress: (bytes) => (this.#sentBytes = bytes),
@@ -117,6 +134,7 @@ export class FeedLoop {
       const error =
         err instanceof PlatformError ? err : new PlatformError('unavailable', problem, { cause: err });
       for (const { reject } of requests) reject(error);
+      if (error.code === 'disk_full') void this.#measureNeed();
       return backOffMs(AGAIN, this.#failures, Math.random());
     } finally {
       this.#startedAt = Infinity;

@@ -6,6 +6,9 @@ import type { MirrorEngine, MoveFeed } from '../../src/interfaces/mirrors.ts';
 import { overlap, planFeeds, type FeedPlan } from '../../src/mirrors/plan-feeds.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { FeedLoop } from './feed-loop.ts';
+import { folderBytes } from '../lib/files/folder-size.ts';
+
+const MEASURE_MS = 120_000;
 
 export type FeedsParts = {
   readonly localPeer: LocalPeer;
@@ -42,7 +45,7 @@ export class Feeds {
       this.#wanted.delete(loop);
       loop.end();
     }
-    for (const plan of plans) this.#loopOf(plan);
+    for (const plan of plans) this.#loopOf(plan).isMoving = this.#moves.has(plan);
   }
 
   /** The feed to the mirror with this name. */
@@ -72,8 +75,11 @@ export class Feeds {
     const { engine, folderOf, tasks, log } = this.#parts;
     const known = this.#wanted.values().find((each) => dequal(each.plan, plan));
     if (known !== undefined) return known;
-    const loop = new FeedLoop(plan, log);
     const parts = plan.parts.map((part) => ({ ...part, folder: folderOf(part.volume, part.source) }));
+    const loop = new FeedLoop(plan, log, async () => {
+      const sizes = await Promise.all(parts.map(({ folder }) => folderBytes(folder, MEASURE_MS)));
+      return sizes.reduce((sum, bytes) => sum + bytes, 0);
+    });
     const done = Promise.allSettled(this.#closing())
       .then(() => loop.run(() => engine.feed(plan.to, parts)))
       .finally(() => {

@@ -58,6 +58,7 @@ export class MirrorUpkeep {
       facts[held.volume] = {
         ...heldFact(localPeer.view(), held, Date.now()),
         ...this.#rolesFact(held.volume),
+        ...(held.lacksRoom === true && { lacksRoom: true }),
       };
     for (const { volume } of mirroredIn(localPeer.view().apps)) {
       const copy = mirrorOf(volume)?.copy;

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PlatformError } from '../../src/errors.ts';
-import { folderBytes } from './folder-size.ts';
+import { folderBytes } from '../lib/files/folder-size.ts';
 import type { BackupId, BlobId, PeerId, VolumeId } from '../../src/ids.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';

@@ -7,7 +7,7 @@ import type { HeldCopy } from '../../src/volumes/plan-volumes.ts';
 import type { ScratchFolder } from '../../src/interfaces/volumes.ts';
 import { unlessMissing } from '../lib/volume-files/disk.ts';
 import { FolderAges } from './folder-ages.ts';
-import { folderBytes } from './folder-size.ts';
+import { folderBytes } from '../lib/files/folder-size.ts';
 import { finishSwaps } from './swap-entries.ts';
 
 /** Discarded copies can be recovered manually for this long. */

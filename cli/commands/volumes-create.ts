@@ -7,7 +7,8 @@ export default defineCommand({
   flags: {
     peer: {
       value: 'PEER',
-      summary: 'peer that stores the volume (default: the peer you are connected to, if it can run the app)',
+      summary:
+        'peer that stores the volume (default: the peer you are connected to, if it suits the app and has room)',
     },
   },
   details:

@@ -9,7 +9,7 @@ import { FORMAT_WITH_FOLLOWERS } from '../ledger/format.ts';
 import type { View } from '../ledger/view.ts';
 import { mountedBy, sharesFrom } from '../ledger/volumes/shares.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
-import { diskTrouble } from '../limits/disk-need.ts';
+import { diskTrouble, FLOOR_MIB } from '../limits/disk-need.ts';
 import { runsStack } from '../stacks.ts';
 import { olderMembers } from '../upgraded.ts';
 import { SERVER_COMMAND } from './takes-orders.ts';
@@ -18,9 +18,7 @@ import { currentSlug } from '../ledger/releases/current-release.ts';
 import { servesOneAddon, soleReservationMiB } from './servers.ts';
 import { bestFirst, nearTo } from '../nearness/best-first.ts';
 import { placesOf, type Places } from '../nearness/places.ts';
-
-/** A follower whose data does not fit reports a problem, and is replaced. */
-const DISK_MIB_MIN = 512;
+import { keepsReserve } from '../limits/disk-reserve.ts';
 
 /** Why the server cannot have a follower on any host. Completes "It has no follower because …". */
 export function whyUnfit(view: View, app: App, { id, mount, recovery }: Volume): string | null {
@@ -49,7 +47,10 @@ export function whyNoFollower(
   return others.length === 0 ? 'the cluster has only one host' : [...new Set(reasons)].slice(0, 5).join(', ');
 }
 
-/** The hosts that suit a follower, those near the primary first, then those with the most free memory. */
+/**
+ * The hosts that suit a follower: first those with room above their disk's reserve, near the primary, and with the most
+ * free memory. A follower whose data does not fit reports a problem, and is replaced.
+ */
 export function followerHosts(
   view: View,
   peers: readonly PeerStatus[],
@@ -59,7 +60,11 @@ export function followerHosts(
   const able = peers
     .flatMap(({ peer, facts }) => (peer === writerOf(volume) ? [] : (facts ?? [])))
     .filter(({ peer }) => whyNotOn(view, peers, { app, volume }, peer) === null);
-  return bestFirst(able, [nearTo(placesOf(peers), [writerOf(volume)]), (host) => unusedMiB(host, app)]);
+  return bestFirst(able, [
+    ({ disk }) => keepsReserve(disk),
+    nearTo(placesOf(peers), [writerOf(volume)]),
+    (host) => unusedMiB(host, app),
+  ]);
 }
 
 /** Why one host cannot take the follower, such as `"pi" is arm64, not x64`. */
@@ -103,7 +108,7 @@ function obstacle(host: PeerFacts, primary: PeerFacts, app: App, { mount }: Volu
   if (!runsStack(host, stack)) return `cannot run the stack ${stack}`;
   if (host.draining) return 'is draining';
   if (host.runtimeDown !== undefined) return 'cannot start dynos';
-  if (diskTrouble(host.disk) !== null || (host.disk?.freeMiB ?? Infinity) < DISK_MIB_MIN)
+  if (diskTrouble(host.disk) !== null || (host.disk?.freeMiB ?? Infinity) < FLOOR_MIB)
     return 'lacks disk space';
   return size === undefined ? null : memoryObstacle(host, app, sizeOf(size));
 }

@@ -6,8 +6,7 @@ import type { Volume } from '../ledger/volumes/volume-types.ts';
 import { writerOf } from '../ledger/volumes/holders.ts';
 import { bestFirst, nearTo } from '../nearness/best-first.ts';
 import { placesOf } from '../nearness/places.ts';
-
-const FREE_MIB_MIN = 1_024;
+import { backupRoomMiB } from '../limits/disk-reserve.ts';
 
 /** The host that should write the history now. The present one stays unless another is clearly better. */
 export function chooseKeeper(
@@ -17,9 +16,9 @@ export function chooseKeeper(
   serverMiB: number,
 ): PeerId | null {
   if (target !== null && target.type !== 's3') return target.peer;
-  const freeMiB = ({ facts }: PeerStatus): number => facts?.disk?.freeMiB ?? FREE_MIB_MIN;
-  const lacksRoom = (status: PeerStatus): boolean =>
-    target === null && freeMiB(status) < FREE_MIB_MIN + serverMiB;
+  const freeMiB = ({ facts }: PeerStatus): number => facts?.disk?.freeMiB ?? 0;
+  const lacksRoom = ({ facts }: PeerStatus): boolean =>
+    target === null && (facts?.disk === undefined ? 0 : backupRoomMiB(facts.disk)) < serverMiB;
   const mostMiB = Math.max(...peers.filter(({ verdict }) => verdict === 'alive').map(freeMiB));
   const able = peers.filter(
     ({ verdict, facts }) => verdict === 'alive' && (facts?.format ?? 1) >= FORMAT_WITH_FOLLOWERS,

@@ -7,9 +7,7 @@ import type { Span } from './span-types.ts';
 import { holdersOf, writerOf } from '../ledger/volumes/holders.ts';
 import { bestFirst, nearTo } from '../nearness/best-first.ts';
 import { placesOf } from '../nearness/places.ts';
-
-/** What the history and rollbacks leave free, because a database may share the disk. */
-export const RESERVE_MIB = 512;
+import { FLOOR_MIB } from '../limits/disk-need.ts';
 
 export function scratchMiB({ baseBytes, start, end }: Span): number {
   return Math.ceil((baseBytes + end - start) / 1024 ** 2);
@@ -30,7 +28,7 @@ export function scratchHosts(
   if (able.length > 0) return bestFirst(able, [rank, nearTo(placesOf(peers), [writerOf(volume)])]);
   throw new PlatformError(
     'disk_full',
-    `Cannot ${action}: no host with the server's architecture and runtime has ${neededMiB + RESERVE_MIB} MiB of free disk space`,
+    `Cannot ${action}: no host with the server's architecture and runtime has ${neededMiB + FLOOR_MIB} MiB of free disk space`,
     { hint: 'See `kith peers`' },
   );
 }
@@ -48,7 +46,7 @@ export function mustFitLoad(
   if (full === undefined) return;
   throw new PlatformError(
     'disk_full',
-    `Cannot ${action}: "${full.name}" needs ${neededMiB + RESERVE_MIB} MiB of free disk space for a second copy of the database, and has ${full.disk?.freeMiB}`,
+    `Cannot ${action}: "${full.name}" needs ${neededMiB + FLOOR_MIB} MiB of free disk space for a second copy of the database, and has ${full.disk?.freeMiB}`,
     { hint: 'Free some space on that host' },
   );
 }
@@ -60,5 +58,5 @@ function liveFacts(peers: readonly PeerStatus[]): readonly PeerFacts[] {
 }
 
 function hasRoom({ disk }: PeerFacts, neededMiB: number): boolean {
-  return (disk?.freeMiB ?? Infinity) >= neededMiB + RESERVE_MIB;
+  return (disk?.freeMiB ?? Infinity) >= neededMiB + FLOOR_MIB;
 }

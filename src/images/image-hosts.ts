@@ -1,4 +1,5 @@
 import { PlatformError } from '../errors.ts';
+import type { PeerFacts } from '../facts.ts';
 import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { App } from '../ledger/apps/app-types.ts';
@@ -14,6 +15,8 @@ import { currentSlug } from '../ledger/releases/current-release.ts';
 import { runsStack } from '../stacks.ts';
 import { slugOn } from '../ledger/releases/variants.ts';
 import { areNear, placesOf } from '../nearness/places.ts';
+import { copyRoomMiB, hasRoomToGrow } from '../limits/disk-reserve.ts';
+import { bestFirst } from '../nearness/best-first.ts';
 
 type Apps = Pick<View, 'apps'>;
 
@@ -24,24 +27,55 @@ export function boundHosts(view: Apps, { pins, volumes, shares }: App): readonly
   return [...pins.values(), ...places, ...shared].map(({ peer }) => peer);
 }
 
-/** The host for a new volume: this peer, unless only other peers can run the app's release. */
+/** The host for a new volume: this peer, unless it cannot run the app's release or lacks room to grow. */
 export function hostForVolume(view: Apps, app: App, peers: readonly PeerStatus[], self: PeerId): PeerId {
-  const slug = currentSlug(app);
-  if (slug === null) return self;
-  const { arch, format, stack } = slugFor(slug, 'web');
-  if (arch === 'any' && format !== 'image') return self;
-  const able = peers.flatMap(({ peer, verdict, facts }) =>
-    verdict === 'alive' &&
-    facts !== null &&
-    slugOn(app, slugFor(slug, 'web'), facts.arch) !== null &&
-    runsStack(facts, stack) &&
-    (format !== 'image' || facts.runtime === 'docker')
-      ? peer
-      : [],
-  );
+  const live = peers.flatMap(({ verdict, facts }) => (verdict === 'alive' ? (facts ?? []) : []));
+  const able = live.filter((host) => runsRelease(app, host));
+  const firstOf = (wanted: readonly PeerId[]): PeerFacts | undefined =>
+    wanted.flatMap((id) => able.filter(({ peer }) => peer === id))[0];
   const places = placesOf(peers);
-  const near = able.filter((peer) => areNear(places, self, peer));
-  return [self, ...boundHosts(view, app), ...near, ...able].find((peer) => able.includes(peer)) ?? self;
+  const bound = boundHosts(view, app);
+  const usual = firstOf([self, ...bound]) ?? able.find(({ peer }) => areNear(places, self, peer)) ?? able[0];
+  if (usual === undefined) return self;
+  const others = able.filter(
+    (host) => areNear(places, usual.peer, host.peer) && mayStandIn(app, host, usual),
+  );
+  if (
+    hasRoomToGrow(
+      usual.disk,
+      others.map(({ disk }) => disk),
+    )
+  )
+    return usual.peer;
+  // The volumes of one process type must share a host.
+  const used = [...bound, ...app.volumes.values().map(({ place }) => place.peer)];
+  if (used.includes(usual.peer)) return usual.peer;
+  const [roomiest = usual.peer] = bestFirst(others, [
+    ({ disk }) => (disk === undefined ? 0 : copyRoomMiB(disk)),
+  ]);
+  return firstOf(used)?.peer ?? roomiest;
+}
+
+function runsRelease(app: App, host: PeerFacts): boolean {
+  const whole = currentSlug(app);
+  if (whole === null) return true;
+  const slug = slugFor(whole, 'web');
+  if (slug.arch === 'any' && slug.format !== 'image') return true;
+  return (
+    slugOn(app, slug, host.arch) !== null &&
+    runsStack(host, slug.stack) &&
+    (slug.format !== 'image' || host.runtime === 'docker')
+  );
+}
+
+/** A later release may need the usual host's runtime, and a first one its architecture. */
+function mayStandIn(
+  app: App,
+  { arch, runtime, draining, runtimeDown, disk }: PeerFacts,
+  usual: PeerFacts,
+): boolean {
+  if (currentSlug(app) === null && arch !== usual.arch) return false;
+  return runtime === usual.runtime && !draining && runtimeDown === undefined && disk?.trouble === undefined;
 }
 
 /**

@@ -24,6 +24,8 @@ export interface MirrorFeed extends AsyncDisposable {
   round(options: {
     /** No dyno runs, so the round needs no freeze and must hurry. */
     readonly isStopped?: boolean;
+    /** For a move. A user may ask for one into the holder's reserve, and Kith checks the room before its own. */
+    readonly mayUseReserve?: boolean;
     readonly signal: AbortSignal;
     readonly onProgress?: (sentBytes: number) => void;
     /**
@@ -59,6 +61,8 @@ export type HeldMirror = {
   readonly isFed: boolean;
   /** Some files are known to be damaged. */
   readonly isDamaged?: boolean;
+  /** The last round did not fit. */
+  readonly lacksRoom?: boolean;
   /** Null until the mirror has a complete instant. */
   readonly instant: null | {
     /** The writer's copy from which it was taken. */

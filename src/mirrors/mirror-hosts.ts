@@ -10,7 +10,7 @@ import { FORMAT_WITH_MIRRORS } from '../ledger/format.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
 import { folderObstacle } from '../reports/folder-state.ts';
 import type { View } from '../ledger/view.ts';
-import { failsOver, writerOf } from '../ledger/volumes/holders.ts';
+import { failsOver, mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import { sharesFrom, usersOf } from '../ledger/volumes/shares.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import { diskTrouble, volumeRoomMiB } from '../limits/disk-need.ts';
@@ -20,6 +20,7 @@ import { currentSlug } from '../ledger/releases/current-release.ts';
 import { slugOn } from '../ledger/releases/variants.ts';
 import { bestFirst, nearTo } from '../nearness/best-first.ts';
 import { placesOf } from '../nearness/places.ts';
+import { copyRoomMiB, GROWTH, keepsReserve } from '../limits/disk-reserve.ts';
 
 type Peers = readonly PeerStatus[];
 type User = { readonly app: App; readonly type: ProcessType };
@@ -49,7 +50,8 @@ export function mirrorHosts(view: View, peers: Peers, owned: OwnedVolume): reado
   const able = peers.flatMap(({ peer, facts }) =>
     whyNotMirrorOn(view, peers, owned, peer) === null ? (facts ?? []) : [],
   );
-  return bestFirst(able, [
+  return bestFirst(withRoom(able, peers, owned), [
+    ({ disk }) => keepsReserve(disk),
     ({ peer }) => whyNotRunOn(view, peers, owned, peer) === null,
     nearTo(
       placesOf(peers),
@@ -57,7 +59,7 @@ export function mirrorHosts(view: View, peers: Peers, owned: OwnedVolume): reado
     ),
     ({ mirrors }) => mirrors?.[owned.volume.id] !== undefined,
     ({ arch }) => arch === own,
-    ({ disk }) => (disk === undefined ? 0 : volumeRoomMiB(disk)),
+    ({ disk }) => (disk === undefined ? 0 : copyRoomMiB(disk)),
   ]);
 }
 
@@ -90,7 +92,9 @@ export function drainTarget(view: View, peers: Peers, owned: OwnedVolume): PeerI
     whyPinned(view, owned) ??
     whyNotMirrorOn(view, peers, owned, peer) ??
     whyNotRunOn(view, peers, owned, peer);
-  return areCurrent && why === null ? peer : null;
+  const host = liveFacts(peers, peer);
+  const hasRoom = keepsReserve(host?.disk) && !hasRefused(host, owned);
+  return areCurrent && hasRoom && why === null ? peer : null;
 }
 
 /** Each process type that mounts the volume or one tied to it, once. */
@@ -106,6 +110,26 @@ export function knowsMirrors(facts: PeerFacts | null | undefined): boolean {
 export function whyPinned(view: View, owned: OwnedVolume): string | null {
   const pinned = tiedUsers(view, owned).find(({ app, type }) => app.pins.has(type));
   return pinned === undefined ? null : `${pinned.type} of "${pinned.app.name}" is pinned to its host`;
+}
+
+/** Once the mirror has outgrown a host, it goes only where all of it fits. A host that a user named always counts. */
+function withRoom(hosts: readonly PeerFacts[], peers: Peers, owned: OwnedVolume): readonly PeerFacts[] {
+  if (!hosts.some((host) => hasRefused(host, owned))) return hosts;
+  const { volume } = owned;
+  const { mirrors, disk } = liveFacts(peers, writerOf(volume)) ?? {};
+  const measured = mirrors?.[volume.id]?.neededBytes;
+  const usedMiB =
+    disk === undefined ? Infinity : (disk.volumesTotalMiB ?? disk.totalMiB) - volumeRoomMiB(disk);
+  const bytes = measured === undefined ? usedMiB * 1024 ** 2 : GROWTH * measured;
+  return hosts.filter(
+    (host) =>
+      host.peer === volume.mirror?.peer ||
+      (host.peer === mirrorOf(volume)?.peer ? !hasRefused(host, owned) : keepsReserve(host.disk, bytes)),
+  );
+}
+
+function hasRefused(host: PeerFacts | null, { volume }: OwnedVolume): boolean {
+  return host?.mirrors?.[volume.id]?.lacksRoom === true;
 }
 
 function obstacle(facts: PeerFacts | null): string | null {

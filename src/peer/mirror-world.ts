@@ -11,7 +11,7 @@ import { areWritersLeased } from './leases/leased-writers.ts';
 import { livePeersIn, peerStatusesIn } from './peer-statuses.ts';
 import type { PeerState } from './state.ts';
 import type { PeerFacts } from '../facts.ts';
-import { volumeRoomMiB } from '../limits/disk-need.ts';
+import { keepsReserve } from '../limits/disk-reserve.ts';
 import { areNear } from '../nearness/places.ts';
 import { holderChoicesOf } from './mirror-moves.ts';
 import { placesIn } from './places-in.ts';
@@ -21,9 +21,6 @@ import { wantedWaitMs } from '../mirrors/failover-wait.ts';
 import { isGuarded } from './leases/guards-part.ts';
 import { hasFenced } from './leases/pledges-part.ts';
 import { doAllPledge, latestRoles, pledgeOf } from './leases/volume-terms.ts';
-
-/** With less, the holder's disk is about as full as a full writer's. */
-const ROOM_MIB_MIN = 256;
 
 type Shell = Pick<
   MirrorWorld,
@@ -90,7 +87,7 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
       peer === state.self || verdictOf(state.membership, peer) === 'alive'
         ? factsOf(peer)?.disk?.trouble
         : undefined,
-    hasRoom: () => state.own.disk === undefined || volumeRoomMiB(state.own.disk) >= ROOM_MIB_MIN,
+    hasRoom: () => keepsReserve(state.own.disk),
     claim: () => claimOf(state, owned),
     hasMajority: () => livePeersIn(state).length + 1 >= state.electorate.majority,
   };

@@ -21,6 +21,7 @@ import { areNear } from '../nearness/places.ts';
 import { placesIn } from './places-in.ts';
 import { travelMs } from '../membership/timing.ts';
 import { homeWorldOf } from './mirror-moves.ts';
+import { keepsReserve } from '../limits/disk-reserve.ts';
 
 const TIGHT_MIB = 128;
 
@@ -59,7 +60,7 @@ export function rolesWorldOf(
     travelMs: (peer) => travelMs(distanceMs(state.membership, peer), 1),
     isLeaving: (peer) => state.facts.get(peer)?.closing === 'shutdown',
     isDraining: (peer) => isDraining(state, peer),
-    diskOf: (peer) => diskOf(state, peer),
+    diskOf: (peer) => diskOf(state, peer, (roles?.primary ?? place).peer),
     dynoOf: (seat) => dynoOf(state, found, seat),
   };
 }
@@ -77,9 +78,13 @@ export function hasSwitchAhead(state: PeerState): boolean {
   });
 }
 
-function diskOf(state: PeerState, peer: PeerId): ReturnType<RolesWorld['diskOf']> {
-  const disk = (peer === state.self ? state.own : state.facts.get(peer))?.disk;
+function diskOf(state: PeerState, peer: PeerId, primary: PeerId): ReturnType<RolesWorld['diskOf']> {
+  const [disk, ofPrimary] = [peer, primary].map(
+    (each) => (each === state.self ? state.own : state.facts.get(each))?.disk,
+  );
   if (disk?.trouble !== undefined) return 'bad';
+  // Data that has filled one disk would go on to take the reserve of the next.
+  if (ofPrimary?.trouble === 'full' && !keepsReserve(disk)) return 'tight';
   return disk !== undefined && volumeRoomMiB(disk) < TIGHT_MIB ? 'tight' : 'sound';
 }
 

@@ -5,7 +5,7 @@ import type { PeerId } from '../ids.ts';
 import { activeBackupSchedules, backupRunsOf } from '../ledger/backups/backup-duties.ts';
 import { writerOf } from '../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
-import { volumeRoomMiB } from '../limits/disk-need.ts';
+import { backupRoomMiB, copyRoomMiB, GROWTH } from '../limits/disk-reserve.ts';
 import { mirrorStatus } from '../mirrors/mirror-status.ts';
 import { liveHost, subjectOfVolume, type Sight } from './sight.ts';
 import { type StoredBackup, storedBackups } from '../ledger/backups/stored-backups.ts';
@@ -13,11 +13,6 @@ import type { View } from '../ledger/view.ts';
 import type { BackupSchedule } from '../ledger/backups/backup-types.ts';
 
 type RoomSight = Pick<Sight, 'view' | 'peers' | 'bytesOf'>;
-
-/** The policy leaves a tenth of each disk free, within these bounds. */
-const SPARE_MIB = { min: 1024, max: 5 * 1024 };
-/** Room for the data to grow, and for the changes that older backups keep. */
-const GROWTH = 1.5;
 
 /** The hosts' free space, less what unfinished first copies and backups will take. */
 export class Room {
@@ -40,8 +35,8 @@ export class Room {
 
   fits({ peer, disk }: PeerFacts, volumes: readonly OwnedVolume[], use: 'copy' | 'backup'): boolean {
     if (disk === undefined || disk.trouble !== undefined) return false;
-    const needMiB = spareMiB(disk) + this.#needMiB([...volumes, ...(this.#promised.get(peer) ?? [])]);
-    return needMiB <= (use === 'copy' ? volumeRoomMiB(disk) : disk.freeMiB);
+    const needMiB = this.#needMiB([...volumes, ...(this.#promised.get(peer) ?? [])]);
+    return needMiB <= (use === 'copy' ? copyRoomMiB(disk) : backupRoomMiB(disk));
   }
 
   promise(peer: PeerId, volumes: readonly OwnedVolume[]): void {
@@ -75,7 +70,7 @@ export class Room {
 }
 
 /**
- * Whether a schedule's next backup leaves the disk its spare room. The data may have grown since its host was chosen.
+ * Whether a schedule's next backup leaves the disk its reserve. The data may have grown since its host was chosen.
  * @param bytes the present size of the volume, if known
  */
 export function fitsNextBackup(
@@ -87,9 +82,5 @@ export function fitsNextBackup(
   const last = backupRunsOf(view, id).find(({ file }) => file !== null)?.file;
   const added =
     last?.restic === undefined ? (last?.bytes ?? bytes ?? 0) : Math.max(0, (bytes ?? 0) - last.bytes);
-  return disk.freeMiB - added / 1024 ** 2 >= spareMiB(disk);
-}
-
-export function spareMiB({ totalMiB }: DiskFact): number {
-  return Math.min(SPARE_MIB.max, Math.max(SPARE_MIB.min, Math.ceil(totalMiB / 10)));
+  return backupRoomMiB(disk) >= added / 1024 ** 2;
 }

@@ -10,6 +10,10 @@ export type MirrorFact = {
   readonly problem?: string;
   /** The problem is that the mirror has newer files than the volume. */
   readonly isAhead?: boolean;
+  /** From the holder: the last round did not fit. */
+  readonly lacksRoom?: boolean;
+  /** From the writer, after such a round: the size of the volume and of those that are copied with it. */
+  readonly neededBytes?: number;
   /** From the writer. */
   readonly verification?: VerificationFact;
   /** From the holder: some files are known to be damaged. */

@@ -30,6 +30,8 @@ export type ReplicaFact = {
   readonly lagBytes?: number;
   /** On an outdated primary whose follower cannot take over: placement may replace the dyno. */
   readonly mayRestart?: true;
+  /** On a primary that was asked to hand over to its follower. */
+  readonly isSwitching?: true;
   readonly doubt?: Doubt;
   /** It has recently handed over because clients could not write. */
   readonly hasFailed?: true;

@@ -46,10 +46,14 @@ export function followerOrder({ state, world }: Turn, seat: Seat): Order {
   const theirs = world.verdictOf(primary.peer) === 'alive' ? world.dynoOf(primary)?.replica : undefined;
   const isSound = theirs !== undefined && theirs.doubt === undefined && theirs.fault !== 'damaged';
   const isLossless = !isInSync && state.wasInSync && isSound && !overruled.includes(seat.copy);
+  // A follower that works keeps its order, because a new one would delay the switch.
+  const { problem, order } = state.server;
+  const isHindered = problem !== undefined || (order?.tag === 'follow' && order.mayUseReserve === true);
   return {
     tag: 'follow',
     name: followerName(seat, epoch),
     mayRebuild: !isInSync,
     ...(isLossless && { isLossless }),
+    ...(theirs?.isSwitching === true && isHindered && { mayUseReserve: true }),
   };
 }

@@ -20,6 +20,7 @@ export function replicaFact(turn: Turn): ReplicaFact {
   // While writes stream in, the confirmed position is often newer than the last observation.
   const doubt = state === 'streaming' && server.isWhole ? null : ownDoubt(turn.state);
   const hasFailed = failedAt !== null && turn.world.now - failedAt < FAILED_MS;
+  const isSwitching = isPrimary && turn.state.target === turn.state.votes.roles.follower?.peer;
   return {
     role: isPrimary ? 'primary' : 'follower',
     epoch,
@@ -30,6 +31,7 @@ export function replicaFact(turn: Turn): ReplicaFact {
     ...(link !== null && { lagBytes: kept ?? Math.max(0, link.lagBytes - (link.lagBytes % LAG_STEP_BYTES)) }),
     ...(doubt !== null && { doubt }),
     ...(hasFailed && { hasFailed }),
+    ...(isSwitching && { isSwitching }),
     ...(mayRestart && { mayRestart }),
     ...(problem !== undefined && { problem: problem.slice(0, PROBLEM_LENGTH_MAX) }),
     ...(fault !== undefined && { fault }),

@@ -29,6 +29,8 @@ export type Order =
       readonly mayRebuild: boolean;
       /** The primary has every write that this copy acknowledged, so a rewind need keep nothing. */
       readonly isLossless?: true;
+      /** A requested switch waits for this copy, so it may take its disk's reserve. */
+      readonly mayUseReserve?: true;
     };
 
 /** The follower, as its primary sees it. */

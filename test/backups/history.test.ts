@@ -89,7 +89,7 @@ test('reports a budget that shortens the history', () => {
 
 test("uses the primary's host only if no other has room", () => {
   const host = (peer: string, freeMiB: number) =>
-    ({ peer, verdict: 'alive', facts: { format: 8, disk: { freeMiB } } }) as PeerStatus;
+    ({ peer, verdict: 'alive', facts: { format: 8, disk: { freeMiB, totalMiB: 100_000 } } }) as PeerStatus;
   const choose = (freeMiB: number) =>
     chooseKeeper(
       { target: null, stores: [] },
@@ -97,7 +97,7 @@ test("uses the primary's host only if no other has room", () => {
       [host('ash', 90_000), host('pi', freeMiB)],
       3_000,
     );
-  expect([choose(5_000), choose(2_000)]).toEqual(['pi', 'ash']);
+  expect([choose(9_000), choose(8_000)]).toEqual(['pi', 'ash']);
 });
 
 test('a new base backup never displaces the past day, even beyond the budget', () => {

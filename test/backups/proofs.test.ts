@@ -137,7 +137,7 @@ test('a restore is as good as its worst database, and an empty sample proves not
 
 test('work that outgrows the budget is stopped', async () => {
   await using dir = await tempDir();
-  const work = withinBudget(dir.path, 1024 ** 2, async (signal) => {
+  const work = withinBudget(dir.path, 1024 ** 2, 0, async (signal) => {
     await Promise.all([
       once(signal, 'abort'),
       writeFile(join(dir.path, 'big'), Buffer.alloc(2 * 1024 ** 2, 1)),

@@ -6,7 +6,15 @@ const BOTH = ['x64', 'arm64'];
 /** The user has contacted the PC. */
 async function place(
   archs: string[],
-  { names = ['pc', 'pi1', 'pi2'], service = {}, storage = {}, options = {}, pcMiB = 50_000 } = {},
+  {
+    names = ['pc', 'pi1', 'pi2'],
+    service = {},
+    storage = {},
+    options = {},
+    pcMiB = 50_000,
+    self = 'pc',
+    pcArch = 'x64',
+  } = {},
 ) {
   const warnings: string[] = [];
   const context = {
@@ -15,12 +23,12 @@ async function place(
   };
   const peers = names.map((name) => ({
     name,
-    arch: name === 'pc' ? 'x64' : 'arm64',
-    self: name === 'pc',
+    arch: name === 'pc' ? pcArch : 'arm64',
+    self: name === self,
     runtime: 'docker',
     state: 'alive',
     memory_mib: 4_096,
-    disk: { free_mib: name === 'pc' ? pcMiB : 20_000 },
+    disk: { free_mib: name === 'pc' ? pcMiB : 20_000, total_mib: 1_000_000 },
   }));
   const plan = {
     source: { tag: 'image' },
@@ -66,4 +74,10 @@ test('keeps a host that the user, existing data or a privilege has chosen', asyn
   expect(await place(BOTH, { service: { lacksDevices: true } })).toEqual([null]);
   expect(await place(BOTH, { storage: { stored: 'pc' } })).toEqual([null]);
   expect(await place(BOTH, { service: { privileges: [{ kind: 'host_network' }] } })).toEqual([null]);
+});
+
+test.each(['x64', 'arm64'])('sends new volumes from a small disk to a large one on %s', async (pcArch) => {
+  const asked = { self: 'pi1', pcMiB: 900_000, pcArch };
+  expect(await place(BOTH, asked)).toEqual(['pc']);
+  expect(await place(BOTH, { ...asked, options: { peer: 'pi1' } })).toEqual([null]);
 });

@@ -71,6 +71,6 @@ test("a stream under a former epoch's name does not count", async () => {
 test('the script learns that commits must wait, and that a copy must be kept', () => {
   expect([LEAD, FOLLOW].map((order) => orderWords(order, DYNO))).toEqual([
     'lead secret b yes no -',
-    'follow secret b no primary.invalid 1 no',
+    'follow secret b no primary.invalid 1 no yes',
   ]);
 });

@@ -29,6 +29,7 @@ async function start() {
     at: (name: string) => join(folder, name),
     sh: (script: string) => execFileSync('bash', ['-ec', script], { cwd: folder, encoding: 'utf8' }),
     round: () => feed.round({ signal }),
+    moveRound: () => feed.round({ signal, mayUseReserve: true }),
     restart: async () => void (feed = (await hosts.restart('a', 'b')).feed()),
     expectSame: async () => expect(await hosts.mirrored()).toEqual(treeOf(folder)),
   };
@@ -300,3 +301,59 @@ test(
     expect(treeOf(join(hosts.dir, 'b/taken'))).toEqual(treeOf(folder));
   },
 );
+
+/** The holder's disk has 600 MiB, and so a reserve of 200. */
+async function startOnSmallDisk() {
+  const stage = await start();
+  const { sh, at } = stage;
+  sh('mkdir ../../b; mount -t tmpfs -o size=600m tmpfs ../../b');
+  onTestFinished(() => void sh('umount -l ../../b'));
+  const freeMiB = () => {
+    const { bavail, bsize } = fs.statfsSync(at('../../b'));
+    return Math.round((bavail * bsize) / MIB);
+  };
+  return { ...stage, freeMiB, leave: (mib: number) => sh(`fallocate -l ${freeMiB() - mib}m ../../b/other`) };
+}
+
+test('in the reserve, only a move may grow a copy', { tags: ['root'] }, async () => {
+  const { hosts, folder, sh, round, moveRound, expectSame, freeMiB, leave } = await startOnSmallDisk();
+  sh('yes a | head -c 6M > f; truncate -s 20M sparse');
+  await round();
+  leave(180);
+  sh('yes b | head -c 6M 1<> f');
+  await round();
+  sh('yes c | head -c 6M > g; rm f; echo 1 > lock');
+  await round();
+  await expectSame();
+
+  const [stored, before] = [treeOf(folder), freeMiB()];
+  sh('yes | head -c 10M 1<> sparse');
+  for (let attempt = 0; attempt < 2; attempt += 1)
+    await expect(round()).rejects.toThrow('reserve of 200 MiB');
+  await expect.poll(() => hosts.b.held(), PATIENT).toMatchObject([{ lacksRoom: true, isFed: false }]);
+  expect(freeMiB()).toBeGreaterThanOrEqual(before - 1);
+  expect(await hosts.mirrored()).toEqual(stored);
+
+  await moveRound();
+  await expectSame();
+  sh('yes | head -c 700K > one');
+  await round();
+  sh('yes | head -c 700K > two');
+  await expect(round()).rejects.toThrow('reserve');
+  sh('rm two');
+  await round();
+  await expectSame();
+});
+
+test('a first copy stops at the reserve, and resumes when room returns', { tags: ['root'] }, async () => {
+  const { hosts, sh, round, expectSame, freeMiB, leave } = await startOnSmallDisk();
+  leave(220);
+  sh('yes | head -c 30M > big');
+  await expect(round()).rejects.toThrow('reserve');
+  await expect.poll(() => hosts.b.held(), PATIENT).toMatchObject([{ instant: null, isFed: false }]);
+  expect(freeMiB()).toBeGreaterThanOrEqual(200);
+  sh('rm ../../b/other');
+  await round();
+  await expectSame();
+  expect(hosts.b.held()[0]?.lacksRoom).toBeUndefined();
+});

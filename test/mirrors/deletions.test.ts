@@ -309,7 +309,7 @@ test("a move's last round begins after its request, and a live copy is as old as
   using clock = vi.spyOn(performance, 'now').mockReturnValue(0);
   const first = Promise.withResolvers<object>();
   const round = vi.fn().mockReturnValueOnce(first.promise).mockRejectedValue(new Error('Cut off'));
-  const loop = new FeedLoop({ to: B, parts: [] }, volumeStage().parts.log);
+  const loop = new FeedLoop({ to: B, parts: [] }, volumeStage().parts.log, () => Promise.resolve(0));
   const running = loop.run(() => ({ round, [Symbol.asyncDispose]: async () => {} }));
   const last = loop.round(true).catch(String);
   clock.mockReturnValue(5_000);

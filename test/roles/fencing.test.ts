@@ -208,6 +208,15 @@ describe('a follower', () => {
     expect(followerName(AT_B, 2)).not.toBe(followerName(AT_B, 1));
   });
 
+  test("takes its disk's reserve only while a requested switch waits for it", () => {
+    const mayUse = (seen: NonNullable<Change['world']>) => {
+      const turn = turnOf(B, ALONE, { world: seen });
+      turn.state.server = { ...turn.state.server, problem: 'No room' };
+      return 'mayUseReserve' in followerOrder(turn, AT_B);
+    };
+    expect([reporting({}), reporting({ isSwitching: true })].map(mayUse)).toEqual([false, true]);
+  });
+
   test('is rebuilt only out of sync, and keeps its data unless the primary surely has all of it', () => {
     expect([orderOf(IN_SYNC), orderOf(ALONE)]).toMatchObject([
       { mayRebuild: false },

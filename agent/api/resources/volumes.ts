@@ -38,6 +38,7 @@ import { partnerWarnings } from '../../../src/volumes/partner-warnings.ts';
 import { SERVER_TYPE } from '../../../src/databases/servers.ts';
 import { quantityOf } from '../../../src/ledger/apps/placement-rules.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { reserveWarnings } from '../../../src/limits/disk-reserve.ts';
 
 export const volumeRoutes = [
   route(volumeEndpoints.list, list),
@@ -65,7 +66,7 @@ function list(request: ApiRequest): Reply<readonly VolumeResource[]> {
   return ok(volumesOf(request.app()).map((volume) => shown(request, volume)));
 }
 
-/** Creates a volume on the given peer, by default this one if it can run the app. */
+/** Creates a volume on the given peer, by default this one if it can run the app and has room to grow. */
 async function create(
   request: ApiRequest,
   { name, peer }: BodyOf<typeof volumeEndpoints.create>,
@@ -116,7 +117,8 @@ async function move(
     mustSuitShares(request, to, `Cannot move volume "${name}"`);
   const warnings = await checkMove(request, to);
   await request.api.volumes.move(ref, to);
-  return ok(placed(request, ref.volume, warnings));
+  const host = request.api.localPeer.peers().find((each) => each.peer === to)?.facts ?? null;
+  return ok(placed(request, ref.volume, [...warnings, ...reserveWarnings(host)]));
 }
 
 /** Only warns about an ordinary app, because it changes its architecture by a move and then a deploy. */

@@ -4,9 +4,8 @@ import { pipeline, Readable, type Transform } from 'node:stream';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import { makeFolderDurably } from '../../../outside/replace.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
-import { RESERVE_MIB } from '../../../src/history/rollback-room.ts';
 import type { HistoryStore } from '../../../src/ledger/history/history-types.ts';
-import { freeBytesOf } from '../../lib/files/keep-room.ts';
+import { reserveOf } from '../../lib/files/keep-room.ts';
 import { joined, peek } from '../../../src/collections/peek.ts';
 import { sealStream, unsealStream } from '../age.ts';
 import { storageOf } from '../backup-files.ts';
@@ -112,11 +111,9 @@ function through(chunks: Chunks, transform: Transform): Transform {
 }
 
 async function mustHaveRoom(folder: string, neededMiB: number = 0): Promise<void> {
-  if ((await freeBytesOf(folder)) >= (neededMiB + RESERVE_MIB) * 1024 ** 2) return;
-  throw new PlatformError(
-    'disk_full',
-    `The disk of "${folder}" has less than ${neededMiB + RESERVE_MIB} MiB free`,
-  );
+  const { mib, roomBytes } = await reserveOf(folder);
+  if (roomBytes >= neededMiB * 1024 ** 2) return;
+  throw new PlatformError('disk_full', `The disk of "${folder}" has less than ${neededMiB + mib} MiB free`);
 }
 
 function unavailable(cause: unknown): never {

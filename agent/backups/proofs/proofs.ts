@@ -51,7 +51,7 @@ export class Proofs {
       await pause(LOOK_MS, signal);
       for (const key of waiting) {
         const task = this.#due().find((each) => keyOf(each) === key);
-        if (task !== undefined && !signal.aborted) await this.#prove(task);
+        if (task !== undefined && !signal.aborted) await this.#prove({ ...task, isScheduled: true });
       }
     }
   }
@@ -135,6 +135,7 @@ export class Proofs {
     if (peer === localPeer.self) return await this.testHere(task);
     const asked = {
       do: 'prove',
+      isScheduled: task.isScheduled === true,
       run: task.backup.run.id,
       subject: task.subject,
       volume: task.volume,

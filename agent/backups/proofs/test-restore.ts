@@ -17,7 +17,7 @@ import { type BackupParts, POSTGRESQL_SERVICE } from '../parts.ts';
 import { type Bench, openDatabase } from './open-database.ts';
 import { restoreFiles, type Room } from './restore-files.ts';
 import { surveyFolder } from './survey-folder.ts';
-import { overBudget, usableBytes, withinBudget } from './within-budget.ts';
+import { keptMiBOf, overBudget, usableBytes, withinBudget } from './within-budget.ts';
 
 /** Restores a backup into a scratch folder on this host, and opens its databases. Rejects if the restore fails. */
 export async function testRestore(
@@ -29,8 +29,9 @@ export async function testRestore(
   await using scratch = await parts.volumes.restores.scratch();
   await using cleanUp = new AsyncDisposableStack();
   cleanUp.defer(() => unlock(scratch.path));
-  const bytes = await usableBytes(scratch.path, budgetBytes);
-  return await withinBudget(scratch.path, bytes, (over) => {
+  const keptMiB = await keptMiBOf(scratch.path, task.isScheduled === true);
+  const bytes = await usableBytes(scratch.path, budgetBytes, keptMiB);
+  return await withinBudget(scratch.path, bytes, keptMiB, (over) => {
     const room = { scratch: scratch.path, bytes, signal: AbortSignal.any([signal, over]) };
     return task.volume === null ? testDump(parts, task, room) : testVolume(parts, task, room);
   });

@@ -1,16 +1,22 @@
 import { run, UNTIL_STUCK } from '../../../outside/run.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { largeSize } from '../../../src/text/large-size.ts';
-import { freeBytesOf, RoomKeeper } from '../../lib/files/keep-room.ts';
+import { freeBytesOf, reserveOf, RoomKeeper } from '../../lib/files/keep-room.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 
-/** A test is never worth a full disk, so it stops well before the apps would notice. */
-const RESERVE_MIB = 1_024;
+/** A test that a user asks for may take the disk's reserve down to this. */
+const BY_HAND_MIB = 1_024;
 const MEASURE_MS = 2_000;
 
+/** The space that a test leaves free. */
+export async function keptMiBOf(folder: string, isScheduled: boolean): Promise<number> {
+  const { mib } = await reserveOf(folder);
+  return isScheduled ? mib : Math.min(mib, BY_HAND_MIB);
+}
+
 /** Takes at most half of the disk's spare room. */
-export async function usableBytes(folder: string, budgetBytes: number): Promise<number> {
-  const spare = (await freeBytesOf(folder)) - RESERVE_MIB * 1024 ** 2;
+export async function usableBytes(folder: string, budgetBytes: number, keptMiB: number): Promise<number> {
+  const spare = (await freeBytesOf(folder)) - keptMiB * 1024 ** 2;
   if (spare <= 0) throw new PlatformError('disk_full', 'The host has too little free disk space');
   return Math.min(budgetBytes, Math.floor(spare / 2));
 }
@@ -26,6 +32,7 @@ export function overBudget(bytes: number): PlatformError {
 export async function withinBudget<T>(
   folder: string,
   bytes: number,
+  keptMiB: number,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const stop = new AbortController();
@@ -45,9 +52,7 @@ export async function withinBudget<T>(
   };
   watch().catch((error: unknown) => stop.abort(error));
   try {
-    return await new RoomKeeper(folder, RESERVE_MIB).watch((full) =>
-      work(AbortSignal.any([full, stop.signal])),
-    );
+    return await new RoomKeeper(folder, keptMiB).watch((full) => work(AbortSignal.any([full, stop.signal])));
   } catch (error) {
     stop.signal.throwIfAborted();
     throw error;

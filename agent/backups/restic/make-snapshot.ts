@@ -61,7 +61,7 @@ export function makeSnapshot(
     const beforeWrite = async (file: string, bytes: number): Promise<void> => {
       sentBytes += bytes;
       if (roomBytes !== null && file.startsWith('data/'))
-        mustFit((await files.probe()).roomBytes, bytes + SPARE_BYTES, target);
+        mustFit((await files.probe()).roomBytes, bytes + SPARE_BYTES + (job.sparedBytes ?? 0), target);
     };
     const flags = [`--host=${parts.name}`, parent === null ? '--force' : `--parent=${parent.sha256}`];
     const { id, bytes, tree } = await whenUnlocked(files, job.signal, () =>

@@ -2,6 +2,7 @@ import { statfs } from 'node:fs/promises';
 import { Transform } from 'node:stream';
 import { callbackify } from 'node:util';
 import { PlatformError } from '../../../src/errors.ts';
+import { reserveMiB } from '../../../src/limits/disk-reserve.ts';
 
 const MIB = 1024 ** 2;
 /** What unpacking leaves to the ledger and to running dynos. It is below `FLOOR_MIB`, so that a stored slug can still start. */
@@ -16,15 +17,22 @@ export async function freeBytesOf(dir: string): Promise<number> {
   return bavail * bsize;
 }
 
+/** The reserve of the folder's disk, and the free space above it. That is negative once the reserve is in use. */
+export async function reserveOf(dir: string): Promise<{ readonly mib: number; readonly roomBytes: number }> {
+  const { blocks, bavail, bsize } = await statfs(dir);
+  const mib = reserveMiB((blocks * bsize) / MIB);
+  return { mib, roomBytes: bavail * bsize - mib * MIB };
+}
+
 /** Stops an archive from filling a disk. An archive's own size does not tell how much it unpacks to. */
 export class RoomKeeper {
   readonly #dir: string;
   readonly #reserveMiB: number;
   #uncheckedBytes = 0;
 
-  constructor(dir: string, reserveMiB = UNPACK_RESERVE_MIB) {
+  constructor(dir: string, keptMiB = UNPACK_RESERVE_MIB) {
     this.#dir = dir;
-    this.#reserveMiB = reserveMiB;
+    this.#reserveMiB = keptMiB;
   }
 
   /** Call this before writing. Throws `disk_full` if the bytes would use up the reserve. */

@@ -113,6 +113,10 @@ export class FileIndex extends IndexDatabase {
     );
   }
 
+  chunkCount(id: number): number {
+    return this.#ids('SELECT count(*) AS id FROM chunks WHERE chunks.id = ?', id)[0] ?? 0;
+  }
+
   nextChunk(id: number, from: number): number | undefined {
     return this.#ids(
       'SELECT chunk AS id FROM chunks WHERE chunks.id = ? AND chunk >= ? ORDER BY chunk LIMIT 1',

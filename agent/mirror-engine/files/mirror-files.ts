@@ -15,6 +15,7 @@ import { Inspector } from '../verification/inspector.ts';
 import type { Replies, Request } from '../verification/requests.ts';
 import { HolderSide } from '../verification/holder-side.ts';
 import { LIST_START, type Spot } from '../verification/spots.ts';
+import { growthOf } from './growth.ts';
 
 const CHECK_MS = 300;
 const PAGE_CHARACTERS = 256 * 1024;
@@ -106,6 +107,17 @@ export class MirrorFiles {
     const fd = openSync(path, 'r');
     using _ = closing(fd);
     return this.facts().isChecked && readChanges(fd, batch).every(([change]) => canWait(change, this.#index));
+  }
+
+  /** The bytes that these batches, which are the next to apply, add to the files. */
+  growth(path: string, batches: readonly Extent[]): number {
+    const fd = openSync(path, 'r');
+    using _ = closing(fd);
+    const entries = batches.values().flatMap((batch) => readChanges(fd, batch));
+    return growthOf(
+      entries.map(([change]) => change),
+      this.#index,
+    );
   }
 
   /** Gives the start of the journal back to the file system, so that a large round does not need its room twice. */

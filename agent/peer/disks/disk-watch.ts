@@ -68,7 +68,10 @@ export class DiskWatch {
     const disk: DiskFact = {
       freeMiB: Math.floor(data.room.freeBytes / MIB),
       totalMiB: Math.floor(data.room.totalBytes / MIB),
-      ...(volumes?.room && { volumesFreeMiB: Math.floor(volumes.room.freeBytes / MIB) }),
+      ...(volumes?.room && {
+        volumesFreeMiB: Math.floor(volumes.room.freeBytes / MIB),
+        volumesTotalMiB: Math.floor(volumes.room.totalBytes / MIB),
+      }),
       ...(trouble !== null && { trouble, ...(isDataSound && { isVolumesOnly: true }) }),
       ...([data, volumes].some((each) => each?.health.last === 'stuck') && { isStalled: true }),
     };

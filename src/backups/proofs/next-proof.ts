@@ -13,6 +13,8 @@ export type ProofTask = {
   /** Null for a dump. */
   readonly volume: VolumeId | null;
   readonly backup: StoredBackup;
+  /** No user has asked for it, so it keeps out of the disk's reserve. */
+  readonly isScheduled?: boolean;
 };
 
 const RETRY_MS = 3_600_000;

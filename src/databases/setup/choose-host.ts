@@ -8,6 +8,7 @@ import type { ServerKind } from '../servers.ts';
 import { bestFirst, nearTo } from '../../nearness/best-first.ts';
 import { ANYWHERE, type NearApp } from '../../nearness/near-app.ts';
 import { ONE_PLACE, type Places } from '../../nearness/places.ts';
+import { hasRoomToGrow, keepsReserve } from '../../limits/disk-reserve.ts';
 
 /** A live host. `hasPrograms` is null if it did not say whether it has the server's programs. */
 export type ServerHost = {
@@ -38,8 +39,8 @@ export type HostTest = (host: ServerHost) => boolean;
 export const PACKAGES = { postgresql: 'postgresql', redis: 'redis-server' } as const;
 
 /**
- * Prefers a suitable host near the app, with a near partner for the follower. Then takes the one with the most
- * unreserved memory, which keeps the data off a small board.
+ * Prefers a suitable host near the app, with a near partner for the follower. Then takes one with room to
+ * grow and the most unreserved memory, which keeps the data off a small board.
  * @param runsScripts whether a host could run the server's first release
  * @throws PlatformError that says what each host lacks
  */
@@ -57,6 +58,7 @@ export function chooseHost(
   const [best] = bestFirst(able, [
     ({ host }) => host.hasPrograms === true,
     ({ host }) => runsScripts(host),
+    ({ host }) => keepsReserve(host.facts.disk),
     // A second copy matters more than low latency, because other apps may come to share the server.
     ({ host }) => paired.includes(host),
     near.bound,
@@ -67,6 +69,11 @@ export function chooseHost(
       near.places,
       hosts.map(({ facts }) => facts.peer),
     ),
+    ({ host }) =>
+      mayGrowOn(
+        host,
+        able.map((each) => each.host),
+      ),
     ({ host }) => unusedMiB(host),
   ]);
   if (best !== undefined) return best;
@@ -80,10 +87,13 @@ export function chooseHost(
   );
 }
 
-/** Keeps the host that the user has contacted, unless only another architecture allows a follower. */
+/** Keeps the host that the user has contacted, unless it lacks room to grow, or only another architecture allows a follower. */
 export function hostNear(kind: ServerNeed, hosts: readonly ServerHost[], self: PeerId): PeerId {
-  const own = hosts.find(({ facts }) => facts.peer === self)?.facts.arch;
+  const host = hosts.find(({ facts }) => facts.peer === self);
+  const own = host?.facts.arch;
   const paired = pairedHosts(kind, hosts);
+  const able = paired.length > 0 ? paired : hosts.filter((each) => obstacleOf(kind, each) === null);
+  if (host !== undefined && !mayGrowOn(host, able)) return chooseHost(kind, able);
   return paired.length === 0 || paired.some(({ facts }) => facts.arch === (own ?? facts.arch))
     ? self
     : chooseHost(kind, paired);
@@ -93,7 +103,7 @@ export function hostNear(kind: ServerNeed, hosts: readonly ServerHost[], self: P
 export function hostBeside(need: ServerNeed, hosts: readonly ServerHost[], peer: PeerId): PeerId | null {
   const paired = pairedHosts(need, hosts);
   const host = (paired.length > 0 ? paired : hosts).find(({ facts }) => facts.peer === peer);
-  if (host === undefined || obstacleOf(need, host) !== null) return null;
+  if (host === undefined || obstacleOf(need, host) !== null || !keepsReserve(host.facts.disk)) return null;
   return unusedMiB(host) >= (need.memory?.limitMiB ?? 0) ? peer : null;
 }
 
@@ -121,6 +131,13 @@ function obstacleOf({ engine, memory }: ServerNeed, host: ServerHost): string | 
   return spareMiB(host) < reservedMiB || host.facts.capacity.memoryMiB < limitMiB
     ? `has no room for a dyno of ${limitMiB} MiB`
     : null;
+}
+
+function mayGrowOn({ facts }: ServerHost, able: readonly ServerHost[]): boolean {
+  return hasRoomToGrow(
+    facts.disk,
+    able.map((each) => each.facts.disk),
+  );
 }
 
 function unusedMiB(host: ServerHost): number {

@@ -2,6 +2,7 @@ import type { DiskFact } from '../../facts.ts';
 import type { PeerEvent } from '../events.ts';
 import type { Work } from '../work.ts';
 import { volumeRoomMiB } from '../../limits/disk-need.ts';
+import { keepsReserve } from '../../limits/disk-reserve.ts';
 
 /** Disk and memory use change constantly, so only changes above these thresholds are published. */
 const MEMORY_SHARE = 0.05;
@@ -23,6 +24,8 @@ export function onResources(work: Work, { disk, memoryUsedMiB }: PeerEvent & { t
 function isNews(known: DiskFact, disk: DiskFact): boolean {
   return (
     (['trouble', 'isVolumesOnly', 'isStalled'] as const).some((key) => known[key] !== disk[key]) ||
+    // A copy stops right at the reserve, so only a clear way out of it is news.
+    (keepsReserve(known) ? !keepsReserve(disk) : keepsReserve(disk, FREE_DISK_MIB * 1024 ** 2)) ||
     isRoomNews(known.freeMiB, disk.freeMiB) ||
     isRoomNews(volumeRoomMiB(known), volumeRoomMiB(disk))
   );

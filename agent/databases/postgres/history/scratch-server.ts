@@ -1,5 +1,5 @@
 import { mustFindApp } from '../../../../src/api/app.ts';
-import { RESERVE_MIB, scratchMiB } from '../../../../src/history/rollback-room.ts';
+import { scratchMiB } from '../../../../src/history/rollback-room.ts';
 import { SEGMENT_BYTES } from '../../../../src/history/wal.ts';
 import type { Replay } from '../../../../src/interfaces/history.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
@@ -9,6 +9,7 @@ import { dumpInScratch } from '../../scratch-dyno.ts';
 import { startBesideServer } from '../../server-dyno.ts';
 import { rolesOf } from '../postgres-roles.ts';
 import { currentSlug } from '../../../../src/ledger/releases/current-release.ts';
+import { FLOOR_MIB } from '../../../../src/limits/disk-need.ts';
 
 /** Runs `services/backups/rollback`. */
 export async function* replayInScratch(
@@ -40,7 +41,7 @@ function scratchEnvironment({ span, addon, at }: Replay): Record<string, string>
     MAJOR: String(span.major),
     BASE_BYTES: String(span.baseBytes),
     NEEDED_MIB: String(scratchMiB(span)),
-    RESERVE_MIB: String(RESERVE_MIB),
+    RESERVE_MIB: String(FLOOR_MIB),
     FIRST_SEGMENT: String(span.start / SEGMENT_BYTES),
     TIMELINE: String(span.timeline),
     TIMELINE_HISTORY: span.lineage,

@@ -81,7 +81,7 @@ export function orderWords(order: Order, dyno: ReplicaDyno): string {
   const word = (flag: boolean): string => (flag ? 'yes' : 'no');
   return order.tag === 'lead'
     ? `lead ${dyno.secret} ${order.follower ?? '-'} ${word(order.waits)} ${word(order.isTakeover)} ${order.former ?? '-'}`
-    : `follow ${dyno.secret} ${order.name} ${word(order.mayRebuild)} ${dyno.upstream.host} ${dyno.upstream.port} ${word(order.isLossless === true)}`;
+    : `follow ${dyno.secret} ${order.name} ${word(order.mayRebuild)} ${dyno.upstream.host} ${dyno.upstream.port} ${word(order.isLossless === true)} ${word(order.mayUseReserve !== true)}`;
 }
 
 async function ask(stdio: Duplex, line: string): Promise<ScriptState> {

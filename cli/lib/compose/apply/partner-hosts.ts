@@ -1,5 +1,6 @@
 import type { PeerResource } from '../../../../src/api/hosts/peer.ts';
 import { DEFAULT_SIZE } from '../../../../src/dyno-sizes.ts';
+import type { DiskFact } from '../../../../src/facts.ts';
 import { FIRST_GUESS_MIB, HOST_MIB, reservedBy } from '../../../../src/limits/memory-use.ts';
 import type { Privilege } from '../../../../src/ledger/containers/privileges.ts';
 import { MONGODB } from '../../../../src/variants/plan-variants.ts';
@@ -11,6 +12,7 @@ import { dockerHost } from './hosts.ts';
 import type { LiveApp } from './live-app.ts';
 import type { Storage } from './storage.ts';
 import { wantsDevices } from '../plan/devices.ts';
+import { hasRoomToGrow } from '../../../../src/limits/disk-reserve.ts';
 
 type Placed = Storage & { readonly service: ServicePlan };
 type Cluster = {
@@ -31,7 +33,7 @@ const HOST_PRIVILEGES: ReadonlySet<Privilege['kind']> = new Set([
 ]);
 
 /**
- * On hosts of several architectures, sends new volumes to one that can run their images and has a partner of its kind.
+ * Sends new volumes to a host that can run their images, has room to grow, and has a partner of its architecture.
  * Warns about volumes that no other host could take over.
  */
 export async function withPartnerHosts<Each extends Placed>(
@@ -41,7 +43,8 @@ export async function withPartnerHosts<Each extends Placed>(
   options: UpOptions,
 ): Promise<readonly Each[]> {
   const hosts = peers.filter(({ runtime }) => runtime === 'docker');
-  if (new Set(hosts.map(({ arch }) => arch)).size < 2) return services;
+  const isMixed = new Set(hosts.map(({ arch }) => arch)).size > 1;
+  if (!isMixed && hosts.every((host) => mayGrowOn(host, hosts))) return services;
   const spareMiB = new Map(hosts.map((host) => [host, unusedMiB(host)]));
   const spare = (host: PeerResource): number => spareMiB.get(host) ?? 0;
   const chosen = new Map<Each, string>();
@@ -56,7 +59,7 @@ export async function withPartnerHosts<Each extends Placed>(
       (plan) => plan.hasPlatform === true || plan.privileges.some(({ kind }) => HOST_PRIVILEGES.has(kind)),
     );
     const asked = first.pinned ?? options.peer;
-    const offers = await Promise.all(plans.map((plan) => archsOf(api, plan)));
+    const offers = isMixed ? await Promise.all(plans.map((plan) => archsOf(api, plan))) : [];
     const able = hosts.filter(({ arch }) => offers.every((archs) => archs?.includes(arch ?? '') ?? true));
     const isKnown = !offers.includes(null);
     const isDeployed = apps.some(
@@ -66,7 +69,8 @@ export async function withPartnerHosts<Each extends Placed>(
     const usual = dockerHost(hosts, asked, false);
     const isPaired = (host: PeerResource): boolean =>
       able.some((other) => other !== host && other.arch === host.arch);
-    const rank = (host: PeerResource): number => 2 * Number(isPaired(host)) + Number(host.name === usual);
+    const rank = (host: PeerResource): number =>
+      4 * Number(mayGrowOn(host, able)) + 2 * Number(isPaired(host)) + Number(host.name === usual);
     const diskMiBMin = (able.find(({ name }) => name === usual)?.disk?.free_mib ?? 0) * DISK_SHARE_MIN;
     const hasRoom = (host: PeerResource): boolean =>
       spare(host) >= needMiB && (host.disk?.free_mib ?? 0) >= diskMiBMin;
@@ -79,9 +83,10 @@ export async function withPartnerHosts<Each extends Placed>(
     }
     const home = best ?? able.find(({ name }) => name === usual);
     if (home === undefined || options.isRepeated === true) continue;
-    if (home.name !== usual && isPaired(home))
+    const isCramped = able.some((host) => host.name === usual && !mayGrowOn(host, able));
+    if (home.name !== usual && (isPaired(home) || isCramped))
       screen.note(
-        `The volumes of ${names} go to "${home.name}", which has a partner of its architecture. To choose, use --peer`,
+        `The volumes of ${names} go to "${home.name}", which has ${isCramped ? 'more room' : 'a partner of its architecture'}. To choose, use --peer`,
       );
     const lone = `"${home.name}" is the only ${home.arch} host with Docker`;
     if (able.length === 1)
@@ -92,6 +97,15 @@ export async function withPartnerHosts<Each extends Placed>(
       );
   }
   return services.map((each) => ({ ...each, pinned: chosen.get(each) ?? each.pinned }));
+}
+
+function mayGrowOn(host: PeerResource, hosts: readonly PeerResource[]): boolean {
+  const diskOf = ({ disk }: PeerResource): DiskFact | undefined =>
+    disk == null ? undefined : { freeMiB: disk.free_mib, totalMiB: disk.total_mib };
+  return hasRoomToGrow(
+    diskOf(host),
+    hosts.filter(({ state, draining }) => state === 'alive' && !draining).map(diskOf),
+  );
 }
 
 /** Null if only the build will tell, or the registry does not. The pull then reports the registry's error. */

@@ -1,4 +1,4 @@
-import { run } from '../../outside/run.ts';
+import { run } from '../../../outside/run.ts';
 
 /** The space that a folder takes on its disk. */
 export async function folderBytes(path: string, withinMs: number): Promise<number> {
