@@ -59,10 +59,10 @@ export class FeedLoop {
   get fact(): Omit<MirrorFact, 'copy'> {
     return {
       ...(performance.now() - this.#startedAt >= LONG_MS && { sentBytes: this.#sentBytes }),
+      ...(this.#neededBytes !== null && this.#isSizeFresh() && { neededBytes: this.#neededBytes }),
       ...(this.#failures > FAILURES_QUIET && {
         problem: this.#problem.slice(0, PROBLEM_LENGTH_MAX),
         ...(this.#isAhead && { isAhead: true }),
-        ...(this.#neededBytes !== null && { neededBytes: this.#neededBytes }),
       }),
     };
   }
@@ -102,11 +102,15 @@ export class FeedLoop {
     }
   }
 
-  /** The size tells which other host could take the mirror. */
-  async #measureNeed(): Promise<void> {
+  /** The size tells which other host could take the mirror. Never rejects. */
+  async measureNeed(): Promise<void> {
     if (performance.now() - this.#measuredAt < MEASURE_EVERY_MS) return;
     this.#measuredAt = performance.now();
     this.#neededBytes = await this.#measure().catch(() => null);
+  }
+
+  #isSizeFresh(): boolean {
+    return performance.now() - this.#measuredAt < 2 * MEASURE_EVERY_MS;
   }
 
   /** Returns the wait before the next round. */
@@ -134,7 +138,7 @@ export class FeedLoop {
       const error =
         err instanceof PlatformError ? err : new PlatformError('unavailable', problem, { cause: err });
       for (const { reject } of requests) reject(error);
-      if (error.code === 'disk_full') void this.#measureNeed();
+      if (error.code === 'disk_full') void this.measureNeed();
       return backOffMs(AGAIN, this.#failures, Math.random());
     } finally {
       this.#startedAt = Infinity;

@@ -11,6 +11,7 @@ import { knownSlots } from '../../src/placement/wanted.ts';
 import type { MirrorFact } from '../../src/reports/mirror.ts';
 import type { Feeds, FeedsParts } from './feeds.ts';
 import { slotOn } from '../../src/placement/slot-on.ts';
+import { isAway } from '../../src/ledger/volumes/home-of.ts';
 
 /** An interrupted move can resume for this long. */
 const SPARE_MS = 3_600_000;
@@ -64,6 +65,7 @@ export class MirrorUpkeep {
       const copy = mirrorOf(volume)?.copy;
       const feed = this.#feeds.find(copy);
       if (copy === undefined || feed === undefined) continue;
+      if (isAway(localPeer.view(), volume)) void feed.measureNeed();
       const verification = engine.verifierOf(copy)?.fact;
       facts[volume.id] = { copy, ...feed.fact, ...(verification && { verification }) };
     }

@@ -92,9 +92,16 @@ export function drainTarget(view: View, peers: Peers, owned: OwnedVolume): PeerI
     whyPinned(view, owned) ??
     whyNotMirrorOn(view, peers, owned, peer) ??
     whyNotRunOn(view, peers, owned, peer);
+  return areCurrent && hasRoomFor(peers, owned, peer) && why === null ? peer : null;
+}
+
+/** Whether Kith may send the volume to this host without being asked. A host without its mirror needs room for one. */
+export function hasRoomFor(peers: Peers, owned: OwnedVolume, peer: PeerId): boolean {
+  const { volume } = owned;
   const host = liveFacts(peers, peer);
-  const hasRoom = keepsReserve(host?.disk) && !hasRefused(host, owned);
-  return areCurrent && hasRoom && why === null ? peer : null;
+  const bytes = liveFacts(peers, writerOf(volume))?.mirrors?.[volume.id]?.neededBytes;
+  const hasMirror = host?.mirrors?.[volume.id] !== undefined;
+  return !hasRefused(host, owned) && keepsReserve(host?.disk, hasMirror ? 0 : bytes);
 }
 
 /** Each process type that mounts the volume or one tied to it, once. */
@@ -121,11 +128,12 @@ function withRoom(hosts: readonly PeerFacts[], peers: Peers, owned: OwnedVolume)
   const usedMiB =
     disk === undefined ? Infinity : (disk.volumesTotalMiB ?? disk.totalMiB) - volumeRoomMiB(disk);
   const bytes = measured === undefined ? usedMiB * 1024 ** 2 : GROWTH * measured;
-  return hosts.filter(
-    (host) =>
-      host.peer === volume.mirror?.peer ||
-      (host.peer === mirrorOf(volume)?.peer ? !hasRefused(host, owned) : keepsReserve(host.disk, bytes)),
-  );
+  return hosts.filter((host) => {
+    if (host.peer === volume.mirror?.peer) return true;
+    if (host.peer === mirrorOf(volume)?.peer) return !hasRefused(host, owned);
+    const isComplete = host.mirrors?.[volume.id]?.ageSeconds !== undefined;
+    return (isComplete && !hasRefused(host, owned)) || keepsReserve(host.disk, bytes);
+  });
 }
 
 function hasRefused(host: PeerFacts | null, { volume }: OwnedVolume): boolean {

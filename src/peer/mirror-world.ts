@@ -87,7 +87,7 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
       peer === state.self || verdictOf(state.membership, peer) === 'alive'
         ? factsOf(peer)?.disk?.trouble
         : undefined,
-    hasRoom: () => keepsReserve(state.own.disk),
+    hasRoom: () => keepsReserve(state.own.disk) && state.own.mirrors?.[owned.volume.id]?.lacksRoom !== true,
     claim: () => claimOf(state, owned),
     hasMajority: () => livePeersIn(state).length + 1 >= state.electorate.majority,
   };

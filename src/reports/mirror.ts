@@ -12,7 +12,7 @@ export type MirrorFact = {
   readonly isAhead?: boolean;
   /** From the holder: the last round did not fit. */
   readonly lacksRoom?: boolean;
-  /** From the writer, after such a round: the size of the volume and of those that are copied with it. */
+  /** From the writer, after such a round or away from home: the size of all volumes in the feed. */
   readonly neededBytes?: number;
   /** From the writer. */
   readonly verification?: VerificationFact;

@@ -11,8 +11,7 @@ import { writerOf } from '../ledger/volumes/holders.ts';
 import { homeOf } from '../ledger/volumes/home-of.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import type { Volume } from '../ledger/volumes/volume-types.ts';
-import { keepsReserve } from '../limits/disk-reserve.ts';
-import { tiedUsers, whyNotMirrorOn, whyNotRunOn, whyPinned } from '../mirrors/mirror-hosts.ts';
+import { hasRoomFor, tiedUsers, whyNotMirrorOn, whyNotRunOn, whyPinned } from '../mirrors/mirror-hosts.ts';
 import { mirrorStatus } from '../mirrors/mirror-status.ts';
 import { olderMembers } from '../upgraded.ts';
 
@@ -53,7 +52,7 @@ export function whyHomeUnfit(view: View, peers: Peers, owned: OwnedVolume): stri
   const { closing, disk } = peers.find(({ peer }) => peer === home)?.facts ?? {};
   if (closing !== undefined) return `the agent on ${named(view, home)} is stopping`;
   if (disk?.isStalled === true) return `${named(view, home)} has a disk that does not answer`;
-  return keepsReserve(disk) ? null : `${named(view, home)} lacks disk space`;
+  return hasRoomFor(peers, owned, home) ? null : `${named(view, home)} lacks disk space`;
 }
 
 /** The apps that a return interrupts. */

@@ -6,7 +6,7 @@ import type { BackupSchedule } from '../../src/ledger/backups/backup-types.ts';
 import { chooseHost, hostNear } from '../../src/databases/setup/choose-host.ts';
 import { hostForVolume } from '../../src/images/image-hosts.ts';
 import { copyRoomMiB, reserveMiB } from '../../src/limits/disk-reserve.ts';
-import { drainTarget, mirrorHosts } from '../../src/mirrors/mirror-hosts.ts';
+import { drainTarget, hasRoomFor, mirrorHosts } from '../../src/mirrors/mirror-hosts.ts';
 import type { MirrorFact } from '../../src/reports/mirror.ts';
 import { Scene } from './scene.ts';
 
@@ -43,6 +43,14 @@ test('a copy that has outgrown its host goes only where all of it fits', () => {
   expect(mirrorHosts(...seen())).toEqual([scene.id(2)]);
   report(0, 1_000);
   expect(mirrorHosts(...seen())).toEqual([]);
+});
+
+test('a host without a copy needs room for the whole volume', () => {
+  const { scene, report, seen } = copied();
+  report(0, 1_000, { neededBytes: 8 * GIB });
+  report(2, 9_000);
+  const [, peers, owned] = seen();
+  expect([1, 2].map((host) => hasRoomFor(peers, owned, scene.id(host)))).toEqual([true, false]);
 });
 
 test('a user may name a host that is in its reserve', () => {
