@@ -78,6 +78,9 @@ function sourceAt(peer: Peer, kind: string): Promise<string> {
   }, WITHIN);
 }
 
+/** Makes the volumes' host their home, so that they do not return during a later test. */
+const keepOn = (host: Peer) => host.kith(['volumes:move', 'data', '--peer', host.name, '-a', APP]);
+
 const trashAt = (peer: Peer): readonly string[] => readdirSync(join(peer.dir, 'volumes', '.trash'));
 
 test('a drain moves both volumes of a dyno to their live copies, and loses nothing', TEST, async () => {
@@ -96,6 +99,7 @@ test('a drain moves both volumes of a dyno to their live copies, and loses nothi
 
   await ash.kith(['peers:drain', 'ash']);
   expect(await addOn(birch)).toBe(2);
+  await keepOn(birch);
   await ash.kith(['peers:drain', 'ash', '--off']);
   await copiedTo(ash);
   expect(trashAt(ash)).toEqual([]);
@@ -128,6 +132,7 @@ test(
     expect(await ash.json(recover)).toMatchObject({ failures: [] });
     expect(await addOn(ash)).toBe(3);
     expect(await ash.kith(['events', '-a', APP])).toMatch(/volume data on ash took over from birch.*lacks/);
+    await keepOn(ash);
     await birch.start();
     await eventually(
       async () => (await ash.tryKith(['doctor', '--json'])).stdout.split('"volume_copy_kept"').length === 3,

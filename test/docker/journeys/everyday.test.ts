@@ -133,6 +133,9 @@ test('restores a file that was deleted in the console', LONG, async () => {
   await expect.poll(() => host.request('family-site', '/a-jam.txt'), PATIENT).toMatchObject({ status: 404 });
   await expect.poll(() => host.dynos('family-site'), PATIENT).toHaveLength(1);
 
+  // The volumes must not go home in the middle of the restore.
+  for (const { name, peer, app } of await volumes())
+    await host.kith(['volumes:move', name, '--peer', peer.name, '-a', app.name]);
   // The backup may be on the lost host.
   await lost.start();
   await ui.go('apps/family-site/files');

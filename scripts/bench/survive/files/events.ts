@@ -58,6 +58,8 @@ async function cutWriter(files: FilesLab, { writer, holder }: Cast): Promise<voi
 }
 
 async function measure(files: FilesLab, run: FilesRound['run']): Promise<Outcome> {
+  // The volume must not go home during the measurement.
+  await files.kith('volumes:move', 'data', '--peer', (await files.ready(COPY_MS)).writer.name);
   const cast = await files.ready(COPY_MS);
   await files.written();
   const since = monotonicMs();
