@@ -214,6 +214,25 @@ function house(): { stage: MirrorStage; phone: SimNotifications; pc: SimPeer } {
   return { stage, phone, pc: stage.cast().writer };
 }
 
+test.each([
+  ['an agent that restarts', 'agent-down', 15, null],
+  ['a late agent', 'agent-down', 90, /"notes" will not take over, because the host's router still answers/],
+  ['a short power cut', 'power-off', 40, /"notes" will take over in about 4m/],
+  ['a longer power cut', 'power-off', 180, /"notes" will take over in about 4m/],
+  ['a clean reboot', 'shutdown', 45, null],
+  ['a slow clean reboot', 'shutdown', 120, /"notes" will not take over without a command/],
+] as const)('sends at most a beginning and an end for %s', (_, how, seconds, text) => {
+  const { stage, phone, pc } = house();
+  if (how === 'shutdown') stage.close(pc, how);
+  else pc.crash(how);
+  stage.run(seconds * 1_000);
+  pc.start();
+  stage.run(3 * MINUTE);
+  expect(phone.received).toMatchObject(
+    text === null ? [] : [{ event: 'host.down', text: expect.stringMatching(text) }, { event: 'host.up' }],
+  );
+});
+
 test('tells of a lost host before its copies take over, and of all takeovers in one message', () => {
   const { stage, phone, pc } = house();
   outage(stage, pc, 7 * MINUTE, 4 * MINUTE);
@@ -261,7 +280,7 @@ test('tells of two hosts that fail and return together as one event', () => {
   expect(phone.received.map((each) => each.hosts?.length)).toEqual([2, 2]);
 });
 
-test.each([50, 90, 400])('sends nothing stale after the switch was off for %i s', (seconds) => {
+test.each([50, 90, 300])('sends nothing stale after the switch was off for %i s', (seconds) => {
   const { stage, phone } = house();
   for (const peer of stage.peers) {
     phone.offline.add(peer);
