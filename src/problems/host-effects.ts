@@ -4,7 +4,7 @@
  */
 import { liveApps } from '../api/app.ts';
 import { ENGINE_NAMES } from '../api/servers/engines.ts';
-import { planSwitch } from '../api/servers/plan-switch.ts';
+import { mayReturnUnaided, planSwitch } from '../api/servers/plan-switch.ts';
 import { isAlive } from '../api/survival/live-copy.ts';
 import { parseSlotKey, type PeerId } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
@@ -107,8 +107,8 @@ function* onServers({ view, statuses, servers }: OwnSight, host: PeerId): Genera
     const apps = users.map(({ name }) => name);
     const [isPrimary, isFollower] = [status.primary.peer.id === host, status.follower?.peer.id === host];
     const wasPrimary = lastDynos.some((dyno) => dyno.app === app.id && dyno.replica?.role === 'primary');
+    const loss = engine === 'redis' ? ', and may lack 4 seconds of writes' : '';
     if (wasPrimary && !isPrimary && roles?.cause === 'failover') {
-      const loss = engine === 'redis' ? ', and may lack 4 seconds of writes' : '';
       const note = `${title} failed over to "${status.primary.peer.name}"${loss}`;
       yield { event: 'database.failover', about: promotionId(roles), apps, note };
     }
@@ -116,13 +116,12 @@ function* onServers({ view, statuses, servers }: OwnSight, host: PeerId): Genera
     // Out of sync, the primary needs no other host, so its outage has another cause.
     const lacksVotes = isFollower && roles?.isInSync === true && !seesMajority(statuses);
     if (status.accepts_writes || !(isPrimary || lacksVotes)) continue;
-    yield {
-      event: 'database.down',
-      about: app.id,
-      apps,
-      note: `${title} accepts no writes`,
-      hasCopy: isPrimary && planSwitch(status, null).tag === 'force',
-    };
+    const shouldEnd = isPrimary && roles?.isInSync === true && mayReturnUnaided(status);
+    const hasCopy = isPrimary && !shouldEnd && planSwitch(status, null).tag === 'force';
+    const note = shouldEnd ? `${title} is about to fail over${loss}` : `${title} accepts no writes`;
+    yield { event: 'database.down', about: app.id, apps, note, shouldEnd, hasCopy };
+    if (shouldEnd)
+      yield { event: 'database.failover', about: promotionId({ ...roles, epoch: roles.epoch + 1 }) };
     yield { event: 'backup.failed', about: `history-${app.id}` };
     for (const each of liveApps(view).filter(({ id, name }) => id === app.id || apps.includes(name)))
       for (const type of each.formation.keys()) yield* outageOf(each, type, {});

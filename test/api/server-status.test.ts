@@ -200,6 +200,13 @@ test.each<[Scene, string, RegExp]>([
   expect(JSON.stringify(alarms.find(({ subject }) => subject === cause))).toMatch(text);
 });
 
+test("a host's message announces a failover, and the server's own alarm follows if none comes", () => {
+  const { view, peers, server } = build({ off: ['ash'] });
+  const alarms = alarmsAbout(/^(host\/ash|database)/, sightOf(view, peers, { servers: [server] }));
+  expect(JSON.stringify(alarms[0])).toMatch(/about to fail over, and may lack.*database\.failover/);
+  expect([alarms[1]?.state, alarms[1]?.coveredBy]).toEqual(['bad', undefined]);
+});
+
 test('an absent follower that is out of sync hides no outage of its primary', () => {
   const [alarm] = serverAlarms({ roles: BEHIND, ash: WAITING, off: ['birch', 'pi'] });
   expect([alarm?.state, alarm?.coveredBy]).toEqual(['bad', undefined]);

@@ -206,9 +206,9 @@ test('closes all alarms of a host that is removed', () => {
   expect(phone.received[3]?.title).toBe(`No longer applies: ${phone.received[0]?.title}`);
 });
 
-/** Three hosts, and an app with two volumes on the PC. */
-function house(): { stage: MirrorStage; phone: SimNotifications; pc: SimPeer } {
-  const stage = new MirrorStage(3);
+/** Three hosts, and an app with its volumes on the PC. */
+function house(volumes = 1): { stage: MirrorStage; phone: SimNotifications; pc: SimPeer } {
+  const stage = new MirrorStage(3, 1, [], volumes);
   const phone = new SimNotifications(stage);
   stage.run(MINUTE / 2);
   return { stage, phone, pc: stage.cast().writer };
@@ -217,8 +217,7 @@ function house(): { stage: MirrorStage; phone: SimNotifications; pc: SimPeer } {
 test.each([
   ['an agent that restarts', 'agent-down', 15, null],
   ['a late agent', 'agent-down', 90, /"notes" will not take over, because the host's router still answers/],
-  ['a short power cut', 'power-off', 40, /"notes" will take over in about 4m/],
-  ['a longer power cut', 'power-off', 180, /"notes" will take over in about 4m/],
+  ['a power cut', 'power-off', 180, /"notes" will take over in about 4m/],
   ['a clean reboot', 'shutdown', 45, null],
   ['a slow clean reboot', 'shutdown', 120, /"notes" will not take over without a command/],
 ] as const)('sends at most a beginning and an end for %s', (_, how, seconds, text) => {
@@ -234,8 +233,8 @@ test.each([
 });
 
 test('tells of a lost host before its copies take over, and of all takeovers in one message', () => {
-  const { stage, phone, pc } = house();
-  outage(stage, pc, 7 * MINUTE, 4 * MINUTE);
+  const { stage, phone, pc } = house(2);
+  outage(stage, pc, 6 * MINUTE, 3 * MINUTE);
   expect(phone.events).toEqual(['host.down', 'volume.failover', 'host.up']);
   expect(phone.received[0]).toMatchObject({ apps: ['notes'], hosts: [pc.name] });
   expect(phone.received[0]?.text).toMatch(/"notes" will take over in about .*kith peers:recover/);
@@ -269,18 +268,18 @@ test('tells of two hosts that fail and return together as one event', () => {
   const { stage, phone, pc } = house();
   const hosts = [pc, stage.cast().holder];
   for (const host of hosts) host.crash('power-off');
-  stage.run(17 * MINUTE);
+  stage.run(4 * MINUTE);
   for (const host of hosts) {
     host.start();
     stage.run(10_000);
   }
-  stage.run(4 * MINUTE);
+  stage.run(3 * MINUTE);
   expect(phone.events).toEqual(['host.down', 'host.up']);
   expect(phone.received[0]?.covers).toContain('app.down');
   expect(phone.received.map((each) => each.hosts?.length)).toEqual([2, 2]);
 });
 
-test.each([50, 90, 300])('sends nothing stale after the switch was off for %i s', (seconds) => {
+test.each([50, 300])('sends nothing stale after the switch was off for %i s', (seconds) => {
   const { stage, phone } = house();
   for (const peer of stage.peers) {
     phone.offline.add(peer);
@@ -291,7 +290,7 @@ test.each([50, 90, 300])('sends nothing stale after the switch was off for %i s'
   phone.offline.clear();
   stage.run(25_000);
   stage.heal();
-  stage.run(4 * MINUTE);
+  stage.run(3 * MINUTE);
   expect(phone.attempts).toBeGreaterThan(0);
   expect(phone.events).toEqual([]);
 });

@@ -6,7 +6,7 @@ import { heldFact, takeOver } from '../../src/mirrors/held-mirrors.ts';
 import { mirroredIn, planFeeds } from '../../src/mirrors/plan-feeds.ts';
 import { drainMoves } from '../../src/peer/mirror-moves.ts';
 import { mirrorWorldOf } from '../../src/peer/mirror-world.ts';
-import { restoreMirror } from '../../src/roles/mirrors/mirror-state.ts';
+import { restoreMirror, waitFact } from '../../src/roles/mirrors/mirror-state.ts';
 import type { MirrorEffect, MirrorState, MirrorWorld } from '../../src/roles/mirrors/mirror-state.ts';
 import { stepMirror } from '../../src/roles/mirrors/step-mirror.ts';
 import { planVolumes } from '../../src/volumes/plan-volumes.ts';
@@ -169,7 +169,13 @@ export class SimMirrors {
       if (peer.trouble === null) files.dropSpare(peer);
       for (const { to } of drainMoves(peer.state)) this.move(peer, to);
       const facts = Object.fromEntries(
-        files.held(peer).map((held) => [held.volume, heldFact(peer.state.fold.view, held, peer.now().wall)]),
+        files.held(peer).map((held) => {
+          const state = this.voters.find((each) => each.at(peer)?.volume.id === held.volume)?.stateAt(peer);
+          return [
+            held.volume,
+            { ...heldFact(peer.state.fold.view, held, peer.now().wall), ...(state && waitFact(state)) },
+          ];
+        }),
       );
       for (const { volume, copy } of plans.flatMap(({ parts }) => parts)) {
         const verification = files.verification(peer, copy);
