@@ -43,7 +43,10 @@ describe('three hosts with fast failover', () => {
   test('the holder takes over from a writer that lost power, whose folders are later set aside', () => {
     const stage = new MirrorStage(3).fast();
     const { writer, holder } = stage.cast();
+    stage.files.full.add(holder);
+    stage.run(500);
     writer.crash('power-off');
+    stage.files.full.clear();
     stage.until('the holder serves', () => stage.serves(holder), 40_000);
     writer.start();
     stage.untilSafe();

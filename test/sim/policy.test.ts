@@ -4,6 +4,8 @@ import { DEFAULT_POLICY, POLICY_OFF, policyOf } from '../../src/ledger/protectio
 import { failsOver, mirrorOf } from '../../src/ledger/volumes/holders.ts';
 import { MirrorStage, strike } from './mirror-stage.ts';
 import { admit } from './strikes-members.ts';
+import { FORMAT_WITH_PLEDGES } from '../../src/ledger/format.ts';
+import { restartAgents } from './singleton-stage.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 3) }, (_, i) => i + 1);
 const NO_FAILOVER = { ...DEFAULT_POLICY, hasFailover: false };
@@ -83,7 +85,7 @@ test('failover begins when the third host joins', () => {
 
 /** Three hosts with settled dynos. The policy runs either on the writer or on another host. */
 function settled(doesWriterPlan: boolean): MirrorStage {
-  const stage = new MirrorStage(3);
+  const stage = new MirrorStage(3).fast();
   const to = stage.peers.find(
     ({ duties }) => duties.some(({ kind }) => kind === 'protection') === doesWriterPlan,
   )!;
@@ -146,9 +148,12 @@ test.each([
   stage.until('the holder serves', () => stage.serves(holder), 60_000);
 });
 
-test('new dynos wait for the old lease even if failover is turned off just after a takeover', () => {
+test('new dynos wait for the majority's lease even if failover is turned off just after a takeover', () => {
   const stage = new MirrorStage(3);
-  const { writer, holder } = stage.cast();
+  const { writer, holder, witness } = stage.cast();
+  witness.format = FORMAT_WITH_PLEDGES - 1;
+  restartAgents([witness]);
+  stage.run(60_000);
   writer.setDisk('hung');
   stage.until('the copy takes over', () => stage.volumes(holder)[0]?.place.peer === holder.peer, 60_000);
   expect(writer.runtime.processes.size).toBe(2);
