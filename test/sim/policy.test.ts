@@ -148,7 +148,7 @@ test.each([
   stage.until('the holder serves', () => stage.serves(holder), 60_000);
 });
 
-test('new dynos wait for the majority's lease even if failover is turned off just after a takeover', () => {
+test('new dynos wait for an older kind of lease even if failover is turned off just after a takeover', () => {
   const stage = new MirrorStage(3);
   const { writer, holder, witness } = stage.cast();
   witness.format = FORMAT_WITH_PLEDGES - 1;
