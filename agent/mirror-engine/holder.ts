@@ -7,6 +7,7 @@ import type { VolumeId } from '../../src/ids.ts';
 import type { BackupScope, HeldMirror, MirrorPart } from '../../src/interfaces/mirrors.ts';
 import { makeFolder, moveFolder, namesOf, unlessMissing } from '../lib/volume-files/disk.ts';
 import { type Feeder, Mirror, type MirrorParts, now } from './mirror.ts';
+import { seedFiles } from './seed-files.ts';
 
 /** The mirrors on this peer. One exists if it has both a record and a folder of files. */
 export class Holder implements AsyncDisposable {
@@ -41,7 +42,9 @@ export class Holder implements AsyncDisposable {
       await this.#dropIfDeleted(volume);
       const mirror = this.#mirrors.get(volume) ?? (await this.#prepare(volume, copy));
       await mirror.endFeed();
-      if (!this.#mirrors.has(volume)) await makeFolder(join(mirror.dir, 'files'));
+      const hasFiles =
+        this.#mirrors.has(volume) || (await seedFiles(mirror, join(this.#dir, '../../.kept'), this.#parts));
+      if (!hasFiles) await makeFolder(join(mirror.dir, 'files'));
       this.#mirrors.set(volume, mirror);
       await this.#parts.records.update([[volume, { copy }]]);
       mirror.feeder = feeder;

@@ -16,7 +16,7 @@ import type { PeerId, VolumeId } from '../ids.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { CommandOf } from '../ledger/command.ts';
 import { FORMAT_WITH_HOMES } from '../ledger/format.ts';
-import { writerOf } from '../ledger/volumes/holders.ts';
+import { mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import { homeOf, isAway } from '../ledger/volumes/home-of.ts';
 import type { Home } from '../ledger/volumes/home-types.ts';
 import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
@@ -112,6 +112,11 @@ function dueRecord(sight: HomeSight, owned: OwnedVolume, at: number): HomeComman
   // The home was removed, or an older agent may have moved the volume for a user.
   if (!isAway(view, volume) || !haveUpgraded(peers, FORMAT_WITH_HOMES)) return found;
   const isCounted = home.failures?.stay === stayOf(volume);
+  // A copy that does not fit moves on, and would otherwise be sent here again every minute.
+  const held = peers.find(({ peer }) => peer === home.peer)?.facts?.mirrors?.[volume.id];
+  const isRefused = held?.lacksRoom === true && mirrorOf(volume)?.copy === held.copy;
+  if (isRefused && at - (home.failures?.at ?? 0) >= returnWaitMs(view, owned))
+    return failureRecord(owned, home.peer, at);
   return !isCounted && hasFailed(sight, owned, home.peer) ? failureRecord(owned, home.peer, at) : null;
 }
 

@@ -135,7 +135,10 @@ test('with two hosts, a lost primary affects its apps until a confirmed switch',
   expect(await ash.json(['pg:switch', '--confirm', SERVER])).toMatchObject({
     primary: on(ash),
     cause: 'forced',
+    home: { name: 'birch' },
   });
+  expect((await finding(ash, 'data_away'))?.hint).toContain('`kith pg:switch --peer ash`');
+  expect(await ash.kith(['pg:switch', '--peer', 'ash'])).toMatch(/Home: +ash/);
   await write(ash);
 });
 
@@ -173,6 +176,9 @@ test('with three hosts, a drain moves the primary, and a failover needs no comma
   await until(birch, { survives: 'automatic', witness: on(elm) });
   await birch.kith(['peers:drain', 'birch']);
   await until(birch, { primary: on(cedar) });
+  // The primary would otherwise return to birch.
+  await until(birch, { accepts_writes: true });
+  await birch.kith(['pg:switch', '--peer', 'cedar']);
   await birch.kith(['peers:drain', 'birch', '--off']);
   await until(birch, { survives: 'automatic' });
   await write(birch);

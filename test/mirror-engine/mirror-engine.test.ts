@@ -87,6 +87,18 @@ test('resumes a first copy, and resends nothing after a rename, a restart or a s
   expect(bytes).toBeLessThan(15_000);
 });
 
+test('a new mirror starts from a kept folder, which stays as it is', async () => {
+  const { hosts, at, sh, round, expectSame } = await start();
+  const kept = join(hosts.dir, 'b', '.kept', `1-${VOLUME}.old`);
+  fs.writeFileSync(at('big'), randomBytes(4 * MIB));
+  sh(`echo old > db; echo 1 > lost; mkdir -p ${kept}; cp -a . ${kept}
+    rm lost; echo new > db; touch -r ${kept}/db db; echo more >> big`);
+  const before = treeOf(kept);
+  expect((await round()).sentBytes).toBeLessThan(MIB / 4);
+  await expectSame();
+  expect(treeOf(kept)).toEqual(before);
+});
+
 test('SQLite opens from every instant; when idle, it causes no freeze and no write', async () => {
   const { hosts, at, sh, round } = await start();
   using database = new DatabaseSync(at('db'));

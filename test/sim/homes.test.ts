@@ -164,6 +164,14 @@ test('volumes wait for a fit home and an app at rest, and stay where a user want
   ];
   stage.until('only the wait is left', () => why() === null, 20_000);
   for (const [change, reason] of cases) expect(why(change)).toContain(reason);
+  const { volume } = ownedIn(stage);
+  const refusing = sightIn(stage, ({ mirrors }) => ({
+    mirrors: { [volume.id]: { copy: '', ...mirrors?.[volume.id], lacksRoom: true } },
+  }));
+  expect(whyAway(refusing, ownedIn(stage))).toContain('no room for its copy');
+  expect(planReturns(new Map(), refusing, here.peer, here.now()).records).toMatchObject([
+    { home: { cause: 'failed' } },
+  ]);
   expect(problems()[0]?.hint).toContain(`kith volumes:move data0 ${here.name} -a notes`);
   expect(homeOf({ members: new Map() }, ownedIn(stage).volume)).toBe(here.peer);
   stage.deploy(here, stage.id, 'two');

@@ -1,0 +1,44 @@
+import { rename } from 'node:fs/promises';
+import { join } from 'node:path';
+import { syncFileSystem, syncFolder } from '../../outside/replace.ts';
+import { run, UNTIL_STUCK } from '../../outside/run.ts';
+import { folderBytes } from '../lib/files/folder-size.ts';
+import { reserveOf, RoomKeeper } from '../lib/files/keep-room.ts';
+import { namesOf } from '../lib/volume-files/disk.ts';
+import type { Mirror, MirrorParts } from './mirror.ts';
+
+const MEASURE_MS = 10 * 60_000;
+
+/**
+ * Starts a new mirror with a copy of the volume's newest kept folder, so that its first round sends only differences.
+ * Any files will do: the mirror has no instant until a round has compared them all. The kept folder is only read.
+ * @returns false if the mirror has no folder of files yet, because there is no such folder or no room
+ */
+export async function seedFiles(
+  { volume, dir }: Pick<Mirror, 'volume' | 'dir'>,
+  keptDir: string,
+  { bin, closing }: Pick<MirrorParts, 'bin' | 'closing'>,
+): Promise<boolean> {
+  const name = (await namesOf(keptDir)).toSorted().findLast((each) => each.includes(`-${volume}.`));
+  if (name === undefined) return false;
+  const [kept, draft] = [join(keptDir, name), join(dir, 'seed')];
+  try {
+    const { mib, roomBytes } = await reserveOf(dir);
+    // Reflinks need no room, but not every file system has them.
+    const reflink = (await folderBytes(kept, MEASURE_MS)) <= roomBytes ? 'auto' : 'always';
+    await new RoomKeeper(dir, mib).watch((full) =>
+      run('cp', ['-a', `--reflink=${reflink}`, `${kept}/.`, draft], {
+        ...UNTIL_STUCK,
+        signal: AbortSignal.any([closing, full]),
+      }),
+    );
+    await syncFileSystem(draft);
+  } catch {
+    await bin.add(draft);
+    closing.throwIfAborted();
+    return false;
+  }
+  await rename(draft, join(dir, 'files'));
+  await syncFolder(dir);
+  return true;
+}
