@@ -11,12 +11,12 @@ import type { FileWatch, StillReading, StillTrees } from '../../src/interfaces/s
 import type { VolumeRef } from '../../src/interfaces/volumes.ts';
 import { mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
-import { mirrorStatus } from '../../src/mirrors/mirror-status.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { DELETED, type WatchRequest, type WatchState } from './protocol.ts';
 import { readInUse } from './read-in-use.ts';
 import { removeTree, TreeThread } from './tree-thread.ts';
+import { backupReader } from '../../src/mirrors/mirror-hosts.ts';
 
 export type StillTreeParts = {
   /** On the volumes' file system. */
@@ -48,11 +48,7 @@ export class AgentStillTrees implements StillTrees {
   }
 
   readerOf(ref: VolumeRef): PeerId {
-    const volume = this.#mustFind(ref);
-    const mirror = mirrorStatus(this.#parts.localPeer.peers(), volume);
-    return mirror?.isCurrent === true && mirror.problem === null && !mirror.isDamaged
-      ? mirror.peer
-      : writerOf(volume);
+    return backupReader(this.#parts.localPeer.peers(), this.#mustFind(ref));
   }
 
   async read<T>(ref: VolumeRef, reading: StillReading<T>): Promise<T> {

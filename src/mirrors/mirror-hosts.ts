@@ -96,12 +96,19 @@ export function drainTarget(view: View, peers: Peers, owned: OwnedVolume): PeerI
 }
 
 /** Whether Kith may send the volume to this host without being asked. A host without its mirror needs room for one. */
-export function hasRoomFor(peers: Peers, owned: OwnedVolume, peer: PeerId): boolean {
+export function hasRoomFor(peers: Peers, owned: Pick<OwnedVolume, 'volume'>, peer: PeerId): boolean {
   const { volume } = owned;
   const host = liveFacts(peers, peer);
   const bytes = liveFacts(peers, writerOf(volume))?.mirrors?.[volume.id]?.neededBytes;
   const hasMirror = host?.mirrors?.[volume.id] !== undefined;
   return !hasRefused(host, owned) && keepsReserve(host?.disk, hasMirror ? 0 : bytes);
+}
+
+/** The host on which a backup reads the files. A mirror must first take one more round, which needs room. */
+export function backupReader(peers: Peers, volume: OwnedVolume['volume']): PeerId {
+  const mirror = mirrorStatus(peers, volume);
+  if (mirror?.isCurrent !== true || mirror.problem !== null || mirror.isDamaged) return writerOf(volume);
+  return hasRoomFor(peers, { volume }, mirror.peer) ? mirror.peer : writerOf(volume);
 }
 
 /** Each process type that mounts the volume or one tied to it, once. */
@@ -136,7 +143,7 @@ function withRoom(hosts: readonly PeerFacts[], peers: Peers, owned: OwnedVolume)
   });
 }
 
-function hasRefused(host: PeerFacts | null, { volume }: OwnedVolume): boolean {
+function hasRefused(host: PeerFacts | null, { volume }: Pick<OwnedVolume, 'volume'>): boolean {
   return host?.mirrors?.[volume.id]?.lacksRoom === true;
 }
 

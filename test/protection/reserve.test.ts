@@ -6,7 +6,7 @@ import type { BackupSchedule } from '../../src/ledger/backups/backup-types.ts';
 import { chooseHost, hostNear } from '../../src/databases/setup/choose-host.ts';
 import { hostForVolume } from '../../src/images/image-hosts.ts';
 import { copyRoomMiB, reserveMiB } from '../../src/limits/disk-reserve.ts';
-import { drainTarget, hasRoomFor, mirrorHosts } from '../../src/mirrors/mirror-hosts.ts';
+import { backupReader, drainTarget, hasRoomFor, mirrorHosts } from '../../src/mirrors/mirror-hosts.ts';
 import type { MirrorFact } from '../../src/reports/mirror.ts';
 import { Scene } from './scene.ts';
 
@@ -51,6 +51,13 @@ test('a host without a copy needs room for the whole volume', () => {
   report(2, 9_000);
   const [, peers, owned] = seen();
   expect([1, 2].map((host) => hasRoomFor(peers, owned, scene.id(host)))).toEqual([true, false]);
+});
+
+test('a backup reads the volume itself while its copy lacks room', () => {
+  const { scene, report } = copied();
+  expect(backupReader(scene.peers, scene.volume())).toBe(scene.id(1));
+  report(1, 1_000, { ageSeconds: 5 });
+  expect(backupReader(scene.peers, scene.volume())).toBe(scene.id(0));
 });
 
 test('a user may name a host that is in its reserve', () => {
