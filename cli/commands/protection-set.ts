@@ -21,7 +21,10 @@ export default defineCommand({
   async run({ api, screen, args, flags }) {
     if (args.settings.length === 0) throw new UsageError('No setting specified', FORMS);
     const change = { ...Object.fromEntries(args.settings.map(parseSetting)), adopt: flags.adopt };
-    if ('pace' in change && (await api.post('/kith/protection/preview', change)).pace === undefined)
+    if (
+      Object.hasOwn(change, 'pace') &&
+      (await api.post('/kith/protection/preview', change)).pace === undefined
+    )
       throw new CliError('This host runs an older agent, whose failover is only on or off', {
         hint: 'Upgrade Kith first: see `kith help upgrade`',
       });

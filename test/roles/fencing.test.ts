@@ -212,7 +212,7 @@ describe('a follower', () => {
     const mayUse = (seen: NonNullable<Change['world']>) => {
       const turn = turnOf(B, ALONE, { world: seen });
       turn.state.server = { ...turn.state.server, problem: 'No room' };
-      return 'mayUseReserve' in followerOrder(turn, AT_B);
+      return 'mayUseReserve' in followerOrder(turn, { ...AT_B, slot: 2 });
     };
     expect([reporting({}), reporting({ isSwitching: true })].map(mayUse)).toEqual([false, true]);
   });

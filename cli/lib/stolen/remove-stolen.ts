@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeTheft, theftNotes } from '../../../src/api/hosts/describe-theft.ts';
-import { recoverHost } from '../../../src/api/hosts/recover-host.ts';
+import { recoverHost, volumesToRecover } from '../../../src/api/hosts/recover-host.ts';
 import type { TheftReportResource, TheftsResource } from '../../../src/api/hosts/thefts.ts';
 import { fingerprintOf } from '../api/cluster-tls.ts';
 import { orAbsent } from '../api/or-absent.ts';
@@ -35,7 +35,7 @@ export async function removeStolen(
   await confirm(world, name, confirmed, describeTheft(name));
   const report = await endAccess(context, asked, name);
   const { notes, failures } = await recoverHost(
-    report.host,
+    volumesToRecover(report.host),
     (volume) => requestRecovery(context, volume, { peer: undefined }),
     (error) => error instanceof ApiError,
   );
@@ -45,9 +45,9 @@ export async function removeStolen(
   else printExposed(screen, thefts);
   if (failures.length > 0) {
     throw new CliError(
-      `"${name}" is removed, but not all of its data is back. ${failures.map(({ message }) => message).join('. ')}`,
+      `"${name}" is removed, but not all of its data is back. ${failures.map(({ error }) => error.message).join('. ')}`,
       {
-        hint: failures[0]?.hint ?? 'See `kith doctor`',
+        hint: failures[0]?.error.hint ?? 'See `kith doctor`',
       },
     );
   }
