@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { linkSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { LeaseFiles } from '../../agent/peer/lease-files.ts';
@@ -17,4 +18,23 @@ test('new leases are kept in memory, and adopted ones stay where their guards re
   expect(readFileSync(join(memory, fresh), 'utf8')).toBe('3 3\n');
   for (const dyno of [adopted, fresh]) await newer.remove(dyno);
   expect([readdirSync(disk), readdirSync(memory), newer.read(fresh)]).toEqual([[], [], 0]);
+});
+
+test('a lease without an end holds until it gets one, or its file is removed', async () => {
+  await using dir = await tempDir();
+  const [files, dyno] = [new LeaseFiles(dir.path, null), 'dyno' as DynoId];
+  const script = join(import.meta.dirname, '../../agent/runtimes/lib/lease-guard.sh');
+  const env = { LEASE: join(dir.path, 'mounted'), UPTIME: '/proc/uptime' };
+  const holds = () => spawnSync('/bin/bash', ['-c', '. "$0"; holds && holds', script], { env }).status === 0;
+  files.extend(dyno, Infinity);
+  // Like a container's mount, the link outlives the file's name.
+  linkSync(files.path(dyno), env.LEASE);
+  for (const until of [1, Infinity]) {
+    files.extend(dyno, until);
+    expect([files.read(dyno), holds()]).toEqual([until, until === Infinity]);
+  }
+  // An older agent must not take it for a lease that the majority has granted.
+  expect(Number(readFileSync(env.LEASE, 'utf8').split(' ')[0])).toBeNaN();
+  await files.remove(dyno);
+  expect(holds()).toBe(false);
 });

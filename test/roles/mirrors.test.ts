@@ -2,10 +2,11 @@ import { describe, expect, test } from 'vitest';
 import type { OpId, PeerId } from '../../src/ids.ts';
 import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
 import { firstRoles } from '../../src/ledger/volumes/roles.ts';
-import { freshVotes } from '../../src/roles/ballot.ts';
-import { inSync, swapped, withFollower } from '../../src/roles/changes.ts';
+import { freshVotes, type VoteMessage } from '../../src/roles/ballot.ts';
+import { inSync, outOfSync, swapped, withFollower } from '../../src/roles/changes.ts';
 import { holderWish, TAKEOVER_AGE_MS_MAX } from '../../src/roles/mirrors/as-holder.ts';
 import { writerWish } from '../../src/roles/mirrors/as-writer.ts';
+import { fence, stanceOf } from '../../src/roles/mirrors/fencing.ts';
 import {
   type MirrorState,
   type MirrorTurn,
@@ -13,6 +14,7 @@ import {
   restoreMirror,
 } from '../../src/roles/mirrors/mirror-state.ts';
 import { stepMirror } from '../../src/roles/mirrors/step-mirror.ts';
+import { NEW_WITNESS_MS } from '../../src/roles/timing.ts';
 import { beginTurn } from '../../src/roles/voting.ts';
 
 const [WRITER, HOLDER, WITNESS] = ['writer', 'holder', 'witness'] as [PeerId, PeerId, PeerId];
@@ -329,5 +331,133 @@ describe('after a gap in its leases, the writer', () => {
       { ...HEALTHY, wish, published: COPYING, ...change },
     );
     expect(effects.some(({ tag }) => tag === 'publish')).toBe(expected);
+  });
+});
+
+describe('with pledges', () => {
+  const PLEDGED = { ...IN_SYNC, waitMs: 300_000 };
+  const LATE = swapped(PLEDGED, 'failover')!;
+  const EARLY = { ...LATE, isEarly: true };
+  const BALLOT = { round: 1, peer: HOLDER };
+  const PATIENT: Case = { published: PLEDGED, wantedWaitMs: () => PLEDGED.waitMs };
+  const FAST: Case = { published: { ...IN_SYNC, waitMs: 30_000 } };
+  const BOUND: Case = { pledgedMs: () => 1 };
+  const leaving = (host: PeerId): Case => ({ isLeaving: (peer) => peer === host });
+  const accept = (next: Roles): VoteMessage => ({
+    kind: 'accept',
+    votes: { roles: PLEDGED, promised: BALLOT, accepted: { ballot: BALLOT, next } },
+  });
+  const hear = (change: Case, from: PeerId, message: VoteMessage) => {
+    const world = { ...HEALTHY, ...PATIENT, ...change };
+    return stepMirror(stateOf(world), { tag: 'message', from, message }, world);
+  };
+
+  describe('the holder makes a claim that ends the lease', () => {
+    timeTable({ ...PATIENT, self: HOLDER }, (_, wish) => wish?.isEarly === false, [
+      ['after a long silence', LOST, 280],
+      ['sooner for a fast volume', { ...LOST, ...FAST }, 22],
+      ['unless its mirror was far behind', { ...LOST, ...FAST, heldAgeMs: () => 41_000 }, 280],
+      ['for a hung disk', diskOf(WRITER, 'hung'), 4],
+      ['never during its pledge', { ...LOST, ...BOUND }, null],
+      ['never for a hung disk during its pledge', { ...diskOf(WRITER, 'hung'), ...BOUND }, null],
+      ['never while the router answers', { ...LOST, doesRouterAnswer: () => true }, null],
+      ['never for a readable disk', diskOf(WRITER, 'full'), null],
+    ]);
+  });
+
+  test.each<readonly [string, Case, Roles, boolean]>([
+    ['a takeover after its pledge', {}, LATE, true],
+    ['no takeover during its pledge', BOUND, LATE, false],
+    ['an early win during its pledge', BOUND, EARLY, true],
+    ['the end of sync during its pledge', BOUND, outOfSync(PLEDGED), true],
+  ])('a voter accepts %s', (_, change, next, isAccepted) => {
+    for (const self of [WITNESS, WRITER])
+      expect(hear({ ...change, self }, HOLDER, accept(next)).state.votes.roles).toBe(
+        isAccepted ? next : PLEDGED,
+      );
+  });
+
+  test.each([0, 1])(
+    'a writer that is bound for %i ms contests a claim, and completes it only if it is free',
+    (ms) => {
+      const promised = { round: 2, peer: WRITER };
+      const { state } = stepMirror(
+        restoreMirror({ ...freshVotes(PLEDGED), promised }, 0),
+        {
+          tag: 'message',
+          from: HOLDER,
+          message: { kind: 'tell', votes: { ...accept(LATE).votes, promised } },
+        },
+        { ...HEALTHY, ...PATIENT, pledgedMs: () => ms },
+      );
+      expect([state.contested, state.votes.accepted?.next]).toEqual([PLEDGED, ms === 0 ? LATE : undefined]);
+    },
+  );
+
+  test.each<readonly [string, Case, boolean]>([
+    ['once they have exited', {}, true],
+    ['never while one may run', BOUND, false],
+    ['and the witness never does', { self: WITNESS }, false],
+  ])('the writer says that its dynos have stopped %s', (_, change, expected) => {
+    const { effects } = hear(change, HOLDER, { kind: 'tell', votes: freshVotes(EARLY) });
+    expect(effects.some((effect) => effect.tag === 'send' && effect.message.hasStopped === true)).toBe(
+      expected,
+    );
+  });
+
+  test.each<readonly [string, Roles, Partial<VoteMessage>, true | undefined]>([
+    ['the word of the writer', EARLY, { hasStopped: true }, true],
+    ['no other message', EARLY, {}, undefined],
+    ['no word about earlier roles', PLEDGED, { hasStopped: true }, undefined],
+  ])('an early winner relies on %s', (_, roles, more, expected) => {
+    const { state } = hear({ self: HOLDER, published: EARLY }, WRITER, {
+      kind: 'tell',
+      votes: freshVotes(roles),
+      ...more,
+    });
+    expect(stanceOf(state).isFenced).toBe(expected);
+    expect(stanceOf({ ...state, votes: freshVotes(outOfSync(EARLY)) }).isFenced).toBeUndefined();
+  });
+
+  describe('without that word, the holder counts the dynos as stopped', () => {
+    const isFenced = (turn: MirrorTurn): boolean => {
+      fence(turn, null);
+      return stanceOf(turn.state).isFenced === true;
+    };
+    timeTable({ ...PATIENT, self: HOLDER }, isFenced, [
+      ['at once if it has won after the pledges', { published: LATE }, 0],
+      ['after the whole wait if it has won early', { published: EARLY }, 300],
+      ['never before it has won', {}, null],
+      ['and the witness never does', { published: LATE, self: WITNESS }, null],
+    ]);
+  });
+
+  describe('an early winner moves the volume', () => {
+    timeTable(
+      { self: HOLDER, published: EARLY, claim: () => 'won', ...diskOf(WRITER, 'full') },
+      asks('take'),
+      [
+        ['after the last round', {}, 8],
+        ['never while the dynos may run', { hasFenced: () => false }, null],
+        [
+          'never while that round makes progress',
+          { heldAgeMs: () => 600_000, isWriterSending: () => true },
+          null,
+        ],
+      ],
+    );
+  });
+
+  describe('the writer leaves sync', () => {
+    timeTable(PATIENT, (_, wish) => wish?.isInSync === false, [
+      ['before it exits', leaving(WRITER), 0],
+      ['before the holder exits', leaving(HOLDER), 0],
+      ['before the witness exits', leaving(WITNESS), 0],
+      ['to change the wait', { wantedWaitMs: () => 30_000 }, 0],
+      ['for an older agent', { wantedWaitMs: () => undefined }, 0],
+      ['to change the witness', { witnesses: () => ['other' as PeerId] }, NEW_WITNESS_MS / 1_000],
+      ['never while its disk hangs', { ...diskOf(WRITER, 'hung'), fedAgeMs: () => 60_001 }, null],
+      ['never while all is well', {}, null],
+    ]);
   });
 });
