@@ -91,9 +91,6 @@ function whyNoCopy({ view, peers }: HomeSight, owned: OwnedVolume): string | nul
     const isInSync = volume.roles?.follower?.peer === home && volume.roles.isInSync;
     return isInSync ? null : `${named(view, home)} has no follower in sync yet`;
   }
-  const held = peers.find(({ peer }) => peer === home)?.facts?.mirrors;
-  if (tiedVolumes(view, owned).some((tied) => held?.[tied.volume.id]?.lacksRoom === true))
-    return `${named(view, home)} has no room for its copy`;
   const areCurrent = tiedVolumes(view, owned).every((tied) => {
     const status = mirrorStatus(peers, tied.volume);
     return status?.peer === home && status.isCurrent && !status.isDamaged && !status.isAhead;

@@ -99,7 +99,10 @@ test('a drain moves both volumes of a dyno to their live copies, and loses nothi
 
   await ash.kith(['peers:drain', 'ash']);
   expect(await addOn(birch)).toBe(2);
+  expect(await ash.kith(['volumes:info', 'files', '-a', APP])).toMatch(/Home: +ash/);
+  expect((await ash.tryKith(['doctor'])).stdout).toContain(`kith volumes:move data birch -a ${APP}`);
   await keepOn(birch);
+  await volumesAre(ash, ({ home }) => home?.id === birch.id);
   await ash.kith(['peers:drain', 'ash', '--off']);
   await copiedTo(ash);
   expect(trashAt(ash)).toEqual([]);

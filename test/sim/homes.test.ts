@@ -6,7 +6,7 @@ import { awayProblems } from '../../src/problems/checks/homes.ts';
 import { choiceRecord, failureRecord, planReturns } from '../../src/volumes/plan-returns.ts';
 import { returnWaitMs, whyAway } from '../../src/volumes/why-away.ts';
 import { FailoverStage } from './failover-stage.ts';
-import { MirrorStage } from './mirror-stage.ts';
+import { MirrorStage, strike } from './mirror-stage.ts';
 import { sendHome } from './sim-homes.ts';
 import type { SimPeer } from './sim-peer.ts';
 
@@ -168,7 +168,7 @@ test('volumes wait for a fit home and an app at rest, and stay where a user want
   const refusing = sightIn(stage, ({ mirrors }) => ({
     mirrors: { [volume.id]: { copy: '', ...mirrors?.[volume.id], lacksRoom: true } },
   }));
-  expect(whyAway(refusing, ownedIn(stage))).toContain('no room for its copy');
+  expect(whyAway(refusing, ownedIn(stage))).toContain('lacks disk space');
   expect(planReturns(new Map(), refusing, here.peer, here.now()).records).toMatchObject([
     { home: { cause: 'failed' } },
   ]);
@@ -189,3 +189,21 @@ test('volumes wait for a fit home and an app at rest, and stay where a user want
   expect(writerIn(stage).name).toBe(here.name);
   expect(problems()).toEqual([]);
 });
+
+test.each([1, 2])(
+  'volumes keep one writer and end at home, after faults during returns with seed %i',
+  (seed) => {
+    const stage = withReturns(new MirrorStage(3, seed));
+    for (let round = 0; round < 2; round += 1) {
+      moveAway(stage);
+      stage.until('the return stops the dynos', () => ownedIn(stage).volume.hold === 'move', 10 * MINUTE);
+      strike(stage);
+      stage.run(40_000);
+      stage.repair();
+      for (const peer of stage.peers) peer.start();
+      stage.untilSafe(10 * MINUTE);
+      untilHome(stage);
+    }
+    expect(stage.files.losses).toEqual([]);
+  },
+);
