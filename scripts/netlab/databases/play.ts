@@ -59,6 +59,8 @@ async function playRound(
     if (engine === 'postgresql') await db.shortcutAt((await db.server.ready()).primary);
     db.startWriters();
   }
+  // A return from the last round's failover would change the roles during this one.
+  if (!isNewLab) await db.server.stayOn((await db.server.ready()).primary);
   await db.written();
   const cast = await db.server.ready();
   const since = monotonicMs();

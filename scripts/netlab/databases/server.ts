@@ -92,6 +92,11 @@ export class Server {
     if (!isOn) await this.until('the follower to go', ({ follower }) => follower === null);
   }
 
+  /** Makes the primary's host its home, and clears the failures that lengthen the wait for a return. */
+  async stayOn({ peer }: LabHost): Promise<void> {
+    await this.#asked.api('POST', `/kith/providers/${this.app}/actions/switch`, { peer });
+  }
+
   async force(host: LabHost): Promise<void> {
     await host.kith(`${this.topic}:switch`, '--peer', host.name, '--confirm', this.app);
   }

@@ -7,7 +7,7 @@ import { FilesLab } from './files-lab.ts';
 import { INTERRUPTED_ROUNDS } from './rounds/interrupted.ts';
 import { LOST_HOST_ROUNDS } from './rounds/lost-hosts.ts';
 import { PLANNED_ROUNDS } from './rounds/planned.ts';
-import type { FilesRound } from './rounds/round.ts';
+import { moveTo, type FilesRound } from './rounds/round.ts';
 
 type Entry = { readonly name: string; readonly hosts: number; readonly round: FilesRound };
 
@@ -40,6 +40,8 @@ async function playRound(files: FilesLab, { name, round }: Entry, isNewLab: bool
     await files.untilProtected();
     files.startWriters(PAUSE_MS);
   }
+  // A return from the last round's failover would change the roles during this one.
+  if (!isNewLab) await moveTo(files, (await files.ready()).writer);
   await files.written();
   const cast = await files.ready();
   const since = monotonicMs();

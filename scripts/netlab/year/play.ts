@@ -25,8 +25,8 @@ const LOOK_MS = 1_500;
 /** Longer than the wait for a silent host. */
 const WRITE_MS = 360_000;
 const SETTLE_MS = { min: 10_000, max: 180_000 } as const;
-/** Events come so fast that data may have to wait much longer than a minute before it returns. */
-const HOME_MS = 1_200_000;
+/** Each failed return doubles the wait for the next. */
+const HOME_MS = 600_000;
 
 /** @returns whether the year passed */
 export async function playYear(
@@ -75,6 +75,7 @@ export async function playYear(
 
 function playEvent(home: YearLab, number: number, event: YearEvent, dueAt: number): Promise<boolean> {
   return report(home, `${number} ${nameOf(event)}`, async (problems) => {
+    await home.forgetFailures().catch((error: unknown) => home.remark(messageOf(error)));
     await happen(home, event).catch((error: unknown) => problems.push(messageOf(error)));
     await home.heal();
     home.struck.clear();

@@ -49,6 +49,7 @@ export class YearLab extends FilesLab {
   };
   /** The ids of the writes and kept copies that an audit has named. */
   readonly #reported = new Set<string>();
+  #forgivenEpoch = 1;
 
   static override async open(options: Pick<LabOptions, 'hosts' | 'seed' | 'hasDocker'>): Promise<YearLab> {
     return new YearLab(await Lab.open({ ...options, startsOff: true }), new Clients('app'));
@@ -98,8 +99,20 @@ export class YearLab extends FilesLab {
   async away(): Promise<readonly StoreName[]> {
     const pc = this.lab.first;
     const [[volume], { primary }] = await Promise.all([this.volumes(pc), this.server.status(pc)]);
-    const hosts = { volume: volume?.peer.name, plain: pc.name, postgresql: primary?.peer.name };
+    const hosts = { volume: volume?.peer.name, plain: pc.name, postgresql: primary.peer.name };
     return STORES.filter((store) => hosts[store] !== pc.name);
+  }
+
+  /**
+   * Each failover doubles the wait for a return, until two days pass without one. This stands in for those days, but
+   * only once the primary has returned by itself.
+   */
+  async forgetFailures(): Promise<void> {
+    const pc = this.lab.first;
+    const { epoch, primary, survives } = await this.server.status(pc);
+    if (epoch === this.#forgivenEpoch || primary.peer.id !== pc.peer || survives !== 'automatic') return;
+    await this.server.stayOn(pc);
+    this.#forgivenEpoch = epoch;
   }
 
   /** Reports missing writes, two writers and kept data, each only once. */
