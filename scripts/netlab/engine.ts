@@ -44,6 +44,8 @@ export class LabEngine {
     const [command, ...front] = inNetwork(this.#network, 'unshare');
     const child = spawn(command, [...front, '--mount', 'sh', '-c', BOOT, this.#dir, this.#cgroup], {
       stdio: 'ignore',
+      // Linux shares the CPU by session, so an Engine needs one, as an agent has.
+      detached: true,
     });
     this.#mounts = `--mount=/proc/${child.pid}/ns/mnt`;
     writeFileSync(this.launcher, `#!/bin/sh\nexec nsenter ${this.#mounts} '${builtLauncher()}' "$@"\n`, {
