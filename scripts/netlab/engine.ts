@@ -9,7 +9,7 @@ import { hostProcesses, killHost } from '../lib/host-processes.ts';
 import { must, run } from '../lib/kith.ts';
 import { until } from './until.ts';
 
-const LOAD_MS = 900_000;
+const LOAD_MS = 1_800_000;
 const BOOT = readScript(import.meta.dirname, 'engine.sh');
 
 /** The Docker Engine of one lab host. It shares a mount namespace with the host's agent, which ends with a power cut. */

@@ -15,7 +15,7 @@ import { STORES, WRITERS, YearLab, type StoreName } from './year-lab.ts';
 
 type Options = {
   readonly seed: number;
-  /** A run that would take longer waits less between events. It leaves out none. */
+  /** If the events would take longer, the lab waits less between them. It leaves out none. */
   readonly minutes: number;
   readonly logs: string | undefined;
   readonly hasDocker: boolean;
@@ -33,7 +33,7 @@ export async function playYear(
   events: readonly YearEvent[],
   { seed, minutes, logs, hasDocker }: Options,
 ): Promise<boolean> {
-  const endsAt = monotonicMs() + minutes * 60_000;
+  const openedAt = monotonicMs();
   const folder = logs ?? join(tmpdir(), `kith-year-${process.pid}`);
   process.stdout.write(
     `Seed ${seed}, ${events.length} events, pid ${process.pid}. The PC is host1. Downtimes are for the laptop + a program on the PC\n`,
@@ -44,6 +44,7 @@ export async function playYear(
     await home.furnish(events.filter(({ kind }) => kind === 'upgrade').length);
     await writesAgain(home);
     const since = monotonicMs();
+    process.stdout.write(`Set up in ${seconds(since - openedAt)}\n`);
     let armed = 0;
     for (const [index, event] of events.entries()) {
       const share = sum(events.slice(0, index + 1).map(usualSeconds)) / sum(events.map(usualSeconds));
@@ -54,7 +55,7 @@ export async function playYear(
         )
       )
         armed += 1;
-      results.push(await playEvent(home, index + 1, event, since + (endsAt - since) * share));
+      results.push(await playEvent(home, index + 1, event, since + minutes * 60_000 * share));
       if (logs !== undefined || results.includes(false)) home.saveOwnLogs(folder);
     }
     results.push(await bringHome(home), judgeDowntime(home, events, since));
