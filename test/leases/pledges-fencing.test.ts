@@ -280,9 +280,10 @@ describe('a writer out of sync', () => {
     expect(end()).toBe(END + 20_000);
   });
 
-  test.for([true, false])(
-    'stores roles in sync only after its guards know their end (it can tell them: %s)',
-    async (canTell) => {
+  test.for(['nothing', 'the loop', 'the file'])(
+    'stores roles in sync only after its guards know their end (%s fails)',
+    async (failing) => {
+      const canTell = failing === 'nothing';
       const { work, state, mount, at } = hostOf(A, ALONE);
       state.facts = new Map([B, C].map((peer) => [peer, peerFacts(peer, { format: FORMAT_WITH_PLEDGES })]));
       const files = new LeaseFiles(await testDir(), null);
@@ -310,7 +311,7 @@ describe('a writer out of sync', () => {
           dispatch: (event: PeerEvent & { tag: 'stance' }) => {
             onStance(work, event);
             if (canTell) tellGuard();
-            else at(START);
+            if (failing === 'the file') at(START);
           },
         } as never,
         { find: () => ({ ageMs: 0 }) } as never,
