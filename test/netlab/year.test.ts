@@ -13,7 +13,7 @@ test('a year has 60 events of all kinds, and the longest leaves time to boot wit
   const events = planYear(USUAL);
   expect(events).toHaveLength(60);
   expect(new Set(events.map(({ kind }) => kind))).toEqual(new Set(Object.keys(KINDS)));
-  expect(Math.max(...events.map(({ seconds }) => seconds))).toBe(150);
+  expect(Math.max(...events.map(({ seconds }) => seconds))).toBe(145);
 });
 
 test('plans any number of events of the chosen kinds', () => {

@@ -42,7 +42,7 @@ const YEAR: readonly Row[] = [
   ['reload', 'small', 4, 0, 0],
   ['power', 'pc', 1, 15, 40],
   // With the boot, the PC is silent for almost three minutes.
-  ['power', 'pc', 1, 150, 150],
+  ['power', 'pc', 1, 145, 145],
   ['power', 'small', 2, 10, 20],
   ['house', 'pc', 1, 5, 20],
   ['house', 'small', 1, 5, 20],
