@@ -48,7 +48,7 @@ export function changesFor(
     const serial = (known.get(subject)?.serial ?? 0) + 1;
     const told = {
       serial,
-      outages: watched.outages,
+      outages: watched.outages + Number(watched.alarm.state === 'bad' && !watched.isOut),
       isOpen: watched.alarm.state === 'bad',
       title: null,
       error: null,

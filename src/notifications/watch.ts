@@ -31,7 +31,7 @@ export type Watched = {
   readonly returnedAt: number;
   /** Since when the trouble has been settling without a pause. */
   readonly settlingSince: number | null;
-  /** Recent spells of steady trouble. Each makes the recovery wait four times as long. */
+  /** Recent spells of reported trouble. Each makes the recovery wait four times as long. */
   readonly outages: number;
   /** An outage has been counted, and the subject has not been good since. */
   readonly isOut: boolean;
@@ -98,7 +98,9 @@ function follow(
   const isSettling = settlingSince !== null && now - settlingSince < DELAY_MS_MAX;
   const isSteady = wasSteady || (!isCovered && !isSettling && now - since >= waitMs);
   const isStillOut = before?.isOut === true && alarm.state !== 'good';
-  const isNewOutage = alarm.state === 'bad' && isSteady && !isStillOut;
+  // Trouble that no channel has heard of, such as a switch's reboot, must not delay the next recovery.
+  const isKnown = recorded > outages || (recorded > 0 && isSteady);
+  const isNewOutage = alarm.state === 'bad' && isKnown && !isStillOut;
   return {
     alarm,
     since,

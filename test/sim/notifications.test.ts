@@ -57,6 +57,18 @@ test('keeps a flapping host reported as down', () => {
   expect(phone.events).toEqual(['host.down', 'host.up', 'host.down']);
 });
 
+test('an outage that nobody heard of does not delay the next recovery', () => {
+  const { stage, phone, sender } = setUp(2);
+  for (const peer of stage.peers) phone.offline.add(peer);
+  stage.split([sender]);
+  stage.run(2 * MINUTE);
+  stage.heal();
+  phone.offline.clear();
+  stage.run(2 * MINUTE);
+  outage(stage, sender, 2 * MINUTE, MINUTE);
+  expect(phone.events).toEqual(['host.down', 'host.up']);
+});
+
 test('sends through another peer if the sender has no internet', () => {
   const { stage, phone, sender } = setUp();
   phone.offline.add(sender);
