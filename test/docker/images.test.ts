@@ -206,3 +206,15 @@ test('kills an image that is its own init when its lease ends, and no other dyno
   expect(await runtime.stats(other.dyno)).not.toBeNull();
   for (const { dyno } of [ending, other]) await Promise.all([runtime.remove(dyno), leases.remove(dyno)]);
 });
+
+test('a guarded image can log through process 1, and dies once its lease gets an end', async () => {
+  const leases = new LeaseFiles(join(dir.path, 'leases'));
+  const spec = dynoSpec(await makeImage({}), "echo cron >/proc/1/fd/1; sh -c 'kill -STOP $$'; echo over");
+  const container = { isPulled: true, mayBeRoot: false, files: [] };
+  leases.extend(spec.dyno, Infinity);
+  await runtime.start({ ...spec, container, leaseFile: leases.path(spec.dyno) });
+  await events.line(spec.dyno, 'cron');
+  leases.extend(spec.dyno, uptime() * 1_000);
+  expect((await events.exited(spec.dyno)).status).toBe(137);
+  await Promise.all([runtime.remove(spec.dyno), leases.remove(spec.dyno)]);
+});

@@ -62,12 +62,8 @@ async function make(more: object, untilArmed = async () => {}) {
   return { guard, dyno, request: requests[1], steps, mounted: guard?.Mounts?.map(({ Source }) => Source) };
 }
 
-test.for<[string, object]>([
-  ['a slug', {}],
-  ['an image', { container: SETTINGS }],
-  ['an image with a hostname', { container: { ...SETTINGS, hostname: 'db' } }],
-])("a leased dyno of %s lives in its guard's pid namespace", async ([, more]) => {
-  expect(await make(more)).toMatchObject({
+test("a leased dyno of a slug lives in its guard's pid namespace", async () => {
+  expect(await make({})).toMatchObject({
     steps: ['start guard'],
     mounted: ['/lease', '/proc/uptime'],
     dyno: { PidMode: 'container:guard' },
@@ -75,6 +71,8 @@ test.for<[string, object]>([
 });
 
 test.for<[string, object]>([
+  ['runs an image', { container: SETTINGS }],
+  ['has a hostname', { container: { ...SETTINGS, hostname: 'db' } }],
   ['is its own init', { container: { ...SETTINGS, hasInit: false } }],
   ['is a sidecar', SIDECAR],
   [

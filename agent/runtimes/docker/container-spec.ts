@@ -14,6 +14,7 @@ import { LABEL, ownedBy } from './labels.ts';
 import { LAUNCH_PATH, wrapperArgv } from './wrapper.ts';
 import { groupsOf, type Device } from '../lib/devices.ts';
 import { bind } from './bind.ts';
+import { isGuardedFromHost } from './networks/guarding-holder.ts';
 
 const MIB = 2 ** 20;
 /** Exceeding the memory quota logs R14. At this multiple of the quota the kernel kills the dyno (R15). */
@@ -72,8 +73,8 @@ export function containerOf(spec: DynoSpec, place: Place): ContainerCreateOption
     ...stdioOf(spec),
     HostConfig: {
       NetworkMode: `container:${networkHolder.id}`,
-      // A leased dyno's init is its guard (guarding-holder.ts). A sidecar's guard sees the host's processes.
-      ...(spec.leaseFile === undefined || spec.lender !== undefined
+      // A slug's guard is its init.
+      ...(spec.leaseFile === undefined || isGuardedFromHost(spec)
         ? { Init: true }
         : { PidMode: `container:${networkHolder.id}` }),
       ...devicesOf(place),

@@ -20,7 +20,6 @@ import { ImageFiles } from './images/image-files.ts';
 import {
   fixedPortOf,
   imageUserOf,
-  isOwnInit,
   stopSignalOf,
   warningsOf,
   withImageRun,
@@ -31,11 +30,11 @@ import { blankLabels } from './labels.ts';
 import { LOG_START } from './launch-files.ts';
 import { discardDyno } from './own-containers.ts';
 import type { DockerParts } from './parts.ts';
-import { hasOwnProfile, sharesWithHost, withPrivileges } from './privileges.ts';
+import { hasOwnProfile, withPrivileges } from './privileges.ts';
 import type { SlugImages } from './images/slug-images.ts';
 import { launchText } from './wrapper.ts';
 import { findDevices } from '../lib/devices.ts';
-import type { GuardFiles } from './networks/guarding-holder.ts';
+import { isGuardedFromHost, type GuardFiles } from './networks/guarding-holder.ts';
 import { holderShapeOf } from './networks/holder-shapes.ts';
 import { withHostname } from './networks/hostname.ts';
 import { sidecarGuard, type Lending } from './networks/sidecar-guard.ts';
@@ -106,15 +105,11 @@ export class DynoMaker {
   async #guardFiles(spec: DynoSpec, run: ImageRun | null): Promise<GuardFiles | undefined> {
     const { dyno, leaseFile } = spec;
     if (leaseFile === undefined) return undefined;
-    if (
-      run === null ||
-      !(isOwnInit(spec, run) || spec.lender !== undefined || sharesWithHost(run.settings, 'pid'))
-    )
-      return { leaseFile };
+    if (!isGuardedFromHost(spec)) return { leaseFile };
     return {
       leaseFile,
       idFile: await this.#options.parts.files.writeId(dyno, ''),
-      isUnconfined: hasOwnProfile(run.settings),
+      isUnconfined: run !== null && hasOwnProfile(run.settings),
     };
   }
 

@@ -38,7 +38,7 @@ export function withPrivileges(
   };
 }
 
-export function sharesWithHost(rules: ContainerRules, namespace: keyof typeof NAMESPACE_FIELDS): boolean {
+function sharesWithHost(rules: ContainerRules, namespace: keyof typeof NAMESPACE_FIELDS): boolean {
   return privilegesOf(rules, 'host_namespace').some(({ name }) => name === namespace);
 }
 

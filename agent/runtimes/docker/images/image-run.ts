@@ -68,7 +68,7 @@ export function stopSignalOf({ settings, defaults }: ImageRun): string | undefin
 }
 
 /** Whether the image's program must be process 1. */
-export function isOwnInit({ command }: DynoSpec, { settings, defaults }: ImageRun): boolean {
+function isOwnInit({ command }: DynoSpec, { settings, defaults }: ImageRun): boolean {
   if (settings.hasInit !== undefined) return !settings.hasInit;
   const [program = ''] = [...(settings.entrypoint ?? defaults.Entrypoint ?? []), ...imageCommand(command)];
   return settings.isPulled && bringsInit(defaults, program);

@@ -3,10 +3,11 @@ import { readScript } from '../../../../outside/read-script.ts';
 import { DYNO_UID } from '../../../../src/containers/users.ts';
 import { bind } from '../bind.ts';
 import { LABEL } from '../labels.ts';
+import type { DynoSpec } from '../../../../src/interfaces/runtime.ts';
 
 export type GuardFiles = {
   readonly leaseFile: string;
-  /** Only for a dyno that must be process 1, or sees the host's processes. Has the id of its container before that starts. */
+  /** Only for a dyno that is guarded from the host. Has the id of its container before that starts. */
   readonly idFile?: string;
   /** Docker's AppArmor profile lets the guard signal only processes with that same profile. */
   readonly isUnconfined?: boolean;
@@ -25,8 +26,8 @@ const KILL = readScript(import.meta.dirname, 'kill-container.sh', { ID });
  * Turns a network holder into the guard of a lease, which works even if the Engine is down or the app's image has no
  * shell. The dyno joins its pid namespace, where the guard is process 1. When the guard exits, the kernel kills the dyno.
  *
- * An init such as s6-overlay must be process 1 itself, which only a parent namespace can kill. Its guard therefore runs
- * in the host's pid namespace, where the dyno cannot see it.
+ * An image needs its own process 1: it may bring an init, or log to /proc/1/fd/1. Only a parent namespace can kill that,
+ * so its guard runs in the host's pid namespace, where the dyno cannot see it.
  */
 export function guardingHolder(
   holder: ContainerCreateOptions,
@@ -54,4 +55,8 @@ export function guardingHolder(
       Mounts: [...Mounts, bind(idFile, ID, true)],
     },
   };
+}
+
+export function isGuardedFromHost({ slug, container }: DynoSpec): boolean {
+  return slug.format === 'image' || container !== undefined;
 }
