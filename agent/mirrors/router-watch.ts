@@ -4,6 +4,7 @@ import type { PeerId } from '../../src/ids.ts';
 import { publicKeyOf } from '../../src/ledger/signing.ts';
 import { portTarget } from '../../src/peer/routes/reach.ts';
 import type { PeerState } from '../../src/peer/state.ts';
+import { parsePlace } from '../../src/place.ts';
 
 const AGAIN_MS = 2_000;
 const ANSWER_MS = 4_000;
@@ -34,9 +35,12 @@ export class RouterWatch {
 
   /** An open port proves too little: the kernel accepts for a frozen router, and another host may have got the address. */
   async ask(peer: PeerId): Promise<boolean> {
-    const place = portTarget(this.#state(), peer)?.router;
+    const state = this.#state();
+    const place = portTarget(state, peer)?.router;
     if (place === undefined) return false;
-    const socket = connect({ ...place, rejectUnauthorized: false }).on('error', () => {});
+    // Nobody remembers a silent host's facts through a restart, but hosts normally have the same ports.
+    const { port } = state.facts.has(peer) ? place : (parsePlace(state.identity.addrs.proxy) ?? place);
+    const socket = connect({ host: place.host, port, rejectUnauthorized: false }).on('error', () => {});
     try {
       await once(socket, 'secureConnect', { signal: AbortSignal.timeout(ANSWER_MS) });
       const { x: key } = socket.getPeerX509Certificate()?.publicKey.export({ format: 'jwk' }) ?? {};

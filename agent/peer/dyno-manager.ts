@@ -141,7 +141,8 @@ export class DynoManager {
     this.#parts.tasks.run('remove dyno', async () => {
       // If the runtime is unavailable, the removal is retried when it returns.
       this.#leftovers.add(dyno);
-      await this.#parts.runtime.remove(dyno).finally(() => this.#parts.leaseFiles.end(dyno));
+      this.#parts.leaseFiles.end(dyno);
+      await this.#parts.runtime.remove(dyno);
       this.#leftovers.delete(dyno);
       const slot = this.#slots.get(dyno);
       this.#slots.delete(dyno);

@@ -14,10 +14,12 @@ import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { DynoId } from '../../src/ids.ts';
 import { textOrEmpty } from '../lib/files/text-or-empty.ts';
+import { LEASE_MS } from '../../src/leases/lease.ts';
+import { uptimeOf } from '../../src/step.ts';
+import { now } from './clock.ts';
 
 /** The installed service's `RuntimeDirectory`. */
 const SERVICE_DIR = '/run/kith';
-/** Bash computes this. An agent from before format 17 reads it as unknown, and replaces the dyno if it needs a lease. */
 const NO_END = '2**62';
 
 /**
@@ -44,7 +46,7 @@ export class LeaseFiles {
     // O_CREAT waits for a frozen disk, even if the link leads elsewhere.
     const file = openSync(this.path(dyno), constants.O_WRONLY | (isNew ? constants.O_CREAT : 0));
     try {
-      const until = untilUptimeMs === Infinity ? NO_END : Math.floor(untilUptimeMs);
+      const until = textOf(untilUptimeMs);
       fchmodSync(file, 0o644);
       writeSync(file, `${until} ${until}\n`);
     } finally {
@@ -56,12 +58,16 @@ export class LeaseFiles {
   read(dyno: DynoId): number {
     const [until, again] = textOrEmpty(this.path(dyno)).split(/\s/);
     if (until !== again) return 0;
-    return until === NO_END ? Infinity : Number(until) || 0;
+    return until === NO_END ? Infinity : Number.parseInt(until ?? '', 10) || 0;
   }
 
   /** Lets the guard kill a dyno whose exit nobody saw. */
   end(dyno: DynoId): void {
-    if (this.read(dyno) > 0) this.extend(dyno, 0);
+    try {
+      if (this.read(dyno) > 0) this.extend(dyno, 0);
+    } catch {
+      // The disk is read-only. The dyno's removal kills it too.
+    }
   }
 
   async remove(dyno: DynoId): Promise<void> {
@@ -83,6 +89,15 @@ export class LeaseFiles {
       // /run is full or read-only, so the file goes to the disk.
     }
   }
+}
+
+/**
+ * An agent from before format 17 never shortens a lease, so it must not trust a long one after a rollback. Bash computes
+ * these terms, whereas that agent reads them as unknown, and replaces the dyno.
+ */
+function textOf(untilUptimeMs: number): string {
+  if (untilUptimeMs === Infinity) return NO_END;
+  return `${Math.floor(untilUptimeMs)}${untilUptimeMs > uptimeOf(now()) + LEASE_MS ? '+0' : ''}`;
 }
 
 /**

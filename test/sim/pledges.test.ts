@@ -151,6 +151,34 @@ describe('a fast volume', () => {
   });
 });
 
+describe('the copy takes over from a host that dies', () => {
+  test.each<Row>([
+    ['after its disk has hung', (_, { writer }) => writer.setDisk('hung')],
+    ['during its last round', (_, { writer }) => writer.setDisk('failing')],
+    ['after it was back for a moment', (_, { writer }) => writer.crash('power-off')],
+  ])('%s', (_, happen) => {
+    const { stage, ...cast } = house();
+    stage.files.full.add(cast.holder);
+    happen(stage, cast);
+    stage.run(150_000);
+    cast.writer.start();
+    stage.run(5_000);
+    cast.writer.crash('power-off');
+    expect(() => stage.until('it serves', () => stage.serves(cast.holder), 310_000)).not.toThrow();
+  });
+});
+
+test('a holder that shuts down during the last round hands the volume back', () => {
+  const { stage, writer, holder } = house();
+  stage.files.full.add(holder);
+  writer.setDisk('full');
+  stage.run(60_000);
+  stage.close(holder, 'shutdown');
+  writer.setDisk(null);
+  stage.run(20_000);
+  expect(stage.serves(writer)).toBe(true);
+});
+
 test('a full disk hands over only after its last round, however late that is', () => {
   const { stage, writer, holder } = house();
   stage.files.full.add(holder);

@@ -23,6 +23,8 @@ export function isCountedOn(state: PeerState): boolean {
     .some((volume) => {
       if (volume === null) return false;
       if (closing === 'shutdown' && volume.roles?.witness === self) return listens(volume.roles.primary.peer);
+      // A holder that has won must take the volume, or hand it back.
+      if (volume.mirror?.roles?.primary.peer === self && listens(volume.place.peer)) return true;
       return binds(volume.mirror?.roles) || binds(latestRoles(state, volume));
     });
 }

@@ -45,7 +45,8 @@ export function holderWish(turn: MirrorTurn): Roles | null {
   if (every('take', RESEND_MS, isDue && world.hasFenced())) effects.push({ tag: 'take' });
   // After a restart, a winner needs a moment to hear the others. The roles are of no use to a silent writer.
   const isAway = world.verdictOf(world.place.peer) !== 'alive' && isAble && world.claim() === 'won';
-  return span('cannot take', claim !== 'won' && !isAway) >= HAND_BACK_MS
+  const isLeaving = world.isLeaving(world.self) && !isAway && !isDue;
+  return isLeaving || span('cannot take', claim !== 'won' && !isAway) >= HAND_BACK_MS
     ? swapped({ ...roles, isInSync: true }, 'switch')
     : null;
 }
@@ -82,7 +83,7 @@ function waitForWriter(turn: MirrorTurn): MirrorState['waits'] {
   const isFresh = ageMs !== null && ageMs <= TAKEOVER_AGE_MS_MAX && !world.isHeldDamaged();
   // After a power cut, or if the mirror is damaged, the writer gets time to boot.
   // Only the roles can then show that the mirror was current.
-  if (!isFresh && ((ageMs ?? 0) - awayMs > TAKEOVER_AGE_MS_MAX || !wasCurrent(turn))) return undefined;
+  if (!isFresh && ((ageMs ?? 0) - awayMs > ageMsMax(roles) || !wasCurrent(turn))) return undefined;
   // Tied volumes count separately. The first would hand back for good if the others were a few seconds late.
   const claimMs = world.claim() === 'begun' ? 0 : Math.max(silenceMs(turn), isFresh ? 0 : BOOT_MS);
   return Math.max(claimMs - seenMs, pledgedMs);
@@ -104,11 +105,14 @@ function isWriterUnable(turn: MirrorTurn): boolean {
   if (world.isWriterBehind()) return world.heldAgeMs() !== Infinity;
   if (trouble === 'full' && !world.hasRoom()) return false;
   const ageMs = world.heldAgeMs() ?? Infinity;
-  if (roles.waitMs === undefined) return ageMs <= TAKEOVER_AGE_MS_MAX;
-  if (roles.primary.peer === world.self) return ageMs < Infinity;
+  if (roles.waitMs !== undefined && roles.primary.peer === world.self) return ageMs < Infinity;
   // A hung disk sends no last round. Its host asks for no lease, and gets as long to recover as a silent one.
-  if (trouble === 'hung') return world.pledgedMs(roles) === 0 && ageMs - roles.waitMs <= TAKEOVER_AGE_MS_MAX;
-  return ageMs <= TAKEOVER_AGE_MS_MAX;
+  return ageMs <= ageMsMax(roles) && (trouble !== 'hung' || world.pledgedMs(roles) === 0);
+}
+
+/** A dying host may first hang, or return for a moment. The mirror has then aged during an earlier wait. */
+function ageMsMax({ waitMs }: Roles): number {
+  return TAKEOVER_AGE_MS_MAX + (waitMs === undefined ? 0 : WAIT_MS.patient);
 }
 
 function isWriterHung({ world }: MirrorTurn): boolean {
