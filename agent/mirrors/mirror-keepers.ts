@@ -28,6 +28,7 @@ import type { PeerEvent } from '../../src/peer/events.ts';
 import { latestRoles, needsMajority } from '../../src/peer/leases/volume-terms.ts';
 import type { MirrorFact } from '../../src/reports/mirror.ts';
 import { stanceOf, stanceWhileStoring } from '../../src/roles/mirrors/fencing.ts';
+import { votersOf } from '../../src/roles/ballot.ts';
 
 export type MirrorKeeper = VotesKeeper<MirrorState, Heard, MirrorWorld, MirrorEffect>;
 
@@ -97,8 +98,17 @@ export class MirrorKeepers {
     if (!failsOver(owned.volume) || needsMajority(state(), { volume: id })) return 0;
     const isOn = await this.#routers.ask(place.peer);
     const roles = latestRoles(state(), owned.volume);
-    if (!roles.isInSync) return isOn && roles.primary.peer === place.peer ? Infinity : 0;
-    return isOn || roles.waitMs === WAIT_MS.fast ? pledgedMs(state(), owned, roles, uptime()) : 0;
+    const { self, fold, membership } = state();
+    // A removed host may be in a thief's hands, so it must not block a recovery for ever.
+    const isMember = fold.view.members.get(place.peer)?.state === 'member';
+    if (!roles.isInSync) return isOn && isMember && roles.primary.peer === place.peer ? Infinity : 0;
+    if (!isOn && roles.waitMs !== WAIT_MS.fast) return 0;
+    if (votersOf(roles).includes(self)) return pledgedMs(state(), owned, roles, uptime());
+    // Other hosts see no renewals, but those have ended by the time that the writer counts as silent.
+    const writer = membership.members.get(place.peer);
+    const silentMs =
+      writer === undefined || writer.verdict === 'alive' ? 0 : performance.now() - writer.verdictAt;
+    return Math.max(0, Math.ceil((roles.waitMs ?? 0) - silentMs));
   }
 
   /** A guard that has missed the first lease would never kill its dyno. */

@@ -162,6 +162,26 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     if (!isReady()) throw this.#failure(ref, 'the host of its live copy has not confirmed that it took over');
   }
 
+  async untilWriterStopped(ref: VolumeRef): Promise<void> {
+    const { localPeer, closing } = this.#parts;
+    const owned = this.#must(ref);
+    const writer = writerOf(owned.volume);
+    const withinMs = writer === localPeer.self ? 0 : await this.#keepers.forcedWaitMs(owned);
+    if (withinMs === 0) return;
+    const { name } = peerRef(localPeer.view(), writer);
+    if (withinMs === Infinity)
+      throw new PlatformError(
+        'conflict',
+        `Cannot recover volume "${owned.volume.name}": "${name}" is on, and may still run the app`,
+        {
+          hint: 'Start Kith there, which loses nothing. Or turn that host off, and try again',
+        },
+      );
+    if (await localPeer.when(() => isAlive(localPeer.peers(), writer), { withinMs, signal: closing }))
+      throw new PlatformError('conflict', `Cannot recover volume "${owned.volume.name}": "${name}" is back`);
+    closing.throwIfAborted();
+  }
+
   feed(to: PeerId, parts: readonly MirrorPart[]): MoveFeed {
     return this.#feeds.forMove({ to, parts });
   }
@@ -298,7 +318,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
 
   async #promoteHere(ref: VolumeRef): Promise<void> {
     const { localPeer, engine } = this.#parts;
-    await this.#untilWriterStopped(ref);
+    await this.untilWriterStopped(ref);
     const owned = this.#must(ref);
     if (writerOf(owned.volume) === localPeer.self) return;
     const command = takeOver(
@@ -310,26 +330,6 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     if (!command.parts.some(({ volume }) => volume === ref.volume))
       throw this.#failure(ref, 'its live copy is not complete');
     await localPeer.command(command, SELF);
-  }
-
-  async #untilWriterStopped(ref: VolumeRef): Promise<void> {
-    const { localPeer, closing } = this.#parts;
-    const owned = this.#must(ref);
-    const writer = writerOf(owned.volume);
-    const withinMs = writer === localPeer.self ? 0 : await this.#keepers.forcedWaitMs(owned);
-    if (withinMs === 0) return;
-    const { name } = peerRef(localPeer.view(), writer);
-    if (withinMs === Infinity)
-      throw new PlatformError(
-        'conflict',
-        `Cannot recover volume "${owned.volume.name}": "${name}" is on, and may still run the app`,
-        {
-          hint: 'Start Kith there, which loses nothing. Or turn that host off, and try again',
-        },
-      );
-    if (await localPeer.when(() => isAlive(localPeer.peers(), writer), { withinMs, signal: closing }))
-      throw this.#failure(ref, `"${name}" is back`);
-    closing.throwIfAborted();
   }
 
   #find(id: VolumeId): Volume | null {

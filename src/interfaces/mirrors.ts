@@ -117,6 +117,8 @@ export interface Mirrors {
    * host go with it. Resolves once they are ready.
    */
   promote(ref: VolumeRef): Promise<void>;
+  /** Comes before every recovery by command. Rejects if the volume fails over, and its host may go on writing. */
+  untilWriterStopped(ref: VolumeRef): Promise<void>;
 }
 
 /** Keeps sending rounds until it is disposed of. */

@@ -36,15 +36,27 @@ function lostVolume() {
     });
   report(A, {}, 'down');
   const stage = vi.fn(async () => '00000000000000cc');
+  const untilWriterStopped = vi.fn(async () => {});
   const others = {
+    mirrors: { untilWriterStopped },
     localPeer: { ...parts.localPeer, command: () => Promise.reject(new Error('Took over')) },
     volumes: { restores: { stage } },
     addons: { serverApp: () => null },
     servers: { checkArrival: async () => ({ obstacle: null }) },
   };
   const recover = () => recoverFromBackup({ ...parts, ...others } as never, { ...REF, backup: null });
-  return { report, stage, recover };
+  return { report, stage, recover, untilWriterStopped };
 }
+
+test('a backup does not replace a volume whose app may run, before or after the transfer', async () => {
+  const { stage, recover, untilWriterStopped } = lostVolume();
+  untilWriterStopped.mockRejectedValue(new Error('Still on'));
+  await expect(recover()).rejects.toThrow('Still on');
+  expect(stage).not.toHaveBeenCalled();
+  untilWriterStopped.mockResolvedValueOnce();
+  await expect(recover()).rejects.toThrow('Still on');
+  expect(stage).toHaveBeenCalledOnce();
+});
 
 test('a backup does not replace a volume whose host returns during the transfer', async () => {
   const { report, stage, recover } = lostVolume();
