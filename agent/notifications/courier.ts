@@ -13,7 +13,7 @@ import { plainLine } from '../../src/text/plain-text.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
-import { deliver, probe } from './deliver.ts';
+import { deliver, isForPrograms, probe } from './deliver.ts';
 import type { Message } from '../../src/notifications/alarm.ts';
 
 const names = z.array(z.string()).exactOptional();
@@ -95,6 +95,22 @@ export class Courier implements Notifications {
         ? `No answer within ${DELIVERY_MS_MAX / 1_000} seconds`
         : plainLine(explain(error), 300);
     }
+  }
+
+  /** The channels that get each event separately. */
+  separateChannels(): ReadonlySet<string> {
+    const { localPeer } = this.#parts;
+    const { safeguards, channels } = localPeer.view();
+    if (safeguards.has('merge-events')) return new Set();
+    const separate = channels.values().filter(({ url }) => {
+      try {
+        return isForPrograms(parseChannelUrl(localPeer.open('cluster', CHANNEL_URL_KEY, url)));
+      } catch {
+        // Another peer may have the key, and deliver the message.
+        return true;
+      }
+    });
+    return new Set(separate.map(({ id }) => id));
   }
 
   async test(channel: string): Promise<string | null> {

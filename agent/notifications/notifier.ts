@@ -65,8 +65,13 @@ export class Notifier implements AsyncDisposable {
     if (channels.size === 0 || this.#state.senderSince === null) this.#doctor.forget();
     else this.#tasks.run('run the doctor', () => this.#doctor.refreshIfDue());
     const alarms = channels.size === 0 ? [] : alarmsIn(this.#sight(), this.#doctor.diagnosis);
+    const separate = this.#courier.separateChannels();
     this.#perform(
-      stepNotifier(this.#state, { self: localPeer.self, statuses, channels, alarms }, performance.now()),
+      stepNotifier(
+        this.#state,
+        { self: localPeer.self, statuses, channels, alarms, separate },
+        performance.now(),
+      ),
     );
   }
 

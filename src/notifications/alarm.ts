@@ -1,4 +1,4 @@
-import type { Notice } from '../problems/alarm-rules.ts';
+import { DOWN_MS, type Notice } from '../problems/alarm-rules.ts';
 
 /** Leaves room for the title within Discord's limit. */
 export const TEXT_CHARS_MAX = 1_700;
@@ -21,6 +21,8 @@ export type Alarm = {
   readonly coveredBy?: string;
   /** Alarms of one group and event share a message if they are due together. */
   readonly group?: string;
+  /** The hold for a channel that gets each event separately, if that differs. */
+  readonly separateHoldMs?: number;
 } & (
   | { readonly state: 'bad'; readonly notice: Notice; readonly holdMs: number }
   | { readonly state: 'good' | 'once'; readonly notice: Notice }
@@ -43,4 +45,11 @@ export function unclear(subject: string): Alarm {
 
 export function isAboutHost({ subject }: Pick<Alarm, 'subject'>): boolean {
   return subject.startsWith('host/');
+}
+
+/** The alarm for a channel that gets each event separately. */
+export function separately({ coveredBy: _cause, group: _group, ...alarm }: Alarm): Alarm {
+  if (alarm.state !== 'bad') return alarm;
+  const { covers: _covers, ...notice } = alarm.notice;
+  return { ...alarm, notice, holdMs: isAboutHost(alarm) ? DOWN_MS : (alarm.separateHoldMs ?? alarm.holdMs) };
 }

@@ -20,7 +20,7 @@ import type { Step } from '../step.ts';
 import { changesFor } from './changes.ts';
 import { mergeChanges } from './merge-changes.ts';
 import { FORMAT_WITH_PROBED_CHANNELS } from '../ledger/format.ts';
-import { isAboutHost, type Alarm, type Message } from './alarm.ts';
+import { isAboutHost, separately, type Alarm, type Message } from './alarm.ts';
 import { alarmSender, seesMajority, sendersAmong } from './senders.ts';
 import { nextWatch, RECONNECT_MS, type Watch } from './watch.ts';
 
@@ -51,6 +51,8 @@ type Retry = { readonly attempts: number; readonly at: number; readonly isProbed
 /** Times are in monotonic ms. */
 export type NotifierState = {
   readonly watch: Watch;
+  /** For the channels in `Sight.separate`. */
+  readonly separateWatch: Watch;
   readonly lookedAt: number;
   /** Null while another peer is the sender. */
   readonly senderSince: number | null;
@@ -66,6 +68,7 @@ export type NotifierState = {
 
 export const NEW_NOTIFIER: NotifierState = {
   watch: new Map(),
+  separateWatch: new Map(),
   lookedAt: 0,
   senderSince: null,
   firstSince: null,
@@ -79,6 +82,8 @@ export type Sight = {
   readonly statuses: readonly PeerStatus[];
   readonly channels: ReadonlyMap<string, Channel>;
   readonly alarms: readonly Alarm[];
+  /** The channels that get each event separately, because programs from before format 17 may read them. */
+  readonly separate?: ReadonlySet<string>;
 };
 
 /** Call this every `LOOK_EVERY_MS`. Starts at most one delivery per channel. */
@@ -92,11 +97,14 @@ export function stepNotifier(
   const effects = state.unrecorded.map((record): NotifierEffect => ({ tag: 'record', record }));
   if (state.senderSince === null || now - state.senderSince < TAKEOVER_MS) return { state, effects };
   const sendsAll = state.firstSince !== null && now - state.firstSince >= TAKEOVER_MS;
+  const isSeparate = (channel: string): boolean => sight.separate?.has(channel) === true;
   const changes = [...sight.channels.values()].flatMap((channel) =>
     mergeChanges(
-      changesFor(channel, state.watch, state.unrecorded).filter(
-        ({ record }) => sendsAll || isNewerSubject(record.subject),
-      ),
+      changesFor(
+        channel,
+        isSeparate(channel.id) ? state.separateWatch : state.watch,
+        state.unrecorded,
+      ).filter(({ record }) => sendsAll || isNewerSubject(record.subject)),
     ),
   );
   const busy = [...state.busy];
@@ -110,7 +118,9 @@ export function stepNotifier(
     const via = senders[attempts % senders.length] ?? sight.self;
     const isInDoubt =
       record.told.isOpen && (!seesMajority(sight.statuses) || (attempts > 0 && isAboutHost(record)));
-    const isProbe = isInDoubt && isProbed !== true && canProbe(sight, via);
+    // Such an alarm has had its whole hold, so only a repeated attempt can be stale.
+    const isFresh = isSeparate(record.channel) && attempts === 0;
+    const isProbe = isInDoubt && !isFresh && isProbed !== true && canProbe(sight, via);
     effects.push({ tag: 'send', record, message, others, via, isProbe });
   }
   const due = new Set(changes.map(({ message }) => message?.id));
@@ -159,15 +169,23 @@ function canProbe({ statuses }: Sight, via: PeerId): boolean {
 
 function observe(
   state: NotifierState,
-  { self, statuses, channels, alarms }: Sight,
+  { self, statuses, channels, alarms, separate }: Sight,
   isFirst: boolean,
   now: number,
 ): NotifierState {
-  const { watch, senderSince, firstSince } = now - state.lookedAt > STALL_MS ? NEW_NOTIFIER : state;
+  const { watch, separateWatch, senderSince, firstSince } =
+    now - state.lookedAt > STALL_MS ? NEW_NOTIFIER : state;
+  const { merged = [], apart } = Object.groupBy(channels.values(), ({ id }) =>
+    separate?.has(id) === true ? 'apart' : 'merged',
+  );
   return {
     ...state,
     lookedAt: now,
-    watch: nextWatch(watch, alarms, [...channels.values()], now),
+    watch: nextWatch(watch, alarms, merged, now),
+    separateWatch:
+      apart === undefined
+        ? NEW_NOTIFIER.separateWatch
+        : nextWatch(separateWatch, alarms.map(separately), apart, now, false),
     senderSince: isFirst || alarmSender(statuses) === self ? (senderSince ?? now) : null,
     firstSince: isFirst ? (firstSince ?? now) : null,
     unrecorded: state.unrecorded.filter(

@@ -1,5 +1,6 @@
 import type { Channel } from '../ledger/notifications/notify-types.ts';
 import { isAboutHost, type Alarm } from './alarm.ts';
+import { EXPECTED_MS } from '../problems/alarm-rules.ts';
 
 /** How long a recovery must last. Each further outage quadruples it, so a flapping subject stays reported as down. */
 export const BACK_MS = 30_000;
@@ -16,6 +17,7 @@ const AWAY_MS_MIN = 10_000;
 const GATHER_MS = 12_000;
 /** A host that keeps coming and going delays other alarms by no more than this. */
 const DELAY_MS_MAX = 5 * 60_000;
+const OUTAGES: ReadonlySet<string> = new Set(['app.down', 'database.down']);
 
 export type Watched = {
   readonly alarm: Alarm;
@@ -39,12 +41,16 @@ export type Watched = {
 
 export type Watch = ReadonlyMap<string, Watched>;
 
-/** Tracks how long each subject has been in its state. */
+/**
+ * Tracks how long each subject has been in its state.
+ * @param settles whether new alarms wait after a host's return
+ */
 export function nextWatch(
   watch: Watch,
   alarms: readonly Alarm[],
   channels: readonly Channel[],
   now: number,
+  settles: boolean = true,
 ): Watch {
   const recorded = ({ subject }: Alarm): number =>
     Math.max(
@@ -58,9 +64,26 @@ export function nextWatch(
   return new Map(
     [...alarms, ...goneAlarms(alarms, channels)].map((alarm) => [
       alarm.subject,
-      follow(watch.get(alarm.subject), alarm, recorded(alarm), calmMs, now),
+      follow(
+        watch.get(alarm.subject),
+        uncoverIfLate(alarm, watch),
+        recorded(alarm),
+        settles ? calmMs : Infinity,
+        now,
+      ),
     ]),
   );
+}
+
+/** A host's message cannot stand for an outage that began later, or whose announced takeover was called off. */
+function uncoverIfLate(alarm: Alarm, watch: Watch): Alarm {
+  if (alarm.state !== 'bad' || alarm.coveredBy === undefined || !OUTAGES.has(alarm.notice.event))
+    return alarm;
+  const [before, cause] = [watch.get(alarm.subject), watch.get(alarm.coveredBy)];
+  const isCauseTold = cause?.alarm.state === 'bad' && cause.isSteady;
+  if (!isCauseTold || before?.alarm.coveredBy !== undefined) return alarm;
+  const { coveredBy: _cause, ...own } = alarm;
+  return { ...own, holdMs: EXPECTED_MS };
 }
 
 function goneAlarms(alarms: readonly Alarm[], channels: readonly Channel[]): readonly Alarm[] {

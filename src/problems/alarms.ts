@@ -128,7 +128,8 @@ function coverBy(causes: readonly Raised[]): (raised: Raised, alarm: Alarm) => A
   return ({ rule, found }, alarm) => {
     const effect = effects.get(`${rule.event} ${found.about}`);
     if (effect === undefined) return alarm;
-    if (effect.shouldEnd === true && alarm.state === 'bad') return { ...alarm, holdMs: EXPECTED_MS };
+    if (effect.shouldEnd === true && alarm.state === 'bad')
+      return { ...alarm, holdMs: EXPECTED_MS, separateHoldMs: alarm.holdMs };
     return { ...alarm, coveredBy: effect.subject };
   };
 }

@@ -324,3 +324,10 @@ test('tells of a reboot of all hosts once, if the PC boots last', () => {
   outage(stage, pc, 2 * MINUTE, 4 * MINUTE);
   expect(phone.events).toEqual(['host.down', 'host.up']);
 });
+
+test("an older cluster's webhook hears of an app that waits for its takeover", () => {
+  const { stage, phone, pc } = house();
+  phone.separate.add('phone');
+  outage(stage, pc, 2 * MINUTE, 1.5 * MINUTE);
+  expect(phone.events.toSorted()).toEqual(['app.down', 'app.up', 'host.down', 'host.up']);
+});

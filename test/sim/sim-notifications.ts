@@ -21,6 +21,7 @@ export class SimNotifications {
   readonly received: (Message & { readonly subjects: readonly string[]; readonly run: string })[] = [];
   /** Hosts that cannot reach the receiver. */
   readonly offline = new Set<SimPeer>();
+  readonly separate = new Set<string>();
   attempts = 0;
   readonly #stage: Stage;
   readonly #states = new Map<string, NotifierState>();
@@ -53,7 +54,7 @@ export class SimNotifications {
     const { view } = peer.state.fold;
     const statuses = peerStatusesIn(peer.state);
     const alarms = alarmsIn(sightOf(view, statuses, { self: peer.peer, now: peer.now().wall }), null);
-    const sight = { self: peer.peer, statuses, channels: view.channels, alarms };
+    const sight = { self: peer.peer, statuses, channels: view.channels, alarms, separate: this.separate };
     this.#step(peer, (state) => stepNotifier(state, sight, peer.now().mono));
   }
 

@@ -16,6 +16,7 @@ export const SAFEGUARDS = [
   'strict-joins',
   'hide-server-logs',
   'strict-root',
+  'merge-events',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 
