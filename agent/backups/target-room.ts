@@ -10,7 +10,7 @@ import type { BackupParts } from './parts.ts';
 import { SiteClient } from './sites/site-client.ts';
 import { FULL_HINT } from '../../src/sites/backups/quota.ts';
 import { fitsNextBackup } from '../../src/protection/room.ts';
-import { reserveMiB } from '../../src/limits/disk-reserve.ts';
+import { enforcesReserve, reserveMiB } from '../../src/limits/disk-reserve.ts';
 
 const MIB = 1024 ** 2;
 /** A first archive is assumed to shrink this well, so that a guess rarely refuses one that fits. */
@@ -69,7 +69,8 @@ export async function mustLeaveRoom(
 ): Promise<number> {
   const { localPeer, volumes } = parts;
   const { target, isInherited } = schedule;
-  if (isManual && (isInherited !== true || target.type !== 'peer')) return 0;
+  const mayUseReserve = isManual || !enforcesReserve(localPeer.view());
+  if (mayUseReserve && (isInherited !== true || target.type !== 'peer')) return 0;
   const keeper = await hostSharingDisk(parts, target);
   const host = localPeer.peers().find(({ peer }) => peer === keeper)?.facts;
   if (host?.disk === undefined) return 0;
@@ -78,7 +79,7 @@ export async function mustLeaveRoom(
   const status =
     owned && (await volumes.status({ app: owned.app.id, volume: owned.volume.id }).catch(() => null));
   if (fitsNextBackup(localPeer.view(), schedule, host.disk, status?.bytes ?? null))
-    return isManual ? 0 : Math.max(0, mib - (target.type === 'peer' ? FLOOR_MIB : 0)) * MIB;
+    return mayUseReserve ? 0 : Math.max(0, mib - (target.type === 'peer' ? FLOOR_MIB : 0)) * MIB;
   throw new PlatformError(
     'disk_full',
     `This backup would leave "${host.name}" less than ${mib} MiB of free space`,

@@ -15,7 +15,7 @@ const SLACK_BYTES = MIB;
 const RETRY = { msPerMiB: 5_000, msMax: 3_600_000, freedBytes: 16 * MIB } as const;
 
 export class ReserveGuard {
-  /** False during a move, and for a writer before format 17, which does not announce its moves. */
+  /** The writer decides. One before format 17 never turns it on. */
   isOn = false;
   readonly #dir: string;
   #grownBytes = 0;

@@ -23,8 +23,7 @@ type Request = PromiseWithResolvers<void> & { readonly isStopped: boolean };
 /** Sends one feed's rounds: at the pace that the engine suggests, and at once on request. */
 export class FeedLoop {
   readonly plan: FeedPlan;
-  /** A move shares this feed. */
-  isMoving = false;
+  mayUseReserve = false;
   readonly #log: Logger;
   readonly #measure: () => Promise<number>;
   readonly #changes = new Changes();
@@ -120,7 +119,7 @@ export class FeedLoop {
     try {
       const result = await feed.round({
         isStopped: requests.some(({ isStopped }) => isStopped),
-        mayUseReserve: this.isMoving,
+        mayUseReserve: this.mayUseReserve,
         signal,
         ...(requests.length === 0 && { unlessIdle: () => Promise.resolve() }),
         onProgress: (bytes) => (this.#sentBytes = bytes),

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import type { VolumeId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { MirrorEngine, MoveFeed } from '../../src/interfaces/mirrors.ts';
-import { overlap, planFeeds, type FeedPlan } from '../../src/mirrors/plan-feeds.ts';
+import { mayFeedUseReserve, overlap, planFeeds, type FeedPlan } from '../../src/mirrors/plan-feeds.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { FeedLoop } from './feed-loop.ts';
 import { folderBytes } from '../lib/files/folder-size.ts';
@@ -45,7 +45,8 @@ export class Feeds {
       this.#wanted.delete(loop);
       loop.end();
     }
-    for (const plan of plans) this.#loopOf(plan).isMoving = this.#moves.has(plan);
+    for (const plan of plans)
+      this.#loopOf(plan).mayUseReserve = this.#moves.has(plan) || mayFeedUseReserve(localPeer.view(), plan);
   }
 
   /** The feed to the mirror with this name. */

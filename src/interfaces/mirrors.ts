@@ -24,7 +24,7 @@ export interface MirrorFeed extends AsyncDisposable {
   round(options: {
     /** No dyno runs, so the round needs no freeze and must hurry. */
     readonly isStopped?: boolean;
-    /** For a move. A user may ask for one into the holder's reserve, and Kith checks the room before its own. */
+    /** See `mayCopyUseReserve`. Any move may too, because Kith checks the room before its own. */
     readonly mayUseReserve?: boolean;
     readonly signal: AbortSignal;
     readonly onProgress?: (sentBytes: number) => void;

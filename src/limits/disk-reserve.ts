@@ -1,6 +1,9 @@
 /* The part of a disk that no copy, handover or backup may take. It is left to the host's own apps and deploys. */
 import type { DiskFact, PeerFacts } from '../facts.ts';
 import { volumeRoomMiB } from './disk-need.ts';
+import type { View } from '../ledger/view.ts';
+import type { PeerId } from '../ids.ts';
+import type { Volume } from '../ledger/volumes/volume-types.ts';
 
 const MIB = 1024 ** 2;
 const RESERVE_MIB = { min: 1024, max: 5 * 1024 };
@@ -32,6 +35,22 @@ export function keepsReserve(disk: DiskFact | undefined, bytes: number = 0): boo
   return disk === undefined || copyRoomMiB(disk) >= bytes / MIB;
 }
 
+/** In an older cluster, copies and backups may already be inside the reserve, and an upgrade must not stop them. */
+export function enforcesReserve({ safeguards }: Pick<View, 'safeguards'>): boolean {
+  return safeguards.has('keep-reserve');
+}
+
+/** Whether the volume's mirror or follower may take this host's reserve. A user allows that by naming the host. */
+export function mayCopyUseReserve(
+  view: Pick<View, 'safeguards'>,
+  { mirror, replication }: Volume,
+  peer: PeerId,
+): boolean {
+  // The policy also names a host, until the copy has begun there.
+  const wishes = [replication, mirror?.inherits === 'all' ? undefined : mirror];
+  return !enforcesReserve(view) || wishes.some((wish) => wish?.isOn === true && wish.peer === peer);
+}
+
 /** Whether new data should start on this disk, given those of all hosts that could take it. True if none has room. */
 export function hasRoomToGrow(disk: DiskFact | undefined, all: readonly (DiskFact | undefined)[]): boolean {
   const mostMiB = Math.max(...all.map((each) => (each === undefined ? 0 : copyRoomMiB(each))));
@@ -43,6 +62,6 @@ export function hasRoomToGrow(disk: DiskFact | undefined, all: readonly (DiskFac
 export function reserveWarnings(host: PeerFacts | null): readonly string[] {
   if (host === null || keepsReserve(host.disk)) return [];
   return [
-    `The disk of "${host.name}" has only its reserve left, so copies and scheduled backups to it stop. Free some space there`,
+    `The disk of "${host.name}" has only its reserve left, so copies and scheduled backups to it may stop. Free some space there`,
   ];
 }

@@ -5,6 +5,7 @@ import type { App } from '../ledger/apps/app-types.ts';
 import type { View } from '../ledger/view.ts';
 import { mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
+import { mayCopyUseReserve } from '../limits/disk-reserve.ts';
 
 /** The shortest wait between two rounds. */
 export const REST_MS = 3_000;
@@ -37,4 +38,10 @@ export function planFeeds(view: View, self: PeerId): readonly FeedPlan[] {
 /** A peer takes only one feed per volume. */
 export function overlap(a: FeedPlan, b: FeedPlan): boolean {
   return a.to === b.to && a.parts.some(({ volume }) => b.parts.some((part) => part.volume === volume));
+}
+
+export function mayFeedUseReserve(view: View, { to, parts }: FeedPlan): boolean {
+  return mirroredIn(view.apps).some(
+    ({ volume }) => parts.some((part) => part.volume === volume.id) && mayCopyUseReserve(view, volume, to),
+  );
 }

@@ -21,7 +21,7 @@ import { areNear } from '../nearness/places.ts';
 import { placesIn } from './places-in.ts';
 import { travelMs } from '../membership/timing.ts';
 import { homeWorldOf } from './mirror-moves.ts';
-import { keepsReserve } from '../limits/disk-reserve.ts';
+import { keepsReserve, mayCopyUseReserve } from '../limits/disk-reserve.ts';
 
 const TIGHT_MIB = 128;
 
@@ -51,6 +51,7 @@ export function rolesWorldOf(
     published: roles ?? firstRoles(place),
     isStopped: hold !== null || mount === null || quantityOf(app, mount.type) === 0,
     wantsFollower: replication?.isOn === true && whyUnfit(view, app, volume) === null,
+    mayUseReserve: mayCopyUseReserve(view, volume, state.self),
     preferred: replication?.peer == null ? null : { peer: replication.peer, wish: replication.by },
     hosts: () => followerHosts(view, peerStatusesIn(state), app, volume),
     witnesses: () => witnessHosts(peerStatusesIn(state), placesIn(state), state.self),

@@ -49,11 +49,12 @@ export function followerOrder({ state, world }: Turn, seat: Seat): Order {
   // A follower that works keeps its order, because a new one would delay the switch.
   const { problem, order } = state.server;
   const isHindered = problem !== undefined || (order?.tag === 'follow' && order.mayUseReserve === true);
+  const mayUseReserve = world.mayUseReserve || (theirs?.isSwitching === true && isHindered);
   return {
     tag: 'follow',
     name: followerName(seat, epoch),
     mayRebuild: !isInSync,
     ...(isLossless && { isLossless }),
-    ...(theirs?.isSwitching === true && isHindered && { mayUseReserve: true }),
+    ...(mayUseReserve && { mayUseReserve }),
   };
 }

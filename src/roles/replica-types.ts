@@ -29,7 +29,7 @@ export type Order =
       readonly mayRebuild: boolean;
       /** The primary has every write that this copy acknowledged, so a rewind need keep nothing. */
       readonly isLossless?: true;
-      /** A requested switch waits for this copy, so it may take its disk's reserve. */
+      /** It may take its disk's reserve, for example because a requested switch waits for it. */
       readonly mayUseReserve?: true;
     };
 

@@ -23,6 +23,8 @@ export type RolesWorld = VoterWorld &
     /** The volume is held, or its type is scaled to 0. */
     readonly isStopped: boolean;
     readonly wantsFollower: boolean;
+    /** Whether a follower on this host may take its disk's reserve. */
+    readonly mayUseReserve: boolean;
     /** The host that a user named, and the op of that wish. */
     readonly preferred: { readonly peer: PeerId; readonly wish: string } | null;
     /** How much later an answer from a distant peer may come. */

@@ -9,15 +9,22 @@ import { copyRoomMiB, reserveMiB } from '../../src/limits/disk-reserve.ts';
 import { backupReader, drainTarget, hasRoomFor, mirrorHosts } from '../../src/mirrors/mirror-hosts.ts';
 import type { MirrorFact } from '../../src/reports/mirror.ts';
 import { Scene } from './scene.ts';
+import { mayFeedUseReserve, planFeeds } from '../../src/mirrors/plan-feeds.ts';
+import { roomAtSite } from '../../src/sites/backups/quota.ts';
 
 const KIND = { provider: 'kith-redis', engine: 'redis' } as const;
 const GIB = 1024 ** 3;
 /** Its reserve is 2,000 MiB. */
 const disk = (freeMiB: number) => ({ freeMiB, totalMiB: 20_000 });
 
+function setSafeguard({ ledger }: Scene, isOn: boolean): void {
+  ledger.run({ type: 'safeguard.set', changes: { 'keep-reserve': isOn } });
+}
+
 /** Host 1 has a current copy. */
 function copied() {
   const scene = new Scene(3).settle();
+  setSafeguard(scene, true);
   const report = (host: number, freeMiB: number, fact?: Partial<MirrorFact>) => {
     const mirrors = fact ? { [scene.volume().id]: { copy: 'b'.repeat(16), ...fact } } : {};
     scene.facts[host] = { disk: disk(freeMiB), mirrors };
@@ -104,7 +111,7 @@ test("PostgreSQL's follower keeps the same reserve, if its order says so", () =>
   expect(kept(20_000, 'no')).toBe(256);
 });
 
-test("a user's schedule takes the reserve only when it is run by hand", async () => {
+test("a user's schedule takes the reserve only when it is run by hand, or in an older cluster", async () => {
   const { scene, report } = copied();
   const { isInherited: _, ...own } = scene.schedules[0]!;
   const schedule: BackupSchedule = { ...own, target: { type: 'peer', peer: scene.id(2) } };
@@ -117,4 +124,27 @@ test("a user's schedule takes the reserve only when it is run by hand", async ()
   expect(await mustLeaveRoom(parts, schedule, true)).toBe(0);
   report(2, 4_000);
   expect(await mustLeaveRoom(parts, schedule, false)).toBe((2_000 - 512) * 1024 ** 2);
+  report(2, 1_000);
+  setSafeguard(scene, false);
+  expect(await mustLeaveRoom(parts, schedule, false)).toBe(0);
+});
+
+test('a copy takes the reserve only on a host that a user named, or in an older cluster', () => {
+  const { scene } = copied();
+  const mayUse = () =>
+    planFeeds(scene.ledger.view, scene.id(0)).map((plan) => mayFeedUseReserve(scene.ledger.view, plan));
+  expect(mayUse()).toEqual([false]);
+  scene.replicate({ peer: scene.id(1) });
+  expect(mayUse()).toEqual([true]);
+  scene.replicate({ peer: scene.id(2) });
+  expect(mayUse()).toEqual([false]);
+  setSafeguard(scene, false);
+  expect(mayUse()).toEqual([true]);
+});
+
+test('a backup site takes the reserve only for upkeep', () => {
+  const room = (freeGiB: number) =>
+    roomAtSite(0, null, { totalBytes: 20 * GIB, freeBytes: freeGiB * GIB }, true);
+  expect(room(3).roomBytes).toBe(GIB);
+  expect(room(1)).toMatchObject({ roomBytes: 0, upkeepBytes: GIB / 2 });
 });

@@ -50,6 +50,7 @@ function worldOf(self: PeerId, published: Roles): RolesWorld {
     canPersist: true,
     isStopped: false,
     wantsFollower: true,
+    mayUseReserve: false,
     preferred: null,
     newCopy: () => 'new',
     hosts: () => [],
@@ -208,13 +209,17 @@ describe('a follower', () => {
     expect(followerName(AT_B, 2)).not.toBe(followerName(AT_B, 1));
   });
 
-  test("takes its disk's reserve only while a requested switch waits for it", () => {
+  test("takes its disk's reserve only if that is allowed, or a requested switch waits for it", () => {
     const mayUse = (seen: NonNullable<Change['world']>) => {
       const turn = turnOf(B, ALONE, { world: seen });
       turn.state.server = { ...turn.state.server, problem: 'No room' };
       return 'mayUseReserve' in followerOrder(turn, { ...AT_B, slot: 2 });
     };
-    expect([reporting({}), reporting({ isSwitching: true })].map(mayUse)).toEqual([false, true]);
+    expect([reporting({}), reporting({ isSwitching: true }), { mayUseReserve: true }].map(mayUse)).toEqual([
+      false,
+      true,
+      true,
+    ]);
   });
 
   test('is rebuilt only out of sync, and keeps its data unless the primary surely has all of it', () => {

@@ -5,7 +5,7 @@ import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import { makeFolderDurably } from '../../../outside/replace.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import type { HistoryStore } from '../../../src/ledger/history/history-types.ts';
-import { reserveOf } from '../../lib/files/keep-room.ts';
+import { freeBytesOf, reserveOf } from '../../lib/files/keep-room.ts';
 import { joined, peek } from '../../../src/collections/peek.ts';
 import { sealStream, unsealStream } from '../age.ts';
 import { storageOf } from '../backup-files.ts';
@@ -14,6 +14,8 @@ import type { Chunks } from '../parts.ts';
 import type { BackupStorage } from '../storage.ts';
 import { LARGE_CHUNKS } from '../../lib/archives/zstd-files.ts';
 import { HISTORY_KEY, type HistoryParts } from './history-parts.ts';
+import { FLOOR_MIB } from '../../../src/limits/disk-need.ts';
+import { enforcesReserve } from '../../../src/limits/disk-reserve.ts';
 
 /** The key is random, so stretching it would add nothing. */
 const WORK_FACTOR = 1;
@@ -25,10 +27,12 @@ export class StoreFiles {
   readonly #store: HistoryStore;
   readonly #key: string | null;
   readonly #folder: string;
+  readonly #localPeer: HistoryParts['localPeer'];
 
   constructor(parts: Omit<HistoryParts, 'engine'>, store: HistoryStore) {
     const { id, key, target } = store;
     this.#store = store;
+    this.#localPeer = parts.localPeer;
     this.#folder = target.type === 'directory' ? target.path : join(parts.folder, id);
     this.#storage = storageOf(parts, target) ?? new DirectoryStorage(this.#folder);
     this.#key = key === null ? null : parts.localPeer.open('cluster', HISTORY_KEY, key);
@@ -41,7 +45,7 @@ export class StoreFiles {
   }
 
   async mustFit(neededMiB: number): Promise<void> {
-    if (this.#store.target.type !== 's3') await mustHaveRoom(this.#folder, neededMiB).catch(unavailable);
+    if (this.#store.target.type !== 's3') await this.#mustHaveRoom(neededMiB).catch(unavailable);
   }
 
   /**
@@ -51,14 +55,15 @@ export class StoreFiles {
    */
   async write(name: string, chunks: Chunks, isVital: boolean = false): Promise<number> {
     const key = this.#key;
-    const folder = isVital || this.#store.target.type === 's3' ? null : this.#folder;
+    const mustHaveRoom =
+      isVital || this.#store.target.type === 's3' ? null : (): Promise<void> => this.#mustHaveRoom(0);
     let [bytes, checkAt] = [0, 0];
     async function* stored(): Chunks {
       const zstd = createZstdCompress({ params: { [constants.ZSTD_c_checksumFlag]: 1 } });
       await using packed = through(chunks, zstd);
       for await (const chunk of key === null ? packed : sealStream(packed, key, WORK_FACTOR)) {
-        if (folder !== null && bytes >= checkAt) {
-          await mustHaveRoom(folder);
+        if (mustHaveRoom !== null && bytes >= checkAt) {
+          await mustHaveRoom();
           checkAt = bytes + CHECK_BYTES;
         }
         bytes += chunk.length;
@@ -100,6 +105,14 @@ export class StoreFiles {
     if (this.#store.target.type === 'peer') await rm(this.#folder, { recursive: true, force: true });
   }
 
+  async #mustHaveRoom(neededMiB: number): Promise<void> {
+    const folder = this.#folder;
+    const mib =
+      neededMiB + (enforcesReserve(this.#localPeer.view()) ? (await reserveOf(folder)).mib : FLOOR_MIB);
+    if ((await freeBytesOf(folder)) < mib * 1024 ** 2)
+      throw new PlatformError('disk_full', `The disk of "${folder}" has less than ${mib} MiB free`);
+  }
+
   #nameOf(name: string): string {
     return `kith-history-${this.#store.id}-${name}.zst${this.#key === null ? '' : '.age'}`;
   }
@@ -108,12 +121,6 @@ export class StoreFiles {
 /** The reader of the result sees any error. */
 function through(chunks: Chunks, transform: Transform): Transform {
   return pipeline(Readable.from(chunks, { objectMode: false }), transform, () => undefined);
-}
-
-async function mustHaveRoom(folder: string, neededMiB: number = 0): Promise<void> {
-  const { mib, roomBytes } = await reserveOf(folder);
-  if (roomBytes >= neededMiB * 1024 ** 2) return;
-  throw new PlatformError('disk_full', `The disk of "${folder}" has less than ${neededMiB + mib} MiB free`);
 }
 
 function unavailable(cause: unknown): never {

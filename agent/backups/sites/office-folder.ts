@@ -39,6 +39,7 @@ export type FolderSettings = {
   /** A file on the agent's own disk. Once it exists, a missing folder means that a disk is not mounted. */
   readonly record: string;
   readonly quotaBytes: number | null;
+  readonly keepsReserve?: () => boolean;
 };
 
 type Count = { usedBytes: number; deletedBytes: number };
@@ -284,7 +285,12 @@ export class OfficeFolder {
     const { blocks, bavail, bsize } =
       (await statfs(this.#path).catch(nullIfAbsent)) ?? (await statfs(dirname(this.#path)));
     const disk = { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
-    return roomAtSite((await this.#counted()).usedBytes, this.#settings.quotaBytes, disk);
+    return roomAtSite(
+      (await this.#counted()).usedBytes,
+      this.#settings.quotaBytes,
+      disk,
+      this.#settings.keepsReserve?.(),
+    );
   }
 
   async #counted(): Promise<Count> {

@@ -10,6 +10,7 @@ import { type PeerService, anyReply } from '../../lib/peer-service/service.ts';
 import type { BackupParts } from '../parts.ts';
 import { answerExchange, exchange, type FileRequest, fileRequest } from './file-service.ts';
 import { OfficeFolder } from './office-folder.ts';
+import { enforcesReserve } from '../../../src/limits/disk-reserve.ts';
 
 const ANSWER_MS = 20_000;
 
@@ -55,13 +56,14 @@ export class OfficeFolders {
   }
 
   here(name: string): OfficeFolder {
-    const { dir, config } = this.#parts;
+    const { dir, config, localPeer } = this.#parts;
     const folder =
       this.#folders.get(name) ??
       new OfficeFolder({
         path: join(config.backupDir ?? dir.path, `backups-${name}`),
         record: join(dir.path, 'backup-folders', name),
         quotaBytes: config.backupQuotaMiB === null ? null : config.backupQuotaMiB * 1024 ** 2,
+        keepsReserve: () => config.backupDir === null && enforcesReserve(localPeer.view()),
       });
     this.#folders.set(name, folder);
     return folder;

@@ -17,6 +17,7 @@ export const SAFEGUARDS = [
   'hide-server-logs',
   'strict-root',
   'merge-events',
+  'keep-reserve',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 
