@@ -29,8 +29,10 @@ const FORGIVE_MS = 2 * RETURN_WAIT.maxMs;
 
 type HomeCommand = CommandOf<'volume.home'>;
 
-/** Since when each home has been fit, in mono ms. The count begins anew when `under` changes. */
-export type HomeWatch = ReadonlyMap<VolumeId, { readonly under: string; readonly since: number }>;
+/** Since when a home has been fit, in mono ms, and whether it has had the second copy. Both begin anew when `under` changes. */
+type FitHome = { readonly under: string; readonly since: number; readonly hadCopy: boolean };
+
+export type HomeWatch = ReadonlyMap<VolumeId, FitHome>;
 
 export type Returns = {
   readonly watch: HomeWatch;
@@ -52,7 +54,7 @@ export function planReturns(
   now: { readonly mono: number; readonly wall: number },
 ): Returns {
   const { view, peers } = sight;
-  const watch = new Map<VolumeId, { under: string; since: number }>();
+  const watch = new Map<VolumeId, FitHome>();
   const records: HomeCommand[] = [];
   const moves: Returns['moves'][number][] = [];
   for (const owned of copiedIn(view.apps)) {
@@ -69,7 +71,12 @@ export function planReturns(
     ].join();
     const known = before.get(volume.id);
     const since = known?.under === under ? known.since : now.mono;
-    watch.set(volume.id, { under, since });
+    const holder = (volume.roles?.follower ?? mirrorOf(volume))?.peer;
+    const hadCopy = holder === to || (known?.under === under && known.hadCopy);
+    watch.set(volume.id, { under, since, hadCopy });
+    // A follower that fails at home is replaced. Each further try gives up a sound follower, so they must become rare.
+    if (hadCopy && holder !== undefined && holder !== to && record === null)
+      records.push(failureRecord(owned, to, now.wall));
     if (now.mono - since >= returnWaitMs(view, owned) && mayReturn(sight, owned, self, to))
       moves.push({ ...owned, to });
   }
