@@ -64,7 +64,7 @@ test('WAL is synced, and then its catalogue, before the server may delete it', a
   const parts = {
     folder: disk.dir,
     closing: signal,
-    localPeer: { view: () => ({ apps: new Map() }) },
+    localPeer: { view: () => ({ apps: new Map(), safeguards: new Set() }) },
     engine: { connect },
   } as never;
   const files = new StoreFiles(parts, { id: 'a', key: null, target: { type: 'peer' } } as never);

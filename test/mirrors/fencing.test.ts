@@ -32,8 +32,9 @@ test.each([
     fold: { view: { ...ledger.view, members } },
     membership: { members: new Map([[A, { verdict: 'down', verdictAt: 0 }]]) },
   };
-  using _router = vi.spyOn(RouterWatch.prototype, 'ask').mockResolvedValue(isOn);
-  using _clock = vi.spyOn(performance, 'now').mockReturnValue(silentMs);
+  using spies = new DisposableStack();
+  spies.use(vi.spyOn(RouterWatch.prototype, 'ask').mockResolvedValue(isOn));
+  spies.use(vi.spyOn(performance, 'now').mockReturnValue(silentMs));
   const keepers = new MirrorKeepers(
     { ...parts, state: () => state, uptime: () => 0 } as never,
     {} as never,

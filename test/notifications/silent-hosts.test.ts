@@ -5,6 +5,8 @@ import { bad, good, type Alarm } from '../../src/notifications/alarm.ts';
 import { NEW_NOTIFIER, settleSend, stepNotifier } from '../../src/notifications/step-notifier.ts';
 import { DOWN_MS, EXPECTED_MS, URGENT_MS } from '../../src/problems/alarm-rules.ts';
 import { A, twoMeshes } from '../volumes/volume-stage.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
+import { peerFacts } from '../placement/builders.ts';
 
 const notice = (event: string) => ({ event, title: event, text: '' });
 const HOSTS = ['host/1', 'host/2'].map((id) => ({
@@ -19,7 +21,7 @@ function notifier() {
   const channels = new Map(
     ['phone', 'program'].map((id) => [id, { id, url: Uint8Array.of(1), past: [], told: new Map() }]),
   );
-  const statuses: PeerStatus[] = [{ peer: A, verdict: 'alive', facts: null }];
+  const statuses: PeerStatus[] = [{ peer: A, verdict: 'alive', facts: peerFacts(A, { format: FORMAT }) }];
   const sight = { self: A, statuses, channels, separate: new Set(['program']) };
   let [state, now] = [NEW_NOTIFIER, 0];
   return (seconds: number, ...alarms: Alarm[]) => {
