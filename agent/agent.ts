@@ -16,7 +16,7 @@ import { startLoop } from './boot/start-loop.ts';
 import { openUserServices } from './boot/user-services.ts';
 import type { AgentConfig } from './config/config.ts';
 import { endSpawned } from './lib/processes/side-process.ts';
-import { handOver, sayFarewell } from './peer/hand-over.ts';
+import { handOver, untilExcused } from './peer/hand-over.ts';
 import { isRemoved } from '../src/peer/membership-part.ts';
 import { isSiteInvite, parseSiteInvite } from '../src/sites/link/invite-token.ts';
 import { carryLinks } from './boot/carry-links.ts';
@@ -104,8 +104,8 @@ export async function openAgent(
     rejoin,
     async close(how) {
       agent.releaseRunner.close();
-      await sayFarewell(agent.localPeer, agent.loop, how === 'leave' ? 'shutdown' : 'restart');
-      if (how === 'leave') await leave(agent);
+      agent.loop.dispatch({ tag: 'closing', why: how === 'leave' ? 'shutdown' : 'restart' });
+      await (how === 'leave' ? leave(agent) : untilExcused(agent.localPeer, agent.loop));
       if (how === 'switch') await agent.floating.handOver();
       closing.abort();
       await opened.disposeAsync();
@@ -150,6 +150,7 @@ async function leave(agent: AgentContext & HostServices & DynoServices): Promise
   await agent.localNames.leave();
   await oneOffs.shutdown();
   await agent.floating.handOver();
+  await untilExcused(localPeer, loop);
   loop.dispatch({ tag: 'leave' });
   // The goodbye reaches the other peers while the router finishes its requests.
   await router.shutdown(ROUTER_SHUTDOWN_MS);

@@ -8,17 +8,13 @@ import { isCountedOn } from '../../src/peer/leases/farewell.ts';
 const HAND_OVER_MS = 60_000;
 /** The 30 s between SIGTERM and SIGKILL, plus a margin. */
 const STOP_DYNOS_MS = 40_000;
-/** A vote takes two round trips and three writes. An upgrade allows 15 s for the whole close. */
-const FAREWELL_MS = 8_000;
+/** A vote takes two round trips and three writes, on hosts that may be slow. An upgrade allows 15 s for the whole close. */
+const FAREWELL_MS = { shutdown: 30_000, restart: 8_000 };
 
-/** Says that this agent will exit, and waits until the writers of volumes and databases can do without its vote. */
-export async function sayFarewell(
-  localPeer: AgentPeer,
-  loop: PeerLoop,
-  why: 'shutdown' | 'restart',
-): Promise<void> {
-  loop.dispatch({ tag: 'closing', why });
-  await localPeer.when(() => !isCountedOn(loop.state), { withinMs: FAREWELL_MS });
+/** Waits until the writers of volumes and databases can do without the vote of this closing agent. */
+export async function untilExcused(localPeer: AgentPeer, loop: PeerLoop): Promise<void> {
+  const withinMs = FAREWELL_MS[loop.state.closing ?? 'restart'];
+  await localPeer.when(() => !isCountedOn(loop.state), { withinMs });
 }
 
 /** Moves all dynos to other peers, starting each replacement first. Stops those that are not taken over in time. */

@@ -5,15 +5,25 @@ import { isPledged } from '../../ledger/volumes/roles.ts';
 import { volumesById } from '../../mirrors/held-mirrors.ts';
 import { votersOf } from '../../roles/ballot.ts';
 import { isOlderThan } from '../older-agents.ts';
-import { livePeersIn } from '../peer-statuses.ts';
+import { verdictOf } from '../../membership/membership.ts';
+import { peersOf } from '../../roles/voting.ts';
 import type { PeerState } from '../state.ts';
 import { latestRoles } from './volume-terms.ts';
 
 /** Whether a writer still counts on this closing peer's vote, and is able to give it up. */
 export function isCountedOn(state: PeerState): boolean {
   const { self, closing } = state;
-  const live = new Set(livePeersIn(state));
-  const listens = (peer: PeerId): boolean => live.has(peer) && !isOlderThan(state, peer, FORMAT_WITH_PLEDGES);
+  // A slow host misses probes, and needs this wait most.
+  const listens = (peer: PeerId): boolean =>
+    state.connected.has(peer) &&
+    ['alive', 'unreachable'].includes(verdictOf(state.membership, peer)) &&
+    !isOlderThan(state, peer, FORMAT_WITH_PLEDGES);
+  const bindsServer = (roles: Roles): boolean =>
+    closing === 'shutdown' &&
+    roles.isInSync &&
+    peersOf(roles).includes(self) &&
+    listens(roles.primary.peer) &&
+    state.facts.get(roles.primary.peer)?.closing !== 'shutdown';
   const binds = (roles: Roles | undefined): boolean => {
     if (roles === undefined || !isPledged(roles) || !votersOf(roles).includes(self)) return false;
     return roles.primary.peer === self ? votersOf(roles).some(listens) : listens(roles.primary.peer);
@@ -22,7 +32,7 @@ export function isCountedOn(state: PeerState): boolean {
     .values()
     .some((volume) => {
       if (volume === null) return false;
-      if (closing === 'shutdown' && volume.roles?.witness === self) return listens(volume.roles.primary.peer);
+      if (volume.roles !== undefined) return bindsServer(volume.roles);
       // A holder that has won must take the volume, or hand it back.
       if (volume.mirror?.roles?.primary.peer === self && listens(volume.place.peer)) return true;
       return binds(volume.mirror?.roles) || binds(latestRoles(state, volume));
