@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { describeTheft, theftNotes } from '../../src/api/hosts/describe-theft.ts';
-import { recoverHost } from '../../src/api/hosts/recover-host.ts';
+import { recoverHost, volumesToRecover } from '../../src/api/hosts/recover-host.ts';
 import { WHILE_COPYING } from '../data/limits.ts';
 import { api, ApiError } from '../lib/api.ts';
 import { replaceToken } from '../lib/session.ts';
@@ -43,11 +43,11 @@ export async function reportTheft(peer: string, force: boolean): Promise<void> {
   lastRemoval.set(removal);
   location.hash = '#/hosts';
   const { notes, failures } = await recoverHost(
-    reported.host,
+    volumesToRecover(reported.host),
     ({ app, name }) => api.post(`/kith/apps/${app}/volumes/${name}/recover`, {}, WHILE_COPYING),
     (error) => error instanceof ApiError,
   );
   lastRemoval.set({ ...removal, notes: [...removal.notes, ...notes] });
   if (failures.length > 0)
-    throw new InputError(failures.map(({ message }) => message).join('. '), failures[0]?.hint);
+    throw new InputError(failures.map(({ error }) => error.message).join('. '), failures[0]?.error.hint);
 }
