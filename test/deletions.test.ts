@@ -43,7 +43,7 @@ test('docs/deletions.md lists each file that deletes data', () => {
       'agent/backups/{copies/{read,unpack}-copy,restic/{restore-snapshot,workspace},temporary-blob}.ts',
       'agent/{git/{commit-reader,remote-repositories},volumes/{swap-record,volume-copying}}.ts',
       'agent/databases/{server-dyno.sh,postgres/foreign/*}',
-      'agent/mirror-engine/{mirror-engine,files/{index-database,source-files,spool}}.ts',
+      'agent/mirror-engine/{mirror-engine,seed-files,files/{index-database,source-files,spool}}.ts',
       'agent/mirror-engine/verification/{former-index,keep-unclear}.ts',
       'services/catalogue/qbittorrent.yaml',
       'services/{backups/{postgresql,redis,rollback},export/postgresql}',
@@ -68,7 +68,7 @@ const RAW_RENAMES = {
     'agent/mirror-engine/{holder,files/source-files,verification/former-index}.ts',
   ],
   'moves many entries, which share one sync': [
-    'agent/mirror-engine/{files/apply-batch,verification/keep-unclear}.ts',
+    'agent/mirror-engine/{files/apply-batch,seed-files,verification/keep-unclear}.ts',
     'agent/{runtimes/docker/images/image-volumes,volumes/swap-entries}.ts',
   ],
   'must note the move even if the sync after it fails': ['agent/lib/volume-files/disk.ts'],

@@ -8,13 +8,25 @@ import { tellCounts } from '../../agent/mirrors/feed-counts.ts';
 import { now } from '../../agent/peer/clock.ts';
 import { LeaseFiles } from '../../agent/peer/lease-files.ts';
 import type { DynoId } from '../../src/ids.ts';
-import { bidderOf } from '../../src/leases/volume-lease.ts';
+import { firstRoles } from '../../src/ledger/volumes/roles.ts';
+import { inSync, withFollower } from '../../src/roles/changes.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import { uptimeOf } from '../../src/step.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
 import { Bench } from '../peer/builders.ts';
 import { wantedSlot } from '../placement/builders.ts';
-import { A, AT_A, AT_B, REF, twoMeshes, VOLUME, volumeStage } from '../volumes/volume-stage.ts';
+import {
+  A,
+  AT_A,
+  AT_B,
+  AUTO,
+  C,
+  REF,
+  twoMeshes,
+  VOLUME,
+  volumeLedger,
+  volumeStage,
+} from '../volumes/volume-stage.ts';
 
 const FOLDER = `volumes/${VOLUME}.${AT_A.copy}`;
 
@@ -22,12 +34,12 @@ async function openServices() {
   const disk = new WatchedDisk({ 'store/': '', [`${FOLDER}/file`]: '' });
   const [{ ledger, parts }, opened, end] = [volumeStage(), new AsyncDisposableStack(), new AbortController()];
   onTestFinished(() => opened.disposeAsync());
-  const leases = new Map<string, { until: number | null }>();
+  const pledges = new Map<string, object>();
   const lives = new Map<string, object>();
   const [mesh, other] = twoMeshes();
   const world = { write: async () => {} };
   const loop = {
-    state: { self: A, fold: ledger, leases, dynos: lives },
+    state: { self: A, fold: ledger, pledges, dynos: lives },
     changes: new Changes(),
     perform: () => {},
     get drained() {
@@ -60,7 +72,7 @@ async function openServices() {
     await tasks.get('reconcile volumes')!();
     return existsSync(disk.at(FOLDER));
   };
-  return { ...services, disk, end, world, leases, lives, other, destroy };
+  return { ...services, disk, end, world, ledger, pledges, lives, other, destroy };
 }
 
 test("a destroyed volume's folder goes only after the ledger's sync", async () => {
@@ -84,13 +96,15 @@ test.for(['INCOMPLETE', 'PARTIAL'])('no folder or blob goes while the ledger is 
 });
 
 test('uploads count only a running lease of the same copy', async () => {
-  const { leases, volumeAccess } = await openServices();
-  const hasLease = (until: number | null, copy = AT_A.copy) => {
-    leases.set(bidderOf({ volume: VOLUME, copy: AT_A.copy }).dyno, { until });
+  const { ledger, pledges, volumeAccess } = await openServices();
+  ledger.run({ type: 'volume.mirror', ...REF, wish: AUTO });
+  const roles = { ...inSync(withFollower(firstRoles(AT_A), AT_B), C), waitMs: 30_000 };
+  const hasLease = (until: number, copy = AT_A.copy) => {
+    pledges.set(VOLUME, { base: 'created', roles, until });
     return volumeAccess.hasLease(VOLUME, copy);
   };
   expect(hasLease(Infinity)).toBe(true);
-  expect([hasLease(null), hasLease(uptimeOf(now()) - 1_000), hasLease(Infinity, AT_B.copy)]).toEqual([
+  expect([hasLease(-Infinity), hasLease(uptimeOf(now()) - 1_000), hasLease(Infinity, AT_B.copy)]).toEqual([
     false,
     false,
     false,
@@ -133,7 +147,11 @@ test.for([
   const start = vi.fn((_first: { state: PeerState }) => {
     throw new Error('Started');
   });
-  const { state } = new Bench(1);
+  const ledger = volumeLedger();
+  ledger.run({ type: 'volume.mirror', ...REF, wish: AUTO });
+  const roles = { ...inSync(withFollower(firstRoles(AT_A), AT_B), C), waitMs: 30_000 };
+  ledger.run({ type: 'volume.mirror-roles', ...REF, base: 'created', roles });
+  const { state } = new Bench(0, { ops: ledger.ops });
   const agent = {
     loop: { state, start },
     view: () => state.fold.view,

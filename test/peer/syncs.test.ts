@@ -37,7 +37,7 @@ const PROMISES = [
   { tag: 'duties' },
 ] as unknown as PeerEffect[];
 /** These wait only for the write of their own step. */
-const STARTS = [{ tag: 'dyno', effect: { tag: 'start' } }, { tag: 'oneOffLease' }] as unknown as PeerEffect[];
+const STARTS = [{ tag: 'dyno', effect: { tag: 'start' } }] as unknown as PeerEffect[];
 const tagsOf = (effects: readonly PeerEffect[]) => effects.map(({ tag }) => tag);
 
 /** The loop with its real store. */
@@ -82,6 +82,12 @@ test('a step syncs its writes before it performs any effect', async () => {
   const { after } = await openLoop(disk);
   const effects = [...PROMISES, ...STARTS, { tag: 'routes' } as const];
   expect(await after([PERSIST, ...effects])).toEqual(['sync store: ops fences forks', ...tagsOf(effects)]);
+});
+
+test('no sync holds up the news for a guard, whose end may have come nearer', async () => {
+  const { after } = await openLoop(new WatchedDisk());
+  const news = [{ tag: 'dyno', effect: { tag: 'guard' } }, { tag: 'oneOffLease' }] as unknown as PeerEffect[];
+  expect(await after([PERSIST, ...news])).toEqual([...tagsOf(news), 'sync store: ops fences forks']);
 });
 
 test('a promise also waits for the sync of an earlier step', async () => {

@@ -49,7 +49,7 @@ export class YearLab extends FilesLab {
   };
   /** The ids of the writes and kept copies that an audit has named. */
   readonly #reported = new Set<string>();
-  #forgivenEpoch = 1;
+  #forgivenEpoch: number | null = 1;
 
   static override async open(options: Pick<LabOptions, 'hosts' | 'seed' | 'hasDocker'>): Promise<YearLab> {
     return new YearLab(await Lab.open({ ...options, startsOff: true }), new Clients('app'));
