@@ -37,7 +37,7 @@ export function absenceText(given: Absence): Description {
     ...(isDown && {
       severity: 'error',
       detail,
-      hint: sentences('Start its agent', recover, retire),
+      hint: sentences('Start the host or its agent', recover, retire),
       remedy: { type: 'retire_host', peer },
     }),
     effects,
