@@ -22,6 +22,9 @@ import { peerNamed } from './backup-schedules.ts';
 import { presentOf } from './copies.ts';
 import { serversOf } from './followers.ts';
 
+/** Within this time, a host that has missed a probe answers again or counts as down. */
+const VERDICT_MS = 30_000;
+
 export const hostRecoveryRoutes = [
   route(backupEndpoints.previewHostRecovery, preview),
   route(backupEndpoints.recoverHost, recover),
@@ -38,6 +41,11 @@ function preview(request: ApiRequest): Reply<HostRecoveryPreviewResource> {
 }
 
 async function recover(request: ApiRequest): Promise<Reply<HostRecoveryResource>> {
+  const { localPeer, closing } = request.api;
+  const host = peerNamed(request, request.param('peer'));
+  const isKnown = (): boolean =>
+    localPeer.peers().find(({ peer }) => peer === host)?.verdict !== 'unreachable';
+  await localPeer.when(isKnown, { withinMs: VERDICT_MS, signal: closing });
   const { notes, failures } = await recoverHost(
     silentVolumes(request.view(), presentOf(request), silentHost(request)),
     (owned) => promote(request, owned),

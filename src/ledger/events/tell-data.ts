@@ -36,7 +36,7 @@ export const DATA_TELLERS = {
   'volume.mirror': ({ volume, wish }) =>
     wish.isOn && wish.inherits === 'all' && wish.peer === null
       ? change`Gave ${{ volume }} a live copy that takes over ${wish.failover === 'auto' ? 'by itself' : 'by command'}${BY_POLICY}`
-      : change`${turned(wish.isOn)} the live copy of ${{ volume }}${wish.isOn && wish.failover === 'auto' ? ', with automatic failover' : ''}`,
+      : change`${turned(wish.isOn)} the live copy of ${{ volume }}${wish.isOn ? `, with ${wish.failover === 'auto' ? 'automatic' : 'manual'} failover` : ''}`,
   'volume.silence': ({ volume, isSilenced }) =>
     change`${turned(!isSilenced)} the warning that ${{ volume }} has no copy`,
   'volume.home': ({ volume, home }) =>
@@ -54,7 +54,8 @@ export const DATA_TELLERS = {
     error === null ? null : failed`The check of the backups of ${{ schedule }} failed`,
   'backup.forget': null,
   'backup.proof': tellProof,
-  'protection.set': () => forViewers(change`Changed the policy that protects data`),
+  'protection.set': ({ policy: { hasFailover, pace = 'fast' } }) =>
+    forViewers(change`Changed the policy that protects data. Failover is ${hasFailover ? pace : 'off'}`),
   'history.set': () => change`Changed the settings of a rollback history`,
   'history.report': null,
 } satisfies Partial<Tellers>;
