@@ -50,9 +50,11 @@ export function startMonitoring(
     agent.tasks.run('watch for 5xx', () => agent.errorWatch.look(performance.now())),
   );
   const lostWrites = new LostWrites(agent.localPeer, agent.dir.path);
-  every(LOSS_LOOK_MS, agent.closing, () =>
-    agent.tasks.run('measure lost writes', () => lostWrites.look(agent.closing)),
-  );
+  every(LOSS_LOOK_MS, agent.closing, () => {
+    // Each folder is measured once, and the result must be stored.
+    if (agent.loop.state.own.disk?.trouble === undefined)
+      agent.tasks.run('measure lost writes', () => lostWrites.look(agent.closing));
+  });
   const sources = { ...agent, hostDomain: agent.config.domain };
   parts.use(
     new Notifier(

@@ -145,6 +145,7 @@ export class MirrorKeepers {
       fedPosition: (copy: string) => this.#guard.fedPosition(copy),
       heldPosition: () => this.#guard.heldPosition(volume, writer),
       isBehind: (source: string) => this.#guard.isBehind(source),
+      guardEnd: this.#parts.guardEnd,
       held: () => engine.held(),
       routerAnswers: (peer: PeerId) => this.#routers.answers(peer),
     };

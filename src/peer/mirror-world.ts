@@ -1,5 +1,5 @@
 import { witnessHosts } from '../databases/follower-hosts.ts';
-import type { PeerId } from '../ids.ts';
+import type { DynoId, PeerId } from '../ids.ts';
 import type { HeldMirror } from '../interfaces/mirrors.ts';
 import { failsOver, writerOf } from '../ledger/volumes/holders.ts';
 import { firstRoles, isNewer, isPledged } from '../ledger/volumes/roles.ts';
@@ -27,6 +27,8 @@ type Shell = Pick<
   'now' | 'canPersist' | 'newCopy' | 'fedAgeMs' | 'fedPosition' | 'heldPosition'
 > & {
   readonly uptime: number;
+  /** What the file of a dyno's guard says. */
+  readonly guardEnd: (dyno: DynoId) => number;
   readonly routerAnswers: (peer: PeerId) => boolean;
   readonly isBehind: (source: string) => boolean;
   readonly held: () => readonly HeldMirror[];
@@ -72,7 +74,9 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
       const { sentBytes, problem } = factsOf(place.peer)?.mirrors?.[id] ?? {};
       return sentBytes !== undefined && problem === undefined;
     },
-    areWritersLeased: () => areWritersLeased(state, { volume: id, copy: place.copy }, shell.uptime),
+    areWritersLeased: () =>
+      areWritersLeased(state, { volume: id, copy: place.copy }, shell.uptime) &&
+      !hasLostGuard(state, owned, shell),
     heldAgeMs: () => heldAgeMs(tiedVolumes(view, owned), shell.held()),
     isWriterBehind: () => tiedVolumes(view, owned).some(({ volume }) => shell.isBehind(volume.place.copy)),
     isHeldDamaged: () =>
@@ -106,6 +110,17 @@ export function pledgedMs(state: PeerState, owned: OwnedVolume, roles: Roles, up
   return Math.max(0, ...tied.map((each) => (isPledged(each.roles) ? each.until - uptime : 0)));
 }
 
+/** A container keeps a file that was deleted, so its guard would never see an end in the next one. */
+function hasLostGuard({ guards }: PeerState, { volume }: OwnedVolume, { guardEnd }: Shell): boolean {
+  const bidder = bidderOf({ volume: volume.id, copy: volume.place.copy });
+  return guards
+    .entries()
+    .some(
+      ([dyno, { leases, until }]) =>
+        until === Infinity && leases.includes(bidder.dyno) && guardEnd(dyno) !== until,
+    );
+}
+
 function heldAgeMs(tied: readonly OwnedVolume[], held: readonly HeldMirror[]): number | null {
   const instants = tied.flatMap(({ volume }) => {
     const instant = held.find((each) => each.volume === volume.id)?.instant;
@@ -118,12 +133,14 @@ function heldAgeMs(tied: readonly OwnedVolume[], held: readonly HeldMirror[]): n
 }
 
 function claimOf(
-  { self, membership, fold: { view } }: PeerState,
+  { self, membership, facts, fold: { view } }: PeerState,
   owned: OwnedVolume,
 ): ReturnType<MirrorWorld['claim']> {
   if (!failsOver(owned.volume) || whyNoFailover(view, owned) !== null) return 'barred';
   // A planned stop must lose nothing, even if the writer left before its last vote was through.
-  if (membership.members.get(writerOf(owned.volume))?.status === 'left') return 'barred';
+  const writer = writerOf(owned.volume);
+  const wasLeaving = facts.get(writer)?.closing === 'shutdown' && verdictOf(membership, writer) !== 'alive';
+  if (wasLeaving || membership.members.get(writer)?.status === 'left') return 'barred';
   const tied = tiedVolumes(view, owned);
   if (tied.some(({ volume }) => volume.mirror?.hasLeaseGap === true)) return 'barred';
   const open = tied.map(({ volume }) => volume.mirror?.roles).filter((roles) => roles?.primary.peer !== self);

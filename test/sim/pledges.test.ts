@@ -179,6 +179,26 @@ test('a holder that shuts down during the last round hands the volume back', () 
   expect(stage.serves(writer)).toBe(true);
 });
 
+test('no copy replaces a host that was cut off while it shut down', () => {
+  const { stage, writer } = house();
+  for (const voters of stage.fast().mirrors.voters) voters.full = writer;
+  writer.dispatch({ tag: 'closing', why: 'shutdown' });
+  stage.run(1_000);
+  writer.crash('power-off');
+  stage.run(60_000);
+  expect(stage.cast().writer.name).toBe(writer.name);
+});
+
+test('failover does not begin while a guard without an end has lost its file', () => {
+  const { stage, writer } = house();
+  stage.wish(writer, { failover: 'manual' });
+  stage.untilSafe();
+  using _ = vi.spyOn(writer.runtime.guards, 'endOf').mockReturnValue(0);
+  stage.wish(writer, {});
+  stage.run(20_000);
+  expect(stage.volumes()[0]?.mirror?.roles?.isInSync).toBe(false);
+});
+
 test('a full disk hands over only after its last round, however late that is', () => {
   const { stage, writer, holder } = house();
   stage.files.full.add(holder);

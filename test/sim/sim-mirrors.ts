@@ -74,6 +74,7 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
     return mirrorWorldOf(peer.state, this.at(peer) as OwnedVolume, {
       ...shell,
       uptime: peer.runtime.guards.uptime,
+      guardEnd: (dyno) => peer.runtime.guards.endOf(dyno),
       routerAnswers: (id) => {
         const { peers, network } = this.sim;
         const isCut = network.isCut(peer.peer, id) || network.isCut(id, peer.peer);
