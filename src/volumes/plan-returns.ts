@@ -129,8 +129,11 @@ function dueRecord(sight: HomeSight, owned: OwnedVolume, at: number): HomeComman
 
 /** A clean shutdown is not a failure. A full disk is, although it ends in a switch too. */
 function hasFailed({ peers }: HomeSight, { app, volume }: OwnedVolume, home: PeerId): boolean {
-  const cause = volume.roles?.cause ?? (volume.from?.peer === home ? volume.handover?.cause : undefined);
-  if (cause === 'failover' || cause === 'forced') return true;
+  const { roles, from, handover } = volume;
+  const cause = (roles ?? handover)?.cause;
+  // A failover between two other hosts says nothing about the home. A forced promotion names no former primary.
+  const former = roles === undefined ? from?.peer : (roles.follower?.peer ?? home);
+  if (former === home && (cause === 'failover' || cause === 'forced')) return true;
   const { disk, dynos = [] } = peers.find(({ peer }) => peer === home)?.facts ?? {};
   return (
     disk?.trouble !== undefined ||

@@ -144,6 +144,16 @@ test('a database returns after the switch for a restart, and waits longer each t
   }
 });
 
+test('a failover between two other hosts does not count against the home', () => {
+  const stage = withReturns(new FailoverStage(4));
+  stage.peer(0).crash('power-off');
+  stage.run(3 * MINUTE);
+  const standIn = writerIn(stage);
+  standIn.crash('power-off');
+  stage.run(MINUTE);
+  expect([writerIn(stage) === standIn, ownedIn(stage).volume.home?.failures?.count]).toEqual([false, 1]);
+});
+
 test('volumes wait for a fit home and an app at rest, and stay where a user wants them', () => {
   const stage = withReturns(new MirrorStage(3));
   moveAway(stage);
