@@ -22,7 +22,7 @@ const BALLAST = { keys: Array.from({ length: 512 }, (_, index) => `ballast-${ind
 export class Strike {
   /** One for each fault. */
   readonly hosts: LabHost[] = [];
-  /** When the reverted host wrote to the volume without a copy. */
+  /** When the volume got writes that the fault itself may destroy before they are copied. */
   uncopied: Outage | null = null;
   readonly #home: MixedLab;
   readonly #faults: readonly Fault[];
@@ -32,6 +32,7 @@ export class Strike {
   readonly #unplugged = new Set<LabHost>();
   /** Their disks need a reboot. */
   readonly #broken = new Set<LabHost>();
+  #writer: LabHost | null = null;
   #copiedAt: number | null = null;
 
   constructor(home: MixedLab, faults: readonly Fault[]) {
@@ -51,6 +52,7 @@ export class Strike {
     for (const { role } of this.#faults)
       this.hosts.push(this.hosts.includes(cast[role]) ? this.#next(cast[role]) : cast[role]);
     if (this.#faults[0]?.kind === 'revert') cast = await this.#takeSnapshot(this.hosts[0] as LabHost);
+    this.#writer = cast['volume-writer'];
     home.note(
       Object.entries(cast)
         .map(([role, { name }]) => `${role}=${name}`)
@@ -97,7 +99,7 @@ export class Strike {
       power: () => turnOff([host]),
       house: () => turnOff(home.running),
       full: () => home.fillDisk(host),
-      'read-only': () => disk.turnReadOnly().then(() => this.#broken.add(host)),
+      'read-only': () => this.#turnReadOnly(host),
       fail: () => disk.fail().then(() => this.#broken.add(host)),
       hang: () => disk.hang(),
       rot: () => rotOf(role).strike(home, host),
@@ -111,6 +113,14 @@ export class Strike {
       refuse: () => this.#undo.use(stopPostmaster(host)),
       memory: async () => this.#undo.use(await fillRedis(home)),
     };
+  }
+
+  /** Even without Kith, ext4 can confirm a sync that overlaps the error, and then lose its data. */
+  async #turnReadOnly(host: LabHost): Promise<void> {
+    const from = monotonicMs();
+    await host.disk.turnReadOnly();
+    if (host === this.#writer) this.uncopied ??= { from, to: monotonicMs() };
+    this.#broken.add(host);
   }
 
   get #snapshot(): string {
