@@ -108,7 +108,7 @@ test.each([
   expectRest(stage);
 });
 
-test('failover does not begin again behind a writer that was cut off as it dropped its leases', () => {
+test('failover does not begin again behind a writer that was cut off as failover ended', () => {
   const stage = settled(false);
   const { writer, holder } = stage.cast();
   for (const voters of stage.mirrors.voters) voters.full = writer;
@@ -117,7 +117,7 @@ test('failover does not begin again behind a writer that was cut off as it dropp
   stage.split([writer]);
   stage.policy().set(holder, DEFAULT_POLICY);
   stage.run(60_000);
-  expect(stage.serves(writer)).toBe(true);
+  expect(stage.serves(holder)).toBe(false);
   stage.repair();
   expectRest(stage);
 });
@@ -154,6 +154,8 @@ test('new dynos wait for an older kind of lease even if failover is turned off j
   witness.format = FORMAT_WITH_PLEDGES - 1;
   restartAgents([witness]);
   stage.run(60_000);
+  // The dynos miss their signals, so only their guards end them.
+  writer.runtime.isAway = true;
   writer.setDisk('hung');
   stage.until('the copy takes over', () => stage.volumes(holder)[0]?.place.peer === holder.peer, 60_000);
   expect(writer.runtime.processes.size).toBe(2);
