@@ -12,7 +12,7 @@ const MEASURE_MS = 10 * 60_000;
 /**
  * Starts a new mirror with a copy of the volume's newest kept folder, so that its first round sends only differences.
  * Any files will do: the mirror has no instant until a round has compared them all. The kept folder is only read.
- * @returns false if the mirror has no folder of files yet, because there is no such folder or no room
+ * @returns whether it made the copy. That needs a kept folder and enough room
  */
 export async function seedFiles(
   { volume, dir }: Pick<Mirror, 'volume' | 'dir'>,

@@ -2,7 +2,7 @@
  * Every peer watches the cluster, and one of them sends. The sender compares what it sees with what the ledger says each
  * channel was told, sends the difference, and then records it. The next sender continues from that record.
  *
- * There is no queue, so a message whose trouble has ended is never sent. But a host that was cut off reaches the
+ * Messages are not queued, so trouble that has ended sends nothing. But a host that was cut off reaches the
  * receiver sooner than it finds the other hosts, and would report them as down. A sender in doubt therefore first probes
  * the receiver, and sends only what is still true `RECONNECT_MS` later.
  *

@@ -61,7 +61,7 @@ export function hasMoveAhead(state: PeerState): boolean {
 }
 
 /**
- * What a move does after its target has failed to get the slugs. It stops a working dyno only if staying is no better:
+ * Decides how a move goes on if its target cannot get the slugs. It stops a working dyno in only three cases:
  * this host shuts down, its disk is in trouble, or no host has the slug.
  */
 export function afterFailedPrefetch(
