@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/formats.md`. */
-export const FORMAT = 19;
+export const FORMAT = 20;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -105,3 +105,5 @@ export const FORMAT_WITH_EXPOSED_PORTS = 18;
 export const FORMAT_WITH_HEROKU_PUSH = 18;
 /** The first version that gives a Redis add-on database 0, and then lets no other add-on share its server. */
 export const FORMAT_WITH_REDIS_DATABASE_ZERO = 19;
+/** The first version that restores destroyed apps, judges a release by its answers, and searches and changes files. */
+export const FORMAT_WITH_WAYS_BACK = 20;
