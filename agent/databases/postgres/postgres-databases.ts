@@ -14,6 +14,7 @@ import { makeOnce, sqlStateOf, type PostgresServer } from './postgres-server.ts'
 /** SQLSTATE codes for a locale, provider or option that the server does not have. */
 const UNSUPPORTED: ReadonlySet<string> = new Set(['42809', '22023', '0A000', '42601']);
 const IN_USE = '55006';
+const INSUFFICIENT_PRIVILEGE = '42501';
 const SWAP_ATTEMPTS = 3;
 /** Everything that `initdb` creates has an oid below 16384. */
 const ANY_OBJECT = ['pg_class', 'pg_proc', 'pg_type', 'pg_namespace', 'pg_extension']
@@ -63,12 +64,21 @@ export async function adoptLocale(
     if (await isUsed(client, owner)) return;
     const objects = await server.inside(owner, signal, (inner) => inner.query(`${ANY_OBJECT} LIMIT 1`));
     if (objects.rows.length > 0) return;
-    await client.query(`DROP DATABASE IF EXISTS ${name} WITH (FORCE)`);
+    await dropDatabase(client, name);
     const choices = await choicesAt(client, server, wanted);
     if (!(await makeBetter(client, { name, owner }, choices, await localeAt(client, owner)))) return;
     await client.query(`REVOKE ALL ON DATABASE ${name} FROM PUBLIC`);
     await swapIfUnused(client, owner);
-    await client.query(`DROP DATABASE ${name} WITH (FORCE)`);
+    await dropDatabase(client, name);
+  });
+}
+
+/** Also ends the database's sessions. */
+export async function dropDatabase(client: Client, name: string): Promise<void> {
+  await client.query(`DROP DATABASE IF EXISTS ${name} WITH (FORCE)`).catch((error: unknown) => {
+    // FORCE needs a privilege to end autovacuum, whereas a plain DROP ends it for any owner.
+    if (sqlStateOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
+    return client.query(`DROP DATABASE IF EXISTS ${name}`);
   });
 }
 

@@ -15,7 +15,7 @@ import type {
 } from '../../../src/interfaces/addon-provider.ts';
 import type { AddressHere } from '../address-here.ts';
 import { endConnections, findShortage, limitConnections, listConnections } from './postgres-connections.ts';
-import { makeDatabase, spareOf } from './postgres-databases.ts';
+import { dropDatabase, makeDatabase, spareOf } from './postgres-databases.ts';
 import { dumpDatabase, type PostgresPlace } from './postgres-programs.ts';
 import { restoreAddon } from './postgres-restore.ts';
 import {
@@ -28,12 +28,10 @@ import {
   rolesOf,
   usernameOf,
 } from './postgres-roles.ts';
-import { PostgresServer, sqlStateOf } from './postgres-server.ts';
+import { PostgresServer } from './postgres-server.ts';
 import { FIRST_GENERATION, type SecretMaker } from '../secret-maker.ts';
 import type { ServerDynoAt } from '../server-dyno.ts';
 import { lockOutLogins } from './postgres-lock-out.ts';
-
-const INSUFFICIENT_PRIVILEGE = '42501';
 
 const ID = 'kith-postgresql';
 const COUNT_MS = 3_600_000;
@@ -169,12 +167,7 @@ export class Postgresql implements AddonProvider {
     const roles = await server.alone(uuid, signal, async (client) => {
       const found = await existing(client, [...logins, owner]);
       for (const role of found) await client.query(`ALTER ROLE ${role} NOLOGIN`);
-      for (const database of [owner, spareOf(owner)])
-        await client.query(`DROP DATABASE IF EXISTS ${database} WITH (FORCE)`).catch((error: unknown) => {
-          // FORCE needs a privilege to end autovacuum, whereas a plain DROP ends it for any owner.
-          if (sqlStateOf(error) !== INSUFFICIENT_PRIVILEGE) throw error;
-          return client.query(`DROP DATABASE IF EXISTS ${database}`);
-        });
+      for (const database of [owner, spareOf(owner)]) await dropDatabase(client, database);
       return found;
     });
     if (roles.length === 0) return;
