@@ -13,6 +13,7 @@ import {
   type Descriptor,
   type ImageConfig,
 } from '../../src/images/manifest.ts';
+import { readVersion } from '../../src/images/read-version.ts';
 import type { PullRequest } from '../../src/interfaces/images.ts';
 import type { PulledSlug } from '../../src/ledger/images/running-image.ts';
 import type { RemoteImage } from './remote-image.ts';
@@ -48,6 +49,8 @@ export async function pullImage(store: ImageStore, job: PullJob): Promise<Pulled
     throw unusableImage('its manifest and configuration list different layers');
   const commands = chooseCommands(request, config);
   const processTypes = processTypesOf(commands, config);
+  const stated = readVersion(name, config, manifest);
+  if (stated.version !== undefined) print(`       Version: ${stated.version}`);
   print(`       Digest: ${digest}`);
   print(`       linux/${config.architecture}, ${megabytes(sizeOfLayers(manifest))}`);
 
@@ -76,7 +79,7 @@ export async function pullImage(store: ImageStore, job: PullJob): Promise<Pulled
   const volumes = unkeptVolumes(config.config, [])
     .filter(({ length }) => length <= PATH_CHARS_MAX)
     .slice(0, VOLUMES_MAX);
-  const origin = { image: name.text, digest, commands, ...(volumes.length > 0 && { volumes }) };
+  const origin = { image: name.text, digest, commands, ...stated, ...(volumes.length > 0 && { volumes }) };
   return {
     config,
     slug: {

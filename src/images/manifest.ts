@@ -30,7 +30,11 @@ const word = z.string().regex(/^[\w.-]{0,32}$/);
 const descriptor = z.object({ mediaType: z.string(), digest, size: z.int().min(0) });
 const platform = z.object({ os: word, architecture: word, variant: word.nullish() });
 const index = z.object({ manifests: z.array(descriptor.extend({ platform: platform.nullish() })) });
-const manifest = z.object({ config: descriptor, layers: z.array(descriptor) });
+/** A field that only describes the image, so a flaw in it must not keep the image from running. */
+const lenient = <T>(schema: z.ZodType<T>): z.ZodOptional<z.ZodType<T | undefined>> =>
+  schema.optional().catch(undefined).optional();
+const labels = lenient(z.record(z.string(), z.string()));
+const manifest = z.object({ config: descriptor, layers: z.array(descriptor), annotations: labels });
 const words = z.array(z.string()).nullish();
 const keys = z.record(z.string(), z.unknown()).nullish();
 const config = platform.extend({
@@ -44,9 +48,12 @@ const config = platform.extend({
       StopSignal: z.string().nullish(),
       ExposedPorts: keys,
       Volumes: keys,
+      Labels: labels,
     })
     .nullish()
     .transform((found) => found ?? {}),
+  created: lenient(z.string()),
+  history: lenient(z.array(z.object({ created_by: z.string(), empty_layer: z.boolean() }).partial())),
   rootfs: z.object({ diff_ids: z.array(digest).min(1).max(LAYERS_MAX) }),
 });
 

@@ -2,6 +2,7 @@ import { notFound, PlatformError } from '../../errors.ts';
 import type { ImageName } from '../../names/image-name.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { ImageUpdates, KnownRegistry } from '../../ledger/images/image-types.ts';
+import { imageVersion } from '../../ledger/images/image-version.ts';
 import { runningImage, type PulledSlug, type TagStatus } from '../../ledger/images/running-image.ts';
 import type { UserEmail } from '../../ledger/values.ts';
 import type { View } from '../../ledger/view.ts';
@@ -13,6 +14,8 @@ export type ImageResource = {
   readonly app: AppRef;
   readonly image: string;
   readonly digest: string;
+  /** The program's version, or else the tag with a date or digest, as text for people. Older agents omit it. */
+  readonly version?: string;
   /** `x64` or `arm64`, as for peers. */
   readonly arch: string;
   readonly size: number;
@@ -54,6 +57,7 @@ export function imageResource(app: App): ImageResource {
     app: appRef(app),
     image: origin.image,
     digest: origin.digest,
+    version: imageVersion(origin),
     arch,
     size: layers.reduce((sum, layer) => sum + layer.bytes, bytes),
     process_types: origin.commands,

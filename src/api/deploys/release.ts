@@ -1,6 +1,7 @@
 import { hasSameAttachments, planNames } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { notFound, PlatformError } from '../../errors.ts';
+import { imageVersion } from '../../ledger/images/image-version.ts';
 import { isInReach } from '../../ledger/reach.ts';
 import { releaseCommandOf } from '../../ledger/releases/release-status.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
@@ -19,6 +20,8 @@ export type ReleaseResource = {
   /** Kith extension: `v5`, or `v5.k3f9` if both sides of a partition created a v5. */
   readonly label: string;
   readonly description: string;
+  /** Kith extension: the version of the program in a pulled image, as text for people. */
+  readonly image_version?: string;
   readonly status: Release['status'];
   /** Kith extension: whether the dynos came up and stayed up, which `status` does not say. Older agents omit it. */
   readonly outcome?: Outcome | null;
@@ -55,6 +58,7 @@ export function releaseResource(
     version: release.number,
     label: release.label,
     description: release.description,
+    ...(release.slug?.origin && { image_version: imageVersion(release.slug.origin) }),
     status: release.status,
     outcome: outcomeOf(app, release),
     current: release.id === app.current,

@@ -10,6 +10,8 @@ export const imageOrigin: z.ZodType<ImageOrigin> = z.object({
   digest: text(200),
   commands: z.record(processType, text(32_768).nullable()),
   volumes: z.array(text(1_000)).exactOptional(),
+  version: text(100).exactOptional(),
+  built: text(100).exactOptional(),
 });
 
 export const imageBodies: BodySchemas<ImageBody> = {

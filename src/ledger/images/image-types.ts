@@ -11,6 +11,10 @@ export type ImageOrigin = {
   readonly commands: Readonly<Record<string, string | null>>;
   /** The image's `VOLUME` paths, except temporary ones. */
   readonly volumes?: readonly string[];
+  /** The program's version, if the image states it. Show it with `imageVersion`. */
+  readonly version?: string;
+  /** The day on which the image was built: `2026-03-01`. */
+  readonly built?: string;
 };
 
 export type ImageUpdates = {
