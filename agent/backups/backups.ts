@@ -47,7 +47,7 @@ import { repositoryOf, whyNoRestic } from './restic/restic-hosts.ts';
 import { dropLeftovers } from './temporary-blob.ts';
 import { freeSpace } from './restic/upkeep.ts';
 import { dispatchBackup, watchSchedule } from './dispatch-backup.ts';
-import type { SavedCopy } from '../../src/ledger/backups/copy-types.ts';
+import type { DumpCopy, SavedCopy } from '../../src/ledger/backups/copy-types.ts';
 import { downloadCopy } from './copies/download-copy.ts';
 import { findSource, packedMirror } from './copies/read-copy.ts';
 import { restoreHere, restoreVolume } from './copies/restore-volume.ts';
@@ -146,7 +146,7 @@ export class AgentBackups implements Backups {
     return undeleteBackups(this.#parts, site);
   }
 
-  async restoreDatabase(copy: SavedCopy, addon: Addon, resets: boolean): Promise<void> {
+  async restoreDatabase(copy: SavedCopy | DumpCopy, addon: Addon, resets: boolean): Promise<void> {
     const server = closedBy(this.#parts.localPeer.view(), addon.id);
     if (server === undefined) return restoreDatabaseBackup(this.#parts, copy, addon, resets);
     // The backup replaces the planned one, which a later repeat would otherwise load over it.

@@ -17,7 +17,7 @@ import type { UsedBackup } from '../../src/ledger/volumes/recovery-types.ts';
 import { type BackupParts, type Chunks, POSTGRESQL_SERVICE, isPeerAlive, backupDeadline } from './parts.ts';
 import { spool } from './temporary-blob.ts';
 import { readCopy } from './copies/read-copy.ts';
-import type { SavedCopy } from '../../src/ledger/backups/copy-types.ts';
+import type { DumpCopy, SavedCopy } from '../../src/ledger/backups/copy-types.ts';
 
 /** A database and its newest reachable backup. */
 export type HostedDatabase = { readonly addon: Addon; readonly dump: StoredBackup | undefined };
@@ -68,7 +68,7 @@ export async function mustReadAnyDump(
 
 export async function restoreDatabaseBackup(
   parts: BackupParts,
-  copy: SavedCopy,
+  copy: SavedCopy | DumpCopy,
   addon: Addon,
   resets: boolean,
 ): Promise<void> {

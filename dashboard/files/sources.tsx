@@ -20,6 +20,8 @@ const KINDS = {
   trash: 'Earlier copy',
   replaced: 'Replaced files',
   kept: 'Set aside at a failover',
+  unclear: 'Saved before an unclear change',
+  copied: 'From a cloned disk',
 } as const;
 
 export function kindOf({ kind, app }: FileSourceResource): string {

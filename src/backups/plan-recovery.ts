@@ -2,7 +2,7 @@ import { PlatformError } from '../errors.ts';
 import type { PeerId } from '../ids.ts';
 import type { VolumeRecovery } from '../interfaces/backups.ts';
 import { copiesOf, isSaved, type Present } from '../ledger/backups/copies.ts';
-import type { Copy, SavedCopy } from '../ledger/backups/copy-types.ts';
+import type { RecordedCopy, SavedCopy } from '../ledger/backups/copy-types.ts';
 import type { View } from '../ledger/view.ts';
 import { writerOf } from '../ledger/volumes/holders.ts';
 import { recoverCommand } from '../ledger/volumes/recovery.ts';
@@ -64,7 +64,11 @@ export function planRecovery(
   };
 }
 
-export function volumeCopies(view: View, present: Present, { app, volume }: OwnedVolume): readonly Copy[] {
+export function volumeCopies(
+  view: View,
+  present: Present,
+  { app, volume }: OwnedVolume,
+): readonly RecordedCopy[] {
   return copiesOf(view, { type: 'volume', app: app.id, name: volume.name }, present);
 }
 

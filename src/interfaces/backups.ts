@@ -3,7 +3,7 @@ import type { AddonId, OpId, PeerId, BlobId, VolumeId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { BackupSchedule, BackupTarget } from '../ledger/backups/backup-types.ts';
 import type { VolumeRef } from './volumes.ts';
-import type { FollowingCopy, SavedCopy } from '../ledger/backups/copy-types.ts';
+import type { DumpCopy, FollowingCopy, SavedCopy } from '../ledger/backups/copy-types.ts';
 import type { UndeletionResource } from '../api/data/backup.ts';
 import type { Proof } from '../ledger/backups/proof-types.ts';
 
@@ -47,6 +47,7 @@ export type RunningBackup = {
 /** Data that can be read as a file. An upload is a blob on `peer`. */
 export type DataSource =
   | SavedCopy
+  | DumpCopy
   | (FollowingCopy & { readonly kind: 'live' })
   | { readonly kind: 'upload'; readonly blob: BlobId; readonly peer: PeerId | null };
 
@@ -86,7 +87,7 @@ export interface Backups {
   destroy(backup: StoredBackup): Promise<void>;
   /** Brings back what a backup site still keeps of deleted backups. */
   undelete(site: string): Promise<UndeletionResource>;
-  restoreDatabase(copy: SavedCopy, addon: Addon, resets: boolean): Promise<void>;
+  restoreDatabase(copy: SavedCopy | DumpCopy, addon: Addon, resets: boolean): Promise<void>;
   /** Replaces all files, or only `path`. */
   restoreVolume(source: DataSource, volume: VolumeRef, path: string | null): Promise<void>;
   /** Recreates a volume whose host is dead from its newest copy. */

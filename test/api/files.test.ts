@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { mustFindApp } from '../../src/api/app.ts';
 import { isCopyForAdmins } from '../../src/api/data/copy-access.ts';
-import type { Copy } from '../../src/ledger/backups/copy-types.ts';
+import type { DataCopy } from '../../src/ledger/backups/copy-types.ts';
 import { mustFindVolume } from '../../src/api/data/volume.ts';
 import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
@@ -100,7 +100,7 @@ test("of all scheduled backups, an operator may use only the policy's backups of
   await setUp(api);
   const app = mustFindApp(api.localPeer.view(), 'blog');
   const isClosed = (type: string, schedule: object, destroyed = false): boolean =>
-    isCopyForAdmins({ kind: 'scheduled', subject: { type }, stored: { schedule } } as unknown as Copy, {
+    isCopyForAdmins({ kind: 'scheduled', subject: { type }, stored: { schedule } } as unknown as DataCopy, {
       ...app,
       destroyed,
     });

@@ -36,7 +36,7 @@ import { recoveryLosses, recoveryObstacle } from '../../../src/backups/recovery-
 import type { BackupId } from '../../../src/ids.ts';
 import { copiesOf, isSaved } from '../../../src/ledger/backups/copies.ts';
 import { mustFindSite } from '../../../src/ledger/sites/links.ts';
-import type { Copy } from '../../../src/ledger/backups/copy-types.ts';
+import type { RecordedCopy } from '../../../src/ledger/backups/copy-types.ts';
 import { downloadCopy, findCopy, mustFindCopy, presentOf, queryOf, restoreCopy } from './copies.ts';
 import { proofResource } from '../../../src/api/data/proof.ts';
 
@@ -248,7 +248,7 @@ function passphraseOf({ message }: ApiRequest): string {
   return Buffer.from(String(message.headers[PASSPHRASE_HEADER] ?? ''), 'base64').toString();
 }
 
-function shown(request: ApiRequest, copy: Copy): Reply<BackupResource | CopyResource> {
+function shown(request: ApiRequest, copy: RecordedCopy): Reply<BackupResource | CopyResource> {
   const view = request.view();
   return ok(
     copy.kind === 'scheduled'

@@ -15,7 +15,7 @@ import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { DataSource } from '../../../src/interfaces/backups.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { isSaved, type Present } from '../../../src/ledger/backups/copies.ts';
-import type { Copy } from '../../../src/ledger/backups/copy-types.ts';
+import type { RecordedCopy } from '../../../src/ledger/backups/copy-types.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import { downloadOnceReadable } from '../download.ts';
 import type { Reply } from '../reply.ts';
@@ -48,7 +48,7 @@ const partShape = z.object({
 /** Every route that restores by id ends here. */
 export async function restoreCopy(
   request: ApiRequest,
-  copy: Copy,
+  copy: RecordedCopy,
   { into, path = null, reset = false }: Restore,
 ): Promise<readonly string[]> {
   const { api, caller } = request;
@@ -111,13 +111,13 @@ export async function downloadCopy(request: ApiRequest): Promise<null> {
 }
 
 /** A copy that the caller may not see does not exist. */
-export function findCopy(request: ApiRequest, id: string): Copy | undefined {
+export function findCopy(request: ApiRequest, id: string): RecordedCopy | undefined {
   return visibleCopies(request.view(), presentOf(request), request.caller).find(
     (copy) => copy.id.toLowerCase() === id.toLowerCase(),
   );
 }
 
-export function mustFindCopy(request: ApiRequest, id: string = request.param('backup')): Copy {
+export function mustFindCopy(request: ApiRequest, id: string = request.param('backup')): RecordedCopy {
   const found = findCopy(request, id);
   if (found !== undefined) return found;
   throw notFound('backup', `Couldn't find the backup "${id}".`, 'See `kith backups`');
@@ -154,7 +154,7 @@ async function running(request: ApiRequest): Promise<Reply<readonly RunningBacku
   return ok(shown);
 }
 
-function mustBeReadable(request: ApiRequest, copy: Copy): DataSource {
+function mustBeReadable(request: ApiRequest, copy: RecordedCopy): DataSource {
   if (isSaved(copy)) return copy;
   if (copy.kind !== 'live') throw unsuitableCopy(request.view(), copy, 'Cannot read it as a file');
   if (copy.at !== null) return { ...copy, kind: 'live' };
@@ -165,7 +165,7 @@ function mustBeReadable(request: ApiRequest, copy: Copy): DataSource {
   );
 }
 
-function originOf({ id, kind, subject }: Copy): NonNullable<Restore['into']> {
+function originOf({ id, kind, subject }: RecordedCopy): NonNullable<Restore['into']> {
   if (subject.type === 'cluster')
     throw new PlatformError(
       'invalid_params',

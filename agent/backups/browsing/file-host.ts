@@ -92,6 +92,8 @@ export class FileHost {
     }
     if (source.kind === 'backup') throw new PlatformError('bad_request', `Cannot ${asked.do} a backup`);
     if (asked.do === 'write') return { reply: null, both: await this.#write(source, asked) };
+    // Its folders lack the files that did not change, which a restore of a folder would remove.
+    if (source.kind === 'unclear') await (await pin(this.#rootOf(source), asked.path, ['file'])).close();
     if (source.kind === 'replaced') await mustBeComplete(this.#rootOf(source), asked.path, signal);
     return { reply: null, out: await packEntry(this.#rootOf(source), asked.path) };
   }

@@ -1,12 +1,12 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import { copiesOf, type Present } from '../../ledger/backups/copies.ts';
-import type { Copy } from '../../ledger/backups/copy-types.ts';
+import type { DataCopy, RecordedCopy } from '../../ledger/backups/copy-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { authorize, type Caller, mustBeAllowed, mustBeInScope, seesAllApps, mayView } from '../access.ts';
 import { ownerOfCopy } from './copy.ts';
 import { backupEndpoints } from '../endpoints/backups.ts';
 
-export function visibleCopies(view: View, present: Present, caller: Caller): readonly Copy[] {
+export function visibleCopies(view: View, present: Present, caller: Caller): readonly RecordedCopy[] {
   return copiesOf(view, null, present).filter((copy) => {
     const owner = ownerOfCopy(view, copy);
     return owner === undefined ? seesAllApps(caller) : mayView(caller, owner);
@@ -14,7 +14,7 @@ export function visibleCopies(view: View, present: Present, caller: Caller): rea
 }
 
 /** Scheduled backups are for admins, except those that the policy makes of an existing app's volume. */
-export function isCopyForAdmins(copy: Copy, owner: App): boolean {
+export function isCopyForAdmins(copy: DataCopy, owner: App): boolean {
   if (copy.kind !== 'scheduled') return false;
   return owner.destroyed || copy.subject.type !== 'volume' || copy.stored.schedule.isInherited !== true;
 }
@@ -25,7 +25,7 @@ export function isCopyForAdmins(copy: Copy, owner: App): boolean {
  * @param into the app that gets the data. Null for a download
  * @throws PlatformError `forbidden`
  */
-export function mustBeAllowedCopy(view: View, caller: Caller, copy: Copy, into: App | null): void {
+export function mustBeAllowedCopy(view: View, caller: Caller, copy: DataCopy, into: App | null): void {
   const owner = ownerOfCopy(view, copy);
   if (owner === undefined || isCopyForAdmins(copy, owner))
     return authorize(view, caller, backupEndpoints.download, {});
@@ -35,5 +35,5 @@ export function mustBeAllowedCopy(view: View, caller: Caller, copy: Copy, into: 
     caller,
     into === null ? backupEndpoints.downloadCopy : { ...backupEndpoints.restoreCopy, isProtected: true },
   );
-  if (copy.kind === 'trash') mustBeAllowed(view, caller, 'deploy', owner);
+  if (copy.kind === 'trash' || copy.kind === 'dump') mustBeAllowed(view, caller, 'deploy', owner);
 }

@@ -3,7 +3,7 @@ import type { RunningBackup } from '../../interfaces/backups.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
 import { isSaved, type Present } from '../../ledger/backups/copies.ts';
-import type { Copy, FollowingCopy } from '../../ledger/backups/copy-types.ts';
+import type { DataCopy, FollowingCopy, RecordedCopy } from '../../ledger/backups/copy-types.ts';
 import { backupSubjectText } from '../../ledger/backups/describe-backup.ts';
 import type { View } from '../../ledger/view.ts';
 import { CURRENT_MS, mirrorStatus } from '../../mirrors/mirror-status.ts';
@@ -50,12 +50,13 @@ const NOUNS = {
   scheduled: 'a backup',
   manual: 'a backup',
   trash: 'the last dump',
+  dump: 'a dump',
   live: 'the live copy',
   follower: 'the follower',
   history: 'the rollback history',
 } as const;
 
-export function copyResource(view: View, present: Present, copy: Copy): CopyResource {
+export function copyResource(view: View, present: Present, copy: RecordedCopy): CopyResource {
   const common = {
     id: copy.id,
     ...aboutBackup(view, copy.subject, copy.kind === 'trash' ? null : copy.location),
@@ -93,12 +94,12 @@ export function runningBackupResource(
 }
 
 /** Undefined for a backup of the cluster. */
-export function ownerOfCopy(view: View, { subject }: Copy): App | undefined {
+export function ownerOfCopy(view: View, { subject }: DataCopy): App | undefined {
   return subject.type === 'cluster' ? undefined : view.apps.get(subject.app);
 }
 
 /** Refuses a copy that does not suit the request, and names the command that takes it. */
-export function unsuitableCopy(view: View, copy: Copy, refusal: string): PlatformError {
+export function unsuitableCopy(view: View, copy: DataCopy, refusal: string): PlatformError {
   return new PlatformError(
     'invalid_params',
     `${refusal}: ${copy.id} is ${NOUNS[copy.kind]} of ${backupSubjectText(view, copy.subject)}`,
@@ -109,7 +110,7 @@ export function unsuitableCopy(view: View, copy: Copy, refusal: string): Platfor
 }
 
 /** A copy that keeps up with its volume ends only with the wish for it. */
-export function undeletableCopy(view: View, copy: Copy): PlatformError {
+export function undeletableCopy(view: View, copy: RecordedCopy): PlatformError {
   const app = ownerOfCopy(view, copy);
   const volume = isSaved(copy) ? undefined : app?.volumes.get(copy.volume);
   const engine = volume?.replication?.engine ?? 'postgresql';
@@ -126,7 +127,7 @@ export function undeletableCopy(view: View, copy: Copy): PlatformError {
   );
 }
 
-function restoreCommand(view: View, copy: Copy): string {
+function restoreCommand(view: View, copy: DataCopy): string {
   const { id, subject } = copy;
   if (subject.type === 'cluster') return `kith backups:download ${id} -o cluster.tar.age`;
   if (isSaved(copy) || subject.type === 'database') return `kith backups:restore ${id}`;

@@ -1,12 +1,13 @@
 /*
  * A source's id says where its files are, so any peer finds it with the ledger alone:
- * `volume.VOLUME`, `backup.COPY` (with `.VOLUME` in a backup of the cluster), `trash.PEER.FOLDER` or `kept.PEER.FOLDER`.
+ * `volume.VOLUME`, `backup.COPY` (with `.VOLUME` in a backup of the cluster), `trash.PEER.FOLDER`, `kept.PEER.FOLDER`,
+ * `unclear.PEER.VOLUME.ROUND` or `copied.PEER.SUFFIX.FOLDER`.
  */
 import { PROVIDER_VAR } from '../../databases/servers.ts';
 import type { PeerId, VolumeId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { copiesOf, isSaved, type Present } from '../../ledger/backups/copies.ts';
-import type { SavedCopy } from '../../ledger/backups/copy-types.ts';
+import type { DiskCopy, SavedCopy } from '../../ledger/backups/copy-types.ts';
 import { backupTargetText } from '../../ledger/backups/describe-backup.ts';
 import { snapshotsOf } from '../../ledger/backups/snapshots.ts';
 import type { View } from '../../ledger/view.ts';
@@ -36,6 +37,8 @@ export type FileSource = BackupSource | DiskSource;
 
 const SET_ASIDE =
   /^(trash|kept)\.(\w+)\.((?:\d{8}T\d{6}|\d+)-([0-9a-f-]{36})\.(replaced|[0-9a-f]{16}(?:\.follower)?))$/;
+const UNCLEAR = /^unclear\.(?<peer>\w+)\.(?<volume>[0-9a-f-]{36})\.(?<end>\w+)$/;
+const COPIED = /^copied\.(?<peer>\w+)\.(?<suffix>\w+)\.(?<volume>[0-9a-f-]{36})\.(?<end>[0-9a-f]{16})$/;
 
 /** All volumes and their backups. Only the hosts know what is in their trash. */
 export function recordedSources(view: View, present: Present): readonly FileSource[] {
@@ -50,6 +53,7 @@ export function recordedSources(view: View, present: Present): readonly FileSour
 export function findFileSource(view: View, present: Present, id: string): FileSource | undefined {
   if (id.startsWith('volume.')) return volumeSources(view).find((each) => each.id === id);
   if (id.startsWith('backup.')) return recordedSources(view, present).find((each) => each.id === id);
+  if (UNCLEAR.test(id) || COPIED.test(id)) return undatedSource(view, id);
   const [, place, peer, folder = '', volume, end] = SET_ASIDE.exec(id) ?? [];
   const owner = ownerOf(view, volume as VolumeId);
   if (owner === undefined) return undefined;
@@ -66,6 +70,26 @@ export function findFileSource(view: View, present: Present, id: string): FileSo
   };
 }
 
+/** Undefined if the copy has no files that can go back into a volume. */
+export function sourceOfCopy(
+  view: View,
+  present: Present,
+  { peer, folder }: DiskCopy,
+): FileSource | undefined {
+  const [place, ...names] = folder.replace('../volumes.copied-', '.copied/').slice(1).split('/');
+  return findFileSource(view, present, [place, peer, ...names].join('.'));
+}
+
+function undatedSource(view: View, id: string): DiskSource | undefined {
+  const { peer, suffix, volume, end } = (UNCLEAR.exec(id) ?? COPIED.exec(id))?.groups ?? {};
+  const owner = ownerOf(view, volume as VolumeId);
+  if (owner === undefined) return undefined;
+  const common = { id, ...owner, at: null, peer: peer as PeerId };
+  return suffix === undefined
+    ? { ...common, kind: 'unclear', folder: `.unclear/${volume}/${end}` }
+    : { ...common, kind: 'copied', folder: `../volumes.copied-${suffix}/${volume}.${end}` };
+}
+
 /** In wall ms. The agent names a folder with that number, and a database server with `20260102T030405` in UTC. */
 export function timeOfFolder(name: string): number | null {
   const time = /^(\d{8}T\d{6}|\d{13})-/.exec(name)?.[1];
@@ -75,6 +99,7 @@ export function timeOfFolder(name: string): number | null {
 
 /** Nothing records whether a destroyed app equalled root. */
 export function isForAdmins(source: FileSource): boolean {
+  if (source.kind === 'unclear' || source.kind === 'copied') return true;
   return source.app.destroyed || (source.kind === 'backup' && isCopyForAdmins(source.copy, source.app));
 }
 
@@ -142,7 +167,10 @@ function sourcesIn(view: View, copy: SavedCopy): readonly BackupSource[] {
   });
 }
 
-function ownerOf({ apps }: View, volume: VolumeId): Pick<DiskSource, 'app' | 'name' | 'volume'> | undefined {
+export function ownerOf(
+  { apps }: View,
+  volume: VolumeId,
+): Pick<DiskSource, 'app' | 'name' | 'volume'> | undefined {
   for (const app of apps.values()) {
     const name = app.volumes.get(volume)?.name ?? app.destroyedVolumes.get(volume);
     if (name !== undefined) return { app, name, volume };

@@ -8,9 +8,10 @@ export type FileSourceResource = {
   readonly id: string;
   /**
    * `destroyed` has the last files of a destroyed app, and `trash` any other discarded copy. `replaced` has only the
-   * files that one restore, upload or edit replaced. `kept` was set aside at a failover.
+   * files that one restore, upload or edit replaced. `kept` was set aside at a failover. `unclear` has the files
+   * that a live copy saved before a change that may be damage, and `copied` came with a cloned disk.
    */
-  readonly kind: 'volume' | 'backup' | 'destroyed' | 'trash' | 'replaced' | 'kept';
+  readonly kind: 'volume' | 'backup' | 'destroyed' | 'trash' | 'replaced' | 'kept' | 'unclear' | 'copied';
   readonly app: AppRef & { readonly destroyed: boolean };
   readonly volume: string;
   readonly location: string;

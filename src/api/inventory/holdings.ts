@@ -4,7 +4,7 @@ import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { liveAddons } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { copiesOf, isSaved } from '../../ledger/backups/copies.ts';
-import type { Copy } from '../../ledger/backups/copy-types.ts';
+import type { RecordedCopy } from '../../ledger/backups/copy-types.ts';
 import { findBackupSite } from '../../ledger/backups/backup-sites.ts';
 import type { Engine } from '../../ledger/volumes/roles-types.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
@@ -13,7 +13,7 @@ import { ENGINE_NAMES } from '../servers/engines.ts';
 import type { Scene } from '../survival/app-losses.ts';
 import { usableCopies } from '../survival/host-losses.ts';
 
-export type HeldCopy = Exclude<Copy, { kind: 'trash' }>;
+export type HeldCopy = Exclude<RecordedCopy, { kind: 'trash' }>;
 
 /** A volume or a database. */
 export type Holding = {
@@ -68,7 +68,7 @@ function database(
   scene: Scene,
   addon: Addon,
   where: Pick<Holding, 'type' | 'store' | 'sharesStore'>,
-  ofServer: readonly Copy[],
+  ofServer: readonly RecordedCopy[],
 ): readonly Holding[] {
   const { id, name, state, createdAt } = addon;
   const app = scene.view.apps.get(addon.app);
@@ -78,7 +78,7 @@ function database(
 }
 
 /** Leaves out backups from before the data existed, and copies whose host or site was removed. */
-function held({ view }: Scene, copies: readonly Copy[], createdAt: number): readonly HeldCopy[] {
+function held({ view }: Scene, copies: readonly RecordedCopy[], createdAt: number): readonly HeldCopy[] {
   return copies
     .filter((copy) => copy.kind !== 'trash')
     .filter((copy) => !isSaved(copy) || copy.at >= createdAt)

@@ -1,7 +1,7 @@
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { copiesOf, isSaved } from '../../ledger/backups/copies.ts';
-import type { Copy } from '../../ledger/backups/copy-types.ts';
+import type { RecordedCopy } from '../../ledger/backups/copy-types.ts';
 import { backupTargetText } from '../../ledger/backups/describe-backup.ts';
 import type { View } from '../../ledger/view.ts';
 import { holdersOf, writerOf } from '../../ledger/volumes/holders.ts';
@@ -69,7 +69,7 @@ function dataIn(scene: Scene, owned: OwnedVolume, host: PeerId): readonly DataLo
     host === writerOf(volume)
       ? { volume: id, fails_over: wouldFailOver(scene, owned) }
       : { volume: id, fails_over: false, writer_away: true };
-  const newest = (all: readonly Copy[], since: number): CopyElsewhere | null =>
+  const newest = (all: readonly RecordedCopy[], since: number): CopyElsewhere | null =>
     newestElsewhere(
       scene,
       host,
@@ -92,7 +92,7 @@ function dataIn(scene: Scene, owned: OwnedVolume, host: PeerId): readonly DataLo
   }));
 }
 
-export function usableCopies(scene: Scene, owned: OwnedVolume): readonly Copy[] {
+export function usableCopies(scene: Scene, owned: OwnedVolume): readonly RecordedCopy[] {
   const { app, volume } = owned;
   const server = scene.servers.find((each) => each.volume.id === volume.id);
   return copiesOf(scene.view, { type: 'volume', app: app.id, name: volume.name }, scene).filter((copy) =>
@@ -101,7 +101,12 @@ export function usableCopies(scene: Scene, owned: OwnedVolume): readonly Copy[] 
 }
 
 /** Whether the copy is known to be complete. */
-function isUsable(view: View, { app }: OwnedVolume, server: WatchedServer | undefined, copy: Copy): boolean {
+function isUsable(
+  view: View,
+  { app }: OwnedVolume,
+  server: WatchedServer | undefined,
+  copy: RecordedCopy,
+): boolean {
   if (copy.kind === 'scheduled') return copy.mayLack !== true;
   if (copy.kind === 'follower') return copy.at !== null && server?.status.follower?.state !== 'unreachable';
   if (copy.kind !== 'history') return copy.at !== null;
@@ -113,7 +118,7 @@ function isUsable(view: View, { app }: OwnedVolume, server: WatchedServer | unde
 function newestElsewhere(
   { view, running, now }: Scene,
   host: PeerId,
-  copies: readonly Copy[],
+  copies: readonly RecordedCopy[],
 ): CopyElsewhere | null {
   const found = copies.flatMap((copy): readonly CopyElsewhere[] => {
     const { peer, at } = copy;

@@ -6,7 +6,7 @@ import { backupsInReach, dumpsInReach } from '../reach.ts';
 import type { View } from '../view.ts';
 import type { Volume } from '../volumes/volume-types.ts';
 import type { BackupSubject, BackupTarget } from './backup-types.ts';
-import type { Copy, FollowingCopy, SavedCopy } from './copy-types.ts';
+import type { Copy, FollowingCopy, RecordedCopy, SavedCopy } from './copy-types.ts';
 import { hostOfTarget, locationOfRun, shortBackupId } from './describe-backup.ts';
 import { snapshotsOf } from './snapshots.ts';
 import { type StoredBackup, storedBackups } from './stored-backups.ts';
@@ -19,7 +19,11 @@ export type Present = { readonly peers: Parameters<typeof mirrorStatus>[0]; read
  * the cluster. A database's copies are its dumps: its follower and history belong to the server's volume.
  * @param subject null for the copies of everything
  */
-export function copiesOf(view: View, subject: BackupSubject | null, present: Present): readonly Copy[] {
+export function copiesOf(
+  view: View,
+  subject: BackupSubject | null,
+  present: Present,
+): readonly RecordedCopy[] {
   const owner = subject === null || subject.type === 'cluster' ? undefined : view.apps.get(subject.app);
   const apps = subject === null ? [...view.apps.values()] : [owner ?? []].flat();
   const all = [
@@ -42,7 +46,7 @@ export function scheduledCopy(stored: StoredBackup): SavedCopy {
   return { kind: 'scheduled', ...about, ...keptAt(locationOfRun(schedule, run)), stored };
 }
 
-function* copiesIn(view: View, app: App, present: Present): Generator<Copy> {
+function* copiesIn(view: View, app: App, present: Present): Generator<RecordedCopy> {
   for (const addon of dumpsInReach(app, present.now)) {
     if (addon.dump?.stored == null) continue;
     const { archive: blob, bytes } = addon.dump.stored;
@@ -104,7 +108,7 @@ function* followingCopies(
 }
 
 /** Null unless the copy has the subject's data. */
-function narrowed(view: View, copy: Copy, wanted: BackupSubject): Copy | null {
+function narrowed(view: View, copy: RecordedCopy, wanted: BackupSubject): RecordedCopy | null {
   const { subject } = copy;
   if (wanted.type === 'cluster') return subject.type === 'cluster' ? copy : null;
   if (wanted.type === 'database')

@@ -1,5 +1,8 @@
 import type { BlobId, PeerId, VolumeId } from '../../ids.ts';
 import type { Addon } from '../addons/addon-types.ts';
+import type { App } from '../apps/app-types.ts';
+import type { RestorePoint } from '../restore-points/point-types.ts';
+import type { Engine } from '../volumes/roles-types.ts';
 import type { BackupSubject, BackupTarget } from './backup-types.ts';
 import type { StoredBackup } from './stored-backups.ts';
 
@@ -34,4 +37,40 @@ export type FollowingCopy = Common & {
   readonly at: number | null;
 };
 
-export type Copy = SavedCopy | FollowingCopy;
+/** The copies that count as protection. A recovery chooses among them. */
+export type RecordedCopy = SavedCopy | FollowingCopy;
+
+/** One database of a restore point. */
+export type DumpCopy = Omit<Common, 'location'> & {
+  readonly kind: 'dump';
+  readonly at: number;
+  readonly bytes: number;
+  readonly blob: BlobId;
+  readonly addon: Addon;
+  readonly point: string;
+};
+
+/** The copies of a volume, a database or the cluster that the ledger knows. */
+export type DataCopy = RecordedCopy | DumpCopy;
+
+export type PointCopy = {
+  readonly kind: 'point';
+  readonly id: string;
+  readonly shares: readonly { readonly app: App; readonly point: RestorePoint }[];
+};
+
+/** A folder that a host has set aside. Only that host knows of it. */
+export type DiskCopy = {
+  readonly kind: 'disk';
+  readonly id: string;
+  readonly peer: PeerId;
+  /** Relative to `volumes/` in the data directory. It tells the volume, the time and the cause. */
+  readonly folder: string;
+  readonly path: string;
+  /** Set if it holds the folder of a database server. */
+  readonly engine: Engine | null;
+  /** For a copy of single files, the first of their paths in the volume. */
+  readonly files?: { readonly paths: readonly string[]; readonly hasMore: boolean } | undefined;
+};
+
+export type Copy = DataCopy | PointCopy | DiskCopy;

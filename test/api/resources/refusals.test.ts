@@ -12,7 +12,7 @@ import { mustBeAllowedCopy } from '../../../src/api/data/copy-access.ts';
 import { MARKER_VAR } from '../../../src/settings/compose-marker.ts';
 import { PROVIDER_VAR } from '../../../src/databases/servers.ts';
 import type { AppId, BackupId, VolumeId } from '../../../src/ids.ts';
-import type { Copy } from '../../../src/ledger/backups/copy-types.ts';
+import type { DataCopy } from '../../../src/ledger/backups/copy-types.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import { FORMAT } from '../../../src/ledger/format.ts';
 import { PERMISSIONS, type Permission, type Scope } from '../../../src/rights.ts';
@@ -465,7 +465,7 @@ test.for<[string, string, Scope, string]>([
   ['trash', 'no-deploy', 'global', 'permission to deploy'],
 ])('operate is not enough to take a %s copy to another app', ([kind, user, scope, message]) => {
   const view = api.localPeer.view();
-  const copy = { kind, subject: { type: 'database', app: VAULT } } as unknown as Copy;
+  const copy = { kind, subject: { type: 'database', app: VAULT } } as unknown as DataCopy;
   expect(() =>
     mustBeAllowedCopy(
       view,
