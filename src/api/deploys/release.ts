@@ -13,6 +13,7 @@ import { isoTime } from '../time.ts';
 import { compareReleases, newestReleases } from '../../ledger/releases/release-history.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Outcome } from '../../ledger/releases/outcomes/outcome-types.ts';
+import { awaitsAnswer } from '../../ledger/releases/outcomes/must-answer.ts';
 
 export type ReleaseResource = {
   readonly id: string;
@@ -23,8 +24,10 @@ export type ReleaseResource = {
   /** Kith extension: the version of the program in a pulled image, as text for people. */
   readonly image_version?: string;
   readonly status: Release['status'];
-  /** Kith extension: whether the dynos came up and stayed up, which `status` does not say. Older agents omit it. */
+  /** Kith extension: whether the dynos stayed up and answer, which `status` does not say. Older agents omit it. */
   readonly outcome?: Outcome | null;
+  /** Kith extension, present while the outcome is `pending` and also depends on how the release answers. */
+  readonly awaits_answer?: true;
   readonly current: boolean;
   /** Kith extension, present while the release is on trial. */
   readonly canary?: { readonly percent: number };
@@ -61,6 +64,7 @@ export function releaseResource(
     ...(release.slug?.origin && { image_version: imageVersion(release.slug.origin) }),
     status: release.status,
     outcome: outcomeOf(app, release),
+    ...(awaitsAnswer(app, release) && { awaits_answer: true }),
     current: release.id === app.current,
     ...(app.canary?.release === release.id ? { canary: { percent: app.canary.percent } } : {}),
     user: userResource(release.user),

@@ -130,6 +130,8 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
     launch: z.object({
       isCanary: z.boolean(),
       failure: z.object({ cause: text(64), reason: text(2_000) }).nullable(),
+      hasAnswered: z.literal(true).exactOptional(),
+      isAboutErrors: z.literal(true).exactOptional(),
     }),
   }),
   'variant.set': z.object({

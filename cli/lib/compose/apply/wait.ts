@@ -16,6 +16,7 @@ import {
 } from './service-watch.ts';
 import { steadyMsOf } from '../../deploy/steady-time.ts';
 import { LONG_START_MS } from '../../../../src/dynos/timeouts.ts';
+import { waitForVerdict, warnOfErrors } from '../../deploy/wait-for-verdict.ts';
 
 const WAIT_MS = 15 * 60_000;
 
@@ -26,9 +27,11 @@ export function waitForApp(context: Context, app: string, goal: Goal = 'up', may
   return waitForAll(context, [{ app, mayEnd }], goal, 0);
 }
 
-/** Waits until all services have stayed up at the same time. */
-export function waitUntilSteady(context: Context, services: readonly AwaitedService[]): Promise<void> {
-  return waitForAll(context, services, 'up', steadyMsOf(context));
+/** Waits until all services have stayed up at the same time. Warns of those that answer with errors. */
+export async function waitUntilSteady(context: Context, services: readonly AwaitedService[]): Promise<void> {
+  await waitForAll(context, services, 'up', steadyMsOf(context));
+  for (const release of await Promise.all(services.map(({ app }) => waitForVerdict(context, app))))
+    warnOfErrors(context, release);
 }
 
 async function waitForAll(

@@ -1,5 +1,8 @@
 export type Failure = {
-  /** `release_command`, `crash`, `health_check`, `unplaced` or `timeout`. Newer agents may record other causes. */
+  /**
+   * `release_command`, `crash`, `health_check`, `unplaced`, `timeout`, `errors` or `visitor_errors`. Newer agents may
+   * record other causes.
+   */
   readonly cause: string;
   /** A sentence without a full stop. It never quotes the app's output, which may hold secrets. */
   readonly reason: string;
@@ -18,4 +21,8 @@ export type Launch = {
   readonly isCanary: boolean;
   /** Null if all dynos came up and stayed up. */
   readonly failure: Failure | null;
+  /** Kith's own request got a status below 500. */
+  readonly hasAnswered?: true;
+  /** The dynos have stayed up, and this records that errors began or ended. It overrules records without the mark. */
+  readonly isAboutErrors?: true;
 };

@@ -1,0 +1,40 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ReleaseResource } from '../../../src/api/deploys/release.ts';
+import { describeErrors, hasErrors } from '../../../src/ledger/releases/outcomes/has-errors.ts';
+import type { Context } from '../line/context.ts';
+import { newestReleases } from '../releases.ts';
+
+/** Enough for a verdict on status 500. An app that says 503 gets more time than a command should wait. */
+export const VERDICT_MS = 90_000;
+
+/**
+ * Call this once the dynos are up. Returns the app's newest release when its answers have been judged, or the time is
+ * over. Pass its outcome to `hasErrors`.
+ */
+export async function waitForVerdict(
+  { api, world }: Context,
+  app: string,
+  withinMs: number = VERDICT_MS,
+): Promise<ReleaseResource | undefined> {
+  const deadline = performance.now() + withinMs;
+  for (;;) {
+    const [release] = await newestReleases(api, `/apps/${encodeURIComponent(app)}`, 1);
+    if (release?.awaits_answer !== true || performance.now() >= deadline) return release;
+    await sleep(world.pollMs);
+  }
+}
+
+/** Only warns, because scripts rely on the exit code for a release whose dynos run. */
+export function warnOfErrors(
+  { screen }: Pick<Context, 'screen'>,
+  release: ReleaseResource | undefined,
+): void {
+  if (release === undefined) return;
+  const { app, label, outcome } = release;
+  if (hasErrors(outcome))
+    for (const line of describeErrors(app.name, label, outcome.reason)) screen.warn(line);
+  else if (release.awaits_answer === true)
+    screen.warn(
+      `${label} of ${app.name} runs, but is not live yet. See \`kith releases -a ${app.name}\` later`,
+    );
+}
