@@ -5,6 +5,7 @@ import { readAtMost } from '../../outside/send.ts';
 import { certificateProblem } from '../../outside/trusted-context.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { JSON_BYTES_MAX } from '../../src/images/manifest.ts';
+import { MissingImage } from '../../src/images/missing-image.ts';
 import type { RegistryWay } from '../../src/interfaces/images.ts';
 import { plainLine } from '../../src/text/plain-text.ts';
 
@@ -23,7 +24,10 @@ export async function refusal(
   const fail = (found: string, hint: string): PlatformError =>
     new PlatformError('invalid_params', `The registry "${host}" ${found} (${detail})`, { hint });
   const logIn = `kith registries:add ${host} --username NAME`;
-  if (status === 404) return fail(`does not have ${what}`, 'Check the spelling');
+  if (status === 404)
+    return new MissingImage('invalid_params', `The registry "${host}" does not have ${what} (${detail})`, {
+      hint: 'Check the spelling',
+    });
   if (status === 429)
     return fail('is limiting requests', `Try again later${login === null ? `, or log in: ${logIn}` : ''}`);
   if (status !== 401 && status !== 403) return fail(`failed to send ${what}`, 'Try again later');

@@ -1,46 +1,34 @@
-import { CliError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
-import { followRelease } from '../lib/deploy/follow-release.ts';
-import { newestReleases } from '../lib/releases.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
+import { rollBack } from '../lib/updates/roll-back.ts';
 
 export default defineCommand({
   ofApp: true,
   atSites: true,
   args: {
-    release: { is: 'optional', summary: 'version, such as v5 (default: the previous eligible release)' },
+    release: {
+      is: 'optional',
+      summary: 'version, such as v5, or a restore point (default: the previous eligible release)',
+    },
+  },
+  flags: {
+    'with-data': { kind: 'boolean', summary: 'also bring back the data, from a restore point' },
+    'code-only': { kind: 'boolean', summary: 'leave the data as it is, without asking' },
+    'no-backup': { kind: 'boolean', summary: 'do not save the data that is replaced' },
+    confirm: confirmFlag('APP', 'name of the app or its project, to confirm replacing the data'),
   },
   details:
-    'Creates a new release with the slug and config vars of an earlier one. Databases and volumes are not changed, so migrations are not undone.',
-  examples: ['kith rollback', 'kith rollback v5'],
+    'Creates a new release with the code and config vars of an earlier one. If a restore point has the data of that time, Kith offers it too. The data comes back for the whole project, and the replaced data is kept as another restore point.',
+  examples: ['kith rollback', 'kith rollback v5', 'kith rollback --with-data'],
   async run(context) {
-    const { api, screen, args } = context;
-    const app = await context.app();
-    const appPath = await context.appPath();
-    const formation = await api.get(`${appPath}/formation`);
-    const canary = formation.find((entry) => entry.canary)?.canary;
-    const eligible = (await newestReleases(api, appPath, 10)).filter(
-      (release) => release.eligible_for_rollback,
-    );
-    // The release before a canary may be an earlier canary.
-    const name = args.release ?? (canary?.release || canary?.percent === 0 ? 'current' : undefined);
-    const target =
-      name === undefined ? eligible[1] : await api.get(`${appPath}/releases/${encodeURIComponent(name)}`);
-    if (target === undefined) {
-      throw new CliError(`${app} has no release to roll back to`, { hint: 'See `kith releases -a APP`' });
-    }
-    const made = await screen.progress(
-      `Rolling back ${screen.app(app)} to ${screen.paintErr.green(target.label)}`,
-      () => api.post(`${appPath}/releases`, { release: target.id }),
-      (release) => `done, ${release.label}`,
-    );
-    const ended = await followRelease(context, appPath, made);
-    if (screen.isJson) return screen.json(ended);
-    // The release just before this one may have failed, and so never ran.
-    const replaced = canary?.stable ?? eligible[0];
-    const undo =
-      replaced === undefined || replaced.label === target.label
-        ? ''
-        : `\nTo undo it, run: kith rollback ${replaced.label} -a APP`;
-    screen.warn(`Rollback affects code and config vars. Databases and volumes stay as they are.${undo}`);
+    const { args, flags } = context;
+    if (flags['with-data'] && flags['code-only'])
+      throw new UsageError('Use either --with-data or --code-only');
+    await rollBack(context, {
+      to: args.release,
+      data: flags['with-data'] ? 'restore' : flags['code-only'] ? 'leave' : 'offer',
+      backsUp: !flags['no-backup'],
+      confirmed: flags.confirm,
+    });
   },
 });

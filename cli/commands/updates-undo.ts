@@ -25,7 +25,7 @@ export default defineCommand({
       flags.confirm,
       `This replaces the data of ${info.name} with that of ${created_at}${flags['no-backup'] ? ', and cannot be undone' : ''}`,
     );
-    const replaced = await goBack(context, app, id, !flags['no-backup']);
+    const replaced = await goBack(context, app, id, !flags['no-backup'], 'updates:undo');
     if (screen.isJson) screen.json({ restored: id, restore_point: replaced });
     else screen.line(`${info.name} is back at ${created_at}`);
   },

@@ -1,12 +1,12 @@
 import type { VNode } from 'preact';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
-import { request } from '../lib/api.ts';
 import { useHistory, useResource } from '../lib/resource.ts';
 import { Badge, Section, Time } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import { List } from '../parts/table.tsx';
 import { Output } from '../parts/terminal.tsx';
+import { RollBack } from '../updates/way-back.tsx';
 import type { AppProps } from './props.ts';
 import { ReleaseDiff } from './release-diff.tsx';
 
@@ -67,30 +67,5 @@ function Changes({ app, release }: Props): VNode {
         <Output label="Release command output" url={url} isRunning={release.status === 'pending'} />
       )}
     </>
-  );
-}
-
-function RollBack({ app, release }: Props): VNode {
-  const run = (): Promise<unknown> =>
-    request('POST', `/apps/${app.id}/releases`, { body: { release: release.id } });
-  return (
-    <DialogButton
-      label="Roll back"
-      title={`Roll back to ${release.label}`}
-      action={{ name: 'Roll back', run }}
-    >
-      <p>
-        This releases the code and config vars of {release.label} again. Databases and volumes are not rolled
-        back.
-      </p>
-      <FromCurrent app={app} release={release} />
-    </DialogButton>
-  );
-}
-
-function FromCurrent({ app, release }: Props): VNode {
-  const current = useResource(`/apps/${app.id}/releases/current`);
-  return (
-    <Loaded from={current}>{(before) => <ReleaseDiff app={app} before={before} after={release} />}</Loaded>
   );
 }

@@ -67,7 +67,7 @@ export function Progress({ id, overview, onRetry, children }: Props): VNode {
               retry
             ))}
           {(install.status === 'failed' ||
-            (install.status === 'succeeded' && install.outcome === 'updated')) && (
+            (install.status === 'succeeded' && install.restore_point != null)) && (
             <WayBack install={install} overview={overview} />
           )}
           {install.warnings.length > 0 && (

@@ -14,7 +14,7 @@ export const ACTION_TEXTS: Readonly<Record<InstallAction, Texts>> = {
   start: { noun: 'Start', running: 'Starting' },
   stop: { noun: 'Stop', running: 'Stopping', done: (name) => `${name} is stopped` },
   update: { noun: 'Update', running: 'Updating' },
-  go_back: { noun: 'Restore', running: 'Restoring' },
+  go_back: { noun: 'Rollback', running: 'Rolling back' },
   destroy: { noun: 'Removal', running: 'Destroying', done: (name) => `${name} is destroyed` },
 };
 

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { RestorePointResource, UpdateInfoResource } from '../../src/api/updates/update.ts';
+import type { UpdateInfoResource } from '../../src/api/updates/update.ts';
 import type { InstallSource } from '../../src/api/endpoints/installs.ts';
 import { api } from '../lib/api.ts';
 import { DialogButton } from '../parts/dialog.tsx';
@@ -13,14 +13,14 @@ export function mainApp({ name, apps }: UpdateInfoResource): string {
   return (apps.find((app) => app.name === name) ?? apps.at(-1))?.name ?? name;
 }
 
-async function start(info: UpdateInfoResource, source: InstallSource): Promise<void> {
+export async function startInstall(info: UpdateInfoResource, source: InstallSource): Promise<void> {
   const { id } = await api.post('/kith/installs', { name: mainApp(info), source });
   location.hash = `#/installs/${id}`;
 }
 
 export function Update({ info }: Props): VNode {
   const run = (form: FormData): Promise<void> =>
-    start(info, { type: 'update', backup: isChecked(form, 'backup') });
+    startInstall(info, { type: 'update', backup: isChecked(form, 'backup') });
   return (
     <DialogButton label="Update" title={`Update ${info.name}`} action={{ name: 'Update', run }}>
       <p>
@@ -31,7 +31,7 @@ export function Update({ info }: Props): VNode {
         label="Back up first"
         name="backup"
         isChecked
-        hint={`${info.name} stops while its data is saved. Without a backup, you cannot go back.`}
+        hint={`${info.name} stops while its data is saved. Without a backup, you cannot roll back the data.`}
       />
       <Cautions info={info} />
     </DialogButton>
@@ -48,32 +48,7 @@ export function BackUp({ info }: Props): VNode {
   );
 }
 
-export function GoBack({ info, point }: Props & { readonly point: RestorePointResource }): VNode {
-  const run = (form: FormData): Promise<void> =>
-    start(info, { type: 'go_back', point: point.id, backup: isChecked(form, 'backup') });
-  if (point.obstacle !== null) return <span class="muted">{point.obstacle}</span>;
-  return (
-    <DialogButton
-      label="Go back"
-      title={`Go back to ${new Date(point.created_at).toLocaleString()}`}
-      action={{ name: 'Go back', run, confirm: info.name }}
-    >
-      <p>
-        {info.name} stops, and gets back the version, settings and data of that moment. Everything that it has
-        stored since then disappears from it.
-      </p>
-      <Checkbox
-        label="Back up first"
-        name="backup"
-        isChecked
-        hint="Saves the present data as another restore point. Without it, you cannot undo this."
-      />
-      <Cautions info={info} />
-    </DialogButton>
-  );
-}
-
-function Cautions({ info }: Props): VNode {
+export function Cautions({ info }: Props): VNode {
   return (
     <>
       {info.cautions.map((text) => (

@@ -12,8 +12,9 @@ import { mayInstall } from '../lib/rights.ts';
 import { Section, Time, type Tone } from '../parts/basics.tsx';
 import { Failure, Loaded, Notice } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
-import { BackUp, GoBack, Update } from './actions.tsx';
+import { BackUp, Update } from './actions.tsx';
 import { AutomaticUpdates } from './automatic.tsx';
+import { RollBack } from './way-back.tsx';
 
 type Props = AppProps & { readonly info: UpdateInfoResource };
 
@@ -83,6 +84,7 @@ function Images({ app, info }: Props): VNode {
         empty="No images"
         columns={{
           Image: ({ image }) => image,
+          Version: ({ version }) => version,
           Status: ({ status, error: why }) => (
             <>
               <span class={`badge ${TONES[status]}`}>{TAG_WORDS[status]}</span> {why}
@@ -116,7 +118,7 @@ function Points({ app, info }: Props): VNode {
           tone="error"
           message={
             job.stage === 'broken'
-              ? 'Going back failed, and only a part of the data may be restored'
+              ? 'The rollback failed, and only a part of the data may be restored'
               : 'The last backup failed'
           }
           hint={job.error}
@@ -134,7 +136,7 @@ function Points({ app, info }: Props): VNode {
           Reason: describePoint,
           Size: ({ bytes }) => formatSize(bytes),
           By: ({ user }) => user,
-          Actions: (point) => mayStart && mayInstall() && <GoBack info={info} point={point} />,
+          Actions: (point) => mayStart && mayInstall() && <RollBack app={app} point={point} />,
         }}
       />
     </Section>

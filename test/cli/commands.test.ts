@@ -286,6 +286,7 @@ const CASES: readonly {
   {
     line: 'rollback',
     api: {
+      'GET /kith/apps/blog/updates': { points: [] },
       'GET /apps/blog/formation': [],
       [newest]: [releaseOf(7), releaseOf(6, { eligible_for_rollback: false }), releaseOf(5)],
       'POST /apps/blog/releases': releaseOf(8),
@@ -296,6 +297,7 @@ const CASES: readonly {
   {
     line: 'rollback',
     api: {
+      'GET /kith/apps/blog/updates': { points: [] },
       'GET /apps/blog/formation': [{ canary: { stable: releaseOf(20), release: releaseOf(3), percent: 5 } }],
       [newest]: [releaseOf(20), releaseOf(19)],
       'GET /apps/blog/releases/current': releaseOf(20),
@@ -307,6 +309,7 @@ const CASES: readonly {
   {
     line: 'rollback v5.k3f9',
     api: {
+      'GET /kith/apps/blog/updates': { points: [] },
       'GET /apps/blog/formation': [],
       [newest]: [releaseOf(7, { eligible_for_rollback: false }), releaseOf(6)],
       'GET /apps/blog/releases/v5.k3f9': releaseOf(5),
@@ -338,7 +341,11 @@ const CASES: readonly {
   },
   {
     line: 'rollback',
-    api: { 'GET /apps/blog/formation': [], [newest]: [releaseOf(1)] },
+    api: {
+      'GET /kith/apps/blog/updates': { points: [] },
+      'GET /apps/blog/formation': [],
+      [newest]: [releaseOf(1)],
+    },
     status: 1,
     says: /blog has no release to roll back to/,
   },

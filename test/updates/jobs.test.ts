@@ -155,7 +155,7 @@ test('a repeated update still offers the point from before its first attempt', a
   const first = await update();
   const { status, stderr } = await applyWith({});
   expect([status, pulls]).toEqual([2, 1]);
-  expect(stderr).toContain(`updates:undo ${first}`);
+  expect(stderr).toContain(`rollback ${first}`);
   expect(pointsOf(app())).toMatchObject([{ reason: 'retry' }, { id: first, outcome: 'failed' }]);
 });
 

@@ -8,13 +8,17 @@ import type {
   UpdateResource,
 } from '../../../src/api/updates/update.ts';
 import type { CatalogueEntryResource } from '../../../src/api/install.ts';
+import { slugIdOf } from '../../../src/api/deploys/slug.ts';
+import { releaseUuid } from '../../../src/api/ids.ts';
+import type { ReleaseId } from '../../../src/ids.ts';
+import { imageVersion } from '../../../src/ledger/images/image-version.ts';
 import { isoTime } from '../../../src/api/time.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { FORMAT_WITH_PROJECTS } from '../../../src/ledger/format.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';
 import { RUNNING_STAGES, type RestorePoint } from '../../../src/ledger/restore-points/point-types.ts';
 import { findPoint, newestFirst, unfinishedIn } from '../../../src/ledger/restore-points/points.ts';
-import { cautionsFor, obstacleTo, pointsAmong } from '../../../src/api/updates/point-data.ts';
+import { cautionsFor, obstacleTo, pointsAmong, usesData } from '../../../src/api/updates/point-data.ts';
 import { findSnapshot } from '../../../src/api/updates/point-snapshots.ts';
 import {
   entryVersion,
@@ -58,6 +62,7 @@ export async function presentInfo(api: Api, subject: Subject, isWhole = true): P
   return {
     ...(await presentUpdate(api, subject)),
     keeps_points: haveUpgraded(localPeer.peers(), FORMAT_WITH_PROJECTS),
+    has_data: subject.apps.some(usesData),
     revision: revisionOf(localPeer.view(), subject)?.id ?? null,
     points: points.map((point) => presentPoint(api, apps, point)),
     unfinished: unfinishedIn(points)?.id ?? null,
@@ -87,7 +92,16 @@ function presentImage({ tagChecks }: Api, app: App): readonly ImageUpdateResourc
   const { image, digest, auto_update, back_up_first } = imageResource(app);
   const architecture = slug.isOneArch !== true ? null : slug.arch === 'arm64' ? 'arm64' : 'amd64';
   return [
-    { app: appRef(app), image, digest, architecture, auto_update, back_up_first, ...tagChecks.newsOf(app) },
+    {
+      app: appRef(app),
+      image,
+      digest,
+      version: imageVersion(slug.origin),
+      architecture,
+      auto_update,
+      back_up_first,
+      ...tagChecks.newsOf(app),
+    },
   ];
 }
 
@@ -111,11 +125,19 @@ function presentPoint({ localPeer }: Api, apps: readonly App[], point: RestorePo
     revision,
     created_at: isoTime(point.at),
     bytes: files.reduce((sum, { bytes }) => sum + bytes, 0),
-    releases: shares.flatMap(({ app, release }) =>
-      release === null
-        ? []
-        : { app: appRef(app), id: release, label: app.releases.get(release)?.label ?? release },
-    ),
+    releases: shares.flatMap(({ app, release }) => (release === null ? [] : presentRelease(app, release))),
     obstacle: obstacleTo(localPeer.view(), localPeer.peers(), apps, point),
+  };
+}
+
+function presentRelease(app: App, id: ReleaseId): RestorePointResource['releases'][number] {
+  const { label = id, slug = null } = app.releases.get(id) ?? {};
+  return {
+    app: appRef(app),
+    id,
+    label,
+    uuid: releaseUuid(id),
+    ...(slug && { slug: slugIdOf(slug) }),
+    ...(slug?.origin && { image_version: imageVersion(slug.origin) }),
   };
 }

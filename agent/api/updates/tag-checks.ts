@@ -3,6 +3,7 @@ import { mustRunImage } from '../../../src/api/deploys/image.ts';
 import { isoTime } from '../../../src/api/time.ts';
 import { messageOf } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
+import { MissingImage } from '../../../src/images/missing-image.ts';
 import type { Images } from '../../../src/interfaces/images.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { tagStatus } from '../../../src/ledger/images/running-image.ts';
@@ -79,7 +80,13 @@ export class TagChecks {
       images.check(app, user, AbortSignal.any([late, closing])),
     ).then(
       (answer) => ({ ...answer, error: null }),
-      (error: unknown) => ({ status: 'failed', digest: null, error: messageOf(error) }) as const,
+      (error: unknown) =>
+        ({
+          status: 'failed',
+          digest: null,
+          error: messageOf(error),
+          ...(error instanceof MissingImage && { gone: true as const }),
+        }) as const,
     );
     // A later request may have been answered first.
     if ((this.#heard.get(app.id)?.at ?? at) > at) return;

@@ -69,6 +69,6 @@ async function mustBeWhole(context: Context, app: string): Promise<void> {
   const { name, job, unfinished } = await whenIdle(context, app);
   if (job?.stage === 'broken' && unfinished !== null)
     throw new CliError(`Nothing was started, because only a part of the data of "${name}" is restored`, {
-      hint: 'Go back again under Updates',
+      hint: 'Roll back again under Updates',
     });
 }

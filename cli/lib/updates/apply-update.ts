@@ -10,6 +10,7 @@ import { applyKept } from '../compose/kept/apply-kept.ts';
 import { deployImage } from '../deploy/deploy-image.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
+import { describeSkipped, isDue, skippedImages } from './due-images.ts';
 import { guardUpdate, watchApps, type UpdateOutcome } from './guard-update.ts';
 import { checkUpdates, ownersOf, whenIdle } from './points.ts';
 
@@ -24,7 +25,8 @@ export async function applyUpdate(context: Context, app: string, backsUp: boolea
   }
   if (images.length === 0)
     throw new CliError(`"${name}" runs no image from a registry`, { hint: 'Deploy new code to update it' });
-  mustBeChecked(images);
+  const skipped = skippedImages(info);
+  mustBeChecked(images.filter((image) => !skipped.includes(image)));
   const due = images.filter(isDue);
   return guardUpdate(context, { app, backsUp }, async ({ backUp, isRepeat }) => {
     if ((isRepeat || due.length > 0) && (await isHalfApplied(context, info))) {
@@ -36,6 +38,7 @@ export async function applyUpdate(context: Context, app: string, backsUp: boolea
       });
       return;
     }
+    for (const image of skipped) context.screen.warn(describeSkipped(image));
     if (due.length > 0) await backUp();
     if (due.length > 0 || isRepeat) await pullAll(context, info, due);
   });
@@ -45,10 +48,6 @@ export async function applyUpdate(context: Context, app: string, backsUp: boolea
 async function isHalfApplied({ api }: Context, { type, name }: UpdateInfoResource): Promise<boolean> {
   const [latest] = type === 'project' ? (await api.get(`/kith/projects/${name}`)).revisions : [];
   return latest?.has_source === true && latest.status !== 'succeeded';
-}
-
-function isDue({ status }: ImageUpdateResource): boolean {
-  return status === 'available' || status === 'held';
 }
 
 function mustBeChecked(images: readonly ImageUpdateResource[]): void {

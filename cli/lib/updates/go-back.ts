@@ -25,6 +25,7 @@ export function choosePoint(
 
 /**
  * Brings back the images, file and data of a restore point, and waits until the apps stay up.
+ * @param command the one that hints name
  * @returns the point that holds the replaced data
  */
 export async function goBack(
@@ -32,6 +33,7 @@ export async function goBack(
   app: string,
   id: string,
   backsUp: boolean,
+  command: 'rollback' | 'updates:undo' = 'rollback',
 ): Promise<string | null> {
   const { api, screen } = context;
   const before = await whenIdle(context, app);
@@ -52,7 +54,7 @@ export async function goBack(
     });
   const replaced = info.points.find((point) => point.id === info.unfinished);
   if (backsUp)
-    screen.note(`To return to the replaced data: kith updates:undo ${replaced?.id ?? job.id} -a ${app}`);
+    screen.note(`To return to the replaced data: kith ${command} ${replaced?.id ?? job.id} -a ${app}`);
   try {
     if (info.job?.stage !== 'succeeded')
       throw new CliError(`"${info.name}" stays stopped, because it was not fully restored: ${why}`, {

@@ -40,14 +40,14 @@ export async function guardUpdate(
   const earlier = info?.points.find(({ id }) => id === info.unfinished);
   if (earlier?.reason === 'return' && info?.job?.stage === 'broken')
     throw new CliError(`Nothing was updated, because only a part of the data of "${info.name}" is restored`, {
-      hint: `First run \`kith updates:undo -a ${app}\``,
+      hint: `First run \`kith rollback --with-data -a ${app}\``,
     });
   const run = { point: earlier?.reason === 'update' ? earlier.id : null, hasBegun: false };
   const isRepeat = run.point !== null;
   const backUp = async (): Promise<void> => {
     if (backsUp && info?.keeps_points === true) {
       run.point = (await savePoint(context, app, 'update')).unfinished;
-      context.screen.note(`To undo this update: kith updates:undo ${run.point} -a ${app}`);
+      context.screen.note(`To undo this update: kith rollback ${run.point} -a ${app}`);
     } else if (backsUp)
       await (guarded.backUpByHand?.() ?? backUpByHand(context, info?.apps.map(({ name }) => name) ?? [app]));
     run.hasBegun = true;
@@ -58,7 +58,7 @@ export async function guardUpdate(
     await settle(context, app, run.point, 'failed');
     if (run.point !== null)
       context.screen.note(
-        `The update has not succeeded. To go back with the data: \`kith updates:undo ${run.point} -a ${app}\``,
+        `The update has not succeeded. To go back with the data: \`kith rollback ${run.point} -a ${app}\``,
       );
     throw cause;
   }

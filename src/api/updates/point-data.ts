@@ -6,6 +6,7 @@ import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { attachmentsOf, findAddonById, hasSameAttachments } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { keeperOfBackup } from '../../ledger/backups/stored-backups.ts';
+import { privilegesOf } from '../../ledger/containers/privileges.ts';
 import type { PointJob, RestorePoint } from '../../ledger/restore-points/point-types.ts';
 import { findPoint, newestFirst, pointsOf, unfinishedIn } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
@@ -15,6 +16,19 @@ import { findSnapshot, mayReach } from './point-snapshots.ts';
 
 /** A later attempt counts as a new one, because the way back should not lose days of data. */
 export const RETRY_WITHIN_MS = 24 * 3_600_000;
+
+/** Whether the app's code can change any data that Kith knows of. */
+export function usesData(app: App): boolean {
+  return (
+    app.volumes.values().some(({ mount }) => mount !== null) ||
+    app.shares.size + app.attachments.size > 0 ||
+    writesHostFolder(app)
+  );
+}
+
+export function writesHostFolder({ containers }: App): boolean {
+  return containers.values().some((each) => privilegesOf(each, 'folder').some(({ readonly }) => !readonly));
+}
 
 export function volumesToSave(view: View, app: App, caches: readonly string[]): readonly Volume[] {
   return [...app.volumes.values()].filter(

@@ -7,12 +7,16 @@ export type TagNews = {
   readonly status: TagStatus | 'pinned' | 'unknown' | 'failed';
   readonly checked_at: string | null;
   readonly error: string | null;
+  /** The check failed because the registry no longer has the tag. */
+  readonly gone?: true;
 };
 
 export type ImageUpdateResource = TagNews & {
   readonly app: AppRef;
   readonly image: string;
   readonly digest: string;
+  /** As text for people. Older agents omit it. */
+  readonly version?: string;
   /** Set if the image was deployed for one architecture only. */
   readonly architecture: 'amd64' | 'arm64' | null;
   readonly auto_update: boolean;
@@ -43,7 +47,15 @@ export type RestorePointResource = {
   readonly bytes: number;
   /** Of the project's Compose file. */
   readonly revision: string | null;
-  readonly releases: readonly { readonly app: AppRef; readonly id: string; readonly label: string }[];
+  readonly releases: readonly {
+    readonly app: AppRef;
+    readonly id: string;
+    readonly label: string;
+    /** The ids of the release and its slug in Heroku's API. Older agents omit them. */
+    readonly uuid?: string;
+    readonly slug?: string;
+    readonly image_version?: string;
+  }[];
   /** Why going back to it is impossible now. */
   readonly obstacle: string | null;
 };
@@ -59,6 +71,8 @@ export type PointJobResource = {
 export type UpdateInfoResource = UpdateResource & {
   /** False while a host runs an older agent. */
   readonly keeps_points: boolean;
+  /** Whether any of the apps uses a volume, an add-on or a writable host folder. Older agents omit it. */
+  readonly has_data?: boolean;
   readonly revision: string | null;
   /** Newest first. */
   readonly points: readonly RestorePointResource[];

@@ -124,8 +124,8 @@ export const WORK_KINDS = {
       const work = to === null ? 'an update' : 'going back';
       const next =
         to === null
-          ? `To finish it, run \`kith updates:apply -a ${app}\`. To go back, run \`kith updates:undo -a ${app}\``
-          : `To finish it, run \`kith updates:undo ${to} -a ${app}\``;
+          ? `To finish it, run \`kith updates:apply -a ${app}\`. To go back, run \`kith rollback --with-data -a ${app}\``
+          : `To finish it, run \`kith rollback ${to} -a ${app}\``;
       const texts = {
         held: `"${app}" is stopped for a backup or restore that has been running for over an hour`,
         waiting: `"${app}" is stopped in the middle of a backup or restore, and may be waiting for an unreachable host`,

@@ -1,3 +1,6 @@
+import type { ImageCheckResource } from '../../../../src/api/deploys/image.ts';
+import { describeSkipped, skippedImages } from '../../updates/due-images.ts';
+import { checkUpdates } from '../../updates/points.ts';
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { createGzip } from 'node:zlib';
@@ -79,7 +82,7 @@ async function imageChanges(
   if (live?.image !== image || live.process_types[type] !== text)
     return [{ text: `deploy ${image}`, replacesImage: live !== null, apply: deploy, outdatesPlan }];
   if (options.pulls !== true && !pullsAlways) return [];
-  const latest = await readLive(comparison, `/kith${comparison.path}/image/latest`);
+  const latest = await checkTag(comparison, live.app.id);
   const isWanted =
     latest?.status === 'available' || (latest?.status === 'held' && options.pullsHeld === true);
   if (latest?.status === 'held' && !isWanted)
@@ -89,6 +92,21 @@ async function imageChanges(
   return isWanted
     ? [{ text: `deploy a newer ${image}`, replacesImage: true, apply: deploy, outdatesPlan }]
     : [];
+}
+
+/** Null if an update goes on without this service, whose tag is gone. */
+async function checkTag(comparison: Comparison, app: string): Promise<ImageCheckResource | null> {
+  const { context, options, path } = comparison;
+  try {
+    return await readLive(comparison, `/kith${path}/image/latest`);
+  } catch (error) {
+    if (options.pullsHeld !== true && options.catalogue === undefined) throw error;
+    const skipped = await checkUpdates(context, app).then(skippedImages, () => []);
+    const own = skipped.find((image) => image.app.id === app);
+    if (own === undefined) throw error;
+    context.screen.warn(describeSkipped(own));
+    return null;
+  }
 }
 
 async function hasNewVolumes(comparison: Comparison): Promise<boolean> {
