@@ -10,15 +10,12 @@ import { anyReply } from '../lib/peer-service/service.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { unsealStream, damagedBackup } from './age.ts';
 import { backupService, askBackupPeer, mustReachPeer } from './backup-service.ts';
-import { DirectoryStorage } from './directory-storage.ts';
 import { type BackupParts, type Chunks, AS_AGENT, backupDeadline, mustBeWritable } from './parts.ts';
-import { S3Storage } from './s3-storage.ts';
 import type { BackupStorage } from './storage.ts';
 import { readBlob } from './temporary-blob.ts';
-import { bucketOf } from './bucket-of.ts';
+import { openStorage } from './open-storage.ts';
 import { openFiles } from './restic/open-files.ts';
 import { freeSpace } from './restic/upkeep.ts';
-import { SiteClient } from './sites/site-client.ts';
 import { findBackupSite } from '../../src/ledger/backups/backup-sites.ts';
 import { locationOfRun } from '../../src/ledger/backups/describe-backup.ts';
 
@@ -26,16 +23,18 @@ import { locationOfRun } from '../../src/ledger/backups/describe-backup.ts';
 const PRUNE_MS = 15_000;
 const OPEN_MS = 30_000;
 
-/** Null for a peer, which keeps backups as blobs. Call it on the target's host. */
+/** The place for archives. Null for a peer, which keeps them as blobs. Call it on the target's host. */
 export function storageOf(
   parts: BackupParts,
   target: BackupTarget,
   signal = parts.closing,
 ): BackupStorage | null {
   if (target.type === 'peer') return null;
-  if (target.type === 'directory') return new DirectoryStorage(target.path, parts.localPeer.self);
-  if (target.type === 'site') return new SiteClient(parts, target.name, signal);
-  return new S3Storage(bucketOf(parts, target, AbortSignal.any([signal, backupDeadline(parts)])));
+  return openStorage(
+    parts,
+    target,
+    target.type === 's3' ? AbortSignal.any([signal, backupDeadline(parts)]) : signal,
+  );
 }
 
 /** Reads a backup from any location. Fails at the end if its checksum differs from the ledger's. */

@@ -92,16 +92,15 @@ export class AgentBackups implements Backups {
   async prepare(target: BackupTarget): Promise<{ readonly isVersioned: boolean }> {
     const parts = this.#parts;
     mustBeWritable(parts, target);
-    const storage = storageOf(parts, target);
-    if (!('peer' in target) || target.peer === parts.localPeer.self) await storage?.prepare();
-    else
-      await askBackupPeer(
-        parts,
-        target.peer,
-        { do: 'prepare', path: target.type === 'peer' ? null : target.path },
-        anyReply,
-      );
-    return { isVersioned: storage?.isVersioned === true };
+    if (!('peer' in target) || target.peer === parts.localPeer.self)
+      return (await storageOf(parts, target)?.prepare()) ?? { isVersioned: false };
+    await askBackupPeer(
+      parts,
+      target.peer,
+      { do: 'prepare', path: target.type === 'peer' ? null : target.path },
+      anyReply,
+    );
+    return { isVersioned: false };
   }
 
   whyNoRestic(schedule: BackupSchedule): Promise<string | null> {

@@ -42,7 +42,7 @@ export async function makeBackup(
   const ended = new AbortController();
   if (subject.type === 'database') cleanup.defer(() => ended.abort());
   const deadline = AbortSignal.any([job.signal, backupDeadline(parts), ended.signal]);
-  await storage?.check();
+  const state = await storage?.check();
   const lazy = contentOf(parts, subject, (gap) => faults.push(gap), {
     onOnline: (volume, at) => online.push({ volume, afterMs: Math.round(at - startedAt) }),
     without,
@@ -78,7 +78,7 @@ export async function makeBackup(
       gaps: faults.length,
       ...(online.length > 0 && { online }),
       ...(without.length > 0 && { without }),
-      ...(storage?.isVersioned === true && { isVersioned: true }),
+      ...(state?.isVersioned === true && { isVersioned: true }),
       ...(subject.type === 'cluster' && { hasStandIn: true }),
       passphrase,
     },

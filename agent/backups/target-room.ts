@@ -1,13 +1,12 @@
-import { stat, statfs } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { volumesOfSchedule } from '../../src/backups/obstacles.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { PeerId } from '../../src/ids.ts';
 import { backupRunsOf } from '../../src/ledger/backups/backup-duties.ts';
 import type { BackupSchedule, BackupTarget } from '../../src/ledger/backups/backup-types.ts';
 import { FLOOR_MIB } from '../../src/limits/disk-need.ts';
-import { DirectoryStorage } from './directory-storage.ts';
+import { openStorage } from './open-storage.ts';
 import type { BackupParts } from './parts.ts';
-import { SiteClient } from './sites/site-client.ts';
 import { FULL_HINT } from '../../src/sites/backups/quota.ts';
 import { fitsNextBackup } from '../../src/protection/room.ts';
 import { enforcesReserve, reserveMiB } from '../../src/limits/disk-reserve.ts';
@@ -15,16 +14,6 @@ import { enforcesReserve, reserveMiB } from '../../src/limits/disk-reserve.ts';
 const MIB = 1024 ** 2;
 /** A first archive is assumed to shrink this well, so that a guess rarely refuses one that fits. */
 const COMPRESSION_MAX = 10;
-
-/**
- * The bytes that backups may still use. Null on a share that reports no size.
- * @param path a target directory, or null for the data directory
- */
-export async function roomOnHost({ dir }: BackupParts, path: string | null): Promise<number | null> {
-  if (path !== null) await new DirectoryStorage(path).check();
-  const { blocks, bavail, bsize } = await statfs(path ?? dir.path);
-  return blocks === 0 ? null : Math.max(0, bavail * bsize - (path === null ? FLOOR_MIB * MIB : 0));
-}
 
 export function mustFit(roomBytes: number | null, bytes: number, target: BackupTarget): void {
   if (roomBytes === null || roomBytes >= bytes) return;
@@ -60,7 +49,7 @@ export async function mustFitArchive(
 
 /**
  * A backup that nobody asked for must not take the reserve of a host's disk.
- * @returns how many of the bytes that `roomOnHost` reports there it must leave
+ * @returns how many of the bytes that the target reports as free it must leave
  */
 export async function mustLeaveRoom(
   parts: BackupParts,
@@ -102,9 +91,7 @@ async function hostSharingDisk(
 
 async function roomForArchive(parts: BackupParts, target: BackupTarget): Promise<number | null> {
   if (target.type === 's3') return null;
-  if (target.type === 'peer') return await roomOnHost(parts, null);
-  if (target.type === 'site')
-    return (await new SiteClient(parts, target.name, parts.closing).usage()).roomBytes;
-  await new DirectoryStorage(target.path, parts.localPeer.self).removeAbandoned();
-  return await roomOnHost(parts, target.path);
+  const storage = openStorage(parts, target);
+  await storage.removeAbandoned?.();
+  return (await storage.check()).roomBytes;
 }

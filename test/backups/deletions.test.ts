@@ -8,7 +8,7 @@ import { HistoryDuty } from '../../agent/backups/history/history-duty.ts';
 import { extendSpan } from '../../agent/backups/history/span-files.ts';
 import { StoreKeeper } from '../../agent/backups/history/store-keeper.ts';
 import { Stores } from '../../agent/backups/history/stores.ts';
-import { DirectoryFiles } from '../../agent/backups/restic/directory-files.ts';
+import { DirectoryStorage } from '../../agent/backups/directory-storage.ts';
 import { freeSpace, pendingNotes } from '../../agent/backups/restic/upkeep.ts';
 import { DelayedDeletions } from '../../agent/backups/sites/delayed-deletions.ts';
 import { TargetChecks } from '../../agent/backups/target-checks.ts';
@@ -96,7 +96,7 @@ test("a restore point's snapshot stays while the point needs it, or no newer bac
 
 test('a backup keeps its record until its file is gone', async () => {
   const [{ parts, command }, run] = [await host([1], []), runOf(1)];
-  using _ = vi.spyOn(DirectoryFiles.prototype, 'remove').mockImplementation(fail);
+  using _ = vi.spyOn(DirectoryStorage.prototype, 'remove').mockImplementation(fail);
   await expect(destroyBackup(parts, { schedule: SCHEDULE, run, file: run.file! })).rejects.toThrow(
     'It failed',
   );
@@ -110,7 +110,7 @@ test("a rehearsal neither deletes nor prunes the real cluster's backups", async 
   await expect(
     destroyBackup(parts, { schedule: { ...SCHEDULE, target }, run, file: run.file! }),
   ).rejects.toThrow('rehearsal');
-  using list = vi.spyOn(DirectoryFiles.prototype, 'list');
+  using list = vi.spyOn(DirectoryStorage.prototype, 'list');
   await freeSpace(parts, { ...REPOSITORY, target });
   expect(list).not.toHaveBeenCalled();
 });

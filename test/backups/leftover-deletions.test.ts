@@ -54,8 +54,11 @@ test('undeleting removes only unrecorded snapshots that it has brought back to a
   Object.assign(show({}), { backups: { schedules: new Map(), runs } });
   const snapshots = ['running'];
   onTestFinished(() => void vi.restoreAllMocks());
-  vi.spyOn(SiteClient.prototype, 'list').mockImplementation(async (request) =>
-    (request.do === 'names' ? [NAME, 'kith-unknown.restic'] : snapshots).map((name) => ({ name, size: 0 })),
+  vi.spyOn(SiteClient.prototype, 'names').mockResolvedValue(
+    new Map([NAME, 'kith-unknown.restic'].map((name) => [name, 0])),
+  );
+  vi.spyOn(SiteClient.prototype, 'list').mockImplementation(async () =>
+    snapshots.map((name) => ({ name, size: 0 })),
   );
   vi.spyOn(SiteClient.prototype, 'ask').mockImplementation(async () =>
     snapshots.push('recorded', 'unfinished'),

@@ -8,17 +8,18 @@ import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import { afterAll, expect, test, vi } from 'vitest';
 import type { BackupParts } from '../../agent/backups/parts.ts';
-import { DirectoryFiles } from '../../agent/backups/restic/directory-files.ts';
-import { gather } from '../../agent/backups/restic/file-content.ts';
+import { DirectoryStorage } from '../../agent/backups/directory-storage.ts';
+import { StoredRepository } from '../../agent/backups/restic/repository-files.ts';
+import { diskGuard } from '../../agent/backups/restic/open-files.ts';
+import { contentOf, gather } from '../../agent/backups/restic/file-content.ts';
 import { peerFiles, servePeerFiles } from '../../agent/backups/restic/peer-files.ts';
-import { storedPath } from '../../agent/backups/restic/repository-files.ts';
+import { storedPath } from '../../agent/backups/storage.ts';
 import { startRestServer } from '../../agent/backups/restic/rest-server.ts';
-import { siteRepository } from '../../agent/backups/sites/site-repository.ts';
-import type { SiteClient } from '../../agent/backups/sites/site-client.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { log, startPair } from '../mesh/peers.ts';
+import { openBackupSite } from './backup-site.ts';
 
 vi.mock('../../agent/backups/backup-service.ts', () => ({ mustReachPeer: () => undefined }));
 
@@ -31,7 +32,9 @@ const NAME = 'kith-r.restic';
 const dir = await tempDir();
 const pair = await startPair();
 const disk = { room: (): Promise<null> => Promise.resolve(null) };
-const local = new DirectoryFiles(dir.path, () => disk.room());
+const local = new StoredRepository(new DirectoryStorage(dir.path, { room: () => disk.room() }), '.', {
+  guard: diskGuard(dir.path),
+});
 servePeerFiles({ mesh: pair.high, log } as unknown as BackupParts, () => local);
 const parts = { mesh: pair.low } as unknown as BackupParts;
 const files = peerFiles(parts, pair.high.self, { path: null, name: NAME }, new AbortController().signal);
@@ -147,12 +150,9 @@ test.for([
   [{ start: 5, end: 5 * MIB }, 5, 5 * MIB + 1],
   [{ start: 14 * MIB + 5, end: 99 * MIB }, 14 * MIB + 5, Infinity],
 ] as const)('knows the length of the range %j at a backup site', async ([range, start, end]) => {
-  const site = {
-    ask: () => Promise.resolve(PACK.length),
-    *read(_path: string, from: number, length: number) {
-      yield PACK.subarray(from, from + length);
-    },
-  } as unknown as SiteClient;
-  const content = await siteRepository(site, NAME).read(fileOf('site'), range);
+  await using site = await openBackupSite(64 * MIB);
+  const atSite = new StoredRepository(site.client(), NAME);
+  await atSite.write(fileOf('site'), contentOf(PACK));
+  const content = await atSite.read(fileOf('site'), range);
   expect((await gather(content)).equals(PACK.subarray(start, end))).toBe(true);
 });

@@ -4,8 +4,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { BucketFiles } from '../../agent/backups/restic/bucket-files.ts';
-import { DirectoryFiles } from '../../agent/backups/restic/directory-files.ts';
+import { S3Storage } from '../../agent/backups/s3-storage.ts';
+import { DirectoryStorage } from '../../agent/backups/directory-storage.ts';
+import { StoredRepository } from '../../agent/backups/restic/repository-files.ts';
 import { contentOf, gather } from '../../agent/backups/restic/file-content.ts';
 import { startRestServer } from '../../agent/backups/restic/rest-server.ts';
 import { nextCheck } from '../../src/backups/restic-rules.ts';
@@ -16,7 +17,7 @@ const DAY_MS = 24 * 3_600_000;
 
 test('the server for restic needs its secret, and never shows an unmounted disk as empty', async () => {
   await using dir = await tempDir();
-  const files = new DirectoryFiles(dir.path, () => Promise.reject(new Error('not mounted')));
+  const files = new StoredRepository(new DirectoryStorage(dir.path), 'r');
   using server = await startRestServer(files, () => undefined);
   const { origin, username, password } = new URL(server.url.slice('rest:'.length));
   const headers = { authorization: `Basic ${btoa(`${username}:${password}`)}` };
@@ -51,7 +52,7 @@ test.each(['.kith-backups', 'r/config'])(
       secret: 'secret',
       signal: new AbortController().signal,
     };
-    const files = new BucketFiles({ ...bucket, rules: { allowed: ['127.0.0.1'] } }, 'r');
+    const files = new StoredRepository(new S3Storage({ ...bucket, rules: { allowed: ['127.0.0.1'] } }), 'r');
     expect(await files.list('data')).toMatchObject([{ size: 1 }, { size: 2 }]);
     await expect(files.list('snapshots')).rejects.toThrow('incomplete list');
   },
@@ -72,7 +73,10 @@ test('a bucket gets each pack intact, although packs share buffers', async () =>
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/home`;
   const { signal } = new AbortController();
   const rules = { allowed: ['127.0.0.1'] };
-  const files = new BucketFiles({ url, region: 'home', keyId: 'id', secret: 'secret', signal, rules }, 'r');
+  const files = new StoredRepository(
+    new S3Storage({ url, region: 'home', keyId: 'id', secret: 'secret', signal, rules }),
+    'r',
+  );
   const packs = [300_000, 200_000, 900_000, 10].map((bytes, index) => Buffer.alloc(bytes, index));
   const nameOf = (pack: Buffer): string => `data/${hash('sha256', pack)}`;
   for (const two of [packs.slice(0, 2), packs.slice(2)])

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { writeUpload } from '../../agent/backups/browsing/write-file.ts';
 import { writeRestoreRecord } from '../../agent/backups/cluster/restore-record.ts';
 import { DirectoryStorage } from '../../agent/backups/directory-storage.ts';
-import { DirectoryFiles } from '../../agent/backups/restic/directory-files.ts';
+import { StoredRepository } from '../../agent/backups/restic/repository-files.ts';
 import { ResticWorkspace } from '../../agent/backups/restic/workspace.ts';
 import { DELAY_HOURS, DelayedDeletions } from '../../agent/backups/sites/delayed-deletions.ts';
 import { moveFile } from '../../agent/backups/sites/folder-tree.ts';
@@ -28,7 +28,7 @@ test('the marker and the archives in a directory are durable', async () => {
 
 test('a file of a repository is durable with all its new folders', async () => {
   const disk = new WatchedDisk({ 'tmp/': '' });
-  const files = new DirectoryFiles(disk.dir, async () => null);
+  const files = new StoredRepository(new DirectoryStorage(disk.dir, { room: async () => null }), '.');
   expect(
     await disk.steps(() =>
       files.write(`data/${'a'.repeat(64)}`, { bytes: 4, chunks: Readable.from([DATA]) }),

@@ -1,6 +1,6 @@
 /* A name can change its address after it was saved, so each connection checks the rules again. */
 import { expect, test } from 'vitest';
-import { bucketOf } from '../../agent/backups/bucket-of.ts';
+import { bucketOf } from '../../agent/backups/open-storage.ts';
 import { callHook } from '../../agent/certificates/dns-hook.ts';
 import { AgentImages } from '../../agent/images/images.ts';
 import { Courier } from '../../agent/notifications/courier.ts';

@@ -9,7 +9,7 @@ import type { StoredBackup } from '../../../src/ledger/backups/stored-backups.ts
 import { disarm } from '../../lib/archives/folder-tar.ts';
 import { filesOf } from '../copies/unpack-copy.ts';
 import type { BackupParts } from '../parts.ts';
-import { nullIfAbsent } from '../restic/directory-files.ts';
+import { nullIfAbsent } from '../directory-storage.ts';
 import { type Restic, withRestic } from '../restic/restic.ts';
 import { includeFlag } from '../restic/restore-snapshot.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { replaceFile } from '../../../outside/replace.ts';
 import type { BackupParts } from '../parts.ts';
-import { nullIfAbsent } from '../restic/directory-files.ts';
+import { nullIfAbsent } from '../directory-storage.ts';
 import { hostsShape } from './unpack-cluster.ts';
 
 const FILE = 'restored.json';

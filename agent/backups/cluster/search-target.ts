@@ -1,6 +1,5 @@
 import { hash } from 'node:crypto';
-import { readdir, stat } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import { z } from 'zod';
 import {
   INSTANT_TAG,
@@ -19,13 +18,11 @@ import { blobIdShape } from '../../lib/peer-service/shapes.ts';
 import { resticVersion } from '../../lib/processes/restic-version.ts';
 import { WrongPassphrase, unsealStream } from '../age.ts';
 import { storageOf } from '../backup-files.ts';
-import { bucketOf } from '../bucket-of.ts';
+import { openStorage } from '../open-storage.ts';
 import { type BackupParts, type Chunks, openPassphrase } from '../parts.ts';
-import { BucketFiles } from '../restic/bucket-files.ts';
 import { openFiles } from '../restic/open-files.ts';
 import type { Repository } from '../restic/repository-files.ts';
 import { withRestic } from '../restic/restic.ts';
-import { SiteClient } from '../sites/site-client.ts';
 
 /** The files and repositories in a directory on this host, in a bucket or at a backup site. */
 export type Listing = { readonly target: BackupTarget; readonly sizes: ReadonlyMap<string, number> };
@@ -44,23 +41,19 @@ const snapshotList = z
   .nullable();
 
 export async function listTarget(parts: BackupParts, target: BackupTarget): Promise<Listing> {
-  if (target.type === 's3')
-    return { target, sizes: await new BucketFiles(bucketOf(parts, target, parts.closing), '').neighbours() };
-  if (target.type === 'site')
-    return { target, sizes: await new SiteClient(parts, target.name, parts.closing).names() };
-  const path = target.type === 'peer' ? join(parts.dir.path, 'backups') : target.path;
-  const names = await readdir(path).catch((cause: unknown) => {
-    throw new PlatformError('invalid_params', `Cannot read "${path}" on "${parts.name}": ${explain(cause)}`, {
-      hint: "Mount it on that host, such as below /mnt, and let the agent's user read it",
-      cause,
+  const sizes = await openStorage(parts, target)
+    .names()
+    .catch((cause: unknown) => {
+      if (target.type !== 'directory') throw cause;
+      throw new PlatformError(
+        'invalid_params',
+        `Cannot read "${target.path}" on "${parts.name}": ${explain(cause)}`,
+        {
+          hint: "Mount it on that host, such as below /mnt, and let the agent's user read it",
+          cause,
+        },
+      );
     });
-  });
-  const sizes = new Map<string, number>();
-  for (const name of names.filter((each) => each.startsWith('kith-')))
-    sizes.set(
-      name,
-      parseArchiveName(name) === null ? 0 : ((await stat(join(path, name)).catch(() => null))?.size ?? 0),
-    );
   return { target, sizes };
 }
 

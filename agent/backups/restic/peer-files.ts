@@ -22,7 +22,8 @@ import {
   sendContent,
   sizedContent,
 } from './file-content.ts';
-import { type RepositoryFiles, FILE_NAME, FOLDERS } from './repository-files.ts';
+import { FOLDERS } from '../storage.ts';
+import { type RepositoryFiles, FILE_NAME } from './repository-files.ts';
 
 const OPEN_MS = 30_000;
 /** Enough for one file on a slow link. */

@@ -4,7 +4,8 @@ import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type Serv
 import type { AddressInfo } from 'node:net';
 import { PlatformError } from '../../../src/errors.ts';
 import { contentOf, type FileContent, requestContent, sendContent } from './file-content.ts';
-import { type RepositoryFiles, FILE_NAME, FOLDERS } from './repository-files.ts';
+import { FOLDERS } from '../storage.ts';
+import { type RepositoryFiles, FILE_NAME } from './repository-files.ts';
 
 export type ServedFiles = Omit<RepositoryFiles, 'probe' | 'destroy'>;
 /** `url` contains the secret. */

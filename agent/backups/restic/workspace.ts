@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { makeFolderDurably, syncFolder } from '../../../outside/replace.ts';
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
-import { FILE_ID } from './repository-files.ts';
+import { FILE_ID } from '../storage.ts';
 
 const CACHE_BYTES_MAX = 1024 ** 3;
 /** Of the free space. */

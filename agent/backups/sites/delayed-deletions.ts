@@ -5,7 +5,7 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { moveDurably, replaceFile } from '../../../outside/replace.ts';
-import { nullIfAbsent } from '../restic/directory-files.ts';
+import { nullIfAbsent } from '../directory-storage.ts';
 import { filesBelow, moveFile, namesIn, sizeOf } from './folder-tree.ts';
 
 export const DELETED = '.deleted';

@@ -11,7 +11,7 @@ import type { LinkService } from '../../../src/interfaces/site-links.ts';
 import { readHead } from '../../lib/peer-service/read-head.ts';
 import { formatReply, parseReply } from '../../lib/peer-service/reply-line.ts';
 import { noteSpentBuffers } from '../../lib/processes/spent-buffers.ts';
-import { FOLDERS } from '../restic/repository-files.ts';
+import { FOLDERS } from '../storage.ts';
 
 export const PIECE_BYTES = 2 * 1024 ** 2;
 /** Enough for two pieces at once at 50 kbit/s. */

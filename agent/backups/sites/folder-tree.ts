@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { makeFolderDurably, moveDurably, syncFolder } from '../../../outside/replace.ts';
-import { nullIfAbsent } from '../restic/directory-files.ts';
+import { nullIfAbsent } from '../directory-storage.ts';
 
 export async function sizeOf(path: string): Promise<number | null> {
   return (await stat(path).catch(nullIfAbsent))?.size ?? null;

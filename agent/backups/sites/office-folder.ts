@@ -17,12 +17,11 @@ import type { BackupUsage } from '../../../src/sites/backups/usage-types.ts';
 import { largeSize } from '../../../src/text/large-size.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
-import { unwritableHint } from '../directory-storage.ts';
+import { DirectoryStorage, nullIfAbsent, unwritableHint } from '../directory-storage.ts';
 import { BACKUP_MS } from '../parts.ts';
-import { DirectoryFiles, nullIfAbsent } from '../restic/directory-files.ts';
-import { type ListedFile, FOLDERS, STALE_LOCK_MS, storedPath } from '../restic/repository-files.ts';
+import { STALE_LOCK_MS } from '../restic/repository-files.ts';
 import { sumOf } from '../restic/workspace.ts';
-import { MARKER_NAME, MARKER_TEXT } from '../storage.ts';
+import { type ListedFile, FOLDERS, MARKER_NAME, MARKER_TEXT, storedPath } from '../storage.ts';
 import { DelayedDeletions, DELETED } from './delayed-deletions.ts';
 import type { FileRequest, Piece } from './file-service.ts';
 import { filesBelow, moveFile, namesIn, sizeOf } from './folder-tree.ts';
@@ -88,10 +87,11 @@ export class OfficeFolder {
     if (asked.do === 'undelete') return this.#undelete();
     if (asked.do === 'discard') return this.#erase(join(this.#path, UPLOADS, asked.upload));
     if (asked.do === 'list')
-      return new DirectoryFiles(join(this.#path, asked.repository), () => Promise.resolve(null)).list(
+      return new DirectoryStorage(this.#path, { room: () => Promise.resolve(null) }).list(
+        asked.repository,
         asked.folder,
       );
-    const path = asked.path.replace(/(?<=\/).*/, storedPath);
+    const path = storedPath(asked.path);
     if (asked.do === 'size') return sizeOf(join(this.#path, path));
     if (asked.do === 'read') return this.#read(path, asked.offset, asked.bytes);
     return asked.do === 'write' ? this.#write({ ...asked, path }, body) : this.#remove(path);

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { jsonOrNull } from '../../../src/text/json-or-null.ts';
-import type { ListedFile } from '../restic/repository-files.ts';
+import type { ListedFile } from '../storage.ts';
 
 const ENTRY_BYTES_MAX = 1_024;
 const entry = z.object({ name: z.string(), size: z.int().min(0) });

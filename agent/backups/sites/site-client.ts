@@ -10,8 +10,15 @@ import { plainLine } from '../../../src/text/plain-text.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { inParts } from '../in-parts.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
-import type { ListedFile } from '../restic/repository-files.ts';
-import type { BackupStorage } from '../storage.ts';
+import {
+  type BackupStorage,
+  type ByteRange,
+  type Content,
+  type Folder,
+  type ListedFile,
+  type TargetState,
+  FILE_ID,
+} from '../storage.ts';
 import { exchange, FILE_SERVICE, type FileRequest, PIECE_BYTES } from './file-service.ts';
 import { parseListing } from './parse-listing.ts';
 
@@ -36,12 +43,13 @@ export class SiteClient implements BackupStorage {
     this.#signal = signal;
   }
 
-  async prepare(): Promise<void> {
+  async prepare(): ReturnType<BackupStorage['prepare']> {
     await this.#send({ do: 'prepare' });
+    return { isVersioned: false };
   }
 
-  async check(): Promise<void> {
-    await this.usage();
+  async check(): Promise<TargetState> {
+    return { roomBytes: (await this.usage()).roomBytes, isVersioned: false };
   }
 
   /** Continues work that began before the agent's restart. */
@@ -54,12 +62,19 @@ export class SiteClient implements BackupStorage {
     return this.ask({ do: 'usage' }, usageShape);
   }
 
-  /** The size of each archive, by name. Repositories have size 0. */
   async names(): Promise<ReadonlyMap<string, number>> {
-    return new Map((await this.list({ do: 'names' }, NAME)).map(({ name, size }) => [name, size]));
+    return new Map((await this.#list({ do: 'names' }, NAME)).map(({ name, size }) => [name, size]));
   }
 
-  async write(path: string, chunks: Chunks | readonly Uint8Array[]): Promise<void> {
+  list(repository: string, folder: Folder): Promise<readonly ListedFile[]> {
+    return this.#list({ do: 'list', repository, folder }, FILE_ID);
+  }
+
+  size(path: string): Promise<number | null> {
+    return this.ask({ do: 'size', path }, z.int().min(0).nullable());
+  }
+
+  async write(path: string, chunks: Content): Promise<void> {
     const upload = randomBytes(16).toString('hex');
     let offset = 0;
     try {
@@ -81,11 +96,11 @@ export class SiteClient implements BackupStorage {
     }
   }
 
-  /** Stops early at the end of the file. */
-  async *read(path: string, start: number = 0, length: number = Infinity): Chunks {
-    for (let done = 0; done < length; done += PIECE_BYTES) {
-      const bytes = Math.min(PIECE_BYTES, length - done);
-      const piece = await this.#send({ do: 'read', path, offset: start + done, bytes });
+  async *read(path: string, range: ByteRange | null = null): Chunks {
+    const { start, end } = range ?? { start: 0, end: Infinity };
+    for (let offset = start; offset <= end; offset += PIECE_BYTES) {
+      const bytes = Math.min(PIECE_BYTES, end + 1 - offset);
+      const piece = await this.#send({ do: 'read', path, offset, bytes });
       if (piece.length > 0) yield piece;
       if (piece.length < bytes) return;
     }
@@ -101,7 +116,7 @@ export class SiteClient implements BackupStorage {
     throw this.#failure(parsed.error, FINAL);
   }
 
-  async list(asked: FileRequest, name: RegExp): Promise<readonly ListedFile[]> {
+  async #list(asked: FileRequest, name: RegExp): Promise<readonly ListedFile[]> {
     const files = parseListing(await this.#send(asked), name);
     if (files !== null) return files;
     throw this.#failure(new Error('Its list of files is invalid'), FINAL);

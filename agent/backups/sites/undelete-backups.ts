@@ -7,7 +7,6 @@ import { allSnapshots } from '../../../src/ledger/backups/snapshots.ts';
 import { decodeOp, mentions } from '../../../src/ledger/codec.ts';
 import { type BackupParts, AS_AGENT, mustBeWritable } from '../parts.ts';
 import { SiteClient } from './site-client.ts';
-import { siteRepository } from './site-repository.ts';
 import { isRepositoryInUse, snapshotsIn } from '../../../src/backups/restic-rules.ts';
 import type { View } from '../../../src/ledger/view.ts';
 
@@ -54,8 +53,7 @@ async function contentsAt(site: SiteClient): Promise<ReadonlySet<string>> {
   for (const each of (await site.names()).keys()) {
     present.add(each);
     if (!each.endsWith('.restic')) continue;
-    for (const snapshot of await siteRepository(site, each).list('snapshots'))
-      present.add(`${each}/${snapshot.name}`);
+    for (const snapshot of await site.list(each, 'snapshots')) present.add(`${each}/${snapshot.name}`);
   }
   return present;
 }

@@ -19,7 +19,9 @@ export function noteSpentBuffers(bytes: number): void {
 }
 
 /** Passes chunks on, and reports them as spent. */
-export async function* spending(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* spending(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
     noteSpentBuffers(chunk.length);
     yield chunk;
