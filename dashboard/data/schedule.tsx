@@ -14,8 +14,8 @@ type Props = {
   readonly subject: Wish['subject'];
   /** The id of the host that has the data. */
   readonly holder?: string | undefined;
-  /** The kind of target that is chosen at first. */
-  readonly target?: 'peer' | 's3';
+  /** The kind of target that is chosen at first. If it is outside the cluster, hosts are not offered. */
+  readonly target?: 'peer' | 'directory' | 's3';
 };
 
 export const TIMES = [
@@ -64,9 +64,10 @@ export function Schedule(props: Props): VNode {
 
 function Target({ subject, holder, target = 'peer' }: Props): VNode {
   const [type, setType] = useState<string>(target);
+  const offered = TARGETS.filter(({ value }) => value !== 'peer' || target === 'peer');
   return (
     <>
-      <Select label="Keep them" name="target" options={TARGETS} value={target} onChange={setType} />
+      <Select label="Keep them" name="target" options={offered} value={target} onChange={setType} />
       {type !== 's3' && type !== 'site' && <HostSelect holder={holder} />}
       {type === 'site' && <Field label="Name of the site" name="site" />}
       {type === 'directory' && <Field label="Folder" name="path" placeholder="/mnt/nas/kith" />}

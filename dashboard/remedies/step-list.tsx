@@ -16,7 +16,7 @@ export function StepList({ steps, peers }: HostsProps & { readonly steps: readon
         Set up a domain
       </a>
     ),
-    backup_target: <Schedule subject={{ type: 'cluster' }} />,
+    backup_target: <Schedule subject={{ type: 'cluster' }} target="directory" />,
     channel: <AddChannel />,
     app: (
       <a class="button" href="#/new">

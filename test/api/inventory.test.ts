@@ -148,7 +148,7 @@ test.each<[string, Item, string, boolean]>([
   ['a failed test restore', { ...inBucket('cloud.test'), proofs: { failed: PROOF } }, 'no no no', false],
 ])('judges a dead host, a deletion and a fire for a volume with %s', (_, item, expected, isCovered) => {
   expect(verdicts(surveyOf([item]))).toEqual([expected]);
-  expect(backupStep(ON_PI, item) === undefined).toBe(isCovered);
+  expect(backupStep(inFolder('pi'), item) === undefined).toBe(isCovered);
 });
 
 test('the checklist names the apps without a backup, except for silenced volumes', () => {

@@ -181,10 +181,10 @@ test('schedules to a backup site merge in any order, and a backup that comes bac
 test.each([
   { hosts: 1, place: { type: 'peer' }, isEnded: false, isMissing: true },
   { hosts: 1, place: { type: 'directory', path: '/mnt/nas' }, isEnded: false, isMissing: false },
-  { hosts: 2, place: { type: 'peer' }, isEnded: false, isMissing: false },
-  { hosts: 2, place: { type: 'peer' }, isEnded: true, isMissing: true },
+  { hosts: 2, place: { type: 'peer' }, isEnded: false, isMissing: true },
+  { hosts: 2, place: { type: 'directory', path: '/mnt/nas' }, isEnded: true, isMissing: true },
 ] as const)(
-  'a backup target counts only if it is in use and may outlive the disk: %j',
+  'a backup target counts only if it is in use and outside the cluster: %j',
   ({ hosts, place, isEnded, isMissing }) => {
     const [a] = cluster(hosts);
     if (a === undefined) throw new Error('No peers');

@@ -36,6 +36,14 @@ test('the first visit and doctor list what is missing, and a dismissal lasts', a
     'A first app',
   ]);
   expect((await ui.ash.tryKith(['doctor'])).stdout).toMatch(new RegExp(titles.join('.*\n')));
+  await ui.button('Schedule backups').click();
+  await ui.page.getByLabel('Keep them').waitFor();
+  expect(await ui.page.getByLabel('Keep them').locator('option').allTextContents()).toEqual([
+    'In a folder, such as a NAS',
+    'In an S3 bucket',
+    'At a backup site',
+  ]);
+  await ui.page.keyboard.press('Escape');
   await ui.button('Dismiss').click();
   await ui.page.reload();
   await ui.page.locator('.findings', { hasNotText: 'Checking' }).waitFor();

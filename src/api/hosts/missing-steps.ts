@@ -3,7 +3,6 @@ import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
 import { pairInUse } from '../../ledger/https/cluster-domain.ts';
 import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import type { View } from '../../ledger/view.ts';
-import { writerOf } from '../../ledger/volumes/holders.ts';
 import { liveApps } from '../app.ts';
 import { uncoveredData } from '../inventory/uncovered.ts';
 import type { Scene } from '../survival/app-losses.ts';
@@ -40,7 +39,7 @@ const STEPS: readonly MissingStep[] = [
   {
     id: 'backup_target',
     title: 'A backup target',
-    reason: 'To keep your data when a disk breaks',
+    reason: 'To keep your data outside the cluster, such as on a NAS or in a bucket',
     command: 'kith backups:schedule cluster --to TARGET',
   },
   {
@@ -71,7 +70,7 @@ export function missingSteps(scene: Scene): readonly MissingStep[] {
     https: pairInUse(view.https) !== null || apps.some(({ certs }) => certs.size > 0),
     backup_target:
       uncovered.length === 0 &&
-      activeBackupSchedules(view).some((schedule) => mayOutliveDisk(view, schedule)),
+      activeBackupSchedules(view).some((schedule) => isOutsideCluster(view, schedule)),
     channel: view.channels.size > 0,
     app: apps.some(({ id }) => servers.every(({ app }) => app.id !== id)),
   };
@@ -82,13 +81,9 @@ export function missingSteps(scene: Scene): readonly MissingStep[] {
   );
 }
 
-/** A directory may be on another disk. A peer stores backups on the same disk as its volumes. */
-function mayOutliveDisk(view: View, { subject, target }: BackupSchedule): boolean {
+/** A directory may be on a NAS or a USB disk. A peer keeps backups in its own data directory. */
+function isOutsideCluster(view: View, { target }: BackupSchedule): boolean {
   if (target.type === 's3') return true;
   if (target.type === 'site') return findBackupSite(view, target.name) !== undefined;
-  if (view.members.get(target.peer)?.state !== 'member') return false;
-  if (target.type === 'directory') return true;
-  if (subject.type !== 'volume') return hostCount(view) > 1;
-  const volumes = [...(view.apps.get(subject.app)?.volumes.values() ?? [])];
-  return volumes.some((volume) => volume.name === subject.name && writerOf(volume) !== target.peer);
+  return target.type === 'directory' && view.members.get(target.peer)?.state === 'member';
 }
