@@ -1,24 +1,25 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { EDIT_BYTES_MAX, type FileEntryResource } from '../../src/api/files/file-types.ts';
-import { childPath, decodeRaw, encodeRaw, isUtf8, rawOf, shownOf } from '../../src/api/files/raw-path.ts';
+import { childPath, decodeRaw, encodeRaw, rawOf, shownOf } from '../../src/api/files/raw-path.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { Download } from '../data/download.tsx';
 import { Opener } from '../data/opener.tsx';
 import { api } from '../lib/api.ts';
 import { formatSize } from '../lib/format.ts';
 import { Time } from '../parts/basics.tsx';
-import { textOf } from '../parts/fields.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
+import { DeleteEntry, type EntryChange, LastChange, RenameEntry } from './change-entry.tsx';
 import { Editor } from './editor.tsx';
+import { SearchBox, SearchResults } from './file-search.tsx';
 import { contentPath, filesLink, type Place } from './links.ts';
-import { RestoreFiles } from './restore-files.tsx';
+import { mayRestore, RestoreFiles } from './restore-files.tsx';
 import { Upload } from './upload.tsx';
 import { useOnce } from './use-once.ts';
 
 type Props = Place & { readonly apps: readonly AppOverview[] };
-type Changing = { readonly onChange: () => void };
+type Changing = { readonly onChange: (change?: EntryChange) => void };
 
 const NOTES = { folder: '', file: '', link: ' (link)', other: ' (special file)' } as const;
 
@@ -27,15 +28,19 @@ export function Folder(props: Props): VNode {
   const [search, setSearch] = useState('');
   const [cursors, setCursors] = useState<readonly string[]>([]);
   const [changes, setChanges] = useState(0);
-  const onChange = (): void => setChanges((count) => count + 1);
+  const [restores, setRestores] = useState(0);
+  const [last, setLast] = useState<EntryChange>();
+  function onChange(change?: EntryChange): void {
+    setLast(change);
+    setChanges((count) => count + 1);
+  }
   const query = `path=${encodeRaw(path)}&search=${encodeRaw(rawOf(search))}&after=${cursors.at(-1) ?? ''}`;
-  const folder = useOnce(`${query} ${changes}`, (options) =>
+  const folder = useOnce(`${query} ${changes} ${restores}`, (options) =>
     api.get(`/kith/file-sources/${source.id}/entries?${query}`, options),
   );
   const pathOf = ({ id }: FileEntryResource): string => childPath(path, decodeRaw(id));
-  function find(event: Event): void {
-    event.preventDefault();
-    setSearch(textOf(new FormData(event.target as HTMLFormElement), 'search'));
+  function find(name: string): void {
+    setSearch(name);
     setCursors([]);
     onChange();
   }
@@ -43,10 +48,7 @@ export function Folder(props: Props): VNode {
     <section class="stack files" aria-label="Files">
       <Trail source={source} path={path} />
       <div class="row spread">
-        <form class="row" role="search" onSubmit={find}>
-          <input type="search" name="search" aria-label="Name" placeholder="File name" />
-          <button>Search</button>
-        </form>
+        <SearchBox onSearch={find} />
         <div class="row">
           {mayWrite(props) && <Upload source={source} path={path} onChange={onChange} />}
           <DownloadEntry
@@ -102,6 +104,19 @@ export function Folder(props: Props): VNode {
           </>
         )}
       </Loaded>
+      {search !== '' && source.kind === 'volume' && !source.database_server && (
+        <>
+          <h2>In all folders and backups</h2>
+          <SearchResults
+            key={changes}
+            app={source.app.id}
+            apps={props.apps}
+            name={search}
+            onRestored={() => setRestores((count) => count + 1)}
+          />
+        </>
+      )}
+      {last !== undefined && <LastChange change={last} onChange={onChange} />}
     </section>
   );
 }
@@ -144,6 +159,8 @@ function Actions({
       {(isFolder || type === 'file') && (
         <DownloadEntry {...props} name={name} label="Download" isFolder={isFolder} />
       )}
+      {mayWrite(props) && <RenameEntry {...props} onChange={onChange} />}
+      {mayWrite(props) && <DeleteEntry {...props} isFolder={isFolder} onChange={onChange} />}
       {mayRestore(props) && <RestoreFiles {...props} name={name} label="Restore" isFolder={isFolder} />}
     </>
   );
@@ -172,14 +189,5 @@ function mayWrite({ source, apps }: Props): boolean {
     source.kind === 'volume' &&
     !source.database_server &&
     apps.some(({ id, may }) => id === source.app.id && may.run_commands)
-  );
-}
-
-function mayRestore({ source, path, apps }: Props): boolean {
-  return (
-    source.kind !== 'volume' &&
-    !source.database_server &&
-    isUtf8(path) &&
-    (source.app.destroyed || apps.some(({ may }) => may.run_commands))
   );
 }

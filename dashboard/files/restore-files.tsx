@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { shownOf } from '../../src/api/files/raw-path.ts';
+import { isUtf8, shownOf } from '../../src/api/files/raw-path.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { WHILE_COPYING } from '../data/limits.ts';
 import { type Opened, Opener } from '../data/opener.tsx';
@@ -13,7 +13,21 @@ import { Loaded } from '../parts/notice.tsx';
 import { filesLink, type Place } from './links.ts';
 import { Changed } from './upload.tsx';
 
-type Props = Place & { readonly apps: readonly AppOverview[]; readonly isFolder: boolean };
+type Props = Place & {
+  readonly apps: readonly AppOverview[];
+  readonly isFolder: boolean;
+  /** Only after a restore into the volume that the files came from. */
+  readonly onRestored?: () => void;
+};
+
+export function mayRestore({ source, path, apps }: Omit<Props, 'isFolder'>): boolean {
+  return (
+    source.kind !== 'volume' &&
+    !source.database_server &&
+    isUtf8(path) &&
+    (source.app.destroyed || apps.some(({ may }) => may.run_commands))
+  );
+}
 
 export function RestoreFiles({
   name,
@@ -27,7 +41,7 @@ export function RestoreFiles({
   );
 }
 
-function RestoreDialog({ source, path, apps, isFolder, title, onClose }: Props & Opened): VNode {
+function RestoreDialog({ source, path, apps, isFolder, title, onClose, onRestored }: Props & Opened): VNode {
   const names = apps.filter(({ may }) => may.run_commands).map(({ name }): string => name);
   const [app, setApp] = useState(names.find((name) => name === source.app.name) ?? '');
   const volumes = useResource(app === '' ? null : `/kith/apps/${app}/volumes`, { everyMs: null });
@@ -43,6 +57,7 @@ function RestoreDialog({ source, path, apps, isFolder, title, onClose }: Props &
       { path: shownOf(path) || null, into: { app, name } },
       WHILE_COPYING,
     );
+    if (app === source.app.name && name === source.volume) onRestored?.();
     return (
       <>
         <Changed {...change} text={`Restored ${what} in volume ${name} of ${app}.`} />
@@ -63,9 +78,9 @@ function RestoreDialog({ source, path, apps, isFolder, title, onClose }: Props &
       }}
     >
       <p>
-        This replaces {what} in the volume that you choose
-        {isFolder && ', and removes files that were added since'}. The app may stop for a moment. What it has
-        there now stays in the trash for a week.
+        This puts {what} back in the volume that you choose
+        {isFolder && ', and removes files that were added since'}. The app may stop for a moment. Anything
+        that this replaces stays in the trash for a week.
       </p>
       <Select
         label="App"
@@ -75,7 +90,7 @@ function RestoreDialog({ source, path, apps, isFolder, title, onClose }: Props &
         onChange={setApp}
         hint={
           source.app.destroyed && app === ''
-            ? `To get ${source.app.name} back, install it again first.`
+            ? `To get ${source.app.name} back, restore the app first.`
             : undefined
         }
       />

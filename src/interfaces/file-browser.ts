@@ -1,6 +1,11 @@
 import type { Readable } from 'node:stream';
 import type { DiskSource, FileSource } from '../api/files/file-sources.ts';
-import type { FileChangeResource, FolderResource } from '../api/files/file-types.ts';
+import type {
+  FileChangeResource,
+  FileDeletionResource,
+  FileSearchResource,
+  FolderResource,
+} from '../api/files/file-types.ts';
 import type { FolderQuery } from '../api/files/folder-page.ts';
 import type { VolumeId } from '../ids.ts';
 import type { VolumeRef } from './volumes.ts';
@@ -15,6 +20,9 @@ export type FileContent = {
 /** `replaces` is `none`, `any`, or the SHA-256 that the present file must have. */
 export type Upload = { readonly path: string; readonly bytes: number; readonly replaces: string };
 
+/** `name` is raw. */
+export type Search = { readonly name: string; readonly seconds: number };
+
 /** Reaches single files on any peer. Paths are raw (src/api/files/raw-path.ts), except for that of a restore. */
 export interface FileBrowser {
   /** The ids of the sources in all hosts' trash and kept data, and the names of hosts that did not answer. */
@@ -22,6 +30,10 @@ export interface FileBrowser {
   list(source: FileSource, query: FolderQuery): Promise<FolderResource>;
   read(source: FileSource, path: string): Promise<FileContent>;
   write(source: DiskSource, upload: Upload, body: Readable): Promise<FileChangeResource>;
+  search(sources: readonly FileSource[], search: Search, signal: AbortSignal): Promise<FileSearchResource>;
+  rename(volume: DiskSource, path: string, to: string): Promise<FileChangeResource>;
+  delete(volume: DiskSource, path: string): Promise<FileDeletionResource>;
+  undelete(trash: DiskSource, path: string): Promise<FileChangeResource>;
   restore(source: FileSource, path: string | null, into: VolumeRef): Promise<FileChangeResource>;
 }
 

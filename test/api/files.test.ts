@@ -38,6 +38,10 @@ test('every route needs the rights of a shell, and an admin if the app equals ro
     for (const source of [LIVE, TRASHED])
       for (const end of ['', '/entries', '/text', '/content'])
         expect((await bob('GET', `${source}${end}?path=a`)).status).toBe(403);
+    expect((await bob('DELETE', `${LIVE}/content?path=a`)).status).toBe(403);
+    expect((await bob('POST', `${LIVE}/rename?path=a&to=b`)).status).toBe(403);
+    expect((await bob('POST', `${TRASHED}/undelete?path=a`)).status).toBe(403);
+    expect((await bob('GET', '/kith/file-search?name=a&app=blog')).status).toBe(403);
     expect((await bob('PUT', `${LIVE}/content?path=a`, {})).status).toBe(403);
     expect((await bob('POST', `${TRASHED}/restore`, into('bobs'))).status).toBe(403);
     expect((await bob('GET', '/kith/file-sources')).body).toMatchObject({ sources: [] });
@@ -67,6 +71,14 @@ test('rejects paths that lead out, writes to the trash, and a restore without a 
   await setUp(api);
   expect((await api.call('GET', `${LIVE}/entries?path=a%2F%2E%2E`)).status).toBe(422);
   expect((await api.call('GET', `${TRASHED}%2F../entries`)).status).toBe(404);
+  for (const path of [`${LIVE}/content?path=.`, `${LIVE}/content`, `${TRASHED}/content?path=a`])
+    expect((await api.call('DELETE', path)).status).toBe(422);
+  for (const path of [
+    `${LIVE}/rename?path=a&to=../b`,
+    `${TRASHED}/rename?path=a&to=b`,
+    `${TRASHED}/undelete?path=a`,
+  ])
+    expect((await api.call('POST', path)).status).toBe(422);
   expect((await api.call('PUT', `${TRASHED}/content?path=a`, {})).status).toBe(422);
   expect((await api.call('POST', `${TRASHED}/restore`, { ...into('blog'), path: undefined })).status).toBe(
     422,

@@ -122,6 +122,10 @@ export async function startApi(
       list: noBackups,
       read: noBackups,
       write: noBackups,
+      search: noBackups,
+      rename: noBackups,
+      delete: noBackups,
+      undelete: noBackups,
       restore: noBackups,
     },
     keptData: {

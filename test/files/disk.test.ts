@@ -8,6 +8,7 @@ import { zstdDecompressSync } from 'node:zlib';
 import { beforeEach, expect, test } from 'vitest';
 import { archiveEntries } from '../../agent/backups/browsing/backup-listings.ts';
 import { listFolder, packEntry, readEntry } from '../../agent/backups/browsing/disk-files.ts';
+import { deleteEntry, renameEntry, undeleteEntry } from '../../agent/backups/browsing/move-entry.ts';
 import { mustStandAlone } from '../../agent/backups/browsing/must-stand-alone.ts';
 import {
   addMissing,
@@ -166,4 +167,44 @@ test('only a missing plain file is restored while the app runs', async () => {
     expect(await addMissing(target, at('staged'), paths)).toBe(false);
   expect(await addMissing(target, at('staged'), ['etc/ä'])).toBe(true);
   expect([contentOf('volume/etc/ä'), contentOf('volume/etc/conf')]).toEqual(['saved', 'old']);
+});
+
+test('neither a rename nor an undo replaces a file, even one that comes at the last moment', async () => {
+  const whileThawed = (work: () => Promise<void>): Promise<void> => {
+    fs.writeFileSync(at('volume/new'), 'by the app');
+    return work();
+  };
+  await expect(renameEntry({ ...target, whileThawed }, 'etc/conf', 'new')).rejects.toThrow('already exists');
+  await deleteEntry(target, 'etc/conf', at('trash'));
+  await renameEntry(target, 'new', 'etc/conf');
+  await expect(undeleteEntry(target, 'etc/conf', at('trash'))).rejects.toThrow('already exists');
+  expect(['volume/etc/conf', 'trash/etc/conf'].map(contentOf)).toEqual(['by the app', 'old']);
+});
+
+test('an undo brings back a folder whose name is not UTF-8, and leaves no trash', async () => {
+  await renameEntry(target, 'etc', '\xff');
+  await deleteEntry(target, '\xff', at('trash'));
+  await undeleteEntry(target, '\xff', at('trash'));
+  expect(await text(await read('\xff/conf'))).toBe('old');
+  await expect(deleteEntry(target, 'absent', at('trash'))).rejects.toThrow('Cannot find');
+  expect(fs.existsSync(at('trash'))).toBe(false);
+});
+
+test('a deletion or rename takes a link itself, and never its target', async () => {
+  swapForLink();
+  await expect(deleteEntry(target, 'etc/conf', at('trash'))).rejects.toThrow('is a link');
+  await expect(renameEntry(target, 'moved/conf', 'etc/new')).rejects.toThrow('is a link');
+  await deleteEntry(target, 'etc', at('trash'));
+  expect(fs.readdirSync(at('outside'))).toEqual(['conf']);
+});
+
+test.for([
+  ['etc/conf', 'etc/conf-wal'],
+  ['etc/conf-wal', 'etc/conf-wal'],
+  ['etc/conf', 'etc/PG_VERSION'],
+] as const)('%s is neither deleted nor renamed if the volume has %s', async ([path, marker]) => {
+  fs.writeFileSync(at(`volume/${marker}`), '');
+  await expect(deleteEntry(target, path, at('trash'))).rejects.toThrow('database');
+  await expect(renameEntry(target, path, 'new')).rejects.toThrow('database');
+  await expect(renameEntry(target, 'new', path)).rejects.toThrow('database');
 });

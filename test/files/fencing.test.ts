@@ -29,11 +29,12 @@ async function fileHost() {
   mkdirSync(root);
   writeFileSync(join(root, 'file'), 'old');
   show({ mirror: mirrorWith() });
-  const world = { hasLease: true, atLastMoment: (): unknown => null };
+  const world = { hasLease: true, beforeThaw: (): unknown => null, atLastMoment: (): unknown => null };
   const volumeAccess = {
     hasLease: (volume: string, copy: string) => world.hasLease && volume === VOLUME && copy === AT_A.copy,
     replacedPath: () => folders.replacedPath(VOLUME),
     whileThawed: (_root: string, work: () => Promise<void>) => {
+      world.beforeThaw();
       const done = work();
       world.atLastMoment();
       return done;
@@ -143,4 +144,29 @@ test('no restore replaces one file of a database, or a folder with only its repl
   await expect(host.answer({ do: 'restore', source, path: 'file', into: REF })).rejects.toThrow(
     'damage its database',
   );
+});
+
+test.for(['delete', 'rename'] as const)(
+  'a host does not %s a file if its lease ends at the last moment',
+  async (verb) => {
+    const { host, root, world } = await fileHost();
+    world.beforeThaw = () => (world.hasLease = false);
+    const request = { do: verb, source: `volume.${VOLUME}`, path: 'file', to: 'new' };
+    await expect(host.answer(request)).rejects.toThrow('too few hosts confirm');
+    expect(readdirSync(root)).toEqual(['file']);
+  },
+);
+
+test('a deleted private folder is found and comes back, but the folder above it does not', async () => {
+  const { host, root } = await fileHost();
+  const path = 'keys/old-keys';
+  mkdirSync(join(root, path), { recursive: true, mode: 0o700 });
+  const { reply } = await host.answer({ do: 'delete', source: `volume.${VOLUME}`, path });
+  const source = (reply as { trash: string }).trash;
+  expect(await host.answer({ do: 'find', source, name: 'keys', withinMs: 60_000 })).toMatchObject({
+    reply: { entries: [{ name: path }], gap: null },
+  });
+  await expect(host.answer({ do: 'pack', source, path: 'keys' })).rejects.toThrow('only the files');
+  await host.answer({ do: 'undelete', source, path });
+  expect(readdirSync(join(root, 'keys'))).toEqual(['old-keys']);
 });

@@ -4,8 +4,16 @@ import type { z } from 'zod';
 import { mayView } from '../../../src/api/access.ts';
 import { mustFindVolume, mustNotBeLost } from '../../../src/api/data/volume.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
-import { fileEndpoints, folderQueryShape, uploadShape } from '../../../src/api/endpoints/files.ts';
 import {
+  entryShape,
+  fileEndpoints,
+  folderQueryShape,
+  renameShape,
+  searchShape,
+  uploadShape,
+} from '../../../src/api/endpoints/files.ts';
+import {
+  type DiskSource,
   type FileSource,
   fileSourceResource,
   findFileSource,
@@ -17,6 +25,8 @@ import {
 import {
   EDIT_BYTES_MAX,
   type FileChangeResource,
+  type FileDeletionResource,
+  type FileSearchResource,
   type FileSourcesResource,
   type SmallFileResource,
 } from '../../../src/api/files/file-types.ts';
@@ -43,6 +53,10 @@ export const fileRoutes = [
   route(fileEndpoints.open, open),
   route(fileEndpoints.download, send),
   route(fileEndpoints.upload, upload),
+  route(fileEndpoints.search, search),
+  route(fileEndpoints.rename, rename),
+  route(fileEndpoints.delete, remove),
+  route(fileEndpoints.undelete, undelete),
   route(fileEndpoints.restore, restore),
 ];
 
@@ -52,6 +66,28 @@ const BATCH_MS = 10 * 60_000;
 const PAUSE_MS_MAX = 10 * 60_000;
 
 async function sources(request: ApiRequest): Promise<Reply<FileSourcesResource>> {
+  const { found, silent } = await survey(request);
+  return ok({
+    sources: found.map((source) => fileSourceResource(request.view(), source)),
+    silent_peers: silent,
+  });
+}
+
+async function search(request: ApiRequest): Promise<Reply<FileSearchResource>> {
+  const { found, silent } = await survey(request);
+  const result = await request.api.fileBrowser.search(
+    found,
+    rawQuery(request, searchShape),
+    request.api.closing,
+  );
+  const unlisted = silent.map(
+    (name) =>
+      ({ source: null, cause: 'failed', message: `The trash on "${name}" was not searched` }) as const,
+  );
+  return ok({ ...result, unsearched: [...result.unsearched, ...unlisted] });
+}
+
+async function survey(request: ApiRequest): Promise<{ found: FileSource[]; silent: readonly string[] }> {
   const { app } = queryOf(request);
   const only = app === undefined ? null : request.appNamed(app, 'operate');
   const { ids, silent } = await request.api.fileBrowser.setAside();
@@ -65,7 +101,7 @@ async function sources(request: ApiRequest): Promise<Reply<FileSourcesResource>>
       (source) => (only === null || source.app.name === only.name) && mayBrowse(view, request.caller, source),
     )
     .sort((a, b) => (b.at ?? 0) - (a.at ?? 0));
-  return ok({ sources: found.map((source) => fileSourceResource(view, source)), silent_peers: silent });
+  return { found, silent };
 }
 
 async function open(request: ApiRequest): Promise<Reply<SmallFileResource>> {
@@ -109,10 +145,7 @@ async function send(request: ApiRequest): Promise<null> {
 
 async function upload(request: ApiRequest): Promise<Reply<FileChangeResource>> {
   const { api, message } = request;
-  const source = mustFindSource(request);
-  if (source.kind !== 'volume')
-    throw new PlatformError('invalid_params', 'Backups and the trash are read-only');
-  mustNotBeServer(source.app);
+  const source = mustFindWritable(request);
   const asked = { ...rawQuery(request, uploadShape), bytes: Number(message.headers['content-length']) };
   if (!Number.isSafeInteger(asked.bytes))
     throw new PlatformError('bad_request', 'An upload needs the header Content-Length');
@@ -120,6 +153,33 @@ async function upload(request: ApiRequest): Promise<Reply<FileChangeResource>> {
   const body = bodyUntil(watch.signal, message);
   const change = await api.fileBrowser.write(source, asked, body).finally(() => body.destroy());
   await noteChange(request, source.app, `Edited or uploaded files in volume ${source.name}`);
+  return ok(change);
+}
+
+async function rename(request: ApiRequest): Promise<Reply<FileChangeResource>> {
+  const source = mustFindWritable(request);
+  const { path, to } = rawQuery(request, renameShape);
+  const change = await request.api.fileBrowser.rename(source, path, to);
+  await noteChange(request, source.app, `Renamed files in volume ${source.name}`);
+  return ok(change);
+}
+
+async function remove(request: ApiRequest): Promise<Reply<FileDeletionResource>> {
+  const source = mustFindWritable(request);
+  const change = await request.api.fileBrowser.delete(source, rawQuery(request, entryShape).path);
+  await noteChange(request, source.app, `Deleted files in volume ${source.name}`);
+  return ok(change);
+}
+
+async function undelete(request: ApiRequest): Promise<Reply<FileChangeResource>> {
+  const source = mustFindSource(request);
+  if (source.kind !== 'replaced' || source.app.destroyed || !source.app.volumes.has(source.volume))
+    throw new PlatformError('invalid_params', 'These are not deleted files of an existing volume', {
+      hint: 'Restore them instead',
+    });
+  mustNotBeServer(source.app);
+  const change = await request.api.fileBrowser.undelete(source, rawQuery(request, entryShape).path);
+  await noteChange(request, source.app, `Restored files in volume ${source.name} from the trash`);
   return ok(change);
 }
 
@@ -166,6 +226,14 @@ function mustFindSource(request: ApiRequest): FileSource {
   if (source === undefined || !mayView(request.caller, source.app))
     throw notFound('source', "Couldn't find that volume or backup.");
   mustBeAllowedSource(request.view(), request.caller, source);
+  return source;
+}
+
+function mustFindWritable(request: ApiRequest): DiskSource {
+  const source = mustFindSource(request);
+  if (source.kind !== 'volume')
+    throw new PlatformError('invalid_params', 'Backups and the trash are read-only');
+  mustNotBeServer(source.app);
   return source;
 }
 

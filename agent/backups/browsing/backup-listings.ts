@@ -5,14 +5,16 @@ import { z } from 'zod';
 import type { BackupSource } from '../../../src/api/files/file-sources.ts';
 import type { FolderResource } from '../../../src/api/files/file-types.ts';
 import { FolderPage, type FolderQuery, type RawEntry } from '../../../src/api/files/folder-page.ts';
+import type { NameMatcher } from '../../../src/api/files/name-matcher.ts';
 import { childPath, rawOf, shownOf, splitPath } from '../../../src/api/files/raw-path.ts';
 import { notFound } from '../../../src/errors.ts';
 import type { StoredBackup } from '../../../src/ledger/backups/stored-backups.ts';
 import { notInBackup, plainTar } from '../../lib/archives/volume-tar.ts';
-import { readCopy, snapshotIn } from '../copies/read-copy.ts';
+import { readCopy, snapshotIn, VolumeAbsent } from '../copies/read-copy.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
 import { type Restic, withRestic } from '../restic/restic.ts';
 import { unpackEntries } from '../tar-entries.ts';
+import type { OnFound } from './find-entries.ts';
 
 type Placed = RawEntry & { readonly parent: string };
 type OnEntry = (entry: Placed) => void;
@@ -35,9 +37,7 @@ const nodeShape = z.object({
   size: z.number().default(0),
   mtime: z.string().default(''),
 });
-const sparseShape = z.object({
-  pax: z.object({ 'GNU.sparse.name': z.string(), 'GNU.sparse.realsize': z.coerce.number() }),
-});
+const paxShape = z.object({ pax: z.record(z.string(), z.string()).nullish() });
 
 /** Lists the folders of backups without unpacking them. An archive has no index, so the last one's entries are remembered. */
 export class BackupListings {
@@ -59,13 +59,37 @@ export class BackupListings {
       isFound ||= entry.type === 'folder' && childPath(entry.parent, entry.name) === query.path;
       if (entry.parent === query.path && entry.name !== '') page.add(entry);
     };
-    const snapshot = snapshotIn(source.copy, source.volume);
-    if (snapshot !== undefined)
-      await listSnapshot(this.#parts, snapshot, shownOf(query.path), onEntry, signal);
-    else if (this.#last?.id === source.id) this.#last.entries.forEach(onEntry);
-    else await this.#listArchive(source, onEntry, signal);
+    await this.#read(source, shownOf(query.path), onEntry, signal);
     if (!isFound) throw notInBackup(shownOf(query.path));
     return page.resource();
+  }
+
+  async find(
+    source: BackupSource,
+    matches: NameMatcher,
+    onFound: OnFound,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const onEntry: OnEntry = ({ parent, name, type, bytes, modifiedAt }) => {
+      if (name !== '' && matches(parent, name))
+        onFound({ name: childPath(parent, name), type, bytes, modifiedAt });
+    };
+    await this.#read(source, null, onEntry, signal).catch((error: unknown) => {
+      if (!(error instanceof VolumeAbsent)) throw error;
+    });
+  }
+
+  /** Reports at least the entries of `folder`, or with null those of all folders. */
+  async #read(
+    source: BackupSource,
+    folder: string | null,
+    onEntry: OnEntry,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const snapshot = snapshotIn(source.copy, source.volume);
+    if (snapshot !== undefined) await listSnapshot(this.#parts, snapshot, folder, onEntry, signal);
+    else if (this.#last?.id === source.id) this.#last.entries.forEach(onEntry);
+    else await this.#listArchive(source, onEntry, signal);
   }
 
   async #listArchive(
@@ -87,12 +111,12 @@ export class BackupListings {
 export async function* archiveEntries(archive: Chunks, signal: AbortSignal): AsyncGenerator<Placed> {
   for await (const { header, chunks } of unpackEntries(plainTar(archive))) {
     await finished(Readable.from(chunks, { signal }).resume());
-    const sparse = sparseShape.safeParse(header).data?.pax;
+    const pax = paxShape.safeParse(header).data?.pax;
     yield {
-      ...placeOf(sparse?.['GNU.sparse.name'] ?? header.name),
+      ...placeOf(pax?.['GNU.sparse.name'] ?? header.name),
       type: TYPES[header.type ?? ''] ?? 'other',
-      bytes: header.type === 'link' ? undefined : (sparse?.['GNU.sparse.realsize'] ?? header.size),
-      modifiedAt: header.mtime?.getTime(),
+      bytes: header.type === 'link' ? undefined : Number(pax?.['GNU.sparse.realsize']) || header.size,
+      modifiedAt: exactTime(pax?.['mtime']) ?? header.mtime?.getTime(),
     };
   }
 }
@@ -100,7 +124,7 @@ export async function* archiveEntries(archive: Chunks, signal: AbortSignal): Asy
 async function listSnapshot(
   parts: BackupParts,
   { schedule, file }: StoredBackup,
-  path: string,
+  path: string | null,
   onEntry: OnEntry,
   signal: AbortSignal,
 ): Promise<void> {
@@ -119,7 +143,7 @@ async function listSnapshot(
     return true;
   };
   await withRestic(parts, { target: schedule.target, name, passphrase }, signal, (restic) =>
-    listLines(restic, file.sha256, join(root, path), onLine),
+    listLines(restic, file.sha256, path === null ? null : join(root, path), onLine),
   );
 }
 
@@ -127,12 +151,12 @@ async function listSnapshot(
 export async function listLines(
   restic: Pick<Restic, 'run'>,
   snapshot: string,
-  folder: string,
+  folder: string | null,
   onLine: (line: string) => boolean,
 ): Promise<void> {
   const seen = { hasSnapshot: false };
   // A lock would need a writable target, and could make a prune fail.
-  await restic.run(['ls', '--json', '--no-lock', snapshot, folder], {
+  await restic.run(['ls', '--json', '--no-lock', snapshot, ...(folder === null ? [] : [folder])], {
     onLine(line) {
       seen.hasSnapshot ||= line.startsWith('{');
       return onLine(line);
@@ -140,6 +164,12 @@ export async function listLines(
   });
   if (!seen.hasSnapshot)
     throw notFound('backup', "This backup's snapshot is missing or damaged.", 'Open another backup');
+}
+
+/** In whole ms. A float would round some times up. */
+function exactTime(paxSeconds = ''): number | undefined {
+  const [, whole, fraction = ''] = /^(\d+)(?:\.(\d{1,3}))?/.exec(paxSeconds) ?? [];
+  return whole === undefined ? undefined : Number(whole + fraction.padEnd(3, '0'));
 }
 
 function placeOf(path: string): Pick<Placed, 'parent' | 'name'> {

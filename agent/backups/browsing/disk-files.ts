@@ -1,5 +1,5 @@
 /* Reads a tree that a dyno may change at any moment. Paths are raw (src/api/files/raw-path.ts). */
-import type { Dirent, Stats } from 'node:fs';
+import type { BigIntStats, Dirent, Stats } from 'node:fs';
 import { constants, type FileHandle, lstat, open, opendir } from 'node:fs/promises';
 import { pipeline, Readable } from 'node:stream';
 import { createZstdCompress } from 'node:zlib';
@@ -16,6 +16,7 @@ import { O_PATH, pathIn, pathOf } from '../../lib/volume-files/handles.ts';
 import { SQLITE } from '../copies/unpack-copy.ts';
 import type { Chunks } from '../parts.ts';
 
+export const ANY_TYPE = ['file', 'folder', 'link', 'other'] as const;
 const CHUNK_BYTES = 256 * 1024;
 /** tar's status if files changed or vanished while it read them. */
 const TAR_CHANGED = 1;
@@ -73,13 +74,7 @@ export async function listFolder(
 ): Promise<FolderResource> {
   await using folder = await pin(root, query.path, ['folder']);
   const page = new FolderPage(query);
-  for await (const entry of await opendir(pathOf(folder.fd), {
-    encoding: 'buffer' as BufferEncoding,
-    bufferSize: 1024,
-  })) {
-    signal.throwIfAborted();
-    page.add({ name: Buffer.from(entry.name).toString('latin1'), type: typeOf(entry) });
-  }
+  for await (const entry of entriesIn(folder, signal)) page.add(entry);
   const entries: RawEntry[] = [];
   for (const { name } of page.entries()) {
     const stats = await unlessMissing(lstat(pathIn(folder.fd, name)));
@@ -87,6 +82,14 @@ export async function listFolder(
       entries.push({ name, type: typeOf(stats), bytes: stats.size, modifiedAt: stats.mtimeMs });
   }
   return page.resource(entries);
+}
+
+export async function* entriesIn(folder: FileHandle, signal: AbortSignal): AsyncGenerator<RawEntry> {
+  const options = { encoding: 'buffer' as BufferEncoding, bufferSize: 1024 };
+  for await (const entry of await opendir(pathOf(folder.fd), options)) {
+    signal.throwIfAborted();
+    yield { name: Buffer.from(entry.name).toString('latin1'), type: typeOf(entry) };
+  }
 }
 
 export async function readEntry(root: string, path: string): Promise<FileContent> {
@@ -107,7 +110,7 @@ export async function readEntry(root: string, path: string): Promise<FileContent
 
 /** Packs an entry for a restore, with any SQLite journals. The names in the archive are relative to its parent. */
 export async function packEntry(root: string, path: string): Promise<Readable> {
-  await using entry = await pin(root, path, ['file', 'folder', 'link', 'other']);
+  await using entry = await pin(root, path, ANY_TYPE);
   const { parent, name } = splitPath(path);
   await using folder = await pin(root, parent, ['folder']);
   const journals = (await entry.stat()).isFile() ? await journalsOf(folder, name) : [];
@@ -164,7 +167,7 @@ function compressed(tar: Chunks): Readable {
   return pipeline(Readable.from(tar, { objectMode: false }), createZstdCompress(), () => undefined);
 }
 
-function typeOf(entry: Stats | Dirent): RawEntry['type'] {
+export function typeOf(entry: BigIntStats | Stats | Dirent): RawEntry['type'] {
   if (entry.isDirectory()) return 'folder';
   if (entry.isFile()) return 'file';
   return entry.isSymbolicLink() ? 'link' : 'other';

@@ -5,15 +5,20 @@
 import type { Readable } from 'node:stream';
 import { mustFindApp } from '../../../src/api/app.ts';
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
-import type { DiskSource, FileSource } from '../../../src/api/files/file-sources.ts';
-import type { FileChangeResource, FolderResource } from '../../../src/api/files/file-types.ts';
+import { type DiskSource, type FileSource, fileSourceResource } from '../../../src/api/files/file-sources.ts';
+import type {
+  FileChangeResource,
+  FileDeletionResource,
+  FileSearchResource,
+  FolderResource,
+} from '../../../src/api/files/file-types.ts';
 import type { FolderQuery } from '../../../src/api/files/folder-page.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
-import type { FileBrowser, FileContent, Upload } from '../../../src/interfaces/file-browser.ts';
+import type { FileBrowser, FileContent, Search, Upload } from '../../../src/interfaces/file-browser.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
-import { FORMAT_WITH_FILE_ACCESS } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_FILE_ACCESS, FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { mustHaveUpgraded, olderMembers } from '../../../src/upgraded.ts';
 import { askPeer, openStream } from '../../lib/peer-service/ask.ts';
@@ -29,13 +34,19 @@ import { type BrowserParts, FileHost } from './file-host.ts';
 import {
   changeReply,
   contentReply,
+  deletionReply,
+  entriesReply,
   type FileRequest,
   fileService,
+  type FindReply,
+  findReply,
   folderReply,
   idsReply,
   LIST_MS,
+  LOOK_UP_MS,
   SILENCE_MS,
 } from './file-service.ts';
+import { type Searchable, searchFiles } from './search-files.ts';
 
 /** Short because the whole list waits for the slowest host. */
 const SURVEY_MS = 5_000;
@@ -43,6 +54,16 @@ const SURVEY_MS = 5_000;
 const LINK_MS = 10_000;
 /** Enough for terabytes on a slow link. A transfer that stalls ends by itself. */
 const TRANSFER_MS = 14 * 24 * 3_600_000;
+/** Time for a host to send what it has found when a search ends. */
+const ANSWER_MS = 5_000;
+/** The requests that need FORMAT_WITH_WAYS_BACK. */
+const LATER_FEATURES: Partial<Record<FileRequest['do'], string>> = {
+  find: 'searches for files',
+  lookUp: 'searches for files',
+  rename: 'requests to rename files',
+  delete: 'requests to delete files',
+  undelete: 'requests to undelete files',
+};
 
 export class AgentFileBrowser implements FileBrowser {
   readonly #parts: BrowserParts;
@@ -121,12 +142,50 @@ export class AgentFileBrowser implements FileBrowser {
     );
   }
 
+  search(
+    sources: readonly FileSource[],
+    { name, seconds }: Search,
+    signal: AbortSignal,
+  ): Promise<FileSearchResource> {
+    const view = this.#parts.localPeer.view();
+    const searchable = (source: FileSource): Searchable => ({
+      source: fileSourceResource(view, source),
+      find: (withinMs) => this.#find(source, name, withinMs),
+      lookUp: async (paths) => {
+        const request: FileRequest = { do: 'lookUp', source: source.id, paths: [...paths] };
+        return entriesReply.parse((await this.#ask(await this.#readerOf(source), request, LOOK_UP_MS)).reply);
+      },
+    });
+    return searchFiles(sources.map(searchable), seconds * 1_000, signal);
+  }
+
+  async rename({ id, peer }: DiskSource, path: string, to: string): Promise<FileChangeResource> {
+    return changeReply.parse((await this.#ask(peer, { do: 'rename', source: id, path, to }, LIST_MS)).reply);
+  }
+
+  async delete({ id, peer }: DiskSource, path: string): Promise<FileDeletionResource> {
+    return deletionReply.parse((await this.#ask(peer, { do: 'delete', source: id, path }, LIST_MS)).reply);
+  }
+
+  async undelete({ id, peer }: DiskSource, path: string): Promise<FileChangeResource> {
+    return changeReply.parse((await this.#ask(peer, { do: 'undelete', source: id, path }, LIST_MS)).reply);
+  }
+
+  async #find(source: FileSource, name: string, withinMs: number): Promise<FindReply> {
+    const reader = await this.#readerOf(source, FORMAT_WITH_WAYS_BACK);
+    const keeper = source.kind === 'backup' && source.copy.kind === 'scheduled' ? source.copy.peer : null;
+    // Waiting for a host that is off would use up the time.
+    mustReachPeer(this.#parts, keeper ?? reader);
+    const request = { do: 'find', source: source.id, name, withinMs } as const;
+    return findReply.parse((await this.#ask(reader, request, withinMs + ANSWER_MS)).reply);
+  }
+
   /** A backup is best read on the host that keeps it. If no host is fit, this one tries and reports the reason. */
-  async #readerOf(source: FileSource): Promise<PeerId> {
+  async #readerOf(source: FileSource, format: number = FORMAT_WITH_FILE_ACCESS): Promise<PeerId> {
     if (source.kind !== 'backup') return source.peer;
     const parts = this.#parts;
     const [self, peers] = [parts.localPeer.self, parts.localPeer.peers()];
-    const older = olderMembers(peers, FORMAT_WITH_FILE_ACCESS).map(({ peer }) => peer);
+    const older = olderMembers(peers, format).map(({ peer }) => peer);
     const needsRestic = snapshotIn(source.copy, source.volume) !== undefined;
     for (const peer of new Set([source.copy.peer ?? self, self, ...peers.map((each) => each.peer)])) {
       if (!isPeerAlive(parts, peer) || older.includes(peer)) continue;
@@ -145,13 +204,14 @@ export class AgentFileBrowser implements FileBrowser {
     if (request.do !== 'setAside')
       await localPeer.when(() => isPeerAlive(this.#parts, peer), { withinMs: LINK_MS, signal: closing });
     mustReachPeer(this.#parts, peer);
+    const feature = LATER_FEATURES[request.do];
     mustHaveUpgraded(
       localPeer.peers().filter((each) => each.peer === peer),
-      FORMAT_WITH_FILE_ACCESS,
-      'the file browser',
+      feature === undefined ? FORMAT_WITH_FILE_ACCESS : FORMAT_WITH_WAYS_BACK,
+      feature ?? 'the file browser',
     );
     const options = { withinMs, host, signal: AbortSignal.any([closing]) };
-    if (request.do === 'setAside' || request.do === 'list' || request.do === 'restore')
+    if (request.do !== 'read' && request.do !== 'pack' && request.do !== 'write')
       return { reply: await askPeer(mesh, peer, fileService, request, options) };
     const { reply, channel } = await openStream(mesh, peer, fileService, request, options);
     return { reply, out: channel, both: channel };

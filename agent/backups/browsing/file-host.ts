@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { Duplex, PassThrough, Readable } from 'node:stream';
 import { getSystemErrorMap } from 'node:util';
 import { mustFindApp } from '../../../src/api/app.ts';
@@ -12,7 +12,9 @@ import {
   type FileSource,
   findFileSource,
 } from '../../../src/api/files/file-sources.ts';
-import type { FileChangeResource } from '../../../src/api/files/file-types.ts';
+import type { FileChangeResource, FileDeletionResource } from '../../../src/api/files/file-types.ts';
+import type { RawEntry } from '../../../src/api/files/folder-page.ts';
+import { type NameMatcher, nameMatcher } from '../../../src/api/files/name-matcher.ts';
 import { rawOf, shownOf } from '../../../src/api/files/raw-path.ts';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { FileContent, Upload, VolumeAccess } from '../../../src/interfaces/file-browser.ts';
@@ -34,8 +36,11 @@ import { filesOf, pathOf, pathsWith } from '../copies/unpack-copy.ts';
 import { type BackupParts, presentOf } from '../parts.ts';
 import { BackupListings } from './backup-listings.ts';
 import { listFolder, packEntry, pin, readEntry } from './disk-files.ts';
-import { type FileRequest, LIST_MS, SILENCE_MS } from './file-service.ts';
+import { type FileRequest, type FindReply, LIST_MS, SILENCE_MS } from './file-service.ts';
+import { collectMatches, findOnDisk, lookUp, type OnFound } from './find-entries.ts';
+import { deleteEntry, renameEntry, undeleteEntry } from './move-entry.ts';
 import { mustStandAlone } from './must-stand-alone.ts';
+import { isWrapper } from './trash-wrappers.ts';
 import { addMissing, mustAccept, type WriteTarget, writeUpload } from './write-file.ts';
 
 export type BrowserParts = BackupParts & { readonly volumeAccess: VolumeAccess };
@@ -49,8 +54,6 @@ const LEASE_WAIT_MS = PROMISE_MS + 5_000;
 const SET_ASIDE_MAX = 1_000;
 /** Each keeps its unpacked files on the disk until it ends. */
 const DOWNLOADS_MAX = 4;
-/** A SQLite database is replaced together with its three helper files. */
-const REPLACED_TOGETHER_MAX = 4;
 
 /** Answers the file browser's requests on the host that has the files. */
 export class FileHost {
@@ -61,6 +64,8 @@ export class FileHost {
   readonly #backupTurns = new Semaphore(2);
   /** Leaves threads for the agent's other file work. */
   readonly #diskTurns = new Semaphore(2);
+  /** A long search must not hold up the listing of folders. */
+  readonly #walkTurns = new Semaphore(2);
   #downloads = 0;
 
   constructor(parts: BrowserParts, pack: Pack) {
@@ -77,6 +82,8 @@ export class FileHost {
     if (asked.do === 'setAside') return { reply: await this.#setAside() };
     const source = await this.#find(asked.source);
     if (asked.do === 'restore') return { reply: await this.#restore(source, asked.path, asked.into) };
+    if (asked.do === 'find')
+      return { reply: await this.#search(source, nameMatcher(asked.name), asked.withinMs) };
     const signal = AbortSignal.any([this.#parts.closing, AbortSignal.timeout(LIST_MS)]);
     if (asked.do === 'list')
       return {
@@ -92,6 +99,11 @@ export class FileHost {
     }
     if (source.kind === 'backup') throw new PlatformError('bad_request', `Cannot ${asked.do} a backup`);
     if (asked.do === 'write') return { reply: null, both: await this.#write(source, asked) };
+    if (asked.do === 'lookUp') return { reply: await lookUp(this.#rootOf(source), asked.paths) };
+    if (asked.do === 'rename')
+      return { reply: await this.#move(source, (target) => renameEntry(target, asked.path, asked.to)) };
+    if (asked.do === 'delete') return { reply: await this.#delete(source, asked.path) };
+    if (asked.do === 'undelete') return { reply: await this.#undelete(source, asked.path, signal) };
     // Its folders lack the files that did not change, which a restore of a folder would remove.
     if (source.kind === 'unclear') await (await pin(this.#rootOf(source), asked.path, ['file'])).close();
     if (source.kind === 'replaced') await mustBeComplete(this.#rootOf(source), asked.path, signal);
@@ -107,6 +119,57 @@ export class FileHost {
         .map((name) => `${place}.${localPeer.self}.${name}`);
     });
     return (await Promise.all(lists)).flat();
+  }
+
+  async #search(source: FileSource, matches: NameMatcher, withinMs: number): Promise<FindReply> {
+    const late = new AbortController();
+    using _timer = setTimeout(() => late.abort(), withinMs);
+    return await collectMatches(
+      (onFound, signal) =>
+        source.kind === 'backup'
+          ? this.#backupTurns.run(signal, () => this.#listings.find(source, matches, onFound, signal))
+          : this.#walk(source, matches, onFound, signal),
+      AbortSignal.any([this.#parts.closing, late.signal]),
+      (error) => this.#explain(error).message,
+    );
+  }
+
+  /** Leaves out the folders that cannot be restored, because the source has only some of their files. */
+  #walk(source: DiskSource, matches: NameMatcher, onFound: OnFound, signal: AbortSignal): Promise<void> {
+    const [root, isReplaced] = [this.#rootOf(source), source.kind === 'replaced'];
+    const onEntry = async (entry: RawEntry): Promise<void> => {
+      const isPartial =
+        entry.type === 'folder' &&
+        (source.kind === 'unclear' || (isReplaced && (await isWrapper(root, entry.name, signal))));
+      if (!isPartial) onFound(entry);
+    };
+    // Deleted files are few and the likeliest find, so they do not queue behind whole volumes.
+    return (isReplaced ? this.#diskTurns : this.#walkTurns).run(signal, () =>
+      findOnDisk(root, matches, onEntry, signal),
+    );
+  }
+
+  async #delete(live: DiskSource, path: string): Promise<FileDeletionResource> {
+    const { volumeAccess, localPeer } = this.#parts;
+    const trash = volumeAccess.replacedPath(live.volume);
+    const change = await this.#move(live, (target) => deleteEntry(target, path, trash));
+    return { ...change, trash: `trash.${localPeer.self}.${basename(trash)}` };
+  }
+
+  async #undelete(trash: DiskSource, path: string, signal: AbortSignal): Promise<FileChangeResource> {
+    const live = await this.#find(`volume.${trash.volume}`);
+    assert(live.kind === 'volume');
+    if (live.peer !== trash.peer)
+      throw new PlatformError('conflict', `Volume "${live.name}" has moved to another host`, {
+        hint: 'Search for the file, and restore it',
+      });
+    await mustBeComplete(this.#rootOf(trash), path, signal);
+    return this.#move(live, (target) => undeleteEntry(target, path, this.#rootOf(trash)));
+  }
+
+  async #move(live: DiskSource, move: (target: WriteTarget) => Promise<void>): Promise<FileChangeResource> {
+    await this.#untilLeased(live);
+    return this.#change({ app: live.app.id, volume: live.volume }, () => move(this.#targetOf(live)));
   }
 
   async #readBackup({ copy, volume }: BackupSource, path: string): Promise<FileContent> {
@@ -258,19 +321,9 @@ export class FileHost {
   }
 }
 
-/** The folders above a replaced file were made for the trash. Restoring one would remove all other files in the real one. */
 async function mustBeComplete(root: string, path: string, signal: AbortSignal): Promise<void> {
-  await using entry = await pin(root, path, ['file', 'folder', 'link', 'other']);
-  const stats = await entry.stat();
-  const isMadeHere =
-    stats.isDirectory() && stats.uid === process.getuid?.() && (stats.mode & 0o777) === 0o700;
-  if (
-    path !== '' &&
-    (!isMadeHere ||
-      (await listFolder(root, { path, after: '', search: '' }, signal)).total > REPLACED_TOGETHER_MAX)
-  )
-    return;
-  throw new PlatformError('conflict', 'This folder has only the files that were replaced', {
+  if (!(await isWrapper(root, path, signal))) return;
+  throw new PlatformError('conflict', 'This folder has only the files that were replaced or deleted', {
     hint: 'Open it, and restore what is inside',
   });
 }

@@ -7,12 +7,15 @@ import { SQLITE } from '../copies/unpack-copy.ts';
 const MARKERS = ['ibdata1', 'PG_VERSION', 'WiredTiger'];
 const SETTINGS = /\.(?:conf|cnf|pem|crt|key)$/;
 
-/** Refuses to restore a part of a database in the volume at `root`, whose files fit together only at one instant. */
-export async function mustStandAlone(root: string, path: string): Promise<void> {
+/** Refuses to change a part of a database in the volume at `root`, whose files fit together only at one instant. */
+export async function mustStandAlone(root: string, path: string, verb = 'restore'): Promise<void> {
   const whole = SETTINGS.test(path) ? null : await databaseAround(root, path);
   if (whole === null) return;
-  throw new PlatformError('conflict', `Cannot restore "${path}" alone: that would damage its database`, {
-    hint: `Restore ${whole === '' ? 'the whole volume' : `"${whole}"`} instead`,
+  throw new PlatformError('conflict', `Cannot ${verb} "${path}" alone: that would damage its database`, {
+    hint:
+      verb !== 'restore'
+        ? "Use the database's own tools in the console"
+        : `Restore ${whole === '' ? 'the whole volume' : `"${whole}"`} instead`,
   });
 }
 

@@ -20,6 +20,7 @@ import { hasCode } from '../../lib/volume-files/system-calls.ts';
 import { readXattrs, writeXattrs } from '../../lib/volume-files/xattrs.ts';
 import type { Chunks } from '../parts.ts';
 import { journalsOf, mustBe, pin, pinIn } from './disk-files.ts';
+import { inTrash } from './trash-wrappers.ts';
 
 export type WriteTarget = {
   readonly root: string;
@@ -162,9 +163,8 @@ async function imitate(staged: string, model: FileHandle): Promise<void> {
 }
 
 async function keepInTrash(place: Buffer, trash: string, path: string): Promise<void> {
-  const inTrash = (rest: string): Buffer => Buffer.from(`${rawOf(trash)}/${rest}`, 'latin1');
-  await mkdir(inTrash(splitPath(path).parent), { recursive: true, mode: 0o700 });
-  await link(place, inTrash(path));
+  await mkdir(inTrash(trash, splitPath(path).parent), { recursive: true, mode: 0o700 });
+  await link(place, inTrash(trash, path));
   await syncTree(trash);
   await syncFolder(dirname(trash));
 }

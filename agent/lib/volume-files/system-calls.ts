@@ -23,6 +23,7 @@ const SIGNATURES = {
   mkfifo: 'int mkfifo(const char *, uint32_t)',
   readlinkat: 'long readlinkat(int, const char *, void *, size_t)',
   removexattr: 'int removexattr(const char *, void *)',
+  renameat2: 'int renameat2(int, void *, int, void *, unsigned int)',
   setxattr: 'int setxattr(const char *, void *, void *, size_t, int)',
   syncFileRange: 'int sync_file_range(int, int64_t, int64_t, unsigned int)',
   syncfs: 'int syncfs(int)',

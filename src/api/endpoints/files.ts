@@ -1,12 +1,15 @@
 import { z } from 'zod';
-import { get, json, post, put } from '../endpoint.ts';
+import { del, get, json, post, put } from '../endpoint.ts';
 import { label } from '../fields.ts';
-import type {
-  FileChangeResource,
-  FileSourceResource,
-  FileSourcesResource,
-  FolderResource,
-  SmallFileResource,
+import {
+  type FileChangeResource,
+  type FileDeletionResource,
+  type FileSearchResource,
+  type FileSourceResource,
+  type FileSourcesResource,
+  type FolderResource,
+  SEARCH_SECONDS,
+  type SmallFileResource,
 } from '../files/file-types.ts';
 import { volumePathShape } from './backups.ts';
 
@@ -28,6 +31,12 @@ export const uploadShape = z.object({
     .string()
     .regex(/^(?:none|any|[0-9a-f]{64})$/, 'must be "none", "any" or a SHA-256')
     .default('none'),
+});
+export const entryShape = z.object({ path: rawPathShape });
+export const renameShape = entryShape.extend({ to: rawPathShape });
+export const searchShape = z.object({
+  name: rawText.refine((text) => text !== '', 'must not be empty'),
+  seconds: z.coerce.number().int().min(1).max(SEARCH_SECONDS.max).default(SEARCH_SECONDS.usual),
 });
 
 /** The handlers check the permission `operate` on the source's app, as for a shell. */
@@ -66,6 +75,32 @@ export const fileEndpoints = {
     title: 'Write a file to a volume',
     needs: 'user',
     isProtected: true,
+    result: json<FileChangeResource>(),
+  }),
+  search: get('/kith/file-search', {
+    title: 'Find files by name in volumes and all their copies',
+    needs: 'user',
+    isProtected: true,
+    result: json<FileSearchResource>(),
+  }),
+  rename: post('/kith/file-sources/:source/rename', {
+    title: 'Rename a file or folder in a volume',
+    needs: 'user',
+    isProtected: true,
+    status: 200,
+    result: json<FileChangeResource>(),
+  }),
+  delete: del('/kith/file-sources/:source/content', {
+    title: 'Move a file or folder to the trash',
+    needs: 'user',
+    isProtected: true,
+    result: json<FileDeletionResource>(),
+  }),
+  undelete: post('/kith/file-sources/:source/undelete', {
+    title: 'Move a deleted file or folder back to its volume',
+    needs: 'user',
+    isProtected: true,
+    status: 200,
     result: json<FileChangeResource>(),
   }),
   restore: post('/kith/file-sources/:source/restore', {

@@ -3,6 +3,8 @@ import type { AppRef } from '../app.ts';
 /** The largest file that the editor opens. */
 export const EDIT_BYTES_MAX = 1024 ** 2;
 
+export const SEARCH_SECONDS = { usual: 30, long: 600, max: 3_600 } as const;
+
 /** A tree of files that belongs or belonged to one volume. */
 export type FileSourceResource = {
   readonly id: string;
@@ -50,3 +52,37 @@ export type FolderResource = {
 export type SmallFileResource = { readonly base64: string; readonly sha256: string };
 
 export type FileChangeResource = { readonly warnings: readonly string[] };
+
+export type FileDeletionResource = FileChangeResource & {
+  /** The id of the source that has the entry now. */
+  readonly trash: string;
+};
+
+/** One version of a file or folder. `name` and `id` are its whole path. */
+export type FoundFileResource = FileEntryResource & {
+  /** The volume has this version, another one or none, or it could not be checked. */
+  readonly state: 'current' | 'changed' | 'missing' | 'unknown';
+  /** The volume itself, or else the newest copy with this version. */
+  readonly source: FileSourceResource;
+  /** False if the volume is destroyed, and no other has taken its name. */
+  readonly has_volume: boolean;
+  /** The id with which `kith backups:restore` restores it, if any. */
+  readonly copy?: string | undefined;
+};
+
+export type UnsearchedResource = {
+  /** Null for copies that cannot be listed. The message then describes them. */
+  readonly source: FileSourceResource | null;
+  readonly cause: 'timeout' | 'too_many' | 'forbidden' | 'failed';
+  readonly message: string;
+};
+
+export type FileSearchResource = {
+  /** Up to 200. Missing files come first, and the versions of a file are newest first. */
+  readonly files: readonly FoundFileResource[];
+  /** The number of versions that were found. */
+  readonly total: number;
+  /** The number of sources that were read to their end. */
+  readonly searched: number;
+  readonly unsearched: readonly UnsearchedResource[];
+};

@@ -1,5 +1,6 @@
 import { isoTime } from '../time.ts';
 import type { FileEntryResource, FolderResource } from './file-types.ts';
+import { folded } from './name-matcher.ts';
 import { encodeRaw, shownOf } from './raw-path.ts';
 
 export const PAGE_ENTRIES = 200;
@@ -56,11 +57,7 @@ function keyOf({ type, name }: RawEntry): string {
   return (type === 'folder' ? '0' : '1') + name;
 }
 
-function folded(raw: string): string {
-  return (/[^ -~]/.test(raw) ? shownOf(raw).normalize() : raw).toLowerCase();
-}
-
-function entryResource({ name, type, bytes, modifiedAt = NaN }: RawEntry): FileEntryResource {
+export function entryResource({ name, type, bytes, modifiedAt = NaN }: RawEntry): FileEntryResource {
   // An app can give a file any time.
   const year = new Date(modifiedAt).getUTCFullYear();
   return {

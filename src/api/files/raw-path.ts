@@ -1,6 +1,8 @@
 /* Linux names are bytes, and need not be UTF-8. A raw name or path is a latin1 string with one character for each byte. */
 
 export function rawOf(text: string): string {
+  // A search converts millions of names.
+  if (!/[^ -~]/.test(text)) return text;
   return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('');
 }
 
