@@ -1,4 +1,4 @@
-import { GROUPS } from './command-groups.ts';
+import { GROUPS, REPLACED } from './command-groups.ts';
 import { importCommand } from './import-command.ts';
 import type { CommandList } from './lib/line/command-list.ts';
 import type { Command } from './lib/line/command.ts';
@@ -93,7 +93,7 @@ export const ALIASES: Readonly<Record<string, string>> = {
 /** Looks up a command by name or alias. */
 export function findCommand(name: string): CommandEntry | null {
   const [meant = name, ...implied] = Object.hasOwn(ALIASES, name) ? (ALIASES[name]?.split(' ') ?? []) : [];
-  for (const { commands } of GROUPS) {
+  for (const { commands } of [...GROUPS, { commands: REPLACED }]) {
     const summary = Object.hasOwn(commands, meant) ? commands[meant] : undefined;
     if (summary !== undefined) return { name: meant, summary, implied, load: () => loadCommand(meant) };
   }

@@ -5,6 +5,7 @@ import { parseAst } from 'vitest/node';
 import { findCommand } from '../cli/commands.ts';
 import { parseArgs } from '../cli/lib/line/parse-args.ts';
 import { nameApp } from '../src/text/name-app.ts';
+import { REPLACED } from '../cli/command-groups.ts';
 
 type Node = {
   readonly type?: string;
@@ -35,6 +36,7 @@ async function faultOf(line: string, isQuoted: boolean): Promise<string | null> 
       .replace(/^§:/, 'pg:')
       .replace(/(--[a-z-]+)§/, '$1')
       .match(/"[^"]*"|'[^']*'|\S+/g) ?? [];
+  if (Object.hasOwn(REPLACED, name)) return 'has left the help';
   const command = await findCommand(name)?.load();
   if (command === undefined) return isQuoted && /^[a-z][^§]*$/.test(name) ? 'does not exist' : null;
   if (command.runRaw !== undefined) return null;

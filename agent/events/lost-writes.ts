@@ -3,7 +3,8 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { peerRef } from '../../src/api/peer-names.ts';
 import { KITH_USER } from '../../src/ledger/events/actor.ts';
 import { lostMsOf, measuredSpanText } from '../../src/ledger/events/lost-writes.ts';
-import { copyOfKept, keptFolders } from '../lib/files/kept-folders.ts';
+import { copyOfKept } from '../../src/api/data/kept-copy.ts';
+import { keptFolders } from '../lib/files/disk-copies.ts';
 
 export const LOSS_LOOK_MS = 10_000;
 const WALK_MS = 30 * 60_000;

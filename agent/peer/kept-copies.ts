@@ -1,11 +1,11 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { View } from '../../src/ledger/view.ts';
-import { lostMsOf } from '../../src/ledger/events/lost-writes.ts';
 import { takeoverOf } from '../../src/api/survival/takeover.ts';
 import { ownedVolumes } from '../../src/api/data/volume.ts';
 import { serverKind, isMarkedExtra } from '../../src/databases/servers.ts';
-import { appOfKept, copyOfKept, keptFolders, type KeptFolder } from '../lib/files/kept-folders.ts';
+import { appOfKept, lostMsOfKept } from '../../src/api/data/kept-copy.ts';
+import { keptFolders, type LocalCopy } from '../lib/files/disk-copies.ts';
 import type { Given, Problem } from '../../src/problems/problem-types.ts';
 import { problem } from '../../src/problems/problem.ts';
 import { extraServerOf } from '../../src/databases/redis/extra-servers.ts';
@@ -24,7 +24,7 @@ export async function keptCopies(
     const app = appOfKept(view, folder);
     const isMirrored =
       app?.volumes.values().some(({ id, mirror }) => mirror && folder.path.includes(id)) === true;
-    const lostMs = lostMsOf(view.timeline, copyOfKept(folder));
+    const lostMs = lostMsOfKept(view, folder);
     const given = { ...folder, host, lostMs, app: app?.name, database: databaseFor(view, folder, app) };
     return problem(isMirrored ? 'volume_copy_kept' : 'database_copy_kept', given);
   });
@@ -33,7 +33,7 @@ export async function keptCopies(
 /** A database that the hint can use as its example. */
 function databaseFor(
   { apps }: Pick<View, 'apps'>,
-  { engine }: KeptFolder,
+  { engine }: LocalCopy,
   server: App | undefined,
 ): Given<'app' | 'name'> | null {
   const extra = server !== undefined && isMarkedExtra(server) ? server.id : undefined;

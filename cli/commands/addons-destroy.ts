@@ -37,7 +37,7 @@ export default defineCommand({
     const kept = (await listTrash(api)).find(({ id }) => id === gone.id);
     if (kept === undefined) return;
     if (kept.fault === null) {
-      screen.line(`Its data is kept for a week. To restore it: kith addons:restore ${gone.name}`);
+      screen.line(`Its data is kept for a week. To restore it: kith backups:restore ${gone.name}`);
     } else {
       screen.warn(`Its database still exists because it could not be copied to the trash: ${kept.fault}`);
     }

@@ -13,7 +13,7 @@ export default defineCommand({
     confirm: confirmFlag('NAME', 'app name, to confirm'),
   },
   details:
-    "Data from the app's PostgreSQL and Redis add-ons is kept for a week (see `kith addons:trash`). Files from its volumes are also kept for a week, in the trash on their host.",
+    "Data from the app's PostgreSQL and Redis add-ons is kept for a week (see `kith backups`). Files from its volumes are also kept for a week, in the trash on their host.",
   examples: ['kith apps:destroy blog --confirm blog'],
   async run(context) {
     const { api, screen, args, flags, world } = context;

@@ -1,7 +1,12 @@
-import { saveBackup, outputFile, parseAppAndName } from '../lib/data/backups.ts';
+import { mkdir } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { fetchBackup, saveBackup, outputFile, parseAppAndName } from '../lib/data/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { copyPath, findCopy, PATH_FLAG } from '../lib/data/copies.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
+import { copyPath, PATH_FLAG } from '../lib/data/copies.ts';
+import { CliError, UsageError } from '../lib/line/cli-error.ts';
+import { findAnyCopy } from '../lib/data/other-copies.ts';
+import type { Context } from '../lib/line/context.ts';
+import { fileError } from '../lib/line/file-error.ts';
 
 export default defineCommand({
   args: {
@@ -14,7 +19,7 @@ export default defineCommand({
     volume: { value: 'APP/NAME', summary: 'only this volume of a backup of the cluster' },
   },
   details:
-    'A volume or folder comes as a .tar.zst, also from restic or a live copy. A single file comes as it is. A sealed backup stays sealed unless you download only a part: open it with `kith cluster:restore FILE` or `age -d`.',
+    'A volume or folder comes as a .tar.zst, also from restic or a live copy. A single file comes as it is. A restore point or a destroyed app comes as a folder with its volumes and databases. A sealed backup stays sealed unless you download only a part: open it with `kith cluster:restore FILE` or `age -d`.',
   examples: [
     'kith backups:download k3xq7m2a -o data.tar.zst.age',
     'kith backups:download k3xq7m2a --path photos/cat.jpg -o cat.jpg',
@@ -28,7 +33,36 @@ export default defineCommand({
       ...(volume && { app: volume.app, volume: volume.name }),
       ...(flags.path !== undefined && { path: flags.path }),
     }).toString();
-    const path = copyPath(await findCopy(api, args.backup), query !== '');
+    const copy = await findAnyCopy(api, args.backup);
+    if (copy.kind === 'point' || copy.kind === 'app' || copy.kind === 'stuck') {
+      if (copy.parts.length === 0)
+        throw new CliError(`${copy.id} has no volume or database to download`, {
+          hint: 'See `kith backups`',
+        });
+      if (query === '') return saveParts(context, copy.parts, file);
+      throw new UsageError(
+        `Cannot choose a path or volume in ${copy.id}`,
+        `Name one of its parts: ${copy.parts.join(', ')}`,
+      );
+    }
+    const path = copyPath(copy, query !== '');
     await saveBackup(context, `${path}/file${query && `?${query}`}`, file);
   },
 });
+
+async function saveParts(context: Context, ids: readonly string[], output: string): Promise<void> {
+  const path = resolve(context.world.cwd, output);
+  await mkdir(path, { recursive: true, mode: 0o700 }).catch((error: unknown) =>
+    Promise.reject(fileError(path, error)),
+  );
+  let bytes = 0;
+  for (const id of ids) {
+    const part = await findAnyCopy(context.api, id);
+    const type = part.kind === 'dump' || part.kind === 'trash' ? 'dump' : 'tar.zst';
+    const name = `${part.subject}-${id}.${type}${'sealed' in part && part.sealed ? '.age' : ''}`;
+    bytes += (
+      await fetchBackup(context, `/kith/copies/${id}/file`, join(path, name.replaceAll(/[^\w.-]/g, '-')))
+    ).bytes;
+  }
+  if (context.screen.isJson) context.screen.json({ path, bytes });
+}

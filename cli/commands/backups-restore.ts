@@ -5,9 +5,10 @@ import { ApiError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { COPY_MS, volumesPath } from '../lib/data/volumes.ts';
-import { copyPath, findCopy, type ListedCopy, PATH_FLAG, wrongCopy } from '../lib/data/copies.ts';
+import { copyPath, type ListedCopy, PATH_FLAG, wrongCopy } from '../lib/data/copies.ts';
 import { restoreTrashed } from '../lib/data/addon-trash.ts';
 import type { Context } from '../lib/line/context.ts';
+import { findAnyCopy, isOther, mustTakeOnly, restoreOther } from '../lib/data/other-copies.ts';
 
 export default defineCommand({
   args: { backup: { is: 'required', summary: 'id from `kith backups`, or site:NAME with --deleted' } },
@@ -15,18 +16,22 @@ export default defineCommand({
     into: { value: 'APP/NAME', summary: 'database or volume to overwrite (default: the original)' },
     path: PATH_FLAG,
     reset: { kind: 'boolean', summary: 'also drop tables and other objects that the backup lacks' },
+    app: { short: 'a', value: 'APP', summary: 'app that gets a destroyed or kept database' },
+    database: { value: 'NAME', summary: "database to take from a server's kept data" },
+    as: { value: 'NAME', summary: "new name for an app, or for an add-on's config var" },
     deleted: { kind: 'boolean', summary: 'bring back the deleted backups that a backup site still keeps' },
     confirm: confirmFlag('NAME', 'name of the database or volume, to confirm'),
   },
   details:
-    'The backup is fetched and verified first, so a damaged one changes nothing. Replaced files stay in the trash on their host for a week. A destroyed add-on is created again. From a backup of the cluster, --into restores one volume, but not a single database. If the host with the data is dead, use `kith volumes:recover`.',
+    'The backup is fetched and verified first, so a damaged one changes nothing. Replaced files stay in the trash on their host for a week. A destroyed app, volume or add-on is created again. A kept database is loaded into a new add-on. From a backup of the cluster, --into restores one volume, but not a single database. If the host with the data is dead, use `kith volumes:recover`.',
   examples: [
     'kith backups:restore k3xq7m2a',
     'kith backups:restore k3xq7m2a --path photos/2026',
     'kith backups:restore k3xq7m2a --into staging/DATABASE',
     'kith backups:restore site:mum --deleted',
   ],
-  async run({ api, screen, args, flags, world }) {
+  async run(context) {
+    const { api, screen, args, flags, world } = context;
     const site = siteOfTarget(args.backup);
     if (site !== undefined || flags.deleted) {
       if (site === undefined || !flags.deleted || flags.reset || (flags.into ?? flags.path) !== undefined)
@@ -37,11 +42,17 @@ export default defineCommand({
       return undelete({ api, screen }, site);
     }
     const into = flags.into === undefined ? null : parseAppAndName('--into', flags.into);
-    const backup = await findCopy(api, args.backup);
+    const backup = await findAnyCopy(api, args.backup);
+    if (isOther(backup)) return restoreOther(context, backup, flags);
     const { path, reset } = flags;
     const url = `${copyPath(backup, path !== undefined)}/restore` as const;
     if (backup.kind === 'trash' && into === null && path === undefined)
       return restoreTrashed({ api, screen, world }, backup.id, flags);
+    mustTakeOnly(
+      backup.id,
+      flags,
+      flags.app === backup.app?.name ? ['into', 'path', 'app'] : ['into', 'path'],
+    );
     if (backup.kind === 'follower' || backup.kind === 'history' || (backup.kind === 'live' && into === null))
       throw wrongCopy(backup, 'a backup');
     const app = into?.app ?? backup.app?.name;

@@ -6,13 +6,16 @@ import type { RunningBackupResource } from '../../src/api/data/copy.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
 import { type ListedCopy, readCopies } from '../lib/data/copies.ts';
 import { proofLine } from '../lib/data/proof-line.ts';
+import { readOthers } from '../lib/data/other-copies.ts';
 
 export default defineCommand({
+  atSites: true,
+  ofAppAtSites: true,
   flags: {
-    app: { short: 'a', value: 'APP', summary: 'leave out the backups of other apps' },
+    app: { short: 'a', value: 'APP', summary: 'leave out the copies of other apps' },
   },
   details:
-    'A partial backup can be restored, but it lacks some data or did not reach its target. The list also has live copies, followers, rollback histories and the data of destroyed add-ons.',
+    'A partial backup can be restored, but it lacks some data or did not reach its target. The list also has live copies, restore points, the trash, and data that hosts have set aside. `backups:restore`, `:download` and `:destroy` take the ids.',
   async run({ api, screen, flags, world }) {
     const only = flags.app === undefined ? null : await api.get(`/apps/${encodeURIComponent(flags.app)}`);
     const isShown = ({ app }: Pick<BackupResource, 'app'>): boolean =>
@@ -21,7 +24,20 @@ export default defineCommand({
     const backups = (await api.get('/kith/backups')).filter(isShown);
     const copies = (await readCopies(api)).filter(isShown);
     const running = ((await orAbsent(api.get('/kith/running-backups'))) ?? []).filter(isShown);
-    if (screen.isJson) return screen.json({ schedules, backups, copies, running });
+    const found = await readOthers(api);
+    // An app that was installed again also shows the data of its destroyed namesake.
+    const others = (found?.copies ?? []).filter(
+      ({ apps }) => only === null || apps.some(({ name }) => name === only.name),
+    );
+    const silent = found?.silent_peers ?? [];
+    if (screen.isJson)
+      return screen.json({ schedules, backups, copies, running, other_copies: others, silent_peers: silent });
+    if (found === null)
+      screen.note('This agent is too old to list restore points, trashed files and kept data here');
+    if (silent.length > 0)
+      screen.warn(
+        `The trash and kept data of these hosts are not listed, because they did not answer: ${silent.join(', ')}`,
+      );
     if (schedules.length === 0) screen.line('No backups are scheduled. See `kith help backups:schedule`');
     else {
       screen.table(
@@ -39,18 +55,33 @@ export default defineCommand({
     const listed: readonly ListedCopy[] = [...copies, ...backups.filter(({ id }) => !ids.has(id))].sort(
       (a, b) => (b.created_at ?? '').localeCompare(a.created_at ?? ''),
     );
-    if (listed.length + running.length === 0) return;
+    if (listed.length + running.length > 0) {
+      screen.line('');
+      screen.table(
+        ['BACKUP', 'OF', 'STATUS', 'SIZE', 'MADE', 'LOCATION', 'KIND'],
+        [
+          ...running.map((each) => runningRow(each, world.now())),
+          ...listed.map((each) => copyRow(each, world.now())),
+        ],
+      );
+      for (const { id, error } of listed) if (error !== null) screen.line(`${id}: ${error}`);
+      for (const proof of schedules.flatMap(({ proofs = [] }) => proofs))
+        screen.line(proofLine(proof, formatMoment(proof.tested_at, world.now())));
+    }
+    if (others.length === 0) return;
+    // These come last, because scripts take the first row above for the newest backup.
     screen.line('');
     screen.table(
-      ['BACKUP', 'OF', 'STATUS', 'SIZE', 'MADE', 'LOCATION', 'KIND'],
-      [
-        ...running.map((each) => runningRow(each, world.now())),
-        ...listed.map((each) => copyRow(each, world.now())),
-      ],
+      ['COPY', 'OF', 'MADE', 'HOST', 'CONTENT'],
+      others.map(({ id, subject, created_at: at, host, summary }) => [
+        id,
+        subject,
+        at === null ? '' : formatMoment(at, world.now()),
+        host ?? '',
+        summary,
+      ]),
     );
-    for (const { id, error } of listed) if (error !== null) screen.line(`${id}: ${error}`);
-    for (const proof of schedules.flatMap(({ proofs = [] }) => proofs))
-      screen.line(proofLine(proof, formatMoment(proof.tested_at, world.now())));
+    screen.note('To bring one back, run `kith backups:restore ID`');
   },
 });
 

@@ -6,8 +6,9 @@ import { UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { COPY_MS, volumesPath, whileTold } from '../lib/data/volumes.ts';
-import { copyInsteadOfFile, copyPath, findCopy, PATH_FLAG } from '../lib/data/copies.ts';
+import { copyInsteadOfFile, copyPath, PATH_FLAG } from '../lib/data/copies.ts';
 import type { Context } from '../lib/line/context.ts';
+import { findAnyCopy } from '../lib/data/other-copies.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -50,7 +51,7 @@ export default defineCommand({
       }
       if (flags.path === undefined) return api.post(`${path}/restore`, { backup: source }, patience);
       return api.post(
-        `${copyPath(await findCopy(api, source), true)}/restore`,
+        `${copyPath(await findAnyCopy(api, source), true)}/restore`,
         { into: { app, name: id }, path: flags.path },
         patience,
       );

@@ -2,115 +2,108 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { BackupResource } from '../../src/api/data/backup.ts';
 import type { CopyResource } from '../../src/api/data/copy.ts';
-import type { AppOverview } from '../../src/api/monitoring/overview.ts';
+import type { OtherCopyResource } from '../../src/api/data/other-copy-types.ts';
 import type { AppProps, TabProps } from '../app/props.ts';
-import { filesLink } from '../files/links.ts';
-import { api } from '../lib/api.ts';
-import { UNKNOWN, formatSize } from '../lib/format.ts';
+import { formatSize } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
-import { mayAdminister } from '../lib/rights.ts';
+import { useSteady } from '../lib/steady.ts';
 import { Badge, Section, Time } from '../parts/basics.tsx';
-import { DialogButton } from '../parts/dialog.tsx';
+import { Select } from '../parts/fields.tsx';
+import { Notice } from '../parts/notice.tsx';
 import { List } from '../parts/table.tsx';
-import { Download } from './download.tsx';
-import { Restore } from './restore.tsx';
+import { BackupActions, OtherActions } from './copy-actions.tsx';
 import { covers } from './schedules.tsx';
 
 /** A run that failed has no copy, and a copy that a user made has no run. */
-type Row = CopyResource | BackupResource;
+type Row = CopyResource | BackupResource | OtherCopyResource;
 
-const PAGE = 5;
+const PAGE = 8;
 const SAVED: readonly CopyResource['kind'][] = ['archive', 'restic', 'manual', 'trash'];
-const EXTENSIONS = { cluster: 'tar', volume: 'tar.zst', database: 'dump' } as const;
+const GROUPS = ['All copies', 'Backups', 'Restore points', 'Trash and kept data'] as const;
 
-/** With an app, lists only its backups and the cluster's. */
-export function Backups({ app, overview }: Partial<AppProps> & Pick<TabProps, 'overview'>): VNode {
+/** Every copy that data can come back from. With an app, lists only its copies and the cluster's. */
+export function Backups({ app, overview: { apps } }: Partial<AppProps> & Pick<TabProps, 'overview'>): VNode {
   const copies = useResource('/kith/copies');
   const runs = useResource('/kith/backups');
+  const schedules = useResource('/kith/backup-schedules', { everyMs: 30_000 });
+  const others = useResource('/kith/copies/others', { everyMs: 10_000, firstPausesMs: [2_000] });
   const [count, setCount] = useState(PAGE);
-  const rows: readonly Row[] | null =
-    copies.data &&
-    runs.data &&
+  const [group, setGroup] = useState<string>(GROUPS[0]);
+  // An app that was installed again also shows the data of its destroyed namesake.
+  const isShown = (row: Row): boolean =>
+    'apps' in row
+      ? app === undefined || row.apps.some(({ name }) => name === app.name)
+      : covers(row, app) || row.app?.name === app?.name;
+  const rows = useSteady(
     [
-      ...copies.data.filter(({ kind }) => SAVED.includes(kind)),
-      ...runs.data.filter(({ status }) => status === 'failed'),
+      ...(others.data?.copies ?? []),
+      ...(copies.data ?? []).filter(({ kind }) => SAVED.includes(kind)),
+      ...(runs.data ?? []).filter(({ status }) => status === 'failed'),
     ]
-      .filter((row) => covers(row, app))
-      .toSorted((a, b) => (b.created_at ?? '').localeCompare(a.created_at ?? ''));
+      .filter((row) => isShown(row) && (group === GROUPS[0] || group === groupOf(row)))
+      .toSorted((a, b) => (b.created_at ?? '').localeCompare(a.created_at ?? '')),
+  );
   const from = {
-    data: rows && rows.slice(0, count),
-    error: copies.error ?? runs.error,
-    hasMore: rows !== null && rows.length > count,
+    // The backups do not wait for the slowest host's trash.
+    data: copies.data && runs.data && (rows.length > 0 || others.data) ? rows.slice(0, count) : null,
+    error: copies.error ?? runs.error ?? others.error,
+    hasMore: rows.length > count,
     showMore: (): void => setCount(count * 3),
   };
+  const silent = others.data?.silent_peers ?? [];
+  function actionsOf(row: Row): VNode | null {
+    if ('apps' in row) return <OtherActions copy={row} apps={apps} />;
+    const run = runs.data?.find(({ id }) => id === row.id);
+    const isOfPolicy = schedules.data?.find(({ id }) => id === run?.schedule)?.inherited === true;
+    return 'kind' in row ? (
+      <BackupActions copy={row} apps={apps} isSealed={run?.sealed === true} isOfPolicy={isOfPolicy} />
+    ) : null;
+  }
   return (
-    <Section title="Backups">
-      <List
+    <Section
+      title="Backups and trash"
+      tools={<Select label="Show" name="show" options={GROUPS} onChange={setGroup} />}
+    >
+      {silent.length > 0 && (
+        <Notice
+          tone="warning"
+          message={`The trash on ${silent.join(', ')} is not listed`}
+          hint="A host must be running to show its trash and kept data"
+        />
+      )}
+      <List<Row>
         from={from}
-        empty="No backups yet."
+        empty="Nothing yet. What you destroy or replace stays in the trash for a week."
+        isCompact
         columns={{
-          Of: ({ subject }) => <b>{subject}</b>,
-          State: ({ status, error }) => (
+          Of: (row) => (
             <>
-              <Badge state={status} /> {error}
+              <b>{row.subject}</b>
+              <div class="muted">{summaryOf(row)}</div>
             </>
           ),
-          Location: ({ location }) => location,
-          Size: ({ bytes }) => (bytes === null ? UNKNOWN : formatSize(bytes)),
-          When: ({ created_at: at }) => (at === null ? UNKNOWN : <Time at={at} />),
-          Actions: (row) =>
-            'kind' in row && (
-              <Actions
-                copy={row}
-                run={runs.data?.find(({ id }) => id === row.id)}
-                owner={overview.apps.find(({ id }) => id === row.app?.id)}
-              />
-            ),
+          Location: (row) => ('apps' in row ? row.host : row.location),
+          Size: ({ bytes }) => bytes !== null && formatSize(bytes),
+          When: ({ created_at: at }) => at !== null && <Time at={at} />,
+          Actions: actionsOf,
         }}
       />
     </Section>
   );
 }
 
-type ActionProps = {
-  readonly copy: CopyResource;
-  readonly run: BackupResource | undefined;
-  readonly owner: AppOverview | undefined;
-};
+function groupOf(row: Row): (typeof GROUPS)[number] {
+  if (!('kind' in row)) return 'Backups';
+  if (row.kind === 'point' || row.kind === 'dump') return 'Restore points';
+  return 'apps' in row || row.kind === 'trash' ? 'Trash and kept data' : 'Backups';
+}
 
-function Actions({ copy, run, owner }: ActionProps): VNode | null {
-  const { id, kind, type, subject } = copy;
-  const isAppsOwn = owner !== undefined && (kind === 'manual' || kind === 'trash');
-  if (!(isAppsOwn ? owner.may.restore_data : mayAdminister())) return null;
-  const isSealed = run?.sealed === true;
-  const destroy = (): Promise<unknown> => api.delete(`/kith/backups/${id}`);
+function summaryOf(row: Row): VNode | string {
+  if ('apps' in row) return row.summary;
+  if (groupOf(row) !== 'Backups') return 'Destroyed database';
   return (
     <>
-      {(type === 'cluster' || owner !== undefined) && <Restore copy={copy} />}
-      {type === 'volume' && (
-        <a class="button" href={filesLink(`backup.${id}`)}>
-          Browse
-        </a>
-      )}
-      <Download
-        title={`Download backup ${id}`}
-        path={`/kith/copies/${id}/file`}
-        fileName={`kith-${copy.app?.name ?? type}-${id}.${EXTENSIONS[type]}${isSealed ? '.age' : ''}`}
-      >
-        <p>
-          This is a backup of {subject}.{' '}
-          {isSealed ? "It opens only with its schedule's passphrase." : 'The file is not encrypted.'}
-        </p>
-      </Download>
-      {mayAdminister() && (
-        <DialogButton
-          label="Delete"
-          title={`Delete backup ${id}`}
-          action={{ name: 'Delete', run: destroy, confirm: id.slice(0, 8) }}
-        >
-          <p>This permanently deletes a backup of {subject}.</p>
-        </DialogButton>
-      )}
+      Backup <Badge state={row.status} /> {row.error}
     </>
   );
 }

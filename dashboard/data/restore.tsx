@@ -8,28 +8,16 @@ import { Dialog } from '../parts/dialog.tsx';
 import { Checkbox, Field, Select, isChecked, optionalOf, textOf } from '../parts/fields.tsx';
 import { InputError } from '../parts/form.tsx';
 import { Notice } from '../parts/notice.tsx';
-import { provisioned } from './create-database.ts';
 import { WHILE_COPYING } from './limits.ts';
 import { type Opened, Opener } from './opener.tsx';
 
 type Props = { readonly copy: CopyResource };
 
 export function Restore({ copy }: Props): VNode {
-  const View = copy.kind === 'trash' ? FromTrash : Overwrite;
   return (
     <Opener label="Restore" title={`Restore backup ${copy.id}`}>
-      {(opened) => <View copy={copy} {...opened} />}
+      {(opened) => <Overwrite copy={copy} {...opened} />}
     </Opener>
-  );
-}
-
-function FromTrash({ copy, ...opened }: Props & Opened): VNode {
-  const run = async (): Promise<unknown> =>
-    provisioned(await api.post(`/kith/addon-trash/${copy.id}/actions/restore`, {}));
-  return (
-    <Dialog {...opened} action={{ name: 'Restore', run }}>
-      <p>This creates the {copy.subject} again, with its last data. The app restarts.</p>
-    </Dialog>
   );
 }
 

@@ -1,7 +1,8 @@
-import type { KeptCopyResource, KeptDataResource } from '../api/data/kept-copy.ts';
 import type { AddonId, AppId, PeerId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { Engine } from '../ledger/volumes/roles-types.ts';
+import type { DiskCopy } from '../ledger/backups/copy-types.ts';
+import type { FileContent } from './file-browser.ts';
 
 /** What a scratch server needs to dump one add-on's database. */
 export type KeptSource = {
@@ -14,10 +15,18 @@ export type KeptSource = {
   readonly hosts: readonly PeerId[];
 };
 
-/** The folders in `volumes/.kept` of all hosts. Works on any peer. */
+/** `silent` has the names of the hosts that did not answer. */
+export type DiskCopies = { readonly copies: readonly DiskCopy[]; readonly silent: readonly string[] };
+
+/** Without `all`, only `volumes/.kept` is listed. The copy that `id` names comes with all of its paths. */
+export type DiskQuery = { readonly all: boolean; readonly id?: string | undefined };
+
+/** The folders that all hosts have set aside. Works on any peer. */
 export interface KeptData {
-  list(): Promise<KeptDataResource>;
+  list(query: DiskQuery): Promise<DiskCopies>;
+  /** @param path raw, and empty for the whole folder */
+  read(copy: DiskCopy, path: string): Promise<FileContent>;
   /** Replaces the contents of `into` with what the copy has of `from`. Never changes the copy. */
-  load(copy: KeptCopyResource, from: Addon, into: Addon, signal: AbortSignal): Promise<void>;
-  destroy(copy: KeptCopyResource): Promise<void>;
+  load(copy: DiskCopy, from: Addon, into: Addon, signal: AbortSignal): Promise<void>;
+  destroy(copy: DiskCopy): Promise<void>;
 }

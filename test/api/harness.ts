@@ -129,7 +129,8 @@ export async function startApi(
       restore: noBackups,
     },
     keptData: {
-      list: () => Promise.resolve({ copies: [], silent_peers: [] }),
+      list: () => Promise.resolve({ copies: [], silent: [] }),
+      read: noBackups,
       load: noBackups,
       destroy: noBackups,
     },

@@ -114,13 +114,31 @@ test('finds and restores a file in a backup', async () => {
   expect(await settings()).toBe('saved');
 });
 
+test('one list has backups and replaced files, and restores and deletes them on a phone', async () => {
+  const wide = ui.page.viewportSize()!;
+  await ui.page.setViewportSize({ width: 360, height: 740 });
+  await overwrite('mistake');
+  const [{ id }] = (await ui.send<{ copies: [{ id: string }] }>('GET', '/kith/copies/others')).copies;
+  await ui.go('apps/notes/data');
+  await ui.sees('volume data of notes');
+  await ui.sees('Deleted or replaced: etc/app.ini');
+  await ui.page.getByLabel('Show', { exact: true }).selectOption('Trash and kept data');
+  await ui.act(`Restore copy ${id}`, {}, 'Restore');
+  await close();
+  expect(await settings()).toBe('saved');
+  await ui.act(`Delete copy ${id}`, { [`Type ${id.slice(0, 8)} to confirm`]: id.slice(0, 8) }, 'Delete');
+  await ui.button(`Delete copy ${id}`).waitFor({ state: 'detached' });
+  await ui.page.setViewportSize(wide);
+  await ui.audit('copies');
+});
+
 test("restores a destroyed app's volume into a new app on another host", async () => {
   await overwrite('last');
   await ui.send('DELETE', '/apps/notes');
   await ui.send('POST', '/apps', { name: 'notes' });
   const id = await find('destroyed');
   await ui.go('files');
-  await ui.sees('Destroyed app');
+  await ui.sees('Destroyed volume');
   await ui.audit('files');
   await ui.page.locator(`a[href*="${id}"]`).click();
   await ui.act(

@@ -94,7 +94,7 @@ test('addons:destroy reports whether data is kept, and addons:trash lists it', a
     .on(`DELETE /apps/${ADDON.app.id}/addons/${ADDON.id}`, { ...ADDON, state: 'deprovisioned' })
     .on('GET /kith/addon-trash', [TRASHED]);
   const destroy = ['addons:destroy', 'REDIS', '-a', 'blog', '--confirm', 'blog'];
-  expect((await runKith(destroy, { env })).stdout).toContain(`kith addons:restore ${ADDON.name}`);
+  expect((await runKith(destroy, { env })).stdout).toContain(`kith backups:restore ${ADDON.name}`);
   expect((await runKith(['addons:trash'], { env })).stdout).toMatch(/acme-redis-flat-12345 +blog +2/);
   api.on('GET /kith/addon-trash', [{ ...TRASHED, bytes: null, kept_until: null, fault: 'no pg_dump' }]);
   expect((await runKith(destroy, { env })).stderr).toContain('Its database still exists');

@@ -7,6 +7,7 @@ import { dynoSizeResource } from '../../src/api/dynos/dyno-sizes.ts';
 import { runKith, type Ran } from './run-kith.ts';
 import { appOf, buildOf, domainOf, drainOf, dynoOf, formationOf, peerOf, releaseOf } from './resources.ts';
 import { StubApi, type Answer } from './stub-api.ts';
+import { REPLACED } from '../../cli/command-groups.ts';
 
 /** Runs a command line against the stub with a valid token. */
 function kith(stub: StubApi, line: string, stdin = ''): Promise<Ran> {
@@ -858,7 +859,9 @@ test('join waits for the agent to restart, even if it already knows of its admis
 
 test('every command file is registered exactly once', () => {
   const files = readdirSync(join(import.meta.dirname, '..', '..', 'cli', 'commands'));
-  const listed = commandNames().map((name) => `${name.replaceAll(':', '-')}.ts`);
+  const listed = [...commandNames(), ...Object.keys(REPLACED)].map(
+    (name) => `${name.replaceAll(':', '-')}.ts`,
+  );
   expect(listed.toSorted()).toEqual(files.toSorted());
 });
 

@@ -147,7 +147,9 @@ test('the overruled host follows again, and its old data can be opened and delet
   await until(ash, { survives: 'manual', follower: on(birch) });
   const kept = join(birch.dir, 'volumes', '.kept');
   await expect.poll(async () => (await finding(ash, 'database_copy_kept'))?.message, POLL).toContain(kept);
-  const words = /`kith (kept:open .*?)`/.exec((await finding(ash, 'database_copy_kept'))?.hint ?? '')?.[1];
+  const words = /`kith (backups:restore .*?)`/.exec(
+    (await finding(ash, 'database_copy_kept'))?.hint ?? '',
+  )?.[1];
   const { id, into } = await ash.json<{ id: string; into: { name: string } }>(words?.split(' ') ?? []);
   const count = `SELECT count(*) || ' in all' FROM t`;
   expect(await ash.kith(['pg:psql', into.name, '-a', 'blog', '-c', count])).toContain(` ${rows - 1} in all`);

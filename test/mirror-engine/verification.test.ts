@@ -158,7 +158,7 @@ test('the copy saves files that the file system has lost or cut short, but not d
   expect(isWhole(sh(`ls b/.unclear/data/*/${CAT}`).trim())).toBe(true);
   const apps = new Map([['id', { name: 'notes', volumes: new Map([[VOLUME, { name: 'data' }]]) }]]) as never;
   expect(await unclearFiles(join(hosts.dir, 'b'), 'b', { apps })).toMatchObject([
-    { id: 'volume_change_unclear', hint: expect.stringContaining("-a notes data saved.tar --path='z/deep/") },
+    { id: 'volume_change_unclear', hint: expect.stringContaining('kith backups -a notes') },
   ]);
 });
 

@@ -24,7 +24,7 @@ test('mentions a restored host for one day', () => {
 test('warns if the restored host has volumes', () => {
   const found = restoreProblem(attic, withVolumeOn('attic'), 0);
   expect(found?.severity).toBe('warning');
-  expect(found?.hint).toContain('kith volumes:backups -a blog');
+  expect(found?.hint).toContain('kith backups -a blog');
 });
 
 test('another peer gets the remedy, and keeps a finding whose remedy it does not know', () => {

@@ -298,7 +298,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   database_copy_kept: { host, app: 'kith-redis', id, path, database: { app, name } },
   volume_damaged: { app, volume, files: path },
   volume_mended: { app, volume, files: path },
-  volume_change_unclear: { host, path, known: { app, volume }, command },
+  volume_change_unclear: { host, path, known: { app, volume } },
   volume_took_over_damaged: { host, path, known: { app, volume } },
   volume_indexes_foreign: { app, volume, dyno: 'worker.1', mark: command, why },
   backup_site_removed: { id, backup, site: 'mum' },

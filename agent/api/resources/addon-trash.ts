@@ -34,7 +34,7 @@ async function restore(
   const { addon, owner } = mustFind(request);
   if (addon.dump?.stored == null) {
     throw new PlatformError('conflict', `Cannot restore "${addon.name}": there is no copy of its data yet`, {
-      hint: 'See `kith addons:trash` for the reason',
+      hint: 'See `kith backups` for the reason',
     });
   }
   // If the duty fell to an older agent, it would create the add-on without the data.

@@ -4,6 +4,7 @@ import { copyRoutes } from './copies.ts';
 import { historyRoutes } from './history.ts';
 import { hostRecoveryRoutes } from './host-recovery.ts';
 import { inventoryRoutes } from './inventory.ts';
+import { anyCopyRoutes } from './any-copy.ts';
 import { keptDataRoutes } from './kept-data.ts';
 import { fileRoutes } from './files.ts';
 import type { Route } from '../router.ts';
@@ -167,6 +168,7 @@ const RESOURCES: readonly Route[] = [
   ...backupScheduleRoutes,
   ...historyRoutes,
   ...inventoryRoutes,
+  ...anyCopyRoutes,
   ...keptDataRoutes,
   ...fileRoutes,
   ...authorizationRoutes,

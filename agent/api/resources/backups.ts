@@ -18,26 +18,16 @@ import { type ApiRequest, created, ok } from '../api.ts';
 import { bodyUntil } from '../body-until.ts';
 import { downloadOnceReadable } from '../download.ts';
 import type { Reply } from '../reply.ts';
-import type { Warned } from '../../../src/api/data/volume.ts';
 import { route } from '../router.ts';
 import { seesBackupsOf, mustBackupSchedule, peerNamed, targetOf } from './backup-schedules.ts';
 import { recoverWithHint } from './recovery-hint.ts';
-import {
-  copyResource,
-  ownerOfCopy,
-  type RecoveryPreviewResource,
-  undeletableCopy,
-  unsuitableCopy,
-} from '../../../src/api/data/copy.ts';
+import { copyResource, type RecoveryPreviewResource, unsuitableCopy } from '../../../src/api/data/copy.ts';
 import { visibleCopies } from '../../../src/api/data/copy-access.ts';
-import type { CopyResource } from '../../../src/api/data/copy.ts';
 import { isReachable, planRecovery, volumeCopies } from '../../../src/backups/plan-recovery.ts';
 import { recoveryLosses, recoveryObstacle } from '../../../src/backups/recovery-notes.ts';
-import type { BackupId } from '../../../src/ids.ts';
 import { copiesOf, isSaved } from '../../../src/ledger/backups/copies.ts';
 import { mustFindSite } from '../../../src/ledger/sites/links.ts';
-import type { RecordedCopy } from '../../../src/ledger/backups/copy-types.ts';
-import { downloadCopy, findCopy, mustFindCopy, presentOf, queryOf, restoreCopy } from './copies.ts';
+import { findCopy, presentOf, queryOf } from './copies.ts';
 import { proofResource } from '../../../src/api/data/proof.ts';
 
 export const backupRoutes = [
@@ -47,9 +37,6 @@ export const backupRoutes = [
     const proofs = await request.api.backups.prove(mustBackupSchedule(request));
     return created(proofs.map((proof) => proofResource(request.view(), proof)));
   }),
-  route(backupEndpoints.download, downloadCopy),
-  route(backupEndpoints.restore, restore),
-  route(backupEndpoints.destroy, destroy),
   route(backupEndpoints.undelete, async (request) =>
     ok(await request.api.backups.undelete(mustFindSite(request.view(), request.param('site')).name)),
   ),
@@ -82,33 +69,6 @@ async function runNow(request: ApiRequest): Promise<Reply<BackupResource>> {
   const backup = visible(request).find(({ id }) => op.startsWith(id));
   assert(backup !== undefined);
   return created(backup);
-}
-
-async function restore(
-  request: ApiRequest,
-  body: BodyOf<typeof backupEndpoints.restore>,
-): Promise<Reply<(BackupResource | CopyResource) & Warned>> {
-  const copy = mustFindCopy(request);
-  const warnings = await restoreCopy(request, copy, body);
-  return ok({ ...shown(request, copy).body, ...(warnings.length > 0 && { warnings }) });
-}
-
-async function destroy(request: ApiRequest): Promise<Reply<BackupResource | CopyResource>> {
-  const copy = mustFindCopy(request);
-  const app = ownerOfCopy(request.view(), copy);
-  if (copy.kind === 'scheduled') await request.api.backups.destroy(copy.stored);
-  else if (copy.kind === 'trash')
-    await request.command({ type: 'addon.discard', app: copy.addon.app, addon: copy.addon.id });
-  else if (copy.kind === 'manual' && app !== undefined)
-    await request.command({
-      type: 'volume.backup',
-      app: app.id,
-      volume: copy.volume,
-      backup: copy.id as BackupId,
-      kept: null,
-    });
-  else throw undeletableCopy(request.view(), copy);
-  return shown(request, copy);
 }
 
 function previewRecovery(request: ApiRequest): Reply<RecoveryPreviewResource> {
@@ -246,13 +206,4 @@ async function send(request: ApiRequest, chunks: AsyncIterable<Uint8Array>): Pro
 
 function passphraseOf({ message }: ApiRequest): string {
   return Buffer.from(String(message.headers[PASSPHRASE_HEADER] ?? ''), 'base64').toString();
-}
-
-function shown(request: ApiRequest, copy: RecordedCopy): Reply<BackupResource | CopyResource> {
-  const view = request.view();
-  return ok(
-    copy.kind === 'scheduled'
-      ? backupResource(view, copy.stored.schedule, copy.stored.run)
-      : copyResource(view, presentOf(request), copy),
-  );
 }

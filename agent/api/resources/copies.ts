@@ -15,7 +15,7 @@ import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { DataSource } from '../../../src/interfaces/backups.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { isSaved, type Present } from '../../../src/ledger/backups/copies.ts';
-import type { RecordedCopy } from '../../../src/ledger/backups/copy-types.ts';
+import type { DataCopy, RecordedCopy } from '../../../src/ledger/backups/copy-types.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import { downloadOnceReadable } from '../download.ts';
 import type { Reply } from '../reply.ts';
@@ -23,21 +23,9 @@ import { route } from '../router.ts';
 import { ownAddon } from './addon-data.ts';
 import { mustBePostgresql, seesBackupsOf } from './backup-schedules.ts';
 
-type Restore = BodyOf<typeof backupEndpoints.restoreCopy>;
+export type Restore = BodyOf<typeof backupEndpoints.restoreCopy>;
 
-export const copyRoutes = [
-  route(backupEndpoints.copies, list),
-  route(backupEndpoints.running, running),
-  route(backupEndpoints.downloadCopy, downloadCopy),
-  route(backupEndpoints.restoreCopy, async (request, body) => {
-    const copy = mustFindCopy(request);
-    const warnings = await restoreCopy(request, copy, body);
-    return ok({
-      ...copyResource(request.view(), presentOf(request), copy),
-      ...(warnings.length > 0 && { warnings }),
-    });
-  }),
-];
+export const copyRoutes = [route(backupEndpoints.copies, list), route(backupEndpoints.running, running)];
 
 const partShape = z.object({
   path: volumePathShape.optional(),
@@ -48,7 +36,7 @@ const partShape = z.object({
 /** Every route that restores by id ends here. */
 export async function restoreCopy(
   request: ApiRequest,
-  copy: RecordedCopy,
+  copy: DataCopy,
   { into, path = null, reset = false }: Restore,
 ): Promise<readonly string[]> {
   const { api, caller } = request;
@@ -57,10 +45,10 @@ export async function restoreCopy(
   const place = into ?? originOf(copy);
   const app = request.appNamed(place.app, 'operate');
   mustBeAllowedCopy(view, caller, copy, app);
-  if (isSaved(copy) && copy.subject.type === 'database') {
+  if ((isSaved(copy) || copy.kind === 'dump') && copy.subject.type === 'database') {
     if (path !== null) throw unsuitableCopy(view, copy, 'Cannot restore a path');
     const addon = mustBePostgresql(request, app, place.name);
-    if (copy.kind === 'trash' && copy.addon.service !== ownAddon(request, 'operate', addon).service)
+    if ('addon' in copy && copy.addon.service !== ownAddon(request, 'operate', addon).service)
       throw unsuitableCopy(view, copy, 'Cannot load it into PostgreSQL');
     await api.backups.restoreDatabase(copy, addon, reset);
     return [];
@@ -83,12 +71,12 @@ export async function restoreWarnings(request: ApiRequest, ref: VolumeRef): Prom
   return arrival.isServer ? arrivalWarnings(arrival) : [];
 }
 
-export async function downloadCopy(request: ApiRequest): Promise<null> {
+export async function downloadCopy(request: ApiRequest, copy: DataCopy): Promise<null> {
   const { api, caller } = request;
-  const [view, copy] = [request.view(), mustFindCopy(request)];
+  const view = request.view();
   const { subject } = copy;
   mustBeAllowedCopy(view, caller, copy, null);
-  const { path = null, app, volume: name } = parseParams(partShape, queryOf(request));
+  const { path = null, app, volume: name } = partOf(request);
   if (path !== null && subject.type === 'database')
     throw unsuitableCopy(view, copy, 'Cannot download a path');
   if (name !== undefined && subject.type !== 'cluster')
@@ -108,6 +96,10 @@ export async function downloadCopy(request: ApiRequest): Promise<null> {
   const chunks = api.backups.read(mustBeReadable(request, copy), { volume, path, onPacking });
   await downloadOnceReadable(request, chunks, () => ({ what: 'backup', type, ended: watch.signal }));
   return null;
+}
+
+export function partOf(request: ApiRequest): z.infer<typeof partShape> {
+  return parseParams(partShape, queryOf(request));
 }
 
 /** A copy that the caller may not see does not exist. */
@@ -154,8 +146,8 @@ async function running(request: ApiRequest): Promise<Reply<readonly RunningBacku
   return ok(shown);
 }
 
-function mustBeReadable(request: ApiRequest, copy: RecordedCopy): DataSource {
-  if (isSaved(copy)) return copy;
+function mustBeReadable(request: ApiRequest, copy: DataCopy): DataSource {
+  if (isSaved(copy) || copy.kind === 'dump') return copy;
   if (copy.kind !== 'live') throw unsuitableCopy(request.view(), copy, 'Cannot read it as a file');
   if (copy.at !== null) return { ...copy, kind: 'live' };
   throw new PlatformError(
@@ -165,7 +157,7 @@ function mustBeReadable(request: ApiRequest, copy: RecordedCopy): DataSource {
   );
 }
 
-function originOf({ id, kind, subject }: RecordedCopy): NonNullable<Restore['into']> {
+function originOf({ id, kind, subject }: DataCopy): NonNullable<Restore['into']> {
   if (subject.type === 'cluster')
     throw new PlatformError(
       'invalid_params',
@@ -176,7 +168,7 @@ function originOf({ id, kind, subject }: RecordedCopy): NonNullable<Restore['int
       'invalid_params',
       'This add-on was destroyed. Name the database to overwrite in "into"',
       {
-        hint: `To create it again, run \`kith addons:restore ${id}\``,
+        hint: `To create it again, run \`kith backups:restore ${id}\``,
       },
     );
   return { app: subject.app, name: subject.type === 'volume' ? subject.name : subject.addon };

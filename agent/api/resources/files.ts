@@ -51,13 +51,15 @@ export const fileRoutes = [
     ok(await request.api.fileBrowser.list(mustFindSource(request), rawQuery(request, folderQueryShape))),
   ),
   route(fileEndpoints.open, open),
-  route(fileEndpoints.download, send),
+  route(fileEndpoints.download, (request) =>
+    sendFiles(request, mustFindSource(request), rawQuery(request, folderQueryShape).path),
+  ),
   route(fileEndpoints.upload, upload),
   route(fileEndpoints.search, search),
   route(fileEndpoints.rename, rename),
   route(fileEndpoints.delete, remove),
   route(fileEndpoints.undelete, undelete),
-  route(fileEndpoints.restore, restore),
+  route(fileEndpoints.restore, (request, body) => restoreFiles(request, mustFindSource(request), body)),
 ];
 
 const SMALL_FILE_MS = 60_000;
@@ -119,10 +121,8 @@ async function open(request: ApiRequest): Promise<Reply<SmallFileResource>> {
   return ok({ base64: content.toString('base64'), sha256: hash('sha256', content) });
 }
 
-async function send(request: ApiRequest): Promise<null> {
+export async function sendFiles(request: ApiRequest, source: FileSource, path: string): Promise<null> {
   const { api, response } = request;
-  const source = mustFindSource(request);
-  const { path } = rawQuery(request, folderQueryShape);
   using watch = api.openStreams.watch(grantFor(request, source));
   const { isArchive, bytes, out } = await api.fileBrowser.read(source, path);
   const name =
@@ -183,11 +183,11 @@ async function undelete(request: ApiRequest): Promise<Reply<FileChangeResource>>
   return ok(change);
 }
 
-async function restore(
+export async function restoreFiles(
   request: ApiRequest,
+  source: FileSource,
   { path, into }: BodyOf<typeof fileEndpoints.restore>,
 ): Promise<Reply<FileChangeResource>> {
-  const source = mustFindSource(request);
   if (source.kind === 'volume')
     throw new PlatformError('invalid_params', 'Cannot restore from a volume', {
       hint: 'Choose a backup, or a folder in the trash',

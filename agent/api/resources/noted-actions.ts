@@ -6,6 +6,7 @@ import { WORD_LENGTH_MAX } from '../../../src/ledger/events/words.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Route } from '../router.ts';
 import { findCopy } from './copies.ts';
+import type { OtherCopyResource } from '../../../src/api/data/other-copy-types.ts';
 
 /** `:name` stands for that part of the path. Work that may outlast its request is only "requested". */
 export const NOTED_ACTIONS: Readonly<Record<string, string>> = {
@@ -41,9 +42,12 @@ export function withNote(route: Route): Route {
           .find(({ peer }) => peer === given)?.name ??
         given;
       const reply = await handle(request);
+      const other = (reply?.body ?? {}) as Partial<OtherCopyResource>;
+      // A restore of files has told the timeline itself.
+      if (other.kind === 'disk' && endpoint.method === 'POST') return reply;
       await noteAction(
         request,
-        app?.id ?? null,
+        (app ?? findApp(request.view(), other.apps?.[0]?.id ?? ''))?.id ?? null,
         template.replaceAll(/:\w+/g, (part) => nameOf(request.param(part.slice(1)))),
       );
       return reply;

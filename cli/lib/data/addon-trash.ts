@@ -36,7 +36,7 @@ export async function restoreTrashed(
   if (screen.isJson) return screen.json(made);
   if (made.state !== 'provisioned') {
     throw new CliError(`${made.name} could not be restored`, {
-      hint: 'Its data is still in the trash: kith addons:trash',
+      hint: 'Its data is still in the trash: kith backups',
     });
   }
   screen.line(`Restored ${made.name} on ⬢ ${made.app.name} as ${made.config_vars.join(', ')}`);
@@ -57,7 +57,7 @@ export function untilDestroyed(api: Client, world: World, addon: AddonResource):
       throw new CliError(
         `"${addon.name}" still exists because it could not be copied to the trash: ${fault}`,
         {
-          hint: 'See `kith addons:trash`',
+          hint: 'See `kith backups`',
         },
       );
     },

@@ -62,11 +62,21 @@ export function outputFile(output: string | undefined, older: string | undefined
 }
 
 export async function saveBackup(
-  { api, screen, world }: Session,
+  session: Session,
   url: string,
   file: string,
   extras: RequestExtras = {},
 ): Promise<void> {
+  const saved = await fetchBackup(session, url, file, extras);
+  if (session.screen.isJson) session.screen.json(saved);
+}
+
+export async function fetchBackup(
+  { api, screen, world }: Session,
+  url: string,
+  file: string,
+  extras: RequestExtras = {},
+): Promise<{ readonly path: string; readonly bytes: number }> {
   const path = resolve(world.cwd, file);
   if ((await lstat(path).catch(() => null)) !== null) {
     throw new CliError(`Cannot write "${path}": it already exists`, { hint: 'Choose another file name' });
@@ -89,7 +99,7 @@ export async function saveBackup(
     (size) => `done, ${formatBytes(size)} in ${path}${isPacked ? ', packed as .tar.zst' : ''}`,
   );
   await warnIfInCheckout({ screen, world }, path);
-  if (screen.isJson) screen.json({ path, bytes });
+  return { path, bytes };
 }
 
 /** Says what a recovery would lose. An older agent says nothing. */

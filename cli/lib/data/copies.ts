@@ -4,6 +4,7 @@ import type { Client } from '../api/client.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import { CliError } from '../line/cli-error.ts';
 import { fileError } from '../line/file-error.ts';
+import type { OtherCopyResource } from '../../../src/api/data/other-copy-types.ts';
 
 /** Failed backups, and all backups of an older agent, have only the fields of `BackupResource`. */
 export type ListedCopy = CopyResource | (BackupResource & { readonly kind?: undefined });
@@ -19,16 +20,23 @@ export async function readCopies(api: Client): Promise<readonly CopyResource[]> 
 }
 
 /** A scheduled backup has the fields of both lists. */
-export async function findCopy(api: Client, id: string): Promise<ListedCopy> {
+export async function findBackup(api: Client, id: string): Promise<ListedCopy | undefined> {
   const backup = (await api.get('/kith/backups')).find((each) => each.id === id);
   const copy = (await readCopies(api)).find((each) => each.id === id);
-  if (copy !== undefined) return { ...copy, ...backup };
-  if (backup !== undefined) return backup;
-  throw new CliError(`Couldn't find the backup "${id}"`, { hint: 'See `kith backups`' });
+  return copy === undefined ? backup : { ...copy, ...backup };
+}
+
+export function unknownCopy(id: string, silent: readonly string[] = []): CliError {
+  return new CliError(`Couldn't find the backup "${id}"`, {
+    hint: `See \`kith backups\`${silent.length > 0 ? `. These hosts did not answer: ${silent.join(', ')}` : ''}`,
+  });
 }
 
 /** @param isPart whether the request has options that an older agent would ignore */
-export function copyPath(copy: ListedCopy, isPart = false): `/kith/${'copies' | 'backups'}/${string}` {
+export function copyPath(
+  copy: ListedCopy | OtherCopyResource,
+  isPart = false,
+): `/kith/${'copies' | 'backups'}/${string}` {
   if (copy.kind !== undefined) return `/kith/copies/${copy.id}`;
   if (!isPart || copy.status === 'failed') return `/kith/backups/${copy.id}`;
   throw new CliError('This agent is too old to read a part of a backup', { hint: 'See `kith help upgrade`' });

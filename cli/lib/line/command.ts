@@ -19,6 +19,8 @@ export type CommandSpec<F extends FlagSpecs, A extends ArgSpecs> = {
   readonly ofApp?: boolean;
   /** `--site` sends its requests to a site. A site is not trusted, so its responses must choose no local file or program. */
   readonly atSites?: boolean;
+  /** Needs an app only with `--site`. */
+  readonly ofAppAtSites?: boolean;
   /** Everything after the first argument is positional, even with dashes, except as trailing-flags.ts describes. */
   readonly endsFlags?: boolean;
   /** @returns the exit status (default: 0) */

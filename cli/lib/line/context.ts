@@ -83,6 +83,10 @@ export class Context {
     });
   }
 
+  forApp(app: string): Context {
+    return new Context(this.world, { ...this.#options, app });
+  }
+
   get remote(): string {
     return this.#options.remote ?? REMOTE_DEFAULT;
   }

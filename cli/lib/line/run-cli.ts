@@ -56,7 +56,7 @@ async function runCommand(
   try {
     const { site } = parsed.flags;
     if (command.atSites === true && typeof site === 'string')
-      await context.goToSite(site, command.ofApp === true);
+      await context.goToSite(site, command.ofApp === true || command.ofAppAtSites === true);
     const status = (await command.run?.(context)) ?? 0;
     if (context.site === null) await keepClusterKnown(context, name);
     return status;

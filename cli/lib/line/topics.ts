@@ -9,7 +9,7 @@ export const TOPICS: Readonly<Record<string, readonly string[]>> = {
   Web: ['domains', 'certs', 'routing', 'zones'],
   Network: ['addresses', 'ports', 'names', 'networks', 'sites'],
   Databases: ['addons', 'pg', 'redis', 'providers'],
-  'Files and backups': ['volumes', 'folders', 'protection', 'backups', 'kept'],
+  'Files and backups': ['volumes', 'folders', 'protection', 'backups'],
   Monitoring: ['dashboard', 'doctor', 'events', 'logs', 'top', 'notify', 'drains'],
   Hosts: ['peers', 'exposed', 'invite', 'join', 'cluster', 'upgrade', 'service', 'agent'],
   People: ['login', 'logout', 'auth', 'members', 'access', 'tokens'],

@@ -47,7 +47,7 @@ export function mustFindTrashed(addons: readonly Addon[], name: string): Addon {
   throw notFound(
     'add_on',
     `Couldn't find the add-on "${name}" in the trash.`,
-    'List the trash with `kith addons:trash`. Data of destroyed add-ons is kept for a week',
+    'List the trash with `kith backups`. Data of destroyed add-ons is kept for a week',
   );
 }
 

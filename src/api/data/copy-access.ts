@@ -1,16 +1,24 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import { copiesOf, type Present } from '../../ledger/backups/copies.ts';
-import type { DataCopy, RecordedCopy } from '../../ledger/backups/copy-types.ts';
+import type { DataCopy, DumpCopy, PointCopy, RecordedCopy } from '../../ledger/backups/copy-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { authorize, type Caller, mustBeAllowed, mustBeInScope, seesAllApps, mayView } from '../access.ts';
 import { ownerOfCopy } from './copy.ts';
 import { backupEndpoints } from '../endpoints/backups.ts';
+import { dumpsOf, pointCopies } from '../../ledger/backups/point-copies.ts';
 
 export function visibleCopies(view: View, present: Present, caller: Caller): readonly RecordedCopy[] {
   return copiesOf(view, null, present).filter((copy) => {
     const owner = ownerOfCopy(view, copy);
     return owner === undefined ? seesAllApps(caller) : mayView(caller, owner);
   });
+}
+
+/** Each restore point is followed by its dumps. */
+export function visiblePoints(view: View, caller: Caller): readonly (PointCopy | DumpCopy)[] {
+  return pointCopies(view)
+    .map((copy) => ({ ...copy, shares: copy.shares.filter(({ app }) => mayView(caller, app)) }))
+    .flatMap((copy) => (copy.shares.length === 0 ? [] : [copy, ...dumpsOf(copy)]));
 }
 
 /** Scheduled backups are for admins, except those that the policy makes of an existing app's volume. */

@@ -13,6 +13,7 @@ import type {
 } from '../data/backup.ts';
 import type { CopyResource, RecoveryPreviewResource, RunningBackupResource } from '../data/copy.ts';
 import type { ProofResource } from '../data/proof.ts';
+import type { OtherCopiesResource, OtherCopyResource } from '../data/other-copy-types.ts';
 
 export const passphraseShape = z
   .string()
@@ -135,12 +136,12 @@ export const backupEndpoints = {
     needs: 'admin',
     body: restore,
     status: 200,
-    result: json<(BackupResource | CopyResource) & Warned>(),
+    result: json<(BackupResource | CopyResource | OtherCopyResource) & Warned>(),
   }),
   destroy: del('/kith/backups/:backup', {
     title: 'Delete a backup',
     needs: 'admin',
-    result: json<BackupResource | CopyResource>(),
+    result: json<BackupResource | CopyResource | OtherCopyResource>(),
   }),
   undelete: post('/kith/backup-sites/:site/undelete', {
     title: 'Bring back the deleted backups that a backup site still keeps',
@@ -149,9 +150,14 @@ export const backupEndpoints = {
     result: json<UndeletionResource>(),
   }),
   copies: get('/kith/copies', {
-    title: 'List all copies of data',
+    title: 'List backups and live copies',
     needs: 'user',
     result: json<readonly CopyResource[]>(),
+  }),
+  otherCopies: get('/kith/copies/others', {
+    title: 'List restore points, the trash and kept data',
+    needs: 'user',
+    result: json<OtherCopiesResource>(),
   }),
   running: get('/kith/running-backups', {
     title: 'List running backups',
@@ -169,7 +175,7 @@ export const backupEndpoints = {
     needs: 'user',
     body: restore.extend({ path: volumePathShape.nullish() }),
     status: 200,
-    result: json<CopyResource & Warned>(),
+    result: json<(CopyResource | OtherCopyResource) & Warned>(),
   }),
   previewRecovery: get('/kith/apps/:app/volumes/:volume/recover', {
     title: 'Show what the recovery of a volume would lose',

@@ -17,6 +17,6 @@ const REASONS = {
 };
 const OUTCOMES = { succeeded: '', open: ', which has not finished', failed: ', which failed' };
 
-export function describePoint({ reason, outcome }: RestorePointResource): string {
+export function describePoint({ reason, outcome }: Pick<RestorePointResource, 'reason' | 'outcome'>): string {
   return REASONS[reason] + OUTCOMES[outcome];
 }

@@ -28,7 +28,7 @@ export function nextServerId({ apps }: Pick<View, 'apps'>, { id, name }: Addon):
   const free = serverIds(id).find((each) => !apps.has(each));
   if (free !== undefined) return free;
   throw new PlatformError('invalid_params', `"${name}" has failed to move ${SUFFIXES.length} times`, {
-    hint: `Destroy it, and bring it back with \`kith addons:restore ${name}\``,
+    hint: `Destroy it, and bring it back with \`kith backups:restore ${name}\``,
   });
 }
 

@@ -8,7 +8,7 @@ import { isRestoring } from '../images/image-trial.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import type { PointJob, PointReason, RestorePoint, SavedApp } from './point-types.ts';
-import { findPoint, pointsOf, runningJob } from './points.ts';
+import { findPoint, pointsOf, runningJob, unfinishedIn } from './points.ts';
 
 /** Each reason has a separate limit, so that neither backups nor retries displace the way back from an update. */
 export const POINTS_KEPT: Readonly<Record<PointReason, number>> = {
@@ -55,6 +55,24 @@ export function settlePoint(
       ? []
       : pointDraft(fold, app, id, { ...point, outcome });
   });
+}
+
+export function forgetPoint(fold: Fold, { id }: CommandOf<'point.forget'>): readonly OpDraft[] {
+  const apps = [...fold.view.apps.values()].filter((app) => !app.destroyed && findPoint(app, id));
+  const busy = apps.find(
+    (app) =>
+      runningJob(app) !== null ||
+      (unfinishedIn(pointsOf(app))?.id === id && findPoint(app, id)?.outcome === 'open'),
+  );
+  if (busy !== undefined)
+    throw new PlatformError(
+      'conflict',
+      `Cannot delete ${id}: "${busy.name}" is being updated, backed up or restored`,
+      {
+        hint: `Try again when that has ended. See \`kith updates -a ${busy.name}\``,
+      },
+    );
+  return apps.map((app) => pointDraft(fold, app.id, id, null));
 }
 
 function addPoint(fold: Fold, app: App, job: PointJob, share: SavedApp): readonly OpDraft[] {

@@ -3,7 +3,7 @@ import type { App } from '../apps/app-types.ts';
 import type { Area } from '../area.ts';
 import { FORMAT_WITH_PROJECTS } from '../format.ts';
 import { writtenBy } from '../register.ts';
-import { advanceJob, settlePoint, startJob } from './decide-points.ts';
+import { advanceJob, forgetPoint, settlePoint, startJob } from './decide-points.ts';
 import { pointBodies } from './point-bodies.ts';
 import type { PointBody, PointCommand } from './point-types.ts';
 import { runningJob } from './points.ts';
@@ -28,6 +28,7 @@ export const pointArea: Area<PointBody, PointCommand> = {
   commands: {
     'point.start': { home, decide: startJob },
     'point.advance': { home, decide: advanceJob },
+    'point.forget': { home, decide: forgetPoint },
     'point.settle': { home, decide: settlePoint },
   },
   duties: ({ apps }) =>

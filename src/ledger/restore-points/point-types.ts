@@ -90,6 +90,7 @@ export type PointCommand =
       readonly error: string | null;
       readonly saved: Readonly<Record<AppId, SavedApp>>;
     }
+  | { readonly type: 'point.forget'; readonly id: string }
   | {
       readonly type: 'point.settle';
       readonly apps: readonly AppId[];

@@ -102,7 +102,7 @@ function ofDatabase(view: View, addon: Addon): readonly Exposed[] {
 }
 
 function databaseHint(addon: Addon): string {
-  if (isGoing(addon)) return 'It ends when the add-on is in the trash. See `kith addons:trash`';
+  if (isGoing(addon)) return 'It ends when the add-on is in the trash. See `kith backups`';
   return addon.rotation?.stage === 'released'
     ? 'The old one works until the last dyno that has it exits, or for 30 minutes at most'
     : 'Kith waits for its server. See `kith doctor`';

@@ -173,7 +173,7 @@ export const DATABASE_KINDS = {
     describe: ({ app, id, name, why }: Given<'app' | 'id' | 'name' | 'why'>) => ({
       what: `The database of the destroyed add-on "${name}" of "${app}" still exists, because a copy for the trash could not be made`,
       why,
-      hint: `Kith keeps trying. To drop the database without a copy: \`kith addons:discard ${name}\``,
+      hint: `Kith keeps trying. To drop the database without a copy: \`kith backups:destroy ${name}\``,
       remedy: { type: 'discard_addon', addon: name, id },
     }),
   },

@@ -133,7 +133,7 @@ export const HOST_KINDS = {
       ...(app !== undefined && {
         severity: 'warning',
         why: `its volumes may be outdated (app "${app}"${andMore(more)})`,
-        hint: `Look for a newer backup with \`kith volumes:backups -a ${app}\`. Everything else catches up from the other peers. ${NOTICE_ENDS}`,
+        hint: `Look for a newer backup with \`kith backups -a ${app}\`. Everything else catches up from the other peers. ${NOTICE_ENDS}`,
         remedy: { type: 'choose', app, what: 'backup' },
       }),
     }),

@@ -26,7 +26,7 @@ type VolumeTakenOver = Given<
     kept?: Given<'host' | 'path', { isTrashed: boolean }>;
   }
 >;
-type VolumeChangeUnclear = Given<'host' | 'path', { known: KnownVolume; command: string | null }>;
+type VolumeChangeUnclear = Given<'host' | 'path', { known: KnownVolume }>;
 
 /** The hold outlasts the replacement of a lost holder. */
 const UNPROTECTED: AlarmRule = { event: 'volume.unprotected', topic: 'mirror', holdMs: EXPECTED_MS };
@@ -161,11 +161,11 @@ export const VOLUME_KINDS = {
     subject: 'host',
     severity: 'warning',
     alarm: HOST_ALARM,
-    describe: ({ host, path, known, command }: VolumeChangeUnclear) => ({
+    describe: ({ host, path, known }: VolumeChangeUnclear) => ({
       about: known === null ? [] : [known.volume, known.app],
       what: `Files of ${volumeText(known)} changed or vanished, and the cause may be damage`,
       why: `"${host}" keeps the earlier versions in ${path}`,
-      hint: `Compare them with the volume.${command === null ? '' : ` To put one back, run on "${host}": \`${command}\`.`} Then delete that folder. See "Unclear changes" in docs/verification.md`,
+      hint: `Compare them with the volume. \`kith backups${known === null ? '' : ` -a ${known.app}`}\` lists them. Restore what you need, and then delete the copy. See "Unclear changes" in docs/verification.md`,
     }),
   },
   volume_took_over_damaged: {
@@ -175,7 +175,7 @@ export const VOLUME_KINDS = {
     describe: ({ host, path, known }: Given<'host' | 'path', { known: KnownVolume }>) => ({
       about: known === null ? [host] : [known.volume, known.app, host],
       what: `The live copy of ${volumeText(known)} had damaged files when it took over. "${host}" lists them in ${path}`,
-      hint: 'Restore them from a backup, or from the folder that the former host keeps (`kith kept`). Then delete the list. See "Put a file back" in docs/verification.md',
+      hint: 'Restore them from a backup, or from the folder that the former host keeps (`kith backups`). Then delete the list. See "Put a file back" in docs/verification.md',
     }),
   },
   volume_indexes_foreign: {
@@ -370,12 +370,12 @@ function keptText(
   const writes = lostMs ? `has ${preciseDuration(lostMs)} of writes` : 'may have writes';
   const howToRead =
     database === null
-      ? 'Copy what you need from that folder, or restore it under Files in the dashboard'
-      : `Open each app's part as a new database, for example with \`kith kept:open ${id} ${database.name} -a ${database.app}\``;
+      ? `Browse it in the dashboard, or restore a file with \`kith backups:restore ${id} --path PATH\``
+      : `Open each app's part as a new database, for example with \`kith backups:restore ${id} --database ${database.name} -a ${database.app}\``;
   return {
     about: app === undefined ? [host] : [host, app],
     what: `"${host}" keeps an earlier copy of the data of ${app === undefined ? 'a volume' : `"${app}"`}`,
     detail: `It ${writes} that the current copy lacks: ${given.path}`,
-    hint: `${howToRead}. To delete it: \`kith kept:destroy ${id}\``,
+    hint: `${howToRead}. To delete it: \`kith backups:destroy ${id}\``,
   };
 }

@@ -64,7 +64,13 @@ beforeAll(async () => {
       write: (_source: unknown, _asked: unknown, body: Readable) => readText(body),
     } as never,
     backups: { ...NO_BACKUPS, read: content },
-    keptData: { list: async () => ({ copies: [{ id: 'kept' }] }), load: async () => {} } as never,
+    keptData: {
+      list: async () => ({
+        copies: [{ id: 'kept', folder: '.kept/a', peer: api.localPeer.self }],
+        silent: [],
+      }),
+      load: async () => {},
+    } as never,
     histories: { survey: async () => ({ spans: [], faults: ['Cannot read /mnt/nas'] }) } as never,
     metrics: {
       readings: async () => new Map(),
@@ -462,6 +468,7 @@ test("a project's files are not trusted once another member has changed them", a
 test.for<[string, string, Scope, string]>([
   ['scheduled', 'guest', 'global', 'must be an admin'],
   ['manual', 'guest', 'write', 'The scope'],
+  ['dump', 'no-deploy', 'global', 'permission to deploy'],
   ['trash', 'no-deploy', 'global', 'permission to deploy'],
 ])('operate is not enough to take a %s copy to another app', ([kind, user, scope, message]) => {
   const view = api.localPeer.view();

@@ -1,0 +1,55 @@
+/* Finds the folders that this host has set aside. Each is named by its path from `volumes/`. */
+import { hash } from 'node:crypto';
+import { readdir } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { SERVER_KINDS } from '../../../src/databases/servers.ts';
+import type { DiskCopy } from '../../../src/ledger/backups/copy-types.ts';
+
+export type LocalCopy = Omit<DiskCopy, 'kind' | 'peer'>;
+
+/** Ends the name of a folder whose deletion has begun, so that nothing restores what is left of it. */
+export const DELETING = '.deleting';
+/** The list must fit into one reply to a peer. */
+const KEPT_MAX = 100;
+
+/** The folders `TIME-VOLUME.COPY` in `volumes/.kept`. */
+export async function keptFolders(dataDir: string): Promise<readonly LocalCopy[]> {
+  const folders = (await foldersIn(dataDir, '.kept')).slice(0, KEPT_MAX);
+  return Promise.all(folders.map((folder) => localCopy(dataDir, folder)));
+}
+
+/** Folders with a time in their name come newest first. */
+export async function setAsideFolders(dataDir: string): Promise<readonly string[]> {
+  const list = (parent: string): Promise<readonly string[]> => foldersIn(dataDir, parent);
+  const clones = (await list('..')).filter((folder) => folder.startsWith('../volumes.copied-'));
+  const cloned = clones.map(async (clone) => {
+    const volumes = (await list(clone)).filter((folder) => !basename(folder).startsWith('.'));
+    // After its volumes, a clone still has the original's trash and mirrors.
+    return volumes.length > 0 ? volumes : [clone];
+  });
+  const parents = ['.trash', '.kept', ...(await list('.unclear'))];
+  return (await Promise.all([...parents.map(list), ...cloned])).flat().reverse();
+}
+
+export async function localCopy(dataDir: string, folder: string): Promise<LocalCopy> {
+  const path = join(dataDir, 'volumes', folder);
+  const entries = hasSingleFiles(folder) || folder.endsWith(DELETING) ? [] : await namesIn(path);
+  const engine = SERVER_KINDS.find((kind) => entries.includes(kind.engine))?.engine ?? null;
+  return { id: idOfFolder(folder), folder, path, engine };
+}
+
+export function hasSingleFiles(folder: string): boolean {
+  return /^\.unclear\/|\.(?:replaced|mended)$/.test(folder);
+}
+
+export function idOfFolder(folder: string): string {
+  return hash('sha256', folder.replace(/^\.kept\//, '').replace(DELETING, '')).slice(0, 10);
+}
+
+async function foldersIn(dataDir: string, parent: string): Promise<readonly string[]> {
+  return (await namesIn(join(dataDir, 'volumes', parent))).toSorted().map((name) => `${parent}/${name}`);
+}
+
+function namesIn(dir: string): Promise<readonly string[]> {
+  return readdir(dir).catch(() => []);
+}

@@ -1,0 +1,96 @@
+/* Restore points, the trash and kept data: the copies that are not backups. */
+import type { OtherCopiesResource, OtherCopyResource } from '../../../src/api/data/other-copy-types.ts';
+import type { Client } from '../api/client.ts';
+import { orAbsent } from '../api/or-absent.ts';
+import { openKept } from '../databases/open-kept.ts';
+import { UsageError } from '../line/cli-error.ts';
+import { confirm } from '../line/confirm.ts';
+import type { Context } from '../line/context.ts';
+import { rollBack } from '../updates/roll-back.ts';
+import { listTrash, restoreTrashed } from './addon-trash.ts';
+import { parseAppAndName } from './backups.ts';
+import { findBackup, type ListedCopy, unknownCopy } from './copies.ts';
+import { COPY_MS, volumesPath } from './volumes.ts';
+
+type Option = 'into' | 'path' | 'app' | 'as' | 'database';
+export type RestoreFlags = Readonly<Record<Option | 'confirm', string | undefined>> & {
+  readonly reset: boolean;
+};
+
+/** Null for an older agent. */
+export function readOthers(api: Client, id?: string): Promise<OtherCopiesResource | null> {
+  return orAbsent(api.get(`/kith/copies/others?${id === undefined ? '' : `id=${encodeURIComponent(id)}`}`));
+}
+
+/** Also takes the name of a destroyed add-on. */
+export async function findAnyCopy(api: Client, id: string): Promise<ListedCopy | OtherCopyResource> {
+  const backup = await findBackup(api, id);
+  if (backup !== undefined) return backup;
+  const { copies = [], silent_peers: silent = [] } = (await readOthers(api, id)) ?? {};
+  if (copies[0] !== undefined) return copies[0];
+  const addon = (await listTrash(api)).find(({ name }) => name === id);
+  if (addon !== undefined) return findAnyCopy(api, addon.bytes === null ? addon.id : addon.id.slice(0, 8));
+  throw unknownCopy(id, silent);
+}
+
+export function isOther(copy: ListedCopy | OtherCopyResource): copy is OtherCopyResource {
+  return 'summary' in copy;
+}
+
+/** A flag that a restore ignored would let it overwrite more than the user meant. */
+export function mustTakeOnly(id: string, flags: RestoreFlags, allowed: readonly Option[]): void {
+  const all: readonly Option[] = ['into', 'path', 'app', 'as', 'database'];
+  const extra = all.find((name) => flags[name] !== undefined && !allowed.includes(name));
+  if (extra === undefined) return;
+  throw new UsageError(
+    `Cannot restore ${id} with --${extra}`,
+    allowed.length === 0
+      ? 'It comes back as a whole. `kith backups` also lists its parts'
+      : `It takes ${allowed.map((name) => `--${name}`).join(', ')}`,
+  );
+}
+
+export async function restoreOther(
+  context: Context,
+  copy: OtherCopyResource,
+  flags: RestoreFlags,
+): Promise<void> {
+  const { id, kind, apps } = copy;
+  if (kind === 'stuck') return restoreTrashed(context, id, flags);
+  if (copy.engine !== null && flags.into === undefined) {
+    mustTakeOnly(id, flags, ['app', 'database', 'as']);
+    return openKept(context, id, flags.database, flags.as);
+  }
+  const rest = apps.some(({ name }) => name === flags.app) ? { ...flags, app: undefined } : flags;
+  mustTakeOnly(id, rest, kind === 'point' ? [] : ['into', 'path']);
+  if (kind !== 'point') return overwrite(context, copy, flags);
+  const wish = { to: id, data: 'restore', backsUp: true, confirmed: flags.confirm } as const;
+  return rollBack(context.forApp(apps[0]?.name ?? ''), wish);
+}
+
+async function overwrite(
+  { api, screen, world }: Context,
+  copy: OtherCopyResource,
+  flags: RestoreFlags,
+): Promise<void> {
+  const { id, paths, created_at: at } = copy;
+  const { path, reset } = flags;
+  const into = flags.into === undefined ? null : parseAppAndName('--into', flags.into);
+  const { app, name } = into ?? { app: copy.apps[0]?.name ?? id, name: copy.name ?? id };
+  const part =
+    path ?? (paths?.length === 1 ? JSON.stringify(paths[0]) : paths && `${paths.length || 'some'} files`);
+  const what = `${part === null ? '' : `${part} in `}${flags.into ?? copy.subject}`;
+  // Otherwise the agent refuses, and says why.
+  if (copy.kind === 'dump' || copy.source !== null)
+    await confirm(world, [name, app], flags.confirm, `This overwrites ${what} with data from ${at ?? id}`);
+  const isOwn = into === null && copy.source !== null && copy.apps[0]?.destroyed === false;
+  if (isOwn && !(await api.get(volumesPath(app))).some((volume) => volume.name === name)) {
+    await screen.progress(`Creating volume ${name}`, () => api.post(volumesPath(app), { name }));
+    screen.note('It is not mounted yet. See `kith help volumes:mount`');
+  }
+  const { warnings = [] } = await screen.progress(`Restoring ${what}`, () =>
+    api.post(`/kith/copies/${id}/restore`, { into, reset, path }, { timeoutMs: COPY_MS }),
+  );
+  for (const warning of warnings) screen.warn(warning);
+  if (screen.isJson) screen.json(copy);
+}

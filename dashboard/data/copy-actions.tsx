@@ -1,0 +1,150 @@
+import type { VNode } from 'preact';
+import type { CopyResource } from '../../src/api/data/copy.ts';
+import { deletionOf } from '../../src/api/data/copy-deletion.ts';
+import type { OtherCopyResource } from '../../src/api/data/other-copy-types.ts';
+import type { AppOverview } from '../../src/api/monitoring/overview.ts';
+import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
+import { filesLink } from '../files/links.ts';
+import { api } from '../lib/api.ts';
+import { useResource } from '../lib/resource.ts';
+import { mayAdminister } from '../lib/rights.ts';
+import { DialogButton } from '../parts/dialog.tsx';
+import { List } from '../parts/table.tsx';
+import { FormerProject } from '../projects/former-project.tsx';
+import { RollBack } from '../updates/way-back.tsx';
+import { Download } from './download.tsx';
+import { WHILE_COPYING } from './limits.ts';
+import { FromTrash, OpenKept, PutBack, WholeVolume } from './restore-other.tsx';
+import { Restore } from './restore.tsx';
+
+type Props<Copy> = { readonly copy: Copy; readonly apps: readonly AppOverview[] };
+
+const EXTENSIONS = { cluster: 'tar', volume: 'tar.zst', database: 'dump' } as const;
+
+export function BackupActions({
+  copy,
+  apps,
+  isSealed,
+  isOfPolicy,
+}: Props<CopyResource> & { readonly isSealed: boolean; readonly isOfPolicy: boolean }): VNode | null {
+  const { id, kind, type, subject } = copy;
+  const owner = apps.find((each) => each.id === copy.app?.id);
+  const isAppsOwn =
+    owner !== undefined && (kind === 'manual' || kind === 'trash' || (isOfPolicy && type === 'volume'));
+  if (!(isAppsOwn ? owner.may.restore_data : mayAdminister()))
+    return kind === 'trash' && owner === undefined ? <FromTrash copy={copy} apps={apps} /> : null;
+  return (
+    <>
+      {kind === 'trash' ? (
+        <FromTrash copy={copy} apps={apps} />
+      ) : (
+        (type === 'cluster' || owner !== undefined) && <Restore copy={copy} />
+      )}
+      {type === 'volume' && <Browse source={`backup.${id}`} />}
+      {type === 'cluster' && (
+        <DialogButton label="Browse" title={`Browse backup ${id}`}>
+          <VolumesIn backup={id} />
+        </DialogButton>
+      )}
+      {type === 'volume' && copy.app !== null && owner === undefined && <FormerProject app={copy.app} />}
+      <Download
+        title={`Download backup ${id}`}
+        path={`/kith/copies/${id}/file`}
+        fileName={`kith-${copy.app?.name ?? type}-${id}.${EXTENSIONS[type]}${isSealed ? '.age' : ''}`}
+      >
+        <p>
+          This is a backup of {subject}.{' '}
+          {isSealed ? "It opens only with its schedule's passphrase." : 'The file is not encrypted.'}
+        </p>
+      </Download>
+      <Delete title={`Delete backup ${id}`} copy={copy} />
+    </>
+  );
+}
+
+export function OtherActions({ copy, apps }: Props<OtherCopyResource>): VNode {
+  const {
+    id,
+    kind,
+    source,
+    subject,
+    apps: [app],
+  } = copy;
+  const owner = apps.find((each) => each.id === app?.id);
+  return (
+    <>
+      <RestoreOther copy={copy} apps={apps} />
+      {source !== null && <Browse source={source} />}
+      {source !== null && app?.destroyed === true && <FormerProject app={app} />}
+      {(kind === 'disk' || (kind === 'dump' && owner?.may.download_database === true)) && (
+        <Download
+          title={`Download copy ${id}`}
+          path={`/kith/copies/${id}/file`}
+          fileName={`kith-${app?.name ?? 'copy'}-${id}.${kind === 'dump' ? 'dump' : 'tar.zst'}`}
+        >
+          <p>This is a copy of {subject}. The file is not encrypted.</p>
+        </Download>
+      )}
+      {kind !== 'dump' && <Delete title={`Delete copy ${id}`} copy={copy} />}
+    </>
+  );
+}
+
+function RestoreOther({ copy, apps }: Props<OtherCopyResource>): VNode | null {
+  const { id, kind, source, engine, paths, created_at: at } = copy;
+  const owner = apps.find((each) => each.id === copy.apps[0]?.id);
+  if (engine !== null)
+    return mayAdminister() ? <OpenKept copy={copy} service={ENGINE_NAMES[engine].provider} /> : null;
+  if (source !== null && paths === null) return <WholeVolume copy={copy} apps={apps} />;
+  if (owner?.may.restore_data !== true) return null;
+  if (kind === 'point') return <RollBack app={owner} point={{ id, created_at: at ?? '' }} />;
+  return kind === 'dump' || (source !== null && paths?.length !== 0) ? (
+    <PutBack copy={copy} app={owner.name} />
+  ) : null;
+}
+
+function Browse({ source }: { readonly source: string }): VNode {
+  return (
+    <a class="button" href={filesLink(source)}>
+      Browse
+    </a>
+  );
+}
+
+function VolumesIn({ backup }: { readonly backup: string }): VNode {
+  const found = useResource('/kith/file-sources', { everyMs: null });
+  return (
+    <List
+      from={{
+        ...found,
+        data: found.data?.sources.filter(({ id }) => id.startsWith(`backup.${backup}.`)) ?? null,
+      }}
+      empty="This backup has no volumes."
+      isCompact
+      columns={{
+        Volume: ({ id, app, volume }) => (
+          <a href={filesLink(id)}>
+            {app.name} / {volume}
+          </a>
+        ),
+      }}
+    />
+  );
+}
+
+function Delete({
+  copy,
+  title,
+}: {
+  readonly copy: CopyResource | OtherCopyResource;
+  readonly title: string;
+}): VNode | null {
+  if (!mayAdminister()) return null;
+  const { path, warning } = deletionOf(copy);
+  const run = (): Promise<unknown> => api.delete(path, {}, WHILE_COPYING);
+  return (
+    <DialogButton label="Delete" title={title} action={{ name: 'Delete', run, confirm: copy.id.slice(0, 8) }}>
+      <p>{warning}.</p>
+    </DialogButton>
+  );
+}

@@ -1,0 +1,113 @@
+import type { VNode } from 'preact';
+import type { AppOverview } from '../../src/api/monitoring/overview.ts';
+import { createDatabase, provisioned } from './create-database.ts';
+import { WHILE_COPYING } from './limits.ts';
+import { api, toApiError } from '../lib/api.ts';
+import { useResource } from '../lib/resource.ts';
+import { DialogButton } from '../parts/dialog.tsx';
+import { Select, textOf } from '../parts/fields.tsx';
+import { InputError } from '../parts/form.tsx';
+import type { CopyResource } from '../../src/api/data/copy.ts';
+import type { OtherCopyResource } from '../../src/api/data/other-copy-types.ts';
+import { RestoreFiles } from '../files/restore-files.tsx';
+import { Changed } from '../files/upload.tsx';
+
+type Props<Copy> = { readonly copy: Copy; readonly apps: readonly AppOverview[] };
+
+export function FromTrash({ copy, apps }: Props<CopyResource>): VNode {
+  const names = apps.filter(({ may }) => may.restore_data).map(({ name }) => name);
+  async function run(form: FormData): Promise<string> {
+    const app = textOf(form, 'app');
+    if (app === '') throw new InputError('Choose an app', 'If it was destroyed, restore the app instead');
+    return (await provisioned(await api.post(`/kith/addon-trash/${copy.id}/actions/restore`, { app }))).name;
+  }
+  return (
+    <DialogButton
+      label="Restore"
+      title={`Restore backup ${copy.id}`}
+      action={{ name: 'Restore', run, result: (made) => <p>Restored the data as {made}.</p> }}
+    >
+      <p>This creates the {copy.subject} again, with its last data. The app restarts.</p>
+      <Select
+        label="App"
+        name="app"
+        value={copy.app?.name ?? ''}
+        options={[{ value: '', label: 'Choose an app' }, ...names]}
+      />
+    </DialogButton>
+  );
+}
+
+export function WholeVolume({ copy, apps }: Props<OtherCopyResource>): VNode | null {
+  const source = useResource(`/kith/file-sources/${copy.source}`, { everyMs: null }).data;
+  return (
+    source && (
+      <RestoreFiles name={`copy ${copy.id}`} label="Restore" source={source} path="" apps={apps} isFolder />
+    )
+  );
+}
+
+/** For single files, or the dump in a restore point. */
+export function PutBack({ copy, app }: { readonly copy: OtherCopyResource; readonly app: string }): VNode {
+  const { id, kind, subject, summary } = copy;
+  async function run(): Promise<VNode> {
+    const { warnings = [] } = await api.post(`/kith/copies/${id}/restore`, {}, WHILE_COPYING);
+    return (
+      <Changed warnings={warnings} text={`Restored ${kind === 'dump' ? '' : 'the files in '}${subject}.`} />
+    );
+  }
+  return (
+    <DialogButton
+      label="Restore"
+      title={`Restore copy ${id}`}
+      action={{ name: 'Restore', run, result: (shown) => shown, confirm: kind === 'dump' ? app : undefined }}
+    >
+      <b>{summary}</b>
+      <p>
+        {kind === 'dump'
+          ? `This overwrites ${subject}. Later changes are lost.`
+          : `This puts them back into ${subject}. The app may stop for a moment. What it has there now stays in the trash for a week.`}
+      </p>
+    </DialogButton>
+  );
+}
+
+export function OpenKept({
+  copy,
+  service,
+}: {
+  readonly copy: OtherCopyResource;
+  readonly service: string;
+}): VNode {
+  const addons =
+    useResource('/addons', { everyMs: null }).data?.filter((each) => each.addon_service.name === service) ??
+    [];
+  async function run(form: FormData): Promise<string> {
+    const addon = addons.find(({ id }) => id === textOf(form, 'addon'));
+    if (addon === undefined) throw new InputError('Choose a database');
+    const { id: into, name } = await createDatabase(addon.app.id, addon.plan.name);
+    await api
+      .post(`/kith/kept-copies/${copy.id}/actions/load`, { addon: addon.id, into }, WHILE_COPYING)
+      .catch((error: unknown) => {
+        throw new InputError(
+          toApiError(error).message,
+          `The new database ${name} may be incomplete. Destroy it in the app's Data tab`,
+        );
+      });
+    return `The kept data is now in ${name}. ${addon.name} is unchanged.`;
+  }
+  return (
+    <DialogButton
+      label="Restore"
+      title={`Restore a database from ${copy.id}`}
+      action={{ name: 'Restore', run, result: (text) => <p>{text}</p> }}
+    >
+      <p>This loads the kept data into a new database beside the present one. The app restarts.</p>
+      <Select
+        label="Database"
+        name="addon"
+        options={addons.map(({ id, name, app }) => ({ value: id, label: `${app.name} / ${name}` }))}
+      />
+    </DialogButton>
+  );
+}

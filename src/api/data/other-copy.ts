@@ -1,0 +1,132 @@
+import { PROVIDER_VAR } from '../../databases/servers.ts';
+import type { VolumeId } from '../../ids.ts';
+import type { Addon } from '../../ledger/addons/addon-types.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import type { Present } from '../../ledger/backups/copies.ts';
+import type { DiskCopy, DumpCopy, PointCopy } from '../../ledger/backups/copy-types.ts';
+import { shortBackupId } from '../../ledger/backups/describe-backup.ts';
+import { dumpsOf } from '../../ledger/backups/point-copies.ts';
+import type { View } from '../../ledger/view.ts';
+import { preciseDuration } from '../../text/duration.ts';
+import { appRef } from '../app.ts';
+import { ownerOf, sourceOfCopy } from '../files/file-sources.ts';
+import { peerRef } from '../peer-names.ts';
+import { isoTime } from '../time.ts';
+import { findSnapshot } from '../updates/point-snapshots.ts';
+import { describePoint } from '../updates/point-words.ts';
+import { lostMsOfKept, timeOfKept } from './kept-copy.ts';
+import type { OtherCopyResource } from './other-copy-types.ts';
+
+const BLANK = { name: null, host: null, bytes: null, parts: [], source: null, paths: null, engine: null };
+const PATHS_SHOWN_MAX = 3;
+/** The first match counts. */
+const CAUSES: readonly (readonly [folder: RegExp, words: string])[] = [
+  [/\.deleting$/, 'Partly deleted'],
+  [/^\.kept/, 'Set aside at a failover'],
+  [/^\.unclear/, 'Saved before an unclear change'],
+  [/^\.\.\//, 'From a cloned disk'],
+  [/\.mended$/, 'Damaged parts of mended files'],
+  [/\.replaced$/, 'Deleted or replaced'],
+];
+
+export function otherCopyResource(
+  view: View,
+  present: Present,
+  copy: PointCopy | DumpCopy | DiskCopy,
+): OtherCopyResource {
+  if (copy.kind === 'disk') return diskResource(view, present, copy);
+  if (copy.kind === 'point') return pointResource(view, copy);
+  const { id, kind, addon, point, bytes, at } = copy;
+  return {
+    ...aboutAddon(view, addon),
+    id,
+    kind,
+    summary: `Database in restore point ${point}`,
+    bytes,
+    created_at: isoTime(at),
+  };
+}
+
+export function stuckResource(view: View, addon: Addon): OtherCopyResource {
+  const { id, dump } = addon;
+  const summary = `Still exists, because its copy to the trash failed: ${dump?.fault}`;
+  return { ...aboutAddon(view, addon), id, kind: 'stuck', summary, created_at: dump && isoTime(dump.at) };
+}
+
+function ownerOfFolder(view: View, { folder }: DiskCopy): ReturnType<typeof ownerOf> {
+  return ownerOf(view, /[0-9a-f-]{36}(?=[./])/.exec(folder)?.[0] as VolumeId);
+}
+
+function diskResource(view: View, present: Present, copy: DiskCopy): OtherCopyResource {
+  const { id, kind, folder, files } = copy;
+  const [owner, source] = [ownerOfFolder(view, copy), sourceOfCopy(view, present, copy)];
+  const isGone = source?.kind === 'destroyed' || owner?.app.volumes.has(owner.volume) === false;
+  const cause =
+    CAUSES.find(([pattern]) => pattern.test(folder))?.[1] ??
+    (isGone ? 'Destroyed volume' : 'Earlier copy of the volume');
+  const at = timeOfKept(copy) ?? copy.madeAt;
+  return {
+    ...BLANK,
+    id,
+    kind,
+    apps: owner === undefined ? [] : [refOf(owner.app)],
+    name: owner?.name ?? null,
+    subject: owner === undefined ? copy.path : `${owner.app.name}/${owner.name}`,
+    summary: cause + contentsOf(view, copy),
+    host: peerRef(view, copy.peer).name,
+    created_at: at === undefined ? null : isoTime(at),
+    source: source?.id ?? null,
+    paths: files?.paths ?? null,
+    // An app's own volume may have a folder that is named like an engine.
+    engine: owner?.app.destroyed === false && !owner.app.config.has(PROVIDER_VAR) ? null : copy.engine,
+  };
+}
+
+function contentsOf(view: View, copy: DiskCopy): string {
+  const lostMs = lostMsOfKept(view, copy);
+  if (lostMs) return `, with ${preciseDuration(lostMs)} of writes that its volume lacks`;
+  const { paths = [], hasMore = false } = copy.files ?? {};
+  if (paths.length === 0) return '';
+  // An app chooses these names, and a terminal shows them.
+  const shown = paths
+    .slice(0, PATHS_SHOWN_MAX)
+    .join(', ')
+    .replaceAll(/\p{Cc}/gu, '?');
+  return `: ${shown}${hasMore || paths.length > PATHS_SHOWN_MAX ? ' and more' : ''}`;
+}
+
+function pointResource(view: View, copy: PointCopy): OtherCopyResource {
+  const { id, kind, shares } = copy;
+  const volumes = shares.flatMap(({ app, point }) =>
+    point.volumes.flatMap(({ backup, run }): readonly { id: string; bytes: number }[] => {
+      const snapshot = findSnapshot(view, run);
+      if (snapshot !== undefined) return [{ id: shortBackupId(snapshot.run), bytes: snapshot.file.bytes }];
+      return [(backup && app.backups.get(backup)) ?? []].flat();
+    }),
+  );
+  const parts = [...volumes, ...dumpsOf(copy)];
+  const point = shares[0]?.point;
+  return {
+    ...BLANK,
+    id,
+    kind,
+    apps: shares.map(({ app }) => refOf(app)),
+    subject: shares.map(({ app }) => app.name).join(', '),
+    summary: `Restore point${point === undefined || point.reason === 'manual' ? '' : ` ${describePoint(point).toLowerCase()}`}`,
+    bytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
+    created_at: point === undefined ? null : isoTime(point.at),
+    parts: parts.map((part) => part.id),
+  };
+}
+
+function aboutAddon(
+  view: View,
+  { app: id, name }: Addon,
+): Omit<OtherCopyResource, 'id' | 'kind' | 'summary' | 'created_at'> {
+  const app = view.apps.get(id);
+  return { ...BLANK, apps: app === undefined ? [] : [refOf(app)], name, subject: `${app?.name}/${name}` };
+}
+
+function refOf(app: App): OtherCopyResource['apps'][number] {
+  return { ...appRef(app), destroyed: app.destroyed };
+}
