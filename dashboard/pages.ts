@@ -32,6 +32,11 @@ export const PAGES: readonly Page[] = [
     hasName: true,
     View: lazy(async () => (await import('./create/progress.tsx')).InstallPage),
   },
+  {
+    path: 'restored',
+    hasName: true,
+    View: lazy(async () => (await import('./trash/restored-page.tsx')).RestoredPage),
+  },
   { path: 'hosts', hasName: true, View: NamedHost },
   {
     path: 'hosts',

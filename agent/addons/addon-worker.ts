@@ -55,7 +55,8 @@ import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 import type { RedisServers } from '../../src/interfaces/redis-servers.ts';
 import { REDIS_KIND } from '../../src/databases/servers.ts';
 import { isSafeKey } from '../../src/ledger/thefts/exposed.ts';
-import { copiedLogins } from './copied-logins.ts';
+import { copiedLogins, copiedUrls } from './copied-logins.ts';
+import { awaitedAttachments } from '../../src/ledger/apps/trash/awaited-data.ts';
 
 /** Heroku's time limits for a provider's response and for an add-on to become ready. */
 const CALL_MS = 25_000;
@@ -131,7 +132,7 @@ export class AddonWorker {
   async #perform(addon: Addon, step: AddonStep, signal: AbortSignal): Promise<void> {
     switch (step.do) {
       case 'provision':
-        return this.#provision(addon, signal);
+        return this.#awaitsSource(addon) ? this.#awaitSource(addon, signal) : this.#provision(addon, signal);
       case 'await':
         return this.#await(addon, step, signal);
       case 'change-plan':
@@ -162,6 +163,15 @@ export class AddonWorker {
     }
   }
 
+  /** An app may be restored before its database has reached the trash. */
+  #awaitsSource({ isHeir, from }: Addon): boolean {
+    return isHeir === true && from !== null && this.#look(from).addon?.state !== 'deprovisioned';
+  }
+
+  async #awaitSource(addon: Addon, signal: AbortSignal): Promise<void> {
+    await this.#parts.localPeer.when(() => !this.#awaitsSource(addon), { withinMs: ASK_AGAIN_MS, signal });
+  }
+
   async #provision(addon: Addon, signal: AbortSignal): Promise<void> {
     if (isOverdue(addon)) return this.#giveUp(addon);
     if (this.#parts.servers.startsFor(addon)) return this.#startServer(addon, signal);
@@ -172,6 +182,7 @@ export class AddonWorker {
     const refused = 'refused' in reply ? reply.refused : await this.#refill(addon, reply.config, signal);
     this.#mustBeSecret(dataKey);
     if (refused !== null) {
+      mustNotBeHeir(addon, refused);
       // Another peer may have succeeded meanwhile.
       const servers = this.#look(addon.id).addon?.accepted === false ? this.#redisServers(addon) : undefined;
       if (servers !== undefined)
@@ -193,6 +204,7 @@ export class AddonWorker {
     } catch (error) {
       signal.throwIfAborted();
       if (!(error instanceof PlatformError) || error.code !== 'setup_failed') throw error;
+      mustNotBeHeir(addon, explain(error));
       // An admin may have set another server meanwhile.
       if (servers.startsFor(addon)) await this.#refuse(addon, explain(error));
     }
@@ -207,6 +219,7 @@ export class AddonWorker {
     if (addon.from === null || addon.accepted) return null;
     const provider = this.#providerOf(addon);
     const stored = findAddonById(this.#parts.localPeer.view(), addon.from)?.dump?.stored ?? null;
+    if (stored === null && addon.isHeir === true) return null;
     if (stored === null || provider.refill === undefined)
       return 'The data to restore is no longer in the trash';
     const dump = await this.#parts.dumps.open(stored, signal);
@@ -276,10 +289,13 @@ export class AddonWorker {
     const { localPeer, addons } = this.#parts;
     const app = localPeer.view().apps.get(appId);
     if (app === undefined) return;
+    const vars = addons.sealVars(addon, appId, attachedHere(app, addon.id));
+    if (awaitedAttachments(app).some((each) => each.addon === addon.id))
+      return this.#writes.synced(addon, appId, { ...copiedUrls(localPeer, addon, app), ...vars });
     const config = copiedLogins(localPeer, addon, app);
     if (Object.keys(config).length > 0)
       await this.#writes.command(addon, { type: 'config.patch', app: appId, config });
-    await this.#writes.synced(addon, appId, addons.sealVars(addon, appId, attachedHere(app, addon.id)));
+    await this.#writes.synced(addon, appId, vars);
   }
 
   async #rotate(addon: Addon, rotation: Rotation, signal: AbortSignal): Promise<void> {
@@ -379,8 +395,13 @@ export class AddonWorker {
   }
 }
 
+/** Giving up would start a restored app without its database, so the step is retried, and `doctor` shows why. */
+function mustNotBeHeir({ isHeir }: Addon, refusal: string): void {
+  if (isHeir === true) throw new PlatformError('unavailable', refusal);
+}
+
 function isOverdue(addon: Addon): boolean {
-  return Date.now() - addon.createdAt > PROVISION_MS;
+  return addon.isHeir !== true && Date.now() - addon.createdAt > PROVISION_MS;
 }
 
 function within(ms: number, signal: AbortSignal): AbortSignal {

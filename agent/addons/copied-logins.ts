@@ -34,3 +34,29 @@ export function copiedLogins(localPeer: LocalPeer, addon: Addon, app: App): Seal
   });
   return Object.fromEntries(changes);
 }
+
+/** New values for a restored app's config vars that repeat the URL of its destroyed database, or parts of it. */
+export function copiedUrls(localPeer: LocalPeer, heir: Addon, app: App): SealedConfig {
+  const [own] = varsOf(heir, attachedHere(app, heir.id));
+  const old = own && app.config.get(own.name)?.value;
+  if (own?.value == null || !old) return {};
+  const from = URL.parse(localPeer.open(app.id, own.name, old));
+  const to = URL.parse(localPeer.open(heir.id, own.key, own.value));
+  if (!from?.username || !from.password || to === null) return {};
+  // Longer parts come first, because they contain the later ones. A Redis database's number alone could be anything.
+  const partsOf = ({ username, password, host, pathname }: URL): readonly string[] => [
+    `${password}@${host}${pathname}`,
+    `${password}@${host}`,
+    password,
+    username,
+    /^\/?\d*$/.test(pathname) ? username : pathname.slice(1),
+  ];
+  const next = partsOf(to);
+  const changes = [...app.config].flatMap(([key, { value }]) => {
+    if (value === null) return [];
+    const text = localPeer.open(app.id, key, value);
+    const renewed = partsOf(from).reduce((all, part, at) => all.replaceAll(part, next[at] ?? part), text);
+    return renewed === text ? [] : [[key, localPeer.seal(app.id, key, renewed)] as const];
+  });
+  return Object.fromEntries(changes);
+}

@@ -164,9 +164,9 @@ function entryOf(name: string, bytes: Uint8Array): BackupEntry {
   return { name, size: bytes.length, chunks: Readable.from([bytes]) };
 }
 
-/** Leaves out Kith's own packages, and other backups, or each backup would contain all earlier ones. */
+/** Leaves out Kith's own packages and destroyed apps' code. Also other backups, or each backup would contain all earlier ones. */
 export function neededBlobs(view: View): ReadonlySet<BlobId> {
-  const needed = new Set(blobsInReach({ ...view, upgrade: null }, Date.now()));
+  const needed = new Set(blobsInReach({ ...view, upgrade: null }, Date.now(), () => false));
   for (const { file } of view.backups.runs) if (file !== null) needed.delete(file.sha256);
   for (const app of view.apps.values())
     for (const { archive } of app.backups.values()) needed.delete(archive);

@@ -9,6 +9,7 @@ import { AppLocks } from './app-lock.ts';
 import { ensureRepo, refreshRepo, sweepRepo } from './app-repo.ts';
 import { tryGit } from './git-process.ts';
 import { writeHooks } from './push-hook.ts';
+import { isInTrash } from '../../src/ledger/apps/trash/trashed-apps.ts';
 
 /**
  * A root agent may find repositories that it created while running as another user. Git serves those only with
@@ -90,19 +91,21 @@ export class AppRepos {
     }
   }
 
-  /** Removes the repositories of destroyed apps and tidies the others, except those that are in use. */
+  /** Removes the repositories of apps that have left the trash and tidies the others, except those that are in use. */
   async collect(apps: Iterable<App>): Promise<void> {
     const names = new Set(await readdir(this.#root));
-    for (const { id, destroyed } of apps) {
+    for (const app of apps) {
+      const { id } = app;
+      const isGone = app.destroyed && !isInTrash(app, Date.now());
       if (!names.has(`${id}.git`) || this.locks.isHeld(id)) continue;
-      if (!destroyed && !(await sweepRepo(this.#path(id))).needsGc) continue;
+      if (!isGone && !(await sweepRepo(this.#path(id))).needsGc) continue;
       const unlock = await this.locks.acquire(id);
       // Git may collect only under the app's lock: see `forgetLocks`.
-      const work = destroyed
+      const work = isGone
         ? rm(this.#path(id), { recursive: true, force: true })
         : tryGit(this.#path(id), ['gc', '--quiet']);
       await work.finally(unlock);
-      if (destroyed) this.#trusted.delete(id);
+      if (isGone) this.#trusted.delete(id);
     }
   }
 

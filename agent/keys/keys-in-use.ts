@@ -1,4 +1,4 @@
-import { fromChunks } from '../../src/collections/from-values.ts';
+import { fromChunks, valuesWhere } from '../../src/collections/from-values.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { canaryRelease } from '../../src/ledger/traffic/canary-dynos.ts';
 import type { View } from '../../src/ledger/view.ts';
@@ -6,11 +6,15 @@ import { remembered } from '../../src/collections/remembered.ts';
 import { secretsForSites } from '../../src/ledger/rollouts/rollout-secrets.ts';
 import { keyIdOf } from '../../src/ledger/key-id.ts';
 import { linkSecrets } from '../../src/ledger/sites/link-keys.ts';
+import { isInTrash } from '../../src/ledger/apps/trash/trashed-apps.ts';
 
 type Secrets = readonly (Uint8Array | null | undefined)[];
 
-const keysOfApp = remembered((app: App) => keysOf(app.destroyed ? [] : appSecrets(app)));
-const keysOfApps = fromChunks((apps: readonly App[]) => [...new Set(apps.flatMap(keysOfApp))]);
+const keysOfApp = remembered((app: App) => keysOf(appSecrets(app)));
+const keysOfApps = fromChunks((apps: readonly App[]) => [
+  ...new Set(apps.filter((app) => !app.destroyed).flatMap(keysOfApp)),
+]);
+const destroyedApps = valuesWhere((app: App) => app.destroyed);
 
 /** The current data key and those of all values in use. Each side of a split may have sealed with its own key. */
 export function keysInUse(view: View): readonly string[] {
@@ -22,6 +26,9 @@ export function keysInUse(view: View): readonly string[] {
       ...keysOf(secretsForSites(view)),
       ...keysOf(linkSecrets(view)),
       ...keysOfApps(view.apps).flat(),
+      ...destroyedApps(view.apps)
+        .filter((app) => isInTrash(app, Date.now()))
+        .flatMap(keysOfApp),
     ]),
   ];
 }

@@ -1,22 +1,24 @@
 import { existsSync } from 'node:fs';
-import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { chmod, lstat, mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeFolderDurably, moveDurably, syncFolder } from '../../outside/replace.ts';
 import type { VolumeId } from '../../src/ids.ts';
-import type { HeldCopy } from '../../src/volumes/plan-volumes.ts';
+import type { HeldCopy, TrashedCopy } from '../../src/volumes/plan-volumes.ts';
 import type { ScratchFolder } from '../../src/interfaces/volumes.ts';
 import { unlessMissing } from '../lib/volume-files/disk.ts';
 import { FolderAges } from './folder-ages.ts';
 import { folderBytes } from '../lib/files/folder-size.ts';
 import { finishSwaps } from './swap-entries.ts';
 
-/** Discarded copies can be recovered manually for this long. */
+/** Discarded copies can be recovered for this long. */
 const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
 /** How long to keep a received copy whose sender never completed the move. */
 const ARRIVED_KEPT_MS = 24 * 3_600_000;
 const MEASURE_MS = 60_000;
 const FOLLOWER = '.follower';
+const DOOMED = '.deleting';
 const NAME = /^([0-9a-f-]{36})\.([0-9a-f]{16})$/;
+const TRASHED_NAME = /^\d+-([0-9a-f-]{36})\.(?:([0-9a-f]{16})$)?/;
 
 /**
  * The volume copies on this peer's disk, each in a folder `DIR/volumes/VOLUME.COPY`. An incoming copy is written to
@@ -26,6 +28,7 @@ const NAME = /^([0-9a-f-]{36})\.([0-9a-f]{16})$/;
 export class VolumeFolders {
   readonly #dir: string;
   readonly #held = new Map<string, HeldCopy>();
+  #trashed: readonly (TrashedCopy & { readonly path: string })[] = [];
   readonly #ages: FolderAges;
 
   private constructor(dir: string) {
@@ -49,11 +52,16 @@ export class VolumeFolders {
     await chmod(dir, 0o700);
     for (const name of await readdir(join(dir, '.arrived'))) folders.#note(name, 'arrived');
     for (const name of await readdir(dir)) folders.#note(name, 'live');
+    await folders.#readTrash();
     return folders;
   }
 
   held(): readonly HeldCopy[] {
     return [...this.#held.values()];
+  }
+
+  trashed(): readonly TrashedCopy[] {
+    return this.#trashed;
   }
 
   /** The folder that dynos mount. */
@@ -113,7 +121,22 @@ export class VolumeFolders {
     const path = held.state === 'live' ? this.path(volume, copy) : this.#at('.arrived', volume, copy);
     // An admin may have answered the alarm by deleting the files.
     if (existsSync(path)) await moveDurably(path, this.#inTrash(nameOf(volume, copy) + suffix));
+    await this.#readTrash();
     this.#held.delete(nameOf(volume, copy));
+  }
+
+  /** Makes a discarded copy live again, unless it has been deleted since. */
+  async retrieve(volume: VolumeId, copy: string): Promise<void> {
+    await this.#readTrash();
+    const found = this.#trashed.findLast((each) => each.volume === volume && each.copy === copy);
+    if (found !== undefined) await this.exchange(volume, copy, (path) => moveDurably(found.path, path));
+  }
+
+  /** Deletes all that the trash has of a volume. */
+  async erase(volume: VolumeId): Promise<void> {
+    await this.#readTrash();
+    for (const each of this.#trashed) if (each.volume === volume) await this.#delete(each.path);
+    await this.#readTrash();
   }
 
   /** Followers are replaced unattended, so their trash must not grow. An earlier copy stays only if it is the largest, since a later one may be unfinished. */
@@ -172,9 +195,25 @@ export class VolumeFolders {
         await this.discard(volume, copy);
     }
     for (const name of thrown) {
-      if ((ages.get(name) ?? 0) >= TRASH_KEPT_MS && !atRisk.some((id) => name.includes(id)))
-        await rm(join(trash, name), { recursive: true, force: true });
+      const isExpired = (ages.get(name) ?? 0) >= TRASH_KEPT_MS && !atRisk.some((id) => name.includes(id));
+      if (isExpired || name.endsWith(DOOMED)) await this.#delete(join(trash, name));
     }
+  }
+
+  /** Renames the folder first, so that a half-deleted copy is never retrieved. A full disk may refuse that. */
+  async #delete(path: string): Promise<void> {
+    const doomed = path.endsWith(DOOMED) ? path : path + DOOMED;
+    await rename(path, doomed).catch(() => undefined);
+    for (const each of [path, doomed]) await rm(each, { recursive: true, force: true });
+  }
+
+  /** Oldest first. */
+  async #readTrash(): Promise<void> {
+    const trash = join(this.#dir, '.trash');
+    this.#trashed = ((await unlessMissing(readdir(trash))) ?? []).sort().flatMap((name) => {
+      const [, volume, copy = null] = TRASHED_NAME.exec(name) ?? [];
+      return volume === undefined ? [] : { volume: volume as VolumeId, copy, path: join(trash, name) };
+    });
   }
 
   #inTrash(what: string): string {

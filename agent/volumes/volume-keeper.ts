@@ -85,7 +85,13 @@ export class VolumeKeeper {
   #plan(): readonly VolumeStep[] {
     const { localPeer, folders, busy } = this.#parts;
     this.#seen = localPeer.view();
-    return planVolumes(this.#seen, localPeer.self, [...folders.held(), ...this.#mirrors()], busy);
+    return planVolumes(
+      this.#seen,
+      localPeer.self,
+      [...folders.held(), ...this.#mirrors()],
+      busy,
+      folders.trashed(),
+    );
   }
 
   #mirrors(): readonly HeldCopy[] {
@@ -101,8 +107,10 @@ export class VolumeKeeper {
     const work = { kind: 'volume', key: `volume/${volume}/maintain` } as const;
     try {
       // A power cut could otherwise undo the op, and leave a live volume in the trash.
-      if (step.tag === 'discard') await this.#parts.stored();
+      if (step.tag === 'discard' || step.tag === 'erase') await this.#parts.stored();
       await this.perform(step);
+      // These change only the disk, so no new view would lead to the next step.
+      if (step.tag === 'retrieve' || step.tag === 'discard') this.#seen = null;
       log.info({ volume, step: step.tag }, 'volume reconciled');
       setbacks.succeeded(work);
     } catch (err) {
@@ -138,6 +146,12 @@ export class VolumeKeeper {
         await localPeer.command({ type: 'volume.hold', app, volume, by: self, why: null }, SELF);
         break;
       }
+      case 'retrieve':
+        await folders.retrieve(step.volume, step.copy);
+        break;
+      case 'erase':
+        await folders.erase(step.volume);
+        break;
       case 'discard':
         if (step.isOverruled === true) await folders.setAside(step.volume, step.copy);
         else if (step.wasFollower === true) await folders.discardFollower(step.volume, step.copy);

@@ -5,6 +5,7 @@ import { appRemotes } from '../lib/deploy/git-setup.ts';
 import { ApiError } from '../lib/line/cli-error.ts';
 import type { Context } from '../lib/line/context.ts';
 import { git } from '../lib/deploy/git.ts';
+import { offerRestore } from '../lib/data/app-trash.ts';
 
 export default defineCommand({
   args: { name: { is: 'optional' } },
@@ -13,7 +14,7 @@ export default defineCommand({
     confirm: confirmFlag('NAME', 'app name, to confirm'),
   },
   details:
-    "Data from the app's PostgreSQL and Redis add-ons is kept for a week (see `kith backups`). Files from its volumes are also kept for a week, in the trash on their host.",
+    'For a week, `kith apps:restore NAME` brings the app back with its volumes and its PostgreSQL and Redis add-ons. Other add-ons and its logs are deleted at once.',
   examples: ['kith apps:destroy blog --confirm blog'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
@@ -32,6 +33,7 @@ export default defineCommand({
     );
     const app = await screen.progress(`Destroying ${screen.app(name)}`, () => api.delete(path));
     for (const remote of await appRemotes(context, name)) await git(world, 'remote', 'remove', remote.name);
+    await offerRestore(context, app.id);
     if (screen.isJson) screen.json(app);
   },
 });

@@ -14,7 +14,7 @@ export default defineCommand({
     confirm: confirmFlag('NAME', 'project name, to confirm'),
   },
   details:
-    'Stops each service before those that it depends on. Apps and data stay, unless you add --volumes.',
+    'Stops each service before those that it depends on. Apps and data stay, unless you add --volumes. For a week, `kith apps:restore PROJECT` undoes that.',
   examples: ['kith compose:down', 'kith compose:down -p shop --volumes --confirm shop'],
   async run(context) {
     const { api, screen, flags, args, world } = context;
@@ -52,7 +52,7 @@ export default defineCommand({
         flags.confirm,
         `This destroys ${apps.join(', ')} with all releases, volumes and add-ons`,
       );
-    await (flags.volumes ? destroyApps(context, apps, shares) : stopApps(context, apps));
+    await (flags.volumes ? destroyApps(context, project, apps, shares) : stopApps(context, apps));
     if (screen.isJson) screen.json({ project, apps, destroyed: flags.volumes });
   },
 });

@@ -58,7 +58,10 @@ function Losses({ app }: AppProps): VNode {
     .map((each) => each.app);
   return (
     <>
-      <p>This destroys {app.name} with all its dynos, releases, config vars, volumes and add-ons.</p>
+      <p>
+        This destroys {app.name} with all its dynos, releases, config vars, volumes and add-ons.
+        {!app.database_server && ' You can undo that for a week.'}
+      </p>
       {volumes.length > 0 && (
         <p>
           Volumes: <b>{namesOf(volumes)}</b>. Their files stay in the trash on their host for a week.

@@ -14,6 +14,7 @@ import type { PageProps } from '../props.ts';
 import { WayBack } from '../updates/way-back.tsx';
 import { Question } from './question.tsx';
 import { ACTION_TEXTS, Changes } from '../projects/action-outcome.tsx';
+import { UndoProject } from '../trash/destroyed-apps.tsx';
 
 type Props = Pick<PageProps, 'overview'> & {
   readonly id: string;
@@ -116,7 +117,12 @@ function Headline(install: InstallResource): VNode {
   if (install.status === 'asking') return <Notice tone="warning" message={`${name} needs your answer`} />;
   if (install.status === 'failed')
     return <Notice tone="error" message={install.message} hint={install.hint} />;
-  if (texts?.done) return <Notice tone="info" message={texts.done(name)} />;
+  if (texts?.done)
+    return (
+      <Notice tone="info" message={texts.done(name)}>
+        {install.action === 'destroy' && <UndoProject name={name} />}
+      </Notice>
+    );
   if (install.outcome === 'unchanged')
     return <Notice tone="info" message={`${name} is already up to date. Nothing was changed`} />;
   const done = install.outcome === undefined ? '' : `was ${install.outcome}, and `;

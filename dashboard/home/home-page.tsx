@@ -7,14 +7,17 @@ import { Empty, Section, Title } from '../parts/basics.tsx';
 import type { PageProps } from '../props.ts';
 import { groupApps } from './group-apps.ts';
 import { Tiles } from './tiles.tsx';
+import { DestroyedApps, UndoNotice, useTrash } from '../trash/destroyed-apps.tsx';
 
 /** Apps come first. Only admins, who look after the hosts, also get those here. */
 export function HomePage({ overview }: PageProps): VNode {
   const { peers, apps, may, role } = overview;
   const groups = groupApps(apps.filter((app) => !app.database_server));
   const servers = groupApps(apps.filter((app) => app.database_server));
+  const trash = useTrash();
   return (
     <>
+      <UndoNotice trash={trash} />
       <section aria-label="Apps">
         <div class="row spread">
           <Title text="Apps" />
@@ -32,6 +35,7 @@ export function HomePage({ overview }: PageProps): VNode {
           />
         )}
       </section>
+      <DestroyedApps trash={trash} />
       <TrustStep />
       <FirstSteps peers={peers} />
       {servers.length > 0 && (

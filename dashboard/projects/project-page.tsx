@@ -129,7 +129,7 @@ function Overview({ project, overview }: Props): VNode {
             title={`Destroy ${name}`}
             action={{ name: 'Destroy', confirm: name, run: destroy }}
           >
-            <p>This destroys {namesOf(apps)}. Their volumes go to the trash for a week.</p>
+            <p>This destroys {namesOf(apps)}. You can undo that for a week.</p>
             <p>An admin finds the project's kept files and variables there too.</p>
           </DialogButton>
         </div>

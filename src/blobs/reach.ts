@@ -17,20 +17,22 @@ import { blobsForSites } from '../ledger/rollouts/rollouts.ts';
 import type { View } from '../ledger/view.ts';
 import { OUTPUTS_IN_REACH } from '../ledger/releases/recent.ts';
 import { newestReleases } from '../ledger/releases/release-history.ts';
+import { isInTrash } from '../ledger/apps/trash/trashed-apps.ts';
 
 /**
  * Blobs that the ledger still needs ("in reach"): stack images, slugs available for rollback, git bundles, build
  * output, backups, dumps of destroyed add-ons, and the inputs of unfinished promotions and app setups.
  * @param now wall ms; if omitted, nothing expires by age
+ * @param isKept whether a destroyed app's blobs count
  */
-export function blobsInReach(view: View, now = 0): ReadonlySet<BlobId> {
+export function blobsInReach(view: View, now = 0, isKept: typeof isInTrash = isInTrash): ReadonlySet<BlobId> {
   const inReach = new Set<BlobId>([...view.stacks.values()].map(({ blob }) => blob));
   for (const blob of Object.values(view.upgrade?.bundles ?? {})) inReach.add(blob);
   for (const { blob } of Object.values(view.upgrade?.signed?.files ?? {})) inReach.add(blob);
   for (const blob of blobsForSites(view)) inReach.add(blob);
   for (const app of view.apps.values()) {
     for (const blob of dumps(view, app, now)) inReach.add(blob);
-    if (app.destroyed) continue;
+    if (app.destroyed && !isKept(app, now)) continue;
     const slugs = slugsInReach(app).flatMap(blobsOfSlug);
     const backups = backupsInReach(app)
       .map(({ archive }) => archive)

@@ -6,6 +6,7 @@ import type { View } from '../ledger/view.ts';
 import { mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import { mayCopyUseReserve } from '../limits/disk-reserve.ts';
+import { isAwaitedVolume } from '../ledger/apps/trash/awaited-data.ts';
 
 /** The shortest wait between two rounds. */
 export const REST_MS = 3_000;
@@ -28,6 +29,8 @@ export function planFeeds(view: View, self: PeerId): readonly FeedPlan[] {
     const { volume } = owned;
     const mirror = mirrorOf(volume);
     if (writerOf(volume) !== self || mirror === null || volume.mirror?.isOn !== true) continue;
+    // A folder that is still in the trash would count as lost.
+    if (isAwaitedVolume(owned.app, volume)) continue;
     const key = `${mirror.peer} ${tiedVolumes(view, owned)[0]?.volume.id}`;
     const part = { volume: volume.id, source: volume.place.copy, copy: mirror.copy };
     plans.set(key, { to: mirror.peer, parts: [...(plans.get(key)?.parts ?? []), part] });

@@ -27,6 +27,7 @@ import { sidecarTypes } from '../ledger/containers/network-mode.ts';
 import { currentRelease } from '../ledger/releases/current-release.ts';
 import { variantsOf } from '../ledger/releases/variants.ts';
 import { SERVER_TYPE, servesOneAddon, soleReservationMiB } from '../databases/servers.ts';
+import { awaitsData } from '../ledger/apps/trash/awaited-data.ts';
 
 type Made = { readonly members: View['members']; readonly slots: readonly WantedSlot[] };
 type Chunk = { readonly apps: readonly App[]; readonly ids: ReadonlySet<AppId>; made?: Made };
@@ -96,7 +97,8 @@ function isSameList(a: readonly unknown[], b: readonly unknown[]): boolean {
 
 function slotsOfApp(view: View, app: App): readonly WantedSlot[] {
   const release = currentRelease(app);
-  if (app.destroyed || release === undefined || isRestoring(app) || isHeldByJob(app)) return [];
+  if (app.destroyed || awaitsData(app) || release === undefined || isRestoring(app) || isHeldByJob(app))
+    return [];
   const canary = canaryRelease(app);
   const slots: WantedSlot[] = [];
   for (const entry of app.formation.values()) {

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { needsRun } from '../ledger/restore-points/points.ts';
-import { repositoryName, scheduleId } from '../backups/schedule-names.ts';
+import { repositoryName, scheduleId } from '../ledger/backups/schedule-names.ts';
 import type { BackupSchedule } from '../ledger/backups/backup-types.ts';
 import { backupRunsOf } from '../ledger/backups/backup-duties.ts';
 import { backupTargetText, hostOfTarget } from '../ledger/backups/describe-backup.ts';

@@ -18,6 +18,9 @@ export type HeldCopy = {
   readonly state: 'live' | 'arrived';
 };
 
+/** A folder in this peer's trash. `copy` is null unless it is a whole copy. */
+export type TrashedCopy = { readonly volume: VolumeId; readonly copy: string | null };
+
 /** A volume task for this peer. If a crash interrupts a step, it is planned again after the restart. */
 export type VolumeStep =
   /** Make the received copy live (or create an empty one for a new volume), then record that it is ready. */
@@ -31,6 +34,10 @@ export type VolumeStep =
   | { readonly tag: 'return'; readonly app: AppId; readonly volume: VolumeId }
   /** Turn the previous writer's copy, `source`, into the mirror. */
   | { readonly tag: 'adopt'; readonly volume: VolumeId; readonly source: string; readonly copy: string }
+  /** Take a restored app's copy out of the trash. */
+  | { readonly tag: 'retrieve'; readonly volume: VolumeId; readonly copy: string }
+  /** Delete all that the trash has of a purged app's volume. */
+  | { readonly tag: 'erase'; readonly volume: VolumeId }
   /** Release a hold that no running operation uses. */
   | { readonly tag: 'release'; readonly app: AppId; readonly volume: VolumeId }
   /** Discard a copy that the ledger no longer needs. An overruled one is set aside for the user. */
@@ -54,6 +61,7 @@ export function planVolumes(
   self: PeerId,
   held: readonly HeldCopy[],
   busy: ReadonlySet<VolumeId>,
+  trashed: readonly TrashedCopy[] = [],
 ): readonly VolumeStep[] {
   const steps: VolumeStep[] = [];
   const kept = new Set<string>();
@@ -61,14 +69,20 @@ export function planVolumes(
   const withRoles = new Set<VolumeId>();
   // Keep copies of unknown volumes, because their ops may not have arrived yet.
   const known = new Set<VolumeId>();
-  for (const { id: app, volumes, destroyedVolumes, destroyed } of appsWithVolumes(view.apps)) {
-    for (const id of [...volumes.keys(), ...destroyedVolumes.keys()]) known.add(id);
+  for (const { id: app, volumes, destroyedVolumes, destroyed, fate } of appsWithVolumes(view.apps)) {
+    for (const id of [...volumes.keys(), ...destroyedVolumes.keys()]) {
+      known.add(id);
+      if (fate?.tag === 'purged' && trashed.some(({ volume }) => volume === id))
+        steps.push({ tag: 'erase', volume: id });
+    }
     if (destroyed) continue;
     for (const volume of volumes.values()) {
       for (const copy of copiesToKeep(volume, self)) kept.add(keyOf(volume.id, copy));
       for (const copy of volume.overruled ?? []) overruled.add(copy);
       if (volume.roles !== undefined) withRoles.add(volume.id);
-      if (!busy.has(volume.id)) steps.push(...stepsFor(view, app, volume, self, held));
+      if (busy.has(volume.id)) continue;
+      const first = fate === undefined ? [] : retrievals(volume, self, held, trashed);
+      steps.push(...(first.length > 0 ? first : stepsFor(view, app, volume, self, held)));
     }
   }
   for (const { volume, copy, state } of held) {
@@ -116,6 +130,21 @@ function stepsFor(
   if (isHere || from === null)
     return [{ tag: 'take', app, volume: id, copy: place.copy, isNew: from === null }];
   return [{ tag: 'return', app, volume: id }];
+}
+
+/** The hold ends only after these. If the destruction interrupted a move, the previous copy returns too. */
+function retrievals(
+  { id, place, from, ready }: Volume,
+  self: PeerId,
+  held: readonly HeldCopy[],
+  trashed: readonly TrashedCopy[],
+): readonly VolumeStep[] {
+  return (ready || from === null ? [place] : [place, from]).flatMap(({ peer, copy }) => {
+    const isIt = (each: TrashedCopy): boolean => each.volume === id && each.copy === copy;
+    return peer === self && trashed.some(isIt) && !held.some(isIt)
+      ? { tag: 'retrieve', volume: id, copy }
+      : [];
+  });
 }
 
 function adoptions(volume: Volume, self: PeerId, held: readonly HeldCopy[]): readonly VolumeStep[] {

@@ -395,6 +395,11 @@ viewer         read            GET    /kith/upgrade/rollout
 admin          global          PATCH  /kith/upgrade/rollout
 admin          global          POST   /kith/upgrade/rollout/retries
 admin          global          PUT    /kith/upgrade/signed
+user           read            GET    /kith/trash/apps
+user           write           POST   /kith/trash/apps
+admin          global          DELETE /kith/trash/apps/:id
+user           read            GET    /kith/trash/apps/:id/restore
+user           write           POST   /kith/trash/apps/:id/restore
 admin          global          GET    /kith/tokens
 admin          global          POST   /kith/tokens
 admin          global          DELETE /kith/tokens/:token

@@ -226,6 +226,7 @@ export const JSON_LINES: readonly string[] = [
   'logout {host}',
   'apps:rename jason',
   'apps:destroy -a jason --confirm jason',
+  'apps:restore',
 ];
 
 /**

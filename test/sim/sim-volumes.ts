@@ -8,6 +8,7 @@ import { Random } from './random.ts';
 import type { Sim } from './sim.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { sha256, VolumeUsers } from './volume-users.ts';
+import { awaitsData } from '../../src/ledger/apps/trash/awaited-data.ts';
 
 const EVERY_MS = 50;
 const MOVE_CHANCE = 0.01;
@@ -37,6 +38,7 @@ type Ref = { readonly app: AppId; readonly volume: VolumeId; readonly by: SimPee
 export class SimVolumes {
   moves = 0;
   backups = 0;
+  retrievals = 0;
   writes = 0;
   sharedWrites = 0;
   readonly #sim: Sim;
@@ -44,6 +46,10 @@ export class SimVolumes {
   readonly #random: Random;
   readonly #users: VolumeUsers;
   readonly #disks = new Map<SimPeer, Map<string, Copy>>();
+  /** By copy. Each copy belongs to one host. */
+  readonly #trash = new Map<string, Copy>();
+  /** The agent run that waits for its disk. A keeper takes one step at a time. */
+  readonly #discarding = new Map<SimPeer, number>();
   readonly #copying = new Map<SimPeer, Copying>();
   /** The backups that each host stores for other hosts, by archive id. */
   readonly #kept = new Map<SimPeer, Map<BlobId, number>>();
@@ -74,8 +80,9 @@ export class SimVolumes {
     this.#write(peer);
     if (!peer.isRunning()) return;
     const { view } = peer.state.fold;
-    const [step] = planVolumes(view, peer.peer, [...this.#disk(peer).values()], this.#busy(peer));
-    if (step !== undefined) this.#keep(peer, step);
+    const trashed = [...this.#trash.values()];
+    const [step] = planVolumes(view, peer.peer, [...this.#disk(peer).values()], this.#busy(peer), trashed);
+    if (step !== undefined && this.#discarding.get(peer) !== peer.run) this.#keep(peer, step);
     for (const app of view.apps.values()) {
       for (const volume of app.destroyed ? [] : app.volumes.values())
         this.#move(peer, app.id, volume, isTrouble);
@@ -94,9 +101,19 @@ export class SimVolumes {
     const disk = this.#disk(peer);
     if (step.tag === 'adopt') throw new Error('These volumes have no mirrors');
     if (step.tag === 'discard') {
-      peer.onceDurable(() => disk.delete(step.copy));
+      this.#discarding.set(peer, peer.run);
+      peer.onceDurable(() => {
+        this.#discarding.delete(peer);
+        transfer(step.copy, disk, this.#trash);
+      });
       return;
     }
+    if (step.tag === 'retrieve') {
+      transfer(step.copy, this.#trash, disk);
+      this.retrievals += 1;
+      return;
+    }
+    if (step.tag === 'erase') throw new Error('These apps are never purged');
     const { app, volume } = step;
     const ref: Ref = { app, volume, by: peer.peer };
     if (step.tag === 'return') this.#ask(peer, { type: 'volume.return', ...ref });
@@ -205,8 +222,9 @@ export class SimVolumes {
   #write(peer: SimPeer): void {
     for (const volumes of this.#mounted(peer)) {
       for (const { volume, copy, name, isShared } of volumes) {
-        const found = this.#disk(peer).get(copy);
         // A destroyed volume is in the trash, but still mounted.
+        const found =
+          this.#disk(peer).get(copy) ?? (this.#isLive(peer, volume) ? undefined : this.#trash.get(copy));
         if (found === undefined && !this.#isLive(peer, volume)) continue;
         const last = this.#written.get(volume) ?? 0;
         if (found?.state !== 'live' || found.content !== last) {
@@ -238,7 +256,9 @@ export class SimVolumes {
 
   #isLive(peer: SimPeer, volume: VolumeId): boolean {
     if (!peer.isRunning()) return false;
-    return [...peer.state.fold.view.apps.values()].some((app) => !app.destroyed && app.volumes.has(volume));
+    return [...peer.state.fold.view.apps.values()].some(
+      (app) => !app.destroyed && !awaitsData(app) && app.volumes.has(volume),
+    );
   }
 
   #ask(peer: SimPeer, command: Command): void {
@@ -251,4 +271,10 @@ export class SimVolumes {
     if (disk === undefined) throw new Error(`${peer.name} has no disk`);
     return disk;
   }
+}
+
+function transfer(copy: string, from: Map<string, Copy>, to: Map<string, Copy>): void {
+  const found = from.get(copy);
+  if (found !== undefined) to.set(copy, found);
+  from.delete(copy);
 }

@@ -120,7 +120,7 @@ export async function destroyApp(request: ApiRequest): Promise<Reply<AppResource
 }
 
 /** Throws if the app is the database server of any live add-on. */
-function mustServeNobody({ api }: ApiRequest, app: App): void {
+export function mustServeNobody({ api }: ApiRequest, app: App): void {
   const service = api.addons.services().find(({ id }) => api.addons.serverApp(id) === app.id);
   const view = api.localPeer.view();
   const served = liveAddons(view).filter((addon) => {

@@ -4,7 +4,7 @@ import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
 import type { BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
 import { failedCheck } from '../../../src/ledger/backups/failed-backups.ts';
 import type { ApiRequest } from '../api.ts';
-import { repositoryName } from '../../../src/backups/schedule-names.ts';
+import { repositoryName } from '../../../src/ledger/backups/schedule-names.ts';
 
 /**
  * Gives a schedule a repository if it is to use restic. A known schedule keeps its engine unless the request names one.

@@ -29,7 +29,7 @@ import type { Reply } from '../reply.ts';
 import { passphraseNotes } from '../../../src/backups/keep-keys-safe.ts';
 import { route } from '../router.ts';
 import { chooseEngine } from './backup-engine.ts';
-import { scheduleId } from '../../../src/backups/schedule-names.ts';
+import { scheduleId } from '../../../src/ledger/backups/schedule-names.ts';
 import { mustFindBackupSite } from '../../../src/ledger/backups/backup-sites.ts';
 import { policyNotes } from '../../../src/protection/policy-notes.ts';
 

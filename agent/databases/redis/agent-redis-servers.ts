@@ -13,7 +13,7 @@ import { addonNameOf } from '../../../src/api/addons/addon-name.ts';
 import type { RedisResource } from '../../../src/api/addons/redis.ts';
 import { mustFindApp, runningStack } from '../../../src/api/app.ts';
 import { serverStatus } from '../../../src/api/servers/server-status.ts';
-import { repositoryName, scheduleId } from '../../../src/backups/schedule-names.ts';
+import { repositoryName, scheduleId } from '../../../src/ledger/backups/schedule-names.ts';
 import { beganInDatabaseZero } from '../../../src/databases/redis/database-zero.ts';
 import { extraServerOf, extraServersOf, nextServerId } from '../../../src/databases/redis/extra-servers.ts';
 import {

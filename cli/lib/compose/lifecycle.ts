@@ -8,6 +8,8 @@ import type { Context } from '../line/context.ts';
 import { COMPLETED_VAR } from '../../../src/settings/compose-marker.ts';
 import { mustFindProjectApps } from './apply/project-apps.ts';
 import { stopApp, waitUntilSteady } from './apply/wait.ts';
+import { offerRestore } from '../data/app-trash.ts';
+import { orAbsent } from '../api/or-absent.ts';
 
 const DEPENDENCY_MS = 120_000;
 
@@ -49,7 +51,7 @@ export async function startProject(context: Context, name: string): Promise<void
 
 export async function destroyProject(context: Context, name: string): Promise<void> {
   const apps = await dependentsFirst(context.api, name);
-  await destroyApps(context, apps, await sharesAmong(context.api, apps));
+  await destroyApps(context, name, apps, await sharesAmong(context.api, apps));
 }
 
 export async function stopApps(context: Context, apps: readonly string[]): Promise<void> {
@@ -57,17 +59,21 @@ export async function stopApps(context: Context, apps: readonly string[]): Promi
   for (const app of apps) await screen.progress(`Stopping ${screen.app(app)}`, () => stopApp(context, app));
 }
 
-/** Their volumes go to the trash. */
+/** They go to the trash in one step, so an interruption leaves the project whole. */
 export async function destroyApps(
   context: Context,
+  project: string,
   apps: readonly string[],
   shares: readonly VolumeShareResource[],
 ): Promise<void> {
   const { api, screen } = context;
   await stopApps(context, apps);
-  for (const { app, id } of shares) await api.delete(sharesPath(app.name, id));
+  const trashed = await orAbsent(api.post('/kith/trash/apps', { project, apps: [...apps] }));
+  // An older agent destroys one app at a time, and only if it shares nothing.
+  if (trashed === null) for (const { app, id } of shares) await api.delete(sharesPath(app.name, id));
   for (const app of apps)
-    await screen.progress(`Destroying ${screen.app(app)}`, () => api.delete(`/apps/${app}`));
+    await screen.progress(`Destroying ${screen.app(app)}`, async () => trashed ?? api.delete(`/apps/${app}`));
+  for (const { id } of trashed ?? []) await offerRestore(context, id);
 }
 
 async function dependentsFirst(api: Client, name: string): Promise<readonly string[]> {

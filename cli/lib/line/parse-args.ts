@@ -11,7 +11,7 @@ import {
   type FlagValue,
   type Parsed,
 } from './specs.ts';
-import { nearest } from './suggest.ts';
+import { suggest } from './suggest.ts';
 import { appMentions, splitTrailing } from './trailing-flags.ts';
 
 /** The command's own flags, plus the app flags if it acts on an app, plus the global flags. */
@@ -113,7 +113,7 @@ function unknownFlag(flag: string, specs: FlagSpecs, hint: string): UsageError {
       'Unknown flag "--site"',
       'This command cannot be sent to a site. Log in at the site, and run it there without the flag',
     );
-  const meant = nearest(
+  const meant = suggest(
     flag,
     Object.keys(specs).map((name) => `--${name}`),
   );

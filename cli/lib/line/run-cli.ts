@@ -7,7 +7,7 @@ import { insteadOfHeroku } from './heroku-commands.ts';
 import { parseArgs } from './parse-args.ts';
 import { printError } from '../print/print-error.ts';
 import type { Parsed } from './specs.ts';
-import { nearest } from './suggest.ts';
+import { suggest } from './suggest.ts';
 import type { World } from './world.ts';
 
 /** Runs one command line and returns its exit status. Never throws. */
@@ -88,12 +88,12 @@ function unknownCommand(name: string): CliError {
   }
   const instead = insteadOfHeroku(name);
   if (instead !== null) return new CliError(`${name} is not a kith command`, { hint: instead, exit: 127 });
-  if (commandNames().some((each) => each.startsWith(`${name}:`)))
-    return new CliError(`${name} is not a kith command`, {
-      hint: `See \`kith help ${name}\` for the commands of this topic`,
-      exit: 127,
-    });
-  const meant = nearest(name, commandNames());
-  const hint = meant === null ? 'See `kith help` for all topics' : `Did you mean \`kith ${meant}\`?`;
+  const [topic] = name.split(':');
+  const hasTopic = commandNames().some((each) => each.startsWith(`${topic}:`));
+  const meant = hasTopic && topic === name ? null : suggest(name, commandNames());
+  const help = hasTopic
+    ? `See \`kith help ${topic}\` for the commands of this topic`
+    : 'See `kith help` for all topics';
+  const hint = meant === null ? help : `Did you mean \`kith ${meant}\`?`;
   return new CliError(`${name} is not a kith command`, { hint, exit: 127 });
 }

@@ -2,6 +2,7 @@ import type { absentEndpoints } from './absent.ts';
 import type { accountEndpoints } from './account.ts';
 import type { addonDataEndpoints } from './addon-data.ts';
 import type { addonTrashEndpoints } from './addon-trash.ts';
+import type { appTrashEndpoints } from './app-trash.ts';
 import type { addonEndpoints, attachmentEndpoints, addonServiceEndpoints } from './addons.ts';
 import type { appSetupEndpoints, reviewAppEndpoints } from './app-setups.ts';
 import type { appEndpoints } from './apps.ts';
@@ -73,6 +74,7 @@ type Group =
   | typeof accountEndpoints
   | typeof addonDataEndpoints
   | typeof addonTrashEndpoints
+  | typeof appTrashEndpoints
   | typeof addonEndpoints
   | typeof attachmentEndpoints
   | typeof addonServiceEndpoints

@@ -35,7 +35,7 @@ export const appEndpoints = {
     result: json<AppResource>(),
   }),
   destroy: del('/apps/:app', {
-    title: 'Permanently destroy an app',
+    title: 'Destroy an app',
     needs: 'manage',
     result: json<AppResource>(),
   }),

@@ -286,6 +286,12 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     effect: ', and may let another add-on reach their keys',
     isUsed: (view) => liveAddons(view).some(beganInDatabaseZero),
   },
+  {
+    format: formats.FORMAT_WITH_WAYS_BACK,
+    name: 'restored apps',
+    effect: ', and treats them and their data as destroyed',
+    isUsed: inApps(({ fate }) => fate !== undefined),
+  },
 ];
 
 function inApps(isUsed: (app: App) => boolean): Feature['isUsed'] {

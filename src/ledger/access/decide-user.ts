@@ -41,10 +41,9 @@ export function roleDraft({ state }: Fold, name: UserEmail, role: Role | null): 
   return [{ parents: headsOf(register), body: { kind: 'user.set', user, role } }];
 }
 
+/** Includes destroyed apps, because they may be restored. */
 function permissionsOf({ state }: Fold, user: UserEmail): readonly OpDraft[] {
-  return [...state.apps.values()]
-    .filter(({ destroyed }) => !destroyed)
-    .flatMap((app) => collaboratorDraft(app, user, null));
+  return [...state.apps.values()].flatMap((app) => collaboratorDraft(app, user, null));
 }
 
 /** Throws if the user is the last admin. A cluster without one can be repaired only through a host's local socket. */

@@ -67,7 +67,7 @@ function withPermissions(app: App, { user, left }: Loss): App {
   };
 }
 
-function guestDrafts(
+export function guestDrafts(
   fold: Fold,
   app: App['id'],
   links: readonly Link[],

@@ -47,6 +47,7 @@ export const addonBodies: BodySchemas<AddonBody> = {
     attachment: z.object({ id: attachmentId, name }),
     user,
     from: addon.exactOptional(),
+    isHeir: z.literal(true).exactOptional(),
   }),
   'addon.settle': z.object({
     app,

@@ -3,6 +3,8 @@ import type { AppState } from '../apps/app-state.ts';
 import { oneAfterAnother, settleClaims, type LastingClaim } from '../lasting-claims.ts';
 import { freeName } from '../names.ts';
 import { isGone, type AddonRegisters } from './fold-addon.ts';
+import { heirId } from '../apps/trash/heirs.ts';
+import { compareHlc } from '../hlc.ts';
 
 const NAME_LENGTH_MAX = 100;
 
@@ -15,7 +17,9 @@ type NameClaim = LastingClaim<string> & { readonly holder: AddonId };
  */
 export function assignAddonNames(apps: Iterable<AppState>): ReadonlyMap<AddonId, string> {
   const claims = [...apps].flatMap(({ addons }) =>
-    [...addons].flatMap(([addon, state]) => claimsOf(addon, state)),
+    [...addons].flatMap(([addon, state]) =>
+      claimsOf(addon, state, addons.size > 1 ? addons.get(heirId(addon)) : undefined),
+    ),
   );
   const settled = settleClaims(claims, ({ holder, value }: NameClaim, isTaken) =>
     freeName(value, holder, isTaken, NAME_LENGTH_MAX),
@@ -24,11 +28,12 @@ export function assignAddonNames(apps: Iterable<AppState>): ReadonlyMap<AddonId,
 }
 
 /** The names requested for an add-on, oldest first. */
-function claimsOf(holder: AddonId, state: AddonRegisters): readonly NameClaim[] {
+function claimsOf(holder: AddonId, state: AddonRegisters, heir?: AddonRegisters): readonly NameClaim[] {
   const { created, name, renames, settled } = state;
   if (created === null) return [];
   const first = { id: created.id, hlc: created.hlc, value: created.body.name };
   const all = oneAfterAnother([first, ...renames], name[0] ?? first);
-  const end = isGone(state) ? (settled[0]?.hlc ?? null) : null;
+  const ends = [isGone(state) ? settled[0]?.hlc : undefined, heir?.created?.hlc];
+  const [end = null] = ends.filter((each) => each !== undefined).sort(compareHlc);
   return all.map((each, at) => ({ ...each, holder, until: all[at + 1]?.hlc ?? end }));
 }

@@ -53,6 +53,7 @@ export type AddonBody =
       readonly user: UserEmail;
       /** A destroyed add-on whose dump is restored into this one. */
       readonly from?: AddonId;
+      readonly isHeir?: true;
     }
   | ({ readonly kind: 'addon.settle'; readonly app: AppId; readonly addon: AddonId } & AddonSettlement)
   /** Changes some of the add-on's config vars. */
@@ -254,6 +255,8 @@ export type Addon = {
   };
   /** The add-on whose dump is restored into this one. */
   readonly from: AddonId | null;
+  /** It takes over the name and attachments of a restored app's database: see `src/ledger/apps/trash/heirs.ts`. */
+  readonly isHeir?: true;
   readonly createdAt: number;
   readonly updatedAt: number;
 };

@@ -82,7 +82,7 @@ export function settleAddon(fold: Fold, command: CommandOf<'addon.settle'>): rea
     },
   };
   const isFirst = (said === 'provisioned' || said === 'provisioning') && !addon.accepted;
-  const isWanted = addon.state === 'provisioning' && !app.destroyed;
+  const isWanted = addon.state === 'provisioning' && !app.destroyed && addon.isHeir !== true;
   return [
     settle,
     ...configDrafts(app.id, addon, registers, config),

@@ -16,6 +16,7 @@ import { isSameSealed } from '../same-sealed.ts';
 import type { Addon, Attached, Attachment, SealedConfig } from './addon-types.ts';
 import { attachedHere, attachmentVars, findAddonById, isGoing, varName, varsOf } from './attachments.ts';
 import { mustAttachable, mustAttachmentName, mustBeFree, mustConfirm } from './must-addon.ts';
+import { AWAITED } from '../apps/trash/awaited-data.ts';
 
 type On = { readonly state: AppState; readonly app: App };
 
@@ -144,10 +145,13 @@ export function syncAttachments(fold: Fold, command: CommandOf<'attachment.sync'
   mustBeCurrent(addon, version);
   const stale = attachedHere(app, addon.id).filter(({ config }) => config !== version);
   if (stale.length === 0) return [];
+  // A restored app's own copies of the old URL change in the same release, before it starts.
+  const isAwaited = stale.some(({ config }) => config === AWAITED);
   const names = new Set(varsOf(addon, stale).map(({ name }) => name));
   const config = Object.fromEntries(
     Object.entries(vars).filter(
-      ([name, value]) => names.has(name) && !isSameSealed(app.config.get(name)?.value ?? null, value),
+      ([name, value]) =>
+        (isAwaited || names.has(name)) && !isSameSealed(app.config.get(name)?.value ?? null, value),
     ),
   );
   const set = Object.keys(config).filter((name) => config[name] !== null);

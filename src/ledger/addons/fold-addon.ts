@@ -146,6 +146,7 @@ export function toAddons(
       configVersion: configVersion(config),
       dump: dumpOf(registers.dump),
       from: body.from ?? null,
+      ...(body.isHeir && { isHeir: true }),
       createdAt: hlc.ms,
       updatedAt,
     });

@@ -1,11 +1,12 @@
 import { transferApp } from '../access/decide-collaborator.ts';
-import { atApp, type Area } from '../area.ts';
+import { anywhere, atApp, type Area } from '../area.ts';
 import { appBodies } from './app-bodies.ts';
 import type { AppBody, AppCommand } from './app-types.ts';
-import { createApp, destroyApp, setBuildpacks, setLayout, updateApp } from './decide-app.ts';
+import { createApp, setBuildpacks, setLayout, updateApp } from './decide-app.ts';
 import { restartFormation, scaleFormation, setAutosleep } from './decide-formation.ts';
 import { appFolds } from './fold-app.ts';
 import { setPin, setSingleton } from './decide-placement.ts';
+import { destroyApp, destroyProject, purgeApps, restoreApps } from './trash/decide-trash.ts';
 
 export const appArea: Area<AppBody, AppCommand> = {
   bodies: appBodies,
@@ -17,6 +18,14 @@ export const appArea: Area<AppBody, AppCommand> = {
       decide: updateApp,
     },
     'app.destroy': { home: atApp, decide: destroyApp },
+    // A home peer on an older version would not know this command.
+    'project.destroy': { home: anywhere, decide: destroyProject },
+    // Both take turns with the creation of an app of that name.
+    'app.restore': { home: ({ apps }) => apps[0]?.name ?? null, decide: restoreApps },
+    'app.purge': {
+      home: ({ apps: [first] }, view) => (first && view.apps.get(first)?.name) ?? null,
+      decide: purgeApps,
+    },
     'app.transfer': { home: atApp, decide: transferApp },
     'formation.scale': { home: atApp, decide: scaleFormation },
     'formation.autosleep': { home: atApp, decide: setAutosleep },

@@ -5,8 +5,10 @@ import type { BodySchemas } from '../body-fields.ts';
 import type { AppBody } from './app-types.ts';
 import { DEVICE_PATTERN, DEVICES_MAX } from './placement-rules.ts';
 import { layoutFields } from './layout.ts';
+import { LOSS_LENGTH_MAX, LOSSES_MAX } from './trash/trash-types.ts';
 
 const appName = matching<AppName>(APP_NAME_PATTERN);
+const entry = z.object({ id: app, name });
 
 export const appBodies: BodySchemas<AppBody> = {
   'app.create': z.object({
@@ -26,7 +28,14 @@ export const appBodies: BodySchemas<AppBody> = {
     namesStack: z.literal(true).exactOptional(),
     features: z.record(name, z.boolean()).exactOptional(),
   }),
-  'app.destroy': z.object({ app }),
+  'app.destroy': z.object({ app, project: entry.exactOptional() }),
+  'app.restore': z.object({
+    app,
+    name: appName,
+    entry,
+    losses: z.array(text(LOSS_LENGTH_MAX)).max(LOSSES_MAX),
+  }),
+  'app.purge': z.object({ app }),
   'formation.scale': z.object({
     app,
     type: processType,

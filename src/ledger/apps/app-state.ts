@@ -13,7 +13,6 @@ import { toImport } from '../imports/fold-import.ts';
 import type { ImportedRelease, ImportRecord } from '../imports/import-types.ts';
 import { toJobPause, toJobs, type JobState } from '../jobs/fold-job.ts';
 import type { OpOf } from '../fold-op.ts';
-import type { Hlc } from '../hlc.ts';
 import { LayeredMap } from '../layered-map.ts';
 import type { OpBody } from '../op.ts';
 import { NO_SETUP, toSetup, type SetupState } from '../pipelines/fold-setup.ts';
@@ -40,6 +39,8 @@ import { ConvertedMap } from '../map-view.ts';
 import { noDomains, toDomains, type DomainsState } from '../domains/fold-domain.ts';
 import { NO_GROUP, toGroup, type GroupState } from '../groups/fold-group.ts';
 import type { Layout } from './layout.ts';
+import { fateOf, NEVER_DESTROYED, type TrashState } from './trash/fold-trash.ts';
+import { pointsWithHeirs } from './trash/heirs.ts';
 
 /** An app's registers. The view's `App` is derived from them, and new ops take their parents from them. */
 export type AppState = {
@@ -47,8 +48,7 @@ export type AppState = {
   /** The earliest create op, or null if only later ops have arrived. */
   readonly created: OpOf<'app.create'> | null;
   readonly destroyed: boolean;
-  /** Time of the earliest destroy op. */
-  readonly destroyedAt: Hlc | null;
+  readonly trash: TrashState;
   /** Wall ms of the latest op of the app. */
   readonly updatedAt: number;
   readonly name: Register<AppName>;
@@ -119,7 +119,7 @@ export function newApp(id: AppId): AppState {
     id,
     created: null,
     destroyed: false,
-    destroyedAt: null,
+    trash: NEVER_DESTROYED,
     updatedAt: 0,
     name: [],
     owner: [],
@@ -182,6 +182,7 @@ export function toApp(
 ): App | null {
   const { id, created, updatedAt, destroyed, releases } = state;
   if (created === null) return null;
+  const fate = fateOf(state.trash);
   const canary = toCanary(state);
   const snapshot = snapshotOfHeads(releases);
   return {
@@ -198,6 +199,7 @@ export function toApp(
       [...state.features].flatMap(([feature, writes]) => (writes[0]?.value === true ? [feature] : [])),
     ),
     destroyed,
+    ...(fate && { fate }),
     releases: releases.releases,
     releaseIds: releases.byOp,
     releasesSucceeded: releases.succeeded,
@@ -247,7 +249,7 @@ export function toApp(
     ports: toInternalPorts(state.ports, ports),
     published: latest(state.published, ({ value }) => value),
     imageTrial: toImageTrial(state.imageTrial),
-    ...toRestorePoints(state.pointJob, state.points),
+    ...toRestorePoints(state.pointJob, pointsWithHeirs(state)),
     imageUpdates: state.imageUpdates[0]?.value ?? null,
     repository: toRepository(state.repository),
   };

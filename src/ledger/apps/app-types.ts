@@ -39,6 +39,7 @@ import type { Backup, Volume, VolumeShare } from '../volumes/volume-types.ts';
 import type { Traffic } from '../traffic/traffic-types.ts';
 import type { Recent } from '../releases/recent.ts';
 import type { Layout } from './layout.ts';
+import type { Fate, TrashBody, TrashCommand } from './trash/trash-types.ts';
 
 /** Ops for an app's own settings and its formation. */
 export type AppBody =
@@ -65,7 +66,7 @@ export type AppBody =
       /** Features to enable or disable. */
       readonly features?: Readonly<Record<string, boolean>>;
     }
-  | { readonly kind: 'app.destroy'; readonly app: AppId }
+  | TrashBody
   | {
       readonly kind: 'formation.scale';
       readonly app: AppId;
@@ -124,7 +125,7 @@ export type AppCommand =
       readonly namesStack?: true;
       readonly features?: Readonly<Record<string, boolean>>;
     }
-  | { readonly type: 'app.destroy'; readonly app: AppId }
+  | TrashCommand
   /** Changes the app's owner. The previous owner becomes a collaborator. */
   | { readonly type: 'app.transfer'; readonly app: AppId; readonly to: UserEmail }
   | {
@@ -176,6 +177,8 @@ export type App = Traffic & {
   /** Names of the enabled features. */
   readonly features: ReadonlySet<string>;
   readonly destroyed: boolean;
+  /** Absent if the app was never destroyed. */
+  readonly fate?: Fate;
   /** Old releases and builds are on disk. Instead of iterating, use `recent` or `releases/release-history.ts`. */
   readonly releases: ReadonlyMap<ReleaseId, Release>;
   readonly releaseIds: ReadonlyMap<OpId, ReleaseId>;

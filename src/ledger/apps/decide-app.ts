@@ -1,7 +1,6 @@
 import { dequal } from 'dequal';
 import { notFound, PlatformError } from '../../errors.ts';
 import { APP_NAME_PATTERN, type AppId, type AppName, type ReleaseId } from '../../ids.ts';
-import { attachmentsOf, isGoing } from '../addons/attachments.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import { draftRef } from '../draft-ref.ts';
 import type { Fold } from '../fold-state.ts';
@@ -10,7 +9,6 @@ import { headsOf } from '../register.ts';
 import type { Release } from '../releases/release-types.ts';
 import type { AppState } from './app-state.ts';
 import type { App } from './app-types.ts';
-import { mustShareNothing } from '../volumes/mount-rules.ts';
 import { actorOf } from '../access/permissions.ts';
 import type { UserEmail } from '../values.ts';
 import { mustNotTakeAppName } from '../zones/must-not-be-reserved.ts';
@@ -107,28 +105,6 @@ export function updateApp(
   return [{ parents: [...new Set(parents)], body }];
 }
 
-export function destroyApp(fold: Fold, command: CommandOf<'app.destroy'>): readonly OpDraft[] {
-  const { app } = mustApp(fold, command.app);
-  mustLendNothing(fold, app);
-  mustShareNothing(fold.view, app);
-  return [{ parents: [], body: { kind: 'app.destroy', app: app.id } }];
-}
-
-/** Destroying an app destroys its add-ons, so other apps attached to them would lose their data. */
-function mustLendNothing({ view }: Fold, app: App): void {
-  for (const addon of app.addons.values()) {
-    if (isGoing(addon)) continue;
-    const borrower = attachmentsOf(view, addon.id).find((each) => each.app.id !== app.id);
-    if (borrower === undefined) continue;
-    const { name } = borrower.app;
-    throw new PlatformError(
-      'invalid_params',
-      `Cannot destroy "${app.name}": its add-on "${addon.name}" is attached to "${name}" too.`,
-      { hint: `Detach it there first: kith addons:detach ${borrower.attachment.name} -a ${name}` },
-    );
-  }
-}
-
 export function setBuildpacks(fold: Fold, command: CommandOf<'buildpacks.set'>): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
   const { buildpacks } = command;
@@ -173,7 +149,7 @@ export function layoutDrafts(
   ];
 }
 
-function mustFreeName(fold: Fold, name: string, user: UserEmail): AppName {
+export function mustFreeName(fold: Fold, name: string, user: UserEmail): AppName {
   if (!APP_NAME_PATTERN.test(name)) throw new PlatformError('invalid_params', nameFault(name));
   if (fold.view.names.has(name)) throw new PlatformError('invalid_params', `Name ${name} is already taken`);
   mustNotTakeAppName(fold.view, actorOf(fold.view, user), name);

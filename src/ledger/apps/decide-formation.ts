@@ -165,7 +165,7 @@ export function setAutosleep(
   return [{ parents: headsOf(state.autosleep), body: { kind: 'formation.autosleep', app: id, after } }];
 }
 
-function scaleDraft(state: AppState, type: ProcessType, scale: Scale, user: UserEmail): OpDraft {
+export function scaleDraft(state: AppState, type: ProcessType, scale: Scale, user: UserEmail): OpDraft {
   const parents = headsOf(state.formation.get(type));
   const before = state.formation.get(type)?.[0]?.value;
   const { size } = scale;

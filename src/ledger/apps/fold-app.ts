@@ -1,11 +1,12 @@
 import type { AppName, ProcessType } from '../../ids.ts';
 import type { Folds } from '../area.ts';
 import type { FoldOp } from '../fold-op.ts';
-import { compareHlc, compareStamps, type Hlc } from '../hlc.ts';
+import { compareStamps } from '../hlc.ts';
 import { writtenBy } from '../register.ts';
 import type { AppEdit } from './app-edit.ts';
 import type { AppBody } from './app-types.ts';
 import { OLDER_AGENTS_MARK } from './layout.ts';
+import { trashFolds } from './trash/fold-trash.ts';
 
 export const appFolds: Folds<AppBody> = {
   'app.create': (app, op, body) => {
@@ -25,10 +26,7 @@ export const appFolds: Folds<AppBody> = {
       app.change('features', feature, (before) => writtenBy(op, before, on));
     }
   },
-  'app.destroy': (app, op) => {
-    app.set({ destroyed: true, destroyedAt: earlier(app.state.destroyedAt, op.hlc) });
-    app.hasNewName = app.hasNewPorts = true;
-  },
+  ...trashFolds,
   'formation.scale': (app, op, { type, quantity, size, sleeps, stopped }) => {
     app.change('formation', type, (before) =>
       writtenBy(op, before, {
@@ -76,8 +74,4 @@ function countChange(app: AppEdit): void {
 function rename(app: AppEdit, op: FoldOp, name: AppName): void {
   app.set({ name: writtenBy(op, app.state.name, name) });
   app.hasNewName = true;
-}
-
-function earlier(a: Hlc | null, b: Hlc): Hlc {
-  return a !== null && compareHlc(a, b) <= 0 ? a : b;
 }

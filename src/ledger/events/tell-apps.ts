@@ -15,6 +15,8 @@ export const APP_TELLERS = {
       keysOf(features) !== '' && change`Changed the feature ${keysOf(features)}`,
     ].filter((each) => each !== false),
   'app.destroy': () => change`Destroyed the app`,
+  'app.restore': () => change`Restored the app from the trash`,
+  'app.purge': () => change`Deleted the app from the trash`,
   'app.ordered': null,
   'collaborator.set': ({ user, permissions }) =>
     permissions === null

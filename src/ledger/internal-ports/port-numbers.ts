@@ -127,24 +127,36 @@ export function freeNumber(
   return null;
 }
 
-function claimsOf({ id: app, created, destroyedAt, ports }: AppState): readonly NumberClaim[] {
+function claimsOf(owner: AppState): readonly NumberClaim[] {
+  const { id: app, created, ports } = owner;
   if (created === null) return [];
-  return [...ports].flatMap(([type, state]) => claimsOfType({ app, type }, state, destroyedAt));
+  return [...ports].flatMap(([type, state]) => claimsOfType({ app, type }, state, owner));
 }
 
 /** The numbers requested for a type, oldest first. */
 function claimsOfType(
   port: InternalPortHolder,
   { number: [last], writes }: InternalPortState,
-  destroyedAt: Hlc | null,
+  owner: AppState,
 ): readonly NumberClaim[] {
   if (last === undefined) return [];
   const all = oneAfterAnother(writes, last);
   return all.flatMap(({ id, hlc, value }, at) => {
     if (value === null) return [];
-    const until = all[at + 1]?.hlc ?? destroyedAt;
+    const until = endOfClaim(owner, hlc, all[at + 1]?.hlc);
     return [
       { id, hlc, value, holder: `${port.app}/${port.type}`, until, port, isLast: at === all.length - 1 },
     ];
   });
+}
+
+/** A destruction frees the number, and a restore claims it anew. */
+function endOfClaim(
+  { destroyed, trash: { ends, wasRestored } }: AppState,
+  from: Hlc,
+  next?: Hlc,
+): Hlc | null {
+  if (!wasRestored) return next ?? ends[0] ?? null;
+  if (next === undefined) return destroyed ? (ends.at(-1) ?? null) : null;
+  return ends.find((end) => compareHlc(from, end) < 0 && compareHlc(end, next) < 0) ?? next;
 }

@@ -223,7 +223,7 @@ function homeDraft(app: AppId, volume: VolumeId, state: VolumeState, home: Home)
   };
 }
 
-function holdDraft(app: AppId, volume: VolumeId, state: VolumeState, why: Volume['hold']): OpDraft {
+export function holdDraft(app: AppId, volume: VolumeId, state: VolumeState, why: Volume['hold']): OpDraft {
   return { parents: headsOf(state.hold), body: { kind: 'volume.hold', app, volume, why } };
 }
 

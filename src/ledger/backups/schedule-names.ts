@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
-import type { BackupSubject, BackupTarget } from '../ledger/backups/backup-types.ts';
-import { backupSubjectText } from '../ledger/backups/describe-backup.ts';
-import type { View } from '../ledger/view.ts';
+import type { BackupSubject, BackupTarget } from './backup-types.ts';
+import { backupSubjectText } from './describe-backup.ts';
+import type { View } from '../view.ts';
 
 export function scheduleId(subject: BackupSubject, target: BackupTarget): string {
   return hash('sha256', JSON.stringify([subject, locationOf(target)])).slice(0, 8);

@@ -1,0 +1,59 @@
+import type { AppRestoreResource, TrashedAppResource } from '../../../src/api/data/app-trash.ts';
+import type { Client } from '../api/client.ts';
+import { orAbsent } from '../api/or-absent.ts';
+import { poll } from '../api/poll.ts';
+import { waitUntilSteady } from '../compose/apply/wait.ts';
+import { CliError } from '../line/cli-error.ts';
+import type { Context } from '../line/context.ts';
+
+const DATA_MS = 30 * 60_000;
+
+export async function listTrashedApps(api: Client): Promise<readonly TrashedAppResource[]> {
+  const entries = await orAbsent(api.get('/kith/trash/apps'));
+  if (entries !== null) return entries;
+  throw new CliError("This peer's agent is too old to restore apps", {
+    hint: 'Upgrade it within a week of the destruction: see `kith help upgrade`',
+  });
+}
+
+/** The cluster finishes a restore by itself, so a repeat only waits again. */
+export async function restoreApp(context: Context, asked: string, name?: string): Promise<void> {
+  const { api, screen, world } = context;
+  await listTrashedApps(api);
+  const restored = await screen.progress(`Restoring ${screen.app(asked)}`, async (update) => {
+    const { id } = await api.post(`/kith/trash/apps/${encodeURIComponent(asked)}/restore`, { name });
+    const look = async (): Promise<AppRestoreResource | null> => {
+      const now = await api.get(`/kith/trash/apps/${id}/restore`);
+      if (now.waits_for.length === 0) return now;
+      update(`waiting for ${now.waits_for.join(', ')}`, { isLogged: true });
+      return null;
+    };
+    return poll(look, {
+      everyMs: world.pollMs,
+      withinMs: DATA_MS,
+      lateMessage: `The data of "${asked}" is not back yet`,
+      hint: 'The restore goes on, and the app then starts by itself. See `kith doctor` for what delays it',
+    });
+  });
+  for (const warning of restored.warnings) screen.warn(warning);
+  if (restored.lacks_code)
+    throw new CliError(`"${asked}" is back with its data, but cannot start without its code`);
+  const running: { readonly app: string; readonly mayEnd: boolean }[] = [];
+  for (const app of restored.apps) {
+    const formation = await api.get(`/apps/${app.id}/formation`);
+    if (formation.some(({ quantity }) => quantity > 0)) running.push({ app: app.name, mayEnd: false });
+  }
+  await waitUntilSteady(context, running);
+  if (screen.isJson) screen.json(restored);
+  else screen.line(`Restored ${restored.apps.map((app) => app.name).join(', ')}`);
+}
+
+/** Says nothing if the app cannot be restored, as with an older agent. The destruction has succeeded either way. */
+export async function offerRestore({ api, screen }: Context, app: string): Promise<void> {
+  if (screen.isJson) return;
+  const entries = await api.get('/kith/trash/apps').catch(() => []);
+  const entry = entries.find(({ apps }) => apps.some(({ id }) => id === app));
+  if (entry === undefined) return;
+  const who = entry.may_restore ? '' : 'ask an admin to ';
+  screen.note(`To undo this within a week, ${who}run \`kith apps:restore ${entry.name}\``);
+}

@@ -1,0 +1,52 @@
+import type { VNode } from 'preact';
+import type { TrashedAppResource } from '../../src/api/data/app-trash.ts';
+import { useResource } from '../lib/resource.ts';
+import { Section, Time } from '../parts/basics.tsx';
+import { Notice } from '../parts/notice.tsx';
+import { RestoreApp } from './restore-app.tsx';
+
+const UNDO_SHOWN_MS = 10 * 60_000;
+
+type Props = { readonly trash: readonly TrashedAppResource[] };
+
+export function useTrash(): Props['trash'] {
+  return useResource('/kith/trash/apps', { everyMs: 10_000 }).data ?? [];
+}
+
+/** Offers to undo the latest destruction while it is fresh. */
+export function UndoNotice({ trash }: Props): VNode | null {
+  const entry = trash.find(({ may_restore }) => may_restore);
+  if (entry === undefined || Date.now() - Date.parse(entry.destroyed_at) > UNDO_SHOWN_MS) return null;
+  return (
+    <Notice
+      key={entry.id}
+      tone="info"
+      message={`${entry.name} is in the trash`}
+      hint="It can be restored for a week"
+    >
+      <RestoreApp entry={entry} label="Undo" />
+    </Notice>
+  );
+}
+
+export function UndoProject({ name }: { readonly name: string }): VNode | undefined {
+  const entry = useTrash().find((each) => each.kind === 'project' && each.name === name);
+  return entry && <RestoreApp entry={entry} label="Undo" />;
+}
+
+export function DestroyedApps({ trash }: Props): VNode | null {
+  if (trash.length === 0) return null;
+  return (
+    <Section title="Trash">
+      {trash.map((entry) => (
+        <div key={entry.id} class="card row spread">
+          <p>
+            <b>{entry.name}</b> was destroyed <Time at={entry.destroyed_at} />.
+            {!entry.may_restore && ' An admin can restore it.'}
+          </p>
+          <RestoreApp entry={entry} />
+        </div>
+      ))}
+    </Section>
+  );
+}

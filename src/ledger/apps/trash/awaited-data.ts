@@ -1,0 +1,23 @@
+import type { Attachment } from '../../addons/addon-types.ts';
+import type { Volume } from '../../volumes/volume-types.ts';
+import type { App } from '../app-types.ts';
+
+/** The config version of an attachment whose vars still lead to the destroyed database. */
+export const AWAITED = 'awaited';
+
+export function awaitedAttachments({ fate, attachments }: App): readonly Attachment[] {
+  return fate === undefined ? [] : [...attachments.values()].filter(({ config }) => config === AWAITED);
+}
+
+/** Whether the volume's files may still be in its host's trash. */
+export function isAwaitedVolume({ fate }: App, { heldBy }: Volume): boolean {
+  return fate?.tag === 'restored' && heldBy !== null && fate.after.includes(heldBy);
+}
+
+/** A restored app that started without its data might set itself up afresh. */
+export function awaitsData(app: App): boolean {
+  if (app.fate?.tag !== 'restored') return false;
+  return (
+    awaitedAttachments(app).length > 0 || app.volumes.values().some((each) => isAwaitedVolume(app, each))
+  );
+}

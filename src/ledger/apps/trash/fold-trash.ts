@@ -1,0 +1,43 @@
+import type { Folds } from '../../area.ts';
+import type { FoldOp } from '../../fold-op.ts';
+import { compareHlc, type Hlc } from '../../hlc.ts';
+import { writtenBy, type Register } from '../../register.ts';
+import type { AppEdit } from '../app-edit.ts';
+import type { Fate, TrashBody } from './trash-types.ts';
+
+export type TrashState = {
+  readonly fates: Register<Fate>;
+  /** The times of all destroy ops, earliest first. */
+  readonly ends: readonly Hlc[];
+  readonly wasRestored: boolean;
+};
+
+export const NEVER_DESTROYED: TrashState = { fates: [], ends: [], wasRestored: false };
+
+export const trashFolds: Folds<TrashBody> = {
+  'app.destroy': (app, op, { project = null }) =>
+    record(app, op, { tag: 'destroyed', at: op.hlc.ms, user: op.actor ?? null, project }),
+  'app.restore': (app, op, { name, entry, losses }) => {
+    // A new claim to the name, so that an app that has had it for longer keeps it.
+    app.set({ name: writtenBy(op, app.state.name, name) });
+    record(app, op, { tag: 'restored', at: op.hlc.ms, entry, losses, after: op.parents });
+  },
+  'app.purge': (app, op) => record(app, op, { tag: 'purged', at: op.hlc.ms }),
+};
+
+/** Of concurrent writes, a destruction wins, because it can be undone. A purge loses, because it cannot. */
+export function fateOf({ fates }: TrashState): Fate | undefined {
+  const latest = (tag: Fate['tag']): Fate | undefined => fates.find(({ value }) => value.tag === tag)?.value;
+  return latest('destroyed') ?? latest('restored') ?? latest('purged');
+}
+
+function record(app: AppEdit, op: FoldOp, fate: Fate): void {
+  const { fates, ends, wasRestored } = app.state.trash;
+  const trash = {
+    fates: writtenBy(op, fates, fate),
+    ends: fate.tag === 'destroyed' ? [...ends, op.hlc].sort(compareHlc) : ends,
+    wasRestored: wasRestored || fate.tag === 'restored',
+  };
+  app.set({ trash, destroyed: fateOf(trash)?.tag !== 'restored' });
+  app.hasNewName = app.hasNewPorts = true;
+}
