@@ -81,8 +81,12 @@ const CASES: readonly {
   },
   {
     line: 'apps:destroy --confirm blog',
-    api: { 'GET /apps/blog': appOf(), 'DELETE /apps/blog': appOf() },
-    says: 'Destroying ⬢ blog... done\n',
+    api: {
+      'GET /apps/blog': appOf(),
+      'DELETE /apps/blog': appOf(),
+      'GET /kith/trash/apps': [{ name: 'blog', apps: [appOf()], may_restore: true }],
+    },
+    says: 'Destroying ⬢ blog... done\nTo undo this within a week, run `kith apps:restore blog`\n',
   },
   {
     line: 'apps:destroy',

@@ -39,8 +39,8 @@ import { ConvertedMap } from '../map-view.ts';
 import { noDomains, toDomains, type DomainsState } from '../domains/fold-domain.ts';
 import { NO_GROUP, toGroup, type GroupState } from '../groups/fold-group.ts';
 import type { Layout } from './layout.ts';
-import { fateOf, NEVER_DESTROYED, type TrashState } from './trash/fold-trash.ts';
-import { pointsWithHeirs } from './trash/heirs.ts';
+import { fateOf, NEVER_DESTROYED, type TrashState } from './trash/trash-state.ts';
+import { lastHeir } from './trash/heirs.ts';
 
 /** An app's registers. The view's `App` is derived from them, and new ops take their parents from them. */
 export type AppState = {
@@ -295,4 +295,19 @@ function latest<Key, T, Out>(
     if (out !== null) shown.set(key, out);
   }
   return shown;
+}
+
+/** Restore points from before the destruction load their dumps into the heirs. */
+function pointsWithHeirs({ points, addons, trash }: AppState): AppState['points'] {
+  if (!trash.wasRestored) return points;
+  const inherited = (point: RestorePoint): RestorePoint => ({
+    ...point,
+    databases: point.databases.map((each) => ({ ...each, addon: lastHeir(each.addon, addons) })),
+  });
+  return new Map(
+    [...points].map(([id, writes]) => [
+      id,
+      writes.map((write) => ({ ...write, value: write.value && inherited(write.value) })),
+    ]),
+  );
 }

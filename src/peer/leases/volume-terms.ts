@@ -11,6 +11,7 @@ import type { LeaseWait } from '../../limits/lease-waits.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { peerStatusesIn } from '../peer-statuses.ts';
 import type { PeerState } from '../state.ts';
+import { volumesById } from '../../mirrors/held-mirrors.ts';
 
 /** Undefined if the volume has never had a mirror. */
 export function mirroredAt({ fold }: PeerState, { volume }: Pick<Mount, 'volume'>): OwnedVolume | undefined {
@@ -45,7 +46,9 @@ export function needsMajority(state: PeerState, mount: Pick<Mount, 'volume'>): b
 /** Until which uptime this peer may write to its copy. Infinity if it needs no lease, and -Infinity if it lacks one. */
 export function leaseEndOf(state: PeerState, mount: Mount): number {
   const volume = mirroredAt(state, mount)?.volume;
-  if (volume === undefined) return Infinity;
+  // A destroyed app may be restored while its last dynos still run, so their guards keep the ends that they have.
+  if (volume === undefined)
+    return volumesById(state.fold.view.apps).get(mount.volume) === null ? -Infinity : Infinity;
   if (volume.place.copy !== mount.copy || isYielded(state, mount)) return -Infinity;
   if (needsMajority(state, mount)) return state.leases.get(bidderOf(mount).dyno)?.until ?? -Infinity;
   const [pledge, roles] = [pledgeOf(state, volume), latestRoles(state, volume)];

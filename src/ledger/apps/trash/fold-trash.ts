@@ -1,18 +1,10 @@
 import type { Folds } from '../../area.ts';
 import type { FoldOp } from '../../fold-op.ts';
-import { compareHlc, type Hlc } from '../../hlc.ts';
-import { writtenBy, type Register } from '../../register.ts';
+import { compareHlc } from '../../hlc.ts';
+import { writtenBy } from '../../register.ts';
 import type { AppEdit } from '../app-edit.ts';
 import type { Fate, TrashBody } from './trash-types.ts';
-
-export type TrashState = {
-  readonly fates: Register<Fate>;
-  /** The times of all destroy ops, earliest first. */
-  readonly ends: readonly Hlc[];
-  readonly wasRestored: boolean;
-};
-
-export const NEVER_DESTROYED: TrashState = { fates: [], ends: [], wasRestored: false };
+import { fateOf } from './trash-state.ts';
 
 export const trashFolds: Folds<TrashBody> = {
   'app.destroy': (app, op, { project = null }) =>
@@ -24,12 +16,6 @@ export const trashFolds: Folds<TrashBody> = {
   },
   'app.purge': (app, op) => record(app, op, { tag: 'purged', at: op.hlc.ms }),
 };
-
-/** Of concurrent writes, a destruction wins, because it can be undone. A purge loses, because it cannot. */
-export function fateOf({ fates }: TrashState): Fate | undefined {
-  const latest = (tag: Fate['tag']): Fate | undefined => fates.find(({ value }) => value.tag === tag)?.value;
-  return latest('destroyed') ?? latest('restored') ?? latest('purged');
-}
 
 function record(app: AppEdit, op: FoldOp, fate: Fate): void {
   const { fates, ends, wasRestored } = app.state.trash;
