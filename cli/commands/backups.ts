@@ -5,6 +5,7 @@ import { formatMoment } from '../lib/print/time.ts';
 import type { RunningBackupResource } from '../../src/api/data/copy.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
 import { type ListedCopy, readCopies } from '../lib/data/copies.ts';
+import { FIND_FLAGS, findFiles } from '../lib/data/find-files.ts';
 import { proofLine } from '../lib/data/proof-line.ts';
 import { readOthers } from '../lib/data/other-copies.ts';
 
@@ -13,11 +14,15 @@ export default defineCommand({
   ofAppAtSites: true,
   flags: {
     app: { short: 'a', value: 'APP', summary: 'leave out the copies of other apps' },
+    ...FIND_FLAGS,
   },
   details:
     'A partial backup can be restored, but it lacks some data or did not reach its target. The list also has live copies, restore points, the trash, and data that hosts have set aside. `backups:restore`, `:download` and `:destroy` take the ids.',
+  examples: ['kith backups -a blog', 'kith backups --find invoice'],
   async run({ api, screen, flags, world }) {
     const only = flags.app === undefined ? null : await api.get(`/apps/${encodeURIComponent(flags.app)}`);
+    if ((flags.find ?? flags.seconds) !== undefined)
+      return findFiles({ api, screen }, flags, only?.id ?? null);
     const isShown = ({ app }: Pick<BackupResource, 'app'>): boolean =>
       only === null || app === null || app.id === only.id;
     const schedules = (await api.get('/kith/backup-schedules')).filter(isShown);

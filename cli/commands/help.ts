@@ -1,6 +1,7 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { overview, topicHelp, topicsScreen } from '../lib/line/help.ts';
+import { wayBackFor } from '../lib/line/ways-back.ts';
 
 export default defineCommand({
   args: { command: { is: 'optional' } },
@@ -13,7 +14,7 @@ export default defineCommand({
     const text = (await commands.helpOf(args.command)) ?? topicHelp(args.command, commands);
     if (text === null)
       throw new CliError(`${args.command} is not a kith command`, {
-        hint: 'See `kith help` for all topics',
+        hint: wayBackFor(args.command) ?? 'See `kith help` for all topics',
         exit: 127,
       });
     world.stdout.write(text);

@@ -4,6 +4,7 @@ import type { AppProps, TabProps } from '../app/props.ts';
 import { useResource } from '../lib/resource.ts';
 import { Empty, Section } from '../parts/basics.tsx';
 import { List } from '../parts/table.tsx';
+import { FileSearch } from './file-search.tsx';
 import { filesLink } from './links.ts';
 import { Backups } from '../data/backups.tsx';
 
@@ -12,7 +13,7 @@ const KINDS = {
   backup: 'Backup',
   destroyed: 'Destroyed app',
   trash: 'Earlier copy',
-  replaced: 'Replaced files',
+  replaced: 'Deleted or replaced',
   kept: 'Set aside at a failover',
   unclear: 'Saved before an unclear change',
   copied: 'From a cloned disk',
@@ -35,6 +36,7 @@ export function Sources({ app, overview }: Partial<AppProps> & Pick<TabProps, 'o
   });
   return (
     <>
+      <FileSearch key={app?.id} app={app?.id} apps={overview.apps} />
       <Section title="Volumes">
         <List
           from={{ ...found, data: found.data?.sources.filter(({ kind }) => kind === 'volume') ?? null }}

@@ -25,8 +25,6 @@ export type Search = { readonly name: string; readonly seconds: number };
 
 /** Reaches single files on any peer. Paths are raw (src/api/files/raw-path.ts), except for that of a restore. */
 export interface FileBrowser {
-  /** The ids of the sources in all hosts' trash and kept data, and the names of hosts that did not answer. */
-  setAside(): Promise<{ readonly ids: readonly string[]; readonly silent: readonly string[] }>;
   list(source: FileSource, query: FolderQuery): Promise<FolderResource>;
   read(source: FileSource, path: string): Promise<FileContent>;
   write(source: DiskSource, upload: Upload, body: Readable): Promise<FileChangeResource>;

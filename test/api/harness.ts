@@ -118,7 +118,6 @@ export async function startApi(
     images: { pull: noImages, store: noImages, check: noImages, architectures: noImages, probe: noImages },
     backups: NO_BACKUPS,
     fileBrowser: {
-      setAside: () => Promise.resolve({ ids: [], silent: [] }),
       list: noBackups,
       read: noBackups,
       write: noBackups,

@@ -10,6 +10,7 @@ import { eventually } from '../helpers/eventually.ts';
 import { useDashboard } from './dashboard.ts';
 
 const VOLUMES = '/kith/apps/notes/volumes';
+const PHONE = { width: 360, height: 740 };
 const PAGE = 'ä <b> 100%.html';
 
 // The tab talks to ash, and the files are on birch.
@@ -116,7 +117,7 @@ test('finds and restores a file in a backup', async () => {
 
 test('one list has backups and replaced files, and restores and deletes them on a phone', async () => {
   const wide = ui.page.viewportSize()!;
-  await ui.page.setViewportSize({ width: 360, height: 740 });
+  await ui.page.setViewportSize(PHONE);
   await overwrite('mistake');
   const [{ id }] = (await ui.send<{ copies: [{ id: string }] }>('GET', '/kith/copies/others')).copies;
   await ui.go('apps/notes/data');
@@ -130,6 +131,46 @@ test('one list has backups and replaced files, and restores and deletes them on 
   await ui.button(`Delete copy ${id}`).waitFor({ state: 'detached' });
   await ui.page.setViewportSize(wide);
   await ui.audit('copies');
+});
+
+test('on a phone, renames and deletes a file, finds it by name and restores it', async () => {
+  const name = 'Cafe\u0301 bill.txt';
+  await content('etc/draft', { method: 'PUT', body: 'paid' });
+  await ui.page.setViewportSize(PHONE);
+  await ui.go(`files/${await find('volume')}/etc`);
+  await expect(ui.act('Rename draft', { 'New name': 'app.ini' }, 'Rename')).rejects.toThrow('already exists');
+  await ui.fillIn({ 'New name': name });
+  await ui.submit('Rename');
+  await ui.act(`Delete ${name}`, {}, 'Delete');
+  await ui.button('Undo').click();
+  await ui.sees(`Restored ${name}`);
+  await ui.act(`Delete ${name}`, {}, 'Delete');
+  await ui.audit('files-deleted');
+  expect((await content(`etc/${name}`)).status).toBe(404);
+
+  await ui.go('apps/notes/files');
+  await ui.sees('Find a file');
+  await ui.fillIn({ 'File name': 'CAFÉ' });
+  await ui.button('Search').click();
+  await ui.sees('missing now');
+  await ui.audit('files-found');
+  await ui.page.setViewportSize(PHONE);
+  await ui.act(`Restore etc/${name}`, {}, 'Restore');
+  await close();
+  await ui.sees('current', '.files .badge');
+  expect(await (await content(`etc/${name}`)).text()).toBe('paid');
+});
+
+test('the CLI shows a file that a backup and the trash have once, with the command that restores it', async () => {
+  const path = `etc/${PAGE}`;
+  await content(path, { method: 'DELETE' });
+  const told = await ui.ash.kith(['backups', '--find', '100%.HTML']);
+  expect(told).toMatch(/missing now.*Found 1 match for "100%.HTML" in/s);
+  const words = execFileSync('sh', ['-c', `printf '%s\\n' ${/^ +kith (.*)/m.exec(told)?.[1]}`], {
+    encoding: 'utf8',
+  });
+  await ui.ash.kith([...words.trim().split('\n'), '--confirm', 'notes']);
+  expect((await content(path, { method: 'HEAD' })).status).toBe(200);
 });
 
 test("restores a destroyed app's volume into a new app on another host", async () => {
@@ -153,4 +194,13 @@ test('the timeline tells of uploads and restores, and names no file', async () =
   const told = JSON.stringify(await ui.send('GET', '/kith/events?limit=200'));
   expect(told).toMatch(/Restored volume data from the trash.*Edited or uploaded files in volume data/);
   expect(told).not.toContain('app.ini');
+});
+
+test('a search names a host that is off', async () => {
+  await ui.cluster.peer('birch').stop();
+  await ui.go('files');
+  await ui.sees('Find a file');
+  await ui.fillIn({ 'File name': 'app.ini' });
+  await ui.button('Search').click();
+  await ui.sees(/the search is incomplete.*"birch"/);
 });

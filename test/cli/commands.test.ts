@@ -912,6 +912,14 @@ test('an unknown command exits with status 127 and a suggestion', async () => {
   expect(early).toMatchObject({ status: 127, stderr: expect.stringContaining('flags after the command') });
 });
 
+test.each(['help', 'help files', 'files', 'find', 'restore', 'undelete'])(
+  '`kith %s` leads to the search for a file',
+  async (line) => {
+    const { stdout, stderr } = await runKith(line.split(' '));
+    expect(stdout + stderr).toContain('kith backups --find NAME');
+  },
+);
+
 test.each(['bash', 'zsh', 'fish'])('completion for %s names the commands', async (shell) => {
   const { status, stdout } = await runKith(['completion', shell]);
   expect(status).toBe(0);

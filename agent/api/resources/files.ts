@@ -20,13 +20,11 @@ import {
   isForAdmins,
   mayBrowse,
   mustBeAllowedSource,
-  recordedSources,
 } from '../../../src/api/files/file-sources.ts';
 import {
   EDIT_BYTES_MAX,
   type FileChangeResource,
   type FileDeletionResource,
-  type FileSearchResource,
   type FileSourcesResource,
   type SmallFileResource,
 } from '../../../src/api/files/file-types.ts';
@@ -41,7 +39,8 @@ import { bodyUntil } from '../body-until.ts';
 import { download } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { presentOf, queryOf } from './copies.ts';
+import { presentOf } from './copies.ts';
+import { searchSources, surveySources } from './file-search.ts';
 import { noteAction } from './noted-actions.ts';
 
 export const fileRoutes = [
@@ -55,7 +54,9 @@ export const fileRoutes = [
     sendFiles(request, mustFindSource(request), rawQuery(request, folderQueryShape).path),
   ),
   route(fileEndpoints.upload, upload),
-  route(fileEndpoints.search, search),
+  route(fileEndpoints.search, async (request) =>
+    ok(await searchSources(request, rawQuery(request, searchShape))),
+  ),
   route(fileEndpoints.rename, rename),
   route(fileEndpoints.delete, remove),
   route(fileEndpoints.undelete, undelete),
@@ -68,42 +69,10 @@ const BATCH_MS = 10 * 60_000;
 const PAUSE_MS_MAX = 10 * 60_000;
 
 async function sources(request: ApiRequest): Promise<Reply<FileSourcesResource>> {
-  const { found, silent } = await survey(request);
-  return ok({
-    sources: found.map((source) => fileSourceResource(request.view(), source)),
-    silent_peers: silent,
-  });
-}
-
-async function search(request: ApiRequest): Promise<Reply<FileSearchResource>> {
-  const { found, silent } = await survey(request);
-  const result = await request.api.fileBrowser.search(
-    found,
-    rawQuery(request, searchShape),
-    request.api.closing,
-  );
-  const unlisted = silent.map(
-    (name) =>
-      ({ source: null, cause: 'failed', message: `The trash on "${name}" was not searched` }) as const,
-  );
-  return ok({ ...result, unsearched: [...result.unsearched, ...unlisted] });
-}
-
-async function survey(request: ApiRequest): Promise<{ found: FileSource[]; silent: readonly string[] }> {
-  const { app } = queryOf(request);
-  const only = app === undefined ? null : request.appNamed(app, 'operate');
-  const { ids, silent } = await request.api.fileBrowser.setAside();
-  const [view, present] = [request.view(), presentOf(request)];
-  const found = [
-    ...recordedSources(view, present),
-    ...ids.flatMap((id) => findFileSource(view, present, id) ?? []),
-  ]
-    // An app that was installed again also shows the data of its destroyed namesake.
-    .filter(
-      (source) => (only === null || source.app.name === only.name) && mayBrowse(view, request.caller, source),
-    )
-    .sort((a, b) => (b.at ?? 0) - (a.at ?? 0));
-  return { found, silent };
+  const { sources: all, silent } = await surveySources(request);
+  const view = request.view();
+  const found = all.filter((source) => mayBrowse(view, request.caller, source));
+  return ok({ sources: found.map((source) => fileSourceResource(view, source)), silent_peers: silent });
 }
 
 async function open(request: ApiRequest): Promise<Reply<SmallFileResource>> {

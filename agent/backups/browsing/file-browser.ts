@@ -41,15 +41,12 @@ import {
   type FindReply,
   findReply,
   folderReply,
-  idsReply,
   LIST_MS,
   LOOK_UP_MS,
   SILENCE_MS,
 } from './file-service.ts';
 import { type Searchable, searchFiles } from './search-files.ts';
 
-/** Short because the whole list waits for the slowest host. */
-const SURVEY_MS = 5_000;
 /** A host that has only missed a probe, or whose agent has just restarted, is back within this time. */
 const LINK_MS = 10_000;
 /** Enough for terabytes on a slow link. A transfer that stalls ends by itself. */
@@ -78,21 +75,6 @@ export class AgentFileBrowser implements FileBrowser {
 
   serve(): void {
     serveStream(this.#parts.mesh, fileService, (request) => this.#host.answer(request));
-  }
-
-  async setAside(): ReturnType<FileBrowser['setAside']> {
-    const { localPeer, log } = this.#parts;
-    const silent: string[] = [];
-    const lists = localPeer.peers().map(async ({ peer }) => {
-      try {
-        return idsReply.parse((await this.#ask(peer, { do: 'setAside' }, SURVEY_MS)).reply);
-      } catch (err) {
-        log.debug({ peer, err }, "failed to list a host's trash");
-        silent.push(peerRef(localPeer.view(), peer).name);
-        return [];
-      }
-    });
-    return { ids: (await Promise.all(lists)).flat(), silent: silent.sort() };
   }
 
   async list(source: FileSource, query: FolderQuery): Promise<FolderResource> {
@@ -201,8 +183,7 @@ export class AgentFileBrowser implements FileBrowser {
       const late = (): Error => new PlatformError('timeout', `The disk of "${host}" does not answer`);
       return within(this.#host.answer(request), withinMs, late, ({ out, both }) => (out ?? both)?.destroy());
     }
-    if (request.do !== 'setAside')
-      await localPeer.when(() => isPeerAlive(this.#parts, peer), { withinMs: LINK_MS, signal: closing });
+    await localPeer.when(() => isPeerAlive(this.#parts, peer), { withinMs: LINK_MS, signal: closing });
     mustReachPeer(this.#parts, peer);
     const feature = LATER_FEATURES[request.do];
     mustHaveUpgraded(

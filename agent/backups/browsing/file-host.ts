@@ -23,6 +23,7 @@ import { failsOver } from '../../../src/ledger/volumes/holders.ts';
 import { PROMISE_MS } from '../../../src/limits/lease-waits.ts';
 import { whyUnwritable } from '../../../src/volumes/why-unwritable.ts';
 import { unpackArchive } from '../../lib/archives/volume-tar.ts';
+import { COPIES_MAX } from '../../lib/files/disk-copies.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { formatReply, type Outcome } from '../../lib/peer-service/reply-line.ts';
 import type { StreamReply } from '../../lib/peer-service/serve.ts';
@@ -50,8 +51,6 @@ type Pack = (source: DiskSource, path: string) => Promise<Readable>;
 const ARRIVAL_MS = 10_000;
 /** Outlasts the time for which a restarted voter abstains. */
 const LEASE_WAIT_MS = PROMISE_MS + 5_000;
-/** Of each kind, so that many edits cannot hide a destroyed volume. The list must fit into one reply. */
-const SET_ASIDE_MAX = 1_000;
 /** Each keeps its unpacked files on the disk until it ends. */
 const DOWNLOADS_MAX = 4;
 
@@ -110,12 +109,13 @@ export class FileHost {
     return { reply: null, out: await packEntry(this.#rootOf(source), asked.path) };
   }
 
+  /** Only agents below format 20 ask for this. */
   async #setAside(): Promise<readonly string[]> {
     const { dir, localPeer } = this.#parts;
     const lists = ['trash', 'kept'].map(async (place) => {
       const names = (await namesOf(join(dir.path, 'volumes', `.${place}`))).sort();
       return [...Map.groupBy(names, (name) => name.endsWith('.replaced')).values()]
-        .flatMap((kind) => kind.slice(-SET_ASIDE_MAX))
+        .flatMap((kind) => kind.slice(-COPIES_MAX))
         .map((name) => `${place}.${localPeer.self}.${name}`);
     });
     return (await Promise.all(lists)).flat();

@@ -9,6 +9,7 @@ import { folderQueryShape } from '../../../src/api/endpoints/files.ts';
 import { messageOf, notFound, PlatformError } from '../../../src/errors.ts';
 import { tarOutput } from '../../lib/archives/folder-tar.ts';
 import {
+  COPIES_MAX,
   DELETING,
   hasSingleFiles,
   idOfFolder,
@@ -45,11 +46,9 @@ export const listReply = z.array(
 /** A tar archive of the database's folder follows. */
 export const readReply = z.object({ sizeMiB: z.number() });
 
-/** Whole volumes and single files each have this limit, so that many edits cannot hide a destroyed volume. */
-const COPIES_MAX = 500;
 const PATHS_LISTED_MAX = 3;
 /** A reply to a peer may have 1 MiB. */
-const PATHS_BYTES_MAX = 300_000;
+const PATHS_BYTES_MAX = 200_000;
 /** On a slow disk, the older copies are listed without their paths. */
 const PATHS_MS = 2_500;
 

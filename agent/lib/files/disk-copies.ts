@@ -9,6 +9,8 @@ export type LocalCopy = Omit<DiskCopy, 'kind' | 'peer'>;
 
 /** Ends the name of a folder whose deletion has begun, so that nothing restores what is left of it. */
 export const DELETING = '.deleting';
+/** Whole volumes and single files each have this limit, so that many edits cannot hide a destroyed volume. */
+export const COPIES_MAX = 1_000;
 /** The list must fit into one reply to a peer. */
 const KEPT_MAX = 100;
 

@@ -3,6 +3,7 @@ import type { Command } from './command.ts';
 import type { ArgSpecs, FlagSpec } from './specs.ts';
 import { flagsOf } from './parse-args.ts';
 import { TOPICS } from './topics.ts';
+import { WAYS_BACK } from './ways-back.ts';
 import { wrap } from '../print/wrap.ts';
 
 /** Fits a standard terminal, and stays readable when pasted. */
@@ -35,7 +36,7 @@ export function firstCommands({ summaryOf }: CommandList): string {
 export function topicsScreen(): string {
   const rows = aligned(Object.entries(TOPICS).map(([title, words]) => [title, words.join(', ')]));
   const next = 'Run `kith help TOPIC`, such as `kith help ps`, or `kith help --all`.';
-  return `${[...INTRO, '', 'TOPICS', ...rows, '', next].join('\n')}\n`;
+  return `${[...INTRO, '', 'TOPICS', ...rows, '', 'UNDO A MISTAKE', ...aligned(WAYS_BACK), '', next].join('\n')}\n`;
 }
 
 /** The commands that begin with `topic:`, or null if there are none. */

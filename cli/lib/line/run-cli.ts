@@ -9,6 +9,7 @@ import { printError } from '../print/print-error.ts';
 import type { Parsed } from './specs.ts';
 import { suggest } from './suggest.ts';
 import type { World } from './world.ts';
+import { wayBackFor } from './ways-back.ts';
 
 /** Runs one command line and returns its exit status. Never throws. */
 export async function runCli(words: readonly string[], world: World): Promise<number> {
@@ -86,7 +87,7 @@ function unknownCommand(name: string): CliError {
     const hint = 'Write flags after the command: `kith peers --host 10.0.0.2:5001`';
     return new CliError(`Expected a command, got "${name}"`, { hint, exit: 127 });
   }
-  const instead = insteadOfHeroku(name);
+  const instead = insteadOfHeroku(name) ?? wayBackFor(name);
   if (instead !== null) return new CliError(`${name} is not a kith command`, { hint: instead, exit: 127 });
   const [topic] = name.split(':');
   const hasTopic = commandNames().some((each) => each.startsWith(`${topic}:`));

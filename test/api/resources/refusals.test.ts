@@ -59,7 +59,11 @@ beforeAll(async () => {
   const content = () => Readable.from([Buffer.from('content')]);
   api = await startApi({
     fileBrowser: {
-      setAside: async () => ({ ids: [], silent: [] }),
+      search: async (sources: readonly unknown[]) => ({
+        files: [],
+        searched: sources.length,
+        unsearched: [],
+      }),
       read: async () => ({ isArchive: false, bytes: null, out: content() }),
       write: (_source: unknown, _asked: unknown, body: Readable) => readText(body),
     } as never,
