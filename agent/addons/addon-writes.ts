@@ -13,6 +13,7 @@ import type { Sealed } from '../../src/ledger/values.ts';
 import { uuidOf } from '../../src/api/ids.ts';
 import type { AddonConfig, PlanChangeReply, ProvisionReply } from '../../src/interfaces/addon-provider.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import { PROVIDER_DOMAIN } from '../../src/ledger/events/actor.ts';
 
 const FAULT_LENGTH_MAX = 2_000;
 const NOTHING_YET = { providerId: null, message: null, drainUrl: null } as const;
@@ -118,7 +119,7 @@ export class AddonWrites {
   }
 
   command({ service }: Addon, command: Command): Promise<readonly OpId[]> {
-    return this.#localPeer.command(command, { user: `${service}@addons.heroku.com`, request: null });
+    return this.#localPeer.command(command, { user: service + PROVIDER_DOMAIN, request: null });
   }
 
   #settle(addon: Addon, settlement: AddonSettlement, config: AddonConfig = {}): Promise<readonly OpId[]> {

@@ -130,6 +130,8 @@ export type Handler<Body, Result> = (
 export class ApiRequest {
   readonly api: Api;
   readonly context: CommandContext;
+  /** In monotonic ms. */
+  readonly arrivedAt: number = performance.now();
   /** The user and their access rights; see `src/api/access.ts`. */
   readonly caller: Caller;
   readonly message: IncomingMessage;

@@ -37,6 +37,7 @@ import type { Match, Route } from './router.ts';
 import { UNDOING } from '../../src/peer/dynos/outdated-part.ts';
 import { mustBeOpenToOffice } from '../../src/sites/tunnel/office-caller.ts';
 import { nameApp } from '../../src/text/name-app.ts';
+import { ACT_HEADER } from '../../src/api/events/act-header.ts';
 
 const GIT_PATH = /^\/([^/]+)\.git(?:\/|$)/;
 const APP_PATH = /^\/(?:apps|kith\/apps|v2)\/([\w-]+)/;
@@ -138,7 +139,7 @@ export class Dispatcher {
     const asked = requestId === null ? null : requestKey(requestId, method, message.url, body);
     const request = new ApiRequest({
       api: this.#api,
-      context: { user: caller.user, request: asked },
+      context: { user: caller.user, request: asked, act: actOf(message) },
       caller,
       body,
       message,
@@ -251,6 +252,12 @@ function requestIdOf(message: IncomingMessage): string | null {
 function requestKey(id: string, method: string, url: string | undefined, body: Buffer | null): string {
   const hash = createHash('sha256').update(JSON.stringify([id, method, url]));
   return hash.update(body ?? '').digest('base64url');
+}
+
+/** Without a valid header, each request is an act of its own. */
+function actOf({ headers }: IncomingMessage): string {
+  const header = headers[ACT_HEADER];
+  return typeof header === 'string' && REQUEST_ID_PATTERN.test(header) ? header : randomUUID();
 }
 
 function methodOf(message: IncomingMessage): string {

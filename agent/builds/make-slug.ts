@@ -160,7 +160,7 @@ export async function makeSlug(
   await mustStayInPlace(root, place);
   print('-----> Build succeeded!');
   if (variantOf === undefined)
-    await setMissingConfig(parts.localPeer, app, compiled.configVars, request.user, print);
+    await setMissingConfig(parts.localPeer, app, compiled.configVars, request, print);
   const types = processTypes(await procfileOf(place.appDir), compiled.defaults);
   mustKeepTypes(typesBefore, types.all, skipped);
   print('-----> Discovering process types');

@@ -49,7 +49,7 @@ export async function planBuild(parts: Parts, job: ChoiceJob, source: Source): P
   const setsUp = !skips || job.app.setup?.settled === null;
   const app =
     appJson !== null && setsUp && variantOf === undefined
-      ? await setUpConfig(parts.localPeer, job.app, appJson, request.user, print)
+      ? await setUpConfig(parts.localPeer, job.app, appJson, request, print)
       : job.app;
   // A setup has already stored the buildpacks of app.json.
   const listed = listBuildpacks(parts, { ...job, app }, skips ? [] : (appJson?.buildpacks ?? []));

@@ -47,7 +47,7 @@ export async function recordBuild(
       startedAt,
     },
     // The request id already belongs to the release.
-    { user: request.user, request: null },
+    { user: request.user, request: null, act: request.act },
   );
 }
 

@@ -60,7 +60,7 @@ export async function releaseSlug(
   if (refused !== null) throw new PlatformError('conflict', refused);
   const ops = await parts.localPeer.command(
     { type: 'release.deploy', app: request.app, slug, description: describe(request, slug) },
-    { user: request.user, request: request.request },
+    { user: request.user, request: request.request, act: request.act },
   );
   const app = parts.localPeer.view().apps.get(request.app);
   const release =

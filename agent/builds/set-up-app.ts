@@ -6,7 +6,7 @@ import { currentSlug } from '../../src/ledger/releases/current-release.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import { visibleText } from '../../src/text/visible-text.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
-import type { UserEmail } from '../../src/ledger/values.ts';
+import type { CommandContext } from '../../src/ledger/command.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { readAppFile } from './app-tree.ts';
 
@@ -60,7 +60,7 @@ export async function setUpConfig(
   localPeer: SetUpPeer,
   app: App,
   { env }: Pick<AppJson, 'env'>,
-  user: UserEmail,
+  by: Pick<CommandContext, 'user' | 'act'>,
   print: (line: string) => void,
 ): Promise<App> {
   const hasRun = app.recent.slugs.length > 0;
@@ -71,7 +71,7 @@ export async function setUpConfig(
   });
   if (given.length > 0) {
     try {
-      await setConfig(localPeer, app, given, user);
+      await setConfig(localPeer, app, given, by);
       print(`-----> Setting config vars from app.json: ${given.map(([key]) => key).join(', ')}`);
     } catch (error) {
       if (!(error instanceof PlatformError) || error.status >= 500) throw error;
@@ -92,12 +92,12 @@ export async function setMissingConfig(
   localPeer: SetUpPeer,
   app: App,
   values: Readonly<Record<string, string>>,
-  user: UserEmail,
+  by: Pick<CommandContext, 'user' | 'act'>,
   print: (line: string) => void,
 ): Promise<void> {
   const given = Object.entries(values).filter(([key]) => (app.config.get(key)?.value ?? null) === null);
   if (given.length === 0) return;
-  await setConfig(localPeer, app, given, user);
+  await setConfig(localPeer, app, given, by);
   print(`-----> Setting config vars that the app needs: ${given.map(([key]) => key).join(', ')}`);
 }
 
@@ -105,8 +105,11 @@ async function setConfig(
   localPeer: SetUpPeer,
   { id }: App,
   given: ReadonlyArray<readonly [string, string]>,
-  user: UserEmail,
+  by: Pick<CommandContext, 'user' | 'act'>,
 ): Promise<void> {
   const config = Object.fromEntries(given.map(([key, value]) => [key, localPeer.seal(id, key, value)]));
-  await localPeer.command({ type: 'config.patch', app: id, config }, { user, request: null });
+  await localPeer.command(
+    { type: 'config.patch', app: id, config },
+    { user: by.user, request: null, act: by.act },
+  );
 }

@@ -114,6 +114,7 @@ async function build(
       build: randomUUID(),
       user: parts.user,
       request: parts.request ?? null,
+      act: randomUUID(),
       source: archiveOf(repo, update.new, push.quarantine),
       version: update.new,
       ...history,

@@ -53,7 +53,7 @@ export async function prepareApp(
   if (request.trial !== undefined)
     await saveTrial(parts.localPeer, app.id, { ...request.trial, backups, state: 'watching', notes: [] });
   // The request id belongs to the release.
-  const by = { user: request.user, request: null };
+  const by = { user: request.user, request: null, act: request.act };
   const isUnsized = startsUnsized(app, job) && haveUpgraded(parts.localPeer.peers(), FORMAT_WITH_PRIVILEGES);
   for (const type of types) {
     const command = containerFor(app, type, config, job);

@@ -1,8 +1,10 @@
 import type { VNode } from 'preact';
-import type { EventResource } from '../../src/api/monitoring/event.ts';
+import { troublesOf } from '../../src/api/events/troubles-of.ts';
+import type { EventResource, EventRow } from '../../src/api/monitoring/event.ts';
 import { Empty, Prose } from '../parts/basics.tsx';
+import { counted } from '../lib/format.ts';
 
-type Props = { readonly events: readonly EventResource[]; readonly namesApps: boolean };
+type Props = { readonly events: readonly EventRow[]; readonly namesApps: boolean };
 
 const DAY = new Intl.DateTimeFormat(undefined, { dateStyle: 'full' });
 const CLOCK = new Intl.DateTimeFormat(undefined, { hour: '2-digit', minute: '2-digit' });
@@ -19,22 +21,57 @@ export function EventList({ events, namesApps }: Props): VNode {
         <div key={day}>
           <h3>{day}</h3>
           <ul>
-            {ofDay.map(({ id, at, type, level, message, app, user }) => (
-              <li key={id}>
-                <time dateTime={at} title={new Date(at).toString()}>
-                  {CLOCK.format(new Date(at))}
-                </time>
-                <span class={`badge ${level}`}>{type}</span>
-                <p>
-                  {namesApps && app !== null && <b>{app.name} </b>}
-                  <Prose text={message} />
-                  {user !== null && <span class="muted"> · {user}</span>}
-                </p>
-              </li>
+            {ofDay.map((row) => (
+              <Row key={row.id} row={row} namesApps={namesApps} />
             ))}
           </ul>
         </div>
       ))}
     </div>
+  );
+}
+
+function Row({ row, namesApps }: Pick<Props, 'namesApps'> & { readonly row: EventRow }): VNode {
+  const { at, type, level, user, steps } = row;
+  const text = ({ app, message }: EventResource): VNode => (
+    <>
+      {namesApps && app !== null && <b>{app.name} </b>}
+      <Prose text={message} />
+    </>
+  );
+  return (
+    <li>
+      <Clock at={at} />
+      <span class={`badge ${level}`}>{type}</span>
+      <div>
+        <p>
+          {text(row)}
+          {user !== null && <span class="muted"> · {user}</span>}
+        </p>
+        {troublesOf(row).map((step) => (
+          <p key={step.id} class={`trouble ${step.level}`}>
+            {text(step)}
+          </p>
+        ))}
+        {steps !== undefined && (
+          <details class="options">
+            <summary>{counted(steps.length, 'step')}</summary>
+            {steps.map((step) => (
+              <p key={step.id}>
+                <Clock at={step.at} /> {text(step)}
+              </p>
+            ))}
+          </details>
+        )}
+      </div>
+    </li>
+  );
+}
+
+function Clock({ at }: Pick<EventRow, 'at'>): VNode {
+  return (
+    <time dateTime={at} title={new Date(at).toString()}>
+      {CLOCK.format(new Date(at))}
+    </time>
   );
 }

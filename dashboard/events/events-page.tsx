@@ -26,6 +26,7 @@ function Timeline({ app }: { readonly app?: string }): VNode {
   const [type, setType] = useState('');
   const [limit, setLimit] = useState(PAGE);
   const query = new URLSearchParams({
+    fold: 'true',
     limit: String(limit),
     ...(app !== undefined && { app }),
     ...(type !== '' && { type }),

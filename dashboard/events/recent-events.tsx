@@ -9,7 +9,7 @@ const TROUBLE_MS = 24 * 3_600_000;
 
 /** Prefers the last day's trouble, so that the morning's backups do not hide the night's outage. */
 export function RecentEvents(): VNode {
-  const resource = useResource('/kith/events?limit=100', { everyMs: 15_000 });
+  const resource = useResource('/kith/events?fold=true&limit=50', { everyMs: 15_000 });
   return (
     <Section title="Recent events" tools={<a href="#/events">Show all</a>}>
       <Loaded from={resource}>

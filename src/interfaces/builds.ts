@@ -11,6 +11,8 @@ export type BuildRequest = {
   readonly build: string;
   readonly user: UserEmail;
   readonly request: string | null;
+  /** See `CommandContext`. */
+  readonly act?: string | undefined;
   /** A directory tree as a .tar or .tar.gz stream. */
   readonly source: Readable;
   /** A commit or version name. Its first 8 characters appear in the release description: `Deploy 0b0e75c1`. */
@@ -34,7 +36,10 @@ export type BuildRequest = {
 };
 
 /** A build that has no source. `make` puts an existing image into the blob store. */
-export type ImageBuild = Pick<BuildRequest, 'app' | 'build' | 'user' | 'request' | 'version' | 'refuse'> & {
+export type ImageBuild = Pick<
+  BuildRequest,
+  'app' | 'build' | 'user' | 'request' | 'act' | 'version' | 'refuse'
+> & {
   readonly make: (print: (line: string) => void, signal: AbortSignal) => Promise<SlugRef>;
   /** Runs when the image is on other peers, just before `refuse`. */
   readonly prepare?: (print: (line: string) => void, signal: AbortSignal) => Promise<void>;

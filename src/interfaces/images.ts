@@ -15,7 +15,7 @@ export type RegistryWay = {
   readonly isPlainHttp: boolean;
 };
 
-export type PullRequest = Pick<ImageBuild, 'build' | 'user' | 'request' | 'refuse'> & {
+export type PullRequest = Pick<ImageBuild, 'build' | 'user' | 'request' | 'act' | 'refuse'> & {
   readonly app: App;
   readonly name: ImageName;
   /** Pulls this digest, even if the tag has moved since. */

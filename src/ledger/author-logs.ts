@@ -166,8 +166,13 @@ export function appendDrafts(
   for (const draft of drafts) {
     hlc = nextHlc(hlc, wall);
     const { kind, ...said } = draft.body;
-    const { stamp, actor } = draft;
-    const body = { ...said, ...(stamp !== undefined && { stamp }), ...(actor !== undefined && { actor }) };
+    const { stamp, actor, act } = draft;
+    const body = {
+      ...said,
+      ...(stamp !== undefined && { stamp }),
+      ...(actor !== undefined && { actor }),
+      ...(act !== undefined && { act }),
+    };
     const seq = log.height + 1 + ops.length;
     const prev = ops.at(-1)?.id ?? log.head;
     const parents = resolveDraftRefs(draft.parents, ops);

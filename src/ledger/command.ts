@@ -10,7 +10,12 @@ export type Command = Areas[keyof Areas]['command'];
 export type CommandOf<Type extends Command['type']> = Extract<Command, { type: Type }>;
 
 /** The requesting user, and the request id that makes retries idempotent. */
-export type CommandContext = { readonly user: UserEmail; readonly request: string | null };
+export type CommandContext = {
+  readonly user: UserEmail;
+  readonly request: string | null;
+  /** Shared by all writes of one thing that the user did, such as an install. */
+  readonly act?: string | undefined;
+};
 
 /** The result of `decide`: an error, or the ops to append (none if the write already exists or changes nothing). */
 export type Decision =

@@ -35,7 +35,7 @@ export function decide(fold: Fold, logs: AuthorLogs, command: Command, context: 
     const { decide: draftsFor } = COMMANDS[command.type] as CommandEntry<Command>;
     const drafts = draftsFor(fold, command, by, logs);
     for (const draft of drafts) mustBeReadable(draft);
-    return { ok: true, drafts: withActor(stamped(drafts, stamp), user), repeats: null };
+    return { ok: true, drafts: withActor(stamped(drafts, stamp), context), repeats: null };
   } catch (error) {
     if (error instanceof PlatformError) return { ok: false, error: error.toRecord() };
     throw error;

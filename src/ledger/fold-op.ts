@@ -23,6 +23,8 @@ export type FoldOp = {
   readonly stamp: string | null;
   /** The user who caused the op, if it says so. */
   readonly actor?: string;
+  /** Shared by the ops of one thing that this user did. */
+  readonly act?: string;
 };
 
 /** A fold op whose body is of one kind. */

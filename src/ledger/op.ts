@@ -33,11 +33,13 @@ export type OpBodyOf<Kind extends OpKind> = Extract<OpBody, { kind: Kind }>;
 
 /**
  * An op before `appendDrafts` adds its author, position and signature. `stamp` identifies the client's request and
- * command, so that any peer can detect a retry. `actor` is the user. Both are stored as extra fields of the body.
+ * command, so that any peer can detect a retry. `actor` is the user, and `act` identifies what they did.
+ * All three are stored as extra fields of the body.
  */
 export type OpDraft = {
   readonly parents: readonly OpId[];
   readonly body: OpBody;
   readonly stamp?: string;
   readonly actor?: string;
+  readonly act?: string;
 };

@@ -70,10 +70,20 @@ function route(work: Work, asked: Write): void {
   if (home === state.self) return commit(work, asked);
   const vector = vectorOf(state.logs);
   const extraMs = extraTurnMs(work, home);
+  // A message cannot hold `undefined`.
+  const { act, ...by } = context;
   work.effects.push({
     tag: 'send',
     to: home,
-    message: { t: 'command', id, command, context, vector, key, ...(extraMs > 0 && { extraMs }) },
+    message: {
+      t: 'command',
+      id,
+      command,
+      context: { ...by, ...(act !== undefined && { act }) },
+      vector,
+      key,
+      ...(extraMs > 0 && { extraMs }),
+    },
   });
   setPending(work, { ...asked, tag: 'sent', home, deadline: now.mono + TURN_MS + extraMs });
 }

@@ -94,7 +94,9 @@ test('warns about a required config var with an empty value', async () => {
     '{"env":{"TOKEN":{"value":""},"MAY":{"value":"","required":false},"EMPTY":""}}',
   );
   const lines: string[] = [];
-  await setUpConfig(localPeer, localPeer.app(id), { env }, 'me@example.com', (line) => lines.push(line));
+  await setUpConfig(localPeer, localPeer.app(id), { env }, { user: 'me@example.com' }, (line) =>
+    lines.push(line),
+  );
   expect(lines).toEqual([
     '-----> Setting config vars from app.json: TOKEN, MAY, EMPTY',
     ' !     app.json requires the config var TOKEN, which has no value: kith config:set TOKEN=VALUE -a APP',
@@ -107,7 +109,7 @@ test('sets unset config vars in one release before the first build, and lists th
   localPeer.setConfig(id, { A: 'mine' });
   const { env } = validAppJson('{"env":{"A":"a","B":"b","KEY":{"generator":"secret"},"ASK":{}}}');
   const lines: string[] = [];
-  const after = await setUpConfig(localPeer, localPeer.app(id), { env }, 'me@example.com', (line) =>
+  const after = await setUpConfig(localPeer, localPeer.app(id), { env }, { user: 'me@example.com' }, (line) =>
     lines.push(line),
   );
   const values = [...after.config].map(([key, { value }]) => [key, Buffer.from(value ?? []).toString()]);
@@ -120,7 +122,7 @@ test('sets unset config vars in one release before the first build, and lists th
   expect(lines.join('\n')).toMatch(
     /Setting config vars from app\.json: B, KEY\n.*requires the config var ASK/,
   );
-  await setUpConfig(localPeer, after, { env }, 'me@example.com', () => {});
+  await setUpConfig(localPeer, after, { env }, { user: 'me@example.com' }, () => {});
   expect(localPeer.app(id).releases.size).toBe(3);
 });
 

@@ -66,6 +66,7 @@ async function create(
     build,
     user,
     request: context.request,
+    act: context.act,
     source,
     version,
     bundle: null,

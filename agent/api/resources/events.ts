@@ -10,11 +10,12 @@ import { serversOf } from './followers.ts';
 
 export const eventRoutes = [
   route(eventEndpoints.list, (request) => {
-    const { app, type, limit } = parseParams(eventsQuery, queryOf(request));
+    const { app, type, limit, fold } = parseParams(eventsQuery, queryOf(request));
     const filter = {
       app: app === undefined ? undefined : request.appNamed(app, 'view').id,
       type,
       limit: limit + 1,
+      isFolded: fold === 'true',
     };
     const databases = new Map(
       serversOf(request).map(({ app: { id }, engine }) => [

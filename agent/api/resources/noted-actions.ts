@@ -58,7 +58,8 @@ export function withNote(route: Route): Route {
 /** The app's viewers can read `text`. The action is done, so a note that fails does not fail the request. */
 export async function noteAction(request: ApiRequest, about: AppId | null, text: string): Promise<void> {
   try {
-    await request.command({ type: 'event.note', about, text: text.slice(0, WORD_LENGTH_MAX) });
+    const tookMs = Math.ceil(performance.now() - request.arrivedAt);
+    await request.command({ type: 'event.note', about, text: text.slice(0, WORD_LENGTH_MAX), tookMs });
   } catch (err) {
     request.api.log.warn({ err, text }, 'cannot add an event to the timeline');
   }

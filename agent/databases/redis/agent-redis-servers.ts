@@ -66,9 +66,8 @@ import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
 import { resolves } from '../../../outside/resolves.ts';
 import { nearApp } from '../../../src/nearness/near-app.ts';
 import { areNear } from '../../../src/nearness/places.ts';
+import { SERVER_OWNER } from '../../../src/ledger/events/actor.ts';
 
-/** Counts as an admin. Whoever can read a server's config has all rights in it, so the add-on's user must not own it. */
-const OWNER = 'local@kith';
 const CALL_MS = 25_000;
 
 type Parts = Pick<ServersParts, 'localPeer' | 'survey'> & {
@@ -264,7 +263,7 @@ export class AgentRedisServers implements RedisServers {
       REDIS_KIND,
       wish,
       SETUP_STEPS,
-      OWNER,
+      SERVER_OWNER,
       volume ? writerOf(volume) : await this.#hostFor(addon, size),
     );
     await servers.untilUp(app.name, signal);
@@ -337,7 +336,7 @@ export class AgentRedisServers implements RedisServers {
     throw new PlatformError('setup_failed', `The follower of "${name}" is not in sync`);
   }
 
-  async #writePolicy(app: App, policy: string, user: UserEmail = OWNER): Promise<void> {
+  async #writePolicy(app: App, policy: string, user: UserEmail = SERVER_OWNER): Promise<void> {
     const { localPeer, servers } = this.#parts;
     if (this.#policyOf(app) === policy) return;
     const evicts = policy !== DEFAULT_POLICY;
@@ -350,7 +349,7 @@ export class AgentRedisServers implements RedisServers {
         },
       );
     // Older scripts ignore the var.
-    if (evicts) await servers.advance(REDIS_KIND, { app: app.name }, ['deploy'], OWNER);
+    if (evicts) await servers.advance(REDIS_KIND, { app: app.name }, ['deploy'], SERVER_OWNER);
     const config = { [POLICY_VAR]: localPeer.seal(app.id, POLICY_VAR, policy) };
     await this.#command({ type: 'config.patch', app: app.id, config }, user);
   }
@@ -452,7 +451,7 @@ export class AgentRedisServers implements RedisServers {
     return new Redis(() => ({ server: adminUrl(localPeer, app) }), secretMaker(localPeer), here);
   }
 
-  #command(command: Command, user: UserEmail = OWNER): Promise<unknown> {
+  #command(command: Command, user: UserEmail = SERVER_OWNER): Promise<unknown> {
     return this.#parts.localPeer.command(command, { user, request: null });
   }
 }

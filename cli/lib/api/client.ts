@@ -13,6 +13,7 @@ import { API_PORT, endpointLabel, type Endpoint } from './endpoint.ts';
 import { followPages, type Page, type Pages } from './follow-pages.ts';
 import { openRequest, requestOn } from './open-request.ts';
 import { PeerFinder } from './peer-finder.ts';
+import { ACT_HEADER } from '../../../src/api/events/act-header.ts';
 
 export type RequestExtras = CallOptions & {
   /** How many items of a list to read. The default is all. */
@@ -36,6 +37,8 @@ const RETRIES_MAX = 3;
 /** Client for a peer's API. `src/api/client.ts` explains how the compiler checks its calls. */
 export class Client implements ApiClient {
   readonly #finder: PeerFinder;
+  /** Each command has one client. */
+  readonly #act = randomUUID();
   /** The most recently used peer. */
   #endpoint: Endpoint;
   #addedHeaders: (() => OutgoingHttpHeaders) | null = null;
@@ -225,6 +228,7 @@ export class Client implements ApiClient {
       accept: 'application/vnd.heroku+json; version=3',
       'user-agent': 'kith-cli',
       'request-id': requestId,
+      [ACT_HEADER]: this.#act,
       ...(token === null ? {} : { authorization: `Bearer ${token}` }),
       ...this.#addedHeaders?.(),
       ...options.headers,

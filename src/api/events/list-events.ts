@@ -1,16 +1,18 @@
 import { mayView, seesAllApps, type Caller } from '../access.ts';
-import type { EventResource } from '../monitoring/event.ts';
+import type { EventResource, EventRow } from '../monitoring/event.ts';
 import { peerRef } from '../peer-names.ts';
 import { isoTime } from '../time.ts';
 import type { AppId } from '../../ids.ts';
 import type { UnrecordedOutages } from '../../interfaces/outages.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
-import { EVENT_TYPES, type Entry, type EventType } from '../../ledger/events/event-types.ts';
+import type { Entry, EventType } from '../../ledger/events/event-types.ts';
 import { compareStamps } from '../../ledger/hlc.ts';
 import type { View } from '../../ledger/view.ts';
 import { preciseDuration } from '../../text/duration.ts';
+import { describeAct, withSteps } from './describe-act.ts';
+import { groupEntries } from './group-entries.ts';
 import { describeEntry, messageOfEntry } from './describe-entry.ts';
-import { describeOutage, isPlanned, mergeReports, type Outage } from './tell-outages.ts';
+import { describeOutage, isPlanned, mergeReports, SLACK_MS, type Outage } from './tell-outages.ts';
 
 /** Several peers may record one failover, and one command may write the same op for each of its steps. */
 const REPEAT_MS = 10_000;
@@ -25,7 +27,11 @@ export type EventFilter = {
   readonly app?: AppId | undefined;
   readonly type?: EventType | undefined;
   readonly limit: number;
+  /** Lists one row for each act or outage. `type` then selects the rows that have such a step. */
+  readonly isFolded?: boolean;
 };
+/** An outage's event, and when it lasted in wall ms. */
+type Absent = Pick<Outage, 'hosts' | 'from' | 'to'> & { readonly event: EventResource };
 
 /** The events that the reader may see: ongoing outages, then the newest. Every user can list the hosts, and so sees their outages. */
 export function listEvents(
@@ -35,39 +41,87 @@ export function listEvents(
   filter: EventFilter,
   now: number,
   databases: Databases = new Map(),
-): readonly EventResource[] {
-  const outages = mergeReports([
+): readonly EventRow[] {
+  const { limit, isFolded = false } = filter;
+  const isWanted = ({ type }: { readonly type: EventType }): boolean => (filter.type ?? type) === type;
+  const misdated = (at: number): number => Number(at - now > AHEAD_MS_MAX);
+  const entries = readableEntries(view, reader, filter.app, databases).sort(compareStamps);
+  const outages = outagesOf(view, unrecorded, filter.app, now);
+  const byOutage = Map.groupBy(entries, (entry) => (isFolded ? causeOf(entry, outages) : undefined));
+  const others = byOutage.get(undefined) ?? [];
+  const lines = isFolded
+    ? groupEntries(view, others)
+        .filter((act) => act.entries.some(isWanted))
+        .map((act) => ({ at: act.entries[0].hlc.ms, describe: () => describeAct(view, act) }))
+    : others
+        .filter(isWanted)
+        .map((entry) => ({ at: entry.hlc.ms, describe: () => describeEntry(view, entry) }));
+  const rows: EventRow[] = [];
+  // Describing a release may read the disk, so stop at the limit.
+  for (const { describe } of lines.reverse().sort((a, b) => misdated(a.at) - misdated(b.at))) {
+    if (rows.length === limit) break;
+    const row: EventRow = describe();
+    if (row.steps !== undefined || !repeats(row, rows.at(-1))) rows.push(row);
+  }
+  for (const outage of outages) {
+    const steps = (byOutage.get(outage) ?? [])
+      .map((entry) => describeEntry(view, entry))
+      .filter((step, at, all) => !repeats(step, all[at + 1]));
+    if ([outage.event, ...steps].some(isWanted)) rows.push(withSteps(outage.event, steps));
+  }
+  const isOngoing = ({ outage }: EventRow): boolean => outage?.cause === 'ongoing';
+  const ended = rows
+    .filter((row) => !isOngoing(row))
+    .sort(
+      (a, b) =>
+        misdated(Date.parse(a.at)) - misdated(Date.parse(b.at)) || Date.parse(b.at) - Date.parse(a.at),
+    );
+  return [...rows.filter(isOngoing), ...ended].slice(0, limit);
+}
+
+/** An entry of a project keeps only the apps that the reader has asked for and may see. */
+function readableEntries(view: View, reader: Reader, app: AppId | undefined, databases: Databases): Entry[] {
+  return Object.values(view.timeline)
+    .flat()
+    .filter(({ type }) => type !== 'outage')
+    .flatMap((entry) => {
+      const seen = [...withOwners(view, entry), ...forClients(view, entry, databases)].filter(
+        (each) => (app === undefined || each.app === app) && mayRead(view, reader, each),
+      );
+      if (seen[0]?.apps === undefined) return seen[0] ?? [];
+      return { ...seen[0], apps: seen.flatMap((each) => each.app ?? []) };
+    });
+}
+
+function outagesOf(
+  view: View,
+  unrecorded: UnrecordedOutages,
+  app: AppId | undefined,
+  now: number,
+): readonly Absent[] {
+  const createdAt = app === undefined ? undefined : view.apps.get(app)?.createdAt;
+  const past = mergeReports([
     ...unrecorded.reports,
     ...view.timeline.outage.flatMap(({ report }) => report ?? []),
-  ]);
-  const misdated = (at: number): number => Number(at - now > AHEAD_MS_MAX);
-  const types = filter.type === undefined ? EVENT_TYPES : [filter.type];
-  const entries = Object.values(view.timeline)
-    .flat()
-    .filter(({ type }) => type !== 'outage' && types.includes(type))
-    .flatMap(
-      (entry) =>
-        [...withOwners(view, entry), ...forClients(view, entry, databases)].find(
-          (each) => (filter.app === undefined || each.app === filter.app) && mayRead(view, reader, each),
-        ) ?? [],
-    )
-    .sort((a, b) => misdated(a.hlc.ms) - misdated(b.hlc.ms) || compareStamps(b, a));
-  const events: EventResource[] = [];
-  // Describing a release may read the disk, so stop at the limit.
-  for (const entry of entries) {
-    if (events.length === filter.limit) break;
-    const event = describeEntry(view, entry);
-    if (!repeats(event, events.at(-1))) events.push(event);
-  }
-  if (!types.includes('outage')) return events;
-  const createdAt = filter.app === undefined ? undefined : view.apps.get(filter.app)?.createdAt;
-  const past = outages.filter(
-    (each) => createdAt === undefined || (!isPlanned(each) && each.to >= createdAt),
-  );
-  const ended = [...events, ...past.map((each) => outageEvent(view, each))].sort(
-    (a, b) => misdated(Date.parse(a.at)) - misdated(Date.parse(b.at)) || Date.parse(b.at) - Date.parse(a.at),
-  );
-  return [...unrecorded.away.map((each) => ongoingEvent(view, each, now)), ...ended].slice(0, filter.limit);
+  ])
+    .filter((each) => createdAt === undefined || (!isPlanned(each) && each.to >= createdAt))
+    .map((each) => ({ ...each, event: outageEvent(view, each) }));
+  const ongoing = unrecorded.away.map((each) => ({
+    hosts: [each.host],
+    from: each.since,
+    to: Infinity,
+    event: ongoingEvent(view, each, now),
+  }));
+  return [...past, ...ongoing];
+}
+
+/** The outage during which Kith moved data away from a host. Clocks differ, so the nearest one counts. */
+function causeOf({ away, hlc, user }: Entry, outages: readonly Absent[]): Absent | undefined {
+  if (away === undefined || user !== null) return undefined;
+  const gapMs = ({ from, to }: Absent): number => Math.max(0, from - hlc.ms, hlc.ms - to);
+  return outages
+    .filter((each) => each.hosts.includes(away) && gapMs(each) <= SLACK_MS)
+    .sort((a, b) => gapMs(a) - gapMs(b))[0];
 }
 
 /** The entry for each app that it belongs to. For a backup, the schedule names the app. */

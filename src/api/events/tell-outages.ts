@@ -7,7 +7,7 @@ import { preciseDuration } from '../../text/duration.ts';
 import { addUp, BEAT_MS } from '../../ledger/events/absences.ts';
 
 /** Covers the age of a host's last note, and the usual differences between clocks. */
-const SLACK_MS = 2 * BEAT_MS;
+export const SLACK_MS = 2 * BEAT_MS;
 /** A link that fails again within this time is flapping. */
 const FLAP_MS = 3_600_000;
 const LIST = new Intl.ListFormat('en-GB');

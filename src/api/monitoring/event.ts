@@ -24,3 +24,9 @@ export type EventResource = {
   /** After a volume's failover, writes later than this are missing. */
   readonly data_as_of?: string;
 };
+
+/** With `fold=true`, one thing that a person did or suffered. If `message` names the apps, `app` is null. */
+export type EventRow = EventResource & {
+  /** The events that the row stands for, oldest first. Its `level` is at least as bad as theirs. */
+  readonly steps?: readonly EventResource[];
+};

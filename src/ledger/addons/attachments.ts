@@ -147,3 +147,8 @@ export function planNames(release: Release): readonly string[] {
   const plans = new Map([...release.attachments.values()].map(({ addon, plan }) => [addon, plan]));
   return [...plans.values()].sort();
 }
+
+/** The request id of the release that attaches a new add-on. */
+export function firstAttachRequest(addon: string): string {
+  return `attach ${addon}`;
+}

@@ -11,7 +11,7 @@ import { releaseDraft } from '../releases/decide-release.ts';
 import { attachDescription } from '../releases/release-text.ts';
 import { isSameSealed } from '../same-sealed.ts';
 import type { Addon, SealedConfig } from './addon-types.ts';
-import { attachedHere, attachmentsOf, isGoing, varName } from './attachments.ts';
+import { attachedHere, attachmentsOf, isGoing, varName, firstAttachRequest } from './attachments.ts';
 import { attachedTo, detachDraft } from './decide-attachment.ts';
 import { isEnd, type AddonRegisters } from './fold-addon.ts';
 import {
@@ -95,7 +95,7 @@ function firstAttachment(state: AppState, addon: Addon): OpDraft {
   const attached = attachedTo(addon, { name, namespace: null }, null);
   const what = { cause: 'addon', slug: null, config: {}, attachments: { [id]: attached } } as const;
   // A fixed request id yields a single release even if two peers write it.
-  const by = { user: addon.user, request: `attach ${addon.id}` };
+  const by = { user: addon.user, request: firstAttachRequest(addon.id) };
   const draft = releaseDraft(state, by, { ...what, description: attachDescription(name, addon.name) });
   return { ...draft, parents: [...draft.parents, draftRef(0)] };
 }

@@ -19,6 +19,7 @@ export const eventArea: Area<EventBody, EventCommand> = {
       about: app.nullable(),
       text: z.string(),
       lost: z.object({ copy: name, ms: count }).exactOptional(),
+      tookMs: z.int().min(0).exactOptional(),
     }),
     'outage.record': z.object({ absences: z.array(absenceShape).max(ABSENCES_PER_OP_MAX) }),
   },
@@ -27,8 +28,17 @@ export const eventArea: Area<EventBody, EventCommand> = {
   commands: {
     'event.note': {
       home: anywhere,
-      decide: (_fold, { about, text, lost }) => [
-        { parents: [], body: { kind: 'event.note', about, text, ...(lost && { lost }) } },
+      decide: (_fold, { about, text, lost, tookMs }) => [
+        {
+          parents: [],
+          body: {
+            kind: 'event.note',
+            about,
+            text,
+            ...(lost && { lost }),
+            ...(tookMs !== undefined && { tookMs }),
+          },
+        },
       ],
     },
     'outage.record': {

@@ -48,6 +48,28 @@ export type Word =
   | { readonly addon: AddonId }
   | { readonly schedule: string };
 
+/**
+ * The events that can head a row. If an act has several, the first in this list says best what the person did.
+ * `return` is a rollback with data, and `revive` brings back a destroyed app.
+ */
+export const DEEDS = [
+  'revive',
+  'update',
+  'return',
+  'compose',
+  'rollback',
+  'pull',
+  'deploy',
+  'destroy',
+  'create',
+  'addon',
+  'data',
+  'note',
+  'found',
+  'join',
+] as const;
+export type Deed = (typeof DEEDS)[number];
+
 /** What the timeline says about an op. It holds names, and never a setting's value. */
 export type Telling = {
   readonly type: EventType;
@@ -71,10 +93,24 @@ export type Telling = {
     readonly isForced?: boolean;
   };
   readonly lost?: LostSpan;
+  readonly deed?: Deed;
+  /** The deed has only begun. */
+  readonly isOpen?: true;
+  /** The id of work that agents continue after the request, such as that of a restore point. */
+  readonly job?: string;
+  /** How long before this event its work began. */
+  readonly tookMs?: number;
+  /** The host that a failover left. */
+  readonly away?: PeerId;
   readonly report?: Report;
 };
 
-export type Entry = Telling & { readonly id: string; readonly hlc: Hlc; readonly user: UserEmail | null };
+export type Entry = Telling & {
+  readonly id: string;
+  readonly hlc: Hlc;
+  readonly user: UserEmail | null;
+  readonly act?: string;
+};
 
 /** Failures and changes of the cluster have separate lists, so that routine events of apps cannot push them out. */
 export type Lane = EventType | 'failure' | 'cluster';
@@ -84,7 +120,12 @@ export type Timeline = Readonly<Record<Lane, readonly Entry[]>>;
 
 type Absences = { readonly absences: readonly Absence[] };
 /** `about` is not named `app`, because a note does not change the app. */
-type Note = { readonly about: AppId | null; readonly text: string; readonly lost?: LostSpan };
+type Note = {
+  readonly about: AppId | null;
+  readonly text: string;
+  readonly lost?: LostSpan;
+  readonly tookMs?: number;
+};
 
 export type EventBody =
   | ({ readonly kind: 'outage.record' } & Absences)

@@ -40,7 +40,12 @@ export const NO_TIMELINE: Timeline = {
 export function withEvents(timeline: Timeline, op: FoldOp, body: OpBody): Timeline {
   const told = (TELLERS[body.kind] as Teller<OpBody>)?.(body, op) ?? null;
   if (told === null) return timeline;
-  const shared = { hlc: op.hlc, user: userOf(op, body), ...('app' in body && { app: body.app }) };
+  const shared = {
+    hlc: op.hlc,
+    user: userOf(op, body),
+    ...(op.act !== undefined && { act: op.act }),
+    ...('app' in body && { app: body.app }),
+  };
   return [told]
     .flat()
     .reduce(

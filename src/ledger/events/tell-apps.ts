@@ -1,11 +1,13 @@
 /* Commands, URLs and the values of rules may hold secrets, so no sentence quotes them. */
 import type { AppId } from '../../ids.ts';
+import { firstAttachRequest } from '../addons/attachments.ts';
+import type { OpBodyOf } from '../op.ts';
 import type { PointHead } from '../restore-points/point-types.ts';
 import type { Telling } from './event-types.ts';
-import { added, change, keysOf, setOrRemoved, tell, turned, type Tellers } from './words.ts';
+import { added, began, change, did, keysOf, setOrRemoved, tell, turned, type Tellers } from './words.ts';
 
 export const APP_TELLERS = {
-  'app.create': ({ name }) => change`Created the app ${name}`,
+  'app.create': ({ name }) => did('create', change`Created the app ${name}`),
   'app.update': ({ name, owner, maintenance, stack, features = {} }) =>
     [
       name !== undefined && change`Renamed the app to ${name}`,
@@ -14,7 +16,7 @@ export const APP_TELLERS = {
       stack !== undefined && change`Set the stack to ${stack}`,
       keysOf(features) !== '' && change`Changed the feature ${keysOf(features)}`,
     ].filter((each) => each !== false),
-  'app.destroy': () => change`Destroyed the app`,
+  'app.destroy': () => did('destroy', change`Destroyed the app`),
   'app.restore': () => change`Restored the app from the trash`,
   'app.purge': () => change`Deleted the app from the trash`,
   'app.ordered': null,
@@ -23,8 +25,7 @@ export const APP_TELLERS = {
       ? change`Removed the access of ${user}`
       : change`Gave ${user} access: ${permissions.join(', ')}`,
 
-  release: ({ cause, description, slug }, { id }) =>
-    cause === 'create' ? null : { ...tell(slug === null ? 'change' : 'deploy')`${description}`, release: id },
+  release: (body, { id }) => (body.cause === 'create' ? null : { ...tellRelease(body), release: id }),
   'release.attempt': null,
   'release.settle': null,
   'release.outcome': null,
@@ -32,7 +33,7 @@ export const APP_TELLERS = {
   'variant.attempt': null,
   'slug.create': null,
   'build.record': ({ status, release }) =>
-    status === 'failed' && release === null ? tell('deploy', 'error')`A build failed` : null,
+    status === 'failed' && release === null ? did('deploy', tell('deploy', 'error')`A build failed`) : null,
   'buildpacks.set': () => change`Changed the buildpacks`,
   'layout.set': () => change`Changed the build settings`,
   'canary.set': ({ order }) => tell('deploy')`${order === null ? 'Ended' : 'Set'} the canary`,
@@ -52,15 +53,18 @@ export const APP_TELLERS = {
       job,
       app,
       {
-        preparing: job.reason === 'update' ? tell('update')`Began an update` : null,
+        preparing: tellStart(job),
         saving: null,
-        abandoned: tell('backup', 'error')`Failed to save a restore point`,
+        abandoned: did(
+          tellStart(job).deed ?? 'data',
+          tell('backup', 'error')`Failed to save a restore point`,
+        ),
         restoring: null,
-        broken: tell('update', 'error')`Failed to go back to a restore point`,
+        broken: did('return', tell('update', 'error')`Failed to go back to a restore point`),
         succeeded:
           job.to === null
-            ? tell('backup')`Saved the restore point ${job.id}`
-            : tell('update')`Went back to the restore point ${job.to}`,
+            ? did('data', tell('backup')`Saved the restore point ${job.id}`)
+            : did('return', tell('update')`Went back to the restore point ${job.to}`),
       }[job.stage],
     ),
   'point.set': ({ app, point }) =>
@@ -70,8 +74,8 @@ export const APP_TELLERS = {
           app,
           {
             open: null,
-            succeeded: tell('update', 'good')`The update succeeded`,
-            failed: tell('update', 'error')`The update failed`,
+            succeeded: did('update', tell('update', 'good')`The update succeeded`),
+            failed: did('update', tell('update', 'error')`The update failed`),
           }[point.outcome],
         )
       : null,
@@ -84,15 +88,21 @@ export const APP_TELLERS = {
   'import.set': null,
   'import.releases': () => change`Imported the list of earlier releases`,
 
-  'project.revise': ({ number, apps }) => ({
-    ...tell('deploy')`Saved revision ${number} of the project`,
+  'project.revise': ({ number, apps, status }) => ({
+    ...(status === 'succeeded' ? did : began)(
+      'compose',
+      tell('deploy')`Saved revision ${number} of the project`,
+    ),
     apps,
   }),
   'project.run': ({ status, apps }) =>
     ({
       unfinished: null,
-      succeeded: { ...tell('deploy')`Applied the project's Compose file`, apps },
-      failed: { ...tell('deploy', 'error')`Could not apply the project's Compose file`, apps },
+      succeeded: { ...did('compose', tell('deploy')`Applied the project's Compose file`), apps },
+      failed: {
+        ...did('compose', tell('deploy', 'error')`Could not apply the project's Compose file`),
+        apps,
+      },
     })[status],
 
   'formation.scale': ({ type, quantity, size }) => change`Scaled ${type} to ${quantity} (${size})`,
@@ -129,7 +139,23 @@ export const APP_TELLERS = {
   'port.unpublish': ({ first, protocol }) => change`Unpublished port ${first}/${protocol}`,
 } satisfies Partial<Tellers>;
 
+function tellRelease({ cause, description, slug, attachments = {}, request }: OpBodyOf<'release'>): Telling {
+  if (slug !== null) {
+    const ofImage = cause === 'rollback' ? 'rollback' : 'pull';
+    return did(slug.origin === undefined ? 'deploy' : ofImage, tell('deploy')`${description}`);
+  }
+  const addon = Object.values(attachments)[0]?.addon;
+  const isFirst = addon !== undefined && request === firstAttachRequest(addon);
+  return { ...change`${description}`, ...(isFirst && { job: addon }) };
+}
+
+function tellStart({ reason, to }: PointHead): Telling {
+  if (to !== null) return began('return', tell('update')`Began to go back to the restore point ${to}`);
+  if (reason === 'manual') return began('data', tell('backup')`Began to save a restore point`);
+  return began('update', tell('update')`Began ${reason === 'retry' ? 'the update again' : 'an update'}`);
+}
+
 /** Each app of a project gets the same op, which an agent may write for the user. */
-function onceFor({ apps, user }: PointHead, app: AppId, told: Telling | null): Telling | null {
-  return told === null || app !== apps[0] ? null : { ...told, apps, user };
+function onceFor({ id, apps, user }: PointHead, app: AppId, told: Telling | null): Telling | null {
+  return told === null || app !== apps[0] ? null : { ...told, apps, user, job: id };
 }

@@ -1,16 +1,17 @@
 import type { Telling } from './event-types.ts';
-import { added, change, forViewers, keysOf, setOrRemoved, tell, turned, type Tellers } from './words.ts';
+import { added, change, did, forViewers, keysOf, setOrRemoved, tell, turned, type Tellers } from './words.ts';
 
 export const CLUSTER_TELLERS = {
   'outage.record': ({ absences }, { author }) =>
     absences.map((absence): Telling => ({ type: 'outage', words: [], report: { ...absence, by: author } })),
-  'event.note': ({ about, text, lost }) => ({
-    ...(lost === undefined ? change`${text}` : { ...tell('failover')`${text}`, lost }),
+  'event.note': ({ about, text, lost, tookMs }) => ({
+    ...(lost === undefined ? did('note', change`${text}`) : { ...tell('failover')`${text}`, lost }),
     ...(about !== null && { app: about }),
+    ...(tookMs !== undefined && { tookMs }),
   }),
-  'cluster.found': () => forViewers(change`Created the cluster`),
+  'cluster.found': () => forViewers(did('found', change`Created the cluster`)),
   'member.admit': ({ peer }, { author }) =>
-    peer === author ? null : forViewers(change`${{ host: peer }} joined the cluster`),
+    peer === author ? null : forViewers(did('join', change`${{ host: peer }} joined the cluster`)),
   'member.remove': ({ peer }) => forViewers(change`Removed the host ${{ host: peer }}`),
   'invite.create': () => change`Created an invite for a host`,
   'theft.report': ({ peer }) => tell('change', 'warning')`Reported ${{ host: peer }} as stolen`,

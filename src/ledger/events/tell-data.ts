@@ -1,7 +1,7 @@
 import type { OpBodyOf } from '../op.ts';
 import type { BackupOutcome, BackupSchedule } from '../backups/backup-types.ts';
 import type { Telling } from './event-types.ts';
-import { added, change, forViewers, tell, turned, type Tellers } from './words.ts';
+import { added, change, did, forViewers, tell, turned, type Tellers } from './words.ts';
 
 const succeeded = tell('backup', 'good');
 const failed = tell('backup', 'error');
@@ -9,10 +9,13 @@ const failover = tell('failover', 'warning');
 const BY_POLICY = ', following the protection policy';
 
 export const DATA_TELLERS = {
-  'addon.create': ({ name, service }) => change`Added the add-on ${name} (${service})`,
+  'addon.create': ({ addon, name, service }) => ({
+    ...did('addon', change`Added the add-on ${name} (${service})`),
+    job: addon,
+  }),
   'addon.rename': ({ name }) => change`Renamed an add-on to ${name}`,
   'addon.plan': ({ addon, plan }) => change`Requested the plan ${plan} for ${{ addon }}`,
-  'addon.destroy': ({ addon }) => change`Destroyed ${{ addon }}`,
+  'addon.destroy': ({ addon }) => did('addon', change`Destroyed ${{ addon }}`),
   'addon.rotate': ({ addon, stage }) =>
     stage === 'asked' ? change`Requested new credentials for ${{ addon }}` : null,
   'addon.settle': null,
@@ -20,14 +23,18 @@ export const DATA_TELLERS = {
   'addon.answer': null,
   'addon.dump': null,
 
-  'volume.create': ({ place, name }) => change`Created volume ${name} on ${{ host: place.peer }}`,
-  'volume.destroy': ({ volume }) => change`Destroyed ${{ volume }}`,
+  'volume.create': ({ place, name }) =>
+    did('data', change`Created volume ${name} on ${{ host: place.peer }}`),
+  'volume.destroy': ({ volume }) => did('data', change`Destroyed ${{ volume }}`),
   'volume.mount': ({ volume, mount }) =>
     mount === null ? change`Unmounted ${{ volume }}` : change`Mounted ${{ volume }} at ${mount.path}`,
   'volume.share': ({ path, from }) => change`${added(from !== null)} a shared volume at ${path}`,
   'volume.hold': ({ volume, why }) =>
     why === 'restore' ? tell('backup')`Began a restore of ${{ volume }}` : null,
-  'volume.move': tellMove,
+  'volume.move': (move) => {
+    const told = tellMove(move);
+    return told?.type === 'failover' ? { ...told, away: move.from.peer } : told;
+  },
   'volume.backup': ({ volume, kept }) =>
     kept === null
       ? change`Deleted a backup of ${{ volume }}`
@@ -97,5 +104,5 @@ function tellMove(move: OpBodyOf<'volume.move'>): Telling | null {
       ...failover`The live copy of ${{ volume }} on ${to} took over from ${from}`,
       loss: { ...from, asOf: handover.asOf, copy: move.from.copy, isForced: handover.cause === 'forced' },
     };
-  return from.host === to.host ? null : change`Moved ${{ volume }} from ${from} to ${to}`;
+  return from.host === to.host ? null : did('data', change`Moved ${{ volume }} from ${from} to ${to}`);
 }

@@ -1,6 +1,6 @@
 import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf, OpKind } from '../op.ts';
-import type { EventLevel, EventType, Telling, Word } from './event-types.ts';
+import type { Deed, EventLevel, EventType, Telling, Word } from './event-types.ts';
 
 /** Null for bookkeeping that would mean nothing to a reader. */
 export type Teller<Body> = ((body: Body, op: FoldOp) => Telling | readonly Telling[] | null) | null;
@@ -21,6 +21,8 @@ export function tell(type: EventType, level?: EventLevel): Template {
 
 export const change = tell('change');
 export const forViewers = (telling: Telling): Telling => ({ ...telling, isForViewers: true });
+export const did = (deed: Deed, telling: Telling): Telling => ({ ...telling, deed });
+export const began = (deed: Deed, telling: Telling): Telling => ({ ...telling, deed, isOpen: true });
 export const turned = (isOn: boolean): string => (isOn ? 'Turned on' : 'Turned off');
 export const added = (isSet: boolean): string => (isSet ? 'Added' : 'Removed');
 export const setOrRemoved = (value: unknown): string => (value === null ? 'Removed' : 'Set');
