@@ -39,8 +39,8 @@ const CONFIGS_KEPT = 1_000;
 
 export class AgentImages implements Images, VariantPuller {
   readonly #parts: ImageParts;
-  /** Configuration digests by architecture and index digest, so that repeated checks use up no pulls. */
-  readonly #configs = new Map<string, string>();
+  /** Configurations by architecture and index digest, so that repeated checks use up no pulls. */
+  readonly #configs = new Map<string, Omit<TagCheck, 'status'>>();
 
   constructor(parts: ImageParts) {
     this.#parts = parts;
@@ -90,14 +90,17 @@ export class AgentImages implements Images, VariantPuller {
     const peeked = await remote.peek(signal);
     if (peeked !== null) {
       const config = this.#configs.get(arch + peeked);
-      const status = tagStatus(app, config ?? peeked);
-      if (config !== undefined || status !== 'available') return { status, digest: peeked };
+      const status = tagStatus(app, config?.digest ?? peeked);
+      if (config !== undefined || status !== 'available') return { ...config, status, digest: peeked };
     }
     // An index also changes when only another architecture was rebuilt.
     const { digest, manifest } = await remote.resolve([arch], signal);
+    const status = tagStatus(app, manifest.config.digest);
+    // An update is available even if its version cannot be read.
+    const stated = status === 'available' ? await remote.version(manifest, signal).catch(() => ({})) : {};
     if (this.#configs.size >= CONFIGS_KEPT) this.#configs.clear();
-    this.#configs.set(arch + digest, manifest.config.digest);
-    return { status: tagStatus(app, manifest.config.digest), digest };
+    this.#configs.set(arch + digest, { ...stated, digest: manifest.config.digest });
+    return { ...stated, status, digest };
   }
 
   architectures(name: ImageName, user: UserEmail, signal: AbortSignal): Promise<readonly string[]> {

@@ -15,6 +15,7 @@ import {
 } from '../../src/images/manifest.ts';
 import { refusal } from './registry-errors.ts';
 import { ATTEMPTS_MAX, type RegistrySession } from './registry-session.ts';
+import { readVersion } from '../../src/images/read-version.ts';
 
 /** `digest` is that of the outermost index or manifest, which `docker pull` prints too. */
 export type ResolvedImage = { readonly digest: string; readonly manifest: ImageManifest };
@@ -64,6 +65,15 @@ export class RemoteImage {
         ? found.manifests.flatMap(({ platform }) => (platform?.os === 'linux' ? platform.architecture : []))
         : [parseImageConfig(await text(this.blob(found.config, signal))).architecture];
     return [...new Set(names.map(nodeArch))];
+  }
+
+  /** Downloads only the image's configuration. */
+  async version(manifest: ImageManifest, signal: AbortSignal): Promise<ReturnType<typeof readVersion>> {
+    return readVersion(
+      this.#name,
+      parseImageConfig(await text(this.blob(manifest.config, signal))),
+      manifest,
+    );
   }
 
   /** Streams a blob, resuming after broken connections. Throws at the end if it does not match its digest. */

@@ -18,8 +18,8 @@ export default defineCommand({
   },
   details:
     'A terminal shows one row for each install, update or outage, with the steps that went wrong. A pipe and --json get every step as an event. You see the events that your rights allow, and never the value of a config var.',
-  async run({ api, screen, flags, world }) {
-    const isFolded = flags.fold || (world.stdout.isTTY === true && !screen.isJson);
+  async run({ api, screen, flags }) {
+    const isFolded = flags.fold || screen.isForPerson;
     const query = new URLSearchParams({
       limit: String(Math.max(1, parseCount('num', flags.num, 30))),
       ...(flags.app !== undefined && { app: flags.app }),

@@ -9,10 +9,11 @@ export default defineCommand({
     if (screen.isJson) return screen.json(images);
     if (images.length === 0) return screen.line(NO_IMAGES);
     screen.table(
-      ['App', 'Image', 'Digest', 'Arch', 'Updates'],
+      ['App', 'Image', ...(screen.isForPerson ? ['Version'] : []), 'Digest', 'Arch', 'Updates'],
       images.map((each) => [
         each.app.name,
         each.image,
+        ...(screen.isForPerson ? [each.version ?? ''] : []),
         shortDigest(each.digest),
         each.arch,
         describeUpdates(each),

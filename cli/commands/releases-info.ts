@@ -28,6 +28,7 @@ export default defineCommand({
     screen.facts({
       By: release.user.email,
       Change: release.description,
+      ...(screen.isForPerson && { Version: release.image_version }),
       Status: release.status,
       ...(release.outcome && {
         Outcome: [release.outcome.state, release.outcome.reason].filter(Boolean).join(': '),

@@ -21,10 +21,13 @@ export default defineCommand({
     const current = releases.find((release) => release.current);
     screen.heading(`${app} Releases${current === undefined ? '' : ` - Current: ${current.label}`}`);
     screen.line();
+    const hasVersions =
+      screen.isForPerson && releases.some(({ image_version }) => image_version !== undefined);
     screen.table(
-      ['V', 'STATUS', 'DESCRIPTION', 'USER', 'CREATED'],
+      ['V', ...(hasVersions ? ['IMAGE'] : []), 'STATUS', 'DESCRIPTION', 'USER', 'CREATED'],
       releases.map((release) => [
         release.current ? screen.paint.green(release.label) : release.label,
+        ...(hasVersions ? [release.image_version ?? ''] : []),
         paintStatus(screen, release),
         release.description,
         release.user.email,

@@ -7,6 +7,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
 import { checkUpdates, readUpdates } from '../lib/updates/points.ts';
+import { versionNews } from '../../src/api/updates/version-news.ts';
 
 export default defineCommand({
   flags: ONE_APP_FLAGS,
@@ -22,7 +23,12 @@ export default defineCommand({
     for (const app of apps) all.push(await checkIfAllowed(context, app));
     if (screen.isJson) return screen.json(all);
     const rows = all.flatMap(rowsOf);
-    if (rows.length > 0) screen.table(['App', 'Source', 'Status'], rows);
+    const columns = ['App', 'Source', 'Status', ...(screen.isForPerson ? ['Version'] : [])];
+    if (rows.length > 0)
+      screen.table(
+        columns,
+        rows.map((row) => row.slice(0, columns.length)),
+      );
     else if (flags.app === undefined) screen.line(NO_IMAGES);
     for (const each of all) {
       if (flags.app !== undefined) printPoints(context, each);
@@ -43,8 +49,8 @@ function checkIfAllowed(context: Context, app: string): Promise<UpdateInfoResour
 
 function rowsOf({ name, entry, images }: UpdateResource): readonly string[][] {
   return [
-    ...(entry?.changed === true ? [[name, `catalogue entry ${entry.name}`, TAG_WORDS.available]] : []),
-    ...images.map(({ app, image, status }) => [app.name, image, TAG_WORDS[status]]),
+    ...(entry?.changed === true ? [[name, `catalogue entry ${entry.name}`, TAG_WORDS.available, '']] : []),
+    ...images.map((each) => [each.app.name, each.image, TAG_WORDS[each.status], versionNews(each)]),
   ];
 }
 

@@ -111,14 +111,13 @@ function State({ apps, overview }: GroupProps): VNode {
   );
 }
 
-function versionOf({ image, release }: AppOverview): ComponentChildren {
+function versionOf({ image, image_version, release }: AppOverview): ComponentChildren {
   if (release === null) return 'No release';
   if (image === undefined) return `Release ${release}`;
   return (
-    <>
-      <span title={image}>{image.replace(/.*\//, '').replace(/(@sha256:.{12}).*/, '$1')}</span>{' '}
-      <small class="muted">release {release}</small>
-    </>
+    <span title={`${image}, release ${release}`}>
+      {image.replace(/.*\//, '').replace(/[:@].*/, '')} <b>{image_version}</b>
+    </span>
   );
 }
 

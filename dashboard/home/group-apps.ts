@@ -31,3 +31,8 @@ export function stateOfAll(apps: readonly AppOverview[], peers: readonly PeerRes
   if (serving.length === 0) return 'stopped';
   return serving.length === states.length ? 'up' : 'partly stopped';
 }
+
+/** Kith's database servers belong to the Data page. The home page shows one only while it does not serve. */
+export function needsAttention(app: AppOverview, peers: readonly PeerResource[]): boolean {
+  return app.database_server === true && healthOf(app, peers).state !== 'up';
+}

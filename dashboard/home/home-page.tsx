@@ -5,7 +5,7 @@ import { Reach } from '../cluster/reach.tsx';
 import { TrustStep } from '../network/trust-step.tsx';
 import { Empty, Section, Title } from '../parts/basics.tsx';
 import type { PageProps } from '../props.ts';
-import { groupApps } from './group-apps.ts';
+import { groupApps, needsAttention } from './group-apps.ts';
 import { Tiles } from './tiles.tsx';
 import { DestroyedApps, UndoNotice, useTrash } from '../trash/destroyed-apps.tsx';
 
@@ -13,8 +13,8 @@ import { DestroyedApps, UndoNotice, useTrash } from '../trash/destroyed-apps.tsx
 export function HomePage({ overview }: PageProps): VNode {
   const { peers, apps, may, role } = overview;
   const groups = groupApps(apps.filter((app) => !app.database_server));
-  const servers = groupApps(apps.filter((app) => app.database_server));
   const trash = useTrash();
+  const ailing = groupApps(apps.filter((app) => needsAttention(app, peers)));
   return (
     <>
       <UndoNotice trash={trash} />
@@ -38,9 +38,9 @@ export function HomePage({ overview }: PageProps): VNode {
       <DestroyedApps trash={trash} />
       <TrustStep />
       <FirstSteps peers={peers} />
-      {servers.length > 0 && (
+      {ailing.length > 0 && (
         <Section title="Database servers">
-          <Tiles groups={servers} peers={peers} />
+          <Tiles groups={ailing} peers={peers} />
         </Section>
       )}
       {role === 'admin' && (
@@ -48,7 +48,7 @@ export function HomePage({ overview }: PageProps): VNode {
           <Reach overview={overview} />
           <div class="hosts">
             {peers.map((peer) => (
-              <HostCard key={peer.id} peer={peer} apps={apps} />
+              <HostCard key={peer.id} peer={peer} apps={apps} hidesServers />
             ))}
           </div>
         </Section>

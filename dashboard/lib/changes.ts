@@ -39,7 +39,11 @@ function appChanges(old: AppOverview | undefined, app: AppOverview): readonly st
   const writers = writersOf(app)
     .filter(({ peer }) => !writersOf(old).some((dyno) => dyno.peer.id === peer.id))
     .map(({ peer }) => `${app.name} accepts writes on ${peer.name}`);
-  const releases = old.release === app.release ? [] : [`${app.name} released ${app.release}`];
+  const isNewImage = app.image_version !== undefined && app.image_version !== old.image_version;
+  const releases =
+    old.release === app.release
+      ? []
+      : [`${app.name} released ${isNewImage ? app.image_version : app.release}`];
   return [...releases, ...writers, ...dynos];
 }
 

@@ -41,6 +41,8 @@ export function Users({ overview, team, members }: Props): VNode {
   const isAdmin = mayAdminister();
   const credentials = useResource(isAdmin ? '/kith/credentials' : null).data;
   const [removed, setRemoved] = useState<string | null>(null);
+  const [showsAll, setShowsAll] = useState(false);
+  const shown = members.data?.filter(({ internal }) => showsAll || !internal) ?? null;
   const forAdmins = {
     'Signs in with': ({ email }: MemberResource) =>
       credentials && (waysOf(credentials, email) || withoutCredentials(overview, email)),
@@ -51,11 +53,18 @@ export function Users({ overview, team, members }: Props): VNode {
   return (
     <Section title="Users" tools={isAdmin && <AddUser team={team} />}>
       <List
-        from={members}
+        from={{ ...members, data: shown }}
         empty="No users"
         isCompact
         columns={{ User: ({ email }) => email, Role: ({ role }) => role, ...(isAdmin && forAdmins) }}
       />
+      {members.data?.some(({ internal }) => internal) && (
+        <div>
+          <button type="button" onClick={() => setShowsAll(!showsAll)}>
+            {showsAll ? 'Hide' : 'Show'} the hosts' own users
+          </button>
+        </div>
+      )}
       {removed !== null && <RemainingAccess key={removed} origin={{ kind: 'user', name: removed }} />}
     </Section>
   );

@@ -5,6 +5,7 @@ import { api } from '../lib/api.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Checkbox, isChecked } from '../parts/fields.tsx';
 import { Notice } from '../parts/notice.tsx';
+import { versionNews } from '../../src/api/updates/version-news.ts';
 
 type Props = { readonly info: UpdateInfoResource };
 
@@ -27,6 +28,13 @@ export function Update({ info }: Props): VNode {
         Kith looks for newer images{info.entry && ' and catalogue settings'}. If there are any, it installs
         them and checks that {info.name} stays up.
       </p>
+      {info.images
+        .filter(({ status }) => status === 'available' || status === 'held')
+        .map((image) => (
+          <p key={image.app.id}>
+            <b>{image.app.name}</b> {versionNews(image)}
+          </p>
+        ))}
       <Checkbox
         label="Back up first"
         name="backup"

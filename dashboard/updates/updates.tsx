@@ -15,6 +15,7 @@ import { Table } from '../parts/table.tsx';
 import { BackUp, Update } from './actions.tsx';
 import { AutomaticUpdates } from './automatic.tsx';
 import { RollBack } from './way-back.tsx';
+import { versionNews } from '../../src/api/updates/version-news.ts';
 
 type Props = AppProps & { readonly info: UpdateInfoResource };
 
@@ -84,7 +85,7 @@ function Images({ app, info }: Props): VNode {
         empty="No images"
         columns={{
           Image: ({ image }) => image,
-          Version: ({ version }) => version,
+          Version: versionNews,
           Status: ({ status, error: why }) => (
             <>
               <span class={`badge ${TONES[status]}`}>{TAG_WORDS[status]}</span> {why}

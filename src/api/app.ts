@@ -7,6 +7,7 @@ import { regionRef, STACK_NAME, stackRef, type NamedResource } from './stack.ts'
 import { uuidOf } from './ids.ts';
 import { isoTime } from './time.ts';
 import { currentRelease } from '../ledger/releases/current-release.ts';
+import { isKithServer } from '../databases/servers.ts';
 
 export type AppRef = { readonly id: string; readonly name: string };
 
@@ -20,6 +21,8 @@ export type AppResource = {
   readonly best_url?: string;
   /** Present if the app has no web dynos, but serves pages in its host's network. It is then also `best_url`. */
   readonly direct_url?: string;
+  /** Present for Kith's own database servers, which lists for people leave out. */
+  readonly internal?: true;
   readonly git_url: string;
   readonly owner: UserResource;
   readonly region: NamedResource;
@@ -71,6 +74,7 @@ export function appResource(
     ...(urls.local == null ? {} : { local_url: urls.local }),
     best_url: urls.best ?? urls.web,
     ...(urls.direct == null ? {} : { direct_url: urls.direct }),
+    ...(isKithServer(app) && { internal: true }),
     git_url: urls.git,
     owner: userResource(app.owner),
     region: regionRef(),

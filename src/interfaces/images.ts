@@ -47,7 +47,8 @@ export type ImageSource = {
   readonly warn: (text: string) => void;
 };
 
-export type TagCheck = { readonly status: TagStatus; readonly digest: string };
+/** Describes the image that a tag points to. */
+export type TagCheck = Pick<ImageOrigin, 'digest' | 'version' | 'built'> & { readonly status: TagStatus };
 
 /** Images in external registries. */
 export interface Images {

@@ -7,6 +7,7 @@ import {
   PERMISSION_RESOURCES,
   TEAM_FEATURES,
   findMember,
+  isHostsUser,
   memberResource,
   membersOf,
   teamRef,
@@ -21,6 +22,7 @@ import { route } from '../router.ts';
 import { createApp, destroyApp, presentApp } from './apps.ts';
 import { transferApp } from './collaborators.ts';
 import { accessChange, type AccessChange } from '../../../src/api/people/pass.ts';
+import { sameUser } from '../../../src/rights.ts';
 
 /** Presents the cluster as a single team. The first matching route wins, so literal paths precede `:team`. */
 export const teamRoutes = [
@@ -45,10 +47,7 @@ export const teamRoutes = [
     teamEndpoints.invitations,
     ofTeam(() => ok([])),
   ),
-  route(
-    teamEndpoints.members,
-    ofTeam((request) => ok(membersOf(request.view()).map(memberResource))),
-  ),
+  route(teamEndpoints.members, ofTeam(listMembers)),
   route(teamEndpoints.putMember, ofTeam(setMember)),
   route(teamEndpoints.updateMember, ofTeam(updateMember)),
   route(teamEndpoints.removeMember, ofTeam(removeMember)),
@@ -125,6 +124,15 @@ async function setMember(
 ): Promise<Reply<MemberResource>> {
   await request.command({ type: 'user.set', user: email, role });
   return ok(memberResource(mustFindMember(request, email)));
+}
+
+function listMembers(request: ApiRequest): Reply<readonly MemberResource[]> {
+  const view = request.view();
+  const isInternal = ({ user }: User): boolean =>
+    !sameUser(user, request.caller.user) && isHostsUser(view, user);
+  return ok(
+    membersOf(view).map((each) => ({ ...memberResource(each), ...(isInternal(each) && { internal: true }) })),
+  );
 }
 
 async function updateMember(

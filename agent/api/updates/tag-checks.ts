@@ -12,6 +12,7 @@ import type { UserEmail } from '../../../src/ledger/values.ts';
 import { parseImageName } from '../../../src/names/image-name.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { askRegistry } from './ask-registry.ts';
+import { distinctVersions } from '../../../src/ledger/images/image-version.ts';
 
 type Parts = {
   readonly images: Pick<Images, 'check'>;
@@ -79,7 +80,14 @@ export class TagChecks {
     const { digest, ...found } = await askRegistry(host, (late) =>
       images.check(app, user, AbortSignal.any([late, closing])),
     ).then(
-      (answer) => ({ ...answer, error: null }),
+      ({ status, ...latest }) => ({
+        status,
+        digest: latest.digest,
+        error: null,
+        ...(status === 'available' && {
+          latest_version: distinctVersions(origin, { ...latest, image: origin.image })[1],
+        }),
+      }),
       (error: unknown) =>
         ({
           status: 'failed',

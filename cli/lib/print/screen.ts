@@ -24,6 +24,8 @@ export class Screen {
   readonly paint: Paint;
   readonly paintErr: Paint;
   readonly isJson: boolean;
+  /** A person reads the results. Otherwise a script may, which relies on their rows and columns. */
+  readonly isForPerson: boolean;
   /** The app that the command acts on, once that is known. It completes the commands in hints. */
   appName: string | undefined;
   /** Likewise for the site that the command was sent to. */
@@ -33,6 +35,7 @@ export class Screen {
   constructor(world: World, isJson: boolean) {
     this.#world = world;
     this.isJson = isJson;
+    this.isForPerson = !isJson && world.stdout.isTTY === true;
     this.paint = paintFor(world.stdout, world.env);
     this.paintErr = paintFor(world.stderr, world.env);
   }

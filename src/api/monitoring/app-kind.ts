@@ -4,12 +4,13 @@ import { runningImage } from '../../ledger/images/running-image.ts';
 import { COMPLETED_VAR } from '../../settings/compose-marker.ts';
 import type { FoundProject } from '../projects/find-projects.ts';
 import type { AppOverview } from './overview.ts';
+import { imageVersion } from '../../ledger/images/image-version.ts';
 
 /** What the dashboard needs to group apps into tiles, and to choose their icons. */
 export function appKind(
   app: App,
   projects: readonly FoundProject[],
-): Pick<AppOverview, 'project' | 'image' | 'database_server'> {
+): Pick<AppOverview, 'project' | 'image' | 'image_version' | 'database_server'> {
   const project = projects.find(({ services }) => services.some((each) => each.app.id === app.id));
   const slug = runningImage(app);
   return {
@@ -20,7 +21,7 @@ export function appKind(
         ...(app.config.get(COMPLETED_VAR)?.value != null && { completed: true }),
       },
     }),
-    ...(slug && { image: slug.origin.image }),
+    ...(slug && { image: slug.origin.image, image_version: imageVersion(slug.origin) }),
     ...(isKithServer(app) && { database_server: true }),
   };
 }

@@ -40,6 +40,8 @@ export type AppOverview = {
   };
   /** Present if the app runs an image from a registry. */
   readonly image?: string;
+  /** The version of the program in that image, as text for people. */
+  readonly image_version?: string;
   /** Present if the app is one of Kith's PostgreSQL or Redis servers. */
   readonly database_server?: true;
   /** Present while the app sleeps, even if its dynos are still stopping. */

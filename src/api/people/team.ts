@@ -4,9 +4,13 @@ import { PERMISSIONS, PERMISSION_DESCRIPTIONS, sameUser, type Permission, type R
 import { userResource } from './account.ts';
 import { userUuid, uuidOf } from '../ids.ts';
 import { isoTime } from '../time.ts';
+import { hostTokenNames } from '../../ledger/issued/fold-issued.ts';
 
 export type TeamRef = { readonly id: string; readonly name: string };
-export type MemberResource = ReturnType<typeof memberResource>;
+export type MemberResource = ReturnType<typeof memberResource> & {
+  /** Present in the list for a user that exists only for a host's command line. */
+  readonly internal?: true;
+};
 export type TeamResource = ReturnType<typeof teamResource>;
 
 export type PermissionResource = ReturnType<typeof permissionResource>;
@@ -51,6 +55,16 @@ export function memberResource({ user, role, since }: User) {
 /** Users who have a role, sorted by name. */
 export function membersOf({ users }: View): readonly User[] {
   return [...users.values()].sort((a, b) => (a.user < b.user ? -1 : 1));
+}
+
+/** A user with a password, passkey or invitation is a person. A removed host's user needs attention, and so does not count. */
+export function isHostsUser({ members, credentials }: View, user: string): boolean {
+  return (
+    members
+      .values()
+      .some(({ name, state }) => state === 'member' && sameUser(user, hostTokenNames(name).user)) &&
+    !credentials.some((each) => sameUser(each.user, user))
+  );
 }
 
 /** @param asked an e-mail address, or a user's id */

@@ -7,6 +7,8 @@ export type TagNews = {
   readonly status: TagStatus | 'pinned' | 'unknown' | 'failed';
   readonly checked_at: string | null;
   readonly error: string | null;
+  /** The version that an update would bring, as text for people. */
+  readonly latest_version?: string;
   /** The check failed because the registry no longer has the tag. */
   readonly gone?: true;
 };
@@ -15,7 +17,7 @@ export type ImageUpdateResource = TagNews & {
   readonly app: AppRef;
   readonly image: string;
   readonly digest: string;
-  /** As text for people. Older agents omit it. */
+  /** The version that runs, as text for people. Older agents omit it. */
   readonly version?: string;
   /** Set if the image was deployed for one architecture only. */
   readonly architecture: 'amd64' | 'arm64' | null;
