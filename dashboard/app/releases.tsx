@@ -20,7 +20,14 @@ export function Releases({ app }: AppProps): VNode {
         from={releases}
         empty="No releases yet."
         columns={{
-          Release: ({ label }) => <b>{label}</b>,
+          Release: ({ label, image_version: version }) =>
+            version === undefined ? (
+              <b>{label}</b>
+            ) : (
+              <>
+                <b>{version}</b> <span class="muted">{label}</span>
+              </>
+            ),
           Description: ({ description, status, current, outcome }) => (
             <>
               {description}{' '}

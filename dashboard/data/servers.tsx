@@ -9,6 +9,7 @@ import { DialogButton } from '../parts/dialog.tsx';
 import { Card } from './card.tsx';
 import { AddFollower, Promote } from './promote.tsx';
 import { Recover } from './recover.tsx';
+import { appLink } from '../lib/route.ts';
 
 const WORDING: Wording = {
   promotion: 'when an admin promotes the follower',
@@ -52,6 +53,9 @@ function ServerCard({ status }: { readonly status: ServerStatus }): VNode {
               </p>
             </DialogButton>
           )}
+          <a class="button" href={appLink(app.name)}>
+            Manage
+          </a>
           <Recover
             app={app.name}
             volume="data"

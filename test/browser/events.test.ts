@@ -22,11 +22,35 @@ test("shows who changed what, in the app's tab and in the CLI", async () => {
   await ui.send('POST', '/kith/apps/notes/volumes', { name: 'files', peer: 'ash' });
   await ui.send('POST', '/kith/apps/notes/volumes/files/move', { peer: 'birch' });
   await ui.go('apps/notes/events');
-  await ui.sees('Moved volume files from ash to birch');
-  await ui.sees('Requested a move of volume files · admin@ash');
+  await ui.sees('Moved volume files from ash to birch · admin@ash');
+  const step = ui.page.getByText('Requested a move of volume files');
+  expect(await step.isVisible()).toBe(false);
+  await ui.page.locator('.events summary').first().click();
+  await step.waitFor();
+  await ui.audit('steps');
   const printed = await ash.kith(['events', '-a', 'notes']);
   expect(printed).toContain('Set PASSWORD config vars (by admin@ash)');
   expect(printed).not.toContain('hunter2');
+});
+
+test('shows one row for a command, and every step to a script', async () => {
+  await ash.kith(['apps:create', 'shop', '--buildpack', 'nodejs', '--no-remote']);
+  await ui.go('apps/shop/events');
+  await ui.sees('Created the app shop');
+  expect(await ui.page.locator('.events li').count()).toBe(1);
+  const printed = (...flags: string[]) => birch.kith(['events', '-a', 'shop', ...flags]);
+  expect(await printed()).toContain('shop: Changed the buildpacks (by admin@ash)');
+  expect(await printed('--fold')).not.toContain('buildpacks');
+  expect(await printed('--fold', '--all')).toContain('- shop: Changed the buildpacks');
+});
+
+test("lists another host's own user only on request", async () => {
+  await ui.go('people');
+  await ui.sees('admin@ash', 'table');
+  expect(await ui.page.locator('table').first().innerText()).not.toContain('admin@birch');
+  await ui.button("Show the hosts' own users").click();
+  await ui.sees('the command line on birch', 'table');
+  expect(await ash.kith(['members'])).toContain('admin@birch');
 });
 
 test('in an outage, the first button loses nothing', async () => {

@@ -33,7 +33,8 @@ const VERBS: Readonly<Partial<Record<Deed, Verb>>> = {
 };
 const LISTED_MAX = 3;
 
-export function describeAct(view: View, { entries, user }: Act): EventRow {
+export function describeAct(view: View, { entries, user: actor }: Act): EventRow {
+  const user = entries.some(({ isAutomatic }) => isAutomatic) ? null : actor;
   const steps = entries.map((entry): Step => {
     const event = describeEntry(view, entry);
     return { entry, event: isByPerson(entry) ? event : { ...event, user: null } };
@@ -69,7 +70,7 @@ function headlineOf(view: View, steps: readonly Step[]): Headline {
   const isCreated = ({ id }: App): boolean => having('create').some(({ entry }) => entry.app === id);
   const isInstall = (deed === 'compose' || deed === 'pull') && apps.every(isCreated);
   const verb = isInstall ? INSTALL : deed && VERBS[deed];
-  if (verb === undefined || apps.length === 0) return quote(lead.entry.job === undefined ? leads : [lead]);
+  if (verb === undefined || apps.length === 0) return quote(lead.entry.jobs === undefined ? leads : [lead]);
 
   const [type, plain, past] = verb;
   const hasFailed = lead.event.level === 'error';
@@ -79,6 +80,7 @@ function headlineOf(view: View, steps: readonly Step[]): Headline {
   const message = [
     isDone ? past : `${hasFailed ? 'Failed' : 'Began'} to ${plain}`,
     ` ${nameOf(view, apps)}`,
+    steps.some(({ entry }) => entry.isAutomatic) ? ' automatically' : '',
     deed === 'return' ? ' with its data' : '',
     versionsOf(view, apps, steps),
     destroyed.length > 0

@@ -2,8 +2,9 @@
  * An act is one thing that a person did, such as an install. An entry finds its act by the first rule that applies:
  *
  * 1. Its op names the act, as all ops of one command, request or push do.
- * 2. It continues a `job` of the act, such as a restore point or a new add-on.
+ * 2. It continues one of the act's `jobs`, such as a restore point or a new add-on.
  * 3. An agent wrote it during the act or just after it, about one of its apps, and for no other user.
+ *    This is only likely, so it never applies to a failure, warning or failover.
  *
  * Any other entry begins an act of its own.
  */
@@ -54,9 +55,9 @@ export function groupEntries(view: View, entries: readonly Entry[]): readonly Ac
   );
 }
 
-export function isOfServer({ apps }: View, { app }: Entry): boolean {
+export function isOfServer({ apps }: View, { app, isOfServer: isTagged = false }: Entry): boolean {
   const found = app === undefined ? undefined : apps.get(app);
-  return found !== undefined && isKithServer(found);
+  return found === undefined ? isTagged : isKithServer(found);
 }
 
 function groupByIds(entries: readonly Entry[]): readonly [readonly Act[], readonly Entry[]] {
@@ -65,14 +66,15 @@ function groupByIds(entries: readonly Entry[]): readonly [readonly Act[], readon
   const byId = new Map<string, Act>();
   for (const entry of entries) {
     // A client chooses its id. It must not be able to fold a new admin into an install, or to join another user's act.
-    const ids = [entry.act, entry.job].flatMap((id) =>
-      id === undefined ? [] : `${id} ${entry.app === undefined} ${entry.user}`,
-    );
-    if (ids[0] === undefined) {
+    const own = entry.act === undefined ? [] : [`${entry.act} ${entry.app === undefined} ${entry.user}`];
+    const ids = [...own, ...(entry.jobs ?? [])];
+    if (ids.length === 0) {
       loose.push(entry);
       continue;
     }
-    const earlier = byId.get(ids[0]);
+    const earlier = (own.length > 0 ? own : ids)
+      .flatMap((id) => byId.get(id) ?? [])
+      .find(({ user }) => user === null || user === entry.user || !isByPerson(entry));
     earlier?.entries.push(entry);
     const act = earlier === undefined ? begin(entry) : widen(earlier, entry);
     acts.add(act);
@@ -94,12 +96,13 @@ function widen(act: Act, { app, apps = [], deed, hlc, tookMs = 0 }: Entry): Act 
   return act;
 }
 
-function follows({ app, deed, hlc, type, user }: Entry, act: Act, isInternal: boolean): boolean {
+function follows({ app, deed, hlc, level, type, user }: Entry, act: Act, isInternal: boolean): boolean {
   const trailMs = deed === undefined || isInternal ? TRAIL_MS : 0;
   if (hlc.ms < act.from || hlc.ms > act.to + trailMs) return false;
-  if (type === 'failover' || (isByPerson({ user }) && user !== act.user)) return false;
-  if (app === undefined) return act.deeds.has('found');
-  return act.apps.has(app) || (isInternal && act.deeds.has('addon'));
+  if (type === 'failover' || level === 'warning' || level === 'error') return false;
+  if (isByPerson({ user }) && !act.entries.some((each) => each.user === user)) return false;
+  if (isInternal && act.deeds.has('addon')) return true;
+  return app === undefined ? act.deeds.has('found') : act.apps.has(app);
 }
 
 /** A night's successful backups share a row, and so does the upkeep of the database servers. */

@@ -96,8 +96,12 @@ export type Telling = {
   readonly deed?: Deed;
   /** The deed has only begun. */
   readonly isOpen?: true;
-  /** The id of work that agents continue after the request, such as that of a restore point. */
-  readonly job?: string;
+  /** The ids of work that agents continue after the request, such as that of a restore point. */
+  readonly jobs?: readonly string[];
+  /** Nobody asked for the deed, although its steps use a user's rights. */
+  readonly isAutomatic?: true;
+  /** It concerns a database server, but names no app. */
+  readonly isOfServer?: true;
   /** How long before this event its work began. */
   readonly tookMs?: number;
   /** The host that a failover left. */

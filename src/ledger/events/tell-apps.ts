@@ -40,14 +40,7 @@ export const APP_TELLERS = {
   'registry.tag': ({ type, tag, image }) =>
     change`${image === null ? 'Removed' : 'Pushed'} the image ${type}:${tag}`,
   'image.updates': ({ updates }) => change`${turned(updates?.isAutomatic === true)} automatic updates`,
-  'image.trial': ({ trial }) =>
-    ({
-      watching: tell('update')`Began an automatic update`,
-      // An update is also kept if Kith could not judge it.
-      kept: tell('update')`Kept the automatic update`,
-      restoring: null,
-      undone: tell('update', 'error')`The automatic update failed`,
-    })[trial.state],
+  'image.trial': tellTrial,
   'point.job': ({ app, job }) =>
     onceFor(
       job,
@@ -141,12 +134,25 @@ export const APP_TELLERS = {
 
 function tellRelease({ cause, description, slug, attachments = {}, request }: OpBodyOf<'release'>): Telling {
   if (slug !== null) {
-    const ofImage = cause === 'rollback' ? 'rollback' : 'pull';
-    return did(slug.origin === undefined ? 'deploy' : ofImage, tell('deploy')`${description}`);
+    const told = tell('deploy')`${description}`;
+    if (slug.origin === undefined) return did('deploy', told);
+    if (cause === 'rollback') return did('rollback', told);
+    return { ...did('pull', told), ...(request !== null && { jobs: [request] }) };
   }
   const addon = Object.values(attachments)[0]?.addon;
   const isFirst = addon !== undefined && request === firstAttachRequest(addon);
-  return { ...change`${description}`, ...(isFirst && { job: addon }) };
+  return { ...change`${description}`, ...(isFirst && { jobs: [addon] }) };
+}
+
+function tellTrial({ trial }: OpBodyOf<'image.trial'>): Telling | null {
+  const told = {
+    watching: began('update', tell('update')`Began an automatic update`),
+    // An update is also kept if Kith could not judge it.
+    kept: did('update', tell('update')`Kept the automatic update`),
+    restoring: null,
+    undone: did('update', tell('update', 'error')`The automatic update failed`),
+  }[trial.state];
+  return told && { ...told, jobs: [trial.request], isAutomatic: true };
 }
 
 function tellStart({ reason, to }: PointHead): Telling {
@@ -157,5 +163,5 @@ function tellStart({ reason, to }: PointHead): Telling {
 
 /** Each app of a project gets the same op, which an agent may write for the user. */
 function onceFor({ id, apps, user }: PointHead, app: AppId, told: Telling | null): Telling | null {
-  return told === null || app !== apps[0] ? null : { ...told, apps, user, job: id };
+  return told === null || app !== apps[0] ? null : { ...told, apps, user, jobs: [id] };
 }

@@ -60,7 +60,10 @@ export const CLUSTER_TELLERS = {
   'acme.dns': ({ hook }) => change`${setOrRemoved(hook)} the hook for DNS challenges`,
   'folder.set': ({ name, host, place }) => change`${added(place !== null)} the folder ${name} on ${{ host }}`,
   'image.registry': ({ host, access }) => change`${setOrRemoved(access)} the access to the registry ${host}`,
-  'provider.set': ({ provider }) => change`Configured the add-on provider ${provider}`,
+  'provider.set': ({ provider }) => ({
+    ...change`Configured the add-on provider ${provider}`,
+    isOfServer: true,
+  }),
   'provider.remove': ({ provider }) => change`Removed the add-on provider ${provider}`,
   'notify.add': () => change`Added a notification channel`,
   'notify.remove': () => change`Removed a notification channel`,

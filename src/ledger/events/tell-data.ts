@@ -11,7 +11,7 @@ const BY_POLICY = ', following the protection policy';
 export const DATA_TELLERS = {
   'addon.create': ({ addon, name, service }) => ({
     ...did('addon', change`Added the add-on ${name} (${service})`),
-    job: addon,
+    jobs: [addon],
   }),
   'addon.rename': ({ name }) => change`Renamed an add-on to ${name}`,
   'addon.plan': ({ addon, plan }) => change`Requested the plan ${plan} for ${{ addon }}`,
