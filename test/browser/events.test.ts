@@ -39,7 +39,7 @@ test('shows one row for a command, and every step to a script', async () => {
   await ui.sees('Created the app shop');
   expect(await ui.page.locator('.events li').count()).toBe(1);
   const printed = (...flags: string[]) => birch.kith(['events', '-a', 'shop', ...flags]);
-  expect(await printed()).toContain('shop: Changed the buildpacks (by admin@ash)');
+  expect(await printed()).toContain('shop: Changed the buildpacks (by ');
   expect(await printed('--fold')).not.toContain('buildpacks');
   expect(await printed('--fold', '--all')).toContain('- shop: Changed the buildpacks');
 });

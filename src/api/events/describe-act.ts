@@ -15,6 +15,7 @@ import type { EventResource, EventRow } from '../monitoring/event.ts';
 import { isoTime } from '../time.ts';
 import { describeEntry } from './describe-entry.ts';
 import { isOfServer, type Act } from './group-entries.ts';
+import { awaitsData } from '../../ledger/apps/trash/awaited-data.ts';
 
 type Step = { readonly entry: Entry; readonly event: EventResource };
 type Headline = Pick<EventRow, 'type' | 'level' | 'message' | 'app'>;
@@ -29,7 +30,13 @@ const VERBS: Readonly<Partial<Record<Deed, Verb>>> = {
   rollback: ['deploy', 'roll back', 'Rolled back'],
   compose: ['deploy', 'apply the Compose file of', 'Applied the Compose file of'],
   pull: ['deploy', 'deploy', 'Deployed'],
+  purge: ['change', 'delete', 'Deleted'],
   destroy: ['change', 'destroy', 'Destroyed'],
+};
+const ENDINGS: Readonly<Partial<Record<Deed, string>>> = {
+  revive: ' from the trash',
+  purge: ' from the trash',
+  return: ' with its data',
 };
 const LISTED_MAX = 3;
 
@@ -75,13 +82,16 @@ function headlineOf(view: View, steps: readonly Step[]): Headline {
   const [type, plain, past] = verb;
   const hasFailed = lead.event.level === 'error';
   const isDone =
-    !hasFailed && lead.entry.isOpen !== true && releaseOf(view, lead.entry)?.status !== 'pending';
+    !hasFailed &&
+    lead.entry.isOpen !== true &&
+    releaseOf(view, lead.entry)?.status !== 'pending' &&
+    !(deed === 'revive' && apps.some(awaitsData));
   const destroyed = deed === 'destroy' ? [] : appsOf(view, having('destroy'));
   const message = [
     isDone ? past : `${hasFailed ? 'Failed' : 'Began'} to ${plain}`,
     ` ${nameOf(view, apps)}`,
     steps.some(({ entry }) => entry.isAutomatic) ? ' automatically' : '',
-    deed === 'return' ? ' with its data' : '',
+    (deed && ENDINGS[deed]) ?? '',
     versionsOf(view, apps, steps),
     destroyed.length > 0
       ? `. Destroyed ${listed(

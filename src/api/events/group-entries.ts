@@ -55,9 +55,9 @@ export function groupEntries(view: View, entries: readonly Entry[]): readonly Ac
   );
 }
 
-export function isOfServer({ apps }: View, { app, isOfServer: isTagged = false }: Entry): boolean {
+export function isOfServer({ apps }: View, { app, isOfServer: isTagged }: Entry): boolean {
   const found = app === undefined ? undefined : apps.get(app);
-  return found === undefined ? isTagged : isKithServer(found);
+  return found === undefined ? isTagged === true : isKithServer(found);
 }
 
 function groupByIds(entries: readonly Entry[]): readonly [readonly Act[], readonly Entry[]] {

@@ -60,6 +60,7 @@ export const DEEDS = [
   'rollback',
   'pull',
   'deploy',
+  'purge',
   'destroy',
   'create',
   'addon',

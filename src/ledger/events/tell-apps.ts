@@ -17,8 +17,12 @@ export const APP_TELLERS = {
       keysOf(features) !== '' && change`Changed the feature ${keysOf(features)}`,
     ].filter((each) => each !== false),
   'app.destroy': () => did('destroy', change`Destroyed the app`),
-  'app.restore': () => change`Restored the app from the trash`,
-  'app.purge': () => change`Deleted the app from the trash`,
+  'app.restore': ({ losses }) => [
+    did('revive', change`Restored the app from the trash`),
+    // The sentences may name other apps, which this app's viewers must not learn of.
+    ...(losses.length === 0 ? [] : [tell('change', 'warning')`Some of its settings or data did not return`]),
+  ],
+  'app.purge': () => did('purge', change`Deleted the app from the trash`),
   'app.ordered': null,
   'collaborator.set': ({ user, permissions }) =>
     permissions === null
