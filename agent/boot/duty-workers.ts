@@ -21,6 +21,10 @@ import { judgeLaunch } from '../release-phase/judge-launch.ts';
 import { addressHere } from '../databases/address-here.ts';
 import { replacePasswords } from '../databases/passwords/replace-passwords.ts';
 import { renewLinkKey } from '../lib/link-keys.ts';
+import { shareFrontPages, type FrontPage } from '../health/front-page.ts';
+import { isHttp2Slot } from '../peer/http2-dynos.ts';
+import { portsOfSlot } from '../../src/peer/routes/route-dyno-ports.ts';
+import type { DynoId } from '../../src/ids.ts';
 
 /** Gives each kind of duty its worker. A kind without one is a compile error. */
 export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServices): void {
@@ -28,6 +32,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
   const addons = new AddonWorker({ ...loggingAs('addons'), dumps: new LastDumps(loggingAs('addons')) });
   const certificates = new AutoCertificates(loggingAs('certificates'));
   const logDrains = parts.use(createLogDrains(loggingAs('drains')));
+  const askFrontPage = shareFrontPages(agent.mesh, (dyno) => frontPageOf(agent, dyno), agent.closing);
   const workers: DutyWorkers = {
     ...pipelineWorkers(loggingAs('pipelines')),
     addon: (duty, signal) => addons.work(duty, signal),
@@ -45,7 +50,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     'site-upgrade': (duty, signal) => takeUpgrades(agent, duty, signal),
     protection: (duty, signal) => applyPolicy(agent, duty, signal),
     image: tagFollower(agent),
-    launch: (duty, signal) => judgeLaunch(agent, duty, signal),
+    launch: (duty, signal) => judgeLaunch({ ...agent, askFrontPage }, duty, signal),
     orders: async (duty, signal) =>
       (await import('../sites/apps/follow-orders.ts')).followOrders(loggingAs('sites'), duty, signal),
     link: (duty, signal) => agent.siteLinks.work(duty, signal),
@@ -78,4 +83,13 @@ function createLogDrains(agent: AllServices): LogDrains {
       },
     },
   });
+}
+
+function frontPageOf({ loop, view, keys, bestUrl }: AllServices, dyno: DynoId): FrontPage | null {
+  const life = loop.state.dynos.get(dyno);
+  const app = life && view().apps.get(life.slot.app);
+  if (life?.address == null || life.state.tag !== 'up' || app === undefined) return null;
+  const { address, slot } = life;
+  const protocol = portsOfSlot(slot, view())?.main ?? 'http';
+  return { url: bestUrl(app), target: { ...address, isHttp2: isHttp2Slot(slot, view(), keys), protocol } };
 }

@@ -1,7 +1,11 @@
+import type { AppId, DynoId, PeerId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { releaseOfDuty } from '../../src/ledger/releases/outcomes/launch-duties.ts';
-import { beginWatch, stepLaunch } from '../../src/peer/outcomes/step-launch.ts';
+import type { Question, Reply } from '../../src/peer/outcomes/step-answers.ts';
+import { beginWatch, keepsWatching, stepLaunch } from '../../src/peer/outcomes/step-launch.ts';
+import { VISITS_PER_READ } from '../../src/peer/outcomes/visits.ts';
 import { pause } from '../lib/waiting/pause.ts';
 
 /** A push waits during the first minute. A failed release may be watched for weeks. */
@@ -10,23 +14,44 @@ const LOOKS = { earlyMs: 100, lateMs: 2_000, lateAfterMs: 60_000 } as const;
 type Parts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'unplaced' | 'command'>;
   readonly config: { readonly steadyMs: number };
+  readonly logs: Pick<Logs, 'recent'>;
+  readonly askFrontPage: (peer: PeerId, dyno: DynoId) => Promise<number | null>;
+  readonly closing: AbortSignal;
 };
 
-/** The worker of a `launch` duty. It runs until the release is live or replaced. */
-export async function judgeLaunch(
-  { localPeer, config: { steadyMs } }: Parts,
-  duty: Duty,
-  signal: AbortSignal,
-): Promise<void> {
+/** The worker of a `launch` duty. It outlasts the duty while a live release has yet to show that it answers. */
+export async function judgeLaunch(parts: Parts, duty: Duty, signal: AbortSignal): Promise<void> {
+  const {
+    localPeer,
+    config: { steadyMs },
+  } = parts;
+  // A derived signal, because Node warns about many listeners on one.
+  const closing = AbortSignal.any([parts.closing]);
+  const replies: Reply[] = [];
   let watch = beginWatch(performance.now());
-  while (!signal.aborted) {
+  while (!closing.aborted) {
     const view = localPeer.view();
     const found = releaseOfDuty(view, duty);
     if (found === null) return;
     const sight = { ...found, view, peers: localPeer.peers(), unplaced: localPeer.unplaced(), steadyMs };
-    const { state, effects } = stepLaunch(watch, sight, performance.now());
+    if (signal.aborted && !keepsWatching(watch, sight)) return;
+    const { state, effects } = stepLaunch(watch, replies.splice(0), sight, performance.now());
     watch = state;
-    for (const command of effects) await localPeer.command(command, { user: 'kith', request: null });
-    await pause(watch.lookedAt - watch.beganAt < LOOKS.lateAfterMs ? LOOKS.earlyMs : LOOKS.lateMs, signal);
+    for (const effect of effects) {
+      if (effect.type === 'release.outcome') await localPeer.command(effect, { user: 'kith', request: null });
+      else void replyTo(parts, found.app.id, effect).then((reply) => replies.push(reply));
+    }
+    const isEarly = !signal.aborted && watch.lookedAt - watch.beganAt < LOOKS.lateAfterMs;
+    await pause(isEarly ? LOOKS.earlyMs : LOOKS.lateMs, closing);
   }
+}
+
+/** Never rejects. */
+async function replyTo({ logs, askFrontPage }: Parts, app: AppId, question: Question): Promise<Reply> {
+  if (question.type === 'ask')
+    return { type: 'ask', status: await askFrontPage(question.peer, question.dyno) };
+  const found = await logs
+    .recent(app, VISITS_PER_READ, { source: 'heroku', process: 'router' })
+    .catch(() => null);
+  return { type: 'read', lines: found?.lines ?? [] };
 }

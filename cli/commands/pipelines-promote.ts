@@ -4,6 +4,7 @@ import type { Context } from '../lib/line/context.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { couplingOf, downstreamOf, placesIn, type Place } from '../lib/pipelines.ts';
 import { poll } from '../lib/api/poll.ts';
+import { warnOfErrors } from '../lib/deploy/wait-for-verdict.ts';
 
 /** A release command can run for an hour, and may first have to wait for those of earlier releases. */
 const WITHIN_MS = 6 * 3_600_000;
@@ -94,5 +95,6 @@ async function show(
     const label = made === null ? '' : `, ${made.label}`;
     const painted = status === 'succeeded' ? screen.paint.green(status) : screen.paint.red(status);
     screen.line(`⬢ ${name}: ${painted}${label}${reason === null ? '' : `: ${reason}`}`);
+    warnOfErrors({ screen }, made ?? undefined);
   }
 }

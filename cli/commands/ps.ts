@@ -13,6 +13,9 @@ import { serversOf } from '../lib/databases/followers/read-status.ts';
 import { warnOfOutages } from '../lib/databases/followers/show-status.ts';
 import { warnOfUnaskedHosts } from '../lib/dynos/unasked-hosts.ts';
 import { shownCommand } from '../../src/text/shown-command.ts';
+import { hasErrors } from '../../src/ledger/releases/outcomes/has-errors.ts';
+import { warnOfErrors } from '../lib/deploy/wait-for-verdict.ts';
+import { newestReleases } from '../lib/releases.ts';
 
 const UNASKED = 'Dynos there may be missing from this list, or out of date';
 
@@ -31,18 +34,21 @@ export default defineCommand({
     const app = await context.app();
     const wanted = (type: string): boolean => args.types.length === 0 || args.types.includes(type);
     const path = encodeURIComponent(app);
-    const [dynos, formation, unplaced, usage, servers] = await Promise.all([
+    const [dynos, formation, unplaced, usage, servers, [release]] = await Promise.all([
       api.get(`/apps/${path}/dynos`),
       api.get(`/apps/${path}/formation`),
       api.get(`/kith/apps/${path}/unplaced`),
       usageOf(api, app),
       screen.isJson ? [] : serversOf(api, app),
+      // The list of dynos matters more than the warning.
+      screen.isJson ? [] : newestReleases(api, `/apps/${path}`, 1).catch(() => []),
       warnOfUnaskedHosts(context, UNASKED),
     ]);
     const shown = dynos.filter(({ type }) => wanted(type));
     if (screen.isJson)
       return screen.json(shown.map((dyno) => ({ ...dyno, usage: usage.get(dyno.id) ?? null })));
     warnOfOutages(screen, app, servers);
+    if (hasErrors(release?.outcome)) warnOfErrors(context, release);
     const missing = unplaced.filter(({ dyno }) => wanted(typeOf(dyno)));
     const types = [
       ...new Set([...shown.map(({ type }) => type), ...missing.map(({ dyno }) => typeOf(dyno))]),

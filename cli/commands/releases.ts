@@ -4,6 +4,8 @@ import { parseCount } from '../lib/line/parse-count.ts';
 import { newestVersions } from '../lib/releases.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { formatMoment } from '../lib/print/time.ts';
+import { hasErrors } from '../../src/ledger/releases/outcomes/has-errors.ts';
+import { warnOfErrors } from '../lib/deploy/wait-for-verdict.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -34,8 +36,15 @@ export default defineCommand({
         formatMoment(release.created_at, world.now()),
       ]),
     );
-    for (const { label, outcome } of releases.filter((release) => release.current || release.canary))
-      if (outcome?.state === 'failed') screen.warn(`${label} is not live: ${outcome.reason}`);
+    for (const release of releases.filter(({ current, canary }) => current || canary)) {
+      if (release.outcome?.state !== 'failed') continue;
+      const {
+        label,
+        outcome: { reason },
+      } = release;
+      if (hasErrors(release.outcome)) warnOfErrors({ screen }, release);
+      else screen.warn(`${label} is not live: ${reason}`);
+    }
     if (hasMore) screen.note('Older releases are not shown. Use --num to see more.');
   },
 });
@@ -48,7 +57,7 @@ function paintStatus({ paint }: Screen, { status, current, canary, outcome }: Re
     current && paint.green('current'),
     canary !== undefined && paint.yellow(`canary ${canary.percent}%`),
     outcome?.state === 'pending' && paint.yellow('starting'),
-    outcome?.state === 'failed' && paint.red('failed to start'),
+    outcome?.state === 'failed' && paint.red(hasErrors(outcome) ? 'answers with errors' : 'failed to start'),
   ];
   return words.filter(Boolean).join(', ');
 }

@@ -2,6 +2,8 @@ import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { poll } from '../lib/api/poll.ts';
 import { DEPLOY_MS, describeStatus } from '../lib/deploy/repository.ts';
+import { hasErrors } from '../../src/ledger/releases/outcomes/has-errors.ts';
+import { waitForVerdict, warnOfErrors } from '../lib/deploy/wait-for-verdict.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -29,6 +31,7 @@ export default defineCommand({
       describeStatus,
     );
     if (screen.isJson) screen.json(done);
+    if (hasErrors(done.outcome)) warnOfErrors(context, await waitForVerdict(context, await context.app(), 0));
     if (done.status === 'deployed') return;
     const what = done.status === 'failed' ? done.commit?.slice(0, 8) : undefined;
     const details = done.outcome

@@ -5,17 +5,44 @@ import { releaseOfDuty } from '../../src/ledger/releases/outcomes/launch-duties.
 import { outcomeOf } from '../../src/ledger/releases/outcomes/outcome-of.ts';
 import { newestReleases } from '../../src/ledger/releases/release-history.ts';
 import type { Release } from '../../src/ledger/releases/release-types.ts';
-import { beginWatch, stepLaunch, type LaunchWatch } from '../../src/peer/outcomes/step-launch.ts';
+import {
+  beginWatch,
+  keepsWatching,
+  stepLaunch,
+  type LaunchWatch,
+} from '../../src/peer/outcomes/step-launch.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
+import type { Duty } from '../../src/ledger/duty.ts';
+import type { Question, Reply } from '../../src/peer/outcomes/step-answers.ts';
+import { VISITS_PER_READ, type RouterLine } from '../../src/peer/outcomes/visits.ts';
+import { routerLogLine } from '../../src/routing/log-line.ts';
 
-/** A cluster with one app, whose peers judge its releases. Checks at every look that a live release stays live. */
+const VISIT = {
+  code: null,
+  method: 'GET',
+  host: 'blog.localhost',
+  requestId: 'r',
+  fwd: '127.0.0.1',
+  dyno: 'web.1',
+  connectMs: 0,
+  serviceMs: 1,
+  bytes: 2,
+  protocol: 'http',
+  tlsVersion: null,
+} as const;
+
+/** A cluster with one app, whose peers judge its releases. Checks at every look that only errors end `live`. */
 export class OutcomeStage extends Stage {
   readonly id: AppId;
   /** Every dyno exits once it has been up for this long. */
   crashAfterMs = Infinity;
   lookEveryMs = 100;
+  /** What Kith's own requests get. */
+  status: number | null = 200;
+  readonly questions = { ask: 0, read: 0 };
+  readonly #lines: RouterLine[] = [];
   readonly #live = new Set<string>();
 
   constructor(peers: number, seed = 1) {
@@ -37,18 +64,36 @@ export class OutcomeStage extends Stage {
     return this.until(`all peers say ${outcome}`, () => this.outcomes().join() === outcome, withinMs);
   }
 
+  /** Visitors ask for these paths once a second, and get these statuses. */
+  visit(pages: Record<string, number>, seconds: number): void {
+    for (let second = 0; second < seconds; second += 1) {
+      for (const [path, status] of Object.entries(pages)) {
+        const text = routerLogLine({ ...VISIT, path, status });
+        this.#lines.push({ peer: this.peer(0).state.self, timeUs: this.#lines.length + 1, text });
+      }
+      this.run(1_000);
+    }
+  }
+
+  #reply(question: Question): Reply {
+    this.questions[question.type] += 1;
+    if (question.type === 'read') return { type: 'read', lines: this.#lines.slice(-VISITS_PER_READ) };
+    return { type: 'ask', status: this.status };
+  }
+
   #outcome(peer: SimPeer): string {
     const outcome = outcomeOf(this.app(peer, this.id), this.release(peer));
     return `${outcome?.state} ${outcome?.cause ?? ''}`.trim();
   }
 
-  #look(peer: SimPeer, before: ReadonlyMap<string, LaunchWatch>): void {
+  #look(peer: SimPeer, before: ReadonlyMap<string, Watched>): void {
     const isStalled = this.sim.clock.now < peer.stalledUntil;
     const watches = new Map(isStalled ? before : []);
     this.sim.clock.after(this.lookEveryMs, () => this.#look(peer, watches));
     if (!peer.isRunning() || isStalled) return;
     const now = peer.now().mono;
-    for (const [key, watch] of judgeLaunches(this, peer, before)) watches.set(key, watch);
+    for (const [key, watch] of judgeLaunches(this, peer, before, (question) => this.#reply(question)))
+      watches.set(key, watch);
     for (const { dyno, state } of peer.state.dynos.values())
       if (state.tag === 'up' && now - state.at >= this.crashAfterMs) peer.runtime.crash(dyno);
     this.#mustStayLive(peer);
@@ -57,29 +102,40 @@ export class OutcomeStage extends Stage {
   #mustStayLive(peer: SimPeer): void {
     const key = `${peer.name} ${peer.run} ${this.release(peer).id} ${this.app(peer, this.id).current}`;
     if (this.#outcome(peer) === 'live') this.#live.add(key);
-    else expect(this.#live.has(key), `${key} is no longer live`).toBe(false);
+    else if (!this.#outcome(peer).endsWith('errors'))
+      expect(this.#live.has(key), `${key} is no longer live`).toBe(false);
   }
 }
+
+type Watched = { readonly duty: Duty; readonly watch: LaunchWatch; readonly replies: readonly Reply[] };
+
+const answerWell = ({ type }: Question): Reply =>
+  type === 'ask' ? { type, status: 200 } : { type, lines: [] };
 
 /** Performs the peer's duties to watch releases. Returns the watches for the next call. */
 export function judgeLaunches(
   stage: Stage,
   peer: SimPeer,
-  before: ReadonlyMap<string, LaunchWatch>,
-): ReadonlyMap<string, LaunchWatch> {
-  const watches = new Map<string, LaunchWatch>();
+  before: ReadonlyMap<string, Watched>,
+  reply = answerWell,
+): ReadonlyMap<string, Watched> {
   const now = peer.now().mono;
   const {
     fold: { view },
     unplaced,
   } = peer.state;
-  for (const duty of peer.duties) {
+  const duties = peer.duties.filter(({ kind }) => kind === 'launch');
+  const own = new Map(duties.map((duty) => [duty.key, { duty, watch: beginWatch(now), replies: [] }]));
+  const watches = new Map<string, Watched>();
+  for (const [key, { duty, watch, replies }] of new Map<string, Watched>([...own, ...before])) {
     const found = releaseOfDuty(view, duty);
     if (found === null) continue;
     const sight = { ...found, view, unplaced, peers: peerStatusesIn(peer.state), steadyMs: STEADY_MS };
-    const { state, effects } = stepLaunch(before.get(duty.key) ?? beginWatch(now), sight, now);
-    watches.set(duty.key, state);
-    for (const command of effects) stage.ask(peer, command);
+    if (!own.has(key) && !keepsWatching(watch, sight)) continue;
+    const { state, effects } = stepLaunch(watch, replies, sight, now);
+    const questions = effects.filter((effect) => effect.type !== 'release.outcome');
+    watches.set(key, { duty, watch: state, replies: questions.map(reply) });
+    for (const effect of effects) if (effect.type === 'release.outcome') stage.ask(peer, effect);
   }
   return watches;
 }

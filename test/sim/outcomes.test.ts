@@ -111,3 +111,122 @@ test('a judge whose disk is full hands over, unless all disks are', () => {
     expect(judges().map((each) => each === judge)).toEqual([false]);
   }
 });
+
+/** An app whose first release is live. `change` makes the next one, which gives Kith this status. */
+function answering(first: number | null, { peers = 1, seed = 1, isChecked = true } = {}) {
+  const stage = new OutcomeStage(peers, seed);
+  const peer = stage.peer(0);
+  stage.status = first;
+  stage.lookEveryMs = 500;
+  stage.do(peer, { type: 'safeguard.set', changes: { 'check-releases': isChecked } });
+  stage.reach('live', 15_000);
+  const change = (status: number | null): void => {
+    stage.status = status;
+    stage.set(peer, stage.id, 'VERSION', stage.release(peer).number);
+    stage.reach('pending', 5_000);
+  };
+  return { stage, peer, change };
+}
+
+test('a healthy release costs one request and one op, and is then left alone', () => {
+  const { stage, peer, change } = answering(200, { peers: 3 });
+  stage.visit({ '/': 200 }, 3);
+  stage.questions.ask = 0;
+  change(200);
+  stage.visit({ '/': 200 }, 15);
+  expect(stage.outcomes()).toEqual(['live']);
+  const { read } = stage.questions;
+  stage.visit({ '/': 500 }, 60);
+  expect(stage.questions).toEqual({ ask: 1, read });
+  expect(stage.release(peer).launches).toHaveLength(1);
+});
+
+test.each(SEEDS)('errors fail a release and a useless fix, until they end (seed %i)', (seed) => {
+  const { stage, peer, change } = answering(401, { peers: 3, seed });
+  for (const status of [500, 500]) {
+    change(status);
+    stage.reach('failed errors', 40_000);
+    expect(stage.release(peer).launches).toMatchObject([
+      { failure: { reason: expect.stringContaining('500') } },
+    ]);
+  }
+  stage.status = null;
+  stage.run(200_000);
+  expect(stage.outcomes()).toEqual(['failed errors']);
+  stage.status = 200;
+  stage.reach('live', 70_000);
+});
+
+test.each([
+  [404, 404],
+  [500, 500],
+  [null, null],
+  [200, 401],
+  [200, null],
+])('the status %s and then %s causes nothing', (first, second) => {
+  const { stage, peer, change } = answering(first);
+  change(second);
+  stage.reach('live', 15_000);
+  stage.run(120_000);
+  expect(stage.release(peer).launches).toHaveLength(1);
+});
+
+test.each([
+  [200, 'live'],
+  [503, 'failed errors'],
+])('a release may say 503 for minutes, and with %i is then %s', (status, outcome) => {
+  const { stage, change } = answering(200);
+  change(503);
+  stage.run(8 * 60_000);
+  expect(stage.outcomes()).toEqual(['pending']);
+  stage.status = status;
+  stage.reach(outcome, 4 * 60_000);
+});
+
+test('a first release that warmed up slowly still sets the standard', () => {
+  const { stage, change } = answering(503);
+  stage.status = 200;
+  stage.run(60_000);
+  change(500);
+  stage.reach('failed errors', 40_000);
+});
+
+test('a release in maintenance is asked only afterwards', () => {
+  const { stage, peer, change } = answering(200);
+  stage.do(peer, { type: 'app.update', app: stage.id, maintenance: true });
+  stage.questions.ask = 0;
+  change(500);
+  stage.run(120_000);
+  expect([stage.outcomes(), stage.questions.ask]).toEqual([['live'], 0]);
+  stage.do(peer, { type: 'app.update', app: stage.id, maintenance: false });
+  stage.reach('failed errors', 40_000);
+});
+
+test.each([true, false])(
+  "visitors' errors have their own cause, and count once (checked: %s)",
+  (isChecked) => {
+    const { stage, peer, change } = answering(200, { peers: 2, isChecked });
+    stage.visit({ '/a': 200, '/b': 200 }, 1);
+    stage.questions.ask = 0;
+    change(200);
+    stage.run(60_000);
+    stage.visit({ '/a': 500, '/b': 500, '/scan': 404 }, 30);
+    expect(stage.outcomes()).toEqual(['failed visitor_errors']);
+    stage.visit({ '/a': 200 }, 40);
+    stage.visit({ '/a': 500, '/b': 500 }, 60);
+    expect(stage.outcomes()).toEqual(['live']);
+    expect(stage.release(peer).launches).toHaveLength(3);
+    expect(stage.questions.ask).toBe(Number(isChecked));
+  },
+);
+
+test.each<Record<string, number>>([{ '/a': 500, '/a?b': 500 }, { '/old': 500, '/new': 500 }, { '/': 503 }])(
+  'visits like %o cause nothing',
+  (pages) => {
+    const { stage, peer, change } = answering(200, { isChecked: false });
+    stage.visit({ '/': 200, '/a': 200, '/a?b': 200, '/old': 500 }, 1);
+    change(200);
+    stage.visit(pages, 90);
+    expect(stage.release(peer).launches).toEqual([{ isCanary: false, failure: null }]);
+  },
+);

@@ -1,5 +1,6 @@
 import type { RepositoryResource } from '../../../src/api/deploys/repository.ts';
 import type { Screen } from '../print/screen.ts';
+import { hasErrors } from '../../../src/ledger/releases/outcomes/has-errors.ts';
 
 /** A build can wait behind others and then run for up to two hours. */
 export const DEPLOY_MS = 4 * 3_600_000;
@@ -14,6 +15,7 @@ export function describeStatus({
   const short = commit?.slice(0, 8) ?? '';
   if (status === 'deployed' && by !== undefined)
     return `${short} was replaced: the current release is ${by.release} (${by.description})${by.commit === null ? '' : `, with commit ${by.commit.slice(0, 8)}`}`;
+  if (hasErrors(outcome) && status === 'deployed') return `deployed ${short}, but it answers with errors`;
   const texts: Readonly<Record<typeof status, string>> = {
     waiting: 'not checked yet',
     building: `${outcome ? 'starting' : 'building'} ${short}`,

@@ -16,6 +16,8 @@ import {
 } from '../../../src/api/deploys/steadiness.ts';
 import { steadyMsOf, withUptimes } from './steady-time.ts';
 import { isStuck } from '../dynos/all-dynos.ts';
+import { hasErrors } from '../../../src/ledger/releases/outcomes/has-errors.ts';
+import { VERDICT_MS, waitForVerdict, warnOfErrors } from './wait-for-verdict.ts';
 
 const RELEASES_MAX = 10;
 const HINT = 'Check `kith ps -a APP` and `kith logs -a APP` for the cause';
@@ -50,7 +52,7 @@ export async function waitForDynos(
   const steadyMs = steadyMsOf(context);
   const watches = new Map<string, Steadiness>();
   const step = (goal: SteadyGoal, dynos: readonly DynoResource[]): Steadiness => {
-    const isProven = (newest?.outcome?.state ?? 'live') === 'live';
+    const isProven = (newest?.outcome?.state ?? 'live') === 'live' || hasErrors(newest?.outcome);
     const before = watches.get(goal.release) ?? (isProven ? withUptimes(dynos, world.now()) : UNSEEN);
     const next = stepSteadiness(before, dynos, goal, performance.now());
     watches.set(goal.release, next);
@@ -78,7 +80,8 @@ export async function waitForDynos(
     const isDone = tags.every((tag) => tag === 'steady') && mine.length === ready.length;
     return isDone && newest?.status !== 'pending' ? mine : null;
   };
-  return await screen.progress(
+  const deadline = performance.now() + seconds * 1_000;
+  const steady = await screen.progress(
     `Waiting for every dyno of ${screen.app(await context.app())} to run ${label ?? 'its release'}`,
     (update) =>
       poll(() => look(update), {
@@ -88,6 +91,11 @@ export async function waitForDynos(
         hint: HINT,
       }),
   );
+  if (isWanted({ type: 'web' }) && (newest?.awaits_answer === true || hasErrors(newest?.outcome))) {
+    const withinMs = Math.min(VERDICT_MS, deadline - performance.now());
+    warnOfErrors(context, await waitForVerdict(context, await context.app(), withinMs));
+  }
+  return steady;
 }
 
 function canRun({ status }: ReleaseResource): boolean {

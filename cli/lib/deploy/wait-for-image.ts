@@ -3,6 +3,7 @@ import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { newestReleases } from '../releases.ts';
 import { waitForDynos } from './wait-for-dynos.ts';
+import { hasErrors } from '../../../src/ledger/releases/outcomes/has-errors.ts';
 
 const RELEASES_MAX = 50;
 
@@ -16,7 +17,10 @@ export async function waitForImage(context: Context, { id, label }: ReleaseResou
   const types = await api.get(`/kith${appPath}/health-checks`);
   const releases = await newestReleases(api, appPath, RELEASES_MAX);
   const hasRun = releases.some(
-    (each) => each.id !== id && each.slug !== null && (each.outcome?.state ?? 'live') === 'live',
+    (each) =>
+      each.id !== id &&
+      each.slug !== null &&
+      ((each.outcome?.state ?? 'live') === 'live' || hasErrors(each.outcome)),
   );
   const mustRun = hasRun || types.some(({ checks }) => checks.length > 0);
   screen.note(`Released ${label} of ${screen.app(await context.app())}`);

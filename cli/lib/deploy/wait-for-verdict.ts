@@ -6,20 +6,26 @@ import { newestReleases } from '../releases.ts';
 
 /** Enough for a verdict on status 500. An app that says 503 gets more time than a command should wait. */
 export const VERDICT_MS = 90_000;
+const QUIET_MS = 3_000;
 
 /**
  * Call this once the dynos are up. Returns the app's newest release when its answers have been judged, or the time is
  * over. Pass its outcome to `hasErrors`.
  */
 export async function waitForVerdict(
-  { api, world }: Context,
+  { api, world, screen }: Context,
   app: string,
   withinMs: number = VERDICT_MS,
 ): Promise<ReleaseResource | undefined> {
   const deadline = performance.now() + withinMs;
+  let explainAt = performance.now() + QUIET_MS;
   for (;;) {
     const [release] = await newestReleases(api, `/apps/${encodeURIComponent(app)}`, 1);
     if (release?.awaits_answer !== true || performance.now() >= deadline) return release;
+    if (performance.now() >= explainAt) {
+      screen.note(`Waiting for ${screen.app(app)} to answer without an error`);
+      explainAt = Infinity;
+    }
     await sleep(world.pollMs);
   }
 }
@@ -32,7 +38,8 @@ export function warnOfErrors(
   if (release === undefined) return;
   const { app, label, outcome } = release;
   if (hasErrors(outcome))
-    for (const line of describeErrors(app.name, label, outcome.reason)) screen.warn(line);
+    for (const line of describeErrors(app.name, label, outcome.reason, release.canary !== undefined))
+      screen.warn(line);
   else if (release.awaits_answer === true)
     screen.warn(
       `${label} of ${app.name} runs, but is not live yet. See \`kith releases -a ${app.name}\` later`,

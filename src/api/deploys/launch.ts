@@ -9,6 +9,7 @@ import { describeCanary } from './describe-canary.ts';
 import { canaryResource } from './traffic.ts';
 import { outcomeOf, wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
 import { describeCrash, hopelessDynos } from '../outcomes/hopeless-dynos.ts';
+import { describeErrors, hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
 
 /** A web dyno has 60 s to listen on $PORT; fetching the slug comes before that. */
 const LAUNCH_MS_MAX = 75_000;
@@ -48,6 +49,12 @@ export function lookAtLaunch(
   const outcome = outcomeOf(app, release);
   const up = `Waiting for ${types.join(', ')} to start... up.`;
   if (outcome?.state === 'live') return over(up, `${release.label} is live.`, ...notes);
+  if (hasErrors(outcome))
+    return over(
+      ...describeErrors(app.name, release.label, outcome.reason, canary !== null).map(
+        (line) => ` !     ${line}`,
+      ),
+    );
   const id = releaseUuid(release.id);
   const mine = dynos.filter((dyno) => dyno.release.id === id);
   const giveUp = (...found: readonly string[]): LaunchNews => {

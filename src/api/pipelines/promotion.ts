@@ -9,6 +9,7 @@ import { isoTime } from '../time.ts';
 import { releasesOfOps } from '../../ledger/releases/release-history.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Outcome } from '../../ledger/releases/outcomes/outcome-types.ts';
+import { hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
 
 export type PromotionStatus = 'pending' | 'completed';
 
@@ -31,7 +32,7 @@ export type PromotionTargetResource = {
   readonly release: { readonly id: string } | null;
   readonly status: 'pending' | 'succeeded' | 'failed';
   readonly error_message: string | null;
-  /** Kith extension: the outcome of the release. Older agents omit it. */
+  /** Kith extension: the outcome of the release, but `live` if it only answers with errors. Older agents omit it. */
   readonly outcome?: Outcome | null;
 };
 
@@ -67,9 +68,15 @@ export function promotionTargets(
       release: release === undefined ? null : { id: releaseUuid(release.id) },
       status,
       error_message: error,
-      outcome: app === undefined || release === undefined ? null : outcomeOf(app, release),
+      outcome: app === undefined || release === undefined ? null : outcomeOfStart(app, release),
     };
   });
+}
+
+/** Clients exit with 1 for a target that has failed, which they never did while its dynos run. */
+function outcomeOfStart(app: App, release: Release): Outcome | null {
+  const outcome = outcomeOf(app, release);
+  return hasErrors(outcome) ? { state: 'live', cause: null, reason: null } : outcome;
 }
 
 export function mustFindPromotion(view: View, id: string): Promotion {

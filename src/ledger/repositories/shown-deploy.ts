@@ -4,6 +4,7 @@ import { outcomeOf } from '../releases/outcomes/outcome-of.ts';
 import type { Outcome } from '../releases/outcomes/outcome-types.ts';
 import { newestReleases } from '../releases/release-history.ts';
 import type { DeployReport, DeployStatus } from './repository-types.ts';
+import { hasErrors } from '../releases/outcomes/has-errors.ts';
 
 const REPLACED = 'Replaced before it was live';
 
@@ -47,6 +48,8 @@ export function lastDeploy({ repository, setup }: App): DeployReport | null {
 
 function withOutcome(deploy: DeployReport, outcome: Outcome | null): ShownDeploy {
   if (outcome === null) return { ...deploy, outcome };
+  // Clients exit with 1 for `failed`, which they never did while the dynos run.
+  if (hasErrors(outcome)) return { ...deploy, outcome, status: 'deployed', reason: null };
   const reason = outcome.state === 'superseded' ? REPLACED : outcome.reason;
   return { ...deploy, outcome, status: STATUSES[outcome.state], reason };
 }
@@ -63,6 +66,7 @@ function outcomeOfCommit(app: App, commit: string): Outcome | null {
   if (outcomes.at(-1) === null) return null;
   const [best = null] = [
     ...outcomes.filter((each) => each?.state === 'live'),
+    ...outcomes.filter(hasErrors),
     ...outcomes.filter((each) => each !== null && each.state !== 'superseded'),
     ...outcomes.filter((each) => each === null),
     ...outcomes,

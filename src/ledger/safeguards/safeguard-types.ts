@@ -20,6 +20,7 @@ export const SAFEGUARDS = [
   'keep-reserve',
   'heroku-push',
   'heroku-redis',
+  'check-releases',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 

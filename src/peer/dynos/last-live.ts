@@ -7,6 +7,7 @@ import type { WantedSlot } from '../../placement/types.ts';
 import { boundTo, knownSlots, stopsFirst } from '../../placement/wanted.ts';
 import type { PeerState } from '../state.ts';
 import { slotOn } from '../../placement/slot-on.ts';
+import { hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
 
 /** Older releases are on disk, and their slugs have probably been collected. */
 const RELEASES_MAX = 20;
@@ -38,7 +39,7 @@ function lastLive(app: App): Release | null {
   for (const release of Iterator.from(newestReleases(app)).take(RELEASES_MAX)) {
     const outcome = outcomeOf(app, release);
     if (outcome === null) return null;
-    if (outcome.state === 'live') return release;
+    if (outcome.state === 'live' || hasErrors(outcome)) return release;
   }
   return null;
 }

@@ -4,15 +4,12 @@ import type { DynoResource } from '../../api/dynos/dyno.ts';
 import { checkFailure, describeCrash } from '../../api/outcomes/hopeless-dynos.ts';
 import { describeUnplaced } from '../../api/dynos/slot-dyno.ts';
 import { stepSteadiness, UNSEEN, type Steadiness } from '../../api/deploys/steadiness.ts';
-import type { LocalPeer, PeerStatus } from '../../interfaces/local-peer.ts';
-import type { App } from '../../ledger/apps/app-types.ts';
+import type { LocalPeer } from '../../interfaces/local-peer.ts';
 import type { CommandOf } from '../../ledger/command.ts';
 import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
 import { isNews } from '../../ledger/releases/outcomes/decide-outcome.ts';
-import { wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
-import type { Failure } from '../../ledger/releases/outcomes/outcome-types.ts';
-import type { Release } from '../../ledger/releases/release-types.ts';
-import type { View } from '../../ledger/view.ts';
+import { outcomeOf, wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
+import type { Failure, Launch } from '../../ledger/releases/outcomes/outcome-types.ts';
 import { knownSlots } from '../../placement/wanted.ts';
 import type { Step } from '../../step.ts';
 import { nameApp } from '../../text/name-app.ts';
@@ -22,21 +19,27 @@ import { isVariantComing } from './is-variant-coming.ts';
 import { LONG_START_MS } from '../../dynos/timeouts.ts';
 import { awaitingPort, longStarts } from '../dynos/long-starts.ts';
 import type { DynoFact } from '../../facts.ts';
+import { hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
+import {
+  isUnproven,
+  judgeAnswers,
+  NO_ANSWERS,
+  stepAnswers,
+  type Answers,
+  type AnswerSight,
+  type Question,
+  type Reply,
+} from './step-answers.ts';
 
 /** After a longer gap between two looks, this agent has stalled, and its facts are stale. */
 const GAP_MS_MAX = 5_000;
 const REASON_CHARS_MAX = 500;
 /** About as long as the four boot timeouts after which a slug's release fails. */
 const PORT_MS_MAX = 5 * 60_000;
+/** How long a live release may still fail for its answers. */
+const AFTER_LIVE_MS = 3_600_000;
 
-export type LaunchSight = {
-  readonly view: View;
-  readonly app: App;
-  readonly release: Release;
-  readonly peers: readonly PeerStatus[];
-  readonly unplaced: ReturnType<LocalPeer['unplaced']>;
-  readonly steadyMs: number;
-};
+export type LaunchSight = AnswerSight & { readonly unplaced: ReturnType<LocalPeer['unplaced']> };
 
 /** Times are by the judging peer's monotonic clock. */
 export type LaunchWatch = {
@@ -49,18 +52,64 @@ export type LaunchWatch = {
   /** The last look at which `awaitingPort` found no dyno. */
   readonly portsAt: number;
   readonly steadiness: Steadiness;
+  /** The last look at which the release was not live. */
+  readonly launchingAt: number;
+  readonly answers: Answers;
 };
 
 export function beginWatch(now: number): LaunchWatch {
-  return { beganAt: now, lookedAt: now, placedAt: now, startingAt: now, portsAt: now, steadiness: UNSEEN };
+  return {
+    beganAt: now,
+    lookedAt: now,
+    placedAt: now,
+    startingAt: now,
+    portsAt: now,
+    steadiness: UNSEEN,
+    launchingAt: now,
+    answers: NO_ANSWERS,
+  };
 }
 
-/** Takes one look at a release's dynos, and records their outcome once it is known. */
+/** Takes one look at a release's dynos and answers, and records their outcome once it is known. */
 export function stepLaunch(
+  before: LaunchWatch,
+  replies: readonly Reply[],
+  sight: LaunchSight,
+  now: number,
+): Step<LaunchWatch, CommandOf<'release.outcome'> | Question> {
+  const { app, release } = sight;
+  const outcome = outcomeOf(app, release);
+  const isLive = outcome?.state === 'live';
+  const hasStarted = isLive || hasErrors(outcome);
+  const { watch, failure } = hasStarted ? { watch: before, failure: null } : lookAtDynos(before, sight, now);
+  const { state: answers, effects } = stepAnswers(before.answers, replies, sight, now);
+  const state = { ...watch, answers, lookedAt: now, launchingAt: isLive ? before.launchingAt : now };
+  const verdict = hasStarted || watch.steadiness.tag === 'steady' ? judgeAnswers(answers, sight, now) : null;
+  const launch: Launch = {
+    isCanary: release.id !== app.current,
+    failure: verdict?.tag === 'failing' ? verdict.failure : failure,
+    ...(verdict !== null && answers.hasAnswered && { hasAnswered: true }),
+    ...((verdict?.tag === 'failing' || hasErrors(outcome)) && { isAboutErrors: true }),
+  };
+  const isKnown = verdict?.tag === 'sound' || launch.failure !== null;
+  const record = { type: 'release.outcome', app: app.id, release: release.id, launch } as const;
+  return { state, effects: isKnown && isNews(release, launch) ? [...effects, record] : effects };
+}
+
+/** Whether a peer goes on after its duty has ended. An end of this watch in the ledger would cost every release an op. */
+export function keepsWatching({ answers, lookedAt, launchingAt }: LaunchWatch, sight: LaunchSight): boolean {
+  return (
+    outcomeOf(sight.app, sight.release)?.state === 'live' &&
+    lookedAt - launchingAt < AFTER_LIVE_MS &&
+    isUnproven(answers, sight)
+  );
+}
+
+function lookAtDynos(
   before: LaunchWatch,
   sight: LaunchSight,
   now: number,
-): Step<LaunchWatch, CommandOf<'release.outcome'>> {
+): { readonly watch: LaunchWatch; readonly failure: Failure | null } {
   const { view, app, release, peers, steadyMs } = sight;
   const listed = listedDynos(app, peers).filter(({ index }) => index !== null);
   // The facts of a restarting agent say nothing about the present.
@@ -87,10 +136,7 @@ export function stepLaunch(
     ...(isVariantComing(view, peers, app, release) && { beganAt: now, placedAt: now }),
     steadiness: stepSteadiness(known, dynos, goal, now),
   };
-  const launch = { isCanary: release.id !== app.current, failure: failureOf(state, sight, unplaced, closed) };
-  const isKnown = state.steadiness.tag === 'steady' || launch.failure !== null;
-  const record = { type: 'release.outcome', app: app.id, release: release.id, launch } as const;
-  return { state, effects: isKnown && isNews(release, launch) ? [record] : [] };
+  return { watch: state, failure: failureOf(state, sight, unplaced, closed) };
 }
 
 function failureOf(

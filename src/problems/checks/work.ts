@@ -9,6 +9,7 @@ import { hideUrlSecrets } from '../../names/secret-url.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 import { plainLine } from '../../text/plain-text.ts';
+import { hasErrors, wayBack } from '../../ledger/releases/outcomes/has-errors.ts';
 
 const CAUSE_CHARS_MAX = 500;
 const SETUP_SHOWN_MS = 24 * 3_600_000;
@@ -20,7 +21,8 @@ export function releaseProblems(app: App): readonly Problem[] {
   const { id: release, label, slug } = newest.release;
   const given = { app: app.name, id: app.id, release, label, slug: slug?.id ?? null };
   const { reason: why, cause } = newest.outcome;
-  return [problem('release_failed', { ...given, why, isCommand: cause === 'release_command' })];
+  const errors = hasErrors(newest.outcome) && { back: wayBack(app.name, release !== app.current) };
+  return [problem('release_failed', { ...given, ...errors, why, isCommand: cause === 'release_command' })];
 }
 
 export function* failedDeploys({

@@ -9,9 +9,10 @@ type Failure<Names extends string = never, More = unknown> = Given<
   { why: string | null } & More
 >;
 type Commit = Given<'app' | 'id' | 'commit', { why: string | null }>;
+/** `back` is the command that undoes a release that answers with errors. */
 type ReleaseFailed = Given<
   'app' | 'id' | 'release' | 'label' | 'why',
-  { isCommand: boolean; slug: string | null }
+  { isCommand: boolean; slug: string | null; back?: string }
 >;
 type SetupFailed = Given<'app' | 'id', { why: string | null; review: Given<'branch' | 'pipeline'> | null }>;
 type AddonGivenUp = Failure<'app' | 'name' | 'service', { again: Given<'plan' | 'prefix'> | null }>;
@@ -34,16 +35,16 @@ export const WORK_KINDS = {
     subject: 'app',
     severity: 'warning',
     alarm: { event: 'release.failed', topic: 'release', holdMs: 0 },
-    describe: ({ app, id, release, label, why, isCommand, slug }: ReleaseFailed) => ({
+    describe: ({ app, id, release, label, why, isCommand, slug, back }: ReleaseFailed) => ({
       about: id,
       occasion: { id: release, name: label },
-      // After a failed release command, the earlier release's dynos still run.
-      explainsNothing: isCommand,
-      what: `Release ${label} of "${app}" failed`,
+      // After a failed release command, the earlier release's dynos still run. Errors explain no crash either.
+      explainsNothing: isCommand || back !== undefined,
+      what: `Release ${label} of "${app}" ${back === undefined ? 'failed' : 'answers with errors'}`,
       why,
       hint: isCommand
         ? `See \`kith releases:output ${label} -a ${app}\`. Deploy a fix, or run \`kith releases:retry -a ${app}\``
-        : `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`. Deploy a fix, or roll back`,
+        : `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`. Deploy a fix, or ${back === undefined ? 'roll back' : `run \`${back}\``}`,
       remedy:
         isCommand && slug !== null
           ? { type: 'retry_release', app, release: label, slug }

@@ -181,7 +181,9 @@ function laterSettings(wanted: readonly Setting[], now: ReadonlyMap<string, Sett
 
 function lastGoodRelease(app: App): Release | undefined {
   const current = currentRelease(app);
-  if (current?.slug != null && outcomeOf(app, current)?.state !== 'failed') return current;
+  const outcome = current && outcomeOf(app, current);
+  if (current?.slug != null && (outcome?.state !== 'failed' || outcome.cause === 'visitor_errors'))
+    return current;
   return newestReleases(app)
     .take(SEARCHED_RELEASES_MAX)
     .find(

@@ -148,12 +148,15 @@ function judge(sight: AppSight, app: OrderedApp, { stage, request, fallback }: A
     return write(advanced(app, { stage: 'live', fallback: null }));
   const current = currentRelease(app);
   const outcome = current && outcomeOf(app, current);
-  if (stage === 'launching' && (outcome?.state === 'live' || outcome?.state === 'idle'))
-    return write(advanced(app, { stage: 'trial' }));
+  // A visitor must not cause a rollback. `report-app.ts` holds up the other sites instead.
+  const hasStarted =
+    outcome?.state === 'live' || outcome?.state === 'idle' || outcome?.cause === 'visitor_errors';
+  if (stage === 'launching' && hasStarted) return write(advanced(app, { stage: 'trial' }));
   // A first release has no way back, and may still come up. A pending one may be a local admin's fix.
   if (fallback?.release == null || isReleasing(app)) return null;
   if (absentDataHost(sight.view, app, sight.hosts) !== null) return null;
-  const reason = stage === 'trial' ? sight.whyCrashing(app) : (outcome?.reason ?? null);
+  const reason =
+    stage === 'trial' && outcome?.cause !== 'errors' ? sight.whyCrashing(app) : (outcome?.reason ?? null);
   return reason === null ? null : write(givenUp(sight.view, app, { reason }));
 }
 

@@ -8,6 +8,7 @@ import { localAppOf } from './local-app.ts';
 import { markOf } from './local-order.ts';
 import { planApp, windowOf, type AppSight } from './plan-app.ts';
 import { absentDataHost } from './site-hosts.ts';
+import { hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
 
 type Status = readonly [state: AppReport['state'], reason?: string | null];
 
@@ -56,14 +57,14 @@ function ofAttempt(sight: AppSight, app: App, { stage, request, reason, fallback
   if (stage === 'reverting' || stage === 'failed') return ['failed', reason];
   if (stage === 'switching' || stage === 'releasing') return ['releasing', whySlow(sight, app)];
   if (deployedOf(app).request !== request) return ['changed'];
-  if (stage === 'launching') {
-    const current = currentRelease(app);
-    const outcome = current && outcomeOf(app, current);
+  const current = currentRelease(app);
+  const outcome = current && outcomeOf(app, current);
+  if (stage === 'launching' && outcome?.cause !== 'visitor_errors') {
     // With a way back, the failure is reported together with the release that runs instead.
     return outcome?.state === 'failed' && fallback?.release == null
       ? ['failed', outcome.reason]
       : ['releasing', whySlow(sight, app)];
   }
-  const crash = sight.whyCrashing(app);
+  const crash = hasErrors(outcome) ? outcome.reason : sight.whyCrashing(app);
   return crash === null ? ['live'] : ['crashing', crash];
 }

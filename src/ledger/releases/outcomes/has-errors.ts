@@ -11,10 +11,19 @@ export function hasErrors(
 }
 
 /** The lines that tell a user about such a release. */
-export function describeErrors(app: string, label: string, reason: string): readonly string[] {
+export function describeErrors(
+  app: string,
+  label: string,
+  reason: string,
+  isCanary: boolean,
+): readonly string[] {
   return [
     `${label} of ${app} answers with errors: ${reason}`,
     `See why: kith logs -a ${app}`,
-    `To go back: kith rollback -a ${app}`,
+    `To go back: ${wayBack(app, isCanary)}`,
   ];
+}
+
+export function wayBack(app: string, isCanary: boolean): string {
+  return isCanary ? `kith ps:canary --abort -a ${app}` : `kith rollback -a ${app}`;
 }

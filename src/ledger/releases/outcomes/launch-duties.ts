@@ -2,10 +2,11 @@ import { fromValues } from '../../../collections/from-values.ts';
 import type { AppId, ReleaseId } from '../../../ids.ts';
 import type { App } from '../../apps/app-types.ts';
 import type { Duty } from '../../duty.ts';
-import { FORMAT_WITH_OUTCOMES } from '../../format.ts';
+import { FORMAT_WITH_OUTCOMES, FORMAT_WITH_WAYS_BACK } from '../../format.ts';
 import type { View } from '../../view.ts';
 import type { Release } from '../release-types.ts';
 import { outcomeOf, wantedFormation } from './outcome-of.ts';
+import { hasErrors } from './has-errors.ts';
 
 const dutiesOfApps = fromValues((app: App): readonly Duty[] =>
   Object.entries({ current: app.current, canary: app.canary?.release ?? null }).flatMap(([role, id]) => {
@@ -14,7 +15,7 @@ const dutiesOfApps = fromValues((app: App): readonly Duty[] =>
     return {
       kind: 'launch',
       key: `launch/${app.id}/${id}/${role}`,
-      format: FORMAT_WITH_OUTCOMES,
+      format: hasErrors(outcomeOf(app, release)) ? FORMAT_WITH_WAYS_BACK : FORMAT_WITH_OUTCOMES,
       needsDisk: true,
     };
   }),
@@ -25,7 +26,7 @@ export function launchDuties(view: View): readonly Duty[] {
   return dutiesOfApps(view.apps);
 }
 
-/** Null if the duty is over. */
+/** Null if the release should have no dynos any more. */
 export function releaseOfDuty(
   view: View,
   { key }: Duty,
@@ -33,7 +34,9 @@ export function releaseOfDuty(
   const [, appId, id] = key.split('/');
   const app = view.apps.get(appId as AppId);
   const release = app?.releases.get(id as ReleaseId);
-  return app !== undefined && release !== undefined && isLaunching(app, release) ? { app, release } : null;
+  return app !== undefined && release !== undefined && wantedFormation(app, release).length > 0
+    ? { app, release }
+    : null;
 }
 
 function isLaunching(app: App, release: Release): boolean {

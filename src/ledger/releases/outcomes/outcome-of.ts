@@ -1,12 +1,12 @@
 /*
- * A release is live once all its dynos are up and have stayed up.
+ * A release is live once all its dynos have stayed up, unless it answers with errors (`src/peer/outcomes/step-answers.ts`).
  *
  * 1. Until then, watching it is the duty of one peer (`src/ledger/releases/outcomes/launch-duties.ts`).
  * 2. That peer judges the dynos (`src/peer/outcomes/step-launch.ts`) and writes `release.outcome`. If it dies, the next
  *    one starts its own watch. The CLI applies the same rules to dynos that it waits for (`src/api/deploys/steadiness.ts`).
  * 3. `outcomeOf` reads only the ledger, so pushes, git hosts, promotions and notifications agree on every peer.
  *
- * Invariant: a current release that is live stays live. A crash next week is a fault of the app, not of its deploy.
+ * Invariant: a live release fails only for its first answers, and at most once. A crash next week is not the deploy's fault.
  * A failed launch may still become live: dynos recover, and a peer that was cut off may have missed them.
  */
 import type { App } from '../../apps/app-types.ts';
@@ -65,9 +65,14 @@ function hasStayedIdle({ formation }: App, { slug, createdAt }: Release): boolea
     .every(({ quantity, updatedAt }) => quantity === 0 && updatedAt <= createdAt);
 }
 
-/** A full launch counts before a canary's. Success wins over failure, and otherwise the earliest record. */
+/** A full launch counts before a canary's. The highest rank wins, and then the earliest record. */
 function launchOf(app: App, { id, launches = [] }: Release): Launch | undefined {
   const full = launches.filter(({ isCanary }) => !isCanary);
   const counted = full.length > 0 || id === app.current ? full : launches;
-  return counted.find(({ failure }) => failure === null) ?? counted[0];
+  return counted.toSorted((a, b) => rankOf(b) - rankOf(a))[0];
+}
+
+/** The order in which things can happen: the dynos fail, they stay up, errors begin, and errors end. */
+export function rankOf({ failure, isAboutErrors }: Launch): number {
+  return (isAboutErrors === true ? 2 : 0) + (failure === null ? 1 : 0);
 }

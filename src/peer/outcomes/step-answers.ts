@@ -1,0 +1,237 @@
+/*
+ * Judges whether a release answers as well as those before it. There are two kinds of evidence:
+ *
+ * 1. With `check-releases`, Kith asks a web dyno for `/` until it gets one status below 500. If an earlier release gave
+ *    such an answer, errors keep this one pending, and fail it once they have lasted.
+ * 2. The router's log shows what visitors get (`src/peer/outcomes/visits.ts`). That never delays a release.
+ */
+import type { DynoId, PeerId } from '../../ids.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { FORMAT_WITH_WAYS_BACK } from '../../ledger/format.ts';
+import { hasAnswered, mustAnswer, servesWeb } from '../../ledger/releases/outcomes/must-answer.ts';
+import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
+import type { Failure } from '../../ledger/releases/outcomes/outcome-types.ts';
+import type { Release } from '../../ledger/releases/release-types.ts';
+import type { View } from '../../ledger/view.ts';
+import { dynosByApp } from '../../reports/dynos-by-app.ts';
+import type { Step } from '../../step.ts';
+import { haveUpgraded } from '../../upgraded.ts';
+import {
+  brokenStatus,
+  canBreak,
+  haveRecovered,
+  NO_VISITS,
+  withVisits,
+  type RouterLine,
+  type Visits,
+} from './visits.ts';
+
+/** Programs say this while they warm up or migrate, and so does a proxy in front of them. */
+const NOT_READY = [502, 503, 504];
+const NOT_READY_MS_MAX = 10 * 60_000;
+const ERRORS_MIN = 5;
+/** In multiples of the steady time. A project's database may start after its web service. */
+const PATIENCE = { alone: 2, inProject: 6 } as const;
+const PAUSE_MS = { min: 1_000, max: 60_000 } as const;
+/** Covers the last answers of the old dynos, and the delay of routes and log lines. */
+const SWITCH_MS = 2_000;
+
+export type AnswerSight = {
+  readonly view: View;
+  readonly app: App;
+  readonly release: Release;
+  readonly peers: readonly PeerStatus[];
+  readonly steadyMs: number;
+};
+
+/** The shell must reply to each question, also if it fails. */
+export type Question =
+  | { readonly type: 'ask'; readonly peer: PeerId; readonly dyno: DynoId }
+  | { readonly type: 'read' };
+export type Reply =
+  /** Null proves nothing: the port may not speak HTTP, or a host may be overloaded. */
+  | { readonly type: 'ask'; readonly status: number | null }
+  | { readonly type: 'read'; readonly lines: readonly RouterLine[] };
+
+/** `open` keeps the outcome as it is. */
+export type Verdict =
+  | { readonly tag: 'sound' | 'open' }
+  | { readonly tag: 'failing'; readonly failure: Failure };
+
+type Turns = {
+  readonly count: number;
+  readonly firstAt: number;
+  readonly lastAt: number;
+  readonly isOut: boolean;
+};
+type Errors = {
+  readonly status: number;
+  readonly firstAt: number;
+  readonly lastAt: number;
+  /** The latest errors in a row that a slow start does not explain. */
+  readonly plain: { readonly count: number; readonly firstAt: number } | null;
+};
+
+export type Answers = {
+  /** Null until it is looked up, which may read from disk. */
+  readonly mustAnswer: boolean | null;
+  readonly hasAnswered: boolean;
+  readonly errors: Errors | null;
+  readonly asks: Turns | null;
+  readonly reads: Turns | null;
+  /** Since when only this release serves. */
+  readonly switchedAt: number | null;
+  readonly visits: Visits;
+};
+
+export const NO_ANSWERS: Answers = {
+  mustAnswer: null,
+  hasAnswered: false,
+  errors: null,
+  asks: null,
+  reads: null,
+  switchedAt: null,
+  visits: NO_VISITS,
+};
+
+/** Takes in the replies since the last step, and returns the questions that are due. */
+export function stepAnswers(
+  before: Answers,
+  replies: readonly Reply[],
+  sight: AnswerSight,
+  now: number,
+): Step<Answers, Question> {
+  const { app, release, peers } = sight;
+  const heard = replies.reduce((known, reply) => withReply(known, reply, sight, now), before);
+  if (app.maintenance || !isJudged(sight)) return { state: { ...heard, errors: null }, effects: [] };
+  const up = peers.flatMap(({ peer, verdict, facts }) =>
+    (verdict === 'alive' && facts !== null ? (dynosByApp(facts).get(app.id) ?? []) : [])
+      .filter(({ type, phase }) => type === 'web' && phase === 'up')
+      .map((dyno) => ({ ...dyno, peer })),
+  );
+  const own = up.filter((dyno) => dyno.release === release.id);
+  const hasSwitched = own.length > 0 && own.length === up.length;
+  const state = {
+    ...heard,
+    mustAnswer: heard.mustAnswer ?? mustAnswer(app, release),
+    hasAnswered: heard.hasAnswered || hasAnswered(release),
+    errors: heard.errors !== null && now - heard.errors.lastAt < 2 * PAUSE_MS.max ? heard.errors : null,
+    switchedAt: heard.switchedAt ?? (hasSwitched ? now : null),
+  };
+  const effects: Question[] = [];
+  const asked = own[(state.asks?.count ?? 0) % own.length];
+  if (asked !== undefined && wantsAnswer(state, sight) && isAskDue(state, sight, now)) {
+    effects.push({ type: 'ask', peer: asked.peer, dyno: asked.dyno });
+    state.asks = nextTurn(state.asks, now);
+  }
+  if (
+    state.reads === null ||
+    (hasSwitched && wantsVisits(state, sight) && isDue(state.reads, state.switchedAt, now))
+  ) {
+    effects.push({ type: 'read' });
+    state.reads = nextTurn(state.reads, now);
+  }
+  return { state, effects };
+}
+
+export function judgeAnswers(answers: Answers, sight: AnswerSight, now: number): Verdict {
+  const { app, release, steadyMs } = sight;
+  const { asks, errors, visits } = answers;
+  if (!isJudged(sight)) return { tag: 'sound' };
+  const cause = outcomeOf(app, release)?.cause;
+  if (cause === 'errors') return { tag: wantsAnswer(answers, sight) ? 'open' : 'sound' };
+  if (cause === 'visitor_errors') return { tag: haveRecovered(visits) ? 'sound' : 'open' };
+  if (app.maintenance) return { tag: 'sound' };
+  // Without a duty to answer, the short wait only saves a second op.
+  if (asks?.count === 1 && asks.isOut && (answers.mustAnswer === true || now - asks.firstAt < PAUSE_MS.min))
+    return { tag: 'open' };
+  if (errors !== null && answers.mustAnswer === true && wantsAnswer(answers, sight)) {
+    const patienceMs = steadyMs * (app.group === null ? PATIENCE.alone : PATIENCE.inProject);
+    const reason = `GET / returns ${errors.status}, although it worked before`;
+    return hasLasted(errors, patienceMs)
+      ? { tag: 'failing', failure: { cause: 'errors', reason } }
+      : { tag: 'open' };
+  }
+  const status = brokenStatus(visits);
+  if (status === null) return { tag: 'sound' };
+  const reason = `Visitors get ${status} from pages that worked before`;
+  return { tag: 'failing', failure: { cause: 'visitor_errors', reason } };
+}
+
+/** Whether more evidence could matter. */
+export function isUnproven(answers: Answers, sight: AnswerSight): boolean {
+  return isJudged(sight) && (wantsAnswer(answers, sight) || wantsVisits(answers, sight));
+}
+
+/** An older agent would take such a failure for a crash. */
+function isJudged({ app, release, peers }: AnswerSight): boolean {
+  return servesWeb(app, release) && haveUpgraded(peers, FORMAT_WITH_WAYS_BACK);
+}
+
+function wantsAnswer(answers: Answers, { view }: AnswerSight): boolean {
+  return !answers.hasAnswered && view.safeguards.has('check-releases');
+}
+
+function wantsVisits({ visits }: Answers, { app, release }: AnswerSight): boolean {
+  const cause = outcomeOf(app, release)?.cause;
+  return release.id === app.current && cause !== 'errors' && (cause === 'visitor_errors' || canBreak(visits));
+}
+
+/** An app that may never answer well is asked again after 30 seconds, then 2, 8 and 32 minutes. */
+function isAskDue(
+  { asks, errors, ...answers }: Answers,
+  { app, release }: AnswerSight,
+  now: number,
+): boolean {
+  if (asks === null) return true;
+  if (answers.mustAnswer === true || outcomeOf(app, release)?.cause === 'errors')
+    return isDue(asks, errors?.plain?.firstAt ?? null, now);
+  return !asks.isOut && now - asks.lastAt >= 7_500 * 4 ** asks.count;
+}
+
+/** The pauses grow with the time since `from`, or else since the first turn. */
+function isDue({ firstAt, lastAt, isOut }: Turns, from: number | null, now: number): boolean {
+  const pauseMs = Math.min(Math.max(PAUSE_MS.min, (lastAt - (from ?? firstAt)) / 5), PAUSE_MS.max);
+  return !isOut && now - lastAt >= pauseMs;
+}
+
+function nextTurn(before: Turns | null, now: number): Turns {
+  return { count: (before?.count ?? 0) + 1, firstAt: before?.firstAt ?? now, lastAt: now, isOut: true };
+}
+
+function hasLasted({ firstAt, lastAt, plain }: Errors, patienceMs: number): boolean {
+  if (lastAt - firstAt >= Math.max(NOT_READY_MS_MAX, patienceMs)) return true;
+  return plain !== null && plain.count >= ERRORS_MIN && lastAt - plain.firstAt >= patienceMs;
+}
+
+function withReply(before: Answers, reply: Reply, sight: AnswerSight, now: number): Answers {
+  const { asks, reads, errors, switchedAt } = before;
+  if (reply.type === 'read') {
+    const servedMs = (reads?.lastAt ?? now) - (switchedAt ?? Infinity);
+    const isExcused = servedMs < NOT_READY_MS_MAX && outcomeOf(sight.app, sight.release)?.state !== 'failed';
+    const visits = withVisits(before.visits, reply.lines, servedMs >= SWITCH_MS, isExcused ? NOT_READY : []);
+    return { ...before, visits, reads: reads && { ...reads, isOut: false } };
+  }
+  const { status } = reply;
+  const state = { ...before, asks: asks && { ...asks, isOut: false } };
+  if (status === null) return state;
+  if (status < 500) return { ...state, hasAnswered: true, errors: null };
+  const plain =
+    NOT_READY.includes(status) || isProjectStarting(sight)
+      ? null
+      : { count: (errors?.plain?.count ?? 0) + 1, firstAt: errors?.plain?.firstAt ?? now };
+  return { ...state, errors: { status, firstAt: errors?.firstAt ?? now, lastAt: now, plain } };
+}
+
+function isProjectStarting({ view, app: { group }, peers }: AnswerSight): boolean {
+  return (
+    group !== null &&
+    peers.some(({ facts }) =>
+      facts?.dynos.some(
+        ({ app, phase }) =>
+          (phase === 'fetching' || phase === 'starting') && view.apps.get(app)?.group?.id === group.id,
+      ),
+    )
+  );
+}
