@@ -11,6 +11,7 @@ import { OpenLink } from './open-link.tsx';
 import type { GroupProps, TabProps } from './props.ts';
 import { Protection } from './protection.tsx';
 import { StopOrStart } from './stop-start.tsx';
+import { UndoErrors } from './undo-errors.tsx';
 
 type Parent = { readonly children?: ComponentChildren };
 
@@ -26,6 +27,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
   degraded: 'Only some dynos are running',
   down: 'Not running',
   'database down': 'Its database is down',
+  errors: 'The newest release answers with errors',
   'release failed': 'The newest release failed',
 };
 
@@ -45,6 +47,7 @@ export function Summary({ apps, overview, children }: GroupProps & Parent): VNod
     <section class="app-summary" aria-label="Summary">
       <div class="row">
         <OpenLink apps={apps} isPrimary />
+        <UndoErrors apps={apps} />
         {pulled && <UpdateButton app={pulled} />}
         {children}
       </div>
@@ -101,6 +104,14 @@ function State({ apps, overview }: GroupProps): VNode {
         <small class="muted">
           Deploy with <code>git push kith main</code>.
         </small>
+      )}
+      {apps.map(
+        ({ id, release_errors: why }) =>
+          why && (
+            <small key={id} class="muted">
+              {why}
+            </small>
+          ),
       )}
       {failing.map(({ id, name }) => (
         <a key={id} href={appLink(name, 'logs')}>

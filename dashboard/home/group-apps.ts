@@ -6,7 +6,15 @@ import { healthOf } from '../lib/health.ts';
 /** What a user thinks of as one app: a single app, or the services of a project. */
 export type AppGroup = { readonly id: string; readonly name: string; readonly apps: readonly AppOverview[] };
 
-const WORST_FIRST = ['database down', 'down', 'release failed', 'degraded', 'starting', 'maintenance'];
+const WORST_FIRST = [
+  'database down',
+  'down',
+  'errors',
+  'release failed',
+  'degraded',
+  'starting',
+  'maintenance',
+];
 
 export function groupApps(all: readonly AppOverview[]): readonly AppGroup[] {
   const groups = Map.groupBy(all, ({ id, project }) => (project ? `project ${project.name}` : id));

@@ -7,6 +7,7 @@ import { useResource } from '../lib/resource.ts';
 import { appLink, projectLink } from '../lib/route.ts';
 import { Badge } from '../parts/basics.tsx';
 import { stateOfAll, type AppGroup } from './group-apps.ts';
+import { UndoErrors } from '../app/undo-errors.tsx';
 
 type Props = { readonly groups: readonly AppGroup[]; readonly peers: readonly PeerResource[] };
 
@@ -35,6 +36,7 @@ export function Tiles({ groups, peers }: Props): VNode {
               {apps.length > 1 && <small class="muted">{counted(apps.length, 'service')}</small>}
               {apps.some((app) => outdated.has(app.id)) && <small class="muted">update available</small>}
             </p>
+            <UndoErrors apps={apps} />
           </div>
           <OpenLink apps={apps} />
         </li>

@@ -32,6 +32,7 @@ function stateOf(app: AppOverview, up: number, wanted: number): string {
   if (app.formation.length === 0) return app.release_failed === true ? 'release failed' : 'not deployed';
   if (wanted === 0) return 'stopped';
   if (app.database_down === true) return 'database down';
+  if (app.release_errors !== undefined && (up > 0 || app.idle === true)) return 'errors';
   if (app.release_failed === true && (up > 0 || app.idle === true)) return 'release failed';
   if (app.idle === true) return 'idle';
   if (up === wanted) return 'up';

@@ -19,7 +19,18 @@ const STATES: readonly (readonly [Tone, readonly string[]])[] = [
   ['warning', ['relayed', 'changed', 'reconnecting', 'missed', 'partial', 'partly stopped']],
   [
     'error',
-    ['down', 'database down', 'release failed', 'gone', 'crashed', 'failed', 'lost', 'removed', 'offline'],
+    [
+      'down',
+      'database down',
+      'errors',
+      'release failed',
+      'gone',
+      'crashed',
+      'failed',
+      'lost',
+      'removed',
+      'offline',
+    ],
   ],
 ];
 

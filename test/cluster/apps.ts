@@ -127,3 +127,22 @@ export function keepAsking(peer: Peer, app: string): { stop: () => Promise<reado
     },
   };
 }
+
+/** Checks the hostname, logs each client, and redirects to a login page. That page answers with `$STATUS`. */
+export const LOGIN_APP = {
+  Procfile: 'web: python3 -u web.py\n',
+  'web.py': `import os
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+class Login(BaseHTTPRequestHandler):
+    def do_GET(self):
+        print(self.headers['user-agent'], 'asks for', self.path)
+        status = 302 if self.path == '/' else int(os.environ.get('STATUS', 200))
+        self.send_response(status if self.headers['host'].startswith('login.') else 400)
+        self.send_header('location', '/login')
+        self.send_header('content-length', '0')
+        self.end_headers()
+
+HTTPServer(('0.0.0.0', int(os.environ['PORT'])), Login).serve_forever()
+`,
+};

@@ -1,7 +1,8 @@
 // @module-tag busybox
+// @module-tag python
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { answers } from './apps.ts';
+import { answers, LOGIN_APP } from './apps.ts';
 import { SOON, useCluster } from './cluster.ts';
 import { Repo } from './repo.ts';
 
@@ -49,4 +50,35 @@ test('a running dyno restarts when its check hangs', SLOW, async () => {
   await expect
     .poll(() => kith('logs'), SOON)
     .toMatch(/failed its health check \(the command timed out[^]*SIGTERM[^]*Starting process/);
+});
+
+const login = (...words: readonly string[]) => ash.tryKith([...words, '-a', 'login']);
+const outcome = async () => JSON.parse((await login('releases:info', '--json')).stdout).outcome;
+
+test('without a check or a visitor, commands warn of a release that answers with errors', SLOW, async () => {
+  const repo = await Repo.create(join(cluster.dir, 'login'), LOGIN_APP);
+  await ash.kith(['apps:create', 'login', '--no-remote']);
+  expect((await repo.push(ash, 'login')).stderr).toContain('is live');
+  const { stdout: log } = await login('logs');
+  expect(log.match(/(?<=kith-release-check asks for ).*/g)).toEqual(['/', '/login']);
+  expect(log).not.toContain('[router]');
+
+  await repo.commit({ Procfile: 'web: env STATUS=500 python3 -u web.py\n' });
+  const warning = /answers with errors[^]*500[^]*kith\s+rollback\s+-a\s+login/;
+  expect((await repo.push(ash, 'login')).stderr).toMatch(warning);
+  for (const command of ['ps:wait', 'ps', 'releases'])
+    expect(await login(command)).toMatchObject({ status: 0, stderr: expect.stringMatching(warning) });
+  expect((await ash.tryKith(['doctor'])).stdout).toMatch(warning);
+  expect((await login('events')).stdout).toContain('returns 500');
+  await login('rollback');
+  await expect.poll(outcome, SOON).toMatchObject({ state: 'live' });
+});
+
+test("without check-releases, visitors' answers fail a live release", SLOW, async () => {
+  await ash.kith(['cluster:set', 'check-releases=off']);
+  const visit = () => Promise.all(['/a', '/b'].map((path) => ash.request('login', path)));
+  await visit();
+  await login('config:set', 'STATUS=500');
+  await expect.poll(outcome, SOON).toMatchObject({ state: 'live' });
+  await expect.poll(() => visit().then(outcome), SOON).toMatchObject({ cause: 'visitor_errors' });
 });

@@ -29,6 +29,8 @@ FILE = '/app/data/count'
 
 class Count(BaseHTTPRequestHandler):
     def do_GET(self):
+        if self.headers['user-agent'] == 'kith-release-check':
+            return self.send_error(404)
         count = int(open(FILE).read()) + 1 if os.path.exists(FILE) else 1
         with open(FILE + '.new', 'w') as new:
             new.write(str(count))

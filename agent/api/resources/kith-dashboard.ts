@@ -18,11 +18,13 @@ import { listedDynos } from '../../../src/api/dynos/autosleep.ts';
 import { reportedSleep } from '../../../src/reports/reported-sleep.ts';
 import { serversOf } from './followers.ts';
 import { concerns } from '../../../src/api/servers/watched-servers.ts';
-import { newestOutcome } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
+import { newestOutcome, outcomeOf } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
 import { directUrl } from '../../../src/api/routing/direct-url.ts';
 import { typeMountsOf } from '../../../src/api/dynos/type-mounts.ts';
 import { haveUpgraded } from '../../../src/upgraded.ts';
 import { FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../../src/ledger/format.ts';
+import { hasErrors } from '../../../src/ledger/releases/outcomes/has-errors.ts';
+import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 
 export const dashboardRoutes = [
   route(dashboardEndpoints.overview, (request) => ok(overview(request))),
@@ -73,6 +75,7 @@ function appOverview({ api, caller }: ApiRequest, app: App, peers: readonly Peer
     maintenance: app.maintenance,
     release: app.current === null ? null : (app.releases.get(app.current)?.label ?? null),
     ...(newestOutcome(app)?.outcome.state === 'failed' && { release_failed: true }),
+    ...errorsOf(app),
     formation: processTypes(app).map((type) => formationResource(app, type)),
     ...(reportedSleep(app, peers) === null ? {} : { idle: true }),
     dynos: listedDynos(app, peers).map((dyno) => dynoResource(view, app, dyno)),
@@ -80,4 +83,10 @@ function appOverview({ api, caller }: ApiRequest, app: App, peers: readonly Peer
     permissions,
     may: allowedActions(APP_ACTIONS, caller, permissions),
   };
+}
+
+function errorsOf(app: App): Pick<AppOverview, 'release_errors'> {
+  const release = currentRelease(app);
+  const outcome = release && outcomeOf(app, release);
+  return hasErrors(outcome) ? { release_errors: outcome.reason } : {};
 }

@@ -38,8 +38,7 @@ export function warnOfErrors(
   if (release === undefined) return;
   const { app, label, outcome } = release;
   if (hasErrors(outcome))
-    for (const line of describeErrors(app.name, label, outcome.reason, release.canary !== undefined))
-      screen.warn(line);
+    screen.warn(describeErrors(app.name, label, outcome.reason, release.canary !== undefined).join('\n'));
   else if (release.awaits_answer === true)
     screen.warn(
       `${label} of ${app.name} runs, but is not live yet. See \`kith releases -a ${app.name}\` later`,

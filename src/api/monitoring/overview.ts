@@ -50,6 +50,8 @@ export type AppOverview = {
   readonly database_down?: true;
   /** Present if the outcome of the newest release is `failed`. Older dynos may still serve. */
   readonly release_failed?: true;
+  /** The reason, if the current release runs but answers with errors. */
+  readonly release_errors?: string;
   /** The current release's label, e.g. `v5`. */
   readonly release: string | null;
   readonly formation: readonly FormationResource[];

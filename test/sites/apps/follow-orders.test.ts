@@ -184,6 +184,7 @@ test("rules and shares lead to the site's copies of other apps", async () => {
 
 test.each([
   ['dynos', { web: 'false' }, 'web.1 keeps crashing'],
+  ['answers', { web: 'errors' }, 'status 500'],
   ['release command', { web: 'new', release: 'false' }, 'The release command failed'],
 ])(
   'after a failure of its %s, a site returns to its code, vars and settings, and stays there',
@@ -437,4 +438,14 @@ test.each<[Record<string, string>, string | null]>([
   const site = new TestSite();
   await site.send(orderOf(office, vars)).until('live');
   expect(currentSlug(site.app)?.setup?.postdeploy).toBe(expected);
+});
+
+test('errors that only visitors get hold up the rollout, and roll nothing back', async () => {
+  const [office, site] = [newOffice(), new TestSite()];
+  await site.send(withCode(orderOf(office), { web: 'old' })).until('live');
+  const bad = withCode(orderOf(furnish(office)), { web: 'visitor_errors' });
+  await site.send(bad).until('crashing');
+  await expect.poll(() => site.app.ordered?.attempt?.stage).toBe('trial');
+  expect(site.report).toMatchObject({ running: bad.release, reason: 'status 500' });
+  expect(planApp(sightAt(site, bad))).toEqual({ do: 'rest' });
 });

@@ -184,7 +184,8 @@ export class TestSite {
     const current = currentRelease(app);
     const web = current?.slug?.processTypes['web'];
     if (current === undefined || outcomeOf(app, current)?.state !== 'pending' || web === 'hang') return;
-    const failure = web === 'false' ? { cause: 'crash', reason: 'web.1 keeps crashing' } : null;
+    const errors = web?.endsWith('errors') === true ? { cause: web, reason: 'status 500' } : null;
+    const failure = web === 'false' ? { cause: 'crash', reason: 'web.1 keeps crashing' } : errors;
     ledger.run({
       type: 'release.outcome',
       app: app.id,
