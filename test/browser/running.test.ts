@@ -7,9 +7,10 @@ import { beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import type { AuthorizationResource } from '../../src/api/people/authorization.ts';
 import type { DynoResource } from '../../src/api/dynos/dyno.ts';
-import { writeApp } from '../cluster/apps.ts';
+import { LOGIN_APP, writeApp } from '../cluster/apps.ts';
 import { SOON } from '../cluster/cluster.ts';
 import { useDashboard } from './dashboard.ts';
+import { Repo } from '../cluster/repo.ts';
 
 const ui = useDashboard();
 const APP = '/apps/runner';
@@ -189,6 +190,27 @@ test("the console and a job get the app's volume while it crashes, and the CLI s
   await ui.go('apps/runner/jobs');
   await ui.ash.kith(['apps:destroy', 'broken', '--confirm', 'broken']);
 });
+
+test(
+  'an app that answers with errors says so, and its tile rolls it back',
+  { timeout: 300_000 },
+  async () => {
+    const repo = await Repo.create(join(ui.cluster.dir, 'login'), LOGIN_APP);
+    await ui.send('POST', '/apps', { name: 'login' });
+    await repo.push(ui.ash, 'login');
+    await ui.send('PATCH', '/apps/login/config-vars', { STATUS: '500' });
+    await ui.ash.kith(['ps:wait', '-a', 'login']);
+    await ui.go('apps/login');
+    await ui.sees('GET / returns 500');
+    await ui.button('Roll back login').waitFor();
+    await ui.go('');
+    await ui.sees('errors', '.tile');
+    await ui.act('Roll back login', {}, 'Roll back');
+    await expect.poll(() => ui.ash.request('login', '/login'), SOON).toMatchObject({ status: 200 });
+    await ui.go('apps/runner/jobs');
+    await ui.ash.kith(['apps:destroy', 'login', '--confirm', 'login']);
+  },
+);
 
 test('a token that cannot read config vars may scale, but not run commands', async () => {
   const { access_token } = await ui.send<AuthorizationResource>('POST', '/oauth/authorizations', {
