@@ -120,7 +120,6 @@ export const GROUPS: readonly CommandGroup[] = [
       updates: 'list available updates and restore points',
       'updates:apply': 'back up and update an app or its project',
       'updates:backup': 'save a restore point',
-      'updates:undo': 'go back to a restore point, with the data',
     },
   },
   {
@@ -416,6 +415,7 @@ export const GROUPS: readonly CommandGroup[] = [
 
 /** Commands that others have replaced. Help and the manual omit them. Scripts use them, so none is ever removed. */
 export const REPLACED: CommandGroup['commands'] = {
+  'updates:undo': 'go back to a restore point, with the data',
   'addons:trash': 'list destroyed add-ons whose data is still kept',
   'addons:restore': 'restore a destroyed add-on with its data',
   'addons:discard': 'delete the data of a destroyed add-on',

@@ -7,7 +7,7 @@ import { isOut } from '../../src/peer/membership-part.ts';
 import { suffixesOf } from '../../src/peer/routes/route-table.ts';
 import { copyText, REMOVED } from '../../src/reports/removed.ts';
 import { CertFeed } from '../certificates/cert-feed.ts';
-import { recordServed } from '../images/record-served.ts';
+import { recordServed } from '../updates/record-served.ts';
 import { openKeyExchange } from '../keys/key-exchange.ts';
 import { every } from '../lib/waiting/timers.ts';
 import { followStack } from '../peer/follow-stack.ts';

@@ -7,7 +7,7 @@ import { replaceAuthorities } from '../api/replace-ca.ts';
 import { replaceAccount } from '../certificates/replace-account.ts';
 import { keepWildcard } from '../certificates/wildcard-worker.ts';
 import { tagFollower } from '../images/follow-tag.ts';
-import { undoFailedUpdate } from '../images/undo-update.ts';
+import { watchUpdate } from '../updates/watch-update.ts';
 import { prepareReplacing } from '../lib/after-theft.ts';
 import { LogDrains } from '../log-drains/log-drains.ts';
 import { Duties, type DutyWorkers } from '../peer/duties.ts';
@@ -56,7 +56,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     link: (duty, signal) => agent.siteLinks.work(duty, signal),
     linkKey: () => renewLinkKey(agent.localPeer),
     theft: () => prepareReplacing(agent.localPeer),
-    trial: (duty, signal) => undoFailedUpdate(agent, duty, signal),
+    trial: (duty, signal) => watchUpdate(agent, duty, signal),
     point: async (duty, signal) =>
       (await import('../updates/point-job.ts')).runPointJob(
         { ...agent, dumps: new LastDumps(loggingAs('updates')) },

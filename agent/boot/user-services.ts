@@ -137,7 +137,12 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     log: log.child({ component: 'backups' }),
   };
   const backups = new AgentBackups(backupParts);
-  const images = new AgentImages({ ...agent, backups, recordPath: join(dir.path, 'pulled-layers.json') });
+  const images = new AgentImages({
+    ...agent,
+    backups,
+    readCatalogue: async () => (await import('../api/installs/catalogue.ts')).readCatalogue(),
+    recordPath: join(dir.path, 'pulled-layers.json'),
+  });
   const shared = {
     ...createMonitoring(agent),
     siteLinks,

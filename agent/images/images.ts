@@ -5,9 +5,9 @@
  * 2. `agent/images/remote-image.ts` resolves the name to a manifest and streams its blobs.
  * 3. `agent/images/store-image.ts` stores the missing layers as blobs, in the format of Dockerfile builds.
  * 4. `agent/builds/builder.ts` runs this as a build, and copies the slug to other peers.
- * 5. `agent/images/prepare-app.ts` makes backups and settings, and the builder releases the slug.
+ * 5. `agent/images/save-first.ts` backs up, `agent/images/apply-settings.ts` follows, and the builder releases the slug.
  *
- * `agent/images/follow-tag.ts` repeats these steps when a tag moves, and `agent/images/undo-update.ts` undoes a failed update.
+ * `agent/images/follow-tag.ts` repeats these steps when a tag moves, and `src/peer/step-update.ts` undoes a failed update.
  */
 import assert from 'node:assert/strict';
 import { mustRunImage } from '../../src/api/deploys/image.ts';
@@ -16,13 +16,13 @@ import { parseImageName, shortDigest, type ImageName } from '../../src/names/ima
 import { imageArchs } from '../../src/images/image-hosts.ts';
 import type { ImageBuild } from '../../src/interfaces/builds.ts';
 import type { Images, ImageSource, PullRequest, RegistryWay, TagCheck } from '../../src/interfaces/images.ts';
-import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import { tagStatus } from '../../src/ledger/images/running-image.ts';
 import type { UserEmail } from '../../src/ledger/values.ts';
 import { mustHaveUpgraded } from '../../src/upgraded.ts';
-import { prepareApp, type PrepareParts } from './prepare-app.ts';
+import { applySettings } from './apply-settings.ts';
+import { saveFirst, type SaveParts } from './save-first.ts';
 import { pullImage, type Pulled } from './pull-image.ts';
 import { refusal } from './registry-errors.ts';
 import { RegistrySession } from './registry-session.ts';
@@ -32,8 +32,7 @@ import type { VariantJob, VariantPuller } from '../../src/interfaces/variants.ts
 import { pullVariant } from './pull-variant.ts';
 import { registryWay } from '../lib/registry-way.ts';
 
-export type ImageParts = ImageStore &
-  PrepareParts & { readonly localPeer: Pick<LocalPeer, 'peers' | 'open'> };
+export type ImageParts = ImageStore & SaveParts;
 
 const CONFIGS_KEPT = 1_000;
 
@@ -66,9 +65,10 @@ export class AgentImages implements Images, VariantPuller {
           ...(request.isOneArch === true && { isOneArch: true }),
         };
       },
-      prepare: (print, signal) => {
+      prepare: async (print, signal) => {
         assert(pulled !== undefined);
-        return prepareApp(this.#parts, { request, print, signal }, pulled);
+        await saveFirst(this.#parts, { request, print, signal }, pulled);
+        await applySettings(this.#parts, { request, print }, pulled);
       },
     };
   }

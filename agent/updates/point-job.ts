@@ -101,7 +101,7 @@ async function save(work: PointWork): Promise<void> {
 async function restore(work: PointWork): Promise<void> {
   const { id } = work.job;
   for (const app of appsIn(work, id)) await restoreData(work, app);
-  for (const app of appsIn(work, id)) await restoreProgram(work, app);
+  if (work.job.only === undefined) for (const app of appsIn(work, id)) await restoreProgram(work, app);
   await advance(work, 'succeeded', null);
 }
 

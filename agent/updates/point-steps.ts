@@ -37,12 +37,17 @@ type SavedFiles = Pick<SavedApp['volumes'][number], 'backup' | 'run'>;
 
 /** As long as the copy of a volume may take. */
 const DATABASE_MS = 6 * 3_600_000;
+/** Nobody has chosen to stop the app for longer. */
+const UNATTENDED_MS = 5 * 60_000;
 
 export async function saveApp(work: PointWork, app: App): Promise<SavedApp> {
   const { localPeer, addons, dumps, job, signal } = work;
   const databases = [];
   for (const addon of job.isEmpty ? [] : databasesToSave(app)) {
-    const within = AbortSignal.any([signal, AbortSignal.timeout(DATABASE_MS)]);
+    const within = AbortSignal.any([
+      signal,
+      AbortSignal.timeout(job.isUnattended ? UNATTENDED_MS : DATABASE_MS),
+    ]);
     databases.push({ addon: addon.id, ...(await dumps.store(await addons.dump(addon, within), within)) });
   }
   const files = new Map<VolumeId, SavedFiles>();
@@ -90,6 +95,7 @@ export async function restoreData(
 ): Promise<void> {
   const point = findPoint(app, job.to);
   for (const dump of point?.databases ?? []) {
+    if (job.only?.includes(dump.addon) === false) continue;
     const addon = app.addons.get(dump.addon);
     if (addon === undefined)
       throw notFound('add-on', `A database of "${app.name}" no longer exists.`, 'See `kith addons`');
@@ -100,6 +106,7 @@ export async function restoreData(
   }
   for (const { volume, backup, run } of point?.volumes ?? []) {
     signal.throwIfAborted();
+    if (job.only?.includes(volume) === false) continue;
     if (backup !== null)
       await volumes.restoreBackup({ app: app.id, volume }, mustFindBackup(app, backup).archive);
     if (run === undefined) continue;

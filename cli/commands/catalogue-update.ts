@@ -5,6 +5,7 @@ import { mustFindProjectApps } from '../lib/compose/apply/project-apps.ts';
 import { printChanges, runReport } from '../lib/compose/report.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { describeOutcome } from '../lib/updates/guard-update.ts';
 
 export default defineCommand({
   args: { name: { is: 'required', summary: 'name that the service was installed under' } },
@@ -42,6 +43,6 @@ export default defineCommand({
       backsUp: !flags['no-backup'],
     });
     if (screen.isJson) screen.json(runReport(compared.plan, compared.changes));
-    else screen.line(result.outcome === 'updated' ? `Updated ${args.name}` : 'Nothing to update');
+    else screen.line(describeOutcome(args.name, compared.app, result));
   },
 });

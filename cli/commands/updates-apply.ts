@@ -1,5 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { applyUpdate } from '../lib/updates/apply-update.ts';
+import { describeOutcome } from '../lib/updates/guard-update.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -12,6 +13,6 @@ export default defineCommand({
     const app = await context.app();
     const result = await applyUpdate(context, app, !flags['no-backup']);
     if (screen.isJson) screen.json(result);
-    else screen.line(result.outcome === 'updated' ? `Updated ${app}` : 'Nothing to update');
+    else screen.line(describeOutcome(app, app, result));
   },
 });

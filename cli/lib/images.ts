@@ -7,9 +7,9 @@ import type { FlagSpecs } from './line/specs.ts';
 export const BACKUP_FLAGS = {
   'backup-first': {
     kind: 'boolean',
-    summary: "run the app's backup schedules before each new image (admins only)",
+    summary: 'back up before every new image, even a manual one (admins only)',
   },
-  'no-backup-first': { kind: 'boolean', summary: 'stop making those backups' },
+  'no-backup-first': { kind: 'boolean', summary: 'save no backup or restore point before new images' },
 } as const satisfies FlagSpecs;
 
 export const ONE_APP_FLAGS = {

@@ -61,9 +61,7 @@ export function Progress({ id, overview, onRetry, children }: Props): VNode {
           {install.status === 'succeeded' && install.changes && <Changes changes={install.changes} />}
           {install.status === 'failed' &&
             (install.action === 'update' || install.action === 'go_back' ? (
-              <a href={appLink(install.name, 'updates')}>
-                Show the updates and restore points of {install.name}
-              </a>
+              <a href={appLink(install.name, 'updates')}>Show the updates of {install.name}</a>
             ) : (
               retry
             ))}
@@ -123,11 +121,13 @@ function Headline(install: InstallResource): VNode {
         {install.action === 'destroy' && <UndoProject name={name} />}
       </Notice>
     );
+  const versions = install.versions?.map(({ app, from, to }) => `${app}: from ${from} to ${to}`).join('. ');
+  if (install.errors !== undefined) return <Notice tone="error" message={install.errors} hint={versions} />;
   if (install.outcome === 'unchanged')
     return <Notice tone="info" message={`${name} is already up to date. Nothing was changed`} />;
   const done = install.outcome === undefined ? '' : `was ${install.outcome}, and `;
   return install.apps.some(({ up }) => up > 0) ? (
-    <Notice tone="good" message={`${name} ${done}is running`} />
+    <Notice tone="good" message={`${name} ${done}is running`} hint={versions} />
   ) : (
     <Notice tone="warning" message={`${name} is deployed, but runs no dyno`} />
   );

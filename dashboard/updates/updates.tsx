@@ -4,9 +4,10 @@ import { useState } from 'preact/hooks';
 import { RUNNING_STAGES } from '../../src/ledger/restore-points/point-types.ts';
 import type { ImageUpdateResource, UpdateInfoResource } from '../../src/api/updates/update.ts';
 import { describePoint, TAG_WORDS } from '../../src/api/updates/point-words.ts';
+import { versionsIn } from '../../src/api/updates/way-back.ts';
 import type { AppProps } from '../app/props.ts';
 import { api, toApiError, type ApiError } from '../lib/api.ts';
-import { formatSize } from '../lib/format.ts';
+import { appLink } from '../lib/route.ts';
 import { refresh, useResource } from '../lib/resource.ts';
 import { mayInstall } from '../lib/rights.ts';
 import { Section, Time, type Tone } from '../parts/basics.tsx';
@@ -49,7 +50,7 @@ export function Updates({ app }: AppProps): VNode {
       {(info) => (
         <>
           {info.images.length > 0 && <Images app={app} info={info} />}
-          <Points app={app} info={info} />
+          <LastPoint app={app} info={info} />
         </>
       )}
     </Loaded>
@@ -101,12 +102,15 @@ function Images({ app, info }: Props): VNode {
   );
 }
 
-function Points({ app, info }: Props): VNode {
+function LastPoint({ app, info }: Props): VNode {
   const { job, name } = info;
+  const latest = info.points.find(({ reason }) => reason === 'update' || reason === 'return');
+  // An unfinished rollback is offered again.
+  const last = info.points.find(({ id }) => latest?.id === info.unfinished && id === latest?.to) ?? latest;
   const isBusy = job !== null && RUNNING_STAGES.includes(job.stage);
   const mayStart = app.may.deploy && app.may.operate && info.keeps_points && !isBusy;
   return (
-    <Section title="Restore points" tools={mayStart && <BackUp info={info} />}>
+    <Section title="Way back" tools={mayStart && <BackUp info={info} />}>
       {isBusy && (
         <Notice
           tone="info"
@@ -125,21 +129,22 @@ function Points({ app, info }: Props): VNode {
           hint={job.error}
         />
       )}
-      <Table
-        rows={info.points}
-        empty={
-          info.keeps_points
-            ? 'A restore point holds the version and all data of one moment. Update saves one first'
-            : 'Upgrade Kith on every host to save restore points'
-        }
-        columns={{
-          Saved: ({ created_at }) => <Time at={created_at} />,
-          Reason: describePoint,
-          Size: ({ bytes }) => formatSize(bytes),
-          By: ({ user }) => user,
-          Actions: (point) => mayStart && mayInstall() && <RollBack app={app} point={point} />,
-        }}
-      />
+      {last !== undefined && (
+        <div class="card row spread">
+          <span>
+            {describePoint(last)}, <Time at={last.created_at} />: {versionsIn(last)}
+          </span>
+          {mayStart && mayInstall() && <RollBack app={app} point={last} />}
+        </div>
+      )}
+      {info.keeps_points ? (
+        <p class="muted">
+          A restore point holds the version and all data of one moment. Update saves one first.{' '}
+          <a href={appLink(app.name, 'data')}>Show all copies</a>
+        </p>
+      ) : (
+        <p class="muted">Upgrade Kith on every host to save restore points.</p>
+      )}
     </Section>
   );
 }

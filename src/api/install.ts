@@ -1,4 +1,5 @@
 import type { ProjectAction } from './projects/project.ts';
+import type { VersionChange } from './updates/update.ts';
 
 /** Something that a service wants from its host, and that only an admin can grant. */
 export type InstallWish = { readonly service: string; readonly text: string; readonly equals_root: boolean };
@@ -31,6 +32,9 @@ export type InstallResult = {
   readonly outcome?: 'updated' | 'unchanged' | 'restored';
   /** Holds the version and data that were replaced. */
   readonly restore_point?: string | null;
+  /** Present if an update runs, but answers with errors. */
+  readonly errors?: string;
+  readonly versions?: readonly VersionChange[];
   /** What to do next. */
   readonly notes: readonly string[];
 };

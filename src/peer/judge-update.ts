@@ -10,9 +10,9 @@ import { shortBackupId } from '../ledger/backups/describe-backup.ts';
 import { storedBackups, type StoredBackup } from '../ledger/backups/stored-backups.ts';
 import { networkModeOf } from '../ledger/containers/network-mode.ts';
 import { privilegesOf } from '../ledger/containers/privileges.ts';
-import { FORMAT_WITH_PRIVILEGES } from '../ledger/format.ts';
+import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_WAYS_BACK } from '../ledger/format.ts';
 import { checksOf } from '../ledger/health-checks/checks-of.ts';
-import { isOnTrial, releaseOfTrial } from '../ledger/images/image-trial.ts';
+import { errorsOfTrial, isOnTrial, releaseOfTrial } from '../ledger/images/image-trial.ts';
 import type { ImageTrial } from '../ledger/images/image-types.ts';
 import { RELEASE_TYPE } from '../ledger/releases/release-status.ts';
 import type { View } from '../ledger/view.ts';
@@ -22,7 +22,20 @@ import { isInTouch } from '../images/may-update.ts';
 import { startLimitMs } from '../ledger/health-checks/start-limit.ts';
 import { dynosByApp } from '../reports/dynos-by-app.ts';
 import { LONG_START_MS } from '../dynos/timeouts.ts';
+import { obstacleTo } from '../api/updates/point-data.ts';
+import { mayHaveData, othersOf, savedData, whyNotReturn } from '../images/return-guards.ts';
+import type { RestorePoint } from '../ledger/restore-points/point-types.ts';
+import { findPoint } from '../ledger/restore-points/points.ts';
+import { haveUpgraded } from '../upgraded.ts';
 import { longStarts } from './dynos/long-starts.ts';
+
+/** `ageMs` is that of the update's release. */
+type Sight = {
+  readonly view: View;
+  readonly app: App;
+  readonly peers: readonly PeerStatus[];
+  readonly ageMs: number;
+};
 
 /** An update of an app that sleeps or is stopped stays after this time, because its backups grow stale. */
 export const TRIAL_MS = 24 * 3_600_000;
@@ -70,7 +83,7 @@ function worksWithoutRouter(app: App, type: ProcessType): boolean {
   );
 }
 
-/** The next state of an update that has not served, or null to keep watching. */
+/** The next state of an update, or null to keep watching. */
 export function judgeUpdate(
   view: View,
   app: App,
@@ -78,8 +91,17 @@ export function judgeUpdate(
   wallMs: number,
 ): ImageTrial | null {
   const [trial, release] = [app.imageTrial, releaseOfTrial(app)];
-  if (trial === null || release === null || !isOnTrial(app)) return null;
-  if (!canJudgeUpdates(peers) || wallMs - release.createdAt > TRIAL_MS) return { ...trial, state: 'kept' };
+  if (trial === null || release === null) return null;
+  const sight = { view, app, peers, ageMs: wallMs - release.createdAt };
+  const errors = errorsOfTrial(app);
+  if (errors !== null)
+    return judgeErrors(sight, {
+      ...trial,
+      hasServed: true,
+      notes: [`${release.label} answers with errors: ${errors}`],
+    });
+  if (!isOnTrial(app)) return null;
+  if (!canJudgeUpdates(peers) || sight.ageMs > TRIAL_MS) return { ...trial, state: 'kept' };
   const running = runningDynos(app, peers);
   const dynos = running
     .filter((dyno) => dyno.release === release.id)
@@ -106,17 +128,72 @@ export function judgeUpdate(
     : describeCrash(failed[0]);
   const notes = [`${release.label} never came up: ${why}`];
   const oldTypes = running.filter((dyno) => dyno.release !== release.id).map(({ type }) => type);
+  const point = findPoint(app, trial.point ?? null);
+  return point === undefined
+    ? undoWithBackups(sight, { ...trial, notes }, oldTypes)
+    : undoWithPoint(sight, { ...trial, notes }, point, oldTypes);
+}
+
+/** The new image has run on the data, so all of the data comes back, or the update stays. */
+function judgeErrors({ view, app, peers, ageMs }: Sight, trial: ImageTrial): ImageTrial | null {
+  if (!isInTouch(view, app, peers)) return null;
+  const stay = (why: string): ImageTrial => ({ ...trial, notes: [...trial.notes, why] });
+  if (!haveUpgraded(peers, FORMAT_WITH_WAYS_BACK)) return stay('A host runs an older agent');
+  if (ageMs > TRIAL_MS) return stay('It is more than a day old');
+  if (!mayHaveData(view, app)) return { ...trial, state: 'undone' };
+  const point = findPoint(app, trial.point ?? null);
+  if (point === undefined) return stay('It may have converted the data, and there is no restore point');
+  const why = whyNotReturn(view, peers, app, point, ageMs);
+  if (why !== null) return stay(`${why}. ${rollbackHint(app, point)}`);
+  return {
+    ...trial,
+    state: 'restoring',
+    restores: [app, ...othersOf(view, app)].flatMap((each) => savedData(each, point)),
+  };
+}
+
+/** An image that never came up always goes back. Data that other dynos may have written to stays. */
+function undoWithPoint(
+  { view, app, peers, ageMs }: Sight,
+  trial: ImageTrial,
+  point: RestorePoint,
+  oldTypes: readonly string[],
+): ImageTrial {
+  const apps = [app, ...othersOf(view, app)];
+  const obstacle = obstacleTo(view, peers, apps, point);
+  const why =
+    obstacle ??
+    (oldTypes.length > 0
+      ? 'Dynos of the old image have kept running'
+      : whyNotReturn(view, peers, app, point, ageMs));
+  const own = [...app.volumes.values()].filter((volume) => isOnlyUser(view, app, volume, oldTypes));
+  const all = apps.flatMap((each) => savedData(each, point));
+  const restores = all.filter(
+    (id) => why === null || (obstacle === null && own.some((volume) => volume.id === id)),
+  );
+  const left =
+    restores.length < all.length ? [`${why}, so not all data was restored. ${rollbackHint(app, point)}`] : [];
+  return {
+    ...trial,
+    state: restores.length > 0 ? 'restoring' : 'undone',
+    restores,
+    notes: [...trial.notes, ...left],
+  };
+}
+
+function isOnlyUser(view: View, app: App, volume: Volume, oldTypes: readonly string[]): boolean {
+  return usersOf(view, app, volume).every((user) => user.app.id === app.id && !oldTypes.includes(user.type));
+}
+
+function undoWithBackups({ view, app }: Sight, trial: ImageTrial, oldTypes: readonly string[]): ImageTrial {
+  const notes = [...trial.notes];
   const backups = new Map<Volume, OpId>();
   for (const id of trial.backups) {
     const { stored, volume } = backupOf(view, app, id);
     const users = volume === undefined ? [] : usersOf(view, app, volume);
     if (volume !== undefined && users.length === 0) continue;
     if (stored === undefined) notes.push('A backup from before the update no longer exists');
-    else if (
-      volume !== undefined &&
-      users.every((user) => user.app.id === app.id && !oldTypes.includes(user.type))
-    )
-      backups.set(volume, id);
+    else if (volume !== undefined && isOnlyUser(view, app, volume, oldTypes)) backups.set(volume, id);
     else
       notes.push(
         `Other dynos may have written to the ${volume === undefined ? stored.schedule.subject.type : `volume "${volume.name}"`}, so it was not restored. ${restoreHint(stored)}`,
@@ -146,4 +223,8 @@ export function backupOf(
 
 export function restoreHint({ run }: StoredBackup): string {
   return `To restore it: \`kith backups:restore ${shortBackupId(run)}\``;
+}
+
+export function rollbackHint({ name }: App, { id }: RestorePoint): string {
+  return `To roll back with all data: \`kith rollback ${id} -a ${name}\``;
 }

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
@@ -44,6 +44,8 @@ export type TestRegistry = AsyncDisposable & {
   allow(peer: { kith(words: string[]): Promise<unknown> }): Promise<void>;
   /** Pushes an image as `NAME[:TAG]`, or several under one index. Returns the name to deploy. */
   push(name: string, spec: ImageSpec | ImageSpec[]): Promise<string>;
+  /** Removes all tags of a repository. */
+  remove(name: string): Promise<void>;
 };
 
 export const OWN_ARCHITECTURE = process.arch === 'arm64' ? 'arm64' : 'amd64';
@@ -117,6 +119,7 @@ export async function startRegistry(): Promise<TestRegistry> {
       await (Array.isArray(spec) ? pushIndex(base, spec, tag) : pushImage(base, spec, tag));
       return `${host}/${name}`;
     },
+    remove: (name) => rm(join(dir.path, 'docker/registry/v2/repositories', name), { recursive: true }),
     async [Symbol.asyncDispose]() {
       server.kill();
       await exited;

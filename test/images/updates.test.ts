@@ -6,10 +6,19 @@ import { zstdCompressSync } from 'node:zlib';
 import { afterAll, afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { tagFollower, updateImage } from '../../agent/images/follow-tag.ts';
 import { AgentImages } from '../../agent/images/images.ts';
-import { recordServed } from '../../agent/images/record-served.ts';
-import { saveTrial, undoFailedUpdate } from '../../agent/images/undo-update.ts';
+import { recordServed } from '../../agent/updates/record-served.ts';
+import { saveTrial, watchUpdate } from '../../agent/updates/watch-update.ts';
 import { mustFindApp } from '../../src/api/app.ts';
-import type { BlobId, OpId, PeerId, ProcessType, ReleaseId, VolumeId } from '../../src/ids.ts';
+import type {
+  AppId,
+  BackupId,
+  BlobId,
+  OpId,
+  PeerId,
+  ProcessType,
+  ReleaseId,
+  VolumeId,
+} from '../../src/ids.ts';
 import { hasServed, judgeUpdate, TRIAL_MS } from '../../src/peer/judge-update.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { ImageTrial } from '../../src/ledger/images/image-types.ts';
@@ -34,6 +43,13 @@ import { ignoredFeatures } from '../../src/problems/checks/older-agents.ts';
 import { sightOf } from '../problems/sights.ts';
 import { LONG_START_MS } from '../../src/dynos/timeouts.ts';
 import { mayBeMigrating } from '../../src/peer/dynos/long-starts.ts';
+import { runPointJob } from '../../agent/updates/point-job.ts';
+import type { PointParts } from '../../agent/updates/point-steps.ts';
+import { RETURN_WITHIN_MS, whyNotReturn } from '../../src/images/return-guards.ts';
+import type { Command } from '../../src/ledger/command.ts';
+import { pointsOf, runningJob } from '../../src/ledger/restore-points/points.ts';
+import { stepUpdate } from '../../src/peer/step-update.ts';
+import { appId, blobId, slugOf } from '../ledger/builders.ts';
 
 const NEVER = new AbortController().signal;
 const ANN = { user: 'ann@example.com', request: null };
@@ -48,13 +64,47 @@ let blobs: FileBlobs;
 let bob: Harness['call'];
 let built: Promise<BuildOutcome>;
 let duringPull: () => void;
+/** By default too much for a restore point. */
+let volumeBytes: number | null;
+let isDiskFull: boolean;
+/** Each volume's content. `test/docker/updates.test.ts` uses real volumes. */
+const files = new Map<VolumeId, string>();
+const archives = new Map<BlobId, string>();
+const volumes: PointParts['volumes'] = {
+  status: async () => ({ bytes: volumeBytes, doing: null }),
+  restoreBackup: async ({ volume }, archive) => void files.set(volume, archives.get(archive) ?? ''),
+  async store(ref) {
+    if (isDiskFull) throw new Error('The disk is full');
+    const backup = String(archives.size).padStart(8, '0') as BackupId;
+    const kept = { peer: api.localPeer.self, archive: blobId(backup), bytes: 1 };
+    archives.set(kept.archive, files.get(ref.volume) ?? 'old');
+    api.localPeer.statuses.length = 0;
+    api.localPeer.announce({
+      runtime: 'docker',
+      arch: process.arch,
+      format: FORMAT,
+      blobs: [...archives.keys()],
+    });
+    write({ type: 'volume.backup', ...ref, backup, kept });
+    return backup;
+  },
+};
 
 beforeEach(async () => {
   const localPeer = new LedgerPeer();
   localPeer.announce({ runtime: 'docker', arch: process.arch, format: FORMAT });
   blobs = new FileBlobs(dir.path);
   const store = { blobs, holders: () => [], recordPath: RECORD };
-  images = new AgentImages({ ...store, localPeer, backups: { run: recordBackup } });
+  images = new AgentImages({
+    ...store,
+    localPeer,
+    volumes,
+    backups: { run: recordBackup },
+    readCatalogue: async () => [],
+  });
+  volumeBytes = 2 ** 40;
+  isDiskFull = false;
+  files.clear();
   api = await startApi({ localPeer, images });
   api.builds.run = (request) => (built = build(request));
   duringPull = () => {};
@@ -71,6 +121,7 @@ afterAll(async () => {
 });
 
 const app = (): App => mustFindApp(api.localPeer.view(), 'wiki');
+const write = (command: Command): unknown => api.localPeer.write(command, ANN);
 const running = (): string | undefined => runningImage(app())?.processTypes['web'];
 const mayBeRoot = (): boolean => app().containers.get('web' as ProcessType)?.mayBeRoot === true;
 const check = (user = ANN.user): Promise<void> =>
@@ -83,11 +134,24 @@ async function publish(command: string): Promise<void> {
 async function build(request: AnyBuildRequest): Promise<BuildOutcome> {
   const slug = await (request as ImageBuild).make(() => {}, NEVER);
   duringPull();
-  await (request as ImageBuild).prepare?.(() => {}, NEVER);
+  const done = new AbortController();
+  const hasJob = api.localPeer.when(() => runningJob(app()) !== null, {
+    withinMs: TRIAL_MS,
+    signal: done.signal,
+  });
+  await Promise.all([
+    (request as ImageBuild).prepare?.(() => {}, NEVER).finally(() => done.abort()),
+    hasJob.then(runJob, () => {}),
+  ]);
   const reason = request.refuse?.() ?? null;
   if (reason !== null) return { status: 'failed', reason };
   api.localPeer.write({ type: 'release.deploy', app: request.app, slug, description: '' }, request);
   return { status: 'succeeded', release: app().current as ReleaseId };
+}
+
+function runJob(): Promise<void> {
+  const parts = { localPeer: api.localPeer, volumes } as unknown as PointParts;
+  return runPointJob(parts, { kind: 'point', key: `point/${runningJob(app())?.id}` }, NEVER);
 }
 
 async function deploy(body: object = {}, call = as(api, api.token)): Promise<ReleaseId> {
@@ -282,9 +346,9 @@ async function recordBackup(schedule: string): Promise<OpId> {
   return (await api.localPeer.command({ type: 'backup.run', outcome }, ANN))[0] as OpId;
 }
 
-function addBackedUpVolume(name: string, path: string | null): VolumeId {
+function addBackedUpVolume(name: string, path: string | null, owner = app().id): VolumeId {
   const { localPeer } = api;
-  const [ref, peer] = [{ app: app().id, volume: randomUUID() as VolumeId }, localPeer.self];
+  const [ref, peer] = [{ app: owner, volume: randomUUID() as VolumeId }, localPeer.self];
   localPeer.write({ type: 'volume.create', ...ref, name, place: { peer, copy: 'a'.repeat(16) } }, ANN);
   localPeer.write({ type: 'volume.ready', ...ref, by: peer, copy: 'a'.repeat(16) }, ANN);
   if (path !== null) localPeer.write({ type: 'volume.mount', ...ref, mount: { process: 'web', path } }, ANN);
@@ -297,7 +361,7 @@ function addBackedUpVolume(name: string, path: string | null): VolumeId {
   return ref.volume;
 }
 
-test('restores mounted volumes while the app is stopped, and continues after an interruption', async () => {
+test('without a point, restores mounted volumes while the app is stopped, and continues after an interruption', async () => {
   const mounted = [addBackedUpVolume('first', '/app/a'), addBackedUpVolume('second', '/app/b')];
   addBackedUpVolume('unused', null);
   await deploy({ back_up_first: true });
@@ -309,11 +373,7 @@ test('restores mounted volumes while the app is stopped, and continues after an 
     if (restored.push(volume) === 2) killed.abort();
   };
   const work = (signal: AbortSignal): Promise<void> =>
-    undoFailedUpdate(
-      { ...api, backups: { restoreVolume } },
-      { kind: 'trial', key: `trial/${app().id}` },
-      signal,
-    );
+    watchUpdate({ ...api, backups: { restoreVolume } }, { kind: 'trial', key: `trial/${app().id}` }, signal);
   await expect(work(killed.signal)).rejects.toThrow(/abort/);
   expect([running(), wantedSlots(api.localPeer.view())]).toEqual(['["two"]', []]);
   expect(volumesOf(api.localPeer.view(), app(), 'web')[0]?.stopped).toBe('is being restored');
@@ -408,4 +468,155 @@ test('reports a registry that refuses the login of an automatic check', async ()
   await api.call('PUT', `/kith/registries/${registry.host}`, { ca: registry.ca });
   await follow(imageDuties(api.localPeer.view())[0] ?? expect.unreachable(), stop.signal);
   expect(stop.signal.reason).toContain(registry.host);
+});
+
+function addSmallVolume(): VolumeId {
+  write({ type: 'safeguard.set', changes: { 'save-before-updates': true } });
+  volumeBytes = 1;
+  return addBackedUpVolume('data', '/app/a');
+}
+
+/** Makes an automatic update that converts all volumes, comes up, and answers with errors. */
+async function brokenUpdate(cause = 'errors'): Promise<void> {
+  await failingUpdate();
+  for (const volume of app().volumes.keys()) files.set(volume, 'converted');
+  await saveTrial(api.localPeer, app().id, { ...(app().imageTrial as ImageTrial), state: 'kept' });
+  const launch = { isCanary: false, failure: { cause, reason: 'It answers 500' } };
+  write({ type: 'release.outcome', app: app().id, release: app().current as ReleaseId, launch });
+}
+
+/** Takes all steps that are due, and returns the running command, the content of the volumes and the notes. */
+async function settled(laterMs = 0): Promise<string> {
+  const now = (app().releases.get(app().current as ReleaseId)?.createdAt ?? 0) + laterMs;
+  for (let steps = 0; steps < 10; steps += 1) {
+    const command = stepUpdate(api.localPeer.view(), app(), api.localPeer.peers(), now);
+    if (command !== null) write(command);
+    await runJob();
+  }
+  expect(imageDuties(api.localPeer.view()).map(({ kind }) => kind)).toEqual(['image']);
+  expect(wantedSlots(api.localPeer.view())).not.toEqual([]);
+  return [running(), ...files.values(), ...(app().imageTrial?.notes ?? [])].join(' ');
+}
+
+function addApp(n: number, name: string): AppId {
+  write({ type: 'app.create', app: appId(n), name, fallbackName: name });
+  return appId(n);
+}
+
+function share(volume: VolumeId): void {
+  const from = { owner: app().id, volume, isReadOnly: false };
+  write({ type: 'volume.share', app: addApp(7, 'other'), process: 'web', path: '/srv', from });
+}
+
+test('an update that answers with errors goes back with its data, and that can be undone', async () => {
+  addSmallVolume();
+  await brokenUpdate();
+  expect(await settled()).toMatch(/^."one". old .*500/);
+  expect(pointsOf(app())).toMatchObject([{ reason: 'return', outcome: 'succeeded' }, { outcome: 'failed' }]);
+  await api.call('POST', `/kith/apps/wiki/restore-points/${pointsOf(app())[0]?.id}/returns`, {});
+  expect(await settled()).toMatch(/^."two". converted/);
+});
+
+test.each([
+  ['one', 'errors', {}],
+  ['two', 'visitor_errors', {}],
+  ['two', 'errors', { DB_HOST: 'nas' }],
+])('an app without volumes runs image %s after %s, with the vars %j', async (image, cause, vars) => {
+  await api.call('PATCH', '/apps/wiki/config-vars', vars);
+  await brokenUpdate(cause);
+  expect(await settled()).toContain(`["${image}"]`);
+});
+
+test.each<[string, (volume: VolumeId) => unknown, string]>([
+  ['a huge volume', () => (volumeBytes = 2 ** 40), 'no restore point'],
+  ['a volume of unknown size', () => (volumeBytes = null), 'no restore point'],
+  ['an opt-out', () => deploy({ auto_update: true, back_up_first: false }), 'no restore point'],
+  [
+    'an older cluster',
+    () => write({ type: 'safeguard.set', changes: { 'save-before-updates': false } }),
+    'no restore point',
+  ],
+  ['a shared volume', share, '"other" may have written'],
+])('with %s, an update that answers with errors stays', async (_, arrange, why) => {
+  await arrange(addSmallVolume());
+  await brokenUpdate();
+  expect(await settled()).toMatch(new RegExp(`^."two". converted .*${why}`));
+});
+
+test.each<[string, () => unknown, number]>([
+  ['real work', () => {}, RETURN_WITHIN_MS + 1],
+  ['The disk is full', () => (isDiskFull = true), 0],
+  ['lacks some of the data', () => addBackedUpVolume('later', '/app/b'), 0],
+])('an update stays in spite of its restore point: %s', async (why, arrange, laterMs) => {
+  addSmallVolume();
+  await brokenUpdate();
+  arrange();
+  expect(await settled(laterMs)).toMatch(new RegExp(`^."two". converted .*${why}.*kith rollback`));
+});
+
+test("a project's database goes back only if no other service can have written to it", async () => {
+  addSmallVolume();
+  await deploy();
+  const [db, worker] = [addApp(7, 'store'), addApp(8, 'worker')];
+  const volume = addBackedUpVolume('rows', null, db);
+  const scale = (id: AppId, type: string, quantity: number): unknown =>
+    write({ type: 'formation.scale', app: id, updates: [{ type, quantity }] });
+  for (const id of [db, worker])
+    write({
+      type: 'release.deploy',
+      app: id,
+      slug: { ...slugOf(id), processTypes: { main: 'run' } },
+      description: '',
+    });
+  write({ type: 'volume.mount', app: db, volume, mount: { process: 'main', path: '/app/rows' } });
+  scale(db, 'main', 1);
+  const apps = [app().id, db, worker];
+  for (const id of apps)
+    write({ type: 'group.set', app: id, group: { id: 'shop', name: 'shop', services: [] } });
+  const head = { id: 'a', reason: 'update', to: null, apps, user: ANN.user, at: 0, revision: null } as const;
+  write({ type: 'point.start', job: { ...head, holds: true, caches: [], staysStopped: false } });
+  await runJob();
+  const why = (): string | null =>
+    whyNotReturn(
+      api.localPeer.view(),
+      api.localPeer.peers(),
+      app(),
+      pointsOf(app())[0] ?? expect.unreachable(),
+      0,
+    );
+  expect(why()).toBeNull();
+  scale(worker, 'main', 1);
+  expect(why()).toContain('"worker" may have written');
+  await api.call('PATCH', '/apps/store/config-vars', { A: '1' });
+  expect(why()).toContain('"store" has changed');
+});
+
+test('an image that never came up goes back, with only the volumes that no other app uses', async () => {
+  const [own, shared] = [addSmallVolume(), addBackedUpVolume('shared', '/app/b')];
+  share(shared);
+  await saveTrial(api.localPeer, app().id, await failingUpdate());
+  files.set(own, 'converted').set(shared, 'theirs');
+  expect(await settled()).toMatch(/^."one". old theirs/);
+});
+
+test.each([
+  [FORMAT, 1, 0],
+  [14, 0, 1],
+])(
+  'beside format %i, a manual deploy with a backup saves %i points and runs %i schedules',
+  async (format, ...counts) => {
+    addSmallVolume();
+    await deploy({ back_up_first: true });
+    api.localPeer.announce({ peer: 'other' as PeerId, name: 'other', format });
+    await publish('two');
+    await deploy();
+    expect([pointsOf(app()).length, api.localPeer.view().backups.runs.length]).toEqual(counts);
+  },
+);
+
+test('a restore point that fails stops the update', async () => {
+  addSmallVolume();
+  isDiskFull = true;
+  await expect(failingUpdate()).rejects.toThrow('The backup failed: The disk is full');
+  expect(await settled()).toBe('["one"]');
 });

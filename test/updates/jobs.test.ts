@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { FRESH_MS, TagChecks } from '../../agent/api/updates/tag-checks.ts';
 import { runPointJob } from '../../agent/updates/point-job.ts';
 import type { PointParts } from '../../agent/updates/point-steps.ts';
+import { runCli } from '../../cli/lib/line/run-cli.ts';
 import { mustFindApp } from '../../src/api/app.ts';
 import { expiredOfSchedule } from '../../src/backups/retention.ts';
 import type { BackupId, BlobId, OpId, VolumeId } from '../../src/ids.ts';
@@ -17,7 +18,7 @@ import { wantedSlots } from '../../src/placement/wanted.ts';
 import { unfinishedUpdates } from '../../src/problems/checks/unfinished-updates.ts';
 import { as, letIn, tokenFor } from '../api/callers.ts';
 import { startApi, type Harness } from '../api/harness.ts';
-import { runKith, type Ran } from '../cli/run-kith.ts';
+import { fakeWorld, runKith, type Ran } from '../cli/run-kith.ts';
 import { blobId, slugOf, WEB } from '../ledger/builders.ts';
 import { policyOf } from '../../src/ledger/protection/policy.ts';
 
@@ -157,6 +158,34 @@ test('a repeated update still offers the point from before its first attempt', a
   expect([status, pulls]).toEqual([2, 1]);
   expect(stderr).toContain(`rollback ${first}`);
   expect(pointsOf(app())).toMatchObject([{ reason: 'retry' }, { id: first, outcome: 'failed' }]);
+});
+
+async function rollBack(words: readonly string[], typed?: string): Promise<string> {
+  const world = fakeWorld({ env: { KITH_HOST: api.url, KITH_TOKEN: api.token }, stdin: typed ?? '' });
+  for (const stream of [world.stdin, world.stderr]) Object.assign(stream, { isTTY: typed !== undefined });
+  return `${await runCli(['rollback', ...words, '-a', 'wiki'], world)} ${world.text('stderr')}`;
+}
+
+test('without a terminal, a rollback leaves the data, and prints the command that brings it', async () => {
+  const point = await update();
+  const said = await rollBack([]);
+  expect(said).toMatch(/^0 .*may have converted it/s);
+  expect(said).toContain(`kith rollback ${point} --with-data -a wiki --confirm wiki`);
+  for (const words of [[point], ['--with-data']])
+    expect(await rollBack(words)).toMatch(
+      new RegExp(`^2 .*${point}.*discards everything.*--confirm wiki`, 's'),
+    );
+  expect([...state().slice(0, 2), runningJob(app())]).toEqual(['new', 'old', null]);
+});
+
+test('at a terminal, a rollback asks only if a point fits', async () => {
+  await update();
+  expect(await rollBack([], 'n\n')).toMatch(/^0 .*Bring back the data too/s);
+  install('third');
+  install('fourth');
+  expect(await rollBack(['--with-data', '--confirm', 'wiki'])).toMatch(/^1 .*No restore point/s);
+  expect(await rollBack([], 'y\n')).not.toContain('[y/N]');
+  expect(state().slice(0, 2)).toEqual(['fourth', 'third']);
 });
 
 test('beside an older agent, an update prints the commands that undo it', async () => {

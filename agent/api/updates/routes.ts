@@ -14,15 +14,11 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { FORMAT_WITH_PROJECTS } from '../../../src/ledger/format.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';
 import type { PointJob, RestorePoint } from '../../../src/ledger/restore-points/point-types.ts';
+import { POINT_ID_CHARS } from '../../../src/ledger/restore-points/points.ts';
+import { hasDataToSave, planJob } from '../../../src/api/updates/plan-job.ts';
 import type { Permission } from '../../../src/rights.ts';
-import {
-  databasesToSave,
-  obstacleTo,
-  pointsAmong,
-  pointToContinue,
-  volumesToSave,
-} from '../../../src/api/updates/point-data.ts';
-import { revisionOf, subjectFor, type Subject } from '../../../src/api/updates/subjects.ts';
+import { obstacleTo, pointsAmong, pointToContinue } from '../../../src/api/updates/point-data.ts';
+import { subjectFor, type Subject } from '../../../src/api/updates/subjects.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { accepted, ok, type ApiRequest } from '../api.ts';
 import { route } from '../router.ts';
@@ -46,7 +42,6 @@ export const updateRoutes = [
 
 /** Enough for a usual project to need one round, and few enough for a registry. */
 const CHECKS_AT_ONCE = 6;
-const ID_CHARS = 8;
 
 const hasImage = (app: App): boolean => runningImage(app) !== null;
 
@@ -104,9 +99,7 @@ async function start(
   const [view, subject, at] = [request.view(), allowedSubject(request, 'deploy'), Date.now()];
   const { apps } = subject;
   const caches = (await entryOf(subject))?.caches ?? [];
-  const hasData = (app: App): boolean =>
-    volumesToSave(view, app, caches).length + databasesToSave(app).length > 0;
-  for (const app of apps) if (hasData(app)) mustBeAllowed(view, caller, 'operate', app);
+  for (const app of apps) if (hasDataToSave(view, app, caches)) mustBeAllowed(view, caller, 'operate', app);
   if (apps.some(isKithServer))
     throw new PlatformError(
       'invalid_params',
@@ -118,21 +111,8 @@ async function start(
   mustHaveUpgraded(api.localPeer.peers(), FORMAT_WITH_PROJECTS, 'restore points');
   const earlier = pointToContinue(apps, at);
   const reason = earlier?.reason === asked.reason && earlier.to === asked.to ? 'retry' : asked.reason;
-  const id = request.freshId('restore point').slice(0, ID_CHARS);
-  await request.command({
-    type: 'point.start',
-    job: {
-      ...asked,
-      id,
-      reason,
-      at,
-      caches,
-      apps: apps.map((app) => app.id),
-      user: caller.user,
-      revision: revisionOf(view, subject)?.id ?? null,
-      holds: asked.to !== null || apps.some(hasData),
-    },
-  });
+  const id = request.freshId('restore point').slice(0, POINT_ID_CHARS);
+  await request.command(planJob(view, subject, { ...asked, id, reason, at, caches, user: caller.user }));
   return { id, reason, stage: 'preparing', error: null };
 }
 

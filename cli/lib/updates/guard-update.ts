@@ -1,4 +1,6 @@
-import type { UpdateInfoResource } from '../../../src/api/updates/update.ts';
+import type { UpdateInfoResource, VersionChange } from '../../../src/api/updates/update.ts';
+import { distinctVersions } from '../../../src/ledger/images/image-version.ts';
+import { hasErrors } from '../../../src/ledger/releases/outcomes/has-errors.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import { backUpNow } from '../catalogue/backups.ts';
 import { restartFailed } from '../compose/apply/restart-failed.ts';
@@ -12,6 +14,10 @@ export type UpdateOutcome = {
   readonly outcome: 'updated' | 'unchanged';
   /** The way back. */
   readonly restore_point: string | null;
+  /** Present if the new version runs, but answers with errors. */
+  readonly errors?: string;
+  /** Present if images were replaced. */
+  readonly versions?: readonly VersionChange[];
 };
 
 export type Guard = {
@@ -62,8 +68,45 @@ export async function guardUpdate(
       );
     throw cause;
   }
-  await settle(context, app, run.point, 'succeeded');
-  return { outcome: run.hasBegun || isRepeat ? 'updated' : 'unchanged', restore_point: run.point };
+  if (!run.hasBegun && !isRepeat) return { outcome: 'unchanged', restore_point: null };
+  const effects = info === null ? {} : await effectsOf(context, info);
+  await settle(context, app, run.point, effects.errors === undefined ? 'succeeded' : 'failed');
+  for (const each of effects.versions ?? [])
+    context.screen.note(`${context.screen.app(each.app)}: from ${each.from} to ${each.to}`);
+  return { outcome: 'updated', restore_point: run.point, ...effects };
+}
+
+/** The last line of an update. */
+export function describeOutcome(
+  name: string,
+  app: string,
+  { outcome, errors, restore_point }: UpdateOutcome,
+): string {
+  if (errors === undefined) return outcome === 'updated' ? `Updated ${name}` : 'Nothing to update';
+  return `${errors}. To go back: kith rollback -a ${app}${restore_point === null ? '' : ' --with-data'}`;
+}
+
+/** The update has already waited for the verdicts. It may have removed a service. */
+async function effectsOf(
+  { api }: Context,
+  before: UpdateInfoResource,
+): Promise<Pick<UpdateOutcome, 'errors' | 'versions'>> {
+  const errors: string[] = [];
+  const versions: VersionChange[] = [];
+  for (const { id, name } of before.apps) {
+    const [release] = (await orAbsent(newestReleases(api, `/apps/${id}`, 1))) ?? [];
+    if (hasErrors(release?.outcome))
+      errors.push(`${name} now answers with errors: ${release.outcome.reason}`);
+    const old = before.images.find(({ app }) => app.id === id);
+    const now = old && (await orAbsent(api.get(`/kith/apps/${id}/image`)));
+    if (!now || now.digest === old.digest) continue;
+    const [from, to] = distinctVersions(old, now);
+    versions.push({ app: name, from, to });
+  }
+  return {
+    ...(errors.length > 0 && { errors: errors.join('. ') }),
+    ...(versions.length > 0 && { versions }),
+  };
 }
 
 /** Waits until all apps stay up. They start together after a job, so one may have crashed for want of another. */

@@ -25,6 +25,8 @@ export type ImageResource = {
   readonly volumes: readonly string[];
   readonly auto_update: boolean;
   readonly back_up_first: boolean;
+  /** Automatic updates save a restore point, even without `back_up_first`. Older agents omit it. */
+  readonly save_point?: boolean;
 };
 
 /** An image that was named by its digest is `pinned`. */
@@ -64,15 +66,17 @@ export function imageResource(app: App): ImageResource {
     volumes: origin.volumes ?? [],
     auto_update: app.imageUpdates?.isAutomatic === true && app.imageUpdates.image === origin.image,
     back_up_first: app.imageUpdates?.backsUp === true,
+    save_point: app.imageUpdates?.savesPoint === true,
   };
 }
 
 /** The app's update settings after a request. The caller takes them over, so nobody pulls with another user's login. */
 export function changedUpdates(
+  { safeguards }: Pick<View, 'safeguards'>,
   { imageUpdates }: App,
   name: ImageName,
   user: UserEmail,
-  asked: { readonly auto_update?: boolean | undefined; readonly back_up_first?: boolean | undefined },
+  asked: Readonly<Partial<Record<'auto_update' | 'back_up_first' | 'save_point', boolean | undefined>>>,
 ): ImageUpdates | null {
   if (name.isDigest && asked.auto_update === true) {
     throw new PlatformError(
@@ -85,7 +89,14 @@ export function changedUpdates(
   }
   const isAutomatic = !name.isDigest && (asked.auto_update ?? imageUpdates?.isAutomatic ?? false);
   const backsUp = asked.back_up_first ?? imageUpdates?.backsUp ?? false;
-  return isAutomatic || backsUp ? { image: name.text, isAutomatic, backsUp, user } : null;
+  const usual =
+    imageUpdates?.isAutomatic === true
+      ? imageUpdates.savesPoint === true
+      : safeguards.has('save-before-updates');
+  const savesPoint = isAutomatic && (asked.save_point ?? (usual && asked.back_up_first !== false));
+  return isAutomatic || backsUp
+    ? { image: name.text, isAutomatic, backsUp, ...(savesPoint && { savesPoint }), user }
+    : null;
 }
 
 /** The users of all hosts' local sockets count as one. */

@@ -21,8 +21,10 @@ const command = z
 const updates = z.object({
   /** Deploys each new image that the tag points to. */
   auto_update: z.boolean().optional(),
-  /** Runs the app's backup schedules before another image replaces the running one. */
+  /** Saves a restore point, or else runs the app's backup schedules, before every new image. */
   back_up_first: z.boolean().optional(),
+  /** Saves a restore point before automatic updates. If omitted, `back_up_first: false` turns it off. */
+  save_point: z.boolean().optional(),
 });
 
 const deploy = updates.extend({

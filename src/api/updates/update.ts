@@ -23,6 +23,7 @@ export type ImageUpdateResource = TagNews & {
   readonly architecture: 'amd64' | 'arm64' | null;
   readonly auto_update: boolean;
   readonly back_up_first: boolean;
+  readonly save_point?: boolean;
 };
 
 /** The apps that are updated together: those of a project, or a single one. */
@@ -84,3 +85,6 @@ export type UpdateInfoResource = UpdateResource & {
   /** Data that a point lacks, or that other apps use too. */
   readonly cautions: readonly string[];
 };
+
+/** The versions of an app's image before and after an update, as text for people. */
+export type VersionChange = { readonly app: string; readonly from: string; readonly to: string };

@@ -5,7 +5,7 @@ import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { rollback } from '../releases/decide-release.ts';
-import { isOnTrial, isRestoring, isUndecided, releaseOfTrial } from './image-trial.ts';
+import { errorsOfTrial, isOnTrial, isRestoring, isUndecided, releaseOfTrial } from './image-trial.ts';
 import type { ImageTrial } from './image-types.ts';
 import { registryKey } from './registries.ts';
 
@@ -19,7 +19,7 @@ export function setRegistry(
 
 export function setUpdates(fold: Fold, { app: id, updates }: CommandOf<'image.updates'>): readonly OpDraft[] {
   const { state, app } = mustApp(fold, id);
-  const fields = ['image', 'isAutomatic', 'backsUp', 'user'] as const;
+  const fields = ['image', 'isAutomatic', 'backsUp', 'savesPoint', 'user'] as const;
   if (fields.every((field) => updates?.[field] === app.imageUpdates?.[field])) return [];
   return [{ parents: headsOf(state.imageUpdates), body: { kind: 'image.updates', app: id, updates } }];
 }
@@ -38,8 +38,9 @@ export function setTrial(
   ];
 }
 
-function mayBecome(app: App, { state, from, request }: ImageTrial): boolean {
+function mayBecome(app: App, { state, from, request, notes, hasServed }: ImageTrial): boolean {
   if (state === 'watching') return app.current === from && !isRestoring(app);
   if (app.imageTrial?.request !== request) return false;
-  return state === 'kept' ? isUndecided(app) : isOnTrial(app) || isRestoring(app);
+  if (state === 'kept' && notes.length === 0) return isUndecided(app);
+  return isRestoring(app) || (hasServed ? errorsOfTrial(app) !== null : isOnTrial(app));
 }

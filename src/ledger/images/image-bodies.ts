@@ -1,6 +1,17 @@
 import { z } from 'zod';
 import type { ReleaseId } from '../../ids.ts';
-import { app, bytes, matching, opId, processType, text, user, type BodySchemas } from '../body-fields.ts';
+import {
+  app,
+  bytes,
+  matching,
+  opId,
+  processType,
+  text,
+  user,
+  UUID,
+  type BodySchemas,
+} from '../body-fields.ts';
+import type { DataId } from '../restore-points/point-types.ts';
 import type { ImageBody, ImageOrigin } from './image-types.ts';
 
 const image = text(1_000);
@@ -31,6 +42,9 @@ export const imageBodies: BodySchemas<ImageBody> = {
     trial: z.object({
       request: text(200),
       from: matching<ReleaseId>(/^\w{1,200}$/),
+      point: text(200).exactOptional(),
+      restores: z.array(matching<DataId>(UUID)).exactOptional(),
+      hasServed: z.literal(true).exactOptional(),
       backups: z.array(opId),
       state: z.enum(['watching', 'kept', 'restoring', 'undone']),
       notes: z.array(text(1_000)),
@@ -38,6 +52,14 @@ export const imageBodies: BodySchemas<ImageBody> = {
   }),
   'image.updates': z.object({
     app,
-    updates: z.object({ image, isAutomatic: z.boolean(), backsUp: z.boolean(), user }).nullable(),
+    updates: z
+      .object({
+        image,
+        isAutomatic: z.boolean(),
+        backsUp: z.boolean(),
+        savesPoint: z.literal(true).exactOptional(),
+        user,
+      })
+      .nullable(),
   }),
 };

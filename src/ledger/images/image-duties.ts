@@ -1,22 +1,25 @@
 import type { AppId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_PULLS } from '../format.ts';
+import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_PULLS, FORMAT_WITH_WAYS_BACK } from '../format.ts';
 import type { View } from '../view.ts';
 import { fromValues } from '../../collections/from-values.ts';
-import { isOnTrial, isRestoring } from './image-trial.ts';
+import { errorsOfTrial, isOnTrial, isRestoring } from './image-trial.ts';
 
 const dutiesOfApps = fromValues((app: App): readonly Duty[] => {
   const { id, destroyed, imageUpdates, imageTrial } = app;
   const duties: Duty[] = [];
   if (!destroyed && imageUpdates?.isAutomatic === true)
     duties.push({ kind: 'image', key: `image/${id}/${imageUpdates.op}`, format: FORMAT_WITH_PULLS });
-  if (isOnTrial(app) || isRestoring(app))
-    duties.push({ kind: 'trial', key: `trial/${id}/${imageTrial?.request}`, format: FORMAT_WITH_PRIVILEGES });
+  const hasErrors = errorsOfTrial(app) !== null;
+  const format =
+    hasErrors || imageTrial?.point !== undefined ? FORMAT_WITH_WAYS_BACK : FORMAT_WITH_PRIVILEGES;
+  if (hasErrors || isOnTrial(app) || isRestoring(app))
+    duties.push({ kind: 'trial', key: `trial/${id}/${imageTrial?.request}`, format });
   return duties;
 });
 
-/** One duty per app with automatic updates, and one per update that has not served yet. New settings create a new duty. */
+/** One duty per app with automatic updates, and one per update that may go back. New settings create a new duty. */
 export function imageDuties(view: View): readonly Duty[] {
   return dutiesOfApps(view.apps);
 }

@@ -1,14 +1,16 @@
 import type { App } from '../apps/app-types.ts';
 import type { Register } from '../register.ts';
+import { outcomeOf } from '../releases/outcomes/outcome-of.ts';
 import type { Release } from '../releases/release-types.ts';
 import type { ImageTrial } from './image-types.ts';
 
-/** A host that saw the image serve overrules a peer that gave up on it at the same time. */
+/** A host that saw the image serve overrules a peer that concluded at the same time that it never came up. */
 export function toImageTrial(register: Register<ImageTrial>): ImageTrial | null {
   const trials = register.map(({ value }) => value);
   const same = trials.filter(({ request }) => request === trials[0]?.request);
   return (
     same.find(({ state }) => state === 'undone') ??
+    same.find(({ state, hasServed }) => state === 'restoring' && hasServed) ??
     same.find(({ state }) => state === 'kept') ??
     same[0] ??
     null
@@ -24,6 +26,14 @@ export function releaseOfTrial({ imageTrial, current, heads, releases }: App): R
 
 export function isOnTrial(app: App): boolean {
   return !app.destroyed && app.imageTrial?.state === 'watching' && releaseOfTrial(app) !== null;
+}
+
+/** Why an update that has served has failed, until Kith has decided whether it goes back. */
+export function errorsOfTrial(app: App): string | null {
+  const isOpen = !app.destroyed && app.imageTrial?.state === 'kept' && app.imageTrial.notes.length === 0;
+  const release = isOpen ? releaseOfTrial(app) : null;
+  const outcome = release && outcomeOf(app, release);
+  return outcome?.cause === 'errors' ? outcome.reason : null;
 }
 
 /** Unlike `isOnTrial`, this stays true after a later release, until the trial has an outcome. */

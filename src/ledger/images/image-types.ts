@@ -1,4 +1,5 @@
 import type { AppId, OpId, ReleaseId } from '../../ids.ts';
+import type { DataId } from '../restore-points/point-types.ts';
 import type { Sealed, UserEmail } from '../values.ts';
 
 /** Where an image slug was pulled from. */
@@ -22,19 +23,27 @@ export type ImageUpdates = {
   readonly image: string;
   readonly isAutomatic: boolean;
   readonly backsUp: boolean;
+  /** Automatic updates save a restore point where they can, even without `backsUp`. */
+  readonly savesPoint?: true;
   /** Automatic updates use this user's rights and registry settings. */
   readonly user: UserEmail;
 };
 
 export type ImageUpdatesSet = ImageUpdates & { readonly op: OpId };
 
-/** An app's latest automatic update. `agent/images/undo-update.ts` explains the states. */
+/** An app's latest automatic update. `src/peer/step-update.ts` explains the states. */
 export type ImageTrial = {
   /** The request id of the update's release. */
   readonly request: string;
   /** The release to go back to. */
   readonly from: ReleaseId;
-  /** The backup runs that preceded the update. While `restoring`, those that are left to restore. */
+  /** The restore point that preceded the update. */
+  readonly point?: string;
+  /** From `restoring` on: the data that comes back from the point. */
+  readonly restores?: readonly DataId[];
+  /** From `restoring` on: the image came up, and then answered with errors. */
+  readonly hasServed?: true;
+  /** The backup runs that stand in for a point. While `restoring`, those that are left to restore. */
   readonly backups: readonly OpId[];
   readonly state: 'watching' | 'kept' | 'restoring' | 'undone';
   /** Sentences for the user: why the update failed, and what became of the data. */

@@ -21,7 +21,7 @@ export const POINTS_KEPT: Readonly<Record<PointReason, number>> = {
 export function startJob(fold: Fold, { job }: CommandOf<'point.start'>): readonly OpDraft[] {
   const apps = job.apps.map((id) => mustApp(fold, id).app);
   if (apps.some((app) => app.restorePoints?.job?.id === job.id)) return [];
-  const busy = apps.find((app) => runningJob(app) !== null || isRestoring(app));
+  const busy = apps.find((app) => runningJob(app) !== null || (isRestoring(app) && job.only === undefined));
   if (busy !== undefined)
     throw new PlatformError('conflict', `"${busy.name}" is already being backed up or restored`, {
       hint: `Try again when that has ended. See \`kith updates -a ${busy.name}\``,
@@ -77,7 +77,7 @@ export function forgetPoint(fold: Fold, { id }: CommandOf<'point.forget'>): read
 
 function addPoint(fold: Fold, app: App, job: PointJob, share: SavedApp): readonly OpDraft[] {
   const { id, number, apps, reason, user, at, revision, to } = job;
-  const outcome = reason === 'update' || reason === 'return' ? 'open' : 'succeeded';
+  const outcome = (reason === 'update' && !job.isUnattended) || reason === 'return' ? 'open' : 'succeeded';
   const alike = pointsOf(app).filter((point) => point.reason === reason && point.isEmpty === job.isEmpty);
   const lastSuccess = alike.find((point) => point.outcome === 'succeeded')?.number ?? 0;
   // In a series of failures, only the first point has data that none of them has touched.

@@ -16,7 +16,7 @@ import {
 } from '../body-fields.ts';
 import { containerSettings } from '../containers/container-bodies.ts';
 import { checkSetting } from '../health-checks/check-bodies.ts';
-import { JOB_STAGES, POINT_OUTCOMES, POINT_REASONS, type PointBody } from './point-types.ts';
+import { JOB_STAGES, POINT_OUTCOMES, POINT_REASONS, type DataId, type PointBody } from './point-types.ts';
 
 const head = z.object({
   id: name,
@@ -35,6 +35,8 @@ const job = head.extend({
   holds: z.boolean(),
   caches: z.array(name),
   staysStopped: z.boolean(),
+  isUnattended: z.literal(true).exactOptional(),
+  only: z.array(matching<DataId>(UUID)).exactOptional(),
   error: text(1_000).nullable(),
 });
 

@@ -14,6 +14,8 @@ export const JOB_STAGES = ['preparing', 'saving', 'abandoned', 'restoring', 'bro
 export type JobStage = (typeof JOB_STAGES)[number];
 export const RUNNING_STAGES: readonly JobStage[] = ['preparing', 'saving', 'restoring'];
 
+export type DataId = VolumeId | AddonId;
+
 /** What a job and the point that it saves have in common. It is the same in each of `apps`. */
 export type PointHead = {
   readonly id: string;
@@ -64,6 +66,10 @@ export type PointJob = PointHead & {
   readonly caches: readonly string[];
   /** After a return, the client applies the old Compose file and starts the dynos. */
   readonly staysStopped: boolean;
+  /** A build has asked for the point, so no client will report an outcome. */
+  readonly isUnattended?: true;
+  /** A failed automatic update restores only this data, and rolls back its release itself. */
+  readonly only?: readonly DataId[];
   readonly error: string | null;
 };
 

@@ -10,6 +10,8 @@ import {
   type RestorePoints,
 } from './point-types.ts';
 
+export const POINT_ID_CHARS = 8;
+
 /** After a split, the side that got further with a job wins, regardless of clocks. */
 export function toRestorePoints(
   jobs: Register<PointJob>,

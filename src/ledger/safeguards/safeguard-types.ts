@@ -21,6 +21,7 @@ export const SAFEGUARDS = [
   'heroku-push',
   'heroku-redis',
   'check-releases',
+  'save-before-updates',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 

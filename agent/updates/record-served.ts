@@ -6,7 +6,7 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { isOnTrial, isUndecided } from '../../src/ledger/images/image-trial.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { every } from '../lib/waiting/timers.ts';
-import { saveTrial } from './undo-update.ts';
+import { saveTrial } from './watch-update.ts';
 
 /** A dyno that merely stays up causes no change of state. */
 const LOOK_EVERY_MS = 2_000;
@@ -35,7 +35,9 @@ export function recordServed({ localPeer, tasks, closing }: Parts): () => void {
       if (trial === null || host === undefined) continue;
       // Dynos run on while the agent is away. And a peer that has missed a later release may still order a restore.
       const isInDoubt = isFirstLook || !isOnTrial(app);
-      const hasData = trial.backups.length > 0 && boundHosts(localPeer.view(), app).includes(host.peer);
+      const hasData =
+        (trial.point !== undefined || trial.backups.length > 0) &&
+        boundHosts(localPeer.view(), app).includes(host.peer);
       if ((isInDoubt && hasData) || hasServed(app, host, Date.now())) served.set(id, trial.request);
       if (served.get(id) !== trial.request || tried.has(id)) continue;
       tried.add(id);

@@ -1,0 +1,89 @@
+/*
+ * An automatic update goes back if it never comes up, or answers with errors. Each state is an `image.trial` op, so any
+ * peer can continue.
+ *
+ * 1. `watching`: `agent/images/save-first.ts` records the current release and its restore point, before the new release.
+ * 2. `kept`: the host of a dyno saw it serve, or cannot rule that out (`agent/updates/record-served.ts`). Now only
+ *    errors can undo the update. With notes, which say why it stays in spite of them, this state is final.
+ * 3. `restoring`: the update has failed (`src/peer/judge-update.ts`). Placement stops the app. A job then saves the
+ *    present data and brings back the point's, as in a person's rollback.
+ * 4. `undone`: written together with the rollback. It causes the notification, and `tagStatus` holds the image back.
+ *
+ * Invariant: once the new image has served, the old one returns only together with its data.
+ */
+import { runningDynos } from '../api/dynos/dyno.ts';
+import { boundHosts } from '../images/image-hosts.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import type { App } from '../ledger/apps/app-types.ts';
+import type { CommandOf } from '../ledger/command.ts';
+import { isRestoring, releaseOfTrial } from '../ledger/images/image-trial.ts';
+import type { ImageTrial } from '../ledger/images/image-types.ts';
+import { findPoint, POINT_ID_CHARS, runningJob } from '../ledger/restore-points/points.ts';
+import type { View } from '../ledger/view.ts';
+import { uuidOf } from '../names/uuid-of.ts';
+import { judgeUpdate, rollbackHint } from './judge-update.ts';
+
+export type UpdateCommand = CommandOf<'image.trial' | 'point.start' | 'point.settle'>;
+
+/** The next command for the app's automatic update, or null to wait. */
+export function stepUpdate(
+  view: View,
+  app: App,
+  peers: readonly PeerStatus[],
+  wallMs: number,
+): UpdateCommand | null {
+  if (app.imageTrial === null || runningJob(app) !== null) return null;
+  if (isRestoring(app))
+    return app.imageTrial.point !== undefined && isStopped(view, app, peers)
+      ? stepReturn(view, app, app.imageTrial, wallMs)
+      : null;
+  const trial = judgeUpdate(view, app, peers, wallMs);
+  return trial && { type: 'image.trial', app: app.id, trial };
+}
+
+/** Two peers that both have the duty create one rollback. */
+export function requestOf(command: UpdateCommand): string | null {
+  return command.type === 'image.trial' && command.trial.state === 'undone'
+    ? uuidOf('undo image update', command.trial.request)
+    : null;
+}
+
+/** A host that has stopped its dynos knows of the restore, and has sent any news that the image has served. */
+export function isStopped(view: View, app: App, peers: readonly PeerStatus[]): boolean {
+  return (
+    boundHosts(view, app).every((host) =>
+      peers.some(({ peer, verdict }) => peer === host && verdict === 'alive'),
+    ) && runningDynos(app, peers).every(({ index }) => index === null)
+  );
+}
+
+function stepReturn(view: View, app: App, trial: ImageTrial, at: number): UpdateCommand | null {
+  const end = (state: 'kept' | 'undone', note: string): UpdateCommand => ({
+    type: 'image.trial',
+    app: app.id,
+    trial: { ...trial, state, notes: [...trial.notes, note] },
+  });
+  const id = uuidOf('return from image update', trial.request).slice(0, POINT_ID_CHARS);
+  const [job, point] = [app.restorePoints?.job, findPoint(app, trial.point ?? null)];
+  if (point === undefined) return end('kept', 'Its restore point no longer exists');
+  const apps = point.apps.flatMap((each) => view.apps.get(each) ?? []).filter(({ destroyed }) => !destroyed);
+  const ids = apps.map((each) => each.id);
+  if (apps.some((each) => runningJob(each) !== null)) return null;
+  if (job?.id !== id) {
+    if (releaseOfTrial(app) === null) return end('kept', 'The app has a newer release');
+    const head = { id, at, apps: ids, to: point.id, revision: point.revision, user: 'kith' };
+    const work = { holds: true, staysStopped: false, caches: job?.caches ?? [], only: trial.restores ?? [] };
+    return { type: 'point.start', job: { ...head, ...work, reason: 'return' } };
+  }
+  if (job.stage !== 'succeeded') {
+    const state = job.stage === 'abandoned' && trial.hasServed !== true ? 'undone' : 'kept';
+    return end(state, `The data was not restored: ${job.error}. ${rollbackHint(app, point)}`);
+  }
+  if (point.outcome !== 'failed') return { type: 'point.settle', apps: ids, id: point.id, outcome: 'failed' };
+  if (findPoint(app, id)?.outcome === 'open')
+    return { type: 'point.settle', apps: ids, id, outcome: 'succeeded' };
+  return end(
+    'undone',
+    `Data from before the update is back. To return to what it replaced: \`kith rollback ${id} -a ${app.name}\``,
+  );
+}
