@@ -48,7 +48,7 @@ export function needOf(
   held: HeldMirror,
 ): 'needed' | 'spare' | 'none' {
   const volume = volumesById(view.apps).get(held.volume);
-  if (volume === null) return 'none';
+  if (volume === null) return mayBeLastCopy(view, peers, held.volume) ? 'needed' : 'none';
   if (volume === undefined || held.isFed || !volume.ready || volume.hold === 'move') return 'needed';
   if (writerOf(volume) === self) return 'spare';
   if (holdersOf(volume).some(({ peer }) => peer === self)) return 'needed';
@@ -63,6 +63,16 @@ export function needOf(
     successor.peer === mirrorOf(volume)?.peer &&
     (successor.ageSeconds ?? Infinity) * 1_000 <= (held.instant?.ageMs ?? 0);
   return volume.mirror?.isOn === true && held.instant !== null && !isReplaced ? 'needed' : 'spare';
+}
+
+/** A destroyed app's files are in its writer's trash. While that host is away, a restore may need the mirror. */
+function mayBeLastCopy({ apps, members }: View, peers: readonly PeerStatus[], id: VolumeId): boolean {
+  const app = apps.values().find(({ fate, volumes }) => fate?.tag === 'destroyed' && volumes.has(id));
+  const volume = app?.volumes.get(id);
+  const isAway = ({ peer }: VolumePlace): boolean =>
+    members.get(peer)?.state === 'member' &&
+    !peers.some((each) => each.peer === peer && each.verdict === 'alive');
+  return volume !== undefined && holdersOf(volume).some(isAway);
 }
 
 /** Whether a spare mirror must be compared with its volume before it goes. Only a user may give up newer files. */

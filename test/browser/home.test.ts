@@ -43,6 +43,22 @@ test('a tile leads to the summary, which stops the app and starts it at its earl
   await answers(ui.ash, 'pantry', /./);
 });
 
+test('on a phone, two taps undo the destruction of an app, at once or later', async () => {
+  const wide = ui.page.viewportSize()!;
+  await ui.page.setViewportSize({ width: 360, height: 740 });
+  for (const button of ['Undo destroying pantry', 'Restore pantry']) {
+    await ui.go('apps/pantry/settings');
+    await ui.act('Destroy pantry', { 'Type pantry to confirm': 'pantry' }, 'Destroy');
+    await ui.sees('pantry is in the trash');
+    await ui.page.screenshot({ path: '/tmp/trash/a.png' });
+    await ui.act(button, {}, 'Restore');
+    await ui.sees('Restored pantry');
+    await answers(ui.ash, 'pantry', /./);
+  }
+  await ui.page.setViewportSize(wide);
+  await ui.audit('restored');
+});
+
 test("a collaborator's home screen shows only her app", async () => {
   const user = 'gran@example.com';
   const { token } = await ui.send<TokenResource>('POST', '/kith/tokens', { user, role: 'collaborator' });

@@ -198,6 +198,23 @@ test('restores a destroyed add-on from the trash with its rows and keys', { time
   expect(asked).toMatch(/^ t$/m);
 });
 
+test('restores a destroyed app, running and with its data', { timeout: TEST_MS }, async () => {
+  await ash.kith(['config:set', `COPY=${await config('DATABASE_URL')}?pool=5`, '-a', APP]);
+  await ash.kith(['backups:schedule', 'database', 'DATABASE', '--peer', 'birch', '-a', APP]);
+  const names = async () =>
+    (await ash.json<{ name: string }[]>(['addons', '-a', APP])).map(({ name }) => name).sort();
+  await ash.kith(['ps:wait', '-a', APP]);
+  const [before, count] = [await names(), await visits(ash, APP)];
+  await ash.kith(['apps:destroy', APP, '--confirm', APP]);
+  // This client leaves at once, and another repeats the command.
+  await birch.call(`/kith/trash/apps/${APP}/restore`, { method: 'POST', body: '{}' });
+  expect(await ash.kith(['apps:restore', APP])).toBe(`Restored ${APP}\n`);
+  expect(await visits(ash, APP)).toBe(Number(count) + 1);
+  expect(await redis(ash, 'GET', 'cat')).toContain("Tom's");
+  expect(await config('COPY')).toBe(`${await config('DATABASE_URL')}?pool=5`);
+  expect(await names()).toEqual(before);
+});
+
 test(
   'restores a server from a backup on another host when its host is permanently lost',
   { timeout: TEST_MS },

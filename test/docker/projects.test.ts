@@ -116,3 +116,13 @@ test('starts with the earlier scale, and destroys the project', async () => {
   await ui.button('Project of family-site').first().click();
   await ui.sees('PASSWORD=hunter2', 'dialog');
 });
+
+test('restores the project from the trash, with its scale', async () => {
+  await ui.go('');
+  await ui.act('Restore family', {}, 'Restore');
+  await answers(ash, 'family-site', /hunter2 note/);
+  expect(await ash.call('/apps/family-site/formation')).toMatchObject([{ quantity: 2 }]);
+  await ui.go('projects/family');
+  await ui.act('Destroy family', { 'Type family to confirm': 'family' }, 'Destroy');
+  await ui.button('Undo destroying family').waitFor();
+});

@@ -23,6 +23,7 @@ import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import { createSigner } from '../../src/ledger/signing.ts';
 import type { Signer } from '../../src/ledger/signing.ts';
 import type { View } from '../../src/ledger/view.ts';
+import { heirId } from '../../src/ledger/apps/trash/heirs.ts';
 
 export const CLUSTER = 'c'.repeat(26) as ClusterId;
 export const WEB = 'web' as ProcessType;
@@ -199,6 +200,16 @@ export function cluster(count: number): TestPeer[] {
 
 export function createApp(n = 1, name = 'blog'): Command {
   return { type: 'app.create', app: appId(n), name, fallbackName: 'quiet-fog-1' };
+}
+
+export function restoreApp(...apps: readonly [App, ...App[]]): Command {
+  const heirs = apps.flatMap(({ addons }) => [...addons.keys()].map(heirId));
+  return {
+    type: 'app.restore',
+    entry: { id: apps[0].id, name: apps[0].name },
+    apps: apps.map(({ id, name }) => ({ app: id, name })),
+    options: Object.fromEntries(heirs.map((id) => [id, sealed('{}')])),
+  };
 }
 
 export function setConfig(values: Record<string, string | null>, n = 1): Command {

@@ -19,6 +19,7 @@ import {
   sync,
   drainId,
   sealed,
+  restoreApp,
 } from './builders.ts';
 import type { TestPeer } from './builders.ts';
 import { IMAGE_HAPPENINGS, imageCommand, isImage, type ImageHappening } from './image-history.ts';
@@ -33,6 +34,8 @@ export type Happening =
       readonly do:
         | 'create'
         | 'destroy'
+        | 'restore'
+        | 'purge'
         | 'merge'
         | 'domain'
         | 'undomain'
@@ -151,7 +154,7 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ do: fc.constantFrom(...ACM_HAPPENINGS) }) },
   { weight: 6, arbitrary: fc.record({ do: fc.constantFrom(...PORT_HAPPENINGS) }) },
   { weight: 8, arbitrary: fc.record({ do: fc.constantFrom(...IMAGE_HAPPENINGS) }) },
-  { weight: 1, arbitrary: fc.record({ do: fc.constant('destroy' as const) }) },
+  { weight: 4, arbitrary: fc.record({ do: fc.constantFrom('destroy', 'restore', 'restore', 'purge') }) },
 );
 
 const step: fc.Arbitrary<Step> = fc.record({
@@ -207,6 +210,12 @@ function happen(peers: readonly TestPeer[], peer: TestPeer, n: number, what: Hap
       return;
     case 'destroy':
       peer.try({ type: 'app.destroy', app });
+      return;
+    case 'restore':
+      if (peer.view.apps.has(app)) peer.try(restoreApp(peer.app(n)));
+      return;
+    case 'purge':
+      peer.try({ type: 'app.purge', apps: [app] });
       return;
     case 'rename':
       peer.try({ type: 'app.update', app, name: what.name, maintenance: true });

@@ -3,6 +3,8 @@ import type { PeerMessage } from '../../src/peer/messages.ts';
 import { MirrorStage } from './mirror-stage.ts';
 import { playPledges } from './pledge-faults.ts';
 import { restartAgents } from './singleton-stage.ts';
+import { restoreApp } from '../ledger/builders.ts';
+import { leaseEndOf } from '../../src/peer/leases/volume-terms.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, i) => i + 1);
 
@@ -246,4 +248,40 @@ test("the majority's lease applies only while the cluster has an older agent, an
   expect(kindsWith(16)).toEqual([true, false, undefined, undefined]);
   expect(kindsWith()).toEqual([false, true, 300_000, 300_000]);
   expect(stage.starts()).toBe(starts);
+});
+
+describe('a destroyed app', () => {
+  test.each([100, 120_000])('runs and is protected again if it is restored after %i ms', (ms) => {
+    const { stage, writer, witness } = house();
+    stage.do(witness, { type: 'app.destroy', app: stage.id });
+    stage.run(ms);
+    stage.do(witness, restoreApp(stage.app(witness, stage.id)));
+    stage.run(5_000);
+    stage.untilSafe();
+    expect(stage.serves(writer)).toBe(true);
+  });
+
+  test('gives its writer no endless lease, because the other side may restore it and fail over', () => {
+    const { stage, writer, holder, witness } = house();
+    const { id: volume, place } = stage.fast().volumes()[0]!;
+    stage.do(writer, { type: 'app.destroy', app: stage.id });
+    stage.until('the others know', () => stage.app(witness, stage.id).destroyed, 5_000);
+    expect(leaseEndOf(writer.state, { volume, copy: place.copy })).toBe(-Infinity);
+    stage.split([writer]);
+    stage.do(witness, restoreApp(stage.app(witness, stage.id)));
+    stage.until('the mirror serves', () => stage.serves(holder), 180_000);
+    stage.heal();
+    stage.untilSafe();
+  });
+
+  test('returns from its mirror if its host was already dead', () => {
+    const { stage, writer, holder } = house();
+    writer.crash('power-off');
+    stage.run(20_000);
+    stage.do(holder, { type: 'app.destroy', app: stage.id });
+    stage.run(120_000);
+    stage.do(holder, restoreApp(stage.app(holder, stage.id)));
+    stage.until('the mirror serves', () => stage.serves(holder), 600_000);
+    expect(stage.volumes()[0]?.hold).toBeNull();
+  });
 });

@@ -272,6 +272,14 @@ export class SimMirrorFiles {
       return true;
     }
     const folder = this.#folder(host, step.tag === 'adopt' ? step.source : copy);
+    if (step.tag === 'retrieve') {
+      this.trash.splice(
+        this.trash.findIndex((each) => each === folder),
+        1,
+      );
+      this.folders.add(folder);
+      return true;
+    }
     this.folders.delete(folder);
     if (step.tag === 'adopt')
       this.#store({

@@ -230,7 +230,8 @@ export class SimMirrors {
   #keep(peer: SimPeer): void {
     if (!peer.isRunning() || peer.trouble !== null) return;
     const busy = this.#moves.has(peer) ? this.#volumes : new Set<VolumeId>();
-    const [step] = planVolumes(peer.state.fold.view, peer.peer, this.files.copies(peer), busy);
+    const trashed = this.files.trash.filter(({ host, isKept }) => host === peer && !isKept);
+    const [step] = planVolumes(peer.state.fold.view, peer.peer, this.files.copies(peer), busy, trashed);
     if (step !== undefined && 'copy' in step && !this.files.keep(peer, step)) return;
     if (step === undefined || !('app' in step)) return;
     const ref = { app: step.app, volume: step.volume, by: peer.peer };

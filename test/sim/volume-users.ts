@@ -6,6 +6,7 @@ import { mountedBy } from '../../src/ledger/volumes/shares.ts';
 import type { VolumeShare } from '../../src/ledger/volumes/volume-types.ts';
 import type { Random } from './random.ts';
 import type { SimPeer } from './sim-peer.ts';
+import { restoreApp } from '../ledger/builders.ts';
 
 const TYPES = ['web', 'worker', 'release'] as const;
 
@@ -19,6 +20,8 @@ export class VolumeUsers {
   }
 
   next(peer: SimPeer): Command | null {
+    const restore = this.#random.chance(0.02) ? restoreOne(peer) : null;
+    if (restore !== null) return restore;
     const app = this.#random.chance(0.02) ? this.#random.pick(liveApps(peer)) : undefined;
     if (app === undefined) return null;
     const process = this.#random.pick(TYPES) ?? 'web';
@@ -35,6 +38,7 @@ export class VolumeUsers {
       const place = { peer: peer.peer, copy: this.newCopy() };
       return { type: 'volume.create', app: app.id, volume: this.#newVolume(), name: 'data', place };
     }
+    if (this.#random.chance(0.03)) return { type: 'app.destroy', app: app.id };
     const user = this.#random.pick(liveApps(peer)) ?? app;
     if (peer.runtimeKind !== 'docker' || !this.#random.chance(0.2)) return null;
     const share = user.shares.values().find(({ type }) => type === process);
@@ -45,6 +49,8 @@ export class VolumeUsers {
 
   /** A split or a move can leave a process type with volumes on different hosts, or with a destroyed one. */
   repair(peer: SimPeer): Command | null {
+    const restore = restoreOne(peer);
+    if (restore !== null) return restore;
     const { view } = peer.state.fold;
     for (const app of liveApps(peer)) {
       for (const type of TYPES) {
@@ -85,4 +91,10 @@ function liveApps(peer: SimPeer): readonly App[] {
 
 function unshare(app: App, { type, path }: VolumeShare): Command {
   return { type: 'volume.share', app: app.id, process: type, path, from: null };
+}
+
+function restoreOne(peer: SimPeer): Command | null {
+  const { apps, names } = peer.state.fold.view;
+  const app = apps.values().find(({ destroyed, name }) => destroyed && !names.has(name));
+  return app === undefined ? null : restoreApp(app);
 }

@@ -37,7 +37,7 @@ const KINDS: readonly FaultKind[] = [
 for (let from = 1; from <= SEEDS; from += BATCH) {
   const to = Math.min(SEEDS, from + BATCH - 1);
   test(`a volume is written to on one host at a time, and no write is lost: seeds ${from} to ${to}`, () => {
-    let [moves, writes, sharedWrites, backups] = [0, 0, 0, 0];
+    let [moves, writes, sharedWrites, backups, retrievals] = [0, 0, 0, 0, 0];
     for (let seed = from; seed <= to; seed += 1) {
       const random = new Random(seed * 31);
       const kinds = KINDS.filter(() => random.chance(0.25));
@@ -48,11 +48,13 @@ for (let from = 1; from <= SEEDS; from += BATCH) {
       volumes.begin(TROUBLE_MS);
       sim.play();
       volumes.checkBackups();
+      retrievals += volumes.retrievals;
       moves += volumes.moves;
       writes += volumes.writes;
       sharedWrites += volumes.sharedWrites;
       backups += volumes.backups;
     }
+    expect(retrievals).toBeGreaterThan(0);
     expect(moves).toBeGreaterThan(0);
     expect(writes).toBeGreaterThan(0);
     expect(sharedWrites).toBeGreaterThan(0);

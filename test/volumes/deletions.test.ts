@@ -31,6 +31,8 @@ import {
   VOLUME,
   volumeStage,
 } from './volume-stage.ts';
+import { restoreApp } from '../ledger/builders.ts';
+import type { Command } from '../../src/ledger/command.ts';
 
 const DAY_MS = 86_400_000;
 const LIVE = { volume: VOLUME, copy: AT_A.copy, state: 'live' } as const;
@@ -357,3 +359,17 @@ test.for([
     ).rejects.toThrow('It failed');
   },
 );
+
+test("a destroyed app's files return with it, and only a purge erases them early", async () => {
+  const { ledger, reconcile, count, content, volume } = await host();
+  const after = async (command: Command) => {
+    ledger.run(command);
+    await reconcile();
+    return count('.trash');
+  };
+  expect(await after({ type: 'app.destroy', app: REF.app })).toBe(1);
+  expect(await after(restoreApp(ledger.app()))).toBe(0);
+  expect([content(), volume().hold]).toEqual(['old', null]);
+  expect(await after({ type: 'app.destroy', app: REF.app })).toBe(1);
+  expect(await after({ type: 'app.purge', apps: [REF.app] })).toBe(0);
+});

@@ -156,6 +156,12 @@ export const FEATURES: Readonly<Record<string, (owner: Owner) => Promise<void>>>
     await owner.runs(`backups:unschedule ${id}`, 'ps:scale worker=0 -a blog', 'volumes:unmount data -a blog');
     await owner.runs('volumes:destroy data -a blog --confirm data');
   },
+  async 'an app from the trash'(owner) {
+    await owner.runs('apps:create scrap --no-remote', 'volumes:create data -a scrap');
+    const destroy = 'apps:destroy scrap --confirm scrap';
+    await owner.runs(destroy, 'apps:restore scrap', destroy);
+    await owner.lab.first.api('DELETE', '/kith/trash/apps/scrap');
+  },
   async 'a database with a follower'(owner) {
     await owner.runs('providers:run kith-postgresql');
     const { name } = await owner.creates('addons:create kith-postgresql --wait -a blog');

@@ -1,0 +1,205 @@
+import { describe, expect, test } from 'vitest';
+import { whyNotRestorable } from '../../src/api/data/app-trash.ts';
+import { blobsInReach } from '../../src/blobs/reach.ts';
+import { awaitsData } from '../../src/ledger/apps/trash/awaited-data.ts';
+import { heirId } from '../../src/ledger/apps/trash/heirs.ts';
+import { trashedApps } from '../../src/ledger/apps/trash/trashed-apps.ts';
+import type { Command } from '../../src/ledger/command.ts';
+import { wantedSlots } from '../../src/placement/wanted.ts';
+import type { Role } from '../../src/rights.ts';
+import { addonId, attach, createAddon, settleAddon, syncAddon } from './addon-builders.ts';
+import {
+  appId,
+  blobId,
+  clusterWithApp,
+  createApp,
+  deploy,
+  NOON,
+  refusal,
+  restoreApp,
+  sync,
+  WEB,
+  type TestPeer,
+} from './builders.ts';
+
+const DAY_MS = 86_400_000;
+const [app, other] = [appId(1), appId(2)];
+const [ADA, EVE] = ['ada@example.com', 'eve@example.com'];
+const DESTROY = { type: 'app.destroy', app } as const;
+const PURGE = { type: 'app.purge', apps: [app] } as const;
+const PORT = {
+  process: WEB,
+  protocol: 'tcp',
+  first: 2222,
+  count: 1,
+  inside: null,
+  hasProxyProtocol: false,
+} as const;
+
+function after(...commands: readonly Command[]): TestPeer {
+  const peer = clusterWithApp(1)[0]!;
+  for (const command of commands) peer.run(command);
+  return peer;
+}
+
+function restore(peer: TestPeer, n = 1): readonly string[] {
+  peer.run(restoreApp(peer.app(n)));
+  const { fate } = peer.app(n);
+  return fate?.tag === 'restored' ? fate.losses : ['not restored'];
+}
+
+function withAddon(service = 'kith-redis'): TestPeer {
+  const peer = after(deploy('one'), createAddon(1, { service }), settleAddon(1, 'provisioned'));
+  peer.run(syncAddon(peer));
+  return peer;
+}
+
+test("keeps a destroyed app's code for a week, or until it is purged", () => {
+  const peer = after(deploy('one'), DESTROY);
+  const keeps = (days: number) => blobsInReach(peer.view, NOON + days * DAY_MS).has(blobId('one'));
+  expect([keeps(6.9), keeps(7.1)]).toEqual([true, false]);
+  peer.run(PURGE);
+  expect(keeps(0)).toBe(false);
+  expect(refusal(peer.decide(restoreApp(peer.app()))).message).toContain('deleted from the trash');
+});
+
+test('never purges an app that is back', () => {
+  const peer = after(DESTROY);
+  restore(peer);
+  expect(peer.decide(PURGE).ok).toBe(false);
+});
+
+describe('domains and ports', () => {
+  const claims = (id: typeof app): Command[] => [
+    { type: 'domain.add', app: id, hostname: 'www.example.com', domain: id },
+    { type: 'port.open', app: id, process: WEB, number: 61_500 },
+    { type: 'port.publish', app: id, ...PORT },
+  ];
+  const holders = (peer: TestPeer) => [
+    peer.view.domains.get('www.example.com'),
+    peer.view.ports.get(61_500)?.app,
+    peer.app().published.size,
+  ];
+
+  test('return each time', () => {
+    const peer = after(...claims(app));
+    for (let round = 0; round < 2; round += 1) {
+      peer.run(DESTROY);
+      expect(peer.view.ports.size).toBe(0);
+      expect(restore(peer)).toEqual([]);
+      expect(holders(peer)).toEqual([app, app, 1]);
+    }
+  });
+
+  test('stay with an app that has taken them', () => {
+    const peer = after(...claims(app), DESTROY, createApp(2, 'shop'), ...claims(other));
+    expect(restore(peer).join()).toMatch(/61500.*2222.*www\.example\.com/);
+    expect(holders(peer)).toEqual([other, other, 0]);
+  });
+});
+
+describe('add-ons', () => {
+  test('an app waits for the heir of its database, which has the same name', () => {
+    const peer = withAddon();
+    peer.run(DESTROY);
+    restore(peer);
+    expect([...peer.app().addons.values()]).toMatchObject([
+      { state: 'deprovisioning' },
+      { state: 'provisioning', from: addonId(1), name: 'acme-redis-flat-1' },
+    ]);
+    expect(wantedSlots(peer.view)).toEqual([]);
+  });
+
+  test('a second destruction before the database is back loses no data', () => {
+    const peer = withAddon();
+    for (let round = 0; round < 2; round += 1) {
+      peer.run(DESTROY);
+      restore(peer);
+    }
+    const id = heirId(heirId(addonId(1)));
+    expect(peer.app().addons.get(id)).toMatchObject({ state: 'provisioning', from: addonId(1) });
+    expect([...peer.app().attachments.values()]).toMatchObject([{ addon: id }]);
+  });
+
+  test("another provider's add-on is named as lost", () => {
+    const peer = withAddon('acme-redis');
+    peer.run(DESTROY);
+    expect(restore(peer).join()).toContain('kith addons:create acme-redis:mini -a blog');
+    expect(awaitsData(peer.app())).toBe(false);
+  });
+
+  test('a project returns with its earlier scale and its shared database', () => {
+    const peer = withAddon();
+    peer.run(createApp(2, 'shop'));
+    peer.run(attach(peer, 1, 2, 'CACHE'));
+    for (const quantity of [3, 0])
+      peer.run({ type: 'formation.scale', app, updates: [{ type: WEB, quantity }] });
+    expect(peer.decide({ type: 'project.destroy', name: 'all', apps: [app] }).ok).toBe(false);
+    peer.run({ type: 'project.destroy', name: 'all', apps: [app, other] });
+    expect(trashedApps(peer.view, NOON)).toMatchObject([{ name: 'all', apps: { length: 2 } }]);
+    peer.run(restoreApp(peer.app(), peer.app(2)));
+    expect(peer.app().formation.get(WEB)?.quantity).toBe(3);
+    expect([...peer.app(2).attachments.values()]).toMatchObject([{ addon: heirId(addonId(1)) }]);
+  });
+});
+
+describe('access', () => {
+  const invite = {
+    type: 'collaborator.set',
+    app,
+    user: EVE,
+    permissions: ['view', 'operate', 'manage'],
+  } as const;
+  const setRole = (role: Role | null) => ({ type: 'user.set', user: EVE, role }) as const;
+
+  test('a removed user does not regain it, even as a member again', () => {
+    const peer = after(setRole('member'), invite, DESTROY, setRole(null), setRole('member'));
+    restore(peer);
+    expect(peer.app().collaborators.size).toBe(0);
+  });
+
+  test("an app does not regain another's database after its owner has lost access", () => {
+    const peer = withAddon();
+    for (const command of [setRole('member'), invite]) peer.run(command);
+    peer.run({ type: 'safeguard.set', changes: { 'end-links': true } });
+    peer.run(createApp(2, 'shop'), { user: EVE });
+    peer.run(attach(peer, 1, 2, 'CACHE'));
+    peer.run({ type: 'app.destroy', app: other });
+    peer.run({ ...invite, permissions: null });
+    expect(restore(peer, 2).join()).toContain('no longer uses an add-on of "blog"');
+    expect(peer.config('CACHE_URL', 2)).toBeNull();
+  });
+
+  test.each<[string, boolean, string, Role, Command[]]>([
+    ['the user who destroyed it', true, ADA, 'viewer', []],
+    ['a member who manages it', true, EVE, 'member', [invite]],
+    ['another member', false, EVE, 'member', []],
+    ['a manager who cannot create apps', false, EVE, 'collaborator', [invite]],
+    ["the owner, despite an admin's grant", false, ADA, 'member', [{ type: 'port.publish', app, ...PORT }]],
+    ['an admin', true, EVE, 'admin', [{ type: 'port.publish', app, ...PORT }]],
+  ])('%s may restore an app: %s', (_, may, user, role, commands) => {
+    const { view } = after(setRole(role), ...commands, DESTROY);
+    expect(
+      whyNotRestorable(view, { user, role, scopes: ['global'], token: null }, trashedApps(view, NOON)[0]!) ===
+        null,
+    ).toBe(may);
+  });
+});
+
+test('in a split, a restore beats a purge, and an earlier new app keeps the name', () => {
+  const peers = clusterWithApp(3) as [TestPeer, TestPeer, TestPeer];
+  const [ash, birch, cedar] = peers;
+  ash.run(DESTROY);
+  sync(...peers);
+  ash.run(createApp(2, 'blog'));
+  expect(refusal(ash.decide(restoreApp(ash.app()))).message).toContain('another app is named');
+  birch.wall += 60_000;
+  restore(birch);
+  cedar.wall += 120_000;
+  cedar.run(PURGE);
+  sync(...peers);
+  for (const peer of peers) {
+    expect(peer.view.names.get('blog')).toBe(other);
+    expect(peer.app()).toMatchObject({ destroyed: false, name: expect.stringMatching(/^blog-/) });
+  }
+});
