@@ -75,6 +75,16 @@ test('a damaged blob stays while it is needed', async () => {
   expect(gone()).toEqual(['unused']);
 });
 
+test('an app in the trash keeps its repository', async () => {
+  const [{ ledger }, dir] = [volumeStage(), await testDir()];
+  ledger.wall = Date.now();
+  const repos = await AppRepos.open({ dir, blobs: new FileBlobs(dir), gitHolders: () => [] });
+  await repos.ensure(ledger.app());
+  ledger.run({ type: 'app.destroy', app: appId(1) });
+  await repos.collect(ledger.view.apps.values());
+  expect(readdirSync(join(dir, 'git'))).toContain(`${appId(1)}.git`);
+});
+
 test('only a destroyed app loses its repository and its logs', async () => {
   const [{ ledger, parts }, dir] = [volumeStage(), await testDir()];
   ledger.run(createApp(2, 'gone'));

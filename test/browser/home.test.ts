@@ -50,7 +50,6 @@ test('on a phone, two taps undo the destruction of an app, at once or later', as
     await ui.go('apps/pantry/settings');
     await ui.act('Destroy pantry', { 'Type pantry to confirm': 'pantry' }, 'Destroy');
     await ui.sees('pantry is in the trash');
-    await ui.page.screenshot({ path: '/tmp/trash/a.png' });
     await ui.act(button, {}, 'Restore');
     await ui.sees('Restored pantry');
     await answers(ui.ash, 'pantry', /./);

@@ -110,6 +110,24 @@ describe('add-ons', () => {
     expect(wantedSlots(peer.view)).toEqual([]);
   });
 
+  test('a peer that gets the ops one by one neither removes the heir nor starts the app', () => {
+    const [peer, slow] = clusterWithApp(2) as [TestPeer, TestPeer];
+    for (const command of [
+      deploy('one'),
+      createAddon(1, { service: 'kith-redis' }),
+      settleAddon(1, 'provisioned'),
+      DESTROY,
+    ])
+      peer.run(command);
+    sync(peer, slow);
+    for (const op of peer.run(restoreApp(peer.app()))) {
+      slow.receive([op]);
+      expect(slow.app().addons.get(heirId(addonId(1)))?.state).not.toBe('deprovisioning');
+      expect(wantedSlots(slow.view)).toEqual([]);
+    }
+    expect(slow.app().destroyed).toBe(false);
+  });
+
   test('a second destruction before the database is back loses no data', () => {
     const peer = withAddon();
     for (let round = 0; round < 2; round += 1) {

@@ -125,9 +125,13 @@ function* warningsOf(peers: readonly PeerStatus[], app: App): Generator<string> 
   if (app.fate?.tag === 'restored') yield* app.fate.losses;
   if (lacksCode(peers, app))
     yield `No running host has the code of "${app.name}". A host may be off, or an older version of Kith has deleted it. Start that host, or deploy the app again`;
-  for (const { isHeir, state, name } of app.addons.values())
-    if (isHeir === true && state === 'provisioned')
-      yield `The database "${name}" has a new URL. The app's config vars have it, but any copy elsewhere is out of date`;
+  for (const { isHeir, state, name, from, updatedAt } of app.addons.values()) {
+    if (isHeir !== true || state !== 'provisioned') continue;
+    const dump = from && app.addons.get(from)?.dump;
+    if (dump?.stored === null && dump.at <= updatedAt)
+      yield `The database "${name}" is empty, because the trash had no data of it`;
+    yield `The database "${name}" has a new URL. The app's config vars have it, but any copy elsewhere is out of date`;
+  }
 }
 
 function lacksCode(peers: readonly PeerStatus[], app: App): boolean {

@@ -2,8 +2,9 @@
  * A destroyed app keeps its id and its registers, so a restore mostly revives them. One command writes, in this order:
  *
  * 1. Ops that give up what others have taken meanwhile, and rights that have ended (`lapsed-claims.ts`).
- * 2. A hold on each volume, and an heir for each database (`returning-data.ts`).
+ * 2. A hold on each volume, and a release that attaches an heir for each database (`returning-data.ts`).
  * 3. `app.restore`, with those ops as parents, so that no peer sees the app alive without them.
+ * 4. The heirs. A peer that saw one in a destroyed app would remove it.
  *
  * The rest needs no client. Each volume's host takes the files from its trash and ends the hold, and the add-on worker
  * fills the heirs. Until then, `awaitsData` keeps the dynos stopped.
@@ -72,14 +73,8 @@ export function restoreApps(
       body: { kind: 'app.restore', app: app.id, name, entry: command.entry, losses } as const,
     };
   });
-  const prepared = drafts.map((_, at) => draftRef(at));
-  return [
-    ...drafts,
-    ...restores.map(({ parents, body }) => ({
-      parents: [...prepared, ...parents].slice(-OP_PARENTS_MAX),
-      body,
-    })),
-  ];
+  const isHeir = ({ body }: OpDraft): boolean => body.kind === 'addon.create';
+  return inStages([drafts.filter((draft) => !isHeir(draft)), restores, drafts.filter(isHeir)]);
 }
 
 export function purgeApps(fold: Fold, { apps }: CommandOf<'app.purge'>): readonly OpDraft[] {
@@ -148,4 +143,18 @@ function shortened(losses: readonly string[]): readonly string[] {
   const all = [...new Set(losses)].map((loss) => loss.slice(0, LOSS_LENGTH_MAX));
   if (all.length <= LOSSES_MAX) return all;
   return [...all.slice(0, LOSSES_MAX - 1), `${all.length - LOSSES_MAX + 1} more things did not return`];
+}
+
+/** Makes the ops of each stage the parents of all later ones. */
+function inStages(stages: readonly (readonly OpDraft[])[]): readonly OpDraft[] {
+  return stages.flatMap((stage, at) => {
+    const earlier = stages
+      .slice(0, at)
+      .flat()
+      .map((_, index) => draftRef(index));
+    return stage.map(({ parents, body }) => ({
+      parents: [...earlier, ...parents].slice(-OP_PARENTS_MAX),
+      body,
+    }));
+  });
 }

@@ -5,7 +5,6 @@ import { MARKER_VAR } from '../../../settings/compose-marker.ts';
 import { actorOf, mayOperate } from '../../access/permissions.ts';
 import type { Addon, Attached } from '../../addons/addon-types.ts';
 import { findAddonById, isGoing } from '../../addons/attachments.ts';
-import { isDumped } from '../../addons/decide-dump.ts';
 import { scheduleBackup } from '../../backups/decide-backup.ts';
 import { scheduleId } from '../../backups/schedule-names.ts';
 import type { Fold } from '../../fold-state.ts';
@@ -49,9 +48,6 @@ function* heirOf({ fold, app, command, by }: Restore, addon: Addon): Generator<R
     parents: [],
     body: { kind: 'addon.create', app: app.id, addon: heir, ...settings, from, isHeir: true },
   };
-  const source = app.addons.get(from);
-  if (source !== undefined && isDumped(source) && source.dump?.stored === null)
-    yield `The database "${name}" is empty, because the trash has no data of it`;
   for (const model of fold.view.backups.schedules.values()) {
     if (model.subject.type !== 'database' || model.subject.addon !== addon.id || model.isInherited === true)
       continue;
