@@ -73,7 +73,7 @@ const RAW_RENAMES = {
   ],
   'must note the move even if the sync after it fails': ['agent/lib/volume-files/disk.ts'],
   'must rename in the same turn as its checks, and syncs afterwards': [
-    'agent/backups/browsing/write-file.ts',
+    'agent/backups/browsing/{move-entry,write-file}.ts',
   ],
   'moves a socket or a log, which is never synced': [
     'agent/{logs/ring-file,router/control/control-server}.ts',

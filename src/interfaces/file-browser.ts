@@ -29,7 +29,7 @@ export interface FileBrowser {
   read(source: FileSource, path: string): Promise<FileContent>;
   write(source: DiskSource, upload: Upload, body: Readable): Promise<FileChangeResource>;
   search(sources: readonly FileSource[], search: Search, signal: AbortSignal): Promise<FileSearchResource>;
-  rename(volume: DiskSource, path: string, to: string): Promise<FileChangeResource>;
+  renameEntry(volume: DiskSource, path: string, to: string): Promise<FileChangeResource>;
   delete(volume: DiskSource, path: string): Promise<FileDeletionResource>;
   undelete(trash: DiskSource, path: string): Promise<FileChangeResource>;
   restore(source: FileSource, path: string | null, into: VolumeRef): Promise<FileChangeResource>;

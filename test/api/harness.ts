@@ -122,7 +122,7 @@ export async function startApi(
       read: noBackups,
       write: noBackups,
       search: noBackups,
-      rename: noBackups,
+      renameEntry: noBackups,
       delete: noBackups,
       undelete: noBackups,
       restore: noBackups,

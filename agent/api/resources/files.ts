@@ -57,7 +57,7 @@ export const fileRoutes = [
   route(fileEndpoints.search, async (request) =>
     ok(await searchSources(request, rawQuery(request, searchShape))),
   ),
-  route(fileEndpoints.rename, rename),
+  route(fileEndpoints.rename, renameEntry),
   route(fileEndpoints.delete, remove),
   route(fileEndpoints.undelete, undelete),
   route(fileEndpoints.restore, (request, body) => restoreFiles(request, mustFindSource(request), body)),
@@ -125,10 +125,10 @@ async function upload(request: ApiRequest): Promise<Reply<FileChangeResource>> {
   return ok(change);
 }
 
-async function rename(request: ApiRequest): Promise<Reply<FileChangeResource>> {
+async function renameEntry(request: ApiRequest): Promise<Reply<FileChangeResource>> {
   const source = mustFindWritable(request);
   const { path, to } = rawQuery(request, renameShape);
-  const change = await request.api.fileBrowser.rename(source, path, to);
+  const change = await request.api.fileBrowser.renameEntry(source, path, to);
   await noteChange(request, source.app, `Renamed files in volume ${source.name}`);
   return ok(change);
 }

@@ -141,7 +141,7 @@ export class AgentFileBrowser implements FileBrowser {
     return searchFiles(sources.map(searchable), seconds * 1_000, signal);
   }
 
-  async rename({ id, peer }: DiskSource, path: string, to: string): Promise<FileChangeResource> {
+  async renameEntry({ id, peer }: DiskSource, path: string, to: string): Promise<FileChangeResource> {
     return changeReply.parse((await this.#ask(peer, { do: 'rename', source: id, path, to }, LIST_MS)).reply);
   }
 

@@ -79,9 +79,9 @@ function restoreAdvice({ id, copy, name, source, has_volume: hasVolume }: FoundF
   if (app.destroyed && !hasVolume) return `First run \`kith apps:restore ${app.name}\`, and search again`;
   if (copy === undefined)
     return 'Its volume was destroyed. To restore the file, search for it in `kith dashboard`';
-  const path = `--path${name.startsWith('-') ? '=' : ' '}${shellQuote(name)}`;
-  const restore = `kith backups:restore ${copy} ${path} --into ${app.name}/${volume}`;
-  return hasVolume ? restore : `kith volumes:create ${volume} -a ${app.name} && ${restore}`;
+  const path = shellQuote(name.startsWith('-') ? `./${name}` : name);
+  const restore = `kith backups:restore ${copy} --path ${path} --into ${app.name}/${volume}`;
+  return hasVolume ? restore : [`kith volumes:create ${volume} -a ${app.name}`, restore].join(' && ');
 }
 
 function printGaps(screen: Screen, { unsearched }: FileSearchResource, seconds: number): void {

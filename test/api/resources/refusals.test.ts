@@ -267,6 +267,12 @@ test.for<[string, object]>([
   for (const who of ['no-manage', 'write-protected']) expect((await ask(who, line, body)).status).toBe(403);
 });
 
+test('a search of all apps reads only those that the user may operate', async () => {
+  const line = 'GET /kith/file-search?name=a';
+  expect((await ask('admin', line)).body).toMatchObject({ searched: 4 });
+  expect((await ask('no-operate', line)).body).toMatchObject({ searched: 2, unsearched: [] });
+});
+
 test("only an admin's first image may get root without asking", async () => {
   const pull = vi.fn<(wanted: { root?: unknown }) => never>(() => {
     throw new Error('No images here');
