@@ -39,7 +39,7 @@ export default defineCommand({
     real: { kind: 'boolean', summary: 'replace the original cluster, even if one of its hosts answers' },
     partial: { kind: 'boolean', summary: 'use older backups of volumes that cannot be read' },
   },
-  details: `Run this on a new host while its agent is running. The agent must not have any apps or peers yet. It becomes the only host of the restored cluster. A directory, bucket or backup site gives the newest data in it. A file gives the data of its time, and the volumes that it lacks come from backups beside it. If the original cluster answers, the result is a rehearsal. Repeat the command to finish an interrupted restore. A damaged file or a wrong passphrase changes nothing. ${PASSPHRASE_HELP}`,
+  details: `To restore only a file, run \`kith backups --find NAME\`. Restore the cluster on a new host while its agent is running. The agent must not have any apps or peers yet. It becomes the only host of the restored cluster. A directory, bucket or backup site gives the newest data in it. A file gives the data of its time, and the volumes that it lacks come from backups beside it. If the original cluster answers, the result is a rehearsal. Repeat the command to finish an interrupted restore. A damaged file or a wrong passphrase changes nothing. ${PASSPHRASE_HELP}`,
   examples: ['kith cluster:restore /mnt/nas/kith', 'kith cluster:restore home.tar.age --rehearsal'],
   async run(context) {
     const { api, screen, args, flags, world } = context;

@@ -123,7 +123,8 @@ export class FileHost {
 
   async #search(source: FileSource, matches: NameMatcher, withinMs: number): Promise<FindReply> {
     const late = new AbortController();
-    using _timer = setTimeout(() => late.abort(), withinMs);
+    using cleanup = new DisposableStack();
+    cleanup.use(setTimeout(() => late.abort(), withinMs));
     return await collectMatches(
       (onFound, signal) =>
         source.kind === 'backup'

@@ -1,5 +1,5 @@
 import { COMMAND_LIST, findCommand, commandNames } from '../../commands.ts';
-import { CliError } from './cli-error.ts';
+import { CliError, UsageError } from './cli-error.ts';
 import type { Command, CommandContext } from './command.ts';
 import { keepClusterKnown } from '../api/learn-cluster.ts';
 import { Context } from './context.ts';
@@ -22,6 +22,12 @@ export async function runCli(words: readonly string[], world: World): Promise<nu
     const [name, rest] = nameOf(words);
     const entry = findCommand(name);
     if (entry === null) throw unknownCommand(name);
+    // This short name of cluster:restore is also the first guess after a mistake.
+    if (name === 'restore' && rest.length === 0)
+      throw new UsageError(
+        'Missing SOURCE',
+        `${wayBackFor(name)}. Lost all hosts? See \`kith help cluster:restore\``,
+      );
     return await runCommand(entry.name, await entry.load(), [...entry.implied, ...rest], world);
   } catch (error) {
     return printError(error, world);
