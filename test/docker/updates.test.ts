@@ -1,3 +1,4 @@
+// @module-tag chromium
 // @module-tag docker
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -5,19 +6,23 @@ import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import type { UpdateInfoResource } from '../../src/api/updates/update.ts';
 import type { InstallResource } from '../../src/api/install.ts';
 import { REVISIONS_MAX } from '../../src/ledger/projects/project-types.ts';
+import { useDashboard } from '../browser/dashboard.ts';
 import { answers } from '../cluster/apps.ts';
 import { QUICK_RELEASES, useCluster } from '../cluster/cluster.ts';
 import { writeFiles } from '../compose/folder.ts';
 import { startRegistry, type TestRegistry } from '../helpers/images.ts';
 
 const cluster = useCluster(1, { ...QUICK_RELEASES, KITH_RUNTIME: 'docker' });
-const ash = cluster.peer('ash');
+const ui = useDashboard(cluster);
+const { ash } = ui;
 const cwd = join(cluster.dir, 'diary');
 const APP = ['-a', 'diary-site'];
+const BROKEN_PAGE = String.raw`mkdir /tmp/cgi-bin; cd /tmp/cgi-bin; printf '%s\n' '#!/bin/sh' 'printf "Status: 500 Error\r\n\r\n"' >index.cgi; chmod +x *`;
 let registry: TestRegistry;
 let image: string;
 
 beforeAll(async () => {
+  await ui.outlastNetworkChanges();
   registry = await startRegistry();
   await registry.allow(ash);
   image = await publish('one');
@@ -30,9 +35,10 @@ afterAll(async () => {
 });
 
 /** Each version leaves its name in the volume, as a migration would. */
-function publish(version: string): Promise<string> {
-  const script = `echo >/data/${version}; cd /data; echo ${version} has * >/tmp/index.html; exec httpd -f -p 80 -h /tmp`;
-  return registry.push('diary', { config: { Cmd: ['sh', '-c', script], ExposedPorts: { '80/tcp': {} } } });
+function publish(version: string, name = 'diary'): Promise<string> {
+  const page = version.startsWith('broken') ? BROKEN_PAGE : `echo ${version} has * >/tmp/index.html`;
+  const script = `echo >/data/${version}; cd /data; ${page}; exec httpd -f -p 80 -h /tmp`;
+  return registry.push(name, { config: { Cmd: ['sh', '-c', script], ExposedPorts: { '80/tcp': {} } } });
 }
 
 function fileWith(more: object = {}): string {
@@ -105,4 +111,60 @@ test('does not report success while a migration from an earlier run still fails'
   expect(await ash.tryKith(['compose:up'], { cwd: folder })).toMatchObject(failure);
   await publish('four');
   expect(await ash.tryKith(['updates:apply', '-a', 'stuck-migrate'])).toMatchObject(failure);
+});
+
+const SHOP = ['-a', 'shop-site'];
+const LONG = { timeout: 300_000 };
+
+test('on a phone, Roll back brings back the version and data from before a broken update', LONG, async () => {
+  const [site, db] = [await publish('one', 'shop'), await publish('one', 'db')];
+  const services = {
+    db: { image: db, stop_signal: 'SIGKILL', volumes: ['rows:/data'] },
+    site: { image: site, ports: ['80'], stop_signal: 'SIGKILL', volumes: ['data:/data'], depends_on: ['db'] },
+  };
+  const folder = join(cluster.dir, 'shop');
+  writeFiles(folder, { 'compose.yaml': JSON.stringify({ services, volumes: { data: {}, rows: {} } }) });
+  await ash.kith(['compose:up'], { cwd: folder });
+  await expect
+    .poll(() => ash.call('/apps/shop-site/releases/current'), LONG)
+    .toMatchObject({ outcome: { state: 'live' } });
+  await publish('broken', 'shop');
+  await ui.page.setViewportSize({ width: 375, height: 667 });
+  await ui.go('apps/shop-site/updates');
+  await ui.button('Update shop').first().click();
+  await ui.submit('Update');
+  await ui.sees(/now answers with errors.*500/, '[role=status]');
+  await ui.sees('from before the update are kept');
+  await ui.go('apps/shop-site/releases');
+  await ui.page.getByRole('button', { name: 'Roll back to v' }).first().click();
+  await ui.sees(/may have converted it.*discards everything/, 'dialog');
+  await ui.fillIn({ 'Type shop to confirm': 'shop' });
+  await ui.submit('Roll back');
+  await ui.sees('from before the rollback are kept');
+  await answers(ash, 'shop-site', /one has one\n/);
+});
+
+test(
+  'an update skips a tag that is gone, and names the versions, the errors and the way back',
+  LONG,
+  async () => {
+    await registry.remove('db');
+    const { status, stdout, stderr } = await ash.tryKith(['updates:apply', ...SHOP]);
+    expect(status).toBe(0);
+    expect(stderr).toMatch(/shop-db keeps its image.*shop-site: from latest \(.+\) to latest \(/s);
+    expect(stdout).toMatch(/500.*kith rollback -a shop-site --with-data\n$/);
+    await ash.kith(['rollback', ...SHOP]);
+    await ash.kith(['rollback', ...SHOP, '--with-data', '--confirm', 'shop']);
+    await answers(ash, 'shop-site', /one has one\n/);
+  },
+);
+
+test('an automatic update that answers with errors goes back by itself, with its data', LONG, async () => {
+  await publish('broken-too', 'shop');
+  await ash.kith(['images:auto-update', 'on', ...SHOP]);
+  const doctor = async (): Promise<string> => JSON.stringify(await ash.call('/kith/doctor'));
+  await expect
+    .poll(doctor, { timeout: 120_000, interval: 1_000 })
+    .toMatch(/was undone.*To return to what it replaced/);
+  await answers(ash, 'shop-site', /one has one\n/);
 });
