@@ -19,5 +19,5 @@ test('tells a lost snapshot from an empty one', { tags: ['restic'] }, async ({ s
   const list = (): Promise<void> => listLines({ run }, id, '/data', () => true);
   await expect(list()).resolves.toBeUndefined();
   rmSync(join(snapshots, id));
-  await expect(list()).rejects.toThrow(/missing or damaged|restic ls failed/);
+  await expect(list()).rejects.toThrow('missing or damaged');
 });

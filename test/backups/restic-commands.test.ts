@@ -1,10 +1,24 @@
 // @module-tag restic
 import { execFileSync } from 'node:child_process';
 import { globSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
+import {
+  chmod,
+  cp,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  rm,
+  stat,
+  truncate,
+  writeFile,
+} from 'node:fs/promises';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { addDeletedFiles } from '../../agent/backups/cluster/deleted-files.ts';
+import { restoreFiles } from '../../agent/backups/proofs/restore-files.ts';
+import { ResticDamage } from '../../agent/backups/restic/run-restic.ts';
 import { filesOf } from '../../agent/backups/copies/unpack-copy.ts';
 import type { BackupParts } from '../../agent/backups/parts.ts';
 import { openFiles } from '../../agent/backups/restic/open-files.ts';
@@ -26,12 +40,14 @@ const parts = {
   closing: signal,
   localPeer: { self: target.peer },
   resticWorkspace: new ResticWorkspace(dir.path),
+  volumes: { restores: { scratch: tempDir } },
   log: pino({ enabled: false }),
 } as unknown as BackupParts;
 
 beforeAll(async () => {
   await mkdir(join(dir.path, 'tree'));
   await writeFile(join(dir.path, 'tree', ODD_NAME), 'hello');
+  await writeFile(Buffer.from(join(dir.path, 'tree', 'café'), 'latin1'), 'old');
   for (let n = 0; n < 24; n += 1) await writeFile(join(dir.path, 'tree', `${n}`), 'a'.repeat(2 ** 20));
   await withRestic(parts, { target, name: 'r', passphrase: null }, signal, async (restic) => {
     await restic.run(['init']);
@@ -48,6 +64,38 @@ async function restore(parent: string, path: string | null): Promise<string> {
   await filesOf(parts, source, null, path)(into, () => undefined);
   return into;
 }
+
+/** A backup in a copy of the repository. */
+async function copied(name: string) {
+  const path = join(dir.path, 'backups', name);
+  await cp(join(dir.path, 'backups/r'), path, { recursive: true });
+  const [sha256] = await readdir(join(path, 'snapshots'));
+  const file = { name, sha256, passphrase: null, restic: { folder: 'tree' } };
+  const backup = { schedule: { target, subject: { type: 'volume' } }, run: { id: name }, file } as never;
+  return { path, backup, into: await mkdtemp(join(dir.path, 'into')) };
+}
+
+test.each(['snapshots', 'index'])(
+  'every reader fails on a repository that has lost its %s',
+  async (folder) => {
+    const { path, backup, into } = await copied(folder);
+    await rm(join(path, folder), { recursive: true });
+    const uncached = { ...parts, resticWorkspace: new ResticWorkspace(path) };
+    for (const read of [
+      () =>
+        filesOf(uncached, { kind: 'scheduled', stored: backup } as never, null, '0')(into, () => undefined),
+      () => addDeletedFiles(uncached, backup, 'volume' as never, into),
+      () => restoreFiles(uncached, { backup, volume: null } as never, { scratch: into, bytes: 1, signal }),
+    ])
+      await expect(read()).rejects.toBeInstanceOf(ResticDamage);
+  },
+);
+
+test('a deleted file comes back although its name is not UTF-8', async () => {
+  const { backup, into } = await copied('intact');
+  await addDeletedFiles(parts, backup, 'volume' as never, into);
+  expect(await readdir(into, 'latin1')).toContain('café');
+});
 
 test('a restore that makes progress has no time limit', async () => {
   using _ = vi

@@ -9,6 +9,8 @@ import {
   subjectsByLabel,
 } from '../../../src/backups/backup-names.ts';
 import type { FoundBackup } from '../../../src/backups/inherit-target.ts';
+import { snapshotsIn } from '../../../src/backups/restic-rules.ts';
+import { isoTime } from '../../../src/api/time.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import type { BackupFile, BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
@@ -60,7 +62,8 @@ export async function listTarget(parts: BackupParts, target: BackupTarget): Prom
 /**
  * Finds the backups of volumes and databases by their names, because the ledger lacks those that came after it.
  * @param given the user's passphrase. Those of the ledger's schedules are tried too
- * @param needsAll fails on a repository that only lacks restic or a connection, because a restore cannot be repeated
+ * @param needsAll fails on a repository that only lacks restic or a connection, or whose newest snapshot may be
+ *   damaged, because a restore cannot be repeated
  * @param notes receives a sentence about each thing that cannot be used
  */
 export async function searchTarget(
@@ -95,11 +98,12 @@ export async function searchTarget(
       ]),
     );
     let failure: unknown = null;
+    const damaged: string[] = [];
     for (const passphrase of passphrases.values()) {
       try {
         const files = await (repositoryLabel(name) === null
           ? archives(parts, listing, names, passphrase)
-          : snapshots(parts, { target: listing.target, name, passphrase }));
+          : snapshots(parts, view, { target: listing.target, name, passphrase }, { damaged, notes }));
         found.push(...files.map((each) => ({ ...each, subject })));
         failure = null;
         break;
@@ -109,6 +113,11 @@ export async function searchTarget(
       }
     }
     if (failure !== null) notes.push(`Cannot open ${name}: ${explain(failure)}`);
+    for (const id of damaged) {
+      const fault = `Its snapshot ${id.slice(0, 8)} is damaged, and may be the newest`;
+      if (needsAll) throw unreadable(name, new Error(fault));
+      notes.push(`Cannot read all of ${name}: ${fault}`);
+    }
   }
   return found;
 }
@@ -167,7 +176,35 @@ async function archives(
   }));
 }
 
-async function snapshots(parts: BackupParts, repository: Repository): Promise<readonly Dated[]> {
+/**
+ * restic leaves out a snapshot that it cannot load, and reports success. A damaged one that the ledger knows stays in
+ * the result, so that only a restore that needs it fails. The ids of other damaged ones go to `damaged`.
+ */
+async function snapshots(
+  parts: BackupParts,
+  view: View,
+  repository: Repository,
+  { damaged, notes }: { readonly damaged: string[]; readonly notes: string[] },
+): Promise<readonly Dated[]> {
+  const files = openFiles(parts, repository, parts.closing);
+  const stored = await files.list('snapshots');
+  const found = [...(await readableSnapshots(parts, repository))];
+  const recorded = snapshotsIn(view, repository.name);
+  for (const { name: id } of stored) {
+    // The original cluster may still run, and delete snapshots.
+    if (found.some(({ file }) => file.sha256 === id) || (await files.size(`snapshots/${id}`)) === null)
+      continue;
+    const run = recorded.find(({ file }) => file?.sha256 === id);
+    if (run?.file == null) damaged.push(id);
+    else found.push({ at: run.at, file: run.file });
+  }
+  const [last] = recorded;
+  if (last !== undefined && !found.some(({ at, file }) => at > last.at || file.sha256 === last.file?.sha256))
+    notes.push(`The newest backup in ${repository.name}, of ${isoTime(last.at)}, was deleted or lost`);
+  return found;
+}
+
+async function readableSnapshots(parts: BackupParts, repository: Repository): Promise<readonly Dated[]> {
   const { name, passphrase } = repository;
   let json = 'null';
   const onLine = (line: string): boolean => {

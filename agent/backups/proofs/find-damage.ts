@@ -9,11 +9,7 @@ import { readBackup } from '../backup-files.ts';
 import { askBackupPeer } from '../backup-service.ts';
 import { snapshotIn, VolumeAbsent } from '../copies/read-copy.ts';
 import type { BackupParts } from '../parts.ts';
-import { ResticFailed } from '../restic/run-restic.ts';
-
-/** restic has one exit status for damage and for trouble on the host, so only its words tell them apart. */
-const RESTIC_DAMAGE =
-  /ciphertext verification|does not exist|not found in|no matching ID|invalid (data|id)|hash does not match|wrong (data|password)|unexpected EOF|too (short|small)|unable to open config/i;
+import { ResticDamage } from '../restic/run-restic.ts';
 
 /** After a restore has failed: says what is wrong with the backup itself. Null if the cause may lie elsewhere. */
 export async function findDamage(
@@ -25,7 +21,7 @@ export async function findDamage(
   // A partial backup has already reported its gaps.
   if (error instanceof VolumeAbsent) return backup.run.error === null ? error.message : null;
   if (snapshotIn(scheduledCopy(backup), volume) !== undefined)
-    return error instanceof ResticFailed && RESTIC_DAMAGE.test(error.message) ? error.message : null;
+    return error instanceof ResticDamage ? error.message : null;
   if (error instanceof PlatformError && error.code === 'disk_full') return null;
   // A broken connection looks like a truncated file, so the host that has the file reads it again.
   const keeper = keeperOfBackup(backup) ?? parts.localPeer.self;

@@ -7,6 +7,7 @@ import { notInBackup } from '../../lib/archives/volume-tar.ts';
 import { RoomKeeper } from '../../lib/files/keep-room.ts';
 import type { BackupParts } from '../parts.ts';
 import { type Restic, withRestic } from './restic.ts';
+import { ResticDamage } from './run-restic.ts';
 
 const VERSION_WITH_SPARSE = 15;
 
@@ -40,7 +41,8 @@ export async function restoreSnapshot(
     try {
       await restic.run(args, { afterRead });
     } catch (error) {
-      if (signal.aborted || (await exists(join(into, snapshot.folder)))) throw error;
+      if (signal.aborted || error instanceof ResticDamage || (await exists(join(into, snapshot.folder))))
+        throw error;
       // A full, read-only or locked target must not prevent a restore. restic verifies all that it reads.
       await restic.run([...args, '--no-lock'], { afterRead });
     }
@@ -58,8 +60,9 @@ export async function restoreSnapshot(
   await syncFileSystem(into);
 }
 
+/** restic lists each byte that is not UTF-8 as U+FFFD, and silently skips a pattern that matches nothing. */
 export function includeFlag(path: string): string {
-  return `--include=${path.replaceAll(/[\\*?[]/g, '\\$&')}`;
+  return `--include=${path.replaceAll(/[\\*?[]/g, '\\$&').replaceAll('\uFFFD', '?')}`;
 }
 
 /** Replaces a folder by its only child, which has the owner, mode and attributes of the volume's root. */
