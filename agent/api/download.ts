@@ -49,6 +49,7 @@ export async function downloadOnceReadable(
   describe: () => Download,
 ): Promise<void> {
   const file = Readable.from(chunks, { objectMode: false });
+  request.api.downloadLinks.watch(request.caller.user, file, request.response);
   await once(file, 'readable');
   await download(request, file, describe());
 }

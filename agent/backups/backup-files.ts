@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { Readable } from 'node:stream';
 import { repositoryOfFile } from '../../src/ledger/backups/snapshots.ts';
 import { type StoredBackup, keeperOfBackup } from '../../src/ledger/backups/stored-backups.ts';
 import { allSnapshots } from '../../src/ledger/backups/snapshots.ts';
@@ -50,13 +52,29 @@ export async function* readBackup(parts: BackupParts, backup: StoredBackup): Chu
       yield chunk;
     }
   } catch (cause) {
-    if (cause instanceof PlatformError) throw cause;
-    throw new PlatformError('unavailable', `Cannot read the backup: ${explain(cause)}`, {
-      hint: 'Check that its file is still where `kith backups` shows it',
-      cause,
-    });
+    throw readFailure(cause);
   }
   if (backup.file.isFound !== true && sum.digest('hex') !== backup.file.sha256) throw damagedBackup();
+}
+
+function readFailure(cause: unknown): PlatformError {
+  if (cause instanceof PlatformError) return cause;
+  return new PlatformError('unavailable', `Cannot read the backup: ${explain(cause)}`, {
+    hint: 'Check that its file is still where `kith backups` shows it',
+    cause,
+  });
+}
+
+/** For another host. Waits for the first byte, because a later failure reaches that host without its cause. */
+export async function serveBackup(parts: BackupParts, backup: StoredBackup): Promise<Readable> {
+  const out = Readable.from(await openBackup(parts, backup), { objectMode: false }).on(
+    'error',
+    () => undefined,
+  );
+  await Promise.race([once(out, 'readable'), pause(OPEN_MS / 2, parts.closing)]).catch((cause: unknown) => {
+    throw readFailure(cause);
+  });
+  return out;
 }
 
 export function readUnsealed(parts: BackupParts, backup: StoredBackup): Chunks {
@@ -66,7 +84,7 @@ export function readUnsealed(parts: BackupParts, backup: StoredBackup): Chunks {
   return unsealStream(stored, parts.localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase));
 }
 
-export async function openBackup(parts: BackupParts, backup: StoredBackup): Promise<Chunks> {
+async function openBackup(parts: BackupParts, backup: StoredBackup): Promise<Chunks> {
   const { schedule, run, file } = backup;
   const keeper = keeperOfBackup(backup);
   if (keeper !== null && keeper !== parts.localPeer.self) {

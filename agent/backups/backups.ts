@@ -6,7 +6,6 @@
  * A volume's restic backup goes to the host with its files instead (restic/restic.ts). The cluster's asks each such host
  * in turn (cluster/snapshot-cluster.ts).
  */
-import { Readable } from 'node:stream';
 import { isRepositoryInUse } from '../../src/backups/restic-rules.ts';
 import { unreachableData } from '../../src/backups/obstacles.ts';
 import { type StoredBackup, storedBackups } from '../../src/ledger/backups/stored-backups.ts';
@@ -29,7 +28,7 @@ import { closedBy } from '../../src/ledger/volumes/recovery.ts';
 import { serveStream, type StreamReply } from '../lib/peer-service/serve.ts';
 import { anyReply } from '../lib/peer-service/service.ts';
 import { sealStream } from './age.ts';
-import { storageOf, openBackup, destroyBackup, removeBackupFile } from './backup-files.ts';
+import { storageOf, serveBackup, destroyBackup, removeBackupFile } from './backup-files.ts';
 import { BackupRunner } from './backup-runner.ts';
 import { backupService, type BackupRequest, askBackupPeer } from './backup-service.ts';
 import { mustKeepKeysSafe } from '../../src/backups/keep-keys-safe.ts';
@@ -252,8 +251,7 @@ export class AgentBackups implements Backups {
     );
     if (asked.do === 'prove') return { reply: await this.#proofs.testHere({ ...asked, backup }) };
     if (asked.do === 'inspect') return { reply: await inspectArchive(parts, backup) };
-    if (asked.do === 'read')
-      return { reply: null, out: Readable.from(await openBackup(parts, backup), { objectMode: false }) };
+    if (asked.do === 'read') return { reply: null, out: await serveBackup(parts, backup) };
     await removeBackupFile(parts, backup);
     return { reply: null };
   }

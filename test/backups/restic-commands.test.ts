@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { addDeletedFiles } from '../../agent/backups/cluster/deleted-files.ts';
+import { searchTarget } from '../../agent/backups/cluster/search-target.ts';
 import { restoreFiles } from '../../agent/backups/proofs/restore-files.ts';
 import { ResticDamage } from '../../agent/backups/restic/run-restic.ts';
 import { filesOf } from '../../agent/backups/copies/unpack-copy.ts';
@@ -30,6 +31,7 @@ import { UNPACK_RESERVE_MIB } from '../../agent/lib/files/keep-room.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { DataSource } from '../../src/interfaces/backups.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
+import { clusterWithApp, type TestPeer } from '../ledger/builders.ts';
 
 const ODD_NAME = 'a [1], *$HOME\\';
 const dir = await tempDir();
@@ -90,6 +92,27 @@ test.each(['snapshots', 'index'])(
       await expect(read()).rejects.toBeInstanceOf(ResticDamage);
   },
 );
+
+test('a restore of the cluster does not pass over a damaged snapshot', async () => {
+  const name = 'kith-volume-data-of-notes-3fa91c.restic';
+  await writeFile(join((await copied(name)).path, 'snapshots', 'd'.repeat(64)), 'damaged'.repeat(20));
+  const [ledger] = clusterWithApp(1) as [TestPeer];
+  const app = { ...ledger.app(), name: 'notes', volumes: new Map([['data', { name: 'data' }]]) };
+  const view = { ...ledger.view, apps: new Map([[app.id, app]]) } as never;
+  const opening = { ...parts, localPeer: { self: target.peer, open: () => 'kith' } } as never;
+  const notes: string[] = [];
+  const search = (needsAll: boolean) =>
+    searchTarget(
+      opening,
+      view,
+      { target, sizes: new Map([[name, 0]]) },
+      { given: '' as never, needsAll },
+      notes,
+    );
+  await expect(search(true)).rejects.toThrow('snapshot dddddddd is damaged');
+  expect(await search(false)).toHaveLength(1);
+  expect(notes).toEqual([expect.stringContaining('is damaged')]);
+});
 
 test('a deleted file comes back although its name is not UTF-8', async () => {
   const { backup, into } = await copied('intact');

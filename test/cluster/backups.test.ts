@@ -100,6 +100,11 @@ test('backs up a database to a directory, keeps the newest, and restores it', SL
   const path = join(nas, file ?? '');
   writeFileSync(path, readFileSync(path).subarray(0, -1));
   expect(await refusal(ash, ['backups:restore', id, '--confirm', APP])).toContain('damaged or truncated');
+  const download = ['backups:download', id, '-o', join(cluster.dir, 'damaged')];
+  expect(await refusal(ash, download)).toContain('damaged or truncated');
+  renameSync(nas, `${nas}.away`);
+  expect(await refusal(ash, download)).toContain('seems not to be mounted');
+  renameSync(`${nas}.away`, nas);
   expect(await visit()).toBe(saved + 2);
 });
 

@@ -1,7 +1,8 @@
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Readable } from 'node:stream';
 import { PASSPHRASE_HEADER } from '../../../src/api/data/backup.ts';
-import type { DownloadResource } from '../../../src/api/data/download.ts';
+import { type DownloadResource, DOWNLOAD_HEADER } from '../../../src/api/data/download.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import type { downloadEndpoints } from '../../../src/api/endpoints/downloads.ts';
 import { errorResource } from '../../../src/api/error.ts';
@@ -21,17 +22,31 @@ type Link = { readonly user: string; wish: Wish | null; shown: DownloadResource 
 export class DownloadLinks {
   readonly #byId = new Map<string, Link>();
 
-  /** Drops the user's oldest link if they have too many. */
   create(user: string, wish: Wish): DownloadResource {
-    const own = [...this.#byId].filter(([, link]) => link.user === user);
-    for (const [old] of own.slice(0, 1 - LINKS_PER_USER_MAX)) this.#byId.delete(old);
     const id = randomBytes(24).toString('base64url');
     const shown: DownloadResource = { id, state: 'waiting', error: null };
-    this.#byId.set(id, { user, wish, shown });
+    this.#add({ user, wish, shown });
     setTimeout(() => {
       if (this.#byId.get(id)?.wish !== null) this.#byId.delete(id);
     }, VALID_MS).unref();
     return shown;
+  }
+
+  /** Keeps the cause if a download without a link breaks off. */
+  watch(user: string, file: Readable, response: ServerResponse): void {
+    const id = randomUUID();
+    response.setHeader(DOWNLOAD_HEADER, id);
+    file.once('error', (error) => {
+      if (error instanceof PlatformError)
+        this.#add({ user, wish: null, shown: { id, state: 'failed', error: errorResource(error) } });
+    });
+  }
+
+  /** Drops the user's oldest link if they have too many. */
+  #add(added: Link): void {
+    const own = [...this.#byId].filter(([, link]) => link.user === added.user);
+    for (const [old] of own.slice(0, 1 - LINKS_PER_USER_MAX)) this.#byId.delete(old);
+    this.#byId.set(added.shown.id, added);
   }
 
   show(user: string, id: string): DownloadResource {

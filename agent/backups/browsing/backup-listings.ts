@@ -7,12 +7,11 @@ import type { FolderResource } from '../../../src/api/files/file-types.ts';
 import { FolderPage, type FolderQuery, type RawEntry } from '../../../src/api/files/folder-page.ts';
 import type { NameMatcher } from '../../../src/api/files/name-matcher.ts';
 import { childPath, rawOf, shownOf, splitPath } from '../../../src/api/files/raw-path.ts';
-import { notFound } from '../../../src/errors.ts';
 import type { StoredBackup } from '../../../src/ledger/backups/stored-backups.ts';
 import { notInBackup, plainTar } from '../../lib/archives/volume-tar.ts';
 import { readCopy, snapshotIn, VolumeAbsent } from '../copies/read-copy.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
-import { type Restic, withRestic } from '../restic/restic.ts';
+import { withRestic } from '../restic/restic.ts';
 import { unpackEntries } from '../tar-entries.ts';
 import type { OnFound } from './find-entries.ts';
 
@@ -143,27 +142,11 @@ async function listSnapshot(
     return true;
   };
   await withRestic(parts, { target: schedule.target, name, passphrase }, signal, (restic) =>
-    listLines(restic, file.sha256, path === null ? null : join(root, path), onLine),
+    // A lock would need a writable target, and could make a prune fail.
+    restic.run(['ls', '--json', '--no-lock', file.sha256, ...(path === null ? [] : [join(root, path)])], {
+      onLine,
+    }),
   );
-}
-
-/** Rejects if the snapshot is lost, for which restic 0.14 lists nothing and ends with status 0. */
-export async function listLines(
-  restic: Pick<Restic, 'run'>,
-  snapshot: string,
-  folder: string | null,
-  onLine: (line: string) => boolean,
-): Promise<void> {
-  const seen = { hasSnapshot: false };
-  // A lock would need a writable target, and could make a prune fail.
-  await restic.run(['ls', '--json', '--no-lock', snapshot, ...(folder === null ? [] : [folder])], {
-    onLine(line) {
-      seen.hasSnapshot ||= line.startsWith('{');
-      return onLine(line);
-    },
-  });
-  if (!seen.hasSnapshot)
-    throw notFound('backup', "This backup's snapshot is missing or damaged.", 'Open another backup');
 }
 
 /** In whole ms. A float would round some times up. */

@@ -29,7 +29,7 @@ const SKIPPED = /^(ignoring error for |Ignoring "[0-9a-f]+").*\n/m;
 /** Includes the snapshot's top folder, which users never see. */
 const LEAD = /^(ignoring error for (\/[^/:]*\/)?|Ignoring "\w+". )/;
 /** Go's stack traces, and the attempts before the last one. */
-const NOISE = /^(\t|github\.com\/|main\.|runtime\.)|returned error, retrying/;
+const NOISE = /^(\t|Load\(<|github\.com\/|main\.|runtime\.)|returned error, retrying/;
 
 const jsonError = z.object({ message: z.string() });
 

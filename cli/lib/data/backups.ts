@@ -6,6 +6,7 @@ import {
   PASSPHRASE_LENGTH_MIN,
 } from '../../../src/api/data/backup.ts';
 import type { RecoveryPreviewResource } from '../../../src/api/data/copy.ts';
+import { DOWNLOAD_HEADER } from '../../../src/api/data/download.ts';
 import type { Query } from '../../../src/api/client.ts';
 import type { RequestExtras } from '../api/client.ts';
 import { warnIfInCheckout } from '../checkout-warning.ts';
@@ -85,10 +86,13 @@ export async function fetchBackup(
   const save = async (): Promise<number> => {
     const response = await api.stream(url, { ...extras, timeoutMs: COPY_MS });
     isPacked = response.headers['content-type'] === 'application/zstd';
-    return writeWhole(path, response).catch((cause: unknown) => {
+    return writeWhole(path, response).catch(async (cause: unknown) => {
       if (response.errored?.message !== 'aborted') throw cause;
+      const id = response.headers[DOWNLOAD_HEADER];
+      const failure =
+        typeof id === 'string' ? await api.get(`/kith/downloads/${id}`).catch(() => null) : null;
       throw new CliError('The backup was interrupted, so no file was saved', {
-        hint: 'The agent logs the cause as "download aborted"',
+        hint: failure?.error?.message ?? 'The agent logs the cause as "download aborted"',
         cause,
       });
     });

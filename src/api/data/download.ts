@@ -7,3 +7,6 @@ export type DownloadResource = {
   /** Null unless the request was refused. A broken transfer has no error. */
   readonly error: ErrorResource | null;
 };
+
+/** If the download of a backup breaks off, `GET /kith/downloads/ID` has the cause under this header's id. */
+export const DOWNLOAD_HEADER = 'kith-download';
