@@ -146,7 +146,10 @@ async function whyNoPoint(
 }
 
 /** Returns the error, or null once the point is stored. */
-async function savePoint({ localPeer, app, print, signal }: Work, start: Start): Promise<string | null> {
+async function savePoint(
+  { localPeer, app, request, print, signal }: Work,
+  start: Start,
+): Promise<string | null> {
   const { id, user } = start.job;
   const now = (): App => localPeer.view().apps.get(app.id) ?? app;
   const untilIdle = (): Promise<boolean> =>
@@ -154,7 +157,7 @@ async function savePoint({ localPeer, app, print, signal }: Work, start: Start):
   print(`-----> Backing up to the restore point ${id}`);
   await untilIdle();
   signal.throwIfAborted();
-  await localPeer.command(start, { user, request: null });
+  await localPeer.command(start, { user, request: null, act: request.act });
   await localPeer.when(() => now().restorePoints?.job?.id === id, { withinMs: RECORD_MS, signal });
   if (!(await untilIdle())) throw failure('it has not ended in time');
   return findPoint(now(), id) === undefined

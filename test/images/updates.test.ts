@@ -50,6 +50,7 @@ import type { Command } from '../../src/ledger/command.ts';
 import { pointsOf, runningJob } from '../../src/ledger/restore-points/points.ts';
 import { stepUpdate } from '../../src/peer/step-update.ts';
 import { appId, blobId, slugOf } from '../ledger/builders.ts';
+import { listEvents } from '../../src/api/events/list-events.ts';
 
 const NEVER = new AbortController().signal;
 const ANN = { user: 'ann@example.com', request: null };
@@ -619,4 +620,24 @@ test('a restore point that fails stops the update', async () => {
   isDiskFull = true;
   await expect(failingUpdate()).rejects.toThrow('The backup failed: The disk is full');
   expect(await settled()).toBe('["one"]');
+});
+
+test('the timeline has one row for an automatic update and its way back, and never calls it a success', async () => {
+  addSmallVolume();
+  await saveTrial(api.localPeer, app().id, await failingUpdate());
+  await settled();
+  const reader = { ...ANN, role: 'admin' } as const;
+  const rows = listEvents(
+    api.localPeer.view(),
+    { away: [], reports: [] },
+    reader,
+    { limit: 9, type: 'update', isFolded: true },
+    Date.now(),
+  );
+  expect(rows).toMatchObject([
+    { message: expect.stringMatching(/^Failed to update wiki automatically from /), user: null },
+  ]);
+  const steps = rows[0]?.steps?.map(({ message }) => message).join();
+  expect(steps).toMatch(/Saved the restore point.*Deploy.*Went back.*Rollback/);
+  expect(steps).not.toContain('succeeded');
 });

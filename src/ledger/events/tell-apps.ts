@@ -2,9 +2,10 @@
 import type { AppId } from '../../ids.ts';
 import { firstAttachRequest } from '../addons/attachments.ts';
 import type { OpBodyOf } from '../op.ts';
-import type { PointHead } from '../restore-points/point-types.ts';
+import type { PointHead, PointJob } from '../restore-points/point-types.ts';
 import type { Telling } from './event-types.ts';
 import { added, began, change, did, keysOf, setOrRemoved, tell, turned, type Tellers } from './words.ts';
+import { KITH_USER } from './actor.ts';
 
 export const APP_TELLERS = {
   'app.create': ({ name }) => did('create', change`Created the app ${name}`),
@@ -64,8 +65,9 @@ export const APP_TELLERS = {
             : did('return', tell('update')`Went back to the restore point ${job.to}`),
       }[job.stage],
     ),
-  'point.set': ({ app, point }) =>
-    point?.reason === 'update'
+  // The op that saves a point precedes the update, so it cannot tell the outcome.
+  'point.set': ({ app, point }, { parents }) =>
+    point?.reason === 'update' && parents.length > 0
       ? onceFor(
           point,
           app,
@@ -156,16 +158,21 @@ function tellTrial({ trial }: OpBodyOf<'image.trial'>): Telling | null {
     restoring: null,
     undone: did('update', tell('update', 'error')`The automatic update failed`),
   }[trial.state];
-  return told && { ...told, jobs: [trial.request], isAutomatic: true };
+  return told && { ...told, jobs: [trial.request, trial.point ?? []].flat(), isAutomatic: true };
 }
 
-function tellStart({ reason, to }: PointHead): Telling {
+function tellStart({ reason, to, isUnattended }: PointJob): Telling {
   if (to !== null) return began('return', tell('update')`Began to go back to the restore point ${to}`);
-  if (reason === 'manual') return began('data', tell('backup')`Began to save a restore point`);
+  if (reason === 'manual' || isUnattended === true)
+    return began('data', tell('backup')`Began to save a restore point`);
   return began('update', tell('update')`Began ${reason === 'retry' ? 'the update again' : 'an update'}`);
 }
 
 /** Each app of a project gets the same op, which an agent may write for the user. */
-function onceFor({ id, apps, user }: PointHead, app: AppId, told: Telling | null): Telling | null {
-  return told === null || app !== apps[0] ? null : { ...told, apps, user, jobs: [id] };
+function onceFor({ id, to, apps, user }: PointHead, app: AppId, told: Telling | null): Telling | null {
+  // When Kith goes back by itself, that is the end of its update.
+  const jobs = user === KITH_USER && to !== null ? [id, to] : [id];
+  return told === null || app !== apps[0]
+    ? null
+    : { ...told, apps, user: user === KITH_USER ? null : user, jobs };
 }
