@@ -7,7 +7,7 @@ import { orAbsent } from '../lib/api/or-absent.ts';
 import { type ListedCopy, readCopies } from '../lib/data/copies.ts';
 import { FIND_FLAGS, findFiles } from '../lib/data/find-files.ts';
 import { proofLine } from '../lib/data/proof-line.ts';
-import { readOthers } from '../lib/data/other-copies.ts';
+import { readOthers, TOO_OLD } from '../lib/data/other-copies.ts';
 
 export default defineCommand({
   atSites: true,
@@ -37,8 +37,7 @@ export default defineCommand({
     const silent = found?.silent_peers ?? [];
     if (screen.isJson)
       return screen.json({ schedules, backups, copies, running, other_copies: others, silent_peers: silent });
-    if (found === null)
-      screen.note('This agent is too old to list restore points, trashed files and kept data here');
+    if (found === null) screen.note(TOO_OLD);
     if (silent.length > 0)
       screen.warn(
         `The trash and kept data of these hosts are not listed, because they did not answer: ${silent.join(', ')}`,

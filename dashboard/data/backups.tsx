@@ -13,6 +13,7 @@ import { Notice } from '../parts/notice.tsx';
 import { List } from '../parts/table.tsx';
 import { BackupActions, OtherActions } from './copy-actions.tsx';
 import { covers } from './schedules.tsx';
+import { appsThenNewest } from '../../src/api/data/copy-order.ts';
 
 /** A run that failed has no copy, and a copy that a user made has no run. */
 type Row = CopyResource | BackupResource | OtherCopyResource;
@@ -41,7 +42,7 @@ export function Backups({ app, overview: { apps } }: Partial<AppProps> & Pick<Ta
       ...(runs.data ?? []).filter(({ status }) => status === 'failed'),
     ]
       .filter((row) => isShown(row) && (group === GROUPS[0] || group === groupOf(row)))
-      .toSorted((a, b) => (b.created_at ?? '').localeCompare(a.created_at ?? '')),
+      .toSorted(appsThenNewest),
   );
   const from = {
     // The backups do not wait for the slowest host's trash.

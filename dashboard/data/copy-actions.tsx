@@ -16,6 +16,8 @@ import { Download } from './download.tsx';
 import { WHILE_COPYING } from './limits.ts';
 import { FromTrash, OpenKept, PutBack, WholeVolume } from './restore-other.tsx';
 import { Restore } from './restore.tsx';
+import { useTrash } from '../trash/destroyed-apps.tsx';
+import { RestoreApp } from '../trash/restore-app.tsx';
 
 type Props<Copy> = { readonly copy: Copy; readonly apps: readonly AppOverview[] };
 
@@ -75,8 +77,9 @@ export function OtherActions({ copy, apps }: Props<OtherCopyResource>): VNode {
     <>
       <RestoreOther copy={copy} apps={apps} />
       {source !== null && <Browse source={source} />}
-      {source !== null && app?.destroyed === true && <FormerProject app={app} />}
-      {(kind === 'disk' || (kind === 'dump' && owner?.may.download_database === true)) && (
+      {source !== null && copy.paths === null && app?.destroyed === true && <FormerProject app={app} />}
+      {((kind === 'disk' && source === null) ||
+        (kind === 'dump' && owner?.may.download_database === true)) && (
         <Download
           title={`Download copy ${id}`}
           path={`/kith/copies/${id}/file`}
@@ -92,7 +95,8 @@ export function OtherActions({ copy, apps }: Props<OtherCopyResource>): VNode {
 
 function RestoreOther({ copy, apps }: Props<OtherCopyResource>): VNode | null {
   const { id, kind, source, engine, paths, created_at: at } = copy;
-  const owner = apps.find((each) => each.id === copy.apps[0]?.id);
+  const owner = apps.find((each) => copy.apps.some((app) => app.id === each.id));
+  if (kind === 'app') return <RestoreDestroyed id={id} />;
   if (engine !== null)
     return mayAdminister() ? <OpenKept copy={copy} service={ENGINE_NAMES[engine].provider} /> : null;
   if (source !== null && paths === null) return <WholeVolume copy={copy} apps={apps} />;
@@ -101,6 +105,11 @@ function RestoreOther({ copy, apps }: Props<OtherCopyResource>): VNode | null {
   return kind === 'dump' || (source !== null && paths?.length !== 0) ? (
     <PutBack copy={copy} app={owner.name} />
   ) : null;
+}
+
+function RestoreDestroyed({ id }: { readonly id: string }): VNode | undefined {
+  const entry = useTrash().find((each) => each.id.startsWith(id));
+  return entry && <RestoreApp entry={entry} />;
 }
 
 function Browse({ source }: { readonly source: string }): VNode {

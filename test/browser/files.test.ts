@@ -8,6 +8,7 @@ import type { FileSourceResource, FileSourcesResource } from '../../src/api/file
 import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { useDashboard } from './dashboard.ts';
+import { idOfFolder } from '../../agent/lib/files/disk-copies.ts';
 
 const VOLUMES = '/kith/apps/notes/volumes';
 const PHONE = { width: 360, height: 740 };
@@ -180,6 +181,10 @@ test("restores a destroyed app's volume into a new app on another host", async (
   const id = await find('destroyed');
   await ui.go('files');
   await ui.sees('Destroyed volume');
+  await ui.sees('Destroyed app');
+  await expect(
+    ui.send('DELETE', `/kith/backups/${idOfFolder(id.replace(/^trash\.\w+\./, '.trash/'))}`),
+  ).rejects.toThrow('needs it');
   await ui.audit('files');
   await ui.page.locator(`a[href*="${id}"]`).click();
   await ui.act(

@@ -47,6 +47,9 @@ test('files pass through the office in both directions', async () => {
   await atLeeds('ps:exec', 'rm data/sales; echo gone');
   await atLeeds(`volumes:restore data ${file} --confirm data`);
   expect(await atLeeds('ps:exec', 'cksum data/sales')).toBe(sum);
+  // The office has no right to the site's trash.
+  expect(await box.kith(['backups'])).toContain('Earlier copy');
+  expect(JSON.parse(await atLeeds('backups --json'))).toMatchObject({ other_copies: [] });
 });
 
 test('a custom domain is added and removed at the site only', async () => {

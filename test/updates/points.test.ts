@@ -79,6 +79,19 @@ test('a job stops the app and excludes other jobs until it ends', () => {
   expect(pointsOf(peer.app())).toEqual([]);
 });
 
+test('an admin deletes a point only while no update or job needs it', () => {
+  const [peer] = twoPeers();
+  const forget = { type: 'point.forget', id: 'first' } as const;
+  save(peer, 'first', 'update');
+  expect(refusal(peer.decide(forget)).message).toContain('is being updated');
+  peer.run({ type: 'point.settle', apps: [app], id: 'first', outcome: 'succeeded' });
+  peer.run(start('a', 'manual'));
+  expect(refusal(peer.decide(forget)).message).toContain('is being updated');
+  advance(peer, 'a', 'abandoned');
+  peer.run(forget);
+  expect(pointsOf(peer.app())).toEqual([]);
+});
+
 test('only later updates displace the way back from an update', () => {
   const [peer] = twoPeers();
   const kept = (): readonly boolean[] =>

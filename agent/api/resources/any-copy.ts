@@ -4,7 +4,7 @@ import { isStuck } from '../../../src/api/addons/addon-trash.ts';
 import { type BackupResource, backupResource } from '../../../src/api/data/backup.ts';
 import { visiblePoints } from '../../../src/api/data/copy-access.ts';
 import { copyResource, type CopyResource, ownerOfCopy, undeletableCopy } from '../../../src/api/data/copy.ts';
-import { otherCopyResource, stuckResource } from '../../../src/api/data/other-copy.ts';
+import { destroyedResource, otherCopyResource, stuckResource } from '../../../src/api/data/other-copy.ts';
 import type { OtherCopiesResource, OtherCopyResource } from '../../../src/api/data/other-copy-types.ts';
 import type { Warned } from '../../../src/api/data/volume.ts';
 import { backupEndpoints } from '../../../src/api/endpoints/backups.ts';
@@ -26,6 +26,8 @@ import {
 import { downloadDiskCopy, restoreDiskCopy, visibleDiskCopies } from './disk-copies.ts';
 import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
+import { visibleTrash } from '../../../src/api/data/app-trash.ts';
+import { appsThenNewest } from '../../../src/api/data/copy-order.ts';
 
 export const anyCopyRoutes = [
   route(backupEndpoints.otherCopies, async (request) => ok(await listOthers(request))),
@@ -49,7 +51,9 @@ export const anyCopyRoutes = [
 async function listOthers(request: ApiRequest): Promise<OtherCopiesResource> {
   const { caller } = request;
   const { id } = queryOf(request);
-  const disks = await visibleDiskCopies(request, id);
+  const trash = visibleTrash(request.view(), caller, Date.now());
+  const isApp = trash.some((entry) => entry.id.slice(0, 8) === id);
+  const disks = await visibleDiskCopies(request, isApp ? undefined : id);
   const [view, present] = [request.view(), presentOf(request)];
   const addons = [...view.apps.values()].flatMap((app) =>
     mayView(caller, app) ? [...app.addons.values()] : [],
@@ -58,10 +62,11 @@ async function listOthers(request: ApiRequest): Promise<OtherCopiesResource> {
     ...[...visiblePoints(view, caller), ...disks.copies].map((copy) =>
       otherCopyResource(view, present, copy),
     ),
+    ...trash.map((entry) => destroyedResource(entry, disks.copies, present.now)),
     ...addons.filter(isStuck).map((addon) => stuckResource(view, addon)),
   ]
     .filter((copy) => id === undefined || copy.id === id)
-    .sort((a, b) => (b.created_at ?? '').localeCompare(a.created_at ?? ''));
+    .sort(appsThenNewest);
   return { copies, silent_peers: disks.silent };
 }
 

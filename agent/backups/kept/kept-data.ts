@@ -15,7 +15,7 @@ import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
 import { askPeer, openStream } from '../../lib/peer-service/ask.ts';
 import { serveStream, type StreamReply } from '../../lib/peer-service/serve.ts';
 import { within } from '../../lib/waiting/within.ts';
-import { backupDeadline, isPeerAlive, type BackupParts, type Chunks } from '../parts.ts';
+import { backupDeadline, isPeerAlive, presentOf, type BackupParts, type Chunks } from '../parts.ts';
 import { spool } from '../temporary-blob.ts';
 import { answerKept, keptService, listReply, readReply, type KeptRequest } from './kept-service.ts';
 import { extraServerOf } from '../../../src/databases/redis/extra-servers.ts';
@@ -26,6 +26,7 @@ import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { haveUpgraded, mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { hasSingleFiles, idOfFolder, type LocalCopy } from '../../lib/files/disk-copies.ts';
 import { contentReply, fileService, idsReply } from '../browsing/file-service.ts';
+import { mustBeSpare } from '../../../src/api/data/other-copy.ts';
 
 /** Short because the list of all copies waits for the slowest host. */
 const SURVEY_MS = 5_000;
@@ -95,7 +96,9 @@ export class AgentKeptData implements KeptData {
     await provider.refill({ uuid: into.id, config: addons.configOf(into) }, dump.read(), signal);
   }
 
-  async destroy({ id, peer, folder }: DiskCopy): Promise<void> {
+  async destroy(copy: DiskCopy): Promise<void> {
+    const { id, peer, folder } = copy;
+    mustBeSpare(this.#parts.localPeer.view(), presentOf(this.#parts), copy);
     if (!folder.startsWith('.kept/'))
       mustHaveUpgraded(this.#only(peer), FORMAT_WITH_WAYS_BACK, 'deletions from its trash');
     await this.#ask(peer, { do: 'destroy', id }, WALK_MS);

@@ -39,6 +39,7 @@ export const listReply = z.array(
     path: z.string(),
     engine: z.enum(['postgresql', 'redis']).nullable(),
     folder: z.string().optional(),
+    isEmpty: z.boolean().optional(),
     madeAt: z.number().optional(),
     files: z.object({ paths: z.array(z.string()), hasMore: z.boolean() }).optional(),
   }),
@@ -122,6 +123,6 @@ async function destroy(path: string): Promise<null> {
     () => marked,
     (error: unknown) => (isNoSpace(error) ? path : Promise.reject(error)),
   );
-  await rm(doomed, { recursive: true });
+  await rm(doomed, { recursive: true, force: true });
   return null;
 }

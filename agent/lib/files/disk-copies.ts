@@ -1,6 +1,6 @@
 /* Finds the folders that this host has set aside. Each is named by its path from `volumes/`. */
 import { hash } from 'node:crypto';
-import { readdir } from 'node:fs/promises';
+import { lstat, opendir, readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { SERVER_KINDS } from '../../../src/databases/servers.ts';
 import type { DiskCopy } from '../../../src/ledger/backups/copy-types.ts';
@@ -35,9 +35,12 @@ export async function setAsideFolders(dataDir: string): Promise<readonly string[
 
 export async function localCopy(dataDir: string, folder: string): Promise<LocalCopy> {
   const path = join(dataDir, 'volumes', folder);
-  const entries = hasSingleFiles(folder) || folder.endsWith(DELETING) ? [] : await namesIn(path);
-  const engine = SERVER_KINDS.find((kind) => entries.includes(kind.engine))?.engine ?? null;
-  return { id: idOfFolder(folder), folder, path, engine };
+  const copy = { id: idOfFolder(folder), folder, path, engine: null };
+  if (hasSingleFiles(folder) || folder.endsWith(DELETING)) return copy;
+  // The folder may have a million names, so they are not all read.
+  for (const { engine } of SERVER_KINDS)
+    if ((await lstat(join(path, engine)).catch(() => null)) !== null) return { ...copy, engine };
+  return { ...copy, isEmpty: await isEmpty(path).catch(() => false) };
 }
 
 export function hasSingleFiles(folder: string): boolean {
@@ -54,4 +57,9 @@ async function foldersIn(dataDir: string, parent: string): Promise<readonly stri
 
 function namesIn(dir: string): Promise<readonly string[]> {
   return readdir(dir).catch(() => []);
+}
+
+async function isEmpty(path: string): Promise<boolean> {
+  await using dir = await opendir(path);
+  return (await dir.read()) === null;
 }

@@ -17,11 +17,16 @@ export async function listTrashedApps(api: Client): Promise<readonly TrashedAppR
 }
 
 /** The cluster finishes a restore by itself, so a repeat only waits again. */
-export async function restoreApp(context: Context, asked: string, name?: string): Promise<void> {
+export async function restoreApp(
+  context: Context,
+  asked: string,
+  name?: string,
+  key: string = asked,
+): Promise<void> {
   const { api, screen, world } = context;
   await listTrashedApps(api);
   const restored = await screen.progress(`Restoring ${screen.app(asked)}`, async (update) => {
-    const { id } = await api.post(`/kith/trash/apps/${encodeURIComponent(asked)}/restore`, { name });
+    const { id } = await api.post(`/kith/trash/apps/${encodeURIComponent(key)}/restore`, { name });
     const look = async (): Promise<AppRestoreResource | null> => {
       const now = await api.get(`/kith/trash/apps/${id}/restore`);
       if (now.waits_for.length === 0) return now;

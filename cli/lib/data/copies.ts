@@ -26,12 +26,6 @@ export async function findBackup(api: Client, id: string): Promise<ListedCopy | 
   return copy === undefined ? backup : { ...copy, ...backup };
 }
 
-export function unknownCopy(id: string, silent: readonly string[] = []): CliError {
-  return new CliError(`Couldn't find the backup "${id}"`, {
-    hint: `See \`kith backups\`${silent.length > 0 ? `. These hosts did not answer: ${silent.join(', ')}` : ''}`,
-  });
-}
-
 /** @param isPart whether the request has options that an older agent would ignore */
 export function copyPath(
   copy: ListedCopy | OtherCopyResource,

@@ -3,19 +3,23 @@ import type { OtherCopiesResource, OtherCopyResource } from '../../../src/api/da
 import type { Client } from '../api/client.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import { openKept } from '../databases/open-kept.ts';
-import { UsageError } from '../line/cli-error.ts';
+import { CliError, UsageError } from '../line/cli-error.ts';
 import { confirm } from '../line/confirm.ts';
 import type { Context } from '../line/context.ts';
 import { rollBack } from '../updates/roll-back.ts';
 import { listTrash, restoreTrashed } from './addon-trash.ts';
 import { parseAppAndName } from './backups.ts';
-import { findBackup, type ListedCopy, unknownCopy } from './copies.ts';
+import { findBackup, type ListedCopy } from './copies.ts';
 import { COPY_MS, volumesPath } from './volumes.ts';
+import { restoreApp } from './app-trash.ts';
 
 type Option = 'into' | 'path' | 'app' | 'as' | 'database';
 export type RestoreFlags = Readonly<Record<Option | 'confirm', string | undefined>> & {
   readonly reset: boolean;
 };
+
+export const TOO_OLD =
+  'This agent is too old to list restore points, trashed files and kept data here. See `kith help upgrade`';
 
 /** Null for an older agent. */
 export function readOthers(api: Client, id?: string): Promise<OtherCopiesResource | null> {
@@ -26,11 +30,13 @@ export function readOthers(api: Client, id?: string): Promise<OtherCopiesResourc
 export async function findAnyCopy(api: Client, id: string): Promise<ListedCopy | OtherCopyResource> {
   const backup = await findBackup(api, id);
   if (backup !== undefined) return backup;
-  const { copies = [], silent_peers: silent = [] } = (await readOthers(api, id)) ?? {};
-  if (copies[0] !== undefined) return copies[0];
+  const others = await readOthers(api, id);
+  if (others?.copies[0] !== undefined) return others.copies[0];
   const addon = (await listTrash(api)).find(({ name }) => name === id);
   if (addon !== undefined) return findAnyCopy(api, addon.bytes === null ? addon.id : addon.id.slice(0, 8));
-  throw unknownCopy(id, silent);
+  const silent = others?.silent_peers.join(', ');
+  const why = others === null ? `. ${TOO_OLD}` : silent && `. These hosts did not answer: ${silent}`;
+  throw new CliError(`Couldn't find the backup "${id}"`, { hint: `See \`kith backups\`${why}` });
 }
 
 export function isOther(copy: ListedCopy | OtherCopyResource): copy is OtherCopyResource {
@@ -62,6 +68,10 @@ export async function restoreOther(
     return openKept(context, id, flags.database, flags.as);
   }
   const rest = apps.some(({ name }) => name === flags.app) ? { ...flags, app: undefined } : flags;
+  if (kind === 'app') {
+    mustTakeOnly(id, rest, ['as']);
+    return restoreApp(context, copy.subject, flags.as, apps[0]?.id);
+  }
   mustTakeOnly(id, rest, kind === 'point' ? [] : ['into', 'path']);
   if (kind !== 'point') return overwrite(context, copy, flags);
   const wish = { to: id, data: 'restore', backsUp: true, confirmed: flags.confirm } as const;
@@ -85,7 +95,9 @@ async function overwrite(
     await confirm(world, [name, app], flags.confirm, `This overwrites ${what} with data from ${at ?? id}`);
   const isOwn = into === null && copy.source !== null && copy.apps[0]?.destroyed === false;
   if (isOwn && !(await api.get(volumesPath(app))).some((volume) => volume.name === name)) {
-    await screen.progress(`Creating volume ${name}`, () => api.post(volumesPath(app), { name }));
+    await screen.progress(`Creating volume ${name}`, () =>
+      api.post(volumesPath(app), { name, peer: copy.host }),
+    );
     screen.note('It is not mounted yet. See `kith help volumes:mount`');
   }
   const { warnings = [] } = await screen.progress(`Restoring ${what}`, () =>

@@ -27,7 +27,7 @@ export type OtherCopyResource = {
 };
 
 export type OtherCopiesResource = {
-  /** Newest first. */
+  /** Destroyed apps first, and then the newest. */
   readonly copies: readonly OtherCopyResource[];
   /** The names of hosts whose folders are missing from the list. */
   readonly silent_peers: readonly string[];

@@ -14,8 +14,12 @@ import { peerRef } from '../peer-names.ts';
 import { isoTime } from '../time.ts';
 import { findSnapshot } from '../updates/point-snapshots.ts';
 import { describePoint } from '../updates/point-words.ts';
-import { lostMsOfKept, timeOfKept } from './kept-copy.ts';
+import { copyOfKept, lostMsOfKept, timeOfKept } from './kept-copy.ts';
 import type { OtherCopyResource } from './other-copy-types.ts';
+import { PlatformError } from '../../errors.ts';
+import { isAwaitedVolume } from '../../ledger/apps/trash/awaited-data.ts';
+import { isInTrash, type TrashEntry } from '../../ledger/apps/trash/trashed-apps.ts';
+import { dumpsInReach } from '../../ledger/reach.ts';
 
 const BLANK = { name: null, host: null, bytes: null, parts: [], source: null, paths: null, engine: null };
 const PATHS_SHOWN_MAX = 3;
@@ -53,6 +57,50 @@ export function stuckResource(view: View, addon: Addon): OtherCopyResource {
   return { ...aboutAddon(view, addon), id, kind: 'stuck', summary, created_at: dump && isoTime(dump.at) };
 }
 
+/** @param disks the folders among which to find its volumes */
+export function destroyedResource(
+  entry: TrashEntry,
+  disks: readonly DiskCopy[],
+  now: number,
+): OtherCopyResource {
+  const { id, name, apps, isProject, destroyedAt } = entry;
+  const parts = apps.flatMap((app) => [
+    // A volume on a silent host keeps its own id, so that a download fails instead of lacking it.
+    ...[...app.volumes.values()].map(
+      ({ id: volume, place }) =>
+        disks.find(({ folder }) => folder.startsWith('.trash/') && folder.endsWith(`${volume}.${place.copy}`))
+          ?.id ?? volume,
+    ),
+    ...dumpsInReach(app, now).map((addon) => addon.id.slice(0, 8)),
+  ]);
+  return {
+    ...BLANK,
+    id: id.slice(0, 8),
+    kind: 'app',
+    apps: apps.map(refOf),
+    subject: name,
+    summary: `Destroyed ${isProject ? 'project' : 'app'}, with its code, config vars and data`,
+    created_at: isoTime(destroyedAt),
+    parts,
+  };
+}
+
+/** An app that can return, or is returning, would wait for these files for ever. */
+export function mustBeSpare(view: View, present: Present, copy: DiskCopy): void {
+  const owner = ownerOfFolder(view, copy);
+  const volume = owner?.app.volumes.get(owner.volume);
+  if (owner === undefined || volume === undefined) return;
+  const isLast = copy.folder.startsWith('.trash/') && copyOfKept(copy) === volume.place.copy;
+  if (!isLast || !(isInTrash(owner.app, present.now) || isAwaitedVolume(owner.app, volume))) return;
+  throw new PlatformError(
+    'conflict',
+    `Cannot delete ${copy.id} alone: a restore of "${owner.app.name}" needs it`,
+    {
+      hint: 'It is deleted with the destroyed app. See `kith backups`',
+    },
+  );
+}
+
 function ownerOfFolder(view: View, { folder }: DiskCopy): ReturnType<typeof ownerOf> {
   return ownerOf(view, /[0-9a-f-]{36}(?=[./])/.exec(folder)?.[0] as VolumeId);
 }
@@ -60,10 +108,13 @@ function ownerOfFolder(view: View, { folder }: DiskCopy): ReturnType<typeof owne
 function diskResource(view: View, present: Present, copy: DiskCopy): OtherCopyResource {
   const { id, kind, folder, files } = copy;
   const [owner, source] = [ownerOfFolder(view, copy), sourceOfCopy(view, present, copy)];
-  const isGone = source?.kind === 'destroyed' || owner?.app.volumes.has(owner.volume) === false;
+  const earlier =
+    owner?.app.volumes.has(owner.volume) === false
+      ? 'Copy of a destroyed volume'
+      : 'Earlier copy of the volume';
   const cause =
     CAUSES.find(([pattern]) => pattern.test(folder))?.[1] ??
-    (isGone ? 'Destroyed volume' : 'Earlier copy of the volume');
+    (source?.kind === 'destroyed' ? 'Destroyed volume' : earlier);
   const at = timeOfKept(copy) ?? copy.madeAt;
   return {
     ...BLANK,
@@ -83,6 +134,7 @@ function diskResource(view: View, present: Present, copy: DiskCopy): OtherCopyRe
 }
 
 function contentsOf(view: View, copy: DiskCopy): string {
+  if (copy.isEmpty === true) return ', empty';
   const lostMs = lostMsOfKept(view, copy);
   if (lostMs) return `, with ${preciseDuration(lostMs)} of writes that its volume lacks`;
   const { paths = [], hasMore = false } = copy.files ?? {};
@@ -101,7 +153,9 @@ function pointResource(view: View, copy: PointCopy): OtherCopyResource {
     point.volumes.flatMap(({ backup, run }): readonly { id: string; bytes: number }[] => {
       const snapshot = findSnapshot(view, run);
       if (snapshot !== undefined) return [{ id: shortBackupId(snapshot.run), bytes: snapshot.file.bytes }];
-      return [(backup && app.backups.get(backup)) ?? []].flat();
+      // A deleted backup stays a part, so that a download fails instead of lacking it.
+      const id = run?.slice(0, 8) ?? backup;
+      return id === null ? [] : [{ id, bytes: (backup && app.backups.get(backup)?.bytes) ?? 0 }];
     }),
   );
   const parts = [...volumes, ...dumpsOf(copy)];

@@ -69,6 +69,7 @@ export type DiskCopy = {
   readonly path: string;
   /** Set if it holds the folder of a database server. */
   readonly engine: Engine | null;
+  readonly isEmpty?: boolean | undefined;
   /** In wall ms, for a folder whose name has no time. */
   readonly madeAt?: number | undefined;
   /** For a copy of single files, the first of their paths in the volume. */

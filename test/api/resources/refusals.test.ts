@@ -54,6 +54,12 @@ async function make(line: string, body: object): Promise<unknown> {
   return answer.body;
 }
 
+const SET_ASIDE = {
+  kept: '.kept/a',
+  aaaaaaaaaa: `.trash/1-${VAULT}.00000000000000c0`,
+  bbbbbbbbbb: `.unclear/${VAULT}/round`,
+};
+
 /** Each user has all permissions on the app `own`. On `vault`, the user `no-deploy` lacks only that one, and so on. */
 beforeAll(async () => {
   const content = () => Readable.from([Buffer.from('content')]);
@@ -69,8 +75,17 @@ beforeAll(async () => {
     } as never,
     backups: { ...NO_BACKUPS, read: content },
     keptData: {
-      list: async () => ({
-        copies: [{ id: 'kept', folder: '.kept/a', peer: api.localPeer.self }],
+      list: async ({ id }: { id?: string }) => ({
+        copies: Object.entries(SET_ASIDE)
+          .map(([key, folder]) => ({
+            kind: 'disk',
+            id: key,
+            folder,
+            path: folder,
+            engine: null,
+            peer: api.localPeer.self,
+          }))
+          .filter((copy) => copy.id === (id ?? copy.id)),
         silent: [],
       }),
       load: async () => {},
@@ -396,6 +411,28 @@ test('a collaborator learns neither where backups are nor where the history is',
     [`POST ${addon}/actions/rollback`, { to: '2020-01-01T00:00:00Z' }],
   ] as const)
     expect.soft(await whoSees(['admin', 'guest'], target.path, line, body), line).toEqual(['admin']);
+});
+
+test("a folder on a host's disk needs the rights of the file browser, and only admins delete it", async () => {
+  const listed = async (user: string) =>
+    ((await ask(user, 'GET /kith/copies/others')).body as { copies: { id: string }[] }).copies
+      .map(({ id }) => id)
+      .filter((id) => id in SET_ASIDE);
+  expect(await Promise.all(['admin', 'guest', 'no-operate', 'read'].map(listed))).toEqual([
+    Object.keys(SET_ASIDE),
+    ['aaaaaaaaaa'],
+    [],
+    [],
+  ]);
+  const into = { app: 'own', name: 'data' };
+  const answers = await Promise.all([
+    ask('no-operate', 'GET /kith/copies/aaaaaaaaaa/file'),
+    ask('no-operate', 'POST /kith/copies/aaaaaaaaaa/restore', { into }),
+    ask('guest', 'GET /kith/copies/bbbbbbbbbb/file'),
+    ask('guest', 'POST /kith/copies/aaaaaaaaaa/restore', { into }),
+    ask('guest', 'DELETE /kith/backups/aaaaaaaaaa'),
+  ]);
+  expect(answers.map(({ status }) => status)).toEqual([404, 404, 404, 403, 403]);
 });
 
 test('kept data goes neither over its original nor to another app', async () => {
