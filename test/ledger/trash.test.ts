@@ -128,6 +128,17 @@ describe('add-ons', () => {
     expect(slow.app().destroyed).toBe(false);
   });
 
+  test('a database that is long gone returns from its latest dump, each time', () => {
+    const peer = withAddon();
+    for (const addon of [addonId(1), heirId(addonId(1))]) {
+      peer.run({ ...settleAddon(1, 'provisioned'), addon } as Command);
+      peer.run(DESTROY);
+      peer.run({ ...settleAddon(1, 'deprovisioned'), addon } as Command);
+      expect(restore(peer)).toEqual([]);
+      expect(peer.app().addons.get(heirId(addon))).toMatchObject({ from: addon, name: 'acme-redis-flat-1' });
+    }
+  });
+
   test('a second destruction before the database is back loses no data', () => {
     const peer = withAddon();
     for (let round = 0; round < 2; round += 1) {

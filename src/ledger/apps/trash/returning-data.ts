@@ -42,7 +42,7 @@ function* heirOf({ fold, app, command, by }: Restore, addon: Addon): Generator<R
       hint: 'Try again',
     });
   // An heir that was never filled passes on its own source.
-  const from = addon.accepted ? addon.id : (addon.from ?? addon.id);
+  const from = wasReady(addon) ? addon.id : (addon.from ?? addon.id);
   const settings = { name, service, plan, prefix, options, attachment, user: by.user };
   yield {
     parents: [],
@@ -93,11 +93,16 @@ function wentWithApp({ state }: Fold, { app, id, refused }: Addon): boolean {
   return !refused && state.apps.get(app)?.addons.get(id)?.destroyed.length === 0;
 }
 
+/** `accepted` ends with the add-on, whereas its config stays. */
+function wasReady({ config }: Addon): boolean {
+  return config.size > 0;
+}
+
 function getsHeir(fold: Fold, addon: Addon): boolean {
   return (
     wentWithApp(fold, addon) &&
     serverKind(addon.service) !== null &&
-    (addon.accepted || addon.isHeir === true)
+    (wasReady(addon) || addon.isHeir === true)
   );
 }
 
