@@ -53,9 +53,11 @@ export function describeAct(view: View, { entries, user: actor }: Act): EventRow
   const [first] = events;
   if (events.length === 1 && first?.message === headline.message) return first;
   const { type, level, message, app } = headline;
+  // Only a release or a failure has more to say than its headline.
+  const isTold = events.length === 1 && entries[0].release === undefined && level === 'info';
   return withSteps(
     { id: entries[0].id, at: isoTime(entries[0].hlc.ms), type, level, message, app, user },
-    events,
+    isTold ? [] : events,
   );
 }
 
