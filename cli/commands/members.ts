@@ -14,7 +14,7 @@ export default defineCommand({
     if (screen.isJson) return screen.json(members);
     hideInternal({ screen, flags }, members, "the hosts' own users", (shown) =>
       shown.length === 0
-        ? screen.line('There are no users yet. Add one with `kith members:add`.')
+        ? screen.line('There are no users yet. Add one with `kith members:add USER --role ROLE`.')
         : screen.table(
             ['USER', 'ROLE', 'SINCE'],
             shown.map(({ email, role, created_at }) => [email, role, formatMoment(created_at, world.now())]),
