@@ -284,7 +284,7 @@ test.for<[string, object]>([
 
 test('a search of all apps reads only those that the user may operate', async () => {
   const line = 'GET /kith/file-search?name=a';
-  expect((await ask('admin', line)).body).toMatchObject({ searched: 4 });
+  expect((await ask('admin', line)).body).toMatchObject({ searched: 6 });
   expect((await ask('no-operate', line)).body).toMatchObject({ searched: 2, unsearched: [] });
 });
 
