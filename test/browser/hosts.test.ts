@@ -36,7 +36,7 @@ test('the first visit and doctor list what is missing, and a dismissal lasts', a
     'A first app',
   ]);
   expect((await ui.ash.tryKith(['doctor'])).stdout).toMatch(new RegExp(titles.join('.*\n')));
-  await ui.button('Schedule backups').click();
+  await ui.button('Schedule backups of the cluster').click();
   await ui.page.getByLabel('Keep them').waitFor();
   expect(await ui.page.getByLabel('Keep them').locator('option').allTextContents()).toEqual([
     'In a folder, such as a NAS',
