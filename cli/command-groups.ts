@@ -69,7 +69,7 @@ export const GROUPS: readonly CommandGroup[] = [
       'releases:verify': 'check every hash and signature back to v1',
       'releases:output': 'show the output of a release command',
       'releases:retry': 'retry a failed release',
-      rollback: 'roll back to an earlier release, with or without its data',
+      rollback: 'roll back to a release or restore point',
     },
   },
   {

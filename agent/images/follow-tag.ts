@@ -6,7 +6,7 @@ import { messageOf } from '../../src/errors.ts';
 import { isLocalUser } from '../../src/ledger/access/permissions.ts';
 import { mustRunImage } from '../../src/api/deploys/image.ts';
 import { parseImageName } from '../../src/names/image-name.ts';
-import { canJudgeUpdates } from '../../src/peer/judge-update.ts';
+import { canJudgeUpdates } from '../../src/peer/updates/judge-update.ts';
 import { mayUpdate } from '../../src/images/may-update.ts';
 import type { Builds, ClusterBuilds } from '../../src/interfaces/builds.ts';
 import type { Images } from '../../src/interfaces/images.ts';

@@ -7,7 +7,7 @@
  * 4. `agent/builds/builder.ts` runs this as a build, and copies the slug to other peers.
  * 5. `agent/images/save-first.ts` backs up, `agent/images/apply-settings.ts` follows, and the builder releases the slug.
  *
- * `agent/images/follow-tag.ts` repeats these steps when a tag moves, and `src/peer/step-update.ts` undoes a failed update.
+ * `agent/images/follow-tag.ts` repeats these steps when a tag moves, and `src/peer/updates/step-update.ts` undoes a failed update.
  */
 import assert from 'node:assert/strict';
 import { mustRunImage } from '../../src/api/deploys/image.ts';

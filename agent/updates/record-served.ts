@@ -1,7 +1,7 @@
 import { valuesWhere } from '../../src/collections/from-values.ts';
 import type { AppId } from '../../src/ids.ts';
 import { boundHosts } from '../../src/images/image-hosts.ts';
-import { hasServed } from '../../src/peer/judge-update.ts';
+import { hasServed } from '../../src/peer/updates/judge-update.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { isOnTrial, isUndecided } from '../../src/ledger/images/image-trial.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';

@@ -4,8 +4,8 @@ import type { Backups } from '../../src/interfaces/backups.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { scheduledCopy } from '../../src/ledger/backups/copies.ts';
-import { backupOf, restoreHint } from '../../src/peer/judge-update.ts';
-import type { UpdateCommand } from '../../src/peer/step-update.ts';
+import { backupOf, restoreHint } from '../../src/peer/updates/judge-update.ts';
+import type { UpdateCommand } from '../../src/peer/updates/step-update.ts';
 import { plainLine } from '../../src/text/plain-text.ts';
 import { pause } from '../lib/waiting/pause.ts';
 

@@ -7,8 +7,8 @@ import type { Duty } from '../../src/ledger/duty.ts';
 import { appOfImageDuty } from '../../src/ledger/images/image-duties.ts';
 import { isRestoring } from '../../src/ledger/images/image-trial.ts';
 import type { ImageTrial } from '../../src/ledger/images/image-types.ts';
-import { TRIAL_MS } from '../../src/peer/judge-update.ts';
-import { isStopped, requestOf, stepUpdate, type UpdateCommand } from '../../src/peer/step-update.ts';
+import { TRIAL_MS } from '../../src/peer/updates/judge-update.ts';
+import { isStopped, requestOf, stepUpdate, type UpdateCommand } from '../../src/peer/updates/step-update.ts';
 import { restoreScheduled } from './restore-scheduled.ts';
 
 export type WatchParts = {
@@ -17,7 +17,7 @@ export type WatchParts = {
   readonly logs: Pick<Logs, 'append'>;
 };
 
-/** The worker of a `trial` duty. `src/peer/step-update.ts` explains the steps. */
+/** The worker of a `trial` duty. `src/peer/updates/step-update.ts` explains the steps. */
 export async function watchUpdate(parts: WatchParts, duty: Duty, signal: AbortSignal): Promise<void> {
   const { localPeer, logs } = parts;
   const find = (): App | undefined => appOfImageDuty(localPeer.view(), duty);

@@ -19,7 +19,7 @@ import type {
   ReleaseId,
   VolumeId,
 } from '../../src/ids.ts';
-import { hasServed, judgeUpdate, TRIAL_MS } from '../../src/peer/judge-update.ts';
+import { hasServed, judgeUpdate, TRIAL_MS } from '../../src/peer/updates/judge-update.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { ImageTrial } from '../../src/ledger/images/image-types.ts';
 import { wantedSlots } from '../../src/placement/wanted.ts';
@@ -45,10 +45,10 @@ import { LONG_START_MS } from '../../src/dynos/timeouts.ts';
 import { mayBeMigrating } from '../../src/peer/dynos/long-starts.ts';
 import { runPointJob } from '../../agent/updates/point-job.ts';
 import type { PointParts } from '../../agent/updates/point-steps.ts';
-import { RETURN_WITHIN_MS, whyNotReturn } from '../../src/images/return-guards.ts';
+import { RETURN_WITHIN_MS, whyNotReturn } from '../../src/peer/updates/return-guards.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { pointsOf, runningJob } from '../../src/ledger/restore-points/points.ts';
-import { stepUpdate } from '../../src/peer/step-update.ts';
+import { stepUpdate } from '../../src/peer/updates/step-update.ts';
 import { appId, blobId, slugOf } from '../ledger/builders.ts';
 import { listEvents } from '../../src/api/events/list-events.ts';
 

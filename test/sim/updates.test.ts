@@ -3,7 +3,7 @@ import type { BackupId, BlobId, ReleaseId, VolumeId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { runningJob } from '../../src/ledger/restore-points/points.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
-import { requestOf, stepUpdate } from '../../src/peer/step-update.ts';
+import { requestOf, stepUpdate } from '../../src/peer/updates/step-update.ts';
 import { WEB } from '../ledger/builders.ts';
 import { Random } from './random.ts';
 import type { SimPeer } from './sim-peer.ts';

@@ -170,7 +170,7 @@ test('without a terminal, a rollback leaves the data, and prints the command tha
   const point = await update();
   const said = await rollBack([]);
   expect(said).toMatch(/^0 .*may have converted it/s);
-  expect(said).toContain(`kith rollback ${point} --with-data -a wiki --confirm wiki`);
+  expect(said).toContain(`kith rollback ${point} --with-data -a wiki`);
   for (const words of [[point], ['--with-data']])
     expect(await rollBack(words)).toMatch(
       new RegExp(`^2 .*${point}.*discards everything.*--confirm wiki`, 's'),

@@ -66,7 +66,7 @@ export async function rollBack(context: Context, wish: RollbackWish): Promise<vo
   if (hasData && point)
     screen.warn(
       point.obstacle === null
-        ? `To bring back the data of ${point.created_at} too, run: kith rollback ${point.id} --with-data -a ${app} --confirm ${info.name}`
+        ? `To bring back the data of ${point.created_at} too, run: kith rollback ${point.id} --with-data -a ${app}`
         : `The restore point ${point.id} cannot bring back the data. ${point.obstacle}`,
     );
   else if (warning) screen.warn('No restore point has the data of that time. See `kith backups -a APP`');

@@ -40,7 +40,7 @@ export function newerCodeWarning(info: UpdateInfoResource, rollback: Rollback): 
 
 /** @param time of the point, as the reader writes times */
 export function describeDiscarded({ name, apps }: UpdateInfoResource, time: string): string {
-  const subject = apps.length > 1 ? `all ${apps.length} services of ${name} have` : `${name} has`;
+  const subject = apps.length > 1 ? `any service of ${name} has` : `${name} has`;
   return `This discards everything that ${subject} stored since ${time}`;
 }
 

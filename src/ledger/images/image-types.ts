@@ -31,7 +31,7 @@ export type ImageUpdates = {
 
 export type ImageUpdatesSet = ImageUpdates & { readonly op: OpId };
 
-/** An app's latest automatic update. `src/peer/step-update.ts` explains the states. */
+/** An app's latest automatic update. `src/peer/updates/step-update.ts` explains the states. */
 export type ImageTrial = {
   /** The request id of the update's release. */
   readonly request: string;

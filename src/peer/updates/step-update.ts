@@ -5,22 +5,22 @@
  * 1. `watching`: `agent/images/save-first.ts` records the current release and its restore point, before the new release.
  * 2. `kept`: the host of a dyno saw it serve, or cannot rule that out (`agent/updates/record-served.ts`). Now only
  *    errors can undo the update. With notes, which say why it stays in spite of them, this state is final.
- * 3. `restoring`: the update has failed (`src/peer/judge-update.ts`). Placement stops the app. A job then saves the
+ * 3. `restoring`: the update has failed (`src/peer/updates/judge-update.ts`). Placement stops the app. A job then saves the
  *    present data and brings back the point's, as in a person's rollback.
  * 4. `undone`: written together with the rollback. It causes the notification, and `tagStatus` holds the image back.
  *
  * Invariant: once the new image has served, the old one returns only together with its data.
  */
-import { runningDynos } from '../api/dynos/dyno.ts';
-import { boundHosts } from '../images/image-hosts.ts';
-import type { PeerStatus } from '../interfaces/local-peer.ts';
-import type { App } from '../ledger/apps/app-types.ts';
-import type { CommandOf } from '../ledger/command.ts';
-import { isRestoring, releaseOfTrial } from '../ledger/images/image-trial.ts';
-import type { ImageTrial } from '../ledger/images/image-types.ts';
-import { findPoint, POINT_ID_CHARS, runningJob } from '../ledger/restore-points/points.ts';
-import type { View } from '../ledger/view.ts';
-import { uuidOf } from '../names/uuid-of.ts';
+import { runningDynos } from '../../api/dynos/dyno.ts';
+import { boundHosts } from '../../images/image-hosts.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import type { CommandOf } from '../../ledger/command.ts';
+import { isRestoring, releaseOfTrial } from '../../ledger/images/image-trial.ts';
+import type { ImageTrial } from '../../ledger/images/image-types.ts';
+import { findPoint, POINT_ID_CHARS, runningJob } from '../../ledger/restore-points/points.ts';
+import type { View } from '../../ledger/view.ts';
+import { uuidOf } from '../../names/uuid-of.ts';
 import { judgeUpdate, rollbackHint } from './judge-update.ts';
 
 export type UpdateCommand = CommandOf<'image.trial' | 'point.start' | 'point.settle'>;
