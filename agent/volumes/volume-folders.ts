@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { chmod, lstat, mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises';
+import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeFolderDurably, moveDurably, syncFolder } from '../../outside/replace.ts';
 import type { VolumeId } from '../../src/ids.ts';
@@ -203,7 +203,7 @@ export class VolumeFolders {
   /** Renames the folder first, so that a half-deleted copy is never retrieved. A full disk may refuse that. */
   async #delete(path: string): Promise<void> {
     const doomed = path.endsWith(DOOMED) ? path : path + DOOMED;
-    await rename(path, doomed).catch(() => undefined);
+    if (doomed !== path) await moveDurably(path, doomed).catch(() => undefined);
     for (const each of [path, doomed]) await rm(each, { recursive: true, force: true });
   }
 

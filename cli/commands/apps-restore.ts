@@ -26,7 +26,7 @@ export default defineCommand({
         each.kind,
         formatMoment(each.destroyed_at, world.now()),
         formatMoment(each.kept_until, world.now()),
-        each.id,
+        each.id.slice(0, 8),
       ]),
     );
     screen.note('To bring one back, run `kith apps:restore NAME`');

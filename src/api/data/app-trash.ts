@@ -56,12 +56,12 @@ export function visibleRestores(view: View, caller: Caller): readonly Restored[]
   return [...found.values()].sort((a, b) => b.at - a.at);
 }
 
-/** The first entry with this name or id, or else with such an app. */
+/** The first entry with this name, id or short id, or with such an app. */
 export function findEntry<Entry extends Restored | TrashEntry>(
   entries: readonly Entry[],
   asked: string,
 ): Entry | undefined {
-  const matches = ({ id, name }: EntryRef): boolean => id === asked || name === asked;
+  const matches = ({ id, name }: EntryRef): boolean => [id, id.slice(0, 8), name].includes(asked);
   return entries.find((entry) => matches(entry) || entry.apps.some(matches));
 }
 
