@@ -4,7 +4,7 @@ import { mustFindApp } from '../../src/api/app.ts';
 import type { CatalogueEntryResource } from '../../src/api/install.ts';
 import { findProjects } from '../../src/api/projects/find-projects.ts';
 import { hasDataToSave, planJob } from '../../src/api/updates/plan-job.ts';
-import { pointToContinue, volumesToSave } from '../../src/api/updates/point-data.ts';
+import { volumesToSave } from '../../src/api/updates/point-data.ts';
 import { subjectFor } from '../../src/api/updates/subjects.ts';
 import { isKithServer } from '../../src/databases/servers.ts';
 import { PlatformError } from '../../src/errors.ts';
@@ -15,7 +15,7 @@ import type { Volumes } from '../../src/interfaces/volumes.ts';
 import { isLocalUser } from '../../src/ledger/access/permissions.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { activeBackupSchedules } from '../../src/ledger/backups/backup-duties.ts';
-import type { BackupRun, BackupSchedule } from '../../src/ledger/backups/backup-types.ts';
+import type { BackupRun } from '../../src/ledger/backups/backup-types.ts';
 import type { CommandOf } from '../../src/ledger/command.ts';
 import { FORMAT_WITH_WAYS_BACK } from '../../src/ledger/format.ts';
 import { runningImage } from '../../src/ledger/images/running-image.ts';
@@ -48,11 +48,14 @@ export async function saveFirst(
 ): Promise<void> {
   const app = mustFindApp(parts.localPeer.view(), job.request.app.id);
   const { updates = app.imageUpdates, trial, refuse } = job.request;
-  const isAsked = updates?.backsUp === true;
-  const isWanted = isAsked || (trial !== undefined && updates?.savesPoint === true);
   const isReplacement =
     app.recent.slugs.length > 0 && runningImage(app)?.id !== slug.id && refuse?.() == null;
-  const saved = isWanted && isReplacement ? await save({ ...parts, ...job, app }, isAsked) : { backups: [] };
+  const work = { ...parts, ...job, app };
+  using _ = setInterval(() => job.print('       Still backing up...'), REMIND_MS);
+  const backups = isReplacement && updates?.backsUp === true ? await runSchedules(work) : [];
+  const wantsPoint = isReplacement && trial !== undefined && updates?.savesPoint === true;
+  const point = wantsPoint ? await tryPoint(work, backups.length > 0) : null;
+  const saved = point === null ? { backups } : { backups: [], point };
   job.signal.throwIfAborted();
   if (trial !== undefined)
     await parts.localPeer.command(
@@ -61,35 +64,15 @@ export async function saveFirst(
     );
 }
 
-/** @param isAsked the user insists on a backup, so the schedules stand in for a restore point */
-async function save(work: Work, isAsked: boolean): Promise<{ backups: readonly OpId[]; point?: string }> {
-  const { localPeer, app, print } = work;
-  using _ = setInterval(() => print('       Still backing up...'), REMIND_MS);
-  const schedules = activeBackupSchedules(localPeer.view()).filter(
-    ({ subject }) => isAsked && subject.type !== 'cluster' && subject.app === app.id,
-  );
+/** Returns the id of the point, if one was saved. */
+async function tryPoint(work: Work, hasBackups: boolean): Promise<string | null> {
   const start = await planPoint(work);
-  if (start === null) {
-    if (isAsked && schedules.length === 0)
-      print(' !     No backup was made: the app has no backup schedule. See `kith help backups:schedule`');
-    return { backups: await runSchedules(work, schedules) };
-  }
-  // A point cannot replace a copy outside the cluster.
-  const outside = schedules.filter(({ target }) => target.type !== 'peer');
-  const backups = await runSchedules(work, outside);
+  if (start === null) return null;
   const error = await savePoint(work, start);
-  if (error === null) return { backups: [], point: start.job.id };
-  if (schedules.length === 0) throw failure(error);
-  print(` !     No restore point was saved: ${error}`);
-  return {
-    backups: [
-      ...backups,
-      ...(await runSchedules(
-        work,
-        schedules.filter((each) => !outside.includes(each)),
-      )),
-    ],
-  };
+  if (error === null) return start.job.id;
+  if (!hasBackups) throw failure(error);
+  work.print(` !     No restore point was saved: ${error}`);
+  return null;
 }
 
 /** Null if there is nothing to save, or a point would do harm. */
@@ -97,13 +80,11 @@ async function planPoint(work: Work): Promise<Start | null> {
   const {
     localPeer,
     app,
-    request: { user, trial },
+    request: { user },
   } = work;
   const [view, at] = [localPeer.view(), Date.now()];
   const subject = subjectFor(app, app.group === null ? [] : findProjects(view, localPeer));
   const { apps, project } = subject;
-  // A client may be halfway through changing the apps, and saves its own point.
-  if (trial === undefined && (project !== null || pointToContinue(apps, at) !== null)) return null;
   const entries = project?.entry == null ? [] : await work.readCatalogue();
   const caches = entries.find(({ name }) => name === project?.entry)?.caches ?? [];
   if (apps.some(isKithServer) || !apps.some((each) => hasDataToSave(view, each, caches))) return null;
@@ -165,10 +146,12 @@ async function savePoint(
     : null;
 }
 
-async function runSchedules(
-  { localPeer, backups, print, signal }: Work,
-  schedules: readonly BackupSchedule[],
-): Promise<readonly OpId[]> {
+async function runSchedules({ localPeer, backups, app, print, signal }: Work): Promise<readonly OpId[]> {
+  const schedules = activeBackupSchedules(localPeer.view()).filter(
+    ({ subject }) => subject.type !== 'cluster' && subject.app === app.id,
+  );
+  if (schedules.length === 0)
+    print(' !     No backup was made: the app has no backup schedule. See `kith help backups:schedule`');
   const runs: OpId[] = [];
   for (const { id, subject } of schedules) {
     signal.throwIfAborted();

@@ -20,7 +20,7 @@ const TRIES_MAX = 11;
 const REASON_CHARS_MAX = 300;
 
 /**
- * Restores the next volume of a failed update that has backups and no restore point, as one by an older agent.
+ * Restores the next volume of a failed update that has the backups of `--backup-first`, and no restore point.
  * @returns the record of that step, or null if the app is no longer known to be stopped
  */
 export async function restoreScheduled(

@@ -12,7 +12,7 @@ import { isStopped, requestOf, stepUpdate, type UpdateCommand } from '../../src/
 import { restoreScheduled } from './restore-scheduled.ts';
 
 export type WatchParts = {
-  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'command' | 'when'>;
+  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'command' | 'when' | 'open'>;
   readonly backups: Pick<Backups, 'restoreVolume'>;
   readonly logs: Pick<Logs, 'append'>;
 };
@@ -22,7 +22,7 @@ export async function watchUpdate(parts: WatchParts, duty: Duty, signal: AbortSi
   const { localPeer, logs } = parts;
   const find = (): App | undefined => appOfImageDuty(localPeer.view(), duty);
   const next = (app: App): UpdateCommand | null =>
-    stepUpdate(localPeer.view(), app, localPeer.peers(), Date.now());
+    stepUpdate(localPeer.view(), app, localPeer.peers(), Date.now(), localPeer);
   const needsBackup = (app = find()): boolean =>
     app !== undefined &&
     isRestoring(app) &&

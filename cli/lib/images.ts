@@ -7,7 +7,7 @@ import type { FlagSpecs } from './line/specs.ts';
 export const BACKUP_FLAGS = {
   'backup-first': {
     kind: 'boolean',
-    summary: 'back up before every new image, even a manual one (admins only)',
+    summary: "run the app's backup schedules before each new image (admins only)",
   },
   'no-backup-first': { kind: 'boolean', summary: 'save no backup or restore point before new images' },
 } as const satisfies FlagSpecs;

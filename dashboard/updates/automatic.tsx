@@ -36,7 +36,7 @@ export function AutomaticUpdates({ image }: { readonly image: ImageUpdateResourc
           label="Always back up first"
           name="backup"
           isChecked={back_up_first}
-          hint={`Also covers manual deploys, and large volumes of ${app.name} that have a backup schedule. A failed backup stops the update.`}
+          hint={`Runs the backup schedules of ${app.name} before each new image, even a manual one. A failed backup stops the update.`}
         />
       ) : (
         <p class="muted">Only an admin can add a backup before every new image.</p>

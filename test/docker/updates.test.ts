@@ -120,7 +120,14 @@ test('on a phone, Roll back brings back the version and data from before a broke
   const [site, db] = [await publish('one', 'shop'), await publish('one', 'db')];
   const services = {
     db: { image: db, stop_signal: 'SIGKILL', volumes: ['rows:/data'] },
-    site: { image: site, ports: ['80'], stop_signal: 'SIGKILL', volumes: ['data:/data'], depends_on: ['db'] },
+    site: {
+      image: site,
+      ports: ['80'],
+      stop_signal: 'SIGKILL',
+      volumes: ['data:/data'],
+      depends_on: ['db'],
+      environment: { DB_HOST: 'db' },
+    },
   };
   const folder = join(cluster.dir, 'shop');
   writeFiles(folder, { 'compose.yaml': JSON.stringify({ services, volumes: { data: {}, rows: {} } }) });

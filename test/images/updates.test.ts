@@ -301,7 +301,7 @@ function hostWith(dyno: object, format = FORMAT): PeerStatus {
 }
 
 const judge = (host = hostWith({}), wallMs = 0): ImageTrial | null =>
-  judgeUpdate(api.localPeer.view(), app(), [host], wallMs);
+  judgeUpdate(api.localPeer.view(), app(), [host], wallMs, api.localPeer);
 
 /** Makes an automatic update, and returns the verdict if it keeps crashing. */
 async function failingUpdate(): Promise<ImageTrial> {
@@ -490,7 +490,7 @@ async function brokenUpdate(cause = 'errors'): Promise<void> {
 async function settled(laterMs = 0): Promise<string> {
   const now = (app().releases.get(app().current as ReleaseId)?.createdAt ?? 0) + laterMs;
   for (let steps = 0; steps < 10; steps += 1) {
-    const command = stepUpdate(api.localPeer.view(), app(), api.localPeer.peers(), now);
+    const command = stepUpdate(api.localPeer.view(), app(), api.localPeer.peers(), now, api.localPeer);
     if (command !== null) write(command);
     await runJob();
   }
@@ -522,6 +522,7 @@ test.each([
   ['one', 'errors', {}],
   ['two', 'visitor_errors', {}],
   ['two', 'errors', { DB_HOST: 'nas' }],
+  ['two', 'errors', { PAPERLESS_DBHOST: 'nas' }],
 ])('an app without volumes runs image %s after %s, with the vars %j', async (image, cause, vars) => {
   await api.call('PATCH', '/apps/wiki/config-vars', vars);
   await brokenUpdate(cause);
@@ -601,19 +602,45 @@ test('an image that never came up goes back, with only the volumes that no other
 });
 
 test.each([
-  [FORMAT, 1, 0],
-  [14, 0, 1],
-])(
-  'beside format %i, a manual deploy with a backup saves %i points and runs %i schedules',
-  async (format, ...counts) => {
-    addSmallVolume();
-    await deploy({ back_up_first: true });
-    api.localPeer.announce({ peer: 'other' as PeerId, name: 'other', format });
-    await publish('two');
-    await deploy();
-    expect([pointsOf(app()).length, api.localPeer.view().backups.runs.length]).toEqual(counts);
-  },
-);
+  { isAutomatic: false, isNew: true, format: FORMAT, points: 0 },
+  { isAutomatic: true, isNew: false, format: FORMAT, points: 0 },
+  { isAutomatic: true, isNew: true, format: 14, points: 0 },
+  { isAutomatic: true, isNew: true, format: FORMAT, points: 1 },
+])('--backup-first always runs the schedules, and does not itself stop the app: %o', async (given) => {
+  addSmallVolume();
+  write({ type: 'safeguard.set', changes: { 'save-before-updates': given.isNew } });
+  await deploy({ back_up_first: true, auto_update: true });
+  api.localPeer.announce({ peer: 'other' as PeerId, name: 'other', format: given.format });
+  await publish('two');
+  await (given.isAutomatic ? check() : deploy());
+  expect([pointsOf(app()).length, api.localPeer.view().backups.runs.length]).toEqual([given.points, 1]);
+});
+
+test.each([
+  [{ PAPERLESS_DBHOST: 'nas' }, false],
+  [{ database__connection__host: 'nas:3306' }, false],
+  [{ MEMOS_DSN: 'postgresql://ann:secret@nas/memos' }, false],
+  [{ MEMOS_DSN: 'ann:secret@tcp(nas:3306)/memos' }, false],
+  [{ SOURCE: 'jdbc:mariadb://nas/wiki' }, false],
+  [{ DB_HOST: 'db:5432', DATABASE_URL: 'postgres://ann:a/b@db/wiki?sslmode=disable' }, true],
+  [{ DATABASE_URL: 'sqlite:///data/db', DB_HOST: 'localhost', DB_USER: 'ann', SMTP_HOST: 'nas' }, true],
+])('an update beside a database that the point lacks stays: %j', async (vars, goesBack) => {
+  addSmallVolume();
+  await deploy();
+  const services = [{ type: 'web' as ProcessType, names: ['db'], ports: [] }];
+  write({ type: 'group.set', app: app().id, group: { id: 'shop', name: 'shop', services } });
+  await api.call('PATCH', '/apps/wiki/config-vars', vars);
+  await brokenUpdate();
+  expect(await settled()).toMatch(goesBack ? /^."one". old/ : /^."two". converted .*names a database/);
+});
+
+test('an update stays if the image before it had errors too', async () => {
+  addSmallVolume();
+  await brokenUpdate();
+  const launch = { isCanary: false, failure: { cause: 'errors', reason: 'It answers 500' } };
+  write({ type: 'release.outcome', app: app().id, release: app().imageTrial?.from as ReleaseId, launch });
+  expect(await settled()).toMatch(/^."two". converted .*had errors too/);
+});
 
 test('a restore point that fails stops the update', async () => {
   addSmallVolume();

@@ -12,6 +12,7 @@ import { Stage } from './stage.ts';
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, at) => at + 1);
 const volume = '00000000-0000-4000-8000-000000000001' as VolumeId;
 const backup = '00000001' as BackupId;
+const NO_VARS = { open: () => expect.unreachable() };
 const request = '00000000-0000-4000-8000-000000000002';
 
 test.each(SEEDS)(
@@ -62,7 +63,13 @@ test.each(SEEDS)(
     const work = (peer: SimPeer): void => {
       const has = (kind: string): boolean => peer.duties.some((duty) => duty.kind === kind);
       const seen = stage.app(peer, app);
-      const command = stepUpdate(peer.state.fold.view, seen, peerStatusesIn(peer.state), peer.now().wall);
+      const command = stepUpdate(
+        peer.state.fold.view,
+        seen,
+        peerStatusesIn(peer.state),
+        peer.now().wall,
+        NO_VARS,
+      );
       if (has('trial') && command !== null) stage.ask(peer, command, requestOf(command));
       // The volume's host does the work of the job.
       const job = runningJob(seen);

@@ -25,7 +25,7 @@ export type ImageResource = {
   readonly volumes: readonly string[];
   readonly auto_update: boolean;
   readonly back_up_first: boolean;
-  /** Automatic updates save a restore point, even without `back_up_first`. Older agents omit it. */
+  /** Automatic updates save a restore point. Older agents omit it. */
   readonly save_point?: boolean;
 };
 

@@ -23,6 +23,8 @@ import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
 import { dynosByApp } from '../../reports/dynos-by-app.ts';
 import { LONG_START_MS } from '../../dynos/timeouts.ts';
 import { obstacleTo } from '../../api/updates/point-data.ts';
+import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
+import { outsideDatabase, type VarOpener } from './outside-database.ts';
 import { mayHaveData, othersOf, savedData, whyNotReturn } from './return-guards.ts';
 import type { RestorePoint } from '../../ledger/restore-points/point-types.ts';
 import { findPoint } from '../../ledger/restore-points/points.ts';
@@ -89,13 +91,14 @@ export function judgeUpdate(
   app: App,
   peers: readonly PeerStatus[],
   wallMs: number,
+  opener: VarOpener,
 ): ImageTrial | null {
   const [trial, release] = [app.imageTrial, releaseOfTrial(app)];
   if (trial === null || release === null) return null;
   const sight = { view, app, peers, ageMs: wallMs - release.createdAt };
   const errors = errorsOfTrial(app);
   if (errors !== null)
-    return judgeErrors(sight, {
+    return judgeErrors(sight, opener, {
       ...trial,
       hasServed: true,
       notes: [`${release.label} answers with errors: ${errors}`],
@@ -135,11 +138,20 @@ export function judgeUpdate(
 }
 
 /** The new image has run on the data, so all of the data comes back, or the update stays. */
-function judgeErrors({ view, app, peers, ageMs }: Sight, trial: ImageTrial): ImageTrial | null {
+function judgeErrors(
+  { view, app, peers, ageMs }: Sight,
+  opener: VarOpener,
+  trial: ImageTrial,
+): ImageTrial | null {
   if (!isInTouch(view, app, peers)) return null;
   const stay = (why: string): ImageTrial => ({ ...trial, notes: [...trial.notes, why] });
   if (!haveUpgraded(peers, FORMAT_WITH_WAYS_BACK)) return stay('A host runs an older agent');
   if (ageMs > TRIAL_MS) return stay('It is more than a day old');
+  const former = app.releases.get(trial.from);
+  if (former !== undefined && outcomeOf(app, former)?.cause === 'errors')
+    return stay(`${former.label} had errors too`);
+  const outside = outsideDatabase(view, [app, ...othersOf(view, app)], opener);
+  if (outside !== null) return stay(`${outside} names a database that Kith cannot bring back`);
   if (!mayHaveData(view, app)) return { ...trial, state: 'undone' };
   const point = findPoint(app, trial.point ?? null);
   if (point === undefined) return stay('It may have converted the data, and there is no restore point');

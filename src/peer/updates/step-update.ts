@@ -22,6 +22,7 @@ import { findPoint, POINT_ID_CHARS, runningJob } from '../../ledger/restore-poin
 import type { View } from '../../ledger/view.ts';
 import { uuidOf } from '../../names/uuid-of.ts';
 import { judgeUpdate, rollbackHint } from './judge-update.ts';
+import type { VarOpener } from './outside-database.ts';
 
 export type UpdateCommand = CommandOf<'image.trial' | 'point.start' | 'point.settle'>;
 
@@ -31,13 +32,14 @@ export function stepUpdate(
   app: App,
   peers: readonly PeerStatus[],
   wallMs: number,
+  opener: VarOpener,
 ): UpdateCommand | null {
   if (app.imageTrial === null || runningJob(app) !== null) return null;
   if (isRestoring(app))
     return app.imageTrial.point !== undefined && isStopped(view, app, peers)
       ? stepReturn(view, app, app.imageTrial, wallMs)
       : null;
-  const trial = judgeUpdate(view, app, peers, wallMs);
+  const trial = judgeUpdate(view, app, peers, wallMs, opener);
   return trial && { type: 'image.trial', app: app.id, trial };
 }
 
