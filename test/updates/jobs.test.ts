@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { PassThrough } from 'node:stream';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { FRESH_MS, TagChecks } from '../../agent/api/updates/tag-checks.ts';
 import { runPointJob } from '../../agent/updates/point-job.ts';
 import type { PointParts } from '../../agent/updates/point-steps.ts';
@@ -162,7 +163,9 @@ test('a repeated update still offers the point from before its first attempt', a
 
 async function rollBack(words: readonly string[], typed?: string): Promise<string> {
   const world = fakeWorld({ env: { KITH_HOST: api.url, KITH_TOKEN: api.token }, stdin: typed ?? '' });
-  for (const stream of [world.stdin, world.stderr]) Object.assign(stream, { isTTY: typed !== undefined });
+  if (typed === '') Object.assign(world, { stdin: new PassThrough() });
+  for (const stream of [world.stdin, world.stdout, world.stderr])
+    Object.assign(stream, { isTTY: typed !== undefined });
   return `${await runCli(['rollback', ...words, '-a', 'wiki'], world)} ${world.text('stderr')}`;
 }
 
@@ -186,6 +189,21 @@ test('at a terminal, a rollback asks only if a point fits', async () => {
   expect(await rollBack(['--with-data', '--confirm', 'wiki'])).toMatch(/^1 .*No restore point/s);
   expect(await rollBack([], 'y\n')).not.toContain('[y/N]');
   expect(state().slice(0, 2)).toEqual(['fourth', 'third']);
+});
+
+test('a script that has a terminal and never answers still rolls back the code', async () => {
+  await update();
+  const timeout = AbortSignal.timeout.bind(AbortSignal);
+  using _ = vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => timeout(ms === 60_000 ? 1 : ms));
+  expect(await rollBack([], '')).toMatch(/^0 .*Bring back the data too/s);
+  expect(state().slice(0, 2)).toEqual(['new', 'old']);
+});
+
+test('warns that a point leaves out a volume that nothing mounts', async () => {
+  write({ type: 'volume.mount', app: app().id, volume, mount: null });
+  expect((await api.call('GET', '/kith/apps/wiki/updates')).body).toMatchObject({
+    cautions: [expect.stringContaining('"data" of "wiki" is not mounted')],
+  });
 });
 
 test('beside an older agent, an update prints the commands that undo it', async () => {

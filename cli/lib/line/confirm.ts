@@ -31,21 +31,23 @@ export async function confirm(
     throw new CliError(`"${typed.trim()}" does not match "${name}". Nothing was changed`);
 }
 
-/** Only for a terminal. Every answer but yes means no. */
-export async function askYesOrNo(world: World, question: string): Promise<boolean> {
-  return /^y(?:es)?$/i.test((await ask(world, `${question} [y/N] `)).trim());
+/** Only for a terminal. Every answer but yes means no, and so does silence if `withinMs` is given. */
+export async function askYesOrNo(world: World, question: string, withinMs?: number): Promise<boolean> {
+  return /^y(?:es)?$/i.test((await ask(world, `${question} [y/N] `, withinMs)).trim());
 }
 
-export async function ask(world: World, question: string): Promise<string> {
+/** @param withinMs after this time, the answer is empty */
+export async function ask(world: World, question: string, withinMs?: number): Promise<string> {
   const { createInterface } = await import('node:readline/promises');
   using reader = createInterface({ input: world.stdin, output: world.stderr });
-  const signal = AbortSignal.timeout(ASK_MS_MAX);
+  const signal = AbortSignal.timeout(withinMs ?? ASK_MS_MAX);
   try {
     return await reader.question(question, { signal });
   } catch (error) {
     // Ctrl+C and Ctrl+D also abort the question.
     if (!(error instanceof Error) || error.name !== 'AbortError') throw error;
     world.stderr.write('\n');
+    if (signal.aborted && withinMs !== undefined) return '';
     throw new CliError(signal.aborted ? 'Cancelled, because no answer came' : 'Cancelled');
   }
 }

@@ -14,6 +14,9 @@ import { newestReleases } from '../releases.ts';
 import { goBack } from './go-back.ts';
 import { readUpdates } from './points.ts';
 
+/** A script may have a terminal too, and must still get its rollback. */
+const ASK_MS = 60_000;
+
 export type RollbackWish = {
   /** A release or a restore point. */
   readonly to: string | undefined;
@@ -54,11 +57,12 @@ export async function rollBack(context: Context, wish: RollbackWish): Promise<vo
   const warning = info && rollback && newerCodeWarning(info, rollback);
   const hasData = info?.has_data === true;
   const mayAsk =
-    wish.data === 'offer' && world.stdin.isTTY === true && world.stderr.isTTY === true && !screen.isJson;
+    wish.data === 'offer' && world.stdin.isTTY === true && world.stderr.isTTY === true && screen.isForPerson;
   const asks = mayAsk && hasData && point?.obstacle === null;
   if (asks) {
     for (const text of [warning ?? [], info.cautions].flat()) screen.warn(text);
-    if (await askYesOrNo(world, `${describeReturn(info, point, wish)}.\nBring back the data too?`))
+    const question = 'Without an answer in a minute, only the code goes back.\nBring back the data too?';
+    if (await askYesOrNo(world, `${describeReturn(info, point, wish)}.\n${question}`, ASK_MS))
       return returnTo(context, info, point, wish);
   }
   await rollBackCode(context, releases);

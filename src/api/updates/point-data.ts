@@ -139,6 +139,9 @@ export function* cautionsFor(view: View, apps: readonly App[]): Generator<string
     for (const privilege of app.containers.values().flatMap(({ privileges = [] }) => privileges))
       if (privilege.kind === 'folder')
         yield `The host folder "${privilege.name}" is neither backed up nor restored`;
+    for (const volume of app.volumes.values())
+      if (usersOf(view, app, volume).length === 0)
+        yield `The volume "${volume.name}" of "${app.name}" is not mounted, so new restore points leave it out`;
     for (const { owner, path } of app.shares.values())
       if (isOutside(owner))
         yield `${path} in "${app.name}" belongs to another app, and is neither backed up nor restored`;
