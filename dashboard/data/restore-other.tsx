@@ -3,6 +3,7 @@ import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { createDatabase, provisioned } from './create-database.ts';
 import { WHILE_COPYING } from './limits.ts';
 import { api, toApiError } from '../lib/api.ts';
+import { offeredApps } from '../lib/offered-apps.ts';
 import { useResource } from '../lib/resource.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Select, textOf } from '../parts/fields.tsx';
@@ -15,7 +16,9 @@ import { Changed } from '../files/upload.tsx';
 type Props<Copy> = { readonly copy: Copy; readonly apps: readonly AppOverview[] };
 
 export function FromTrash({ copy, apps }: Props<CopyResource>): VNode {
-  const names = apps.filter(({ may }) => may.restore_data).map(({ name }) => name);
+  const names = offeredApps(apps, copy.app)
+    .filter(({ may }) => may.restore_data)
+    .map(({ name }) => name);
   async function run(form: FormData): Promise<string> {
     const app = textOf(form, 'app');
     if (app === '') throw new InputError('Choose an app', 'If it was destroyed, restore the app instead');

@@ -5,6 +5,7 @@ import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { WHILE_COPYING } from '../data/limits.ts';
 import { type Opened, Opener } from '../data/opener.tsx';
 import { api } from '../lib/api.ts';
+import { offeredApps } from '../lib/offered-apps.ts';
 import { useResource } from '../lib/resource.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Select, textOf } from '../parts/fields.tsx';
@@ -42,7 +43,9 @@ export function RestoreFiles({
 }
 
 function RestoreDialog({ source, path, apps, isFolder, title, onClose, onRestored }: Props & Opened): VNode {
-  const names = apps.filter(({ may }) => may.run_commands).map(({ name }): string => name);
+  const names = offeredApps(apps, source.app)
+    .filter(({ may }) => may.run_commands)
+    .map(({ name }): string => name);
   const [app, setApp] = useState(names.find((name) => name === source.app.name) ?? '');
   const volumes = useResource(app === '' ? null : `/kith/apps/${app}/volumes`, { everyMs: null });
   const what = path === '' ? 'all files' : shownOf(path);

@@ -3,6 +3,7 @@ import type { AddressResource } from '../../src/api/addresses/address.ts';
 import { holderText } from '../../src/api/addresses/holder-text.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { api } from '../lib/api.ts';
+import { offeredApps } from '../lib/offered-apps.ts';
 import { namesOf } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
@@ -69,7 +70,7 @@ export function AddAddress({ apps = [] }: Partial<Props>): VNode {
     );
   const options = [
     { value: '', label: 'The cluster' },
-    ...apps.map(({ name }) => ({ value: name, label: name })),
+    ...offeredApps(apps).map(({ name }) => ({ value: name, label: name })),
   ];
   return (
     <DialogButton label="Add" title="Add a floating address" action={{ name: 'Add', run, result }}>

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import type { SiteResource } from '../../src/api/sites/site.ts';
 import { counted, formatSize, UNKNOWN } from '../lib/format.ts';
+import { offeredApps } from '../lib/offered-apps.ts';
 import { useResource } from '../lib/resource.ts';
 import { Badge, Section, Time, Title } from '../parts/basics.tsx';
 import { List } from '../parts/table.tsx';
@@ -15,7 +16,7 @@ export function SitesPage({ overview }: PageProps): VNode {
   return (
     <>
       <Title text="Sites" />
-      {hasAppSites === true && <Rollouts apps={overview.apps} />}
+      {hasAppSites === true && <Rollouts apps={offeredApps(overview.apps)} />}
       <Section title="Linked sites">
         <List
           from={sites}
