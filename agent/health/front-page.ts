@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import type { DynoId, PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
+import { SILENCE } from '../../src/peer/outcomes/step-answers.ts';
+import { isShortage } from '../lib/processes/is-shortage.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
@@ -23,7 +25,7 @@ const service: PeerService<{ readonly dyno: string }, { readonly status: number 
 /** `url` is the app's address for visitors, because many programs refuse other hostnames. */
 export type FrontPage = { readonly target: HttpTarget; readonly url: string };
 
-/** Lets all peers ask this host's web dynos for `/`. Returns the way to ask any dyno, which gives null without an answer. */
+/** Lets all peers ask this host's web dynos for `/`. Returns the way to ask any dyno, which gives null if it cannot ask. */
 export function shareFrontPages(
   mesh: Pick<Mesh, 'self' | 'open' | 'nameOf' | 'serve'>,
   find: (dyno: DynoId) => FrontPage | null,
@@ -72,8 +74,9 @@ export async function frontPageStatus(
         BODY_MS,
       );
       return head;
-    }).catch(() => null);
-    if (answer === null || answer === 'late') return null;
+    }).catch((error: unknown) => (isShortage(error as NodeJS.ErrnoException) ? null : ('closed' as const)));
+    if (answer === null || closing.aborted) return null;
+    if (answer === 'late' || answer === 'closed') return SILENCE;
     const { status, location } = answer;
     const next =
       status >= 300 && status < 400 && location !== undefined ? URL.parse(location, page.href) : null;

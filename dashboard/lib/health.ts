@@ -35,7 +35,7 @@ function stateOf(app: AppOverview, up: number, wanted: number): string {
   if (app.release_errors !== undefined && (up > 0 || app.idle === true)) return 'errors';
   if (app.release_failed === true && (up > 0 || app.idle === true)) return 'release failed';
   if (app.idle === true) return 'idle';
-  if (up === wanted) return 'up';
+  if (up === wanted) return app.awaits_answer === true ? 'starting' : 'up';
   if (app.dynos.some(({ state, one_off }) => state === 'starting' && one_off !== true)) return 'starting';
   return up === 0 ? 'down' : 'degraded';
 }

@@ -54,6 +54,12 @@ test('overlapping dynos, one-offs and unreachable hosts do not make an app look 
   });
 });
 
+test('an app is not green before its new release has answered', () => {
+  const dynos = [{ name: 'web.1', type: 'web', state: 'up', peer: { id: 'ash' } }];
+  const app = { formation: [{ type: 'web', quantity: 1 }], dynos, awaits_answer: true };
+  expect(healthOf(app as unknown as AppOverview, []).state).toBe('starting');
+});
+
 test('an app whose first release failed says so', () => {
   const app = { formation: [], dynos: [], release_failed: true } as unknown as AppOverview;
   expect(healthOf(app, []).state).toBe('release failed');

@@ -5,6 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { Duplex, PassThrough, Readable } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CommandProber } from '../../agent/health/command-prober.ts';
+import { frontPageStatus } from '../../agent/health/front-page.ts';
+import { SILENCE } from '../../src/peer/outcomes/step-answers.ts';
 import { probeHttp } from '../../agent/health/probe-http.ts';
 import type { DynoId } from '../../src/ids.ts';
 
@@ -30,6 +32,16 @@ test.each([false, true])('judges status, content and silence (HTTP/2: %s)', asyn
   expect(await ask('/503')).toEqual({ tag: 'failed', why: 'GET /503 returned 503: two lines' });
   expect(await ask('/200', 'three')).toMatchObject({ why: 'GET /200 lacks the expected content: two lines' });
   expect(await ask('/hang', '', 50)).toMatchObject({ why: 'GET /hang timed out after 0.05 s' });
+});
+
+test("a closed connection is the dyno's fault, unless the agent is stopping", async () => {
+  const server = createServer(({ socket }) => socket.destroy()).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const target = { host: '127.0.0.1', port: (server.address() as AddressInfo).port, isHttp2: false };
+  const page = { target, url: 'http://blog.localhost' };
+  expect(await frontPageStatus(page, new AbortController().signal)).toBe(SILENCE);
+  expect(await frontPageStatus(page, AbortSignal.abort())).toBeNull();
 });
 
 test.each([

@@ -20,7 +20,6 @@ import { VISITS_PER_READ, type RouterLine } from '../../src/peer/outcomes/visits
 import { routerLogLine } from '../../src/routing/log-line.ts';
 
 const VISIT = {
-  code: null,
   method: 'GET',
   host: 'blog.localhost',
   requestId: 'r',
@@ -65,10 +64,10 @@ export class OutcomeStage extends Stage {
   }
 
   /** Visitors ask for these paths once a second, and get these statuses. */
-  visit(pages: Record<string, number>, seconds: number): void {
+  visit(pages: Record<string, number>, seconds: number, code: 'H13' | null = null): void {
     for (let second = 0; second < seconds; second += 1) {
       for (const [path, status] of Object.entries(pages)) {
-        const text = routerLogLine({ ...VISIT, path, status });
+        const text = routerLogLine({ ...VISIT, code, path, status });
         this.#lines.push({ peer: this.peer(0).state.self, timeUs: this.#lines.length + 1, text });
       }
       this.run(1_000);

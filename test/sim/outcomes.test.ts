@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { Random } from './random.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
+import { judgeAnswers, NO_ANSWERS, SILENCE } from '../../src/peer/outcomes/step-answers.ts';
 import { OutcomeStage } from './outcome-stage.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 2) }, (_, at) => at + 1);
@@ -161,6 +163,7 @@ test.each([
   [404, 404],
   [500, 500],
   [null, null],
+  [SILENCE, SILENCE],
   [200, 401],
   [200, null],
 ])('the status %s and then %s causes nothing', (first, second) => {
@@ -174,6 +177,7 @@ test.each([
 test.each([
   [200, 'live'],
   [503, 'failed errors'],
+  [SILENCE, 'failed errors'],
 ])('a release may say 503 for minutes, and with %i is then %s', (status, outcome) => {
   const { stage, change } = answering(200);
   change(503);
@@ -230,3 +234,28 @@ test.each<Record<string, number>>([{ '/a': 500, '/a?b': 500 }, { '/old': 500, '/
     expect(stage.release(peer).launches).toEqual([{ isCanary: false, failure: null }]);
   },
 );
+
+test('connections that a dyno closes count as errors of visitors, after the time to warm up', () => {
+  const { stage, change } = answering(200, { isChecked: false });
+  stage.visit({ '/': 200 }, 1);
+  change(200);
+  stage.visit({ '/': 503 }, 9 * 60, 'H13');
+  expect(stage.outcomes()).toEqual(['live']);
+  stage.visit({ '/': 503 }, 3 * 60, 'H13');
+  expect(stage.outcomes()).toEqual(['failed visitor_errors']);
+});
+
+test.each([
+  [1, 'open'],
+  [3, 'failing'],
+])("after %i hours of 503, the verdict on a site's app with data is %s", (hours, tag) => {
+  const { stage, peer } = answering(200);
+  const app = {
+    ...stage.app(peer, stage.id),
+    ordered: {},
+    attachments: new Map([['db', {}]]),
+  } as unknown as App;
+  const sight = { view: peer.state.fold.view, app, release: stage.release(peer), peers: [], steadyMs: 1 };
+  const errors = { status: 503, firstAt: 0, lastAt: hours * 3_600_000, plain: null };
+  expect(judgeAnswers({ ...NO_ANSWERS, mustAnswer: true, errors }, sight, errors.lastAt).tag).toBe(tag);
+});

@@ -23,6 +23,7 @@ import { directUrl } from '../../../src/api/routing/direct-url.ts';
 import { typeMountsOf } from '../../../src/api/dynos/type-mounts.ts';
 import { haveUpgraded } from '../../../src/upgraded.ts';
 import { FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../../src/ledger/format.ts';
+import { awaitsAnswer } from '../../../src/ledger/releases/outcomes/must-answer.ts';
 import { hasErrors } from '../../../src/ledger/releases/outcomes/has-errors.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 
@@ -75,7 +76,7 @@ function appOverview({ api, caller }: ApiRequest, app: App, peers: readonly Peer
     maintenance: app.maintenance,
     release: app.current === null ? null : (app.releases.get(app.current)?.label ?? null),
     ...(newestOutcome(app)?.outcome.state === 'failed' && { release_failed: true }),
-    ...errorsOf(app),
+    ...answersOf(app),
     formation: processTypes(app).map((type) => formationResource(app, type)),
     ...(reportedSleep(app, peers) === null ? {} : { idle: true }),
     dynos: listedDynos(app, peers).map((dyno) => dynoResource(view, app, dyno)),
@@ -85,8 +86,9 @@ function appOverview({ api, caller }: ApiRequest, app: App, peers: readonly Peer
   };
 }
 
-function errorsOf(app: App): Pick<AppOverview, 'release_errors'> {
+function answersOf(app: App): Pick<AppOverview, 'release_errors' | 'awaits_answer'> {
   const release = currentRelease(app);
+  if (release !== undefined && awaitsAnswer(app, release)) return { awaits_answer: true };
   const outcome = release && outcomeOf(app, release);
   return hasErrors(outcome) ? { release_errors: outcome.reason } : {};
 }

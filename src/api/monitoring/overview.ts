@@ -52,6 +52,8 @@ export type AppOverview = {
   readonly release_failed?: true;
   /** The reason, if the current release runs but answers with errors. */
   readonly release_errors?: string;
+  /** Present while the current release has yet to show that it answers as well as those before it. */
+  readonly awaits_answer?: true;
   /** The current release's label, e.g. `v5`. */
   readonly release: string | null;
   readonly formation: readonly FormationResource[];

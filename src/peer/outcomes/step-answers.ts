@@ -5,6 +5,8 @@
  *    such an answer, errors keep this one pending, and fail it once they have lasted.
  * 2. The router's log shows what visitors get (`src/peer/outcomes/visits.ts`). That never delays a release.
  */
+import { usesData } from '../../api/updates/point-data.ts';
+import { LONG_START_MS } from '../../dynos/timeouts.ts';
 import type { DynoId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -27,8 +29,10 @@ import {
   type Visits,
 } from './visits.ts';
 
+/** Stands for the status of a dyno that hangs, closes the connection, or does not speak HTTP. */
+export const SILENCE = 0;
 /** Programs say this while they warm up or migrate, and so does a proxy in front of them. */
-const NOT_READY = [502, 503, 504];
+const NOT_READY = [SILENCE, 502, 503, 504];
 const NOT_READY_MS_MAX = 10 * 60_000;
 const ERRORS_MIN = 5;
 /** In multiples of the steady time. A project's database may start after its web service. */
@@ -50,7 +54,7 @@ export type Question =
   | { readonly type: 'ask'; readonly peer: PeerId; readonly dyno: DynoId }
   | { readonly type: 'read' };
 export type Reply =
-  /** Null proves nothing: the port may not speak HTTP, or a host may be overloaded. */
+  /** Null proves nothing: the dyno has ended, or its host could not ask it. */
   | { readonly type: 'ask'; readonly status: number | null }
   | { readonly type: 'read'; readonly lines: readonly RouterLine[] };
 
@@ -148,8 +152,9 @@ export function judgeAnswers(answers: Answers, sight: AnswerSight, now: number):
     return { tag: 'open' };
   if (errors !== null && answers.mustAnswer === true && wantsAnswer(answers, sight)) {
     const patienceMs = steadyMs * (app.group === null ? PATIENCE.alone : PATIENCE.inProject);
-    const reason = `GET / returns ${errors.status}, although it worked before`;
-    return hasLasted(errors, patienceMs)
+    const result = errors.status === SILENCE ? 'gets no answer' : `returns ${errors.status}`;
+    const reason = `GET / ${result}, although it worked before`;
+    return hasLasted(app, errors, patienceMs)
       ? { tag: 'failing', failure: { cause: 'errors', reason } }
       : { tag: 'open' };
   }
@@ -200,8 +205,10 @@ function nextTurn(before: Turns | null, now: number): Turns {
   return { count: (before?.count ?? 0) + 1, firstAt: before?.firstAt ?? now, lastAt: now, isOut: true };
 }
 
-function hasLasted({ firstAt, lastAt, plain }: Errors, patienceMs: number): boolean {
-  if (lastAt - firstAt >= Math.max(NOT_READY_MS_MAX, patienceMs)) return true;
+function hasLasted(app: App, { firstAt, lastAt, plain }: Errors, patienceMs: number): boolean {
+  // A site goes back without the data, so it must not interrupt a migration.
+  const notReadyMs = app.ordered !== undefined && usesData(app) ? LONG_START_MS : NOT_READY_MS_MAX;
+  if (lastAt - firstAt >= Math.max(notReadyMs, patienceMs)) return true;
   return plain !== null && plain.count >= ERRORS_MIN && lastAt - plain.firstAt >= patienceMs;
 }
 
@@ -216,7 +223,7 @@ function withReply(before: Answers, reply: Reply, sight: AnswerSight, now: numbe
   const { status } = reply;
   const state = { ...before, asks: asks && { ...asks, isOut: false } };
   if (status === null) return state;
-  if (status < 500) return { ...state, hasAnswered: true, errors: null };
+  if (status !== SILENCE && status < 500) return { ...state, hasAnswered: true, errors: null };
   const plain =
     NOT_READY.includes(status) || isProjectStarting(sight)
       ? null

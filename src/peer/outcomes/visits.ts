@@ -9,8 +9,9 @@ const RECENT_MAX = 10;
 const ERRORS_MIN = 5;
 /** After so many good answers, errors are a fault of the app and not of its release. */
 const PROOF = 100;
-/** An answer of a dyno, and not of the router. A visitor cannot put a quote into a field. */
-const ANSWERED = /^at=info method=(\S+) path="([^"]*)" host=(\S*) .*" dyno=web\.\S+ \S+ \S+ status=(\d+)/;
+/** A dyno has answered, hung (H12) or closed the connection (H13). A visitor cannot put a quote into a field. */
+const ANSWERED =
+  /^at=(?:info|error code=H1[23](?: \w+="[^"]*")+) method=(\S+) path="([^"]*)" host=(\S*) .*" dyno=web\.\S+ \S+ \S+ status=(\d+)/;
 
 export type RouterLine = Pick<LogLine, 'peer' | 'timeUs' | 'text'>;
 type Visit = { readonly page: string; readonly isFront: boolean; readonly status: number };

@@ -135,6 +135,17 @@ export const FEATURES: Readonly<Record<string, (owner: Owner) => Promise<void>>>
     owner.runs('ps:pin web --peer host3 -a blog', 'ps:wait -a blog', 'ps:unpin web -a blog'),
   'a canary': (owner) =>
     owner.runs('ps:canary next=50% -a blog', 'config:set TRIAL=1 -a blog', 'ps:canary --abort -a blog'),
+  async 'an unchecked release, and a checked rollback'(owner) {
+    const live = (): Promise<void> =>
+      owner.awaits('/apps/blog/releases/current', { outcome: { state: 'live' } });
+    await owner.runs(
+      'cluster:set check-releases=off save-before-updates=off',
+      'config:set MISTAKE=1 -a blog',
+    );
+    await live();
+    await owner.runs('cluster:set check-releases=on save-before-updates=on', 'rollback -a blog');
+    await live();
+  },
   async 'a volume with a live copy and backups'(owner) {
     await owner.runs(
       'volumes:create data --peer host2 -a blog',
