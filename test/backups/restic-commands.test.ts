@@ -93,6 +93,13 @@ test.each(['snapshots', 'index'])(
   },
 );
 
+test('a damaged lock does not prevent a restore', async () => {
+  const { path, backup, into } = await copied('locked');
+  await writeFile(join(path, 'locks', 'd'.repeat(64)), 'damaged'.repeat(20));
+  await filesOf(parts, { kind: 'scheduled', stored: backup } as never, null, '0')(into, () => undefined);
+  expect(await readdir(into)).toEqual(['0']);
+});
+
 test('a restore of the cluster does not pass over a damaged snapshot', async () => {
   const name = 'kith-volume-data-of-notes-3fa91c.restic';
   await writeFile(join((await copied(name)).path, 'snapshots', 'd'.repeat(64)), 'damaged'.repeat(20));

@@ -23,6 +23,8 @@ const SHOWN_LENGTH_MAX = 500;
 /** restic has one exit status for damage and for trouble on the host, so only its words tell them apart. */
 const DAMAGE =
   /ciphertext verification|does not exist|not found in|no matching ID|invalid (data|id)|hash does not match|wrong (data|password)|unexpected EOF|unknown blob|out of bounds read|too (short|small)|unable to open config/i;
+/** A damaged lock has the same words, but the backup can be read without it. */
+const LOCK_FAULT = /invalid lock file|unable to create lock/;
 const NO_SPACE = /no space left on device|disk quota exceeded/i;
 /** `restore` goes on after a file has failed. Before 0.15, `ls` ends with status 0 if it cannot load its snapshot. */
 const SKIPPED = /^(ignoring error for |Ignoring "[0-9a-f]+").*\n/m;
@@ -77,7 +79,7 @@ export async function runRestic(
     throw new PlatformError('disk_full', `The disk is too full for the backup's files: ${shown}`, {
       hint: 'Free some space on that host',
     });
-  if (isReading && DAMAGE.test(reason))
+  if (isReading && DAMAGE.test(reason) && !LOCK_FAULT.test(reason))
     throw new ResticDamage('unavailable', `A part of the backup is missing or damaged: ${shown}`, {
       hint: 'Choose another from `kith backups`',
     });
