@@ -31,7 +31,7 @@ test('each deletion names code and a test that exist', () => {
 
 test('docs/deletions.md lists each file that deletes data', () => {
   const found = filesWith(
-    /\b(?:rm|unlink|removeTree)(?:Sync)?\(|\brm -|bin\.add\(|(?:blobs|files)\.(?:remove|destroy)\(|'DELETE', storedPath|query\(`DROP DATABASE|dropDatabase\(|'FLUSH(?:DB|ALL)'/,
+    /\b(?:rm|unlink|removeTree|deleteCopy)(?:Sync)?\(|\brm -|bin\.add\(|(?:blobs|files)\.(?:remove|destroy)\(|'DELETE', storedPath|query\(`DROP DATABASE|dropDatabase\(|'FLUSH(?:DB|ALL)'/,
     [
       'agent/{addons,backups,blobs,boot/joining,databases,git,logs,mirror-engine,mirrors,replicas,volumes}/**',
       'services/**',

@@ -38,7 +38,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
   expect(matchesIn(others, calls)).toEqual({
     'agent/api/sign-in/saved-attempts.ts': 'replaceFileSync',
     'agent/backups/cluster/snapshot-cluster.ts': 'await this.#parts.resticWorkspace.note',
-    'agent/backups/kept/kept-service.ts': 'await moveDurably',
+    'agent/lib/files/disk-copies.ts': 'await moveDurably',
     'agent/backups/restic/restic.ts': 'await workspace.note',
     'agent/blobs/blob-download.ts': 'await blob.draft.commit',
     'agent/boot/context.ts': 'store.putRecord',

@@ -9,6 +9,7 @@ import { unlessMissing } from '../lib/volume-files/disk.ts';
 import { FolderAges } from './folder-ages.ts';
 import { folderBytes } from '../lib/files/folder-size.ts';
 import { finishSwaps } from './swap-entries.ts';
+import { deleteCopy, DELETING } from '../lib/files/disk-copies.ts';
 
 /** Discarded copies can be recovered for this long. */
 const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
@@ -16,7 +17,6 @@ const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
 const ARRIVED_KEPT_MS = 24 * 3_600_000;
 const MEASURE_MS = 60_000;
 const FOLLOWER = '.follower';
-const DOOMED = '.deleting';
 const NAME = /^([0-9a-f-]{36})\.([0-9a-f]{16})$/;
 const TRASHED_NAME = /^\d+-([0-9a-f-]{36})\.(?:([0-9a-f]{16})$)?/;
 
@@ -135,7 +135,7 @@ export class VolumeFolders {
   /** Deletes all that the trash has of a volume. */
   async erase(volume: VolumeId): Promise<void> {
     await this.#readTrash();
-    for (const each of this.#trashed) if (each.volume === volume) await this.#delete(each.path);
+    for (const each of this.#trashed) if (each.volume === volume) await deleteCopy(each.path);
     await this.#readTrash();
   }
 
@@ -149,8 +149,7 @@ export class VolumeFolders {
     const all = [latest, ...names.filter((name) => name !== latest)];
     const sizes = await Promise.all(all.map((name) => folderBytes(join(trash, name), MEASURE_MS)));
     const largest = all[sizes.indexOf(Math.max(...sizes))];
-    for (const name of all.slice(1))
-      if (name !== largest) await rm(join(trash, name), { recursive: true, force: true });
+    for (const name of all.slice(1)) if (name !== largest) await deleteCopy(join(trash, name));
   }
 
   async scratch(): Promise<ScratchFolder> {
@@ -196,15 +195,8 @@ export class VolumeFolders {
     }
     for (const name of thrown) {
       const isExpired = (ages.get(name) ?? 0) >= TRASH_KEPT_MS && !atRisk.some((id) => name.includes(id));
-      if (isExpired || name.endsWith(DOOMED)) await this.#delete(join(trash, name));
+      if (isExpired || name.endsWith(DELETING)) await deleteCopy(join(trash, name));
     }
-  }
-
-  /** Renames the folder first, so that a half-deleted copy is never retrieved. A full disk may refuse that. */
-  async #delete(path: string): Promise<void> {
-    const doomed = path.endsWith(DOOMED) ? path : path + DOOMED;
-    if (doomed !== path) await moveDurably(path, doomed).catch(() => undefined);
-    for (const each of [path, doomed]) await rm(each, { recursive: true, force: true });
   }
 
   /** Oldest first. */

@@ -24,12 +24,12 @@ test('a host lists and deletes all that it has set aside, but never a volume or 
     '.kept/1-v.b/a',
     '.trash/2-v.replaced/etc/db',
     '.trash/2-v.replaced/etc/db-wal',
-    ...['a', 'b', 'c', 'd'].map((name) => `.unclear/v/round/${name}`),
+    ...['a', 'b', 'c', 'c-journal'].map((name) => `.unclear/v/round/${name}`),
     '../volumes.copied-x/v.c/a',
     '../volumes.copied-x/.trash/a',
   ]) {
     mkdirSync(dirname(join(dir.path, 'volumes', file)), { recursive: true, mode: 0o700 });
-    writeFileSync(join(dir.path, 'volumes', file), '');
+    writeFileSync(join(dir.path, 'volumes', file), file.endsWith('db') ? 'SQLite format 3\0' : '');
   }
   const list = async (query: object) =>
     Object.fromEntries(
@@ -47,7 +47,7 @@ test('a host lists and deletes all that it has set aside, but never a volume or 
     '../volumes.copied-x/v.c': null,
   });
   expect(await list({ all: true, id: idOfFolder('.unclear/v/round') })).toEqual({
-    '.unclear/v/round': { paths: ['a', 'b', 'c', 'd'], hasMore: false },
+    '.unclear/v/round': { paths: ['a', 'b', 'c', 'c-journal'], hasMore: false },
   });
   for (const folder of ['v.live', '.mirrors/v']) await expect(destroy(folder)).rejects.toThrow('is gone');
   for (const folder of Object.keys(all)) await destroy(folder);

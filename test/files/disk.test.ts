@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { hash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -207,4 +208,12 @@ test.for([
   await expect(deleteEntry(target, path, at('trash'))).rejects.toThrow('database');
   await expect(renameEntry(target, path, 'new')).rejects.toThrow('database');
   await expect(renameEntry(target, 'new', path)).rejects.toThrow('database');
+});
+
+test('a download fails if the deletion of its copy begins meanwhile', async () => {
+  for (const name of ['a', 'b', 'c']) fs.writeFileSync(at(`volume/etc/${name}`), randomBytes(2 ** 21));
+  const out = await read('');
+  await once(out, 'readable');
+  fs.renameSync(target.root, `${target.root}.deleting`);
+  await expect(buffer(out)).rejects.toThrow('deleted while');
 });

@@ -1,6 +1,7 @@
 /* Reads a tree that a dyno may change at any moment. Paths are raw (src/api/files/raw-path.ts). */
 import type { BigIntStats, Dirent, Stats } from 'node:fs';
-import { constants, type FileHandle, lstat, open, opendir } from 'node:fs/promises';
+import { constants, type FileHandle, lstat, open, opendir, readlink } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { createZstdCompress } from 'node:zlib';
 import { NO_DEADLINE, RunError } from '../../../outside/run.ts';
@@ -15,6 +16,7 @@ import { unlessMissing } from '../../lib/volume-files/disk.ts';
 import { O_PATH, pathIn, pathOf } from '../../lib/volume-files/handles.ts';
 import { SQLITE } from '../copies/unpack-copy.ts';
 import type { Chunks } from '../parts.ts';
+import { DELETING } from '../../lib/files/disk-copies.ts';
 
 export const ANY_TYPE = ['file', 'folder', 'link', 'other'] as const;
 const CHUNK_BYTES = 256 * 1024;
@@ -140,11 +142,15 @@ async function* firstBytes(file: FileHandle, bytes: number): Chunks {
 }
 
 async function* changingTar(root: string, parent: string, names: readonly string[]): Chunks {
+  await using top = await pin(root, '', ['folder']);
   try {
     yield* tarOf(root, parent, names, ['--format=posix', '--numeric-owner', '--sparse']);
   } catch (error) {
     if (!(error instanceof RunError && error.status === TAR_CHANGED)) throw error;
   }
+  // To tar, the deletion of the whole copy looks like any other change.
+  if (basename(await readlink(pathOf(top.fd))).includes(DELETING))
+    throw notFound('file', 'This copy was deleted while it was read');
 }
 
 /** GNU tar starts in the pinned folder, and opens each name below it relative to its parent with O_NOFOLLOW. */

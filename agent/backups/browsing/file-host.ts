@@ -11,6 +11,7 @@ import {
   type DiskSource,
   type FileSource,
   findFileSource,
+  sourceIdOf,
 } from '../../../src/api/files/file-sources.ts';
 import type { FileChangeResource, FileDeletionResource } from '../../../src/api/files/file-types.ts';
 import type { RawEntry } from '../../../src/api/files/folder-page.ts';
@@ -23,11 +24,10 @@ import { failsOver } from '../../../src/ledger/volumes/holders.ts';
 import { PROMISE_MS } from '../../../src/limits/lease-waits.ts';
 import { whyUnwritable } from '../../../src/volumes/why-unwritable.ts';
 import { unpackArchive } from '../../lib/archives/volume-tar.ts';
-import { COPIES_MAX } from '../../lib/files/disk-copies.ts';
+import { listedFolders, setAsideFolders } from '../../lib/files/disk-copies.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { formatReply, type Outcome } from '../../lib/peer-service/reply-line.ts';
 import type { StreamReply } from '../../lib/peer-service/serve.ts';
-import { namesOf } from '../../lib/volume-files/disk.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { failWhenStalled } from '../../lib/waiting/stall.ts';
 import { downloadCopy } from '../copies/download-copy.ts';
@@ -112,13 +112,8 @@ export class FileHost {
   /** Only agents below format 20 ask for this. */
   async #setAside(): Promise<readonly string[]> {
     const { dir, localPeer } = this.#parts;
-    const lists = ['trash', 'kept'].map(async (place) => {
-      const names = (await namesOf(join(dir.path, 'volumes', `.${place}`))).sort();
-      return [...Map.groupBy(names, (name) => name.endsWith('.replaced')).values()]
-        .flatMap((kind) => kind.slice(-COPIES_MAX))
-        .map((name) => `${place}.${localPeer.self}.${name}`);
-    });
-    return (await Promise.all(lists)).flat();
+    const known = (await setAsideFolders(dir.path)).filter((folder) => /^\.(?:trash|kept)\//.test(folder));
+    return listedFolders(known).map((folder) => sourceIdOf({ peer: localPeer.self, folder }));
   }
 
   async #search(source: FileSource, matches: NameMatcher, withinMs: number): Promise<FindReply> {

@@ -1,24 +1,22 @@
 /* Lists, sends and deletes all that a host has set aside: its trash, kept data, unclear changes and cloned volumes. */
-import { lstat, rm } from 'node:fs/promises';
+import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { z } from 'zod';
-import { moveDurably } from '../../../outside/replace.ts';
 import { run, UNTIL_STUCK } from '../../../outside/run.ts';
 import { folderQueryShape } from '../../../src/api/endpoints/files.ts';
 import { messageOf, notFound, PlatformError } from '../../../src/errors.ts';
 import { tarOutput } from '../../lib/archives/folder-tar.ts';
 import {
-  COPIES_MAX,
-  DELETING,
+  deleteCopy,
   hasSingleFiles,
   idOfFolder,
   keptFolders,
+  listedFolders,
   type LocalCopy,
   localCopy,
   setAsideFolders,
 } from '../../lib/files/disk-copies.ts';
-import { isNoSpace } from '../../lib/files/no-space.ts';
 import type { StreamReply } from '../../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../../lib/peer-service/service.ts';
 import { readEntry } from '../browsing/disk-files.ts';
@@ -70,7 +68,7 @@ export async function answerKept(dataDir: string, asked: KeptRequest): Promise<S
     return { reply, out };
   }
   try {
-    if (asked.do === 'destroy') return { reply: await destroy(path) };
+    if (asked.do === 'destroy') return { reply: await deleteCopy(path).then(() => null) };
     const data = join(path, engine ?? '');
     const size = await run('du', ['-sm', '--apparent-size', data], UNTIL_STUCK);
     return {
@@ -109,20 +107,8 @@ async function* described(
     }
     return { ...copy, madeAt, files };
   }
-  for (const [isPartial, group] of Map.groupBy(folders, hasSingleFiles))
-    for (const folder of group.slice(0, COPIES_MAX)) {
-      const copy = await localCopy(dataDir, folder);
-      yield isPartial ? await withFiles(copy) : copy;
-    }
-}
-
-async function destroy(path: string): Promise<null> {
-  const marked = path.endsWith(DELETING) ? path : path + DELETING;
-  // A full disk may refuse the new name, and needs the deletion most.
-  const doomed = await moveDurably(path, marked).then(
-    () => marked,
-    (error: unknown) => (isNoSpace(error) ? path : Promise.reject(error)),
-  );
-  await rm(doomed, { recursive: true, force: true });
-  return null;
+  for (const folder of listedFolders(folders)) {
+    const copy = await localCopy(dataDir, folder);
+    yield hasSingleFiles(folder) ? await withFiles(copy) : copy;
+  }
 }

@@ -1,9 +1,12 @@
-/* Finds the folders that this host has set aside. Each is named by its path from `volumes/`. */
+/* Finds and deletes the folders that this host has set aside. Each is named by its path from `volumes/`. */
 import { hash } from 'node:crypto';
-import { lstat, opendir, readdir } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { lstat, opendir, readdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { SERVER_KINDS } from '../../../src/databases/servers.ts';
 import type { DiskCopy } from '../../../src/ledger/backups/copy-types.ts';
+import { moveDurably } from '../../../outside/replace.ts';
+import { isNoSpace } from './no-space.ts';
 
 export type LocalCopy = Omit<DiskCopy, 'kind' | 'peer'>;
 
@@ -33,6 +36,10 @@ export async function setAsideFolders(dataDir: string): Promise<readonly string[
   return (await Promise.all([...parents.map(list), ...cloned])).flat().reverse();
 }
 
+export function listedFolders(folders: readonly string[]): readonly string[] {
+  return [...Map.groupBy(folders, hasSingleFiles).values()].flatMap((group) => group.slice(0, COPIES_MAX));
+}
+
 export async function localCopy(dataDir: string, folder: string): Promise<LocalCopy> {
   const path = join(dataDir, 'volumes', folder);
   const copy = { id: idOfFolder(folder), folder, path, engine: null };
@@ -41,6 +48,16 @@ export async function localCopy(dataDir: string, folder: string): Promise<LocalC
   for (const { engine } of SERVER_KINDS)
     if ((await lstat(join(path, engine)).catch(() => null)) !== null) return { ...copy, engine };
   return { ...copy, isEmpty: await isEmpty(path).catch(() => false) };
+}
+
+export async function deleteCopy(path: string): Promise<void> {
+  const marked = path.endsWith(DELETING) ? path : path + DELETING;
+  // A full disk may refuse the new name, and needs the deletion most.
+  const doomed = await moveDurably(path, marked).then(
+    () => marked,
+    (error: unknown) => (isNoSpace(error) || !existsSync(path) ? path : Promise.reject(error)),
+  );
+  await rm(doomed, { recursive: true, force: true });
 }
 
 export function hasSingleFiles(folder: string): boolean {

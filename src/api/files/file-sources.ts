@@ -71,13 +71,13 @@ export function findFileSource(view: View, present: Present, id: string): FileSo
 }
 
 /** Undefined if the copy has no files that can go back into a volume. */
-export function sourceOfCopy(
-  view: View,
-  present: Present,
-  { peer, folder }: DiskCopy,
-): FileSource | undefined {
+export function sourceOfCopy(view: View, present: Present, copy: DiskCopy): FileSource | undefined {
+  return findFileSource(view, present, sourceIdOf(copy));
+}
+
+export function sourceIdOf({ peer, folder }: Pick<DiskCopy, 'peer' | 'folder'>): string {
   const [place, ...names] = folder.replace('../volumes.copied-', '.copied/').slice(1).split('/');
-  return findFileSource(view, present, [place, peer, ...names].join('.'));
+  return [place, peer, ...names].join('.');
 }
 
 function undatedSource(view: View, id: string): DiskSource | undefined {
