@@ -92,11 +92,11 @@ export class AppRepos {
   }
 
   /** Removes the repositories of apps that have left the trash and tidies the others, except those that are in use. */
-  async collect(apps: Iterable<App>): Promise<void> {
+  async collect(apps: Iterable<App>, now: number): Promise<void> {
     const names = new Set(await readdir(this.#root));
     for (const app of apps) {
       const { id } = app;
-      const isGone = app.destroyed && !isInTrash(app, Date.now());
+      const isGone = app.destroyed && !isInTrash(app, now);
       if (!names.has(`${id}.git`) || this.locks.isHeld(id)) continue;
       if (!isGone && !(await sweepRepo(this.#path(id))).needsGc) continue;
       const unlock = await this.locks.acquire(id);

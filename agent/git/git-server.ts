@@ -30,7 +30,7 @@ export type GitServerOptions = AppReposOptions & Omit<PushParts, 'repos'>;
 /** Opens the git server of this peer: real git behind smart HTTP, one bare repository per app. */
 export async function openGit(
   options: GitServerOptions,
-): Promise<GitServer & { readonly repositories: Repositories; collect(): Promise<void> }> {
+): Promise<GitServer & { readonly repositories: Repositories; collect(now: number): Promise<void> }> {
   const parts = { ...options, repos: await AppRepos.open(options) };
   return new SmartHttp(parts, await RemoteRepositories.open(parts, options.dir));
 }
@@ -45,8 +45,8 @@ class SmartHttp implements GitServer {
     this.repositories = repositories;
   }
 
-  collect(): Promise<void> {
-    return this.#parts.repos.collect(this.#parts.localPeer.view().apps.values());
+  collect(now: number): Promise<void> {
+    return this.#parts.repos.collect(this.#parts.localPeer.view().apps.values(), now);
   }
 
   async handle(request: IncomingMessage, response: ServerResponse, asker: GitAsker): Promise<void> {

@@ -31,7 +31,8 @@ export type CollectorParts = {
   readonly log: Logger;
 };
 
-type Collectable = { collect(): Promise<unknown> };
+/** `now` is in wall ms, and ignores a recent jump of the clock. */
+type Collectable = { collect(now: number): Promise<unknown> };
 
 /** Frees disk space by removing slugs, layers and outputs that no release within rollback range needs. */
 export class Collector {
@@ -53,10 +54,10 @@ export class Collector {
     every(COLLECT_EVERY_MS, signal, () => void this.#attempt(OWN_WORK, [this]));
   }
 
-  async #attempt(key: string, parts: readonly Collectable[]): Promise<void> {
+  async #attempt(key: string, parts: readonly Collectable[], now: number = 0): Promise<void> {
     const { setbacks, log } = this.#parts;
     const errors: unknown[] = [];
-    for (const part of parts) await part.collect().catch((err: unknown) => errors.push(err));
+    for (const part of parts) await part.collect(now).catch((err: unknown) => errors.push(err));
     for (const err of errors) log.error({ err }, 'garbage collection failed');
     if (errors.length === 0) setbacks.succeeded({ kind: 'collect', key });
     else setbacks.failed({ kind: 'collect', key }, errors[0]);
@@ -95,7 +96,7 @@ export class Collector {
       }),
     );
     for (const id of gone) await blobs.remove(id);
-    await this.#attempt('files', this.#others);
+    await this.#attempt('files', this.#others, now);
     await runtime.collect(inUse);
     const bytesOf = (list: readonly HeldBlob[]): number => list.reduce((sum, { bytes }) => sum + bytes, 0);
     const collected = {

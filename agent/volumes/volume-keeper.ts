@@ -53,7 +53,11 @@ export class VolumeKeeper {
       allVolumes(localPeer.view()).some(({ volume }) => volume.place.copy === copy);
     const sweep = (): void =>
       tasks.run('sweep volumes', () =>
-        folders.sweep(performance.now(), volumesAtRisk(localPeer.view(), localPeer.peers()), isAwaited),
+        folders.sweep(
+          performance.now(),
+          volumesAtRisk(localPeer.view(), localPeer.peers(), Date.now()),
+          isAwaited,
+        ),
       );
     sweep();
     every(SWEEP_EVERY_MS, signal, sweep);

@@ -18,6 +18,7 @@ import type { View } from '../ledger/view.ts';
 import { OUTPUTS_IN_REACH } from '../ledger/releases/recent.ts';
 import { newestReleases } from '../ledger/releases/release-history.ts';
 import { isInTrash } from '../ledger/apps/trash/trashed-apps.ts';
+import { wasReady } from '../ledger/apps/trash/heirs.ts';
 
 /**
  * Blobs that the ledger still needs ("in reach"): stack images, slugs available for rollback, git bundles, build
@@ -69,11 +70,13 @@ export function successorsOf(view: View, since = 0): ReadonlyMap<BlobId, BlobId>
   return successors;
 }
 
-/** Unexpired dumps of the app's destroyed add-ons, plus dumps of any age that new add-ons are being restored from. */
+/** Unexpired dumps of the app's destroyed add-ons, plus dumps of any age that new add-ons are or may be restored from. */
 function dumps(view: View, app: App, now: number): readonly BlobId[] {
-  const sources = [...app.addons.values()].flatMap(({ state, from }) =>
-    state === 'provisioning' && from !== null ? (findAddonById(view, from) ?? []) : [],
-  );
+  const sources = [...app.addons.values()].flatMap((addon) => {
+    const isUnfilled = addon.isHeir === true && !wasReady(addon) && isInTrash(app, now);
+    const from = addon.state === 'provisioning' || isUnfilled ? addon.from : null;
+    return (from && findAddonById(view, from)) ?? [];
+  });
   return [...dumpsInReach(app, now), ...sources].flatMap(({ dump }) => dump?.stored?.archive ?? []);
 }
 

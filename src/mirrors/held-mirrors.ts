@@ -11,6 +11,8 @@ import { mirrorStatus } from './mirror-status.ts';
 import { fromValues } from '../collections/from-values.ts';
 import { remembered } from '../collections/remembered.ts';
 import type { App } from '../ledger/apps/app-types.ts';
+import { isInTrash } from '../ledger/apps/trash/trashed-apps.ts';
+import { hasSoundWriter } from './has-sound-writer.ts';
 
 const entriesIn = fromValues((app: App): (readonly [VolumeId, Volume | null])[] => [
   ...app.volumes.values().map((volume) => [volume.id, app.destroyed ? null : volume] as const),
@@ -40,15 +42,19 @@ export function seedOf({ from, handover, mirror }: Volume): VolumePlace | null {
   return handover?.cause === 'switch' && mirror?.isOn === true ? from : null;
 }
 
-/** A `spare` mirror is left over, or belongs to a move whose op may still arrive. */
+/**
+ * A `spare` mirror is left over, or belongs to a move whose op may still arrive.
+ * @param now wall ms; if omitted, no app leaves the trash
+ */
 export function needOf(
   view: View,
   peers: readonly PeerStatus[],
   self: PeerId,
   held: HeldMirror,
+  now: number = 0,
 ): 'needed' | 'spare' | 'none' {
   const volume = volumesById(view.apps).get(held.volume);
-  if (volume === null) return mayBeLastCopy(view, peers, held.volume) ? 'needed' : 'none';
+  if (volume === null) return mayBeLastCopy(view, peers, held.volume, now) ? 'needed' : 'none';
   if (volume === undefined || held.isFed || !volume.ready || volume.hold === 'move') return 'needed';
   if (writerOf(volume) === self) return 'spare';
   if (holdersOf(volume).some(({ peer }) => peer === self)) return 'needed';
@@ -65,14 +71,21 @@ export function needOf(
   return volume.mirror?.isOn === true && held.instant !== null && !isReplaced ? 'needed' : 'spare';
 }
 
-/** A destroyed app's files are in its writer's trash. While that host is away, a restore may need the mirror. */
-function mayBeLastCopy({ apps, members }: View, peers: readonly PeerStatus[], id: VolumeId): boolean {
+/** A destroyed app's files are in its writer's trash. If that host is away or lost, a restore may need the mirror. */
+function mayBeLastCopy(
+  { apps, members }: View,
+  peers: readonly PeerStatus[],
+  id: VolumeId,
+  now: number,
+): boolean {
   const app = apps.values().find(({ fate, volumes }) => fate?.tag === 'destroyed' && volumes.has(id));
   const volume = app?.volumes.get(id);
   const isAway = ({ peer }: VolumePlace): boolean =>
     members.get(peer)?.state === 'member' &&
     !peers.some((each) => each.peer === peer && each.verdict === 'alive');
-  return volume !== undefined && holdersOf(volume).some(isAway);
+  if (app === undefined || volume === undefined) return false;
+  const isLost = members.get(writerOf(volume))?.state === 'removed' || !hasSoundWriter(peers, volume);
+  return holdersOf(volume).some(isAway) || (isLost && isInTrash(app, now));
 }
 
 /** Whether a spare mirror must be compared with its volume before it goes. Only a user may give up newer files. */

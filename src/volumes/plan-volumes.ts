@@ -7,6 +7,9 @@ import type { App } from '../ledger/apps/app-types.ts';
 import { holdersOf, mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import { seedOf } from '../mirrors/held-mirrors.ts';
 import { mirrorStatus } from '../mirrors/mirror-status.ts';
+import { isInTrash } from '../ledger/apps/trash/trashed-apps.ts';
+import { hasSoundWriter } from '../mirrors/has-sound-writer.ts';
+import { returningPlaces } from '../ledger/apps/trash/awaited-data.ts';
 
 /**
  * A copy of a volume on this peer's disk. A `live` copy can be mounted; an `arrived` copy was received and may become
@@ -100,17 +103,26 @@ export function planVolumes(
   return steps;
 }
 
-/** The volumes whose writer is away, has a failing disk, or has found damage, and those whose mirror is not verified. */
-export function volumesAtRisk(view: View, peers: readonly PeerStatus[]): readonly VolumeId[] {
+/**
+ * The volumes whose writer is away, has a failing disk, or has found damage, and those whose mirror is not verified.
+ * @param now wall ms; if omitted, no app leaves the trash
+ */
+export function volumesAtRisk(
+  view: View,
+  peers: readonly PeerStatus[],
+  now: number = 0,
+): readonly VolumeId[] {
   const isSound = (app: AppId, volume: Volume): boolean => {
-    const { verdict, facts } = peers.find(({ peer }) => peer === writerOf(volume)) ?? {};
-    // A full disk has lost nothing, and may need the space.
-    if (verdict !== 'alive' || (facts?.disk?.trouble ?? 'full') !== 'full') return false;
-    if (mirrorStatus(peers, volume)?.isKnownWhole === false) return false;
+    if (!hasSoundWriter(peers, volume) || mirrorStatus(peers, volume)?.isKnownWhole === false) return false;
+    const facts = peers.find(({ peer }) => peer === writerOf(volume))?.facts;
     return !facts?.dynos.some((dyno) => dyno.app === app && dyno.replica?.fault === 'damaged');
   };
-  return appsWithVolumes(view.apps).flatMap(({ id, volumes, destroyed }) =>
-    [...volumes.values()].flatMap((volume) => (destroyed || isSound(id, volume) ? [] : volume.id)),
+  return appsWithVolumes(view.apps).flatMap((app) =>
+    [...app.volumes.values()]
+      .filter((volume) =>
+        app.destroyed ? isInTrash(app, now) && !hasSoundWriter(peers, volume) : !isSound(app.id, volume),
+      )
+      .map(({ id }) => id),
   );
 }
 
@@ -132,14 +144,15 @@ function stepsFor(
   return [{ tag: 'return', app, volume: id }];
 }
 
-/** The hold ends only after these. If the destruction interrupted a move, the previous copy returns too. */
+/** The hold ends only after these. */
 function retrievals(
-  { id, place, from, ready }: Volume,
+  volume: Volume,
   self: PeerId,
   held: readonly HeldCopy[],
   trashed: readonly TrashedCopy[],
 ): readonly VolumeStep[] {
-  return (ready || from === null ? [place] : [place, from]).flatMap(({ peer, copy }) => {
+  const { id } = volume;
+  return returningPlaces(volume).flatMap(({ peer, copy }) => {
     const isIt = (each: TrashedCopy): boolean => each.volume === id && each.copy === copy;
     return peer === self && trashed.some(isIt) && !held.some(isIt)
       ? { tag: 'retrieve', volume: id, copy }

@@ -77,11 +77,10 @@ test('a damaged blob stays while it is needed', async () => {
 
 test('an app in the trash keeps its repository', async () => {
   const [{ ledger }, dir] = [volumeStage(), await testDir()];
-  ledger.wall = Date.now();
   const repos = await AppRepos.open({ dir, blobs: new FileBlobs(dir), gitHolders: () => [] });
   await repos.ensure(ledger.app());
   ledger.run({ type: 'app.destroy', app: appId(1) });
-  await repos.collect(ledger.view.apps.values());
+  await repos.collect(ledger.view.apps.values(), ledger.wall);
   expect(readdirSync(join(dir, 'git'))).toContain(`${appId(1)}.git`);
 });
 
@@ -95,7 +94,7 @@ test('only a destroyed app loses its repository and its logs', async () => {
   for (let n = 0; n < 60; n += 1)
     for (const end of ['pack', 'idx']) writeFileSync(join(packs, `pack-${n}.${end}`), '');
   for (const n of [2, 3]) mkdirSync(join(dir, 'git', `${appId(n)}.git`));
-  await repos.collect(ledger.view.apps.values());
+  await repos.collect(ledger.view.apps.values(), Infinity);
   expect([1, 2, 3].filter((n) => readdirSync(join(dir, 'git')).includes(`${appId(n)}.git`))).toEqual([1, 3]);
   const remove = vi.fn();
   forgetDestroyed(parts.localPeer, {

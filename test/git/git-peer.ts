@@ -61,7 +61,7 @@ export async function openGitPeer(
   return {
     ...peer,
     pushes,
-    collect: () => git.collect(),
+    collect: () => git.collect(Date.now()),
     repositories: git.repositories,
     url: (app) => `http://127.0.0.1:${port}/${app.name}.git`,
     async [Symbol.asyncDispose]() {

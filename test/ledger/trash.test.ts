@@ -150,6 +150,18 @@ describe('add-ons', () => {
     expect([...peer.app().attachments.values()]).toMatchObject([{ addon: id }]);
   });
 
+  test('a dump that was never loaded stays for as long as its app can return', () => {
+    const peer = withAddon();
+    peer.run(DESTROY);
+    const stored = { archive: blobId('dump'), bytes: 1 };
+    peer.run({ type: 'addon.dump', app, addon: addonId(1), stored, fault: null });
+    peer.wall += 6 * DAY_MS;
+    restore(peer);
+    peer.run(DESTROY);
+    const keeps = (days: number) => blobsInReach(peer.view, NOON + days * DAY_MS).has(stored.archive);
+    expect([keeps(12), keeps(14)]).toEqual([true, false]);
+  });
+
   test("another provider's add-on is named as lost", () => {
     const peer = withAddon('acme-redis');
     peer.run(DESTROY);
@@ -197,6 +209,22 @@ describe('access', () => {
     peer.run({ ...invite, permissions: null });
     expect(restore(peer, 2).join()).toContain('no longer uses an add-on of "blog"');
     expect(peer.config('CACHE_URL', 2)).toBeNull();
+  });
+
+  test.each([
+    ['admin', 1],
+    ['member', 0],
+  ] as const)('a restore by the role %s brings back %i floating addresses', (role, count) => {
+    const address = { type: 'address.set', address: '192.0.2.7', follows: app, isSet: true } as const;
+    const peer = after(setRole(role), invite, address, DESTROY);
+    peer.run(restoreApp(peer.app()), { user: EVE });
+    expect(peer.view.addresses.size).toBe(count);
+  });
+
+  test('only an admin restores an app that sites would start again', () => {
+    const view = { ...after(DESTROY).view, rollouts: new Map([[app, { plan: { isOn: true } } as never]]) };
+    const owner = { user: ADA, role: 'member', scopes: ['global'], token: null } as const;
+    expect(whyNotRestorable(view, owner, trashedApps(view, NOON)[0]!)).toContain('sites');
   });
 
   test.each<[string, boolean, string, Role, Command[]]>([

@@ -106,6 +106,27 @@ async function holder(self = B) {
 }
 
 describe('a live copy stays', () => {
+  test.each(['removal', 'disk'])(
+    'while its app is in the trash, and the writer is lost by its %s',
+    (loss) => {
+      const { ledger, parts, report } = volumeStage(B);
+      ledger.run({ type: 'app.destroy', app: REF.app });
+      const members = new Map(ledger.view.members);
+      const needAfter = (days: number) =>
+        needOf(
+          { ...ledger.view, members },
+          parts.localPeer.peers(),
+          B,
+          HELD,
+          ledger.wall + days * 86_400_000,
+        );
+      expect(needAfter(0)).toBe('none');
+      if (loss === 'removal') members.set(A, { ...members.get(A), state: 'removed' } as never);
+      else report(A, { disk: { trouble: 'failing' } as never });
+      expect([needAfter(6), needAfter(8)]).toEqual(['needed', 'none']);
+    },
+  );
+
   test('until its successor is verified, whole and as new', () => {
     const successors = [{}, { verifiedAt: null }, { damaged: [{}] }, { ageSeconds: 15 }];
     expect(successors.map((each) => replaced(each).need())).toEqual(['spare', 'needed', 'needed', 'needed']);

@@ -33,6 +33,8 @@ import {
 } from './volume-stage.ts';
 import { restoreApp } from '../ledger/builders.ts';
 import type { Command } from '../../src/ledger/command.ts';
+import { mustBeSpare } from '../../src/api/data/other-copy.ts';
+import { volumesAtRisk } from '../../src/volumes/plan-volumes.ts';
 
 const DAY_MS = 86_400_000;
 const LIVE = { volume: VOLUME, copy: AT_A.copy, state: 'live' } as const;
@@ -372,4 +374,24 @@ test("a destroyed app's files return with it, and only a purge erases them early
   expect([content(), volume().hold]).toEqual(['old', null]);
   expect(await after({ type: 'app.destroy', app: REF.app })).toBe(1);
   expect(await after({ type: 'app.purge', apps: [REF.app] })).toBe(0);
+});
+
+test("older copies of a destroyed app's volume do not expire while its host is away and it can return", () => {
+  const { ledger, parts } = volumeStage();
+  ledger.run({ type: 'app.destroy', app: REF.app });
+  expect(volumesAtRisk(ledger.view, parts.localPeer.peers(), ledger.wall)).toEqual([]);
+  expect([6, 8].map((days) => volumesAtRisk(ledger.view, [], ledger.wall + days * DAY_MS))).toEqual([
+    [VOLUME],
+    [],
+  ]);
+});
+
+test('the source of a move that a destruction interrupted cannot be deleted alone', () => {
+  const { ledger, show } = volumeStage();
+  ledger.run({ type: 'app.destroy', app: REF.app });
+  const copy = { folder: `.trash/1-${VOLUME}.${AT_A.copy}` } as never;
+  const check = (ready: boolean) => () =>
+    mustBeSpare(show({ place: AT_B, from: AT_A, ready }), { peers: [], now: ledger.wall }, copy);
+  expect(check(false)).toThrow('needs it');
+  expect(check(true)).not.toThrow();
 });

@@ -74,10 +74,11 @@ export function whyNotRestorable(view: View, caller: Caller, { apps, user }: Tra
   if (foreign !== undefined) return `you may not manage "${foreign.name}"`;
   if (!isAtLeast(caller.role, 'member') && !sameUser(user ?? '', caller.user))
     return 'another user destroyed it, and your role cannot create apps';
+  if (caller.role === 'admin') return null;
+  const shipped = apps.find(({ id }) => view.rollouts?.get(id)?.plan?.isOn === true);
+  if (shipped !== undefined) return `"${shipped.name}" would start again at other sites`;
   const granted = apps.find((app) => hostWays(app).length > 0 || app.published.size > 0);
-  return granted === undefined || caller.role === 'admin'
-    ? null
-    : `"${granted.name}" has published ports or access to its host`;
+  return granted === undefined ? null : `"${granted.name}" has published ports or access to its host`;
 }
 
 export function trashedAppResource(view: View, caller: Caller, entry: TrashEntry): TrashedAppResource {

@@ -21,6 +21,8 @@ function pathOf(copy: Listed): Path {
 function warningOf(copy: Listed): string {
   const { kind, subject } = copy;
   if (kind === 'stuck') return `This permanently deletes all data of ${subject}, and keeps no copy`;
+  if (kind === 'trash')
+    return `This permanently deletes the last data of ${subject}. If its app is in the trash too, that can return only with an empty database`;
   if (kind === 'app')
     return `This permanently deletes ${subject} from the trash, with its volumes and databases`;
   if (kind === 'point')

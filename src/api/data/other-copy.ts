@@ -14,12 +14,13 @@ import { peerRef } from '../peer-names.ts';
 import { isoTime } from '../time.ts';
 import { findSnapshot } from '../updates/point-snapshots.ts';
 import { describePoint } from '../updates/point-words.ts';
-import { copyOfKept, lostMsOfKept, timeOfKept } from './kept-copy.ts';
+import { lostMsOfKept, timeOfKept } from './kept-copy.ts';
 import type { OtherCopyResource } from './other-copy-types.ts';
 import { PlatformError } from '../../errors.ts';
-import { isAwaitedVolume } from '../../ledger/apps/trash/awaited-data.ts';
+import { isAwaitedVolume, returningPlaces } from '../../ledger/apps/trash/awaited-data.ts';
 import { isInTrash, type TrashEntry } from '../../ledger/apps/trash/trashed-apps.ts';
 import { dumpsInReach } from '../../ledger/reach.ts';
+import type { Volume } from '../../ledger/volumes/volume-types.ts';
 
 const BLANK = { name: null, host: null, bytes: null, parts: [], source: null, paths: null, engine: null };
 const PATHS_SHOWN_MAX = 3;
@@ -67,9 +68,7 @@ export function destroyedResource(
   const parts = apps.flatMap((app) => [
     // A volume on a silent host keeps its own id, so that a download fails instead of lacking it.
     ...[...app.volumes.values()].map(
-      ({ id: volume, place }) =>
-        disks.find(({ folder }) => folder.startsWith('.trash/') && folder.endsWith(`${volume}.${place.copy}`))
-          ?.id ?? volume,
+      (volume) => disks.find((copy) => isLastCopy(copy, volume))?.id ?? volume.id,
     ),
     ...dumpsInReach(app, now).map((addon) => addon.id.slice(0, 8)),
   ]);
@@ -89,15 +88,21 @@ export function destroyedResource(
 export function mustBeSpare(view: View, present: Present, copy: DiskCopy): void {
   const owner = ownerOfFolder(view, copy);
   const volume = owner?.app.volumes.get(owner.volume);
-  if (owner === undefined || volume === undefined) return;
-  const isLast = copy.folder.startsWith('.trash/') && copyOfKept(copy) === volume.place.copy;
-  if (!isLast || !(isInTrash(owner.app, present.now) || isAwaitedVolume(owner.app, volume))) return;
+  if (owner === undefined || volume === undefined || !isLastCopy(copy, volume)) return;
+  if (!isInTrash(owner.app, present.now) && !isAwaitedVolume(owner.app, volume)) return;
   throw new PlatformError(
     'conflict',
     `Cannot delete ${copy.id} alone: a restore of "${owner.app.name}" needs it`,
     {
       hint: 'It is deleted with the destroyed app. See `kith backups`',
     },
+  );
+}
+
+function isLastCopy({ folder }: DiskCopy, volume: Volume): boolean {
+  return (
+    folder.startsWith('.trash/') &&
+    returningPlaces(volume).some(({ copy }) => folder.endsWith(`${volume.id}.${copy}`))
   );
 }
 

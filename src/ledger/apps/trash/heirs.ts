@@ -4,6 +4,7 @@
  */
 import type { AddonId } from '../../../ids.ts';
 import { uuidOf } from '../../../names/uuid-of.ts';
+import type { Addon } from '../../addons/addon-types.ts';
 
 /** Two peers that restore at once create the same heir. */
 export function heirId(addon: AddonId): AddonId {
@@ -14,4 +15,9 @@ export function heirId(addon: AddonId): AddonId {
 export function lastHeir(addon: AddonId, known: { has(id: AddonId): boolean }): AddonId {
   const heir = heirId(addon);
   return known.has(heir) ? lastHeir(heir, known) : addon;
+}
+
+/** `accepted` ends with the add-on, whereas its config stays. */
+export function wasReady({ config }: Addon): boolean {
+  return config.size > 0;
 }

@@ -29,7 +29,7 @@ const LINKS: Readonly<Record<Link['tag'], string>> = {
 
 /** The oldest claim wins, so a returning app must give up what others have taken. It regains no right that has ended. */
 export function lapsedClaims(restore: Restore): readonly RestoreStep[] {
-  return [collaborators, links, group, internalPorts, publishedPorts, domains].flatMap((part) => [
+  return [collaborators, links, group, internalPorts, publishedPorts, addresses, domains].flatMap((part) => [
     ...part(restore),
   ]);
 }
@@ -126,6 +126,16 @@ function* publishedPorts({ before, fold, app }: Restore): Generator<RestoreStep>
       first: port.first,
     });
     yield `The port ${rangeText(port)} is no longer published, because it is now taken`;
+  }
+}
+
+/** The destruction freed the address, so only an admin knows whether another device has it now. */
+function* addresses({ before, fold, app, wish, by }: Restore): Generator<RestoreStep> {
+  if (actorOf(before, by.user).role === 'admin') return;
+  for (const [address, writes] of fold.state.addresses) {
+    if (writes[0]?.value?.app !== app.id) continue;
+    yield { parents: headsOf(writes), body: { kind: 'address.set', address, follows: null, isSet: false } };
+    yield `The floating address ${address} did not return. An admin can run \`kith addresses:add ${address} -a ${wish.name}\``;
   }
 }
 

@@ -13,7 +13,7 @@ import { holdDraft } from '../../volumes/decide-volume.ts';
 import { writerOf } from '../../volumes/holders.ts';
 import { sharedVolume, shareKey } from '../../volumes/shares.ts';
 import { AWAITED } from './awaited-data.ts';
-import { heirId, lastHeir } from './heirs.ts';
+import { heirId, lastHeir, wasReady } from './heirs.ts';
 import type { Restore, RestoreStep } from './restore-step.ts';
 
 /** Asks for the app's databases and volumes back. */
@@ -93,11 +93,6 @@ function wentWithApp({ state }: Fold, { app, id, refused }: Addon): boolean {
   return !refused && state.apps.get(app)?.addons.get(id)?.destroyed.length === 0;
 }
 
-/** `accepted` ends with the add-on, whereas its config stays. */
-function wasReady({ config }: Addon): boolean {
-  return config.size > 0;
-}
-
 function getsHeir(fold: Fold, addon: Addon): boolean {
   return (
     wentWithApp(fold, addon) &&
@@ -112,7 +107,7 @@ function* volumes({ fold: { view }, state, app, wish }: Restore): Generator<Rest
     if (volume === undefined) continue;
     const host = view.members.get(writerOf(volume));
     yield host?.state === 'removed'
-      ? `The volume "${volume.name}" was on the removed host "${host.name}". See \`kith backups -a ${wish.name}\``
+      ? `The volume "${volume.name}" was on the removed host "${host.name}". Run \`kith volumes:recover ${volume.name} -a ${wish.name}\``
       : holdDraft(app.id, id, registers, 'restore');
   }
   for (const share of app.shares.values()) {
