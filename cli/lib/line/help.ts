@@ -36,7 +36,7 @@ export function firstCommands({ summaryOf }: CommandList): string {
 export function topicsScreen(): string {
   const rows = aligned(Object.entries(TOPICS).map(([title, words]) => [title, words.join(', ')]));
   const next = 'Run `kith help TOPIC`, such as `kith help ps`, or `kith help --all`.';
-  return `${[...INTRO, '', 'TOPICS', ...rows, '', 'UNDO A MISTAKE', ...aligned(WAYS_BACK), '', next].join('\n')}\n`;
+  return `${['TOPICS', ...rows, '', 'UNDO A MISTAKE', ...aligned(WAYS_BACK), '', next].join('\n')}\n`;
 }
 
 /** The commands that begin with `topic:`, or null if there are none. */
