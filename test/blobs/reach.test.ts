@@ -52,10 +52,12 @@ test('retains layers and the latest git histories with their slug', () => {
   expect(inReach.has(blobId('history of one'))).toBe(false);
 });
 
-test('retains no blobs of a destroyed app', () => {
+test('retains the code of a destroyed app only while it is in the trash', () => {
   const peer = peerWithApp();
   peer.run(deploy('slug'));
   peer.run({ type: 'app.destroy', app: appId(1) });
+  expect(blobsInReach(peer.view).size).toBe(1);
+  peer.run({ type: 'app.purge', apps: [appId(1)] });
   expect(blobsInReach(peer.view).size).toBe(0);
 });
 
