@@ -111,10 +111,14 @@ function summaryOf(name: string): string {
 
 /** All command names, excluding aliases. */
 export function commandNames(): readonly string[] {
+  return [...namesInHelp(), ...Object.keys(REPLACED)];
+}
+
+export function namesInHelp(): readonly string[] {
   return GROUPS.flatMap(({ commands }) => Object.keys(commands));
 }
 
-export const COMMAND_LIST: CommandList = { groups: GROUPS, names: commandNames, summaryOf, helpOf };
+export const COMMAND_LIST: CommandList = { groups: GROUPS, names: namesInHelp, summaryOf, helpOf };
 
 async function helpOf(name: string): Promise<string | null> {
   const entry = findCommand(name);

@@ -1,13 +1,12 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { commandNames, findCommand } from '../../cli/commands.ts';
+import { commandNames, findCommand, namesInHelp } from '../../cli/commands.ts';
 import { DYNO_SIZES } from '../../src/dyno-sizes.ts';
 import { dynoSizeResource } from '../../src/api/dynos/dyno-sizes.ts';
 import { runKith, type Ran } from './run-kith.ts';
 import { appOf, buildOf, domainOf, drainOf, dynoOf, formationOf, peerOf, releaseOf } from './resources.ts';
 import { StubApi, type Answer } from './stub-api.ts';
-import { REPLACED } from '../../cli/command-groups.ts';
 
 /** Runs a command line against the stub with a valid token. */
 function kith(stub: StubApi, line: string, stdin = ''): Promise<Ran> {
@@ -863,9 +862,7 @@ test('join waits for the agent to restart, even if it already knows of its admis
 
 test('every command file is registered exactly once', () => {
   const files = readdirSync(join(import.meta.dirname, '..', '..', 'cli', 'commands'));
-  const listed = [...commandNames(), ...Object.keys(REPLACED)].map(
-    (name) => `${name.replaceAll(':', '-')}.ts`,
-  );
+  const listed = commandNames().map((name) => `${name.replaceAll(':', '-')}.ts`);
   expect(listed.toSorted()).toEqual(files.toSorted());
 });
 
@@ -884,7 +881,7 @@ test('every command loads and its help fits in 80 columns', async () => {
 
 test('help --all lists all commands, and --help describes one', async () => {
   const { stdout } = await runKith(['help', '--all']);
-  for (const name of commandNames()) expect(stdout).toContain(`  ${name} `);
+  for (const name of namesInHelp()) expect(stdout).toContain(`  ${name} `);
   for (const line of stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(80);
   expect((await runKith(['ps:scale', '--help'])).stdout).toContain('-a, --app APP');
 });

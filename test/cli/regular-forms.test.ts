@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { ALIASES, commandNames, findCommand } from '../../cli/commands.ts';
+import { ALIASES, namesInHelp, findCommand } from '../../cli/commands.ts';
 import type { Command } from '../../cli/lib/line/command.ts';
 import { confirm } from '../../cli/lib/line/confirm.ts';
 import { parseArgs } from '../../cli/lib/line/parse-args.ts';
@@ -46,13 +46,13 @@ async function load(name: string): Promise<Command> {
 
 test('our commands have the regular form', async () => {
   const faults: string[] = [];
-  for (const name of commandNames().filter((each) => !HEROKUS.test(each)))
+  for (const name of namesInHelp().filter((each) => !HEROKUS.test(each)))
     for (const fault of faultsOf(name, await load(name))) faults.push(`${name}: ${fault}`);
   expect(faults).toEqual([]);
 });
 
 test('help lists every topic, and no topic is the plural of another', () => {
-  const topics = new Set(commandNames().map((name) => name.replace(/:.*/, '')));
+  const topics = new Set(namesInHelp().map((name) => name.replace(/:.*/, '')));
   expect(Object.values(TOPICS).flat().toSorted()).toEqual([...topics].toSorted());
   expect([...topics].filter((topic) => topics.has(`${topic}s`))).toEqual([]);
 });
@@ -72,7 +72,7 @@ test('the help of cluster:set explains every safeguard', async () => {
 
 test('every alias leads to a command that takes its flags', async () => {
   for (const alias of Object.keys(ALIASES)) {
-    expect(commandNames()).not.toContain(alias);
+    expect(namesInHelp()).not.toContain(alias);
     parseArgs(alias, await load(alias), [...(findCommand(alias)?.implied ?? []), '--help']);
   }
 });

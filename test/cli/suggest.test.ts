@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { commandNames } from '../../cli/commands.ts';
+import { namesInHelp } from '../../cli/commands.ts';
 import { suggest } from '../../cli/lib/line/suggest.ts';
 
 test('no guess leads to a command or flag that destroys', () => {
-  const topics = new Set(commandNames().map((name) => name.split(':')[0]));
+  const topics = new Set(namesInHelp().map((name) => name.split(':')[0]));
   const verbs = [
     'restore',
     'undestroy',
@@ -17,7 +17,7 @@ test('no guess leads to a command or flag that destroys', () => {
     'destory',
   ];
   const suggested = [...topics].flatMap((topic) =>
-    verbs.map((verb) => suggest(`${topic}:${verb}`, commandNames())),
+    verbs.map((verb) => suggest(`${topic}:${verb}`, namesInHelp())),
   );
   expect(suggested.join()).not.toMatch(/:(destroy|remove|discard|revoke|reset|unset|down|rm|kill)\b/);
   expect(suggest('--forge', ['--force'])).toBeNull();
@@ -26,6 +26,6 @@ test('no guess leads to a command or flag that destroys', () => {
 test.each(['apps:undestroy', 'apps:undo', 'apps:recover', 'app:restore'])(
   '%s leads to apps:restore',
   (guess) => {
-    expect(suggest(guess, commandNames())).toBe('apps:restore');
+    expect(suggest(guess, namesInHelp())).toBe('apps:restore');
   },
 );

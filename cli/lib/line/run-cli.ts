@@ -1,4 +1,4 @@
-import { COMMAND_LIST, findCommand, commandNames } from '../../commands.ts';
+import { COMMAND_LIST, findCommand, namesInHelp } from '../../commands.ts';
 import { CliError, UsageError } from './cli-error.ts';
 import type { Command, CommandContext } from './command.ts';
 import { keepClusterKnown } from '../api/learn-cluster.ts';
@@ -96,8 +96,8 @@ function unknownCommand(name: string): CliError {
   const instead = insteadOfHeroku(name) ?? wayBackFor(name);
   if (instead !== null) return new CliError(`${name} is not a kith command`, { hint: instead, exit: 127 });
   const [topic] = name.split(':');
-  const hasTopic = commandNames().some((each) => each.startsWith(`${topic}:`));
-  const meant = hasTopic && topic === name ? null : suggest(name, commandNames());
+  const hasTopic = namesInHelp().some((each) => each.startsWith(`${topic}:`));
+  const meant = hasTopic && topic === name ? null : suggest(name, namesInHelp());
   const help = hasTopic
     ? `See \`kith help ${topic}\` for the commands of this topic`
     : 'See `kith help` for all topics';
