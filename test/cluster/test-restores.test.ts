@@ -124,7 +124,7 @@ test('finds a damaged database in a sound backup, and damage in a repository', S
   await expectProof(made.archive, 'failed', /Found a fault in the SQLite data/);
   for (const pack of globSync(join(birch.dir, 'backups/*/data/*/*')))
     if (statSync(pack).size > 100_000) overwrite(pack, 50_000);
-  await expectProof(made.restic, 'failed', /restic restore failed/);
+  await expectProof(made.restic, 'failed', /missing or damaged/);
 });
 
 test("opens a PostgreSQL add-on's dump, and the volumes in a backup of the cluster", SLOW, async () => {
