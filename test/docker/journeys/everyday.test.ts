@@ -138,9 +138,7 @@ test('restores a file that was deleted in the console', LONG, async () => {
     await host.kith(['volumes:move', name, '--peer', peer.name, '-a', app.name]);
   // The backup may be on the lost host.
   await lost.start();
-  await ui.go('apps/family-site/files');
-  const link = `section[aria-label=Backups] a[href*="${backup.id}"]`;
-  await ui.page.locator(link, { hasText: 'family-site / html' }).click();
+  await ui.go(`files/${backup.id}`);
   await ui.act('Restore a-jam.txt', {}, 'Restore');
   await ui.button('Close').click();
   await showsFile();
