@@ -270,6 +270,7 @@ admin          global          POST   /kith/cluster/restore
 admin          global          GET    /kith/cluster/restore
 admin          global          POST   /kith/cluster/restore/finish
 user           read            GET    /kith/copies
+user           read            GET    /kith/copies/others
 user           read-protected  GET    /kith/copies/:backup/file
 user           write           POST   /kith/copies/:backup/restore
 user           read            POST   /kith/downloads
@@ -291,6 +292,10 @@ user           read-protected  GET    /kith/file-sources/:source/text
 user           read-protected  GET    /kith/file-sources/:source/content
 user           write-protected PUT    /kith/file-sources/:source/content
 user           write-protected POST   /kith/file-sources/:source/restore
+user           write-protected POST   /kith/file-sources/:source/rename
+user           write-protected DELETE /kith/file-sources/:source/content
+user           write-protected POST   /kith/file-sources/:source/undelete
+user           read-protected  GET    /kith/file-search
 nothing        -               GET    /kith/ca.pem
 user           read            GET    /kith/catalogue
 user           read            GET    /kith/cluster
