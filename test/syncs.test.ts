@@ -68,7 +68,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/upgrades/follow-upgrades.ts': 'updateChoice',
     'agent/upgrades/supervisor.ts': 'updateChoice; updateChoice',
     'agent/upgrades/trial.ts': 'updateChoice; updateChoice',
-    'agent/volumes/folder-ages.ts': 'await replaceFile',
+    'agent/lib/files/folder-ages.ts': 'await replaceFile',
     'cli/lib/service/program-files.ts': 'await replaceFolder',
     'cli/lib/service/service-data.ts': 'await moveDurably; await syncFileSystem',
   });

@@ -56,7 +56,7 @@ import type { RedisServers } from '../../src/interfaces/redis-servers.ts';
 import { REDIS_KIND } from '../../src/databases/servers.ts';
 import { isSafeKey } from '../../src/ledger/thefts/exposed.ts';
 import { copiedLogins, copiedUrls } from './copied-logins.ts';
-import { awaitedAttachments } from '../../src/ledger/apps/trash/awaited-data.ts';
+import { awaitedAttachments, lostSource } from '../../src/ledger/apps/trash/awaited-data.ts';
 
 /** Heroku's time limits for a provider's response and for an add-on to become ready. */
 const CALL_MS = 25_000;
@@ -138,7 +138,7 @@ export class AddonWorker {
       case 'change-plan':
         return this.#changePlan(addon, step, signal);
       case 'sync':
-        return this.#sync(addon, step.app);
+        return this.#sync(addon, step.app, signal);
       case 'detach': {
         const { app, attachment } = step;
         await this.#writes.command(addon, { type: 'attachment.remove', app, attachment });
@@ -285,13 +285,17 @@ export class AddonWorker {
     await this.#writes.planAnswered(addon, change, await orRefusal(ask()));
   }
 
-  async #sync(addon: Addon, appId: AppId): Promise<void> {
+  async #sync(addon: Addon, appId: AppId, signal: AbortSignal): Promise<void> {
     const { localPeer, addons } = this.#parts;
     const app = localPeer.view().apps.get(appId);
     if (app === undefined) return;
     const vars = addons.sealVars(addon, appId, attachedHere(app, addon.id));
-    if (awaitedAttachments(app).some((each) => each.addon === addon.id))
+    if (awaitedAttachments(app).some((each) => each.addon === addon.id)) {
+      // The new vars would start the app on an empty database.
+      if (lostSource(localPeer.view(), addon) !== null)
+        return this.#pause(addon.id, { do: 'sync', app: appId }, ASK_AGAIN_MS, signal);
       return this.#writes.synced(addon, appId, { ...copiedUrls(localPeer, addon, app), ...vars });
+    }
     const config = copiedLogins(localPeer, addon, app);
     if (Object.keys(config).length > 0)
       await this.#writes.command(addon, { type: 'config.patch', app: appId, config });

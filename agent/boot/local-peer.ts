@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { blobsInReach } from '../../src/blobs/reach.ts';
 import { IndexKeeper } from '../databases/postgres/foreign/index-keeper.ts';
 import type { VolumeFolders } from '../volumes/volume-folders.ts';
@@ -30,6 +31,7 @@ import type { Problem } from '../../src/problems/problem-types.ts';
 import { isSiteInvite } from '../../src/sites/link/invite-token.ts';
 import { acceptInvite } from '../sites/link/accept-invite.ts';
 import { usedUpWatches } from '../mirrors/used-up-watches.ts';
+import { FolderAges } from '../lib/files/folder-ages.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
 export type LocalPeerServices = {
@@ -62,6 +64,7 @@ export function createLocalPeer(
   loop.perform('answer', ({ id, result }) => commands.answer(id, result));
   const collector = new Collector({
     ...agent,
+    trashAges: new FolderAges(join(dir.path, 'trash-ages.json')),
     budgetBytes: config.diskBudgetMiB * 1024 ** 2,
     mustBeComplete: () => mustBeComplete(dir.store),
     log: log.child({ component: 'collector' }),
@@ -124,6 +127,7 @@ export function createLocalPeer(
     checkAddress: (address) => agent.floating.checker.checkEverywhere(address, agent.others()),
     checkFolder: agent.hostFolders.check,
     collect: () => collector.collect(),
+    trashTime: () => collector.trashTime,
     join: (token) =>
       isSiteInvite(token) ? acceptInvite(localPeer, token) : rejoinWith(token, { ...agent, localPeer, name }),
   });

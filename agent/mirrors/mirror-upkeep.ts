@@ -114,7 +114,7 @@ export class MirrorUpkeep {
     this.#dropAt = new Map();
     for (const held of engine.held()) {
       const volume = volumesById(view.apps).get(held.volume);
-      const need = needOf(view, localPeer.peers(), localPeer.self, held, Date.now());
+      const need = needOf(view, localPeer.peers(), localPeer.self, held, localPeer.trashTime());
       const wasNamed =
         before.get(held.copy) === 0 || (volume != null && mirrorOf(volume)?.copy === held.copy);
       let at = wasNamed ? 0 : now + SPARE_MS;

@@ -81,6 +81,7 @@ export type AgentPeerParts = {
   readonly inside: Inside;
   readonly usage: UsageWatch;
   readonly join: (token: string) => Promise<void>;
+  readonly trashTime: () => number;
   readonly collect: () => Promise<Collected>;
   readonly examine: Examine;
   readonly checkAddress: LocalPeer['checkAddress'];
@@ -325,6 +326,10 @@ export class AgentPeer implements LocalPeer {
 
   checkAddress(address: string): Promise<readonly AddressCheck[]> {
     return this.#parts.checkAddress(address);
+  }
+
+  trashTime(): number {
+    return this.#parts.trashTime();
   }
 
   collect(peer: PeerId): Promise<Collected> {

@@ -14,6 +14,8 @@ import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 import type { Now } from '../../src/step.ts';
 import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
 import { unlessMissing } from '../lib/volume-files/disk.ts';
+import { trashDates, trashTime } from '../../src/ledger/apps/trash/trash-time.ts';
+import type { FolderAges } from '../lib/files/folder-ages.ts';
 
 const COLLECT_EVERY_MS = 10 * 60_000;
 const OWN_WORK = 'slugs and images';
@@ -24,6 +26,7 @@ export type CollectorParts = {
   readonly runtime: Runtime;
   /** Live peers that report holding a blob. */
   readonly holders: (blob: BlobId) => readonly PeerId[];
+  readonly trashAges: FolderAges;
   readonly budgetBytes: number;
   /** Rejects if the ledger may lack the ops that name some blobs. */
   readonly mustBeComplete: () => Promise<void>;
@@ -31,7 +34,7 @@ export type CollectorParts = {
   readonly log: Logger;
 };
 
-/** `now` is in wall ms, and ignores a recent jump of the clock. */
+/** `now` is the result of `trashTime`. */
 type Collectable = { collect(now: number): Promise<unknown> };
 
 /** Frees disk space by removing slugs, layers and outputs that no release within rollback range needs. */
@@ -39,10 +42,16 @@ export class Collector {
   readonly #parts: CollectorParts;
   readonly #others: Collectable[] = [];
   #readings: readonly Now[] = [];
+  #trashTime = 0;
   #running: Promise<Collected> | null = null;
 
   constructor(parts: CollectorParts) {
     this.#parts = parts;
+  }
+
+  /** As of the latest collection. Nothing expires before the first. */
+  get trashTime(): number {
+    return this.#trashTime;
   }
 
   /** Adds parts that keep files outside the blob store. */
@@ -75,6 +84,8 @@ export class Collector {
   async #collect(): Promise<Collected> {
     const { loop, blobs, runtime, holders, budgetBytes, log } = this.#parts;
     await this.#parts.mustBeComplete();
+    const trashed = [...trashDates(loop.state.fold.view).keys()];
+    const ages = await this.#parts.trashAges.advance(trashed, performance.now());
     const inUse = slugsInUse(loop.state);
     const held = await heldBlobs(blobs);
     const { wall: now, readings } = cautiousTime(this.#readings, {
@@ -82,7 +93,8 @@ export class Collector {
       mono: performance.now(),
     });
     this.#readings = readings;
-    const inReach = blobsInReach(loop.state.fold.view, now);
+    this.#trashTime = trashTime(trashDates(loop.state.fold.view), ages, now);
+    const inReach = blobsInReach(loop.state.fold.view, this.#trashTime);
     const gone = new Set(
       blobsToRemove({
         me: loop.state.self,
@@ -96,7 +108,7 @@ export class Collector {
       }),
     );
     for (const id of gone) await blobs.remove(id);
-    await this.#attempt('files', this.#others, now);
+    await this.#attempt('files', this.#others, this.#trashTime);
     await runtime.collect(inUse);
     const bytesOf = (list: readonly HeldBlob[]): number => list.reduce((sum, { bytes }) => sum + bytes, 0);
     const collected = {

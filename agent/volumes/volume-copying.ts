@@ -186,6 +186,11 @@ export class VolumeCopying {
     }
   }
 
+  hasFiles(ref: VolumeRef): boolean {
+    const { id, place } = this.#work.must(ref).volume;
+    return this.#parts.folders.held().some(({ volume, copy }) => volume === id && copy === place.copy);
+  }
+
   /** Removes a temporary archive, unless a release or backup needs a blob with the same hash. */
   async drop(archive: BlobId): Promise<void> {
     const { localPeer, blobs } = this.#parts;

@@ -6,7 +6,7 @@ import type { VolumeId } from '../../src/ids.ts';
 import type { HeldCopy, TrashedCopy } from '../../src/volumes/plan-volumes.ts';
 import type { ScratchFolder } from '../../src/interfaces/volumes.ts';
 import { unlessMissing } from '../lib/volume-files/disk.ts';
-import { FolderAges } from './folder-ages.ts';
+import { FolderAges } from '../lib/files/folder-ages.ts';
 import { folderBytes } from '../lib/files/folder-size.ts';
 import { finishSwaps } from './swap-entries.ts';
 import { deleteCopy, DELETING } from '../lib/files/disk-copies.ts';

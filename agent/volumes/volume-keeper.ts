@@ -22,7 +22,7 @@ const SWEEP_EVERY_MS = 3_600_000;
 const SELF = { user: 'kith', request: null } as const;
 
 export type VolumeKeeperParts = {
-  readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers' | 'command'>;
+  readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers' | 'command' | 'trashTime'>;
   readonly folders: VolumeFolders;
   readonly mirrorEngine: Pick<MirrorEngine, 'held' | 'take' | 'adopt'>;
   /** Volumes that are being copied here. */
@@ -55,7 +55,7 @@ export class VolumeKeeper {
       tasks.run('sweep volumes', () =>
         folders.sweep(
           performance.now(),
-          volumesAtRisk(localPeer.view(), localPeer.peers(), Date.now()),
+          volumesAtRisk(localPeer.view(), localPeer.peers(), localPeer.trashTime()),
           isAwaited,
         ),
       );

@@ -72,6 +72,7 @@ const requestShape = z.discriminatedUnion('do', [
   z.object({ do: z.literal('restore'), ...ref, archive, from: z.literal('holders').exactOptional() }),
   z.object({ do: z.literal('receive'), ...ref, copy, archive }),
   z.object({ do: z.literal('status'), ...ref }),
+  z.object({ do: z.literal('has-files'), ...ref }),
   z.object({ do: z.literal('drop'), archive }),
 ]);
 type Request = z.infer<typeof requestShape>;
@@ -191,6 +192,12 @@ export class AgentVolumes implements Volumes {
     return this.#ask(owner, { do: 'status', app, volume }, STATUS_MS, statusShape);
   }
 
+  async hasFiles({ app, volume }: VolumeRef): Promise<boolean> {
+    const owner = this.#owner({ app, volume });
+    if (owner === null) return this.#copying.hasFiles({ app, volume });
+    return this.#ask(owner, { do: 'has-files', app, volume }, STATUS_MS, z.boolean());
+  }
+
   get restores(): VolumeRestores {
     return this.#copying.restores;
   }
@@ -203,6 +210,8 @@ export class AgentVolumes implements Volumes {
     if (asked.do === 'drop') return this.#copying.drop(asked.archive);
     const { app, volume } = asked;
     switch (asked.do) {
+      case 'has-files':
+        return this.#copying.hasFiles({ app, volume });
       case 'move':
         return this.#copying.moveForUser({ app, volume }, asked.to);
       case 'backup':

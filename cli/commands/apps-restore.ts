@@ -2,6 +2,7 @@ import { listTrashedApps, restoreApp } from '../lib/data/app-trash.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { formatMoment } from '../lib/print/time.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
 
 export default defineCommand({
   args: { name: { is: 'optional', summary: 'name or ID of a destroyed app or project' } },
@@ -16,6 +17,8 @@ export default defineCommand({
     const { api, screen, args, flags, world } = context;
     const name = args.name ?? flags.app;
     if (name !== undefined) return restoreApp(context, name, flags.as);
+    if (flags.as !== undefined)
+      throw new UsageError('--as needs the name of a destroyed app', 'List them with `kith apps:restore`');
     const entries = await listTrashedApps(api);
     if (screen.isJson) return screen.json(entries);
     if (entries.length === 0) return screen.line('No destroyed apps in the trash');

@@ -9,7 +9,7 @@ import { warnOfPromotion } from '../lib/databases/followers/show-status.ts';
 import type { Client } from '../lib/api/client.ts';
 import type { VolumeResource } from '../../src/api/data/volume.ts';
 import { volumesPath } from '../lib/data/volumes.ts';
-import { describeReplacement } from '../../src/api/hosts/describe-removal.ts';
+import { describeReplacement, describeLostCopies } from '../../src/api/hosts/describe-removal.ts';
 import { recoverHost, volumesToRecover } from '../../src/api/hosts/recover-host.ts';
 import { showAccessChange } from '../lib/issued.ts';
 
@@ -42,6 +42,7 @@ export default defineCommand({
     for (const obstacle of obstacles) screen.warn(obstacle);
     if (obstacles.length > 0 && state !== null)
       screen.warn(`If you go on now, Kith recovers only what it can, and "${name}" stays a member`);
+    for (const loss of describeLostCopies(dead)) screen.warn(loss);
     await confirm(world, name, flags.confirm, describeReplacement(name));
     const { notes, failures } = await recoverHost(
       volumesToRecover(dead),
@@ -68,7 +69,10 @@ export default defineCommand({
 });
 
 /** `state` is null for a peer that was removed already. */
-type Dead = Pick<PeerResource, 'id' | 'name' | 'volumes' | 'recovering' | 'failed_over'> & {
+type Dead = Pick<
+  PeerResource,
+  'id' | 'name' | 'volumes' | 'recovering' | 'failed_over' | 'live_copies' | 'trashed_volumes'
+> & {
   readonly state: PeerResource['state'] | null;
 };
 

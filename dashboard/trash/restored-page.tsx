@@ -12,10 +12,12 @@ export function RestoredPage({ route, overview }: PageProps): VNode {
     <section class="stack">
       <Title text="Restore from the trash" />
       <Loaded from={useResource(`/kith/trash/apps/${encodeURIComponent(route.name)}/restore`)}>
-        {({ apps, waits_for: awaited, warnings }) => (
+        {({ apps, waits_for: awaited, warnings, lacks_code, lacks_data }) => (
           <>
             <div role="status">
-              {awaited.length === 0 ? (
+              {lacks_code || lacks_data ? (
+                <Notice tone="warning" message={`The restore of ${namesOf(apps)} is incomplete`} />
+              ) : awaited.length === 0 ? (
                 <Notice tone="good" message={`Restored ${namesOf(apps)}`} />
               ) : (
                 <Notice

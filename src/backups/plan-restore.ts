@@ -30,6 +30,7 @@ import {
 import { type AppVolume, allVolumes, isAmong } from './obstacles.ts';
 import { restoredNote } from './recovery-notes.ts';
 import { isServerVolume } from './restic-rules.ts';
+import { standsFor } from '../ledger/apps/trash/heirs.ts';
 
 export type RestoreSources = {
   readonly view: View;
@@ -132,7 +133,7 @@ function planDatabase(
 ): { readonly recovery: DatabaseRecovery; readonly rows: Rows; readonly notes: readonly string[] } {
   const named = filesNamedBy(view, [addon]);
   const dumps = backups.filter(
-    ({ schedule: { subject } }) => subject.type === 'database' && subject.addon === addon.id,
+    ({ schedule: { subject } }) => subject.type === 'database' && standsFor(view, addon.id, subject),
   );
   const newestUntil = (limit: number): UsedBackup | undefined =>
     [

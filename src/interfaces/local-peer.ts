@@ -129,6 +129,8 @@ export interface LocalPeer {
   checkAddress(address: string): Promise<readonly AddressCheck[]>;
   /** Asks a host what it has at a path. */
   checkFolder(peer: PeerId, path: string): Promise<FolderCheck>;
+  /** The wall time by which this peer empties the trash. A wrong clock cannot advance it. */
+  trashTime(): number;
   /** Frees a peer's disk of blobs that no release within rollback range needs. */
   collect(peer: PeerId): Promise<Collected>;
   /**

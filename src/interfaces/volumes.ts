@@ -26,6 +26,8 @@ export interface Volumes {
   restoreBackup(ref: VolumeRef, archive: BlobId): Promise<void>;
   /** Rejects with `unavailable` if the volume's peer does not respond. */
   status(ref: VolumeRef): Promise<VolumeStatus>;
+  /** Whether the volume's folder is on its peer. Rejects if that peer is silent or older than format 20. */
+  hasFiles(ref: VolumeRef): Promise<boolean>;
   /** Removes an archive of a volume from this peer's blobs, unless something else needs it. */
   drop(archive: BlobId): Promise<void>;
 }

@@ -71,7 +71,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...groupProblems(view),
     ...publishedPortProblems(view),
     ...orderProblems(view),
-    ...lostDataProblems(view),
+    ...lostDataProblems(view, statuses),
     ...uncopiedProblems(view, statuses, servers, now),
     ...damageProblems(view, statuses, now),
     ...awayProblems(sight),

@@ -59,6 +59,7 @@ export function at(value: unknown, ...path: readonly (string | number)[]): strin
 
 /** A stub that rejects every operation that copies a volume. */
 class NoVolumes implements Volumes {
+  readonly hasFiles = async () => true;
   readonly move = refuse;
   readonly backup = refuse;
   readonly store = refuse;

@@ -189,6 +189,10 @@ export class LedgerPeer implements LocalPeer {
       .map(({ peer }) => ({ peer, aheadMs: 0, problems: [] }));
   }
 
+  trashTime(): number {
+    return Date.now();
+  }
+
   async collect(peer: PeerId): Promise<Collected> {
     this.collections.push(peer);
     return { removed: 2, bytes: 3 * 1024 ** 2, kept: 1, keptBytes: 1024 ** 2 };

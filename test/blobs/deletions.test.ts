@@ -11,6 +11,7 @@ import type { BackupId } from '../../src/ids.ts';
 import { FileBlobs } from '../api/file-blobs.ts';
 import { appId, blobId, createApp } from '../ledger/builders.ts';
 import { A, REF, testDir, volumeStage } from '../volumes/volume-stage.ts';
+import { FolderAges } from '../../agent/lib/files/folder-ages.ts';
 
 const NAMES = ['backup', 'running', 'new', 'unused'];
 
@@ -33,11 +34,13 @@ async function host() {
     loop: { state: { self: A, fold: stage.ledger.fold, dynos } },
     runtime: { collect: vi.fn() },
     holders: () => [],
+    trashAges: new FolderAges(join(await testDir(), 'ages')),
     budgetBytes: 0,
     mustBeComplete: async () => {},
   };
   return {
     parts,
+    ledger: stage.ledger,
     blobs,
     collector: new Collector(parts as never),
     gone: () => NAMES.filter((name) => !blobs.has(blobId(name))),
@@ -52,6 +55,18 @@ test('a collection keeps the blobs that are needed, running or new, even after t
   await collector.collect();
   expect(gone()).toEqual(['unused']);
   expect(parts.runtime.collect).toHaveBeenLastCalledWith(new Set([blobId('running')]));
+});
+
+test('the trash lasts for a week of running, whatever the date at the start', async () => {
+  const { parts, ledger, collector, gone } = await host();
+  ledger.run({ type: 'app.destroy', app: appId(1) });
+  parts.loop.state.fold = ledger.fold;
+  using _date = vi.spyOn(Date, 'now').mockReturnValue(ledger.wall + 9 * 86_400_000);
+  for (const days of [0, 6, 8]) {
+    using _ = vi.spyOn(performance, 'now').mockReturnValue(days * 86_400_000);
+    await collector.collect();
+    expect(gone().includes('backup')).toBe(days === 8);
+  }
 });
 
 test('nothing is collected while the ledger may lack ops', async () => {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { whyNotRestorable } from '../../src/api/data/app-trash.ts';
+import { whyNotRestorable, appRestoreResource } from '../../src/api/data/app-trash.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
 import { awaitsData } from '../../src/ledger/apps/trash/awaited-data.ts';
-import { heirId } from '../../src/ledger/apps/trash/heirs.ts';
+import { heirId, standsFor } from '../../src/ledger/apps/trash/heirs.ts';
 import { trashedApps } from '../../src/ledger/apps/trash/trashed-apps.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { wantedSlots } from '../../src/placement/wanted.ts';
@@ -160,6 +160,40 @@ describe('add-ons', () => {
     peer.run(DESTROY);
     const keeps = (days: number) => blobsInReach(peer.view, NOON + days * DAY_MS).has(stored.archive);
     expect([keeps(12), keeps(14)]).toEqual([true, false]);
+  });
+
+  test.each([
+    ['kith-redis', 'absent', false],
+    ['kith-redis', 'deleted', true],
+    ['kith-postgresql', 'absent', true],
+  ])('a restore of %s whose dump is %s lacks data: %s', (service, how, lacks) => {
+    const [peer, addon] = [withAddon(service), addonId(1)];
+    const progress = () =>
+      appRestoreResource(peer.view, [], { id: app, name: 'blog', apps: [peer.app()], at: 0 });
+    peer.run(DESTROY);
+    peer.run(
+      how === 'deleted'
+        ? { type: 'addon.discard', app, addon }
+        : { type: 'addon.dump', app, addon, stored: null, fault: null },
+    );
+    restore(peer);
+    peer.run({ ...settleAddon(1, 'provisioned'), addon: heirId(addon) } as Command);
+    expect(progress().lacks_data).toBe(lacks);
+    peer.run({ type: 'addon.discard', app, addon, isReplaced: true });
+    expect(progress().lacks_data).toBe(false);
+  });
+
+  test('an heir inherits earlier backups, and says if no host has its dump', () => {
+    const [peer, addon] = [withAddon(), addonId(1)];
+    peer.run(DESTROY);
+    peer.run({ type: 'addon.dump', app, addon, stored: { archive: blobId('dump'), bytes: 1 }, fault: null });
+    restore(peer);
+    expect(standsFor(peer.view, heirId(addon), { app, addon })).toBe(true);
+    expect(standsFor(peer.view, addon, { app, addon: heirId(addon) })).toBe(false);
+    const entry = { id: app, name: 'blog', apps: [peer.app()], at: 0 };
+    expect(appRestoreResource(peer.view, [], entry).waits_for.join()).toContain(
+      'no running host has its dump',
+    );
   });
 
   test("another provider's add-on is named as lost", () => {

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { answerKept, listReply } from '../../agent/backups/kept/kept-service.ts';
-import { FolderAges } from '../../agent/volumes/folder-ages.ts';
+import { FolderAges } from '../../agent/lib/files/folder-ages.ts';
 import { moveLive } from '../../agent/volumes/live-move.ts';
 import { verifyTarget } from '../../agent/volumes/verify-move.ts';
 import { VolumeCopying } from '../../agent/volumes/volume-copying.ts';

@@ -62,6 +62,7 @@ export function volumeStage(self = A) {
     view: () => shown ?? ledger.view,
     peers: () => [...peers.values()],
     command: async (command: Command) => ledger.run(command).map(({ id }) => id),
+    trashTime: () => ledger.wall,
     // Every wait runs out at once.
     when: async (condition: () => boolean) => condition(),
   } as unknown as LocalPeer;

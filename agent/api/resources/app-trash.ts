@@ -29,7 +29,7 @@ export const appTrashRoutes = [
   route(appTrashEndpoints.list, (request) => ok(list(request))),
   route(appTrashEndpoints.destroy, async (request, body) => ok(await destroy(request, body))),
   route(appTrashEndpoints.restore, async (request, { name }) => ok(await restore(request, name ?? null))),
-  route(appTrashEndpoints.progress, (request) => ok(progress(request, request.param('id')))),
+  route(appTrashEndpoints.progress, async (request) => ok(await progress(request, request.param('id')))),
   route(appTrashEndpoints.purge, async (request) => ok(await purge(request))),
 ];
 
@@ -112,10 +112,19 @@ function returning(localPeer: LocalPeer, entry: TrashEntry, app: App, name: stri
   };
 }
 
-function progress(request: ApiRequest, asked: string): AppRestoreResource {
+async function progress(request: ApiRequest, asked: string): Promise<AppRestoreResource> {
   const found = findEntry(visibleRestores(request.view(), request.caller), asked);
   if (found === undefined) throw notFound('app', "Couldn't find that restored app.");
-  return appRestoreResource(request.view(), request.api.localPeer.peers(), found);
+  const [view, { localPeer, volumes }] = [request.view(), request.api];
+  const returned = found.apps.flatMap((app) =>
+    [...app.volumes.values()]
+      .filter(({ ready, hold }) => ready && hold === null)
+      .map(({ id }) => ({ app: app.id, volume: id })),
+  );
+  // A silent host may well have the files.
+  const answers = await Promise.all(returned.map((ref) => volumes.hasFiles(ref).catch(() => true)));
+  const missing = returned.filter((_, at) => answers[at] === false).map(({ volume }) => volume);
+  return appRestoreResource(view, localPeer.peers(), found, missing);
 }
 
 async function purge(request: ApiRequest): Promise<TrashedAppResource> {

@@ -16,12 +16,15 @@ import type { DataSource } from '../../../src/interfaces/backups.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { isSaved, type Present } from '../../../src/ledger/backups/copies.ts';
 import type { DataCopy, RecordedCopy } from '../../../src/ledger/backups/copy-types.ts';
+import type { View } from '../../../src/ledger/view.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import { downloadOnceReadable } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { ownAddon } from './addon-data.ts';
 import { mustBePostgresql, seesBackupsOf } from './backup-schedules.ts';
+import { lastHeir } from '../../../src/ledger/apps/trash/heirs.ts';
+import { lostSource } from '../../../src/ledger/apps/trash/awaited-data.ts';
 
 export type Restore = BodyOf<typeof backupEndpoints.restoreCopy>;
 
@@ -42,7 +45,7 @@ export async function restoreCopy(
   const { api, caller } = request;
   const view = request.view();
   const source = mustBeReadable(request, copy);
-  const place = into ?? originOf(copy);
+  const place = into ?? originOf(view, copy);
   const app = request.appNamed(place.app, 'operate');
   mustBeAllowedCopy(view, caller, copy, app);
   if ((isSaved(copy) || copy.kind === 'dump') && copy.subject.type === 'database') {
@@ -51,6 +54,9 @@ export async function restoreCopy(
     if ('addon' in copy && copy.addon.service !== ownAddon(request, 'operate', addon).service)
       throw unsuitableCopy(view, copy, 'Cannot load it into PostgreSQL');
     await api.backups.restoreDatabase(copy, addon, reset);
+    const lost = lostSource(view, addon);
+    if (lost !== null)
+      await request.command({ type: 'addon.discard', app: lost.app, addon: lost.id, isReplaced: true });
     return [];
   }
   const volume = mustFindVolume(app, place.name);
@@ -157,7 +163,7 @@ function mustBeReadable(request: ApiRequest, copy: DataCopy): DataSource {
   );
 }
 
-function originOf({ id, kind, subject }: DataCopy): NonNullable<Restore['into']> {
+function originOf(view: View, { id, kind, subject }: DataCopy): NonNullable<Restore['into']> {
   if (subject.type === 'cluster')
     throw new PlatformError(
       'invalid_params',
@@ -171,5 +177,7 @@ function originOf({ id, kind, subject }: DataCopy): NonNullable<Restore['into']>
         hint: `To create it again, run \`kith backups:restore ${id}\``,
       },
     );
-  return { app: subject.app, name: subject.type === 'volume' ? subject.name : subject.addon };
+  const { app } = subject;
+  if (subject.type === 'volume') return { app, name: subject.name };
+  return { app, name: lastHeir(subject.addon, view.apps.get(app)?.addons ?? new Set()) };
 }

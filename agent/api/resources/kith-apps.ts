@@ -10,6 +10,7 @@ import { slotDyno } from '../../../src/api/dynos/slot-dyno.ts';
 import { nameApp } from '../../../src/text/name-app.ts';
 import type { VerificationResource } from '../../../src/api/deploys/release.ts';
 import type { UnplacedResource } from '../../../src/api/dynos/dyno.ts';
+import { awaitedDatabases } from '../../../src/api/data/awaited-databases.ts';
 
 export const kithAppRoutes = [
   route(clusterEndpoints.verify, verify),
@@ -29,6 +30,17 @@ async function usage(request: ApiRequest): Promise<Reply<readonly DynoUsageResou
 
 function unplaced(request: ApiRequest): Reply<readonly UnplacedResource[]> {
   const app = request.app();
+  const blocked = awaitedDatabases(request.view(), request.api.localPeer.peers(), app).find(
+    ({ obstacle }) => obstacle !== null,
+  );
+  if (blocked?.obstacle != null) {
+    const reason = `waits for the database "${blocked.name}": ${blocked.obstacle.why}. ${blocked.obstacle.hint}`;
+    return ok(
+      [...app.formation.values()].flatMap(({ type, quantity }) =>
+        Array.from({ length: quantity }, (_, at) => ({ dyno: `${type}.${at + 1}`, reason })),
+      ),
+    );
+  }
   const found = request.api.localPeer
     .unplaced()
     .map(({ slot, reason, tag }) => ({ ...slotDyno(request.view(), slot), reason, tag }));

@@ -13,6 +13,8 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { accessChange, type AccessChange } from '../../../src/api/people/pass.ts';
+import { trashedVolumes } from '../../../src/api/data/peer-volumes.ts';
+import { visibleTrash } from '../../../src/api/data/app-trash.ts';
 
 export const peerRoutes = [
   route(peerEndpoints.list, (request) => request.list(visiblePeers(request), ['name', 'id'])),
@@ -34,8 +36,10 @@ function withVisible(request: ApiRequest, peer: PeerResource): PeerResource {
   const names = new Set<string>(visibleApps(request.view(), request.caller).map(({ name }) => name));
   const isVisible = ({ app }: { readonly app: string }): boolean => names.has(app);
   const { live_copies: copies = [], failed_over: taken = [], recovering = [], ...rest } = peer;
+  const trashed = trashedVolumes(visibleTrash(request.view(), request.caller, Date.now()), peer.id as PeerId);
   return {
     ...rest,
+    ...(trashed.length > 0 && { trashed_volumes: trashed }),
     volumes: peer.volumes.filter(isVisible),
     running: peer.running.filter(isVisible),
     staying: peer.staying.filter(isVisible),

@@ -41,6 +41,7 @@ export async function restoreApp(
     });
   });
   for (const warning of restored.warnings) screen.warn(warning);
+  if (restored.lacks_data) throw new CliError(`"${asked}" is back, but cannot start without its data`);
   if (restored.lacks_code)
     throw new CliError(`"${asked}" is back with its data, but cannot start without its code`);
   const running: { readonly app: string; readonly mayEnd: boolean }[] = [];

@@ -50,7 +50,9 @@ export async function goBack(
   const why = info.job?.error ?? 'Another job has replaced it';
   if (info.points.every((point) => point.id !== job.id))
     throw new CliError(`Nothing was changed. ${why}`, {
-      hint: 'Fix the cause. If the present data is too damaged to save, go back without a backup (--no-backup)',
+      hint: backsUp
+        ? 'Fix the cause. If the present data is too damaged to save, go back without a backup (--no-backup)'
+        : 'Fix the cause, and go back again',
     });
   const replaced = info.points.find((point) => point.id === info.unfinished);
   if (backsUp)

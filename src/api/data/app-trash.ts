@@ -1,7 +1,7 @@
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { findAddonById } from '../../ledger/addons/attachments.ts';
+import type { VolumeId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { awaitedAttachments, isAwaitedVolume } from '../../ledger/apps/trash/awaited-data.ts';
+import { isAwaitedVolume } from '../../ledger/apps/trash/awaited-data.ts';
 import type { EntryRef } from '../../ledger/apps/trash/trash-types.ts';
 import { trashedApps, type TrashEntry } from '../../ledger/apps/trash/trashed-apps.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
@@ -12,6 +12,8 @@ import { isAtLeast, sameUser } from '../../rights.ts';
 import { isAllowed, mayView, type Caller } from '../access.ts';
 import { appRef, liveApps, type AppRef } from '../app.ts';
 import { isoTime } from '../time.ts';
+import { awaitedDatabases } from './awaited-databases.ts';
+import { lostWith } from '../../ledger/volumes/lost-volume.ts';
 
 /** A destroyed app, or the services of a project that were destroyed together. */
 export type TrashedAppResource = {
@@ -36,6 +38,8 @@ export type AppRestoreResource = {
   readonly warnings: readonly string[];
   /** No running host has the code of one of the apps. */
   readonly lacks_code: boolean;
+  /** A volume or database cannot return by itself. `warnings` says what to do. */
+  readonly lacks_data: boolean;
 };
 
 /** Apps that came back together. `name` is the one that they had in the trash, and `at` is in wall ms. */
@@ -95,41 +99,60 @@ export function trashedAppResource(view: View, caller: Caller, entry: TrashEntry
   };
 }
 
+/** @param missing volumes whose hosts lack their files */
 export function appRestoreResource(
   view: View,
   peers: readonly PeerStatus[],
   { id, apps }: Restored,
+  missing: readonly VolumeId[] = [],
 ): AppRestoreResource {
+  const lacks = new Set(apps.flatMap((app) => [...lostData(view, peers, app, missing)]));
   return {
     id,
     apps: apps.map(appRef),
     waits_for: [...new Set(apps.flatMap((app) => [...awaitedBy(view, peers, app)]))],
-    warnings: apps.flatMap((app) => [...warningsOf(peers, app)]),
+    warnings: [...apps.flatMap((app) => [...warningsOf(peers, app)]), ...lacks],
+    lacks_data: lacks.size > 0,
     lacks_code: apps.some((app) => lacksCode(peers, app)),
   };
 }
 
 function* awaitedBy(view: View, peers: readonly PeerStatus[], app: App): Generator<string> {
   for (const volume of app.volumes.values()) {
-    if (!isAwaitedVolume(app, volume)) continue;
+    if (!isAwaitedVolume(app, volume) || lostWith(view, volume) !== null) continue;
     const isUp = peers.some(({ peer, verdict }) => peer === writerOf(volume) && verdict === 'alive');
     yield `the volume "${volume.name}" on ${isUp ? '' : 'the unreachable host '}"${view.members.get(writerOf(volume))?.name}"`;
   }
-  for (const attachment of awaitedAttachments(app)) {
-    const { name = attachment.name, from = null } = findAddonById(view, attachment.addon) ?? {};
-    const fault = from && findAddonById(view, from)?.dump?.fault;
-    yield `the database "${name}"${fault ? ` (${fault})` : ''}`;
+  for (const { name, obstacle, isLost } of awaitedDatabases(view, peers, app))
+    if (!isLost) yield `the database "${name}"${obstacle === null ? '' : ` (${obstacle.why})`}`;
+}
+
+function* lostData(
+  view: View,
+  peers: readonly PeerStatus[],
+  app: App,
+  missing: readonly VolumeId[],
+): Generator<string> {
+  for (const volume of app.volumes.values()) {
+    const host = lostWith(view, volume);
+    if (host !== null)
+      yield `The volume "${volume.name}" was on the removed host "${host}". Run \`kith volumes:recover ${volume.name} -a ${app.name}\``;
+    else if (missing.includes(volume.id))
+      yield `The files of the volume "${volume.name}" are no longer on its host. Restore one of its backups: see \`kith backups -a ${app.name}\``;
   }
+  for (const { name, obstacle, isLost } of awaitedDatabases(view, peers, app))
+    if (isLost && obstacle !== null)
+      yield `The database "${name}" is empty, because ${obstacle.why}. ${obstacle.hint}`;
 }
 
 function* warningsOf(peers: readonly PeerStatus[], app: App): Generator<string> {
   if (app.fate?.tag === 'restored') yield* app.fate.losses;
   if (lacksCode(peers, app))
     yield `No running host has the code of "${app.name}". A host may be off, or an older version of Kith has deleted it. Start that host, or deploy the app again`;
-  for (const { isHeir, state, name, from, updatedAt } of app.addons.values()) {
+  for (const { isHeir, state, name, from, service } of app.addons.values()) {
     if (isHeir !== true || state !== 'provisioned') continue;
     const dump = from && app.addons.get(from)?.dump;
-    if (dump?.stored === null && dump.at <= updatedAt)
+    if (dump?.stored === null && dump.isLost === undefined && service !== 'kith-postgresql')
       yield `The database "${name}" is empty, because the trash had no data of it`;
     yield `The database "${name}" has a new URL. The app's config vars have it, but any copy elsewhere is out of date`;
   }

@@ -17,7 +17,7 @@ import { describePoint } from '../updates/point-words.ts';
 import { lostMsOfKept, timeOfKept } from './kept-copy.ts';
 import type { OtherCopyResource } from './other-copy-types.ts';
 import { PlatformError } from '../../errors.ts';
-import { isAwaitedVolume, returningPlaces } from '../../ledger/apps/trash/awaited-data.ts';
+import { isAwaitedVolume, returningPlaces, isDumpLost } from '../../ledger/apps/trash/awaited-data.ts';
 import { isInTrash, type TrashEntry } from '../../ledger/apps/trash/trashed-apps.ts';
 import { dumpsInReach } from '../../ledger/reach.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
@@ -65,6 +65,12 @@ export function destroyedResource(
   now: number,
 ): OtherCopyResource {
   const { id, name, apps, isProject, destroyedAt } = entry;
+  const lost = apps.flatMap(({ addons, attachments }) =>
+    [...addons.values()].filter(
+      (addon) => isDumpLost(addon) && attachments.values().some((each) => each.addon === addon.id),
+    ),
+  );
+  const except = lost.length === 0 ? '' : `, except that of ${lost.map((addon) => addon.name).join(', ')}`;
   const parts = apps.flatMap((app) => [
     // A volume on a silent host keeps its own id, so that a download fails instead of lacking it.
     ...[...app.volumes.values()].map(
@@ -78,7 +84,7 @@ export function destroyedResource(
     kind: 'app',
     apps: apps.map(refOf),
     subject: name,
-    summary: `Destroyed ${isProject ? 'project' : 'app'}, with its code, config vars and data`,
+    summary: `Destroyed ${isProject ? 'project' : 'app'}, with its code, config vars and data${except}`,
     created_at: isoTime(destroyedAt),
     parts,
   };

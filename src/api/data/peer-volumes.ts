@@ -1,9 +1,10 @@
 import type { PeerId } from '../../ids.ts';
 import type { View } from '../../ledger/view.ts';
-import { mirrorOf } from '../../ledger/volumes/holders.ts';
+import { mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
 import { mirrorHostName } from '../../ledger/volumes/lost-volume.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { peerRef } from '../peer-names.ts';
+import type { TrashEntry } from '../../ledger/apps/trash/trashed-apps.ts';
 
 /** `follower` and `live_copy` name the host of a second copy. */
 export type PeerVolume = {
@@ -43,4 +44,15 @@ export function peerMirrors(view: View, peer: PeerId): PeerMirrors {
     }
   }
   return { ...(held.length > 0 && { live_copies: held }), ...(taken.length > 0 && { failed_over: taken }) };
+}
+
+/** The volumes on this peer of apps that can still be restored. */
+export function trashedVolumes(trash: readonly TrashEntry[], peer: PeerId): readonly PeerVolume[] {
+  return trash
+    .flatMap(({ apps }) => apps)
+    .flatMap((app) =>
+      [...app.volumes.values()]
+        .filter((volume) => writerOf(volume) === peer)
+        .map(({ name }) => ({ app: app.name, name })),
+    );
 }

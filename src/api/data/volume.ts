@@ -87,6 +87,13 @@ export function volumeResource(
 export function mustNotBeLost(view: View, app: App, volume: Volume): void {
   const host = lostWith(view, volume);
   if (host === null) return;
+  // The ledger cannot tell whether a restored app's live copy has outlasted the destruction.
+  if (app.fate !== undefined)
+    throw new PlatformError(
+      'conflict',
+      `The volume "${volume.name}" of "${app.name}" was on the removed host "${host}"`,
+      { hint: `Run \`kith volumes:recover ${volume.name} -a ${app.name}\`` },
+    );
   const { found, hint } = lostVolumeText(app.name, volume.name, host, mirrorHostName(view, volume));
   throw new PlatformError('conflict', `The volume "${volume.name}" of "${app.name}" ${found}`, { hint });
 }

@@ -12,8 +12,15 @@ export function describeRemoval(host: string, volumes: readonly PeerVolume[]): s
 export function describeLostCopies({
   name: host,
   live_copies: copies = [],
-}: PeerResource): readonly string[] {
-  return copies.map(({ app, name }) => `The volume ${name} of ${app} loses its live copy with ${host}`);
+  trashed_volumes: trashed = [],
+}: Pick<PeerResource, 'name' | 'live_copies' | 'trashed_volumes'>): readonly string[] {
+  return [
+    ...copies.map(({ app, name }) => `The volume ${name} of ${app} loses its live copy with ${host}`),
+    ...trashed.map(
+      ({ app, name }) =>
+        `The destroyed app ${app} has its volume ${name} on ${host}. Without that host, restoring it needs a live copy or a backup`,
+    ),
+  ];
 }
 
 export function describeReplacement(host: string): string {

@@ -73,6 +73,8 @@ export type PeerResource = PeerMirrors & {
   readonly volumes: readonly PeerVolume[];
   /** Volumes that were taken from this peer, and whose recovery is not finished. Absent if there are none. */
   readonly recovering?: PeerResource['volumes'];
+  /** Its volumes of apps in the trash. Absent if there are none. */
+  readonly trashed_volumes?: PeerResource['volumes'];
   readonly draining: boolean;
   /** Floating addresses that another peer is about to take from this one. Absent if there are none. */
   readonly leaving_addresses?: readonly string[];

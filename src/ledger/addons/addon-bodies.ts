@@ -68,5 +68,6 @@ export const addonBodies: BodySchemas<AddonBody> = {
     addon,
     stored: z.object({ archive: blob, bytes: count }).nullable(),
     fault: message,
+    isLost: z.boolean().exactOptional(),
   }),
 };

@@ -110,6 +110,8 @@ export type AddonBody =
       readonly addon: AddonId;
       readonly stored: StoredDump | null;
       readonly fault: string | null;
+      /** True if the data was discarded, and false once a backup has replaced it. */
+      readonly isLost?: boolean;
     };
 
 /** Key names for sealing the add-on values that are not config vars. */
@@ -182,7 +184,13 @@ export type AddonCommand =
       readonly fault: string | null;
     }
   /** Discards a destroyed add-on's data: drops its dump, or gives up on a dump that keeps failing. */
-  | { readonly type: 'addon.discard'; readonly app: AppId; readonly addon: AddonId }
+  | {
+      readonly type: 'addon.discard';
+      readonly app: AppId;
+      readonly addon: AddonId;
+      /** Its heir has been filled from a backup instead. */
+      readonly isReplaced?: true;
+    }
   /**
    * Attaches an add-on to `app`. `vars` are sealed for that app, and `version` is the `configVersion` they came from.
    */
@@ -251,6 +259,7 @@ export type Addon = {
   readonly dump: null | {
     readonly stored: StoredDump | null;
     readonly fault: string | null;
+    readonly isLost?: boolean;
     readonly at: number;
   };
   /** The add-on whose dump is restored into this one. */

@@ -33,7 +33,15 @@ export function discardDump(fold: Fold, command: CommandOf<'addon.discard'>): re
       hint: `Destroy it first: kith addons:destroy ${addon.name}`,
     });
   }
-  if (isDumped(addon) && addon.dump?.stored === null) return [];
-  const body = { kind: 'addon.dump', app: app.id, addon: addon.id, stored: null, fault: null } as const;
+  const isLost = command.isReplaced !== true;
+  if (isLost && isDumped(addon) && addon.dump?.stored === null) return [];
+  const body = {
+    kind: 'addon.dump',
+    app: app.id,
+    addon: addon.id,
+    stored: null,
+    fault: null,
+    isLost,
+  } as const;
   return [{ parents: headsOf(registers.dump), body }];
 }

@@ -9,7 +9,7 @@ import { writtenBy, type Register, type Write } from '../register.ts';
 import type { Addon, AddonBody, AddonSettlement, AddonState, StoredDump } from './addon-types.ts';
 import { rotationOf, type RotationStage } from './rotation.ts';
 
-type Dump = { readonly stored: StoredDump | null; readonly fault: string | null };
+type Dump = { readonly stored: StoredDump | null; readonly fault: string | null; readonly isLost?: boolean };
 type Answer = { readonly done: boolean; readonly message: string | null };
 
 export type AddonRegisters = {
@@ -88,8 +88,11 @@ export function applyAddon(before: AddonRegisters = NEW, op: FoldOp, body: Addon
     case 'addon.destroy':
       return { ...state, destroyed: write(state.destroyed, body.reason) };
     case 'addon.dump': {
-      const { stored, fault } = body;
-      return { ...state, dump: write(state.dump, { stored, fault }) };
+      const { stored, fault, isLost } = body;
+      return {
+        ...state,
+        dump: write(state.dump, { stored, fault, ...(isLost !== undefined && { isLost }) }),
+      };
     }
     default:
       return assertNever(body);

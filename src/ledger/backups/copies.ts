@@ -10,6 +10,7 @@ import type { Copy, FollowingCopy, RecordedCopy, SavedCopy } from './copy-types.
 import { hostOfTarget, locationOfRun, shortBackupId } from './describe-backup.ts';
 import { snapshotsOf } from './snapshots.ts';
 import { type StoredBackup, storedBackups } from './stored-backups.ts';
+import { standsFor } from '../apps/trash/heirs.ts';
 
 /** What the ledger lacks: the peers report the age of mirrors, and the trash expires. `now` is in wall ms. */
 export type Present = { readonly peers: Parameters<typeof mirrorStatus>[0]; readonly now: number };
@@ -112,7 +113,10 @@ function narrowed(view: View, copy: RecordedCopy, wanted: BackupSubject): Record
   const { subject } = copy;
   if (wanted.type === 'cluster') return subject.type === 'cluster' ? copy : null;
   if (wanted.type === 'database')
-    return subject.type === 'database' && subject.addon === wanted.addon ? copy : null;
+    return subject.type === 'database' &&
+      (copy.kind === 'scheduled' ? standsFor(view, wanted.addon, subject) : subject.addon === wanted.addon)
+      ? copy
+      : null;
   const isOwn = subject.type === 'volume' && subject.app === wanted.app && subject.name === wanted.name;
   if (!isOwn && subject.type !== 'cluster') return null;
   const volume = view.apps

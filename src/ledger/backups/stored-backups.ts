@@ -2,6 +2,7 @@ import type { AddonId, PeerId } from '../../ids.ts';
 import type { View } from '../view.ts';
 import type { BackupFile, BackupRun, BackupSchedule } from './backup-types.ts';
 import { hostOfTarget, locationOfRun } from './describe-backup.ts';
+import { standsFor } from '../apps/trash/heirs.ts';
 
 /** A run that produced a file. */
 export type StoredBackup = {
@@ -31,6 +32,6 @@ export function keeperOfBackup({ schedule, run }: StoredBackup): PeerId | null {
 /** Backups of one database, newest first. */
 export function databaseBackups(view: View, addon: AddonId): readonly StoredBackup[] {
   return storedBackups(view).filter(
-    ({ schedule: { subject } }) => subject.type === 'database' && subject.addon === addon,
+    ({ schedule: { subject } }) => subject.type === 'database' && standsFor(view, addon, subject),
   );
 }

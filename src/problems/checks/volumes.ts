@@ -19,7 +19,7 @@ import { failedCheck } from '../../ledger/backups/failed-backups.ts';
 import { keepsHistory } from '../../ledger/history/history-duties.ts';
 import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import type { View } from '../../ledger/view.ts';
-import { writerOf } from '../../ledger/volumes/holders.ts';
+import { writerOf, mirrorOf } from '../../ledger/volumes/holders.ts';
 import { lostWith, mirrorHostName } from '../../ledger/volumes/lost-volume.ts';
 import { recoverCommand, unfinishedRecoveries } from '../../ledger/volumes/recovery.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
@@ -32,15 +32,19 @@ import { ATTEMPTS_MAX } from '../../backups/next-backup.ts';
 import { hadOutage } from '../host-effects.ts';
 import { forecastOf } from '../takeover-forecast.ts';
 import { proofProblems } from './proofs.ts';
+import { awaitedDatabases } from '../../api/data/awaited-databases.ts';
 
 /** A server that no provider uses after this time may hold data from elsewhere. */
 const SETUP_MS = 30 * 60_000;
 
 const MENDED_SHOWN_MS = 7 * 24 * 3_600_000;
 
-export function* lostDataProblems(view: View): Generator<Problem> {
+export function* lostDataProblems(view: View, peers: readonly PeerStatus[]): Generator<Problem> {
   for (const { app, volume } of ownedVolumes(view)) {
-    const [host, holder] = [lostWith(view, volume), mirrorHostName(view, volume)];
+    const facts = peers.find(({ peer }) => peer === mirrorOf(volume)?.peer)?.facts;
+    // A destruction deletes the live copy, but the ledger still names it.
+    const isGone = app.fate !== undefined && facts != null && facts.mirrors?.[volume.id] === undefined;
+    const [host, holder] = [lostWith(view, volume), isGone ? null : mirrorHostName(view, volume)];
     if (host !== null) yield problem('volume_lost', { app: app.name, volume: volume.name, host, holder });
   }
   for (const { app, volume, recovery } of unfinishedRecoveries(view)) {
@@ -49,6 +53,10 @@ export function* lostDataProblems(view: View): Generator<Problem> {
     const command = recoverCommand(app, volume);
     yield problem('recovery_unfinished', { app: app.name, volume: volume.name, command, names });
   }
+  for (const app of view.apps.values())
+    for (const { name, obstacle } of awaitedDatabases(view, peers, app))
+      if (obstacle !== null && !app.destroyed)
+        yield problem('restore_blocked', { app: app.name, name, ...obstacle });
   // This includes destroyed apps, whose add-ons are destroyed with them.
   for (const app of view.apps.values())
     for (const { id, name, dump } of app.addons.values().filter(isStuck))

@@ -51,6 +51,16 @@ export const VOLUME_KINDS = {
       };
     },
   },
+  restore_blocked: {
+    subject: 'app',
+    severity: 'error',
+    alarm: CLUSTER_ALARM,
+    describe: ({ app, name, why, hint }: Given<'app' | 'name' | 'why' | 'hint'>) => ({
+      about: [app, name],
+      what: `The restored app "${app}" waits for the database "${name}": ${why}`,
+      hint,
+    }),
+  },
   volume_no_copy: {
     subject: 'app',
     severity: 'warning',

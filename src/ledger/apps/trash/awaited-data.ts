@@ -1,5 +1,6 @@
-import type { Attachment } from '../../addons/addon-types.ts';
+import type { Addon, Attachment } from '../../addons/addon-types.ts';
 import type { Volume, VolumePlace } from '../../volumes/volume-types.ts';
+import type { View } from '../../view.ts';
 import type { App } from '../app-types.ts';
 
 /** The config version of an attachment whose vars still lead to the destroyed database. */
@@ -25,4 +26,15 @@ export function awaitsData(app: App): boolean {
 /** The copies that a restore takes from the trash. If the destruction interrupted a move, the previous one returns too. */
 export function returningPlaces({ place, from, ready }: Volume): readonly VolumePlace[] {
   return ready || from === null ? [place] : [place, from];
+}
+
+/** An empty Redis database leaves no dump either, whereas PostgreSQL always leaves one. */
+export function isDumpLost({ dump, service }: Addon): boolean {
+  return dump?.stored === null && dump.fault === null && (dump.isLost ?? service === 'kith-postgresql');
+}
+
+/** The add-on whose data this heir should have got, if the trash lacks it. Its apps then wait for a backup. */
+export function lostSource({ apps }: Pick<View, 'apps'>, { app, isHeir, from }: Addon): Addon | null {
+  const source = isHeir === true && from !== null ? apps.get(app)?.addons.get(from) : undefined;
+  return source !== undefined && isDumpLost(source) ? source : null;
 }

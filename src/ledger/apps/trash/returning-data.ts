@@ -12,7 +12,7 @@ import { releaseDraft } from '../../releases/decide-release.ts';
 import { holdDraft } from '../../volumes/decide-volume.ts';
 import { writerOf } from '../../volumes/holders.ts';
 import { sharedVolume, shareKey } from '../../volumes/shares.ts';
-import { AWAITED } from './awaited-data.ts';
+import { AWAITED, awaitedAttachments, lostSource } from './awaited-data.ts';
 import { heirId, lastHeir, wasReady } from './heirs.ts';
 import type { Restore, RestoreStep } from './restore-step.ts';
 
@@ -42,7 +42,9 @@ function* heirOf({ fold, app, command, by }: Restore, addon: Addon): Generator<R
       hint: 'Try again',
     });
   // An heir that was never filled passes on its own source.
-  const from = wasReady(addon) ? addon.id : (addon.from ?? addon.id);
+  const isEmpty =
+    lostSource(fold.view, addon) !== null && awaitedAttachments(app).some((each) => each.addon === addon.id);
+  const from = wasReady(addon) && !isEmpty ? addon.id : (addon.from ?? addon.id);
   const settings = { name, service, plan, prefix, options, attachment, user: by.user };
   yield {
     parents: [],
@@ -106,9 +108,7 @@ function* volumes({ fold: { view }, state, app, wish }: Restore): Generator<Rest
     const volume = app.volumes.get(id);
     if (volume === undefined) continue;
     const host = view.members.get(writerOf(volume));
-    yield host?.state === 'removed'
-      ? `The volume "${volume.name}" was on the removed host "${host.name}". Run \`kith volumes:recover ${volume.name} -a ${wish.name}\``
-      : holdDraft(app.id, id, registers, 'restore');
+    if (host?.state !== 'removed') yield holdDraft(app.id, id, registers, 'restore');
   }
   for (const share of app.shares.values()) {
     const { owner, volume } = sharedVolume(view, share);

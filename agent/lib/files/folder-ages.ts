@@ -1,13 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
-import { replaceFile } from '../../outside/replace.ts';
+import { replaceFile } from '../../../outside/replace.ts';
 
 /** A write wakes a sleeping disk. The first intervals are shorter, for hosts that are switched off every night. */
 const SAVE_EVERY_MS_MAX = 24 * 3_600_000;
 
 const stored = z.array(z.tuple([z.string(), z.number()]));
 
-/** Counts for how long agents have run since each folder appeared. A wrong date or a lost file can only make it younger. */
+/** Counts for how long agents have run since each folder, or other named thing, appeared. A wrong date or a lost file can only make it younger. */
 export class FolderAges {
   readonly #path: string;
   #last: { readonly at: number; readonly ages: ReadonlyMap<string, number> } | null = null;
