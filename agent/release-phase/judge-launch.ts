@@ -4,12 +4,17 @@ import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { releaseOfDuty } from '../../src/ledger/releases/outcomes/launch-duties.ts';
 import type { Question, Reply } from '../../src/peer/outcomes/step-answers.ts';
-import { beginWatch, keepsWatching, stepLaunch } from '../../src/peer/outcomes/step-launch.ts';
+import {
+  beginWatch,
+  keepsWatching,
+  stepLaunch,
+  type LaunchWatch,
+} from '../../src/peer/outcomes/step-launch.ts';
 import { VISITS_PER_READ } from '../../src/peer/outcomes/visits.ts';
 import { pause } from '../lib/waiting/pause.ts';
 
-/** A push waits during the first minute. A failed release may be watched for weeks. */
-const LOOKS = { earlyMs: 100, lateMs: 2_000, lateAfterMs: 60_000 } as const;
+/** A push waits during the first minute. A failed release may be watched for weeks, and a live one for an hour. */
+const LOOKS = { earlyMs: 100, lateMs: 2_000, liveMs: 15_000, lateAfterMs: 60_000 } as const;
 
 type Parts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'unplaced' | 'command'>;
@@ -41,9 +46,13 @@ export async function judgeLaunch(parts: Parts, duty: Duty, signal: AbortSignal)
       if (effect.type === 'release.outcome') await localPeer.command(effect, { user: 'kith', request: null });
       else void replyTo(parts, found.app.id, effect).then((reply) => replies.push(reply));
     }
-    const isEarly = !signal.aborted && watch.lookedAt - watch.beganAt < LOOKS.lateAfterMs;
-    await pause(isEarly ? LOOKS.earlyMs : LOOKS.lateMs, closing);
+    await pause(pauseMs(watch, signal.aborted), closing);
   }
+}
+
+function pauseMs({ beganAt, launchingAt, lookedAt }: LaunchWatch, isLive: boolean): number {
+  if (isLive) return lookedAt - launchingAt < LOOKS.lateAfterMs ? LOOKS.lateMs : LOOKS.liveMs;
+  return lookedAt - beganAt < LOOKS.lateAfterMs ? LOOKS.earlyMs : LOOKS.lateMs;
 }
 
 /** Never rejects. */
