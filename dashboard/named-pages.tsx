@@ -2,13 +2,21 @@ import type { VNode } from 'preact';
 import { Title } from './parts/basics.tsx';
 import { lazy } from './parts/lazy.tsx';
 import type { PageProps } from './props.ts';
+import { InTrash } from './trash/destroyed-apps.tsx';
 
 const AppPage = lazy(async () => (await import('./app/app-page.tsx')).AppPage);
 const HostPage = lazy(async () => (await import('./cluster/host-page.tsx')).HostPage);
 
 export function NamedApp({ route, overview }: PageProps): VNode {
   const app = overview.apps.find(({ name }) => name === route.name);
-  return app ? <AppPage key={app.id} app={app} overview={overview} tab={route.tab} /> : <NotFound />;
+  return app ? (
+    <AppPage key={app.id} app={app} overview={overview} tab={route.tab} />
+  ) : (
+    <>
+      <NotFound />
+      <InTrash name={route.name} />
+    </>
+  );
 }
 
 export function NamedHost({ route, overview }: PageProps): VNode {

@@ -1,8 +1,8 @@
 import { listTrashedApps, restoreApp } from '../lib/data/app-trash.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
-import { formatMoment } from '../lib/print/time.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
+import { formatAgo, formatMoment } from '../lib/print/time.ts';
 
 export default defineCommand({
   args: { name: { is: 'optional', summary: 'name or ID of a destroyed app or project' } },
@@ -22,13 +22,15 @@ export default defineCommand({
     const entries = await listTrashedApps(api);
     if (screen.isJson) return screen.json(entries);
     if (entries.length === 0) return screen.line('No destroyed apps in the trash');
+    const when = (at: string): string =>
+      screen.isForPerson ? formatAgo(world.now() - Date.parse(at)) : formatMoment(at, world.now());
     screen.table(
       ['NAME', 'KIND', 'DESTROYED', 'KEPT UNTIL', 'ID'],
       entries.map((each) => [
         each.name,
         each.kind,
-        formatMoment(each.destroyed_at, world.now()),
-        formatMoment(each.kept_until, world.now()),
+        when(each.destroyed_at),
+        when(each.kept_until),
         each.id.slice(0, 8),
       ]),
     );

@@ -8,7 +8,13 @@ import { COPY_MS, volumesPath } from '../lib/data/volumes.ts';
 import { copyPath, type ListedCopy, PATH_FLAG, wrongCopy } from '../lib/data/copies.ts';
 import { restoreTrashed } from '../lib/data/addon-trash.ts';
 import type { Context } from '../lib/line/context.ts';
-import { findAnyCopy, isOther, mustTakeOnly, restoreOther } from '../lib/data/other-copies.ts';
+import {
+  describeRestore,
+  findAnyCopy,
+  isOther,
+  mustTakeOnly,
+  restoreOther,
+} from '../lib/data/other-copies.ts';
 
 export default defineCommand({
   args: { backup: { is: 'required', summary: 'id from `kith backups`, or site:NAME with --deleted' } },
@@ -70,7 +76,7 @@ export default defineCommand({
       world,
       [name, app],
       flags.confirm,
-      `This overwrites ${what} with data from ${backup.created_at}`,
+      describeRestore(what, backup.created_at ?? backup.id, path !== undefined),
     );
     const { warnings = [] } = await screen.progress(`Restoring ${what}`, () =>
       api.post(url, { into, reset, path }, { timeoutMs: COPY_MS }),

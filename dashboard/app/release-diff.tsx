@@ -11,7 +11,11 @@ import { Table } from '../parts/table.tsx';
 import { Value } from './config.tsx';
 import type { AppProps } from './props.ts';
 
-type Props = AppProps & { readonly before: ReleaseResource | null; readonly after: ReleaseResource };
+type Props = AppProps & {
+  readonly before: ReleaseResource | null;
+  readonly after: ReleaseResource;
+  readonly keptVars?: readonly string[];
+};
 type Contents = {
   readonly code: Values;
   readonly config: Values;
@@ -19,7 +23,7 @@ type Contents = {
   readonly error: ApiError | null;
 };
 
-export function ReleaseDiff({ app, before, after }: Props): VNode {
+export function ReleaseDiff({ app, before, after, keptVars = [] }: Props): VNode {
   const [isShown, setShown] = useState(false);
   const old = useContents(app, before);
   const fresh = useContents(app, after);
@@ -27,7 +31,9 @@ export function ReleaseDiff({ app, before, after }: Props): VNode {
   if (error !== null) return <Failure error={error} />;
   if (old.isLoading || fresh.isLoading) return <Empty text="Loading…" />;
   const code = diff(old.code, fresh.code).map((row) => ({ ...row, id: row.key, isShown: true }));
-  const config = diff(old.config, fresh.config).map((row) => ({ ...row, id: `config ${row.key}`, isShown }));
+  const config = diff(old.config, fresh.config)
+    .filter(({ key }) => !keptVars.includes(key))
+    .map((row) => ({ ...row, id: `config ${row.key}`, isShown }));
   return (
     <>
       <Table

@@ -69,15 +69,7 @@ export function Progress({ id, overview, onRetry, children }: Props): VNode {
             (install.status === 'succeeded' && install.restore_point != null)) && (
             <WayBack install={install} overview={overview} />
           )}
-          {install.warnings.length > 0 && (
-            <Notice tone="warning" message={counted(install.warnings.length, 'warning')}>
-              {install.warnings.map((text) => (
-                <p>
-                  <Prose text={text} />
-                </p>
-              ))}
-            </Notice>
-          )}
+          <Warnings {...install} />
           {install.status === 'succeeded' && children}
           {install.output !== '' && install.action !== 'preview' && (
             <Terminal label="Output">{withoutCodes(install.output)}</Terminal>
@@ -109,7 +101,7 @@ function Headline(install: InstallResource): VNode {
       <Notice
         tone="info"
         message={`${texts?.running ?? 'Installing'} ${name}…`}
-        hint="This continues if you close the page. Find it again under New app."
+        hint={`This continues if you close the page.${texts ? '' : ' Find it again under New app.'}`}
       />
     );
   if (install.status === 'asking') return <Notice tone="warning" message={`${name} needs your answer`} />;
@@ -130,6 +122,24 @@ function Headline(install: InstallResource): VNode {
     <Notice tone="good" message={`${name} ${done}is running`} hint={versions} />
   ) : (
     <Notice tone="warning" message={`${name} is deployed, but runs no dyno`} />
+  );
+}
+
+function Warnings(install: InstallResource): VNode | null {
+  const isInHeadline = (text: string): boolean =>
+    install.status === 'succeeded' && install.errors !== undefined && text.includes(' answers with errors: ');
+  const warnings = install.warnings.filter((text) => !isInHeadline(text));
+  if (warnings.length === 0) return null;
+  return (
+    <Notice tone="warning" message={counted(warnings.length, 'warning')}>
+      {warnings
+        .flatMap((text) => text.split('\n'))
+        .map((line) => (
+          <p>
+            <Prose text={line} />
+          </p>
+        ))}
+    </Notice>
   );
 }
 

@@ -35,13 +35,15 @@ export function Backups({ app, overview: { apps } }: Partial<AppProps> & Pick<Ta
     'apps' in row
       ? app === undefined || row.apps.some(({ name }) => name === app.name)
       : covers(row, app) || row.app?.name === app?.name;
+  // A restore point stands for its backups, which the group Backups still lists.
+  const parts = new Set(others.data?.copies.flatMap((copy) => (copy.kind === 'point' ? copy.parts : [])));
   const rows = useSteady(
     [
       ...(others.data?.copies ?? []),
       ...(copies.data ?? []).filter(({ kind }) => SAVED.includes(kind)),
       ...(runs.data ?? []).filter(({ status }) => status === 'failed'),
     ]
-      .filter((row) => isShown(row) && (group === GROUPS[0] || group === groupOf(row)))
+      .filter((row) => isShown(row) && (group === GROUPS[0] ? !parts.has(row.id) : group === groupOf(row)))
       .toSorted(appsThenNewest),
   );
   const from = {
@@ -101,7 +103,7 @@ function groupOf(row: Row): (typeof GROUPS)[number] {
 
 function summaryOf(row: Row): VNode | string {
   if ('apps' in row) return row.summary;
-  if (groupOf(row) !== 'Backups') return 'Destroyed database';
+  if (groupOf(row) !== 'Backups') return 'Saved when it went to the trash';
   return (
     <>
       Backup <Badge state={row.status} /> {row.error}

@@ -5,6 +5,8 @@ import { Loaded } from '../parts/notice.tsx';
 import { EventList } from './event-list.tsx';
 
 const SHOWN_MAX = 5;
+/** These always show, because they may have ended the trouble. */
+const NEWEST = 3;
 const TROUBLE_MS = 24 * 3_600_000;
 
 /** Prefers the last day's trouble, so that the morning's backups do not hide the night's outage. */
@@ -18,7 +20,10 @@ export function RecentEvents(): VNode {
             ({ level, at }) =>
               (level === 'warning' || level === 'error') && Date.now() - Date.parse(at) < TROUBLE_MS,
           );
-          const chosen = [...new Set([...trouble, ...events])].slice(0, SHOWN_MAX);
+          const chosen = [...new Set([...events.slice(0, NEWEST), ...trouble, ...events])].slice(
+            0,
+            SHOWN_MAX,
+          );
           return <EventList events={events.filter((each) => chosen.includes(each))} namesApps />;
         }}
       </Loaded>

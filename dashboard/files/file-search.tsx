@@ -18,6 +18,7 @@ import { Table } from '../parts/table.tsx';
 import { filesLink } from './links.ts';
 import { mayRestore, RestoreFiles } from './restore-files.tsx';
 import { useOnce } from './use-once.ts';
+import { useSearch } from './use-search.ts';
 
 type Scope = {
   /** Absent for all apps. */
@@ -26,21 +27,32 @@ type Scope = {
 };
 
 export function FileSearch(scope: Scope): VNode {
-  const [asked, setAsked] = useState({ name: '', count: 0 });
+  const [name, setName] = useSearch();
+  const [count, setCount] = useState(0);
+  function find(wanted: string): void {
+    setName(wanted);
+    setCount(count + 1);
+  }
   return (
     <section class="stack files" aria-label="Find a file">
       <h2>Find a file</h2>
-      <SearchBox onSearch={(name) => setAsked({ name, count: asked.count + 1 })} />
-      {asked.name === '' ? (
+      <SearchBox name={name} onSearch={find} />
+      {name === '' ? (
         <p class="muted">Also finds deleted files, in all folders, backups and the trash.</p>
       ) : (
-        <SearchResults key={asked.count} {...scope} name={asked.name} />
+        <SearchResults key={count} {...scope} name={name} />
       )}
     </section>
   );
 }
 
-export function SearchBox({ onSearch }: { readonly onSearch: (name: string) => void }): VNode {
+export function SearchBox({
+  name,
+  onSearch,
+}: {
+  readonly name: string;
+  readonly onSearch: (name: string) => void;
+}): VNode {
   function submit(event: Event): void {
     event.preventDefault();
     onSearch(textOf(new FormData(event.target as HTMLFormElement), 'search'));
@@ -50,6 +62,7 @@ export function SearchBox({ onSearch }: { readonly onSearch: (name: string) => v
       <input
         type="search"
         name="search"
+        defaultValue={name}
         aria-label="File name"
         placeholder="File name"
         autocapitalize="off"

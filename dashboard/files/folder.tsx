@@ -17,6 +17,7 @@ import { contentPath, filesLink, type Place } from './links.ts';
 import { mayRestore, RestoreFiles } from './restore-files.tsx';
 import { Upload } from './upload.tsx';
 import { useOnce } from './use-once.ts';
+import { useSearch } from './use-search.ts';
 
 type Props = Place & { readonly apps: readonly AppOverview[] };
 type Changing = { readonly onChange: (change?: EntryChange) => void };
@@ -25,7 +26,7 @@ const NOTES = { folder: '', file: '', link: ' (link)', other: ' (special file)' 
 
 export function Folder(props: Props): VNode {
   const { source, path } = props;
-  const [search, setSearch] = useState('');
+  const [search, setSearch] = useSearch();
   const [cursors, setCursors] = useState<readonly string[]>([]);
   const [changes, setChanges] = useState(0);
   const [restores, setRestores] = useState(0);
@@ -48,7 +49,7 @@ export function Folder(props: Props): VNode {
     <section class="stack files" aria-label="Files">
       <Trail source={source} path={path} />
       <div class="row spread">
-        <SearchBox onSearch={find} />
+        <SearchBox name={search} onSearch={find} />
         <div class="row">
           {mayWrite(props) && <Upload source={source} path={path} onChange={onChange} />}
           <DownloadEntry

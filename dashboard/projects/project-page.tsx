@@ -17,6 +17,7 @@ import { Updates } from '../updates/updates.tsx';
 import { Editor } from './editor.tsx';
 import { LastRun, Revisions } from './revisions.tsx';
 import { installName, startAction } from './start-action.ts';
+import { InTrash } from '../trash/destroyed-apps.tsx';
 
 type Props = Pick<PageProps, 'overview'> & { readonly project: ProjectResource };
 
@@ -26,12 +27,15 @@ export function ProjectPage({ overview, route: { name, tab } }: PageProps): VNod
   const current = tab.startsWith('revision-') ? 'edit' : tab;
   if (resource.error?.status === 404)
     return (
-      <div>
-        <Title text="Not found" />
-        <p>
-          This project does not exist, or your token cannot see it. <a href="#/">Show your apps</a>
-        </p>
-      </div>
+      <>
+        <div>
+          <Title text="Not found" />
+          <p>
+            This project does not exist, or your token cannot see it. <a href="#/">Show your apps</a>
+          </p>
+        </div>
+        <InTrash name={name} />
+      </>
     );
   return (
     <Loaded from={resource}>
@@ -130,7 +134,7 @@ function Overview({ project, overview }: Props): VNode {
             action={{ name: 'Destroy', confirm: name, run: destroy }}
           >
             <p>This destroys {namesOf(apps)}. You can undo that for a week.</p>
-            <p>An admin finds the project's kept files and variables there too.</p>
+            <p>Until then, Apps lists the project under Trash.</p>
           </DialogButton>
         </div>
       )}

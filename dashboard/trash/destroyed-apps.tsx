@@ -34,6 +34,14 @@ export function UndoProject({ name }: { readonly name: string }): VNode | undefi
   return entry && <RestoreApp entry={entry} label="Undo" />;
 }
 
+/** For the page of an app or project that is gone. */
+export function InTrash({ name }: { readonly name: string }): VNode {
+  const found = useTrash().filter(
+    (entry) => entry.may_restore && [entry, ...entry.apps].some((each) => each.name === name),
+  );
+  return <DestroyedApps trash={found} />;
+}
+
 export function DestroyedApps({ trash }: Props): VNode | null {
   if (trash.length === 0) return null;
   return (

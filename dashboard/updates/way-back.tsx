@@ -5,7 +5,9 @@ import type { InstallResource } from '../../src/api/install.ts';
 import type { OverviewResource } from '../../src/api/monitoring/overview.ts';
 import type { RestorePointResource, UpdateInfoResource } from '../../src/api/updates/update.ts';
 import {
+  defaultTarget,
   describeDiscarded,
+  describeSkip,
   fittingPoint,
   newerCodeWarning,
   versionsIn,
@@ -96,13 +98,14 @@ function ToRelease({ app, release, title, onClose }: DialogProps): VNode {
   const { data: info, error } = useResource(`/kith/apps/${app.id}/updates`, ONCE);
   const newest = useResource(`/apps/${app.id}/releases`, {
     ...ONCE,
-    range: 'version ..; max=10, order=desc',
+    range: 'version ..; max=50, order=desc',
     pages: 1,
   });
   const running = useResource(`/apps/${app.id}/releases/current`, ONCE);
+  const attachments = useResource(`/apps/${app.id}/addon-attachments`, ONCE).data ?? [];
   const [wantsData, setWantsData] = useState<boolean | null>(null);
   const current = running.data;
-  const target = release ?? newest.data?.filter((each) => each.eligible_for_rollback)[1];
+  const { target, skipped } = release ? { target: release, skipped: [] } : defaultTarget(newest.data ?? []);
   if (current === null || target === undefined || (info === null && error === null))
     return (
       <Dialog title={title} onClose={onClose}>
@@ -116,7 +119,7 @@ function ToRelease({ app, release, title, onClose }: DialogProps): VNode {
         </Loaded>
       </Dialog>
     );
-  const rollback = { current, target, isNamed: release !== undefined };
+  const rollback = { current, target, skipped, isNamed: release !== undefined };
   const warning = info && newerCodeWarning(info, rollback);
   const point = info?.has_data === true ? fittingPoint(info, rollback) : null;
   const obstacle = point ? obstacleFor(app, point) : 'No restore point has the data of that time';
@@ -134,11 +137,24 @@ function ToRelease({ app, release, title, onClose }: DialogProps): VNode {
         <WithData {...chosen} />
       ) : (
         <>
+          {skipped.length > 0 && <p>{describeSkip(skipped)}.</p>}
+          {target.outcome?.state === 'failed' && (
+            <Notice
+              tone="warning"
+              message={`${target.label} has failed before`}
+              hint={target.outcome.reason}
+            />
+          )}
           <p>
             This releases the code and config vars of {target.label} again. Databases and volumes are not
             rolled back.
           </p>
-          <ReleaseDiff app={app} before={current} after={target} />
+          <ReleaseDiff
+            app={app}
+            before={current}
+            after={target}
+            keptVars={attachments.flatMap((each) => each.config_vars)}
+          />
         </>
       )}
     </Dialog>

@@ -154,6 +154,10 @@ test('on a phone, renames and deletes a file, finds it by name and restores it',
   await ui.fillIn({ 'File name': 'CAFÉ' });
   await ui.button('Search').click();
   await ui.sees('missing now');
+  await ui.page.getByRole('link', { name: 'Events' }).first().click();
+  await ui.sees(/Deleted files.*Restored files.*Deleted files/);
+  await ui.page.goBack();
+  await ui.sees('missing now');
   await ui.audit('files-found');
   await ui.page.setViewportSize(PHONE);
   await ui.act(`Restore etc/${name}`, {}, 'Restore');

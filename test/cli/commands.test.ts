@@ -310,6 +310,34 @@ const CASES: readonly {
     sends: { 'POST /apps/blog/releases': { release: 'r20' } },
     says: /stay as they are\.\n$/,
   },
+  ...[
+    { failed: [7, 6], release: 'r5', says: /^Skipping v6, which failed\n/ },
+    { failed: [6], release: 'r6', says: /v6 has failed before/ },
+    { failed: [7, 6, 5], release: 'r6', says: /v6 has failed before/ },
+  ].map(({ failed, release, says }) => ({
+    line: 'rollback',
+    api: {
+      'GET /kith/apps/blog/updates': { points: [] },
+      'GET /apps/blog/formation': [],
+      [newest]: [7, 6, 5].map((n) =>
+        releaseOf(n, {
+          outcome: failed.includes(n) ? { state: 'failed', cause: 'crash', reason: '' } : null,
+        }),
+      ),
+      'POST /apps/blog/releases': releaseOf(8),
+    },
+    sends: { 'POST /apps/blog/releases': { release } },
+    says,
+  })),
+  ...[true, false].map((may_restore) => ({
+    line: 'compose:ps -p notes',
+    api: {
+      'GET /kith/service-names': [],
+      'GET /kith/trash/apps': [{ name: 'notes', apps: [], may_restore }],
+    },
+    status: 1,
+    says: may_restore ? /kith apps:restore notes`\n$/ : /as groups\n$/,
+  })),
   {
     line: 'rollback v5.k3f9',
     api: {

@@ -213,6 +213,8 @@ test('restores a destroyed app, running and with its data', { timeout: TEST_MS }
   expect(await redis(ash, 'GET', 'cat')).toContain("Tom's");
   expect(await config('COPY')).toBe(`${await config('DATABASE_URL')}?pool=5`);
   expect(await names()).toEqual(before);
+  const told = await ash.kith(['events', '-a', APP, '--json']);
+  for (const name of before) expect(told).not.toContain(`Destroyed ${name}`);
 });
 
 test(

@@ -159,7 +159,7 @@ test(
     const { status, stdout, stderr } = await ash.tryKith(['updates:apply', ...SHOP]);
     expect(status).toBe(0);
     expect(stderr).toMatch(/shop-db keeps its image.*shop-site: from latest \(.+\) to latest \(/s);
-    expect(stdout).toMatch(/500.*kith rollback -a shop-site --with-data\n$/);
+    expect(stdout).toMatch(/500.*kith rollback \w{8} -a shop-site\n$/);
     await ash.kith(['rollback', ...SHOP]);
     await ash.kith(['rollback', ...SHOP, '--with-data', '--confirm', 'shop']);
     await answers(ash, 'shop-site', /one has one\n/);

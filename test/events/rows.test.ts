@@ -181,3 +181,15 @@ test("a project's row names only the apps that the reader may see", () => {
   expect(seen).toMatchObject([{ message: 'Updated shop' }]);
   expect(JSON.stringify(seen)).not.toContain('blog');
 });
+
+test('a rollback and its undo read differently', () => {
+  const view = story(
+    installed()[0],
+    [0, 'back', { deed: 'return', jobs: ['b'], point: 'a' }],
+    [1, 'forth', { deed: 'return', jobs: ['c'], point: 'b' }],
+  );
+  expect(messages({ ...view, timeline: { ...NO_TIMELINE, update: view.timeline.change } })).toEqual([
+    'Undid a rollback of blog with its data',
+    'Rolled back blog with its data',
+  ]);
+});

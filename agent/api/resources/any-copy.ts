@@ -28,6 +28,7 @@ import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { visibleTrash } from '../../../src/api/data/app-trash.ts';
 import { appsThenNewest } from '../../../src/api/data/copy-order.ts';
+import { noteAction } from './noted-actions.ts';
 
 export const anyCopyRoutes = [
   route(backupEndpoints.otherCopies, async (request) => ok(await listOthers(request))),
@@ -93,6 +94,11 @@ async function restore(request: ApiRequest, copy: Copy, body: Restore): Promise<
   const warnings = await (copy.kind === 'disk'
     ? restoreDiskCopy(request, copy, body)
     : restoreCopy(request, copy, body));
+  // A restore from a disk has told the timeline itself.
+  if (copy.kind !== 'disk') {
+    const text = `Restored ${body.path == null ? 'data' : 'one file or folder'} from backup ${copy.id}`;
+    await noteAction(request, ownerOfCopy(request.view(), copy)?.id ?? null, text);
+  }
   return warnings.length > 0 ? { warnings } : {};
 }
 

@@ -175,17 +175,13 @@ export async function restoreFiles(
   return ok(change);
 }
 
-/** A batch of files gets one event. It names no file, because the app's viewers may not list them. */
+/** An unbroken batch gets one event. It names no file, because the app's viewers may not list them. */
 async function noteChange(request: ApiRequest, app: App, text: string): Promise<void> {
-  const isNoted = request
-    .view()
-    .timeline.change.some(
-      (entry) =>
-        entry.app === app.id &&
-        entry.user === request.caller.user &&
-        entry.words[0] === text &&
-        Math.abs(Date.now() - entry.hlc.ms) < BATCH_MS,
-    );
+  const last = request.view().timeline.change.find((entry) => entry.app === app.id && entry.deed === 'note');
+  const isNoted =
+    last?.user === request.caller.user &&
+    last.words[0] === text &&
+    Math.abs(Date.now() - last.hlc.ms) < BATCH_MS;
   if (!isNoted) await noteAction(request, app.id, text);
 }
 

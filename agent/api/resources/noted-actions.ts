@@ -15,8 +15,6 @@ export const NOTED_ACTIONS: Readonly<Record<string, string>> = {
   'POST /kith/apps/:app/volumes/:volume/restore': 'Restored volume :volume from a backup',
   'PUT /kith/apps/:app/volumes/:volume/restore': 'Replaced the files of volume :volume with an upload',
   'PUT /kith/apps/:app/volumes/:volume/files': 'Uploaded files to volume :volume',
-  'POST /kith/backups/:backup/restore': 'Restored data from backup :backup',
-  'POST /kith/copies/:backup/restore': 'Restored data from backup :backup',
   'DELETE /kith/backups/:backup': 'Deleted backup :backup',
   'DELETE /kith/kept-copies/:copy': 'Deleted the kept data :copy',
   'POST /kith/peers/:peer/recover': 'Requested the takeover of the data of :peer',
@@ -43,8 +41,6 @@ export function withNote(route: Route): Route {
         given;
       const reply = await handle(request);
       const other = (reply?.body ?? {}) as Partial<OtherCopyResource>;
-      // A restore of files has told the timeline itself.
-      if (other.kind === 'disk' && endpoint.method === 'POST') return reply;
       await noteAction(
         request,
         (app ?? findApp(request.view(), other.apps?.[0]?.id ?? ''))?.id ?? null,

@@ -5,6 +5,7 @@ import { poll } from '../api/poll.ts';
 import { waitUntilSteady } from '../compose/apply/wait.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
+import { remoteApp } from '../deploy/git.ts';
 
 const DATA_MS = 30 * 60_000;
 
@@ -42,6 +43,10 @@ export async function restoreApp(
   });
   for (const warning of restored.warnings) screen.warn(warning);
   if (restored.lacks_data) throw new CliError(`"${asked}" is back, but cannot start without its data`);
+  const [first, ...others] = restored.apps;
+  // `apps:destroy` has removed the remote, but this may be another app's repository.
+  if (first && others.length === 0 && !screen.isJson && (await remoteApp(world, context.remote)) === null)
+    screen.note(`If you deploy it with git, run \`kith git:remote -a ${first.name}\` in its repository`);
   if (restored.lacks_code)
     throw new CliError(`"${asked}" is back with its data, but cannot start without its code`);
   const running: { readonly app: string; readonly mayEnd: boolean }[] = [];

@@ -78,6 +78,13 @@ export async function restoreOther(
   return rollBack(context.forApp(apps[0]?.name ?? ''), wish);
 }
 
+/** @param isPart single files or folders, which may be missing now */
+export function describeRestore(what: string, time: string, isPart: boolean): string {
+  return isPart
+    ? `This brings back ${what} from ${time}. Anything that it replaces goes to the trash`
+    : `This overwrites ${what} with data from ${time}`;
+}
+
 async function overwrite(
   { api, screen, world }: Context,
   copy: OtherCopyResource,
@@ -92,7 +99,7 @@ async function overwrite(
   const what = `${part === null ? '' : `${part} in `}${flags.into ?? copy.subject}`;
   // Otherwise the agent refuses, and says why.
   if (copy.kind === 'dump' || copy.source !== null)
-    await confirm(world, [name, app], flags.confirm, `This overwrites ${what} with data from ${at ?? id}`);
+    await confirm(world, [name, app], flags.confirm, describeRestore(what, at ?? id, part !== null));
   const isOwn = into === null && copy.source !== null && copy.apps[0]?.destroyed === false;
   if (isOwn && !(await api.get(volumesPath(app))).some((volume) => volume.name === name)) {
     await screen.progress(`Creating volume ${name}`, () =>

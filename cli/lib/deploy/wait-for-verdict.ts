@@ -37,9 +37,10 @@ export function warnOfErrors(
 ): void {
   if (release === undefined) return;
   const { app, label, outcome } = release;
-  if (hasErrors(outcome))
-    screen.warn(describeErrors(app.name, label, outcome.reason, release.canary !== undefined).join('\n'));
-  else if (release.awaits_answer === true)
+  if (hasErrors(outcome)) {
+    const lines = describeErrors(app.name, label, outcome.reason, release.canary !== undefined);
+    screen.warn((screen.hasWayBack ? lines.slice(0, -1) : lines).join('\n'));
+  } else if (release.awaits_answer === true)
     screen.warn(
       `${label} of ${app.name} runs, but is not live yet. See \`kith releases -a ${app.name}\` later`,
     );

@@ -10,6 +10,7 @@ import type { Parsed } from './specs.ts';
 import { suggest } from './suggest.ts';
 import type { World } from './world.ts';
 import { wayBackFor } from './ways-back.ts';
+import { hintAtTrash } from './trash-hint.ts';
 
 /** Runs one command line and returns its exit status. Never throws. */
 export async function runCli(words: readonly string[], world: World): Promise<number> {
@@ -68,7 +69,9 @@ async function runCommand(
     if (context.site === null) await keepClusterKnown(context, name);
     return status;
   } catch (error) {
-    return printError(error, world, context.screen.appName, context.screen.siteName);
+    const status = printError(error, world, context.screen.appName, context.screen.siteName);
+    await hintAtTrash(context, error);
+    return status;
   }
 }
 

@@ -30,6 +30,8 @@ export class Screen {
   appName: string | undefined;
   /** Likewise for the site that the command was sent to. */
   siteName: string | undefined;
+  /** An update has named its restore point, so warnings must not offer another way back. */
+  hasWayBack = false;
   readonly #world: World;
 
   constructor(world: World, isJson: boolean) {

@@ -50,9 +50,11 @@ export async function guardUpdate(
     });
   const run = { point: earlier?.reason === 'update' ? earlier.id : null, hasBegun: false };
   const isRepeat = run.point !== null;
+  context.screen.hasWayBack = isRepeat;
   const backUp = async (): Promise<void> => {
     if (backsUp && info?.keeps_points === true) {
       run.point = (await savePoint(context, app, 'update')).unfinished;
+      context.screen.hasWayBack = true;
       context.screen.note(`To undo this update: kith rollback ${run.point} -a ${app}`);
     } else if (backsUp)
       await (guarded.backUpByHand?.() ?? backUpByHand(context, info?.apps.map(({ name }) => name) ?? [app]));
@@ -83,7 +85,7 @@ export function describeOutcome(
   { outcome, errors, restore_point }: UpdateOutcome,
 ): string {
   if (errors === undefined) return outcome === 'updated' ? `Updated ${name}` : 'Nothing to update';
-  return `${errors}. To go back: kith rollback -a ${app}${restore_point === null ? '' : ' --with-data'}`;
+  return `${errors}. To go back: kith rollback ${restore_point === null ? '' : `${restore_point} `}-a ${app}`;
 }
 
 /** The update has already waited for the verdicts. It may have removed a service. */

@@ -1,7 +1,9 @@
 import type { ReleaseResource } from '../../../src/api/deploys/release.ts';
 import type { RestorePointResource, UpdateInfoResource } from '../../../src/api/updates/update.ts';
 import {
+  defaultTarget,
   describeDiscarded,
+  describeSkip,
   fittingPoint,
   newerCodeWarning,
   versionsIn,
@@ -27,6 +29,7 @@ export type RollbackWish = {
 
 type Releases = {
   readonly target: ReleaseResource | undefined;
+  readonly skipped: readonly ReleaseResource[];
   readonly current: ReleaseResource | undefined;
   /** The label of the release that undoes the rollback. */
   readonly replaced: string | undefined;
@@ -45,8 +48,8 @@ export async function rollBack(context: Context, wish: RollbackWish): Promise<vo
   if (info && named && wish.data !== 'leave') return rollBackData(context, info, named, wish);
   const label = named?.releases.find((each) => [each.app.name, each.app.id].includes(app))?.label;
   const releases = await findReleases(context, label ?? wish.to);
-  const { current, target = current } = releases;
-  const rollback = current && target && { current, target, isNamed: wish.to !== undefined };
+  const { current, target = current, skipped } = releases;
+  const rollback = current && target && { current, target, skipped, isNamed: wish.to !== undefined };
   const point = named ?? (info && rollback && fittingPoint(info, rollback));
   if (wish.data === 'restore') {
     if (info && point) return rollBackData(context, info, point, wish);
@@ -80,25 +83,29 @@ async function findReleases(context: Context, wanted: string | undefined): Promi
   const { api } = context;
   const appPath = await context.appPath();
   const canary = (await api.get(`${appPath}/formation`)).find((entry) => entry.canary)?.canary;
-  const eligible = (await newestReleases(api, appPath, 10)).filter(
+  const eligible = (await newestReleases(api, appPath, 50)).filter(
     (release) => release.eligible_for_rollback,
   );
   // The release before a canary may be an earlier canary.
   const name = wanted ?? (canary?.release || canary?.percent === 0 ? 'current' : undefined);
   return {
-    target:
-      name === undefined ? eligible[1] : await api.get(`${appPath}/releases/${encodeURIComponent(name)}`),
+    ...(name === undefined
+      ? defaultTarget(eligible)
+      : { target: await api.get(`${appPath}/releases/${encodeURIComponent(name)}`), skipped: [] }),
     // The newest release may have failed, and so never ran.
     current: eligible[0],
     replaced: (canary?.stable ?? eligible[0])?.label,
   };
 }
 
-async function rollBackCode(context: Context, { target, replaced }: Releases): Promise<void> {
+async function rollBackCode(context: Context, { target, skipped, replaced }: Releases): Promise<void> {
   const { api, screen } = context;
   const [app, appPath] = [await context.app(), await context.appPath()];
   if (target === undefined)
     throw new CliError(`${app} has no release to roll back to`, { hint: 'See `kith releases -a APP`' });
+  if (skipped.length > 0) screen.note(describeSkip(skipped));
+  if (target.outcome?.state === 'failed')
+    screen.warn(`${target.label} has failed before. For other releases, see \`kith releases -a APP\``);
   const made = await screen.progress(
     `Rolling back ${screen.app(app)} to ${screen.paintErr.green(target.label)}`,
     () => api.post(`${appPath}/releases`, { release: target.id }),

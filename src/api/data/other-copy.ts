@@ -21,6 +21,7 @@ import { isAwaitedVolume, returningPlaces, isDumpLost } from '../../ledger/apps/
 import { isInTrash, type TrashEntry } from '../../ledger/apps/trash/trashed-apps.ts';
 import { dumpsInReach } from '../../ledger/reach.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
+import { imageVersion } from '../../ledger/images/image-version.ts';
 
 const BLANK = { name: null, host: null, bytes: null, parts: [], source: null, paths: null, engine: null };
 const PATHS_SHOWN_MAX = 3;
@@ -171,13 +172,18 @@ function pointResource(view: View, copy: PointCopy): OtherCopyResource {
   );
   const parts = [...volumes, ...dumpsOf(copy)];
   const point = shares[0]?.point;
+  const versions = shares.flatMap(({ app, point: { release: id } }) => {
+    const release = id === null ? undefined : app.releases.get(id);
+    return release?.slug?.origin ? imageVersion(release.slug.origin) : (release?.label ?? []);
+  });
+  const title = versions.length === 0 ? 'Restore point' : `Restore point of ${versions.join(', ')}`;
   return {
     ...BLANK,
     id,
     kind,
     apps: shares.map(({ app }) => refOf(app)),
     subject: shares.map(({ app }) => app.name).join(', '),
-    summary: `Restore point${point === undefined || point.reason === 'manual' ? '' : ` ${describePoint(point).toLowerCase()}`}`,
+    summary: `${title}${point === undefined || point.reason === 'manual' ? '' : ` ${describePoint(point).toLowerCase()}`}`,
     bytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
     created_at: point === undefined ? null : isoTime(point.at),
     parts: parts.map((part) => part.id),

@@ -22,6 +22,7 @@ type Headline = Pick<EventRow, 'type' | 'level' | 'message' | 'app'>;
 type Verb = readonly [type: EventType, plain: string, past: string];
 
 const INSTALL: Verb = ['deploy', 'install', 'Installed'];
+const UNDO: Verb = ['update', 'undo a rollback of', 'Undid a rollback of'];
 /** The other deeds keep the words of their own event. */
 const VERBS: Readonly<Partial<Record<Deed, Verb>>> = {
   revive: ['change', 'restore', 'Restored'],
@@ -78,7 +79,11 @@ function headlineOf(view: View, steps: readonly Step[]): Headline {
   const apps = appsOf(view, leads);
   const isCreated = ({ id }: App): boolean => having('create').some(({ entry }) => entry.app === id);
   const isInstall = (deed === 'compose' || deed === 'pull') && apps.every(isCreated);
-  const verb = isInstall ? INSTALL : deed && VERBS[deed];
+  const { point } = lead.entry;
+  const isUndo =
+    point !== undefined &&
+    view.timeline.update.some((each) => each.deed === 'return' && each.jobs?.[0] === point);
+  const verb = isInstall ? INSTALL : isUndo ? UNDO : deed && VERBS[deed];
   if (verb === undefined || apps.length === 0) return quote(lead.entry.jobs === undefined ? leads : [lead]);
 
   const [type, plain, past] = verb;

@@ -13,6 +13,7 @@ import { describeAct, withSteps } from './describe-act.ts';
 import { groupEntries } from './group-entries.ts';
 import { describeEntry, messageOfEntry } from './describe-entry.ts';
 import { describeOutage, isPlanned, mergeReports, SLACK_MS, type Outage } from './tell-outages.ts';
+import { heirId } from '../../ledger/apps/trash/heirs.ts';
 
 /** Several peers may record one failover, and one command may write the same op for each of its steps. */
 const REPEAT_MS = 10_000;
@@ -83,7 +84,7 @@ export function listEvents(
 function readableEntries(view: View, reader: Reader, app: AppId | undefined, databases: Databases): Entry[] {
   return Object.values(view.timeline)
     .flat()
-    .filter(({ type }) => type !== 'outage')
+    .filter((entry) => entry.type !== 'outage' && !makesWayForHeir(view, entry))
     .flatMap((entry) => {
       const seen = [...withOwners(view, entry), ...forClients(view, entry, databases)].filter(
         (each) => (app === undefined || each.app === app) && mayRead(view, reader, each),
@@ -91,6 +92,11 @@ function readableEntries(view: View, reader: Reader, app: AppId | undefined, dat
       if (seen[0]?.apps === undefined) return seen[0] ?? [];
       return { ...seen[0], apps: seen.flatMap((each) => each.app ?? []) };
     });
+}
+
+/** The restore of an app ends its former database on paper. Nobody has destroyed anything at that time. */
+function makesWayForHeir({ apps }: View, { app, destroyedAddon: addon }: Entry): boolean {
+  return app !== undefined && addon !== undefined && apps.get(app)?.addons.has(heirId(addon)) === true;
 }
 
 function outagesOf(

@@ -8,6 +8,9 @@ import { afterDeadHost, afterDeletion, afterFire, targetText, type Survey } from
 import { holdingsOf, type Holding } from './holdings.ts';
 import type { DataResource, SurvivalAnswer } from './inventory-types.ts';
 import { lastTestRestore } from './test-restores.ts';
+import type { Addon } from '../../ledger/addons/addon-types.ts';
+import { copiesOf } from '../../ledger/backups/copies.ts';
+import type { RecordedCopy } from '../../ledger/backups/copy-types.ts';
 
 const UNPROTECTED: SurvivalAnswer = { verdict: 'no', text: 'Kith does not protect host folders' };
 
@@ -31,8 +34,10 @@ export function inventoryOf(
 }
 
 function dataResource(survey: Survey, holding: Holding): DataResource {
-  const { id, type, name, app, store, copies } = holding;
-  const backup = copies.find((copy) => copy.kind === 'scheduled' || copy.kind === 'manual');
+  const { id, type, name, app, store, copies, addon } = holding;
+  const backup = [...copies, ...inheritedCopies(survey, app, addon)].find(
+    (copy) => copy.kind === 'scheduled' || copy.kind === 'manual',
+  );
   const passed = lastTestRestore(survey.view, holding, 'passed');
   const failed = lastTestRestore(survey.view, holding, 'failed');
   return {
@@ -50,6 +55,15 @@ function dataResource(survey: Survey, holding: Holding): DataResource {
     deletion: afterDeletion(survey, holding),
     fire: afterFire(survey, holding),
   };
+}
+
+/** A database that returned from the trash has a new id, and its earlier backups have the old one. */
+function inheritedCopies(survey: Survey, app: App, addon: Addon | null | undefined): readonly RecordedCopy[] {
+  if (addon?.isHeir !== true || addon.from == null) return [];
+  return [
+    ...copiesOf(survey.view, { type: 'database', app: app.id, addon: addon.from }, survey),
+    ...inheritedCopies(survey, app, app.addons.get(addon.from)),
+  ];
 }
 
 function foldersOf(app: App): readonly DataResource[] {

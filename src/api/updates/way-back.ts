@@ -7,6 +7,7 @@ type Release = Pick<ReleaseResource, 'id' | 'slug' | 'app' | 'label' | 'image_ve
 export type Rollback = {
   readonly current: Release;
   readonly target: Release;
+  readonly skipped: readonly Release[];
   /** False if the person only wants to take back the last change. */
   readonly isNamed: boolean;
 };
@@ -14,9 +15,33 @@ export type Rollback = {
 /** An update makes its releases within this time of its point, and the last one may change only config vars. */
 const UPDATE_MS = 3_600_000;
 
+/**
+ * Where a rollback leads if it names no release. From a failed or starting release it skips earlier failures, unless
+ * nothing else is left. From any other it goes one back, so that a second rollback undoes the first.
+ */
+export function defaultTarget(newestFirst: readonly ReleaseResource[]): {
+  readonly target: ReleaseResource | undefined;
+  readonly skipped: readonly ReleaseResource[];
+} {
+  const [current, ...earlier] = newestFirst.filter((each) => each.eligible_for_rollback);
+  const state = current?.outcome?.state;
+  // A person sees a crash before its verdict is recorded.
+  const skips =
+    state === 'failed' || (state === 'pending' && current?.description.startsWith('Rollback') === false);
+  const at = Math.max(
+    0,
+    earlier.findIndex(({ outcome }) => !skips || outcome?.state !== 'failed'),
+  );
+  return { target: earlier[at], skipped: earlier.slice(0, at) };
+}
+
+export function describeSkip(skipped: readonly Release[]): string {
+  return `Skipping ${skipped.map(({ label }) => label).join(', ')}, which failed`;
+}
+
 /** The restore point whose data suits the release that a rollback leads to. It may have an obstacle. */
 export function fittingPoint(info: UpdateInfoResource, rollback: Rollback): RestorePointResource | null {
-  const { current, target, isNamed } = rollback;
+  const { current, target, skipped, isNamed } = rollback;
   // A repeated attempt saves what the first one has left behind.
   const points = info.points.filter(({ reason }) => reason !== 'retry');
   const latest = points.find(({ reason }) => reason !== 'manual');
@@ -28,7 +53,9 @@ export function fittingPoint(info: UpdateInfoResource, rollback: Rollback): Rest
     const fits = !changesCode(rollback) || hasCodeOf(latest, current);
     if (latest.reason === 'update' && isLastChange && fits) return latest;
   }
-  const exact = points.find(({ releases }) => releases.some(({ uuid }) => uuid === target.id));
+  // A skipped release may have stored data for weeks, which an older point would discard.
+  const ids = [...skipped, target].map(({ id }) => id);
+  const exact = points.find(({ releases }) => releases.some(({ uuid }) => ids.some((id) => id === uuid)));
   return exact ?? (changesCode(rollback) ? points.find((point) => hasCodeOf(point, target)) : null) ?? null;
 }
 

@@ -99,6 +99,9 @@ export type Telling = {
   readonly isOpen?: true;
   /** The ids of work that agents continue after the request, such as that of a restore point. */
   readonly jobs?: readonly string[];
+  /** The restore point that a rollback leads to. */
+  readonly point?: string;
+  readonly destroyedAddon?: AddonId;
   /** Nobody asked for the deed, although its steps use a user's rights. */
   readonly isAutomatic?: true;
   /** It concerns a database server, but names no app. */

@@ -174,5 +174,5 @@ function onceFor({ id, to, apps, user }: PointHead, app: AppId, told: Telling | 
   const jobs = user === KITH_USER && to !== null ? [id, to] : [id];
   return told === null || app !== apps[0]
     ? null
-    : { ...told, apps, user: user === KITH_USER ? null : user, jobs };
+    : { ...told, apps, user: user === KITH_USER ? null : user, jobs, ...(to !== null && { point: to }) };
 }

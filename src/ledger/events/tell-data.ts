@@ -9,13 +9,19 @@ const failover = tell('failover', 'warning');
 const BY_POLICY = ', following the protection policy';
 
 export const DATA_TELLERS = {
-  'addon.create': ({ addon, name, service }) => ({
-    ...did('addon', change`Added the add-on ${name} (${service})`),
+  'addon.create': ({ addon, name, service, isHeir }) => ({
+    ...did(
+      'addon',
+      change`${isHeir === true ? 'Began to restore' : 'Added'} the add-on ${name} (${service})`,
+    ),
     jobs: [addon],
   }),
   'addon.rename': ({ name }) => change`Renamed an add-on to ${name}`,
   'addon.plan': ({ addon, plan }) => change`Requested the plan ${plan} for ${{ addon }}`,
-  'addon.destroy': ({ addon }) => did('addon', change`Destroyed ${{ addon }}`),
+  'addon.destroy': ({ addon }) => ({
+    ...did('addon', change`Destroyed ${{ addon }}`),
+    destroyedAddon: addon,
+  }),
   'addon.rotate': ({ addon, stage }) =>
     stage === 'asked' ? change`Requested new credentials for ${{ addon }}` : null,
   'addon.settle': null,
@@ -63,7 +69,7 @@ export const DATA_TELLERS = {
   'backup.proof': tellProof,
   'protection.set': ({ policy: { hasFailover, pace = 'fast' } }) =>
     forViewers(change`Changed the policy that protects data. Failover is ${hasFailover ? pace : 'off'}`),
-  'history.set': () => change`Changed the settings of a rollback history`,
+  'history.set': () => ({ ...change`Changed the settings of a rollback history`, isOfServer: true }),
   'history.report': null,
 } satisfies Partial<Tellers>;
 

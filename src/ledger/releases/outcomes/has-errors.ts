@@ -10,7 +10,7 @@ export function hasErrors(
   return outcome?.cause === 'errors' || outcome?.cause === 'visitor_errors';
 }
 
-/** The lines that tell a user about such a release. */
+/** The lines that tell a user about such a release. The last is the way back. */
 export function describeErrors(
   app: string,
   label: string,
