@@ -336,6 +336,7 @@ const CASES: readonly {
       'GET /kith/trash/apps': [{ name: 'notes', apps: [], may_restore }],
     },
     status: 1,
+    asks: ['GET /kith/service-names', 'GET /kith/service-names', 'GET /kith/trash/apps'],
     says: may_restore ? /kith apps:restore notes`\n$/ : /as groups\n$/,
   })),
   {

@@ -103,8 +103,8 @@ async function rollBackCode(context: Context, { target, skipped, replaced }: Rel
   const [app, appPath] = [await context.app(), await context.appPath()];
   if (target === undefined)
     throw new CliError(`${app} has no release to roll back to`, { hint: 'See `kith releases -a APP`' });
-  if (skipped.length > 0) screen.note(describeSkip(skipped));
-  if (target.outcome?.state === 'failed')
+  if (!screen.isJson && skipped.length > 0) screen.note(describeSkip(skipped));
+  if (!screen.isJson && target.outcome?.state === 'failed')
     screen.warn(`${target.label} has failed before. For other releases, see \`kith releases -a APP\``);
   const made = await screen.progress(
     `Rolling back ${screen.app(app)} to ${screen.paintErr.green(target.label)}`,
