@@ -85,7 +85,9 @@ export function describeOutcome(
   { outcome, errors, restore_point }: UpdateOutcome,
 ): string {
   if (errors === undefined) return outcome === 'updated' ? `Updated ${name}` : 'Nothing to update';
-  return `${errors}. To go back: kith rollback ${restore_point === null ? '' : `${restore_point} `}-a ${app}`;
+  const back =
+    restore_point === null ? `kith rollback -a ${app}` : `kith rollback ${restore_point} -a ${app}`;
+  return `${errors}. To go back: ${back}`;
 }
 
 /** The update has already waited for the verdicts. It may have removed a service. */
