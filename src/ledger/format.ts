@@ -107,3 +107,5 @@ export const FORMAT_WITH_HEROKU_PUSH = 18;
 export const FORMAT_WITH_REDIS_DATABASE_ZERO = 19;
 /** The first version that restores destroyed apps, judges a release by its answers, and searches and changes files. */
 export const FORMAT_WITH_WAYS_BACK = 20;
+/** The first version with which an office repairs its sites. */
+export const FORMAT_WITH_SITE_REPAIRS = 20;
