@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { z } from 'zod';
+import { z } from 'zod';
 import { PlatformError } from '../../../src/errors.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { ALL_ROUTES } from '../../../agent/api/resources/all-routes.ts';
@@ -63,4 +63,17 @@ test('any input is either parsed or rejected with invalid_params', () => {
       }
     }),
   );
+});
+
+test('a wrong list is refused without a look at all its entries', () => {
+  let looks = 0;
+  const counted = z.preprocess((value) => {
+    looks += 1;
+    return value;
+  }, z.string());
+  const schema = z.object({ lists: z.array(z.array(counted)) });
+  const lists = (length: number) => Array.from({ length }, () => Array.from({ length }, () => 1));
+  expect(() => parseParams(schema, { lists: lists(200) })).toThrow('more than 30000 values');
+  expect(() => parseParams(schema, { lists: lists(100) })).toThrow('"lists.0.0"');
+  expect(looks).toBe(1);
 });
