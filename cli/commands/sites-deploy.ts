@@ -97,9 +97,9 @@ function printPlan({ screen }: Context, rollout: RolloutResource, before: Rollou
   );
   if (at !== null) screen.line(`Sites switch at: ${at}`);
   if (skip.length > 0) screen.line(`Skipped: ${skip.join(', ')}`);
+  for (const thing of leftOut) screen.warn(`Sites do not get the app's ${thing}`);
   if (before.state !== 'off' && before.to?.join() === to?.join()) return;
   if (vars.length > 0) screen.line(`These sites can read the config vars ${vars.map(realName).join(', ')}`);
-  if (leftOut.length > 0) screen.warn(`Sites do not get the app's ${leftOut.join(', ')}`);
 }
 
 function namesIn(values: readonly string[]): string[] | undefined {

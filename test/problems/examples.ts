@@ -52,6 +52,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   secrets_not_replaced: { names: ["the cluster's certificate authority"], obstacle: null },
   secrets_exposed: { names: ['the config var API_KEY of "blog"', 'the password of ada@example.com'] },
   site_away: { names: ['leeds'] },
+  office_no_backup: {},
   site_left: { name: 'leeds' },
   site_troubled: { names: ['leeds'] },
   site_ahead: { names: ['leeds', 'york'] },

@@ -3,7 +3,10 @@ import type { SiteLinks } from '../../../src/interfaces/site-links.ts';
 import { APPS_PART } from '../../../src/sites/apps/apps-part.ts';
 import type { OrderParts } from './parts.ts';
 
-type Parts = Pick<OrderParts, 'localPeer'> & { readonly siteLinks: SiteLinks; readonly siteFiles: SiteFiles };
+type Parts = Pick<OrderParts, 'localPeer' | 'addons'> & {
+  readonly siteLinks: SiteLinks;
+  readonly siteFiles: SiteFiles;
+};
 
 /** Lets this host report on a site's apps, and keep the files that their orders name. */
 export function openSiteApps(parts: Parts): void {

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import type { BlobId, PeerId } from '../../../src/ids.ts';
+import type { BlobId, DynoId, PeerId } from '../../../src/ids.ts';
 import type { Addons } from '../../../src/interfaces/addons.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
@@ -20,7 +20,8 @@ export type OrderParts = {
   readonly siteFiles: Pick<SiteFiles, 'fetchSlug'>;
   readonly blobs: Pick<Blobs, 'has' | 'fetch' | 'replicate'>;
   readonly holders: (blob: BlobId) => readonly PeerId[];
-  readonly addons: Pick<Addons, 'services' | 'sealVars' | 'count' | 'settingsOf'>;
+  readonly addons: Pick<Addons, 'services' | 'sealVars' | 'count' | 'settingsOf' | 'serverApp'>;
+  readonly askFrontPage: (peer: PeerId, dyno: DynoId) => Promise<number | null>;
   readonly releases: Pick<Releases, 'finish'>;
   readonly logs: Pick<Logs, 'append'>;
   readonly setbacks: Setbacks;

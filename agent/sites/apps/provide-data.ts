@@ -1,15 +1,16 @@
 /* Creates the add-ons and volumes that an order names. Nothing here removes one. */
 import { randomBytes } from 'node:crypto';
 import { notFound, PlatformError } from '../../../src/errors.ts';
-import type { AddonId, AttachmentId, VolumeId } from '../../../src/ids.ts';
+import type { AddonId, AppId, AttachmentId, VolumeId } from '../../../src/ids.ts';
 import { findAddonById, isGoing } from '../../../src/ledger/addons/attachments.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import { ORDER_USER } from '../../../src/ledger/ordered-apps/ordered-types.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 import { uuidOf } from '../../../src/names/uuid-of.ts';
-import type { AppOrder } from '../../../src/sites/apps/apps-part.ts';
-import { derivedId, localIdOf } from '../../../src/sites/apps/local-app.ts';
+import { keptVars } from '../../../src/sites/apps/adoption.ts';
+import { APPS_PART, type AppOrder } from '../../../src/sites/apps/apps-part.ts';
+import { derivedId, localAppOf, localIdOf } from '../../../src/sites/apps/local-app.ts';
 import type { OrderStep } from '../../../src/sites/apps/plan-app.ts';
 import { countHosts, type EligibleHost } from '../../../src/sites/apps/site-hosts.ts';
 import { volumeNamed } from '../../../src/sites/apps/write-settings.ts';
@@ -27,18 +28,15 @@ export async function provideAddon(
 ): Promise<void> {
   const { localPeer, addons } = parts;
   const app = step.app.id;
-  const attached = (): AddonId | undefined =>
-    localPeer
-      .view()
-      .apps.get(app)
-      ?.attachments.values()
-      .find(({ name }) => name === as)?.addon;
+  const attached = (): AddonId | undefined => attachedAs(parts, app, as);
+  // An earlier office gave the site the URL of an existing server, which has its data.
+  if (keptVars(step.app, step.order).includes(`${as}_URL`)) return;
   const isSpent = (id: AddonId): boolean => {
     const found = findAddonById(localPeer.view(), id);
     return found !== null && (found.refused || isGoing(found));
   };
   // The name decides first, so that a new database at the office does not replace the site's.
-  const id = attached() ?? derivedId(source, isSpent);
+  const id = attached() ?? adoptedAddon(parts, step, source) ?? derivedId(source, isSpent);
   if (findAddonById(localPeer.view(), id) === null) mustHaveMajority(parts, `the add-on ${as}`);
   await provisionAddon(parts, { id, app, user: ORDER_USER, plan, as, options }, signal);
   const addon = findAddonById(localPeer.view(), id);
@@ -89,6 +87,28 @@ export async function provideVolumes(
       ? notFound('volume', `The site lacks the app that shares the volume "${each.volume}"`)
       : new PlatformError('unavailable', `The volume "${each.volume}" is not ready yet`);
   }
+}
+
+function attachedAs({ localPeer }: OrderParts, app: AppId, as: string): AddonId | undefined {
+  return localPeer
+    .view()
+    .apps.get(app)
+    ?.attachments.values()
+    .find(({ name }) => name === as)?.addon;
+}
+
+/** What an adopted app uses in place of the office's add-on `source`. Apps that share it there must share it here. */
+function adoptedAddon(
+  parts: OrderParts,
+  { app: { ordered } }: OrderStep,
+  source: AddonId,
+): AddonId | undefined {
+  const orders = parts.siteLinks.orderOf(ordered.site, APPS_PART)?.apps ?? [];
+  return orders.flatMap(({ app, addons }) => {
+    const local = localAppOf(parts.localPeer.view(), { id: ordered.site }, app);
+    if (local?.ordered?.adoption === undefined) return [];
+    return addons.flatMap(({ id, as }) => (id === source ? (attachedAs(parts, local.id, as) ?? []) : []));
+  })[0];
 }
 
 /** Otherwise each half of a split site would start its own data, and only one could stay. */

@@ -1,6 +1,8 @@
 import { runningDynos, type DynoResource } from '../../../src/api/dynos/dyno.ts';
+import { concerns, watchedServers } from '../../../src/api/servers/watched-servers.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
+import { FORMAT_WITH_SITE_REPAIRS } from '../../../src/ledger/format.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { shownDynos } from '../../../src/peer/outcomes/shown-dynos.ts';
 import { APPS_PART, SITE_APPS_MAX, type AppsReport } from '../../../src/sites/apps/apps-part.ts';
@@ -9,9 +11,10 @@ import type { AppSight } from '../../../src/sites/apps/plan-app.ts';
 import { reportApp } from '../../../src/sites/apps/report-app.ts';
 import { countHosts, lacksFiles } from '../../../src/sites/apps/site-hosts.ts';
 import { recentCrash } from '../../../src/sites/apps/trial.ts';
+import { haveUpgraded } from '../../../src/upgraded.ts';
 import type { OrderParts } from './parts.ts';
 
-type Parts = Pick<OrderParts, 'localPeer' | 'siteLinks'>;
+type Parts = Pick<OrderParts, 'localPeer' | 'siteLinks' | 'addons'>;
 
 /** The office's ids of the apps that are ordered, followed by those that were. */
 export function sourcesOf({ localPeer, siteLinks }: Parts, site: SiteId): readonly AppId[] {
@@ -21,17 +24,20 @@ export function sourcesOf({ localPeer, siteLinks }: Parts, site: SiteId): readon
 }
 
 /** Null without a readable order, which must not be taken for an empty one. */
-export function sightOf({ localPeer, siteLinks }: Parts, site: SiteId, source: AppId): AppSight | null {
-  const apps = siteLinks.orderOf(site, APPS_PART)?.apps;
-  if (apps === undefined) return null;
+export function sightOf(parts: Parts, site: SiteId, source: AppId): AppSight | null {
+  const { localPeer, siteLinks } = parts;
+  const all = siteLinks.orderOf(site, APPS_PART);
+  if (all === null) return null;
   const [view, peers] = [localPeer.view(), localPeer.peers()];
   return {
     view,
     site,
     source,
-    order: apps.find(({ app }) => app === source) ?? null,
+    all,
+    order: all.apps.find(({ app }) => app === source) ?? null,
     hosts: countHosts(view, peers),
-    whyCrashing: (app) => whyUnsteady({ localPeer }, app),
+    hasUpgraded: haveUpgraded(peers, FORMAT_WITH_SITE_REPAIRS),
+    whyCrashing: (app) => whyNoDatabase(parts, app) ?? whyUnsteady(parts, app),
     lacksFiles: (app, shipment) => lacksFiles(peers, app, shipment),
     isTrialOver: false,
   };
@@ -49,6 +55,14 @@ export function currentDynos({ localPeer }: Pick<Parts, 'localPeer'>, app: App):
     ({ index, release }) => index !== null && release === app.current,
   );
   return shownDynos(localPeer.view(), app, peers, running).filter(({ outdated }) => outdated !== true);
+}
+
+function whyNoDatabase({ localPeer, addons }: Parts, app: App): string | null {
+  if (app.attachments.size === 0) return null;
+  const down = watchedServers(localPeer.view(), localPeer.peers(), addons).find(
+    (server) => concerns(server, app.id) && !server.status.accepts_writes,
+  );
+  return down === undefined ? null : `Its database is down: the server "${down.app.name}" accepts no writes`;
 }
 
 function whyUnsteady({ localPeer }: Pick<Parts, 'localPeer'>, app: App): string | null {

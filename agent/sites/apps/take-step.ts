@@ -2,6 +2,7 @@ import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { ORDER_USER, type OrderedCommand } from '../../../src/ledger/ordered-apps/ordered-types.ts';
 import type { Setting } from '../../../src/ledger/ordered-apps/setting.ts';
 import type { Release, SlugRef } from '../../../src/ledger/releases/release-types.ts';
+import { adopted } from '../../../src/sites/apps/adoption.ts';
 import { REASON_CHARS_MAX } from '../../../src/sites/apps/apps-part.ts';
 import {
   advanced,
@@ -21,6 +22,7 @@ import { assertNever } from '../../../src/step.ts';
 import { mustSpareData } from '../../lib/spare-data.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import type { Semaphore } from '../../lib/waiting/semaphore.ts';
+import { askOldRelease } from './ask-old-release.ts';
 import { bringSlug, mendSlug } from './bring-slug.ts';
 import { writeAll, type OrderParts } from './parts.ts';
 import { provideAddon, provideVolumes } from './provide-data.ts';
@@ -50,6 +52,14 @@ export async function takeStep(parts: StepParts, step: AppStep, signal: AbortSig
       return;
     case 'write':
       return writeAll(parts, step.commands, signal);
+    case 'adopt': {
+      const { app, site, order } = step;
+      const valueOf = (key: string): string | null => {
+        const sealed = app.config.get(key)?.value;
+        return sealed == null ? null : parts.localPeer.open(app.id, key, sealed);
+      };
+      return save(adopted(app, site, order, valueOf));
+    }
     case 'stage': {
       const { slug } = await bringSlug(parts, step, signal);
       return save(recorded(step.app, { staged: { mark: markOf(step.order), slug, reason: null } }));
@@ -120,6 +130,7 @@ async function begin(parts: OrderParts, step: OrderStep, signal: AbortSignal): P
     await untilWindow(step, signal);
     // A host may have joined or returned since the slug was staged.
     await bringSlug(parts, step, signal);
+    await askOldRelease(parts, latest(parts, step.app), signal);
   } while (waitMs(step) > 0);
   return begun(localPeer.view(), latest(parts, step.app), step.order, localPeer.seal.bind(localPeer));
 }

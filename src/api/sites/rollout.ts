@@ -20,7 +20,8 @@ import { findLink } from '../../ledger/sites/links.ts';
 import type { SiteId, SiteLink } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { AppReport } from '../../sites/apps/apps-part.ts';
-import { freezeApp, leftOut } from '../../sites/apps/freeze-app.ts';
+import { freezeApp } from '../../sites/apps/freeze-app.ts';
+import { leftOut } from '../../sites/apps/left-out.ts';
 import { varsMarkOf } from '../../sites/rollouts/orders.ts';
 import { reportAbout, sightsOf, type Reports } from '../../sites/rollouts/sights.ts';
 import { runningRelease, wantedAtSites } from '../../sites/rollouts/wanted.ts';
@@ -102,7 +103,7 @@ export function rolloutResource(
     wait_seconds: plan.waitSeconds,
     quantities: plan.quantities,
     shared_vars: app && release ? freezeApp(view, app, release).vars : [],
-    left_out: app ? leftOut(app) : [],
+    left_out: app ? leftOut(view, app) : [],
   };
 }
 

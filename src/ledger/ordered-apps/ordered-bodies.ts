@@ -24,9 +24,16 @@ const attempt = z.object({
   fallback: fallback.nullable(),
   reason,
 });
+const adoption = z.object({
+  vars: z.array(configKey),
+  news: z.object({ after: name.nullable(), replaced: z.array(configKey) }).nullable(),
+});
 const record = z.object({
   site: name,
   source: app,
+  name: name.exactOptional(),
+  isChecked: z.boolean().exactOptional(),
+  adoption: adoption.exactOptional(),
   revision: count,
   staged: z.object({ mark: name, slug: slug.nullable(), reason }).nullable(),
   attempt: attempt.nullable(),

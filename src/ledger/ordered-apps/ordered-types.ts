@@ -48,11 +48,24 @@ export type Attempt = {
   readonly reason: string | null;
 };
 
+/** See `src/sites/apps/adoption.ts`. */
+export type Adoption = {
+  /** The vars of earlier orders. They stay until the office has set them too. */
+  readonly vars: readonly string[];
+  /** Reported until a second order follows the live one with the mark `after`. `replaced` names vars. */
+  readonly news: { readonly after: string | null; readonly replaced: readonly string[] } | null;
+};
+
 /** How far a site's app has followed its orders. */
 export type Ordered = {
   readonly site: SiteId;
   /** The app's id at the office. */
   readonly source: AppId;
+  /** The app's name at the office, once that has differed from the site's. */
+  readonly name?: string;
+  /** Whether the office has `check-releases` on. Recorded only at a site that has it off. */
+  readonly isChecked?: boolean;
+  readonly adoption?: Adoption;
   /** Rises by one with each write. */
   readonly revision: number;
   /** The next order's slug, or why no host can run it. */

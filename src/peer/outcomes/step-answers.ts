@@ -11,7 +11,7 @@ import type { DynoId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { FORMAT_WITH_WAYS_BACK } from '../../ledger/format.ts';
-import { hasAnswered, mustAnswer, servesWeb } from '../../ledger/releases/outcomes/must-answer.ts';
+import { hasAnswered, isChecked, mustAnswer, servesWeb } from '../../ledger/releases/outcomes/must-answer.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Failure } from '../../ledger/releases/outcomes/outcome-types.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
@@ -169,13 +169,17 @@ export function isUnproven(answers: Answers, sight: AnswerSight): boolean {
   return isJudged(sight) && (wantsAnswer(answers, sight) || wantsVisits(answers, sight));
 }
 
+export function isGoodAnswer(status: number): boolean {
+  return status !== SILENCE && status < 500;
+}
+
 /** An older agent would take such a failure for a crash. */
 function isJudged({ app, release, peers }: AnswerSight): boolean {
   return servesWeb(app, release) && haveUpgraded(peers, FORMAT_WITH_WAYS_BACK);
 }
 
-function wantsAnswer(answers: Answers, { view }: AnswerSight): boolean {
-  return !answers.hasAnswered && view.safeguards.has('check-releases');
+function wantsAnswer(answers: Answers, { view, app }: AnswerSight): boolean {
+  return !answers.hasAnswered && isChecked(view, app);
 }
 
 function wantsVisits({ visits }: Answers, { app, release }: AnswerSight): boolean {
@@ -223,7 +227,7 @@ function withReply(before: Answers, reply: Reply, sight: AnswerSight, now: numbe
   const { status } = reply;
   const state = { ...before, asks: asks && { ...asks, isOut: false } };
   if (status === null) return state;
-  if (status !== SILENCE && status < 500) return { ...state, hasAnswered: true, errors: null };
+  if (isGoodAnswer(status)) return { ...state, hasAnswered: true, errors: null };
   const plain =
     NOT_READY.includes(status) || isProjectStarting(sight)
       ? null

@@ -1,5 +1,6 @@
 import { BASE_PART } from '../../api/sites/base-part.ts';
 import { linkState, trustsOldKey } from '../../api/sites/site.ts';
+import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
 import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import { linksOf } from '../../ledger/sites/links.ts';
 import type { Problem } from '../problem-types.ts';
@@ -31,7 +32,13 @@ export function siteLinkProblems({
   );
   const ahead = sites.filter(({ contact }) => contact.aheadAt !== undefined);
   const withOldKey = all.filter(({ link, contact }) => trustsOldKey(view, link, contact));
+  const needsBackup =
+    sites.some(({ link, state }) => link.purpose === 'apps' && state !== 'invited') &&
+    !activeBackupSchedules(view).some(
+      ({ subject, target }) => subject.type === 'cluster' && target.type !== 'peer',
+    );
   return [
+    ...(needsBackup ? [problem('office_no_backup', {})] : []),
     ...separately(away).map((given) => problem('site_away', given)),
     ...separately(troubled).map((given) => problem('site_troubled', given)),
     ...together(ahead).map((given) => problem('site_ahead', given)),

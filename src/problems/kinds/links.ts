@@ -29,6 +29,15 @@ export const LINK_KINDS = {
       hint: 'See the last contact with `kith sites`, and check the power and uplink there',
     }),
   },
+  office_no_backup: {
+    subject: 'cluster',
+    severity: 'info',
+    describe: () => ({
+      what: 'This office has no backup outside its own hosts',
+      detail: 'If it is lost, someone must link each site again on one of its boxes',
+      hint: 'Back up the office to another place: see `kith help backups:schedule`',
+    }),
+  },
   site_left: {
     subject: 'cluster',
     severity: 'warning',

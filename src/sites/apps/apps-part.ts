@@ -43,7 +43,13 @@ export type AppReport = Pick<AppOrder, 'app' | 'version' | 'release' | 'varsMark
   readonly reason: string | null;
 };
 
-export type AppsOrder = { readonly apps: readonly AppOrder[] };
+export type AppsOrder = {
+  readonly apps: readonly AppOrder[];
+  /** How the ids of the office's other deployed apps begin. No order may adopt their data. */
+  readonly others?: readonly string[] | undefined;
+  /** The office has `check-releases` on. */
+  readonly checks?: boolean | undefined;
+};
 export type AppsReport = { readonly apps: readonly AppReport[] };
 
 const subject = { app, version: text(100), release: text(40), varsMark: text(100).optional() };
@@ -65,6 +71,10 @@ const appReport = z.object({
 export const APPS_PART: LinkPart<AppsOrder, AppsReport> = {
   name: 'apps',
   purposes: ['apps'],
-  order: z.object({ apps: z.array(appOrder).max(SITE_APPS_MAX) }),
+  order: z.object({
+    apps: z.array(appOrder).max(SITE_APPS_MAX),
+    others: z.array(text(36)).optional(),
+    checks: z.boolean().optional(),
+  }),
   report: z.object({ apps: z.array(appReport).max(SITE_APPS_MAX) }),
 };

@@ -49,9 +49,13 @@ export function advanced(
   return recorded(app, { ...others, attempt: attempt && { ...attempt, ...change } });
 }
 
+export function lastLiveMark(attempt: Attempt | null): string | null {
+  return (attempt?.stage === 'live' || attempt?.stage === 'trial' ? attempt.mark : attempt?.previous) ?? null;
+}
+
 /** Records the way back before anything changes. An attempt that never became live passes its way back on. */
 export function begun(view: View, app: OrderedApp, order: AppOrder, seal: Seal): OrderedCommand {
-  const { attempt, owned } = app.ordered;
+  const { attempt, owned, adoption } = app.ordered;
   const wanted = wantedSettings(view, app, order, seal);
   const now = readSettings(view, app);
   const before = wanted.flatMap((each) => {
@@ -62,11 +66,17 @@ export function begun(view: View, app: OrderedApp, order: AppOrder, seal: Seal):
   const label = release?.id === app.current ? deployedOf(app).label : null;
   const inherited = attempt?.stage === 'launching' ? attempt.fallback : null;
   const fallback: Fallback = inherited ?? { release: release?.id ?? null, label, settings: [], owned };
+  const previous = lastLiveMark(attempt);
   return recorded(app, {
+    ...(adoption && {
+      adoption: {
+        vars: adoption.vars.filter((key) => !fallback.owned.vars.includes(key)),
+        news: adoption.news?.after === previous ? adoption.news : null,
+      },
+    }),
     attempt: {
       mark: markOf(order),
-      previous:
-        (attempt?.stage === 'live' || attempt?.stage === 'trial' ? attempt.mark : attempt?.previous) ?? null,
+      previous,
       stage: 'switching',
       request: '',
       later: laterSettings(wanted, now),
@@ -89,7 +99,7 @@ export function released(
   slug: SlugRef,
   seal: Seal,
 ): OrderedCommand {
-  const { attempt, revision } = app.ordered;
+  const { attempt, revision, adoption } = app.ordered;
   const request = requestOf(revision, markOf(order), order.release);
   const change: Partial<Attempt> = {
     stage: 'releasing',
@@ -97,7 +107,9 @@ export function released(
     ...(attempt?.stage === 'releasing' && { isRetry: true }),
   };
   const earlier = [...(attempt?.fallback?.owned.vars ?? []), ...deployedOf(app).vars];
-  const dropped = withoutAddonVars(view, app, earlier).map((key) => [key, null] as const);
+  const dropped = withoutAddonVars(view, app, earlier)
+    .filter((key) => adoption?.vars.includes(key) !== true)
+    .map((key) => [key, null] as const);
   const set = Object.entries(order.config).map(([key, value]) => [key, seal(app.id, key, value)] as const);
   const owned: Owned = { settings: order.settings.map(unset), vars: Object.keys(order.config) };
   const release: OrderedRelease = {

@@ -43,11 +43,6 @@ export function whyNotForSites(view: View, app: App, release: Release): string |
     : null;
 }
 
-/** The names of the things that the app has and its sites do not get. */
-export function leftOut({ domains, pins }: App): readonly string[] {
-  return [...(domains.size > 0 ? ['custom domains'] : []), ...(pins.size > 0 ? ['pins and devices'] : [])];
-}
-
 function isCopied({ kind, key }: Setting): boolean {
   return kind === 'rule' ? domainOfRule(key) === null : kind !== 'formation' && kind !== 'jobPause';
 }

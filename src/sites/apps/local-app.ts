@@ -1,4 +1,5 @@
-/* A site's app gets its id from the office's, never from a name. No order can therefore reach an app that was created locally. */
+/* A site's app gets its id from the office's, and keeps it when it is adopted. No order can reach an app that was created locally. */
+import { valuesWhere } from '../../collections/from-values.ts';
 import type { AppId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { SiteLink } from '../../ledger/sites/site-types.ts';
@@ -7,6 +8,8 @@ import { uuidOf } from '../../names/uuid-of.ts';
 
 type Apps = Pick<View, 'apps'>;
 type Link = Pick<SiteLink, 'id'>;
+
+const adoptedApps = valuesWhere((app: App) => !app.destroyed && app.ordered?.adoption !== undefined);
 
 /** The live app that this link's orders manage for the office's app `source`. */
 export function localAppOf(view: Apps, link: Link, source: AppId): App | null {
@@ -21,7 +24,14 @@ export function localAppsOf(view: Apps, link: Link): readonly App[] {
 
 /** The id that the app has or will get. It ignores the link, so that a site keeps its data when it is linked again. */
 export function localIdOf(view: Apps, source: AppId): AppId {
-  return derivedId<AppId>(source, (id) => view.apps.get(id)?.destroyed === true);
+  const [adopted] = adoptedApps(view.apps)
+    .flatMap(({ id, ordered }) => (ordered?.source === source ? id : []))
+    .sort();
+  const isSpent = (id: AppId): boolean => {
+    const app = view.apps.get(id);
+    return app !== undefined && (app.destroyed || (app.ordered?.source ?? source) !== source);
+  };
+  return adopted ?? derivedId(source, isSpent);
 }
 
 /** All peers derive the same id from `seed`. The id of a destroyed thing is spent, so its successor gets the next one. */

@@ -6,6 +6,8 @@ import { fileKey } from '../../ledger/containers/container-types.ts';
 import { pathOfKey, type Setting } from '../../ledger/ordered-apps/setting.ts';
 import { appOfRule } from '../../ledger/traffic/routing-rules.ts';
 import type { View } from '../../ledger/view.ts';
+import type { AppGroup } from '../../ledger/groups/group-types.ts';
+import { groupsOf } from '../../ledger/groups/groups-of.ts';
 import type { AppOrder } from './apps-part.ts';
 import { localIdOf } from './local-app.ts';
 
@@ -37,8 +39,21 @@ export function localSettings(view: View, order: AppOrder, seal: LocalPeer['seal
       );
       return { ...each, value: { ...each.value, privileges } };
     }
+    if (each.kind === 'group' && each.value !== null)
+      return { ...each, value: { ...each.value, id: localGroupId(view, local(order.app), each.value) } };
     if (each.kind !== 'rule' || each.value === null) return each;
     const target = appOfRule(each.key, each.value);
     return target === null ? each : { ...each, value: each.value.replace(target, local(target)) };
   });
+}
+
+/** A project's apps are adopted one by one, and must reach each other meanwhile. So their group keeps its id. */
+function localGroupId(view: View, app: AppId, { id, name }: Pick<AppGroup, 'id' | 'name'>): string {
+  const site = view.apps.get(app)?.ordered?.site;
+  const group = groupsOf(view)
+    .values()
+    .find((each) => each.name === name);
+  return group?.apps.some(({ ordered }) => ordered?.adoption !== undefined && ordered.site === site) === true
+    ? group.id
+    : id;
 }

@@ -4,8 +4,13 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import { mustRelease } from '../../ledger/apps/decide-app.ts';
 import { fileKey } from '../../ledger/containers/container-types.ts';
 import { pathOfKey } from '../../ledger/ordered-apps/setting.ts';
+import { rolloutOf } from '../../ledger/rollouts/rollouts.ts';
+import type { View } from '../../ledger/view.ts';
 import type { FrozenApp } from './app-settings.ts';
-import type { AppOrder } from './apps-part.ts';
+import type { AppOrder, AppsOrder } from './apps-part.ts';
+
+/** Keeps orders short. Two ids that begin alike would only prevent an adoption. */
+const ID_START_CHARS = 8;
 
 export type OrderInput = Pick<AppOrder, 'version' | 'slug' | 'at'> & {
   readonly app: App;
@@ -42,5 +47,19 @@ export function orderApp({ app, frozen, version, slug, vars, at, open }: OrderIn
       .filter(({ as }) => !Object.hasOwn(vars, `${as}_URL`))
       .map((each) => ({ ...each, options: unseal(each.id, ADDON_OPTIONS_KEY, each.options) })),
     volumes: frozen.volumes,
+  };
+}
+
+/** Adds what concerns all of a site's apps. */
+export function wholeOrder(view: View, apps: readonly AppOrder[]): AppsOrder {
+  if (apps.length === 0) return { apps };
+  const others = [...view.apps.values()]
+    .filter(({ id, destroyed }) => !destroyed && rolloutOf(view, id).current !== null)
+    .flatMap(({ id }) => (apps.some(({ app }) => app === id) ? [] : id.slice(0, ID_START_CHARS)))
+    .sort();
+  return {
+    apps,
+    ...(others.length > 0 && { others }),
+    ...(view.safeguards.has('check-releases') && { checks: true }),
   };
 }

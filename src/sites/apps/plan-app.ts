@@ -23,7 +23,8 @@ import { linksOf } from '../../ledger/sites/links.ts';
 import type { SiteId } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { Shipment } from '../files/shipment.ts';
-import type { AppOrder, AppReport } from './apps-part.ts';
+import { namesakesOf, whyTaken } from './adoption.ts';
+import type { AppOrder, AppReport, AppsOrder } from './apps-part.ts';
 import { advanced, givenUp, isOrdered, recorded, resumed, stopping, type OrderedApp } from './attempts.ts';
 import { deployedOf } from './deployed.ts';
 import { localIdOf } from './local-app.ts';
@@ -37,8 +38,11 @@ export type AppSight = {
   readonly source: AppId;
   /** Null if the site's order does not list the app. */
   readonly order: AppOrder | null;
+  readonly all: AppsOrder;
   readonly hosts: HostCount;
-  /** For a plan, why the trial has failed. For a report, any recent trouble of a dyno. */
+  /** Whether all hosts have `FORMAT_WITH_SITE_REPAIRS`. An older one would not find an adopted app. */
+  readonly hasUpgraded: boolean;
+  /** For a plan, why the trial has failed. For a report, any recent trouble of a dyno or database. */
   readonly whyCrashing: (app: App) => string | null;
   readonly lacksFiles: (app: App, shipment: Shipment) => boolean;
   readonly isTrialOver: boolean;
@@ -55,6 +59,7 @@ export type AppStep =
   | Hold
   | OrderStep
   | { readonly do: 'write'; readonly commands: readonly Command[] }
+  | { readonly do: 'adopt'; readonly app: OrderedApp; readonly order: AppOrder; readonly site: SiteId }
   | { readonly do: 'finish'; readonly app: OrderedApp; readonly release: Release }
   | { readonly do: 'retry'; readonly app: OrderedApp; readonly order: AppOrder; readonly slug: SlugRef }
   | { readonly do: 'revert'; readonly app: OrderedApp };
@@ -70,9 +75,14 @@ export function planApp(sight: AppSight): AppStep {
     return hold('preparing', `Only ${hosts.alive} of the site's ${hosts.all} hosts can be reached`);
   const app = view.apps.get(localIdOf(view, source));
   if (app === undefined) return order === null ? REST : create(sight, order);
-  if (!isOrdered(app) || app.ordered.site !== site) return order === null ? REST : adopt(sight, app);
+  if (!isOrdered(app) || app.ordered.site !== site) return order === null ? REST : claim(sight, app);
   const { attempt } = app.ordered;
-  return (attempt && carryOn(sight, app, attempt)) ?? protect(sight, app) ?? takeOrder(sight, app);
+  return (
+    (attempt && carryOn(sight, app, attempt)) ??
+    noteOffice(sight, app) ??
+    protect(sight, app) ??
+    takeOrder(sight, app)
+  );
 }
 
 /** The window of an order, unless the app serves nobody. */
@@ -82,19 +92,25 @@ export function windowOf(app: OrderedApp, { at }: AppOrder): string | null {
   return isOff || attempt?.fallback?.release === null || currentRelease(app)?.slug == null ? null : at;
 }
 
-function create({ view, source }: AppSight, order: AppOrder): AppStep {
+function create({ view, site, source, all, hasUpgraded }: AppSight, order: AppOrder): AppStep {
   const { name } = order;
   const [last] = [...view.apps.values()]
     .filter(({ ordered }) => ordered?.source === source)
     .sort((a, b) => b.createdAt - a.createdAt);
   if (last?.ordered?.attempt?.mark === markOf(order))
     return hold('changed', 'The app was destroyed at the site');
-  if (view.names.has(name))
-    return hold('failed', `The site already has another app named "${name}". Rename one of them`);
+  for (const app of namesakesOf(view, name)) {
+    const why = whyTaken(view, site, all, app);
+    if (why !== null && app.name === name) return hold('failed', why);
+    if (why !== null || !isOrdered(app)) continue;
+    return hasUpgraded
+      ? { do: 'adopt', app, order, site }
+      : hold('failed', `To adopt the site's app "${app.name}", first upgrade Kith on all of its hosts`);
+  }
   return write({ type: 'app.create', app: localIdOf(view, source), name, fallbackName: name });
 }
 
-function adopt({ view, site, source }: AppSight, app: App): AppStep {
+function claim({ view, site, source }: AppSight, app: App): AppStep {
   if (!isOrdered(app)) {
     const record = {
       site,
@@ -158,6 +174,14 @@ function judge(sight: AppSight, app: OrderedApp, { stage, request, fallback }: A
   const reason =
     stage === 'trial' && outcome?.cause !== 'errors' ? sight.whyCrashing(app) : (outcome?.reason ?? null);
   return reason === null ? null : write(givenUp(sight.view, app, { reason }));
+}
+
+/** Records what the site must know without the order at hand. */
+function noteOffice({ view, order, all, hasUpgraded }: AppSight, app: OrderedApp): AppStep | null {
+  if (order === null || !hasUpgraded) return null;
+  if (order.name !== (app.ordered.name ?? app.name)) return write(recorded(app, { name: order.name }));
+  const isChecked = all.checks === true && !view.safeguards.has('check-releases');
+  return isChecked === (app.ordered.isChecked ?? false) ? null : write(recorded(app, { isChecked }));
 }
 
 /** Gives volumes a live copy when the site has a second host, and failover when it has a third. */

@@ -2,6 +2,7 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import type { Attempt } from '../../ledger/ordered-apps/ordered-types.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
+import { adoptionText } from './adoption.ts';
 import { REASON_CHARS_MAX, type AppOrder, type AppReport } from './apps-part.ts';
 import { deployedOf } from './deployed.ts';
 import { localAppOf } from './local-app.ts';
@@ -30,7 +31,7 @@ export function reportApp(sight: AppSight): AppReport {
     varsMark: order.varsMark,
     state,
     running: app === null || attempt?.stage === 'off' ? null : deployedOf(app).label,
-    reason: reason?.slice(0, REASON_CHARS_MAX) ?? null,
+    reason: (reason ?? (app && adoptionText(app, order)))?.slice(0, REASON_CHARS_MAX) ?? null,
   };
 }
 

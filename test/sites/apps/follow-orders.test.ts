@@ -1,9 +1,12 @@
 import { expect, test, vi } from 'vitest';
 import type { AddonId, AttachmentId, JobId, VolumeId } from '../../../src/ids.ts';
 import type { Command } from '../../../src/ledger/command.ts';
+import { FORMAT_WITH_SITE_REPAIRS } from '../../../src/ledger/format.ts';
+import { isChecked } from '../../../src/ledger/releases/outcomes/must-answer.ts';
 import { currentRelease, currentSlug } from '../../../src/ledger/releases/current-release.ts';
 import { unitOf } from '../../../src/prng.ts';
 import { advanced, type OrderedApp } from '../../../src/sites/apps/attempts.ts';
+import { leftOut } from '../../../src/sites/apps/left-out.ts';
 import { localAppOf, localIdOf } from '../../../src/sites/apps/local-app.ts';
 import { planApp } from '../../../src/sites/apps/plan-app.ts';
 import { readSettings } from '../../../src/sites/apps/read-settings.ts';
@@ -214,6 +217,8 @@ function sightAt(site: TestSite, order: ReturnType<typeof orderOf>): Parameters<
     site: site.link,
     source: app,
     order,
+    all: { apps: [order] },
+    hasUpgraded: true,
     hosts: { alive: 1, all: 1, away: [] },
     whyCrashing: () => null,
     lacksFiles: () => false,
@@ -393,6 +398,97 @@ test('a site that is linked again keeps its app', async () => {
     undefined,
     id,
   ]);
+});
+
+const EARLIER = appId(2);
+
+function withFormat(site: TestSite, format: number): TestSite {
+  site.peers = site.peers.map((each) => ({ ...each, facts: peerFacts(each.peer, { format }) }));
+  return site;
+}
+
+/** Runs an app that has the name of `newOffice`'s, and another id. */
+async function earlierSite(): Promise<{ site: TestSite; earlier: ReturnType<typeof orderOf> }> {
+  const office = newOffice();
+  office.run({
+    type: 'volume.create',
+    app,
+    volume,
+    name: 'data',
+    place: { peer: office.id, copy: 'a'.repeat(16) },
+  });
+  office.run({ type: 'volume.ready', app, volume, by: office.id, copy: 'a'.repeat(16) });
+  office.run({ type: 'volume.mount', app, volume, mount: { process: WEB, path: '/app/data' } });
+  const earlier = { ...orderOf(office, { MODE: 'leeds', TILL_ID: '7' }), app: EARLIER };
+  const site = withFormat(new TestSite(), FORMAT_WITH_SITE_REPAIRS);
+  await site.send(earlier).until('live');
+  return { site, earlier };
+}
+
+test.each(['first', 'second'])(
+  'a new app over the %s link adopts the data and vars, despite restarts',
+  async (link) => {
+    const { site } = await earlierSite();
+    const before = localAppOf(site.ledger.view, { id: site.link }, EARLIER);
+    const office = newOffice();
+    site.link = link;
+    site.onWrite = () => site.restart();
+    site.send(withCode(orderOf(office, { TILL_ID: '8' }), { web: 'false' })).restart();
+    await site.until('failed');
+    await site.send(orderOf(office)).until('live');
+    expect([site.app.id, site.app.volumes]).toEqual([before?.id, before?.volumes]);
+    expect(site.config).toEqual({ MODE: 'old', TILL_ID: '7' });
+    expect(site.report?.reason).toMatch(/^Adopted .* values of MODE.* lacks: TILL_ID$/);
+    await site.send(orderOf(office, { TILL_ID: '7' })).until('live');
+    expect(site.report?.reason).toBeNull();
+    await site.send(orderOf(office)).until('live');
+    expect(site.config).toEqual({ MODE: 'old' });
+    expect(localIdOf(site.ledger.view, EARLIER)).not.toBe(site.app.id);
+  },
+);
+
+test('no app is adopted while its office has it, or while a host is older', async () => {
+  const { site, earlier } = await earlierSite();
+  const order = orderOf(newOffice());
+  expect(site.send(order, { ...earlier, name: 'renamed' }).report?.reason).toContain('has renamed');
+  site.terms = { others: [EARLIER] };
+  expect(site.send(order).report?.reason).toContain('has renamed');
+  site.terms = {};
+  expect(withFormat(site, 19).send(order).report?.reason).toContain('upgrade Kith');
+  await withFormat(site, FORMAT_WITH_SITE_REPAIRS).until('live');
+});
+
+test('an app is adopted by its last name at the office', async () => {
+  const { site, earlier } = await earlierSite();
+  const id = localIdOf(site.ledger.view, EARLIER);
+  site.send({ ...earlier, name: 'renamed' });
+  await eventually(() => site.ledger.view.apps.get(id)?.ordered?.name === 'renamed');
+  await site.send({ ...orderOf(newOffice()), name: 'renamed' }).until('live');
+  expect(site.app.id).toBe(id);
+});
+
+test("an empty volume does not take the place of an adopted app's", async () => {
+  const { site } = await earlierSite();
+  const order = orderOf(newOffice());
+  const mount = { kind: 'mount', key: 'other', value: { process: WEB, path: '/app/data' } } as const;
+  await site.send({ ...order, volumes: ['other'], settings: [...order.settings, mount] }).until('failed');
+  expect([...site.app.volumes.values()].flatMap((each) => (each.mount ? each.name : []))).toEqual(['data']);
+});
+
+test("a site follows its office's check-releases", async () => {
+  const site = withFormat(new TestSite(), FORMAT_WITH_SITE_REPAIRS);
+  for (const checks of [true, false]) {
+    site.terms = { checks };
+    await site.send(orderOf(newOffice())).until('live');
+    expect(isChecked(site.ledger.view, site.app)).toBe(checks);
+  }
+});
+
+test('the office names the files that sites do not get', () => {
+  const office = furnish(newOffice());
+  expect(leftOut(office.view, office.app())).toContainEqual(
+    expect.stringMatching(/volume "\w+" at .* empty/),
+  );
 });
 
 test("volumes get a live copy and then failover as hosts join, and an admin's choice stays", async () => {

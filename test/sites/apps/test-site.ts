@@ -52,6 +52,8 @@ export class TestSite {
   readonly setbacks: string[] = [];
   link = 'first';
   peers: PeerStatus[];
+  /** Sent with each order. */
+  terms: Omit<AppsOrder, 'apps'> = {};
   isOnline = true;
   storesSlugs = true;
   /** How many of the next release commands are interrupted. */
@@ -93,10 +95,12 @@ export class TestSite {
         replicate: (_id, to) => Promise.resolve(this.storesSlugs ? to : []),
       },
       retryMs: 0,
+      askFrontPage: () => Promise.resolve(null),
       holders: () => [],
       addons: {
         services: () => [],
         sealVars: () => ({}),
+        serverApp: () => null,
         settingsOf: () => null,
         count: () => Promise.resolve({}),
       },
@@ -138,7 +142,7 @@ export class TestSite {
   }
 
   send(...apps: readonly AppOrder[]): this {
-    this.#order = APPS_PART.order.parse(JSON.parse(JSON.stringify({ apps })));
+    this.#order = APPS_PART.order.parse(JSON.parse(JSON.stringify({ apps, ...this.terms })));
     this.#changes.announce();
     return this;
   }

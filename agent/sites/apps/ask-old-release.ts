@@ -1,0 +1,22 @@
+import { runningDynos } from '../../../src/api/dynos/dyno.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
+import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
+import { hasAnswered, isChecked } from '../../../src/ledger/releases/outcomes/must-answer.ts';
+import { outcomeOf } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
+import { isGoodAnswer } from '../../../src/peer/outcomes/step-answers.ts';
+import { writeAll, type OrderParts } from './parts.ts';
+
+/** Errors count only after a good answer, and a release from before `check-releases` was never asked for one. */
+export async function askOldRelease(parts: OrderParts, app: App, signal: AbortSignal): Promise<void> {
+  const { localPeer, askFrontPage } = parts;
+  const release = currentRelease(app);
+  if (release === undefined || hasAnswered(release) || !isChecked(localPeer.view(), app)) return;
+  const web = runningDynos(app, localPeer.peers()).find(
+    (dyno) => dyno.type === 'web' && dyno.phase === 'up' && dyno.release === release.id,
+  );
+  if (web === undefined || outcomeOf(app, release)?.state !== 'live') return;
+  const status = await askFrontPage(web.peer, web.dyno);
+  if (status === null || !isGoodAnswer(status)) return;
+  const launch = { isCanary: false, failure: null, hasAnswered: true } as const;
+  await writeAll(parts, [{ type: 'release.outcome', app: app.id, release: release.id, launch }], signal);
+}
