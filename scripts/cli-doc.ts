@@ -11,7 +11,7 @@ const INTRODUCTION = `# Commands
 
 \`kith help COMMAND\` explains a command and its flags, with examples. Every command also takes \`--host\`, \`--data\` and \`--json\`, and
 commands for one app take \`--app\` and \`--remote\`: see [CLI settings](cluster.md#cli-settings). With \`--json\` a command prints
-the resource that the API returns.
+the resource that the API returns. Most commands can [run at a site](site-commands.md) with \`--site\`.
 
 A host is \`--peer NAME\`. \`--off\` turns off what a command turned on, and \`:unset\` resets a setting. A step that loses data asks for the name of
 the thing, or takes \`--confirm NAME\`. Heroku's commands keep Heroku's form. Earlier names still work as [aliases](#aliases).

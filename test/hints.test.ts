@@ -5,6 +5,7 @@ import { parseAst } from 'vitest/node';
 import { findCommand } from '../cli/commands.ts';
 import { parseArgs } from '../cli/lib/line/parse-args.ts';
 import { nameApp } from '../src/text/name-app.ts';
+import { nameSite } from '../src/text/name-site.ts';
 import { REPLACED } from '../cli/command-groups.ts';
 
 type Node = {
@@ -31,11 +32,7 @@ function* textsIn(node: unknown): Generator<string> {
 
 async function faultOf(line: string, isQuoted: boolean): Promise<string | null> {
   if (line.includes('--confirm')) return 'skips the question that says what is lost';
-  const [name = '', ...words] =
-    line
-      .replace(/^§:/, 'pg:')
-      .replace(/(--[a-z-]+)§/, '$1')
-      .match(/"[^"]*"|'[^']*'|\S+/g) ?? [];
+  const [name = '', ...words] = line.replace(/(--[a-z-]+)§/, '$1').match(/"[^"]*"|'[^']*'|\S+/g) ?? [];
   if (Object.hasOwn(REPLACED, name)) return 'has left the help';
   const command = await findCommand(name)?.load();
   if (command === undefined) return isQuoted && /^[a-z][^§]*$/.test(name) ? 'does not exist' : null;
@@ -50,7 +47,7 @@ async function faultOf(line: string, isQuoted: boolean): Promise<string | null> 
   }
 }
 
-test('every command in a message runs as printed, and none confirms a loss', async () => {
+test('every command in a message runs as printed, also with --site, and none confirms a loss', async () => {
   const faults: string[] = [];
   let count = 0;
   for (const file of globSync('{agent,cli,dashboard,outside,src}/**/*.{ts,tsx}', { cwd: root })) {
@@ -58,7 +55,9 @@ test('every command in a message runs as printed, and none confirms a loss', asy
     if (!source.includes('kith ')) continue;
     const texts = textsIn(parseAst(source, { lang: file.endsWith('x') ? 'tsx' : 'ts' }));
     for (const [whole, quoted, bare = ''] of texts.flatMap((text) => text.matchAll(COMMAND))) {
-      const fault = await faultOf(quoted ?? bare, quoted !== undefined);
+      const line = (quoted ?? bare).replace(/^§:/, 'pg:');
+      const atSite = nameSite(`kith ${line}`, 'leeds').slice('kith '.length);
+      const fault = (await faultOf(line, quoted !== undefined)) ?? (await faultOf(atSite, false));
       if (fault !== null) faults.push(`${file}: ${whole} ${fault}`);
       count += 1;
     }

@@ -220,9 +220,9 @@ export class Dispatcher {
 
 /** Replaces the app in the path with the tunnel's app, which may have a different name at the site. */
 function throughDoor({ caller }: Door, match: Match | null): Match | null {
-  if (match === null || caller?.onlyOn === undefined) return match;
+  if (match === null || caller === undefined) return match;
   mustBeOpenToOffice(caller, match.route.endpoint);
-  const { app } = caller.onlyOn;
+  const app = caller.onlyOn?.app ?? caller.officeApps?.get(match.params.app ?? '') ?? null;
   return app !== null && 'app' in match.params ? { ...match, params: { ...match.params, app } } : match;
 }
 

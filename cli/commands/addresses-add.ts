@@ -3,7 +3,6 @@ import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
-  atSites: true,
   args: { address: { is: 'required', summary: "unused IPv4 or IPv6 address of the hosts' network" } },
   flags: {
     app: { short: 'a', value: 'APP', summary: "make the address follow this app's dyno" },

@@ -1,7 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
-  atSites: true,
   args: { address: { is: 'required', summary: 'address that `kith addresses` lists' } },
   details:
     'The address stops answering at once. First change the DNS names and port forwards that point at it.',

@@ -2,7 +2,6 @@ import { printAddresses } from '../lib/network/addresses.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
-  atSites: true,
   details: 'Shows which host holds each address, which could take over, and why the others could not.',
   async run({ api, screen }) {
     const addresses = await api.get('/kith/addresses');

@@ -34,6 +34,7 @@ export default defineCommand({
         api.put(`/apps/${app.id}/buildpack-installations`, { updates }),
       );
     }
+    if (context.site !== null) return screen.isJson ? screen.json(app) : screen.line(urlToOpen(app));
     const base = await gitBase(context);
     const isSetUp = !flags['no-remote'] && (await setUpGit(context, base, app.name));
     if (screen.isJson) return screen.json(app);

@@ -20,7 +20,8 @@ export default defineCommand({
       await git(world, 'remote', 'set-url', name, gitUrl(url.slice(0, url.lastIndexOf('/')), app.name));
     }
     if (screen.isJson) return screen.json(app);
-    screen.line(`${urlToOpen(app)} | ${gitUrl(await gitBase(context), app.name)}`);
+    const repository = context.site === null ? ` | ${gitUrl(await gitBase(context), app.name)}` : '';
+    screen.line(urlToOpen(app) + repository);
     for (const remote of remotes) screen.note(`Git remote ${remote.name} updated`);
     if (former === app.name) return;
     const suffixes = ['.local', '.localhost', new URL(app.web_url).hostname.slice(app.name.length)];

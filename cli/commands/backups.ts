@@ -10,8 +10,6 @@ import { proofLine } from '../lib/data/proof-line.ts';
 import { readOthers, TOO_OLD } from '../lib/data/other-copies.ts';
 
 export default defineCommand({
-  atSites: true,
-  ofAppAtSites: true,
   flags: {
     app: { short: 'a', value: 'APP', summary: 'leave out the copies of other apps' },
     ...FIND_FLAGS,

@@ -3,7 +3,6 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   details:
     "A setting from `kith checks:set` overrides app.json, which overrides the image's HEALTHCHECK. `kith ps` shows the dynos that fail a check.",
   async run(context) {

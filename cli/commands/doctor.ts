@@ -13,7 +13,6 @@ import type { DataResource, PlannedSwitch } from '../../src/api/inventory/invent
 import { printRuntimes } from '../lib/host-runtimes.ts';
 
 export default defineCommand({
-  atSites: true,
   details:
     'Also shows, for each host, which apps would stop if it died now, and the newest copy of its data elsewhere. For each volume and database, it says whether that would survive a dead host, a deletion and a fire. In a cluster that spans places, it shows what would stop without each uplink. Exits with status 1 if it finds an error. Warnings do not change the status.',
   async run({ api, screen }) {

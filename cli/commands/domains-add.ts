@@ -2,7 +2,6 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { hostname: { is: 'required', summary: 'www.example.com, or *.example.com for all subdomains' } },
   flags: {
     cert: { value: 'NAME', summary: 'certificate to use (default: any that matches)' },

@@ -3,7 +3,6 @@ import { warnOfLostNames } from '../lib/network/lost-names.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { hostname: { is: 'required' } },
   async run(context) {
     const { api, screen, args } = context;

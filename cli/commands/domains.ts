@@ -2,7 +2,6 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   async run(context) {
     const { api, screen } = context;
     const path = await context.appPath('/domains');

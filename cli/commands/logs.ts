@@ -7,7 +7,6 @@ import { warnOfUnaskedHosts } from '../lib/dynos/unasked-hosts.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   flags: {
     num: {
       short: 'n',

@@ -3,6 +3,5 @@ import { setMaintenance } from '../lib/maintenance.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   run: (context) => setMaintenance(context, false),
 });

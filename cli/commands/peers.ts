@@ -9,7 +9,6 @@ import {
 } from '../lib/peers.ts';
 
 export default defineCommand({
-  atSites: true,
   async run({ api, screen }) {
     const peers = await api.get('/kith/peers');
     if (screen.isJson) return screen.json(peers);

@@ -9,7 +9,6 @@ import { writeWhole } from '../lib/write-whole.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { addon: { is: 'optional', summary: 'add-on name or attachment name' } },
   flags: {
     output: { short: 'o', value: 'FILE', summary: 'file to write (default: NAME.dump)' },

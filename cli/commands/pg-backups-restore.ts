@@ -10,7 +10,6 @@ import { copyInsteadOfFile, copyPath, wrongCopy } from '../lib/data/copies.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: {
     file: {
       is: 'required',

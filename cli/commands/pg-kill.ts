@@ -4,7 +4,6 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: {
     pid: { is: 'required', summary: 'process id, from `kith pg:ps`' },
     addon: { is: 'optional', summary: 'add-on name or attachment name' },

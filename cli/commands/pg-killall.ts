@@ -3,7 +3,6 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { addon: { is: 'optional', summary: 'add-on name or attachment name' } },
   details:
     'Open transactions are rolled back, and a running dump or restore of this add-on fails. Other add-ons keep their connections.',

@@ -3,7 +3,6 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { addon: { is: 'optional', summary: 'add-on name or attachment name' } },
   details: 'Idle connections come last. This also works while the app uses all connections of its plan.',
   async run(context) {

@@ -17,7 +17,6 @@ const UNPACK = ['mkdir -p ".sql$KITH_SQL_DIR"', 'tar -xmf - -C .sql', 'cd ".sql$
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { addon: { is: 'optional', summary: 'add-on name or attachment name' } },
   flags: {
     command: { short: 'c', value: 'SQL', summary: 'run this SQL and exit' },

@@ -11,7 +11,6 @@ const SILENCE_MS = 150_000;
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { file: { is: 'required', summary: "file or folder, relative to the app's folder" } },
   flags: {
     dyno: { short: 'd', value: 'DYNO', summary: `dyno name (default: ${DYNO_DEFAULT})` },

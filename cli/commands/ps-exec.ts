@@ -7,7 +7,6 @@ const DYNO_DEFAULT = 'web.1';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   endsFlags: true,
   args: { command: { is: 'rest', summary: 'shell command to run inside the dyno (default: bash)' } },
   flags: {

@@ -2,7 +2,6 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { target: { is: 'optional', summary: 'a dyno (web.1) or a process type (web); default: all dynos' } },
   examples: ['kith ps:restart', 'kith ps:restart web.1', 'kith ps:restart worker'],
   async run(context) {

@@ -7,7 +7,6 @@ type Update = { readonly type: string; readonly quantity: string; readonly size?
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { changes: { is: 'rest', summary: 'web=3, worker+1, web=2:Standard-2X' } },
   examples: ['kith ps:scale', 'kith ps:scale web=3 worker+1'],
   async run(context) {

@@ -6,7 +6,6 @@ import { showPrivilege } from '../lib/dynos/privilege-settings.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   details: 'Lists only what differs from the defaults. The settings apply to images, not to slugs.',
   async run(context) {
     const { api, screen } = context;

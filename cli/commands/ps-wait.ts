@@ -3,7 +3,6 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   details:
     'If a dyno keeps crashing, fails and prints the reason. Idle dynos count as ready. During a canary, waits for the dynos of both releases.',
   flags: {

@@ -21,7 +21,6 @@ const UNASKED = 'Dynos there may be missing from this list, or out of date';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { types: { is: 'rest', summary: 'show only these process types' } },
   flags: { all: { kind: 'boolean', summary: 'list the dynos of all apps' } },
   details: "Each line also shows the dyno's memory use and load, and the peer that runs it.",

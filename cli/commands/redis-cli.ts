@@ -5,7 +5,6 @@ import { runDatabaseClient } from '../lib/databases/database-client.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: {
     addon: { is: 'optional', summary: 'add-on name or attachment name, such as REDIS' },
     command: { is: 'rest', summary: 'run this Redis command and exit' },

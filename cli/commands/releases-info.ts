@@ -6,7 +6,6 @@ import { formatMoment } from '../lib/print/time.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: {
     release: {
       is: 'optional',

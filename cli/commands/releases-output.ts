@@ -7,7 +7,6 @@ const SILENCE_MS = 10 * 60_000;
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: {
     release: { is: 'optional', summary: 'version, such as v5 (default: the newest with a release command)' },
   },

@@ -9,7 +9,6 @@ import { warnOfErrors } from '../lib/deploy/wait-for-verdict.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   flags: {
     num: { short: 'n', value: 'NUM', summary: 'number of releases to show, newest first (default: 15)' },
   },

@@ -4,7 +4,6 @@ import { rollBack } from '../lib/updates/roll-back.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: {
     release: {
       is: 'optional',

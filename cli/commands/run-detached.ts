@@ -5,7 +5,6 @@ import { warnOfUnmounted } from '../lib/run/warn-of-unmounted.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   endsFlags: true,
   args: { command: { is: 'rest' } },
   flags: {

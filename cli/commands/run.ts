@@ -6,7 +6,6 @@ import { warnOfUnmounted } from '../lib/run/warn-of-unmounted.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   endsFlags: true,
   args: { command: { is: 'rest', summary: 'shell command to run; $NAME is expanded in the dyno' } },
   flags: {

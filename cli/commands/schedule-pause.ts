@@ -2,7 +2,6 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   details: 'Runs in progress continue, and `kith schedule:run` still works.',
   async run(context) {
     const { api, screen } = context;

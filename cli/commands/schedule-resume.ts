@@ -2,7 +2,6 @@ import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   details: 'Runs that were due during the pause are skipped.',
   async run(context) {
     const { api, screen } = context;

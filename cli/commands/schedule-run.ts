@@ -5,7 +5,6 @@ import { jobName } from '../../src/text/job-name.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { job: JOB_ARG },
   flags: {
     tail: {

@@ -9,7 +9,6 @@ const RUNS_PER_JOB = 3;
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { job: { ...JOB_ARG, is: 'optional' } },
   details: "With an id, shows the job's settings and its whole history. Times are in the job's time zone.",
   async run(context) {

@@ -12,7 +12,6 @@ import { outputFile } from '../lib/data/backups.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { name: { is: 'required', summary: 'name or id' } },
   flags: {
     output: { short: 'o', value: 'FILE', summary: 'file to write (default: NAME.tar.zst)' },

@@ -6,7 +6,6 @@ import { backupsPath } from '../lib/data/volumes.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   details:
     "The seven newest backups of each volume are kept, even after the volume is destroyed. Restore one into any of the app's volumes with `kith volumes:restore NAME --from BACKUP`.",
   async run(context) {

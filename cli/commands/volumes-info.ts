@@ -7,7 +7,6 @@ import { verificationFacts } from '../lib/data/verification.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { name: { is: 'required', summary: 'name or id' } },
   async run(context) {
     const { api, screen, args, world } = context;

@@ -6,7 +6,6 @@ import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: { name: { is: 'required', summary: 'name or id' } },
   flags: {
     peer: { value: 'PEER', summary: 'new host (default: that of the live copy, or Kith chooses)' },

@@ -12,7 +12,6 @@ import { findAnyCopy } from '../lib/data/other-copies.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   args: {
     name: { is: 'required', summary: 'name or id' },
     file: { is: 'optional', summary: 'a .tar, .tar.gz or .tar.zst' },

@@ -6,7 +6,6 @@ import { describeLiveCopy } from '../../src/api/survival/describe-live-copy.ts';
 
 export default defineCommand({
   ofApp: true,
-  atSites: true,
   async run(context) {
     const { api, screen } = context;
     const app = await context.app();

@@ -17,7 +17,8 @@ export async function showUrl(
   onlyPrints: boolean,
 ): Promise<void> {
   screen.line(url);
-  if (onlyPrints || world.stdout.isTTY !== true) return;
+  // A site must not choose what the browser opens.
+  if (onlyPrints || screen.siteName !== undefined || world.stdout.isTTY !== true) return;
   const openers = openersFor(url, world.env, process.platform);
   for (const opener of openers) if (await starts(opener, world)) return;
   if (openers.length > 0)

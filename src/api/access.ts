@@ -50,6 +50,8 @@ export type Caller = Pick<Actor, 'onlyOn'> & {
   readonly token: string | null;
   /** Set if the caller is an add-on provider rather than a user. Providers may access only their own add-ons. */
   readonly provider?: ProviderCaller;
+  /** Set for an admin of the office: the site's id for the app that they named, by its name and id at the office. */
+  readonly officeApps?: ReadonlyMap<string, string>;
   /** Set if the caller is a run of `kith import`. */
   readonly fence?: ImportFence;
 };

@@ -9,6 +9,7 @@ import { localIdOf } from '../../src/sites/apps/local-app.ts';
 import { officeCaller } from '../../src/sites/tunnel/office-caller.ts';
 import type { OfficeUser } from '../../src/sites/tunnel/tunnel-service.ts';
 import { mustFindApp } from '../../src/api/app.ts';
+import { roleOf } from '../../src/api/access.ts';
 import { appId } from '../ledger/builders.ts';
 import { as, letIn, tokenFor } from './callers.ts';
 import { startApi } from './harness.ts';
@@ -42,9 +43,15 @@ test('at a site, a user of the office has only the rights that came through the 
     [403, 'GET /kith/addresses', {}],
     [403, 'GET /blog.git/info/refs', {}],
     [200, 'GET /kith/addresses', { app: null }],
-    [403, 'GET /kith/tokens', { app: null }],
-    [403, 'DELETE /kith/peers/attic', { app: null }],
-    [403, 'GET /blog.git/info/refs', { app: null }],
+    [200, 'GET /kith/tokens', { app: null }],
+    [403, 'GET /kith/tokens', { app: null, scopes: ['read'] }],
+    [403, 'DELETE /kith/upgrade/key', { app: null }],
+    [403, 'GET /kith/tokens', { isAdmin: false }],
+    [403, 'POST /kith/sign-ins', { isAdmin: true, scopes: ['read'] }],
+    [403, 'GET /apps/any/config-vars', { isAdmin: true, scopes: ['read'] }],
+    [200, 'GET /apps/blog/config-vars', { isAdmin: true }],
+    [200, 'GET /apps/shop', { isAdmin: true, appName: 'shop' }],
+    [404, 'GET /apps/any', { isAdmin: true, appName: 'shop' }],
   ] as const) {
     const [near, far] = duplexPair();
     void (await open({ ...USER, ...change }))?.stream?.(far);
@@ -52,6 +59,9 @@ test('at a site, a user of the office has only the rights that came through the 
     expect.soft(String(await once(near, 'data')).split(' ')[1], line).toBe(String(status));
     far.destroy();
   }
+  expect(roleOf(localPeer.view(), 'office:bob')).toBe('admin');
+  await open({ ...USER, isAdmin: false });
+  expect(roleOf(localPeer.view(), 'office:bob')).toBe('collaborator');
   expect(permissionsOn(officeCaller(USER, till), mustFindApp(localPeer.view(), 'blog'))).toEqual([]);
   await expect(open(USER, appId(8))).rejects.toThrow('does not have this app');
   await expect(Promise.all(Array.from({ length: TUNNELS_MAX }, () => open(USER)))).rejects.toThrow(
@@ -80,10 +90,15 @@ test("an office passes on only a user's own rights, to sites for apps, and for a
   expect(open.mock.lastCall?.[2]).toEqual({
     user: 'bob',
     app: blog,
+    appName: 'blog',
+    isAdmin: false,
     permissions: ['view', 'deploy'],
     scopes: ['read'],
   });
-  await as(api, tokenFor(api, 'eve', { role: 'admin' }))('POST', '/kith/sites/apps/tunnels');
+  const eve = as(api, tokenFor(api, 'eve', { role: 'admin' }));
+  letIn(api, blog, 'eve', PERMISSIONS);
+  expect((await eve('POST', '/kith/sites/backups/tunnels')).status).toBe(403);
+  expect((await eve('POST', '/kith/apps/blog/sites/apps/tunnels')).body).toMatchObject({ older_site: true });
   letIn(api, blog, 'bob', ['view']);
   localPeer.write({ type: 'user.set', user: 'eve', role: 'member' }, BY);
   // A new stream makes the peer look at all open ones.

@@ -23,19 +23,19 @@ const FORBIDDEN = { status: 403 };
 const till = (line: string) => [...line.split(' '), '-a', 'till'];
 const atLeeds = (line: string, ...more: string[]) => office.kith([...till(line), '--site', 'leeds', ...more]);
 
-async function apiAtLeeds(user: string, role: string, isOfApp = true) {
+async function apiAtLeeds(user: string, role: string) {
   const body = JSON.stringify({ user, role });
   const { token } = await office.call<{ token: string }>('/kith/tokens', { method: 'POST', body });
   const endpoint = { kind: 'http', base: office.agent.ready.api, token } as const;
   const context = new Context(processWorld(), { endpoint, app: 'till' });
-  await context.goToSite('leeds', isOfApp);
+  context.goToSite('leeds', 'till');
   return context.api;
 }
 
 test('files pass through the office in both directions', async () => {
   await Promise.all([box.start(), deploy(office, 'till', writeApp(join(cluster.dir, 'till')))]);
   await linkSite(office, box, 'leeds');
-  await expect(atLeeds('ps')).rejects.toThrow('does not have this app');
+  await expect(atLeeds('ps')).rejects.toThrow(/find|No app/i);
   await office.kith(till('volumes:create data'));
   await office.kith(till('volumes:mount data web:/app/data'));
   await office.kith(till('sites:deploy --wait 0'));
@@ -47,9 +47,7 @@ test('files pass through the office in both directions', async () => {
   await atLeeds('ps:exec', 'rm data/sales; echo gone');
   await atLeeds(`volumes:restore data ${file} --confirm data`);
   expect(await atLeeds('ps:exec', 'cksum data/sales')).toBe(sum);
-  // The office has no right to the site's trash.
-  expect(await box.kith(['backups'])).toContain('Earlier copy');
-  expect(JSON.parse(await atLeeds('backups --json'))).toMatchObject({ other_copies: [] });
+  expect(await atLeeds('backups')).toContain('Earlier copy');
 });
 
 test('a custom domain is added and removed at the site only', async () => {
@@ -65,18 +63,20 @@ test("a user has the same rights as at the office, and none on the site's other 
   expect(await viewer.get('/apps/till/dynos')).toHaveLength(1);
   await expect(viewer.get('/apps/till/config-vars')).rejects.toMatchObject(FORBIDDEN);
   await box.kith(['apps:create', 'private', '--no-remote']);
-  const admin = await apiAtLeeds('ada@example.com', 'admin');
-  expect(await admin.get('/apps/private')).toMatchObject({ name: 'till' });
-  const ofHosts = await apiAtLeeds('ada@example.com', 'admin', false);
-  expect(await ofHosts.get('/kith/addresses')).toEqual([]);
-  for (const api of [admin, ofHosts])
-    for (const path of [
-      '/oauth/authorizations',
-      '/kith/invites',
-      '/apps/till/collaborators',
-      '/private.git/git-upload-pack',
-    ])
-      await expect(api.replay('post', path, {}), path).rejects.toMatchObject(FORBIDDEN);
+  expect(await viewer.get('/apps/private')).toMatchObject({ name: 'till' });
+  for (const path of ['/oauth/authorizations', '/kith/invites', '/private.git/git-upload-pack'])
+    await expect(viewer.replay('post', path, {}), path).rejects.toMatchObject(FORBIDDEN);
+});
+
+test("an admin of the office manages the site's own apps", async () => {
+  const there = (line: string) => office.kith([...line.split(' '), '--site', 'leeds']);
+  await there('apps:create kiosk');
+  await there('apps:rename stall -a kiosk');
+  expect(await box.kith(['apps'])).toContain('stall');
+  expect(await office.kith(['apps'])).not.toContain('stall');
+  await there('apps:destroy stall --confirm stall');
+  expect(await there('apps')).not.toContain('stall');
+  expect(await there('members')).toMatch(/office:\S+ +admin/);
 });
 
 test("a tail at the site ends with the user's access at the office", async () => {

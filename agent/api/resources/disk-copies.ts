@@ -17,7 +17,7 @@ import { restoreFiles, sendFiles } from './files.ts';
 
 export async function visibleDiskCopies(request: ApiRequest, id?: string): Promise<DiskCopies> {
   const { api, caller } = request;
-  // The list names files. A site's office has no file browser there.
+  // The list names files. At a site, only the office's admins may browse them.
   const mayList = caller.onlyOn === undefined && isInScope(caller.scopes, fileEndpoints.sources);
   if (!mayList || (id !== undefined && !/^[0-9a-f]{10}$/.test(id))) return { copies: [], silent: [] };
   const { copies, silent } = await api.keptData.list({ all: true, id });

@@ -10,17 +10,13 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 
 export const siteTunnelRoutes = [
-  route(siteTunnelEndpoints.toHosts, (request) =>
-    open(request, { app: null, permissions: [] }, [
-      { ...entryOf(request.view(), request.caller), needsAdmin: true },
-    ]),
-  ),
+  route(siteTunnelEndpoints.toHosts, (request) => open(request, { app: null, permissions: [] }, [])),
   route(siteTunnelEndpoints.toApp, (request) => {
     const app = request.app();
     const permissions = PERMISSIONS.filter((each) => isAllowed(request.view(), request.caller, each, app));
     return open(
       request,
-      { app: app.id, permissions },
+      { app: app.id, appName: app.name, permissions },
       permissions.map((each) => request.grant(each)),
     );
   }),
@@ -29,7 +25,7 @@ export const siteTunnelRoutes = [
 /** The tunnel closes when the caller loses any of the rights that the site was told about. */
 async function open(
   { api, caller, params, baseUrl }: ApiRequest,
-  rights: Pick<OfficeUser, 'app' | 'permissions'>,
+  rights: Pick<OfficeUser, 'app' | 'appName' | 'permissions'>,
   grants: readonly Entry[],
 ): Promise<Reply<TunnelResource>> {
   const site = mustFindSite(api.localPeer.view(), params.site ?? '');
@@ -41,14 +37,21 @@ async function open(
         hint: 'Run the command on its box',
       },
     );
+  const isAdmin = caller.role === 'admin';
+  const held: readonly Entry[] = isAdmin
+    ? [{ ...entryOf(api.localPeer.view(), caller), needsAdmin: true }]
+    : grants;
   using opening = new DisposableStack();
-  const ended = AbortSignal.any(grants.map((grant) => opening.use(api.openStreams.watch(grant)).signal));
-  const user = { ...rights, user: caller.user, scopes: caller.scopes };
-  const { channel } = await api.siteLinks.open(site.id, tunnelService, user, ended);
+  const ended = AbortSignal.any(held.map((grant) => opening.use(api.openStreams.watch(grant)).signal));
+  const user = { ...rights, isAdmin, user: caller.user, scopes: caller.scopes };
+  const { channel, reply } = await api.siteLinks.open(site.id, tunnelService, user, ended);
   if (!channel.closed) {
     const watches = opening.move();
     channel.once('close', () => watches.dispose());
   }
   const secret = api.attachSessions.open({ stream: channel, hasTty: false, endsInput: false, ended });
-  return created({ url: `${baseUrl}/kith/attach/${secret}` });
+  return created({
+    url: `${baseUrl}/kith/attach/${secret}`,
+    ...(isAdmin && reply.knowsAdmins !== true && { older_site: true }),
+  });
 }

@@ -1,7 +1,7 @@
 import type { Server } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import type { Caller } from '../../../src/api/access.ts';
+import { roleOf, type Caller } from '../../../src/api/access.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import { localAppOf } from '../../../src/sites/apps/local-app.ts';
@@ -30,10 +30,13 @@ export function serveTunnels(api: Api, serverFor: (caller: Caller) => Server): v
         },
       );
     open.add(closed);
+    const caller = officeCaller(user, app);
+    const isAdmin = app === null || user.isAdmin;
+    if (isAdmin !== undefined) await recordRole(api, caller, isAdmin);
     return {
-      reply: {},
+      reply: { knowsAdmins: true },
       async stream(channel) {
-        serverFor(officeCaller(user, app))
+        serverFor(caller)
           .on('upgrade', (message, socket, head) =>
             attachByUpgrade(api.attachSessions, message, socket, head),
           )
@@ -42,6 +45,15 @@ export function serveTunnels(api: Api, serverFor: (caller: Caller) => Server): v
       },
     };
   });
+}
+
+/** The ledger's own checks look a role up by name, also after the request. A role without a token is no login. */
+async function recordRole({ localPeer, log }: Api, { user }: Caller, isAdmin: boolean): Promise<void> {
+  if (isAdmin === (roleOf(localPeer.view(), user) === 'admin')) return;
+  await localPeer
+    .command({ type: 'user.set', user, role: isAdmin ? 'admin' : 'collaborator' }, { user, request: null })
+    // A site that cannot write must still be open to repairs.
+    .catch((err: unknown) => log.warn({ err, user }, 'role not recorded'));
 }
 
 /** Handlers of uploads and downloads limit a client's silence with the `setTimeout` of its socket. */

@@ -31,11 +31,6 @@ export async function findFiles(
   app: string | null,
 ): Promise<void> {
   const seconds = Number(limit ?? SEARCH_SECONDS.usual);
-  if (screen.siteName !== undefined)
-    throw new UsageError(
-      'Cannot search the files of a site from here',
-      'Log in at the site, and run it there',
-    );
   if (name === '')
     throw new UsageError(
       'Expected --find with a part of a file name',

@@ -14,7 +14,6 @@ const ARGS = { addon: { is: 'optional', summary: 'add-on name or attachment name
 export function infoCommand(kind: typeof POSTGRESQL): Command {
   return defineCommand({
     ofApp: true,
-    atSites: true,
     args: ARGS,
     details: `For a server that Kith runs, also shows its hosts and whether it can fail over. With \`-a ${kind.service}\`, shows only the server.`,
     async run(context) {

@@ -39,6 +39,7 @@ export function gitUrl(base: string, app: string): string {
  * peer. Other remotes are excluded because they could be same-named repositories on another service.
  */
 export async function appRemotes(context: Context, app: string): Promise<readonly Remote[]> {
+  if (context.site !== null) return [];
   const here = gitUrl(await gitBase(context), app);
   const isToPeer = (url: string): boolean => url.startsWith('http') && url.endsWith(gitUrl('', app));
   const remotes = await listRemotes(context.world);

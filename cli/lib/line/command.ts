@@ -17,10 +17,6 @@ export type CommandSpec<F extends FlagSpecs, A extends ArgSpecs> = {
   readonly examples?: readonly string[];
   /** The command acts on an app, given by `--app` or inferred. */
   readonly ofApp?: boolean;
-  /** `--site` sends its requests to a site. A site is not trusted, so its responses must choose no local file or program. */
-  readonly atSites?: boolean;
-  /** Needs an app only with `--site`. */
-  readonly ofAppAtSites?: boolean;
   /** Everything after the first argument is positional, even with dashes, except as trailing-flags.ts describes. */
   readonly endsFlags?: boolean;
   /** @returns the exit status (default: 0) */

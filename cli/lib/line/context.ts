@@ -1,4 +1,5 @@
-import { Client, pathOf } from '../api/client.ts';
+import { Client } from '../api/client.ts';
+import { SiteTunnel } from '../api/site-tunnel.ts';
 import { UsageError } from './cli-error.ts';
 import { resolveEndpoint, type Endpoint } from '../api/endpoint.ts';
 import { remoteApp } from '../deploy/git.ts';
@@ -25,7 +26,7 @@ export class Context {
   readonly #options: ContextOptions;
   #endpoint: Endpoint | null = null;
   #client: Client | null = null;
-  #site: string | null = null;
+  #site: SiteTunnel | null = null;
 
   constructor(world: World, options: ContextOptions) {
     this.world = world;
@@ -34,8 +35,9 @@ export class Context {
     this.screen.appName = options.app;
   }
 
-  /** The configured peer, before any failover. */
+  /** The configured peer, before any failover. It holds the token, so work that a site steers cannot have it. */
   get endpoint(): Endpoint {
+    if (this.#site !== null) throw new UsageError('Cannot do this with --site', 'Log in at the site');
     const { endpoint, host, data } = this.#options;
     this.#endpoint ??= endpoint ?? resolveEndpoint({ host, data }, this.world.env);
     return this.#endpoint;
@@ -63,28 +65,23 @@ export class Context {
   }
 
   /** The site that answers the requests, or null for the user's own cluster. */
-  get site(): string | null {
+  get site(): SiteTunnel | null {
     return this.#site;
   }
 
   /** Sends all further requests through the office to one of its sites. */
-  async goToSite(site: string, isOfApp: boolean): Promise<void> {
-    if (site === '') throw new UsageError('--site needs the name of a site', 'See `kith sites`');
-    const office = this.api;
-    const app = isOfApp ? encodeURIComponent(await this.app()) : null;
-    const name = encodeURIComponent(site);
+  goToSite(name: string, app: string | null): void {
+    if (name === '') throw new UsageError('--site needs the name of a site', 'See `kith sites`');
+    const site = new SiteTunnel(this.api, name, app);
+    this.#client = new Client(this.endpoint, this.world, () => site.open());
     this.#site = site;
-    this.screen.siteName = site;
-    this.#client = new Client(this.endpoint, this.world, async () => {
-      const { url } = await (app === null
-        ? office.post(`/kith/sites/${name}/tunnels`)
-        : office.post(`/kith/apps/${app}/sites/${name}/tunnels`));
-      return (await office.upgrade(pathOf(url), 'kith-attach')).socket;
-    });
+    this.screen.siteName = name;
   }
 
   forApp(app: string): Context {
-    return new Context(this.world, { ...this.#options, app });
+    const context = new Context(this.world, { ...this.#options, app });
+    if (this.screen.siteName !== undefined) context.goToSite(this.screen.siteName, null);
+    return context;
   }
 
   get remote(): string {

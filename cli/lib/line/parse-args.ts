@@ -1,3 +1,4 @@
+import { whyNotAtSites } from '../../../src/text/name-site.ts';
 import { UsageError } from './cli-error.ts';
 import type { Command } from './command.ts';
 import {
@@ -14,19 +15,36 @@ import {
 import { suggest } from './suggest.ts';
 import { appMentions, splitTrailing } from './trailing-flags.ts';
 
+const SITE_FLAG = /^--site(?:=|$)/;
+
+/** Whether `--site` sends the command's requests to a site. A command may give the flag a meaning of its own. */
+export function goesToSites(name: string, { flags = {} }: Command): boolean {
+  return !('site' in flags) && whyNotAtSites(name) === null;
+}
+
+/** @throws UsageError if `word` is `--site`, and the command cannot run at one */
+export function mustNotNameSite(name: string, word: string): void {
+  const why = SITE_FLAG.test(word) ? whyNotAtSites(name) : null;
+  if (why === null) return;
+  throw new UsageError(
+    `Cannot use --site with ${name}: ${why}`,
+    `Leave out the flag to run it here, or log in at the site. See \`kith help ${name}\``,
+  );
+}
+
 /** The command's own flags, plus the app flags if it acts on an app, plus the global flags. */
-export function flagsOf(command: Command): FlagSpecs {
+export function flagsOf(name: string, command: Command): FlagSpecs {
   return {
     ...command.flags,
     ...(command.ofApp === true ? APP_FLAGS : {}),
-    ...(command.atSites === true ? AT_SITE_FLAGS : {}),
+    ...(goesToSites(name, command) ? AT_SITE_FLAGS : {}),
     ...GLOBAL_FLAGS,
   };
 }
 
 /** @throws UsageError naming the invalid or missing argument */
 export function parseArgs(name: string, command: Command, words: readonly string[]): Parsed {
-  const specs = flagsOf(command);
+  const specs = flagsOf(name, command);
   const hint = `See \`kith help ${name}\``;
   const flags: Record<string, FlagValue> = {};
   for (const [flag, { kind }] of Object.entries(specs)) {
@@ -50,15 +68,12 @@ export function parseArgs(name: string, command: Command, words: readonly string
       const trailing = splitTrailing(queue, known, given);
       positional.push(...trailing.own);
       notes.push(...trailing.notes);
-      if (
-        command.atSites === true &&
-        !given.has('site') &&
-        trailing.own.some((each) => /^--site(?:=|$)/.test(each))
-      )
+      if ('site' in specs && !given.has('site') && trailing.own.some((each) => SITE_FLAG.test(each)))
         notes.push('--site went to the command, not to Kith. To run at a site, put it before the command.');
       queue.splice(0, queue.length, ...trailing.ours);
       continue;
     }
+    if (!('site' in specs)) mustNotNameSite(name, word);
     const { flag, spec, inline, cluster } = findFlag(word, specs, hint);
     given.add(flag);
     if (cluster !== '') queue.unshift(`-${cluster}`);
@@ -108,11 +123,6 @@ function findFlag(word: string, specs: FlagSpecs, hint: string): FoundFlag {
 }
 
 function unknownFlag(flag: string, specs: FlagSpecs, hint: string): UsageError {
-  if (flag === '--site' && !('first' in specs))
-    return new UsageError(
-      'Unknown flag "--site"',
-      'This command cannot be sent to a site. Log in at the site, and run it there without the flag',
-    );
   const meant = suggest(
     flag,
     Object.keys(specs).map((name) => `--${name}`),

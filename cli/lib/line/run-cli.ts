@@ -4,7 +4,7 @@ import type { Command, CommandContext } from './command.ts';
 import { keepClusterKnown } from '../api/learn-cluster.ts';
 import { Context } from './context.ts';
 import { insteadOfHeroku } from './heroku-commands.ts';
-import { parseArgs } from './parse-args.ts';
+import { goesToSites, mustNotNameSite, parseArgs } from './parse-args.ts';
 import { printError } from '../print/print-error.ts';
 import type { Parsed } from './specs.ts';
 import { suggest } from './suggest.ts';
@@ -41,7 +41,11 @@ async function runCommand(
   words: readonly string[],
   world: World,
 ): Promise<number> {
-  if (command.runRaw !== undefined) return command.runRaw(words, world);
+  if (command.runRaw !== undefined) {
+    // Later words may belong to another program.
+    mustNotNameSite(name, words[0] ?? '');
+    return command.runRaw(words, world);
+  }
   const parsed = parseArgs(name, command, words);
   if (parsed.flags['help'] === true) {
     const { commandHelp } = await import('./help.ts');
@@ -63,16 +67,25 @@ async function runCommand(
   for (const note of parsed.notes ?? []) context.screen.note(`Note: ${note}`);
   try {
     const { site } = parsed.flags;
-    if (command.atSites === true && typeof site === 'string')
-      await context.goToSite(site, command.ofApp === true || command.ofAppAtSites === true);
+    if (typeof site === 'string' && goesToSites(name, command))
+      context.goToSite(site, await appAtSite(context, name, command));
     const status = (await command.run?.(context)) ?? 0;
     if (context.site === null) await keepClusterKnown(context, name);
     return status;
   } catch (error) {
-    const status = printError(error, world, context.screen.appName, context.screen.siteName);
+    const explained = context.site?.explain(error) ?? error;
+    const status = printError(explained, world, context.screen.appName, context.screen.siteName);
     await hintAtTrash(context, error);
     return status;
   }
+}
+
+/** The app whose rights go to the site. Some commands take one without needing it. */
+async function appAtSite(context: CommandContext, name: string, command: Command): Promise<string | null> {
+  if (command.ofApp === true) return context.app();
+  if (command.flags?.['app'] === undefined) return null;
+  const named = name.startsWith('apps:') ? context.args['name'] : undefined;
+  return named ?? context.app().catch(() => null);
 }
 
 function commandContext(world: World, { flags, args }: Parsed): CommandContext {

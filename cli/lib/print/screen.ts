@@ -44,7 +44,7 @@ export class Screen {
 
   /** Prints exactly one line. Control characters in `text`, except our colours, are made visible. */
   line(text = ''): void {
-    this.#world.stdout.write(`${toTerminal(text)}\n`);
+    this.#world.stdout.write(`${toTerminal(nameSite(text, this.siteName))}\n`);
   }
 
   /** Prints a line that suggests a command. Unlike `line`, it is not for data. */
@@ -126,7 +126,7 @@ export class Screen {
     const line = new ProgressLine(this.#world, label);
     try {
       const result = await work((status, options) => line.update(status, options?.isLogged === true));
-      line.end(done(result));
+      line.end(nameSite(done(result), this.siteName));
       return result;
     } catch (error) {
       line.end(this.paintErr.red('!'));

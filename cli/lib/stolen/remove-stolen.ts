@@ -63,8 +63,10 @@ async function endAccess(context: Context, asked: Asked, name: string): Promise<
   const { screen } = context;
   const before = await context.api.get('/kith/cluster');
   const first = await screen.progress(`Removing ${name}`, () => context.api.post('/kith/thefts', asked));
-  const { token, ca_cert: ca, host } = first;
-  const isSaved = hasSavedToken(context);
+  const { host } = first;
+  // A site must not replace the office's token or CA.
+  const { token, ca_cert: ca } = context.site === null ? first : { token: null, ca_cert: null };
+  const isSaved = context.site === null && hasSavedToken(context);
   if (token !== null && !isSaved)
     screen.warn(`Your token ends now. Set KITH_TOKEN to this new one: ${token}`);
   if (ca !== null && before.id !== null) await renewLogin(context, { id: before.id, ca, token });

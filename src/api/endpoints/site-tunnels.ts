@@ -3,11 +3,13 @@ import { json, post } from '../endpoint.ts';
 export type TunnelResource = {
   /** Works once. After `Upgrade: kith-attach`, the connection speaks HTTP to the site's API. Send it no token. */
   readonly url: string;
+  /** The caller is an admin, but the site is too old to treat them as one. */
+  readonly older_site?: boolean;
 };
 
 export const siteTunnelEndpoints = {
   toHosts: post('/kith/sites/:site/tunnels', {
-    title: "Connect to a site's API, to see its hosts and manage its floating addresses",
+    title: "Connect to a site's API as an admin",
     needs: 'admin',
     result: json<TunnelResource>(),
   }),

@@ -7,6 +7,7 @@ import type { UserEmail } from '../values.ts';
 import { headsOf } from '../register.ts';
 import { collaboratorDraft } from './decide-collaborator.ts';
 import { undelegateDrafts } from '../zones/decide-zone.ts';
+import { OFFICE_PREFIX } from './permissions.ts';
 import { endLinkDrafts } from './end-links.ts';
 import { userLeavesDrafts } from '../issued/decide-issued.ts';
 
@@ -48,7 +49,9 @@ function permissionsOf({ state }: Fold, user: UserEmail): readonly OpDraft[] {
 
 /** Throws if the user is the last admin. A cluster without one can be repaired only through a host's local socket. */
 export function mustLeaveAdmin({ view }: Fold, user: UserEmail): void {
-  const admins = [...view.users.values()].filter((known) => known.role === 'admin');
+  const admins = [...view.users.values()].filter(
+    (known) => known.role === 'admin' && !known.user.startsWith(OFFICE_PREFIX),
+  );
   if (admins.length === 0 || admins.some((admin) => !sameUser(admin.user, user))) return;
   throw new PlatformError('invalid_params', `Cannot remove or demote "${user}": there is no other admin`, {
     hint: 'Make another user an admin first: `kith members:add EMAIL --role admin`',

@@ -7,7 +7,7 @@ import type { View } from '../view.ts';
 export type Actor = {
   readonly user: UserEmail;
   readonly role: Role | null;
-  /** Set for a user of this site's office, who has no rights on other apps. */
+  /** Set for a user of this site's office who is no admin, and so has no rights on other apps. */
   readonly onlyOn?: { readonly app: App['id'] | null; readonly permissions: readonly Permission[] };
 };
 
@@ -15,6 +15,9 @@ export type Actor = {
 export function isLocalUser(user: UserEmail): boolean {
   return user.startsWith('local@');
 }
+
+/** Keeps the users of a site's office apart from its own. */
+export const OFFICE_PREFIX = 'office:';
 
 /** The user who requested a command. */
 export function actorOf({ users }: Pick<View, 'users'>, user: UserEmail): Actor {

@@ -21,6 +21,8 @@ export type KeptOptions = Omit<ProjectOptions, 'source'> & {
 /** Applies or previews a kept revision. It needs no local file, and keeps what was built or copied. */
 export async function applyKept(context: Context, name: string, asked: KeptOptions = {}): Promise<RunReport> {
   const { api } = context;
+  if (context.site !== null)
+    throw new CliError('Cannot apply a Compose file that comes from a site', { hint: 'Log in at the site' });
   const {
     entry,
     revisions: [latest],
