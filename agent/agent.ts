@@ -20,7 +20,8 @@ import { handOver, untilExcused } from './peer/hand-over.ts';
 import { isRemoved } from '../src/peer/membership-part.ts';
 import { isSiteInvite, parseSiteInvite } from '../src/sites/link/invite-token.ts';
 import { carryLinks } from './boot/carry-links.ts';
-import { acceptFirstInvite } from './sites/link/accept-invite.ts';
+import { decideFreshStart, readFreshStart } from './boot/joining/fresh-start.ts';
+import { takeInviteAtStart } from './boot/joining/take-invite.ts';
 
 const ROUTER_SHUTDOWN_MS = 5_000;
 
@@ -86,10 +87,11 @@ export async function openAgent(
   unstarted.move();
 
   await servePeers(parts, agent);
-  if (agent.isFounder) await foundCluster(agent.localPeer, agent.keys, config);
+  if (agent.isFounder)
+    await foundCluster(agent.localPeer, agent.keys, config, readFreshStart(agent.dir)?.kept);
   await ensureTokenSoon(agent);
-  await carryLinks(parts, agent);
-  if (siteInvite !== null) await acceptFirstInvite(agent, siteInvite);
+  const { takesFreshKeys } = await takeInviteAtStart(agent, config.join);
+  if (!takesFreshKeys) await carryLinks(parts, agent);
   await startBackground(agent);
   parts.use(await agent.outages.start());
   startMonitoring(parts, agent);
@@ -98,7 +100,7 @@ export async function openAgent(
   await agent.neighbours.share('all');
 
   const opened = parts.move();
-  return {
+  const running: Agent = {
     ready: describeReady(agent),
     hosts: [...agent.view().members.values()].filter(({ state }) => state === 'member').length,
     rejoin,
@@ -110,8 +112,12 @@ export async function openAgent(
       closing.abort();
       await opened.disposeAsync();
       await agent.tasks.settled();
+      if (how === 'leave') decideFreshStart(agent.dir, agent.view());
     },
   };
+  if (!takesFreshKeys) return running;
+  await running.close('leave');
+  return await openAgent({ ...config, join: null }, log, stopping);
 }
 
 /** A peer that was removed, or whose view is outdated, cannot write. That must not fail its start. */

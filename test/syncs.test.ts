@@ -43,6 +43,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/blobs/blob-download.ts': 'await blob.draft.commit',
     'agent/boot/context.ts': 'store.putRecord',
     'agent/boot/joining/finish-join.ts': 'await store.append',
+    'agent/boot/joining/fresh-start.ts': 'replaceFileSync; await syncFolder; await syncFolder',
     'agent/boot/keep-leases.ts': 'await store.putRecord',
     'agent/boot/start-loop.ts': 'await store.append',
     'agent/builds/buildpacks/buildpack-store.ts': 'await replaceFolder',
@@ -142,6 +143,6 @@ test('the joins that need a second host await their writes', () => {
     'agent/boot/joining/refill-store.ts':
       'await store.append; await notePartial; await store.append; await noteRefilled',
     'agent/boot/store-and-mesh.ts':
-      'await store.putRecord; await applyGrant; await store.append; await applyGrant; await store.putRecord; await noteRefilled; await store.append',
+      'await store.putRecord; await applyGrant; await store.append; await store.putRecord; await applyGrant; await store.putRecord; await noteRefilled; await store.append',
   });
 });

@@ -16,6 +16,7 @@ import { registerMeshEffects } from '../peer/mesh-effects.ts';
 import { PeerLoop } from '../peer/peer-loop.ts';
 import { loadSeed, openDataDir, type DataDir } from './data-dir.ts';
 import { describePeer } from './identity.ts';
+import { eraseIfDecided } from './joining/fresh-start.ts';
 import { takeNewIdentity } from './joining/join.ts';
 import { OwnAddresses } from './network/own-addresses.ts';
 import { listenable } from './network/ports.ts';
@@ -66,6 +67,7 @@ export async function openContext(
   const config = { ...options.config, host: await listenable(options.config.host) };
   const own = new OwnAddresses(config, log);
   const dir = await openDataDir(config.dir);
+  await eraseIfDecided(dir);
   await takeNewIdentity(dir);
   const setbacks = new HostSetbacks(join(dir.path, 'setbacks.json'), log);
   const tasks = new Tasks(log, setbacks);

@@ -8,6 +8,7 @@ import type { Ledger } from '../../src/ledger/ledger.ts';
 import { createSigner } from '../../src/ledger/signing.ts';
 import { readSecretFile } from '../lib/files/secret-file.ts';
 import { keepSpare, readSpare, sparePath } from '../lib/files/spare-file.ts';
+import { noteKeyOrigin } from './joining/key-origin.ts';
 
 /** Paths in a peer's data directory. */
 export type DataDir = {
@@ -96,6 +97,7 @@ export function loadSeed(dir: string): Uint8Array {
     throw damagedKey(dir, `expected ${SEED_BYTES} bytes, found ${seed.length}`);
   const next = spare.length === 0 ? randomBytes(SEED_BYTES) : spare;
   writeSeed(dir, next);
+  if (next !== spare) noteKeyOrigin(dir);
   return next;
 }
 

@@ -8,18 +8,21 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { createClusterCa } from '../api/ca.ts';
 import type { DataKeys } from '../keys/data-keys.ts';
 import { readSecretFile } from '../lib/files/secret-file.ts';
-import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
+import { SAFEGUARDS, type Safeguard } from '../../src/ledger/safeguards/safeguard-types.ts';
 import { hostTokenNames } from '../../src/ledger/issued/fold-issued.ts';
 import { CA_KEY_NAME } from '../../src/ledger/authorities/authority-types.ts';
 import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
 import { localZone } from '../../src/schedule/local-zone.ts';
 import type { AgentConfig } from '../config/config.ts';
 
+export type Founding = { readonly safeguards: readonly Safeguard[]; readonly hasPolicy: boolean };
+
 /** Writes a cluster's first op, which names its founder, certificate authority, safeguards and first data key. */
 export async function foundCluster(
   localPeer: LocalPeer,
   keys: DataKeys,
   { name, foundsWithPolicy }: AgentConfig,
+  { safeguards, hasPolicy }: Founding = { safeguards: SAFEGUARDS, hasPolicy: foundsWithPolicy },
 ): Promise<void> {
   const key = keys.create();
   const { certPem, keyPem } = await createClusterCa();
@@ -31,8 +34,8 @@ export async function foundCluster(
     caCert: certPem,
     caKey,
     key,
-    safeguards: SAFEGUARDS,
-    ...(foundsWithPolicy && { policy: { ...DEFAULT_POLICY, zone: localZone() } }),
+    safeguards,
+    ...(hasPolicy && { policy: { ...DEFAULT_POLICY, zone: localZone() } }),
   } as const;
   await localPeer.command(command, { user: 'kith', request: null });
 }

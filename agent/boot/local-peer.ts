@@ -16,7 +16,7 @@ import { restoreProblem } from '../peer/restore-problem.ts';
 import { UsageWatch } from '../peer/usage-watch.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
-import { rejoinWith } from './joining/join.ts';
+import { takeInvite } from './joining/take-invite.ts';
 import { webPortProblems } from './network/web-ports.ts';
 import { missingRestic } from '../backups/restic/missing-restic.ts';
 import { keptCopies, laterWrites } from '../peer/kept-copies.ts';
@@ -28,8 +28,6 @@ import { damagedBlobs, mendBlobs, scrubBlobs } from '../blobs/blob-scrub.ts';
 import { slowStarts } from '../../src/problems/checks/apps.ts';
 import { unsentProblems } from '../../src/problems/checks/hosts.ts';
 import type { Problem } from '../../src/problems/problem-types.ts';
-import { isSiteInvite } from '../../src/sites/link/invite-token.ts';
-import { acceptInvite } from '../sites/link/accept-invite.ts';
 import { usedUpWatches } from '../mirrors/used-up-watches.ts';
 import { FolderAges } from '../lib/files/folder-ages.ts';
 
@@ -128,8 +126,7 @@ export function createLocalPeer(
     checkFolder: agent.hostFolders.check,
     collect: () => collector.collect(),
     trashTime: () => collector.trashTime,
-    join: (token) =>
-      isSiteInvite(token) ? acceptInvite(localPeer, token) : rejoinWith(token, { ...agent, localPeer, name }),
+    join: (token, options) => takeInvite({ ...agent, localPeer }, token, options),
   });
   const indexes = new IndexKeeper({
     ...agent,

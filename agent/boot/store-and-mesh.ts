@@ -16,6 +16,7 @@ import { forgetSpareRecords, withSpareRecords } from '../store/spare-records.ts'
 import { openStore } from '../store/store.ts';
 import { confirmSeed, type DataDir } from './data-dir.ts';
 import { finishJoin } from './joining/finish-join.ts';
+import { readFreshStart } from './joining/fresh-start.ts';
 import { applyGrant, askToJoin, freshRecords, takeSavedGrant } from './joining/join.ts';
 import { refillStore } from './joining/refill-store.ts';
 import { removeStagedLedgers } from './joining/staged-ledger.ts';
@@ -76,6 +77,8 @@ export async function openStoreAndMesh(
     // A grant that came back after a power cut would empty the store again.
     await syncFolder(dir.path);
   }
+  const fresh = readFreshStart(dir);
+  if (fresh?.step === 'erased') await store.putRecord('ports', fresh.ports);
   const mdnsOf = (id: string): MeshOptions['mdns'] =>
     config.host.startsWith('127.') ? null : { serviceTag: `_kith-${id.slice(0, 10)}._udp.local` };
   const arrivals = parts.use(new ArrivalWatch(dir.arriving));

@@ -21,6 +21,8 @@ import type {
   DynoPlace,
   OneOff,
   OneOffRequest,
+  Joined,
+  JoinOptions,
   LocalPeer,
   PeerStatus,
   SealOwner,
@@ -80,7 +82,7 @@ export type AgentPeerParts = {
   readonly oneOffs: OneOffs;
   readonly inside: Inside;
   readonly usage: UsageWatch;
-  readonly join: (token: string) => Promise<void>;
+  readonly join: LocalPeer['join'];
   readonly trashTime: () => number;
   readonly collect: () => Promise<Collected>;
   readonly examine: Examine;
@@ -308,8 +310,8 @@ export class AgentPeer implements LocalPeer {
     return formatInvite({ cluster: this.view().cluster ?? '', invite, secret, addrs, expiresAt });
   }
 
-  join(token: string): Promise<void> {
-    return this.#parts.join(token);
+  join(token: string, options: JoinOptions): Promise<Joined> {
+    return this.#parts.join(token, options);
   }
 
   examine(focus: Focus = {}): Promise<readonly Examination[]> {

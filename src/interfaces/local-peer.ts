@@ -122,7 +122,7 @@ export interface LocalPeer {
   /** A pasteable token that lets one host join. */
   invite(context: CommandContext, ttlMs: number, allowsOlder?: boolean, pass?: OpId | null): Promise<string>;
   /** Joins the token's cluster. This peer must be alone and have no apps, unless it is rejoining its former cluster. */
-  join(token: string): Promise<void>;
+  join(token: string, options: JoinOptions): Promise<Joined>;
   /** Runs health checks on all live hosts. Omits peers that time out. */
   examine(focus?: Focus): Promise<readonly Examination[]>;
   /** Asks all live hosts whether they could hold an address, and whether it is in use. Omits peers that time out. */
@@ -139,3 +139,12 @@ export interface LocalPeer {
    */
   drain(peer: PeerId, on: boolean): Promise<void>;
 }
+
+export type JoinOptions = {
+  /** The request came with an API token. */
+  readonly hasLogin: boolean;
+  readonly isConnected: (site: string) => boolean;
+};
+
+/** A host that takes fresh keys restarts its agent first. */
+export type Joined = { readonly takesFreshKeys: boolean };

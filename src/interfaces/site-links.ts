@@ -44,6 +44,10 @@ export type Contact = {
   readonly knownKey?: string;
   /** The number of the site's order, if that came from changes which the office lacks. */
   readonly aheadAt?: number;
+  /** At the office: a hash of the site's cluster id. Older sites send none. */
+  readonly cluster?: string;
+  /** At the office: two agents with one peer key are connected as this site. */
+  readonly hasTwin?: boolean;
 };
 
 export type LinkAnswer<Reply> = {

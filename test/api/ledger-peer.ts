@@ -179,8 +179,9 @@ export class LedgerPeer implements LocalPeer {
     return 'kith1.invitation';
   }
 
-  async join(token: string): Promise<void> {
+  async join(token: string) {
     this.joins.push(token);
+    return { takesFreshKeys: false };
   }
 
   async examine(): Promise<readonly Examination[]> {

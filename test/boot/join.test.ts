@@ -7,6 +7,8 @@ test('rejects joining a cluster that the peer already belongs to', async () => {
   const localPeer = new LedgerPeer();
   const cluster = localPeer.view().cluster ?? '';
   const token = formatInvite({ cluster, invite: 'i1', secret: 's', addrs: [], expiresAt: 0 });
-  const parts = { localPeer } as unknown as Parameters<typeof rejoinWith>[1];
+  const parts = { localPeer, dir: { path: import.meta.dirname } } as unknown as Parameters<
+    typeof rejoinWith
+  >[1];
   await expect(rejoinWith(token, parts)).rejects.toThrow('is already a member of that cluster');
 });

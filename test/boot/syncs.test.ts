@@ -22,6 +22,7 @@ test('a new identity and its spare copy are durable before their use', async () 
   const disk = new WatchedDisk();
   expect(await disk.steps(() => confirmSeed(disk.dir, loadSeed(disk.dir), emptyLedger()))).toEqual([
     'replace key',
+    'replace key-origin',
     'mkdir spare',
     'replace spare/key',
     'sync .',

@@ -54,6 +54,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   site_away: { names: ['leeds'] },
   office_no_backup: {},
   site_left: { name: 'leeds' },
+  site_copied: { names: ['leeds', 'york'] },
   site_troubled: { names: ['leeds'] },
   site_ahead: { names: ['leeds', 'york'] },
   link_key_old: { names: ['leeds'] },

@@ -97,8 +97,13 @@ async function join(
   request: ApiRequest,
   { token }: BodyOf<typeof clusterEndpoints.join>,
 ): Promise<Reply<ClusterResource>> {
-  await request.api.localPeer.join(token);
-  return show(request);
+  const { localPeer, siteLinks } = request.api;
+  const { takesFreshKeys } = await localPeer.join(token, {
+    hasLogin: request.caller.token !== null,
+    isConnected: (site) => siteLinks.contact(site).isConnected,
+  });
+  const cluster = clusterResource(localPeer.view(), localPeer.self, localPeer.run);
+  return ok({ ...cluster, ...(takesFreshKeys && { fresh_keys: true }) });
 }
 
 async function doctor(request: ApiRequest): Promise<Reply<DoctorResource>> {

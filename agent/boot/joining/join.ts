@@ -8,7 +8,7 @@ import { moveDurably, replaceFileSync } from '../../../outside/replace.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { decodeOp } from '../../../src/ledger/codec.ts';
-import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
+import type { Joined, LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { JoinGrant, Mesh } from '../../../src/interfaces/mesh.ts';
 import type { Store } from '../../../src/interfaces/store.ts';
 import { FORMAT } from '../../../src/ledger/format.ts';
@@ -19,10 +19,13 @@ import { parseInvite } from '../../../src/peer/invite-token.ts';
 import type { Joining } from '../../sync/copy-ledger.ts';
 import { type DataDir, writeSeed } from '../data-dir.ts';
 import { randomId, type ListenPorts } from '../past.ts';
+import { isUnused } from '../../../src/peer/fresh-keys.ts';
+import { eraseIdentity, hasUserFiles } from './fresh-start.ts';
+import { isKeyCopied, noteKeyOrigin } from './key-origin.ts';
 import { useStagedLedger } from './staged-ledger.ts';
 
 const JOIN_MS = 30_000;
-const ANSWER_FIRST_MS = 200;
+export const ANSWER_FIRST_MS = 200;
 
 /** Requests admission from the peer that created the invite token. */
 export async function askToJoin(mesh: Mesh, token: string, name: string): Promise<JoinGrant> {
@@ -54,7 +57,7 @@ export async function applyGrant(grant: JoinGrant, store: Store, keys: DataKeys)
 
 /**
  * Joins a running peer to the token's cluster. The peer must be alone and have no apps, unless it is returning to a
- * cluster that removed it or found it to be a copy. Calls `startOver` after admission.
+ * cluster that removed it or found it to be a copy. A copied card joins with a new key. Calls `startOver` after admission.
  */
 export async function rejoinWith(
   token: string,
@@ -66,6 +69,7 @@ export async function rejoinWith(
     name,
     startOver,
     log,
+    hasLogin = false,
   }: {
     localPeer: LocalPeer;
     mesh: Mesh;
@@ -74,14 +78,25 @@ export async function rejoinWith(
     name: string;
     startOver: (how: 'leave' | 'stay') => void;
     log: Logger;
+    hasLogin?: boolean;
   },
-): Promise<void> {
+): Promise<Joined> {
   const view = localPeer.view();
   const isCopy = localPeer.twins().copyOf !== null;
   const isOut = isCopy || view.members.get(localPeer.self)?.state === 'removed';
-  const isSame = parseInvite(token).cluster === view.cluster;
+  const { cluster, invite, addrs } = parseInvite(token);
+  const isSame = cluster === view.cluster;
+  // An invite in this peer's name that it has never made comes from another copy of its card.
+  const isFromTwin =
+    addrs.some((addr) => addr.endsWith(`/p2p/${localPeer.self}`)) && !view.invites.has(invite);
+  // Joining another cluster discards the ledger anyway.
+  const isCopiedCard =
+    !isOut &&
+    (isFromTwin || isKeyCopied(dir.path)) &&
+    (!isSame || isUnused(view, null)) &&
+    !hasUserFiles(dir);
   const isReturning = isOut && isSame;
-  if (isSame && !isOut) {
+  if (isSame && !isOut && !isCopiedCard) {
     throw new PlatformError('conflict', 'This host is already a member of that cluster', {
       hint: 'See `kith peers`. Run `kith join TOKEN` on the host that you want to add',
     });
@@ -92,11 +107,18 @@ export async function rejoinWith(
     });
   }
   const ports: Partial<ListenPorts> = (await store.getRecord('ports')) ?? {};
-  const seed = isCopy ? randomBytes(32) : null;
+  const seed = isCopy || isCopiedCard ? await seedFor(invite, store) : null;
   const grant = seed === null ? await askToJoin(mesh, token, name) : await joinAs(seed, token, name, log);
-  saveGrant(dir.grant, { grant, ports, isReturning, seed });
+  saveGrant(dir.grant, {
+    grant,
+    ports,
+    isReturning,
+    seed,
+    ...(isCopiedCard && { card: { keepsToken: hasLogin } }),
+  });
   // Respond to the client first. A copy also stops its router and keeper, which use the original host's identity.
-  setTimeout(() => startOver(isCopy ? 'leave' : 'stay'), ANSWER_FIRST_MS);
+  setTimeout(() => startOver(seed === null ? 'stay' : 'leave'), ANSWER_FIRST_MS);
+  return { takesFreshKeys: seed !== null };
 }
 
 /** Restarts the agent with the ledger of a restored cluster, as if it had joined that cluster. */
@@ -133,6 +155,15 @@ export async function isPeerAt(peer: PeerId, addrs: readonly string[], log: Logg
     );
 }
 
+/** An invite admits only one key, so a join that is repeated after a kill must offer the same one. */
+async function seedFor(invite: string, store: Store): Promise<Uint8Array> {
+  const known = (await store.getRecord('nextKey')) as { invite: string; seed: Uint8Array } | null | undefined;
+  if (known?.invite === invite) return known.seed;
+  const seed = randomBytes(32);
+  await store.putRecord('nextKey', { invite, seed });
+  return seed;
+}
+
 /** Joins with a new key, so that the members see a new host. */
 async function joinAs(seed: Uint8Array, token: string, name: string, log: Logger): Promise<JoinGrant> {
   await using mesh = await openMesh({ seed, listen: ['/ip4/127.0.0.1/tcp/0'], log, mdns: null });
@@ -149,6 +180,8 @@ type SavedGrant = {
   readonly staged?: string;
   /** The new key that the peer was admitted with, if it has to give up its old one. */
   readonly seed?: Uint8Array | null;
+  /** The host is a copied card without apps, so it also gives up its data keys. */
+  readonly card?: { readonly keepsToken: boolean };
 };
 
 /**
@@ -172,18 +205,22 @@ export async function takeSavedGrant(dir: DataDir): Promise<SavedGrant | null> {
  * Gives a copied data directory a new identity. Must run before anything else reads the directory. The copy's ops stay
  * in the ledger. Its volumes belong to the original host, so they are moved aside for their owner.
  */
-export async function takeNewIdentity({ path, grant }: DataDir): Promise<void> {
+export async function takeNewIdentity(dir: DataDir): Promise<void> {
+  const { path, grant } = dir;
   const text = readSecretFile(grant);
-  const seed = text === null ? null : (decodeGrant(grant, text).seed ?? null);
+  const { seed = null, card }: Partial<SavedGrant> = text === null ? {} : decodeGrant(grant, text);
   if (seed === null) return;
+  if (card !== undefined) await eraseIdentity(dir, card);
   writeSeed(path, seed);
+  noteKeyOrigin(path);
   const volumes = join(path, 'volumes');
-  if (existsSync(volumes)) await moveDurably(volumes, `${volumes}.copied-${randomId(6)}`);
+  if (card === undefined && existsSync(volumes))
+    await moveDurably(volumes, `${volumes}.copied-${randomId(6)}`);
 }
 
 /** Resets the store records that describe runs under the previous identity. */
 export function freshRecords(): Readonly<Record<string, unknown>> {
-  return { epoch: randomId(16), incarnation: 0, copyOf: null, draining: false };
+  return { epoch: randomId(16), incarnation: 0, copyOf: null, nextKey: null, draining: false };
 }
 
 function decodeGrant(path: string, text: string): SavedGrant {

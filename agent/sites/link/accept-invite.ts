@@ -2,14 +2,21 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { FORMAT_WITH_SITES } from '../../../src/ledger/format.ts';
 import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
-import { findLink } from '../../../src/ledger/sites/links.ts';
+import { findLink, linksOf } from '../../../src/ledger/sites/links.ts';
+import type { Link } from '../../../src/ledger/sites/site-types.ts';
 import { parseSiteInvite } from '../../../src/sites/link/invite-token.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { BY_KITH, renewLinkKey, SEED_SEAL } from '../../lib/link-keys.ts';
-import type { LinkParts } from './link-parts.ts';
+
+/** Whether the invite may end the link over which the cluster has been getting its apps. */
+export type IsReplaceable = (old: Link) => boolean;
 
 /** Stores a site's invite in the ledger. That needs no uplink: the link's duty does the rest. */
-export async function acceptInvite(localPeer: LocalPeer, token: string): Promise<void> {
+export async function acceptInvite(
+  localPeer: LocalPeer,
+  token: string,
+  isReplaceable: IsReplaceable = () => false,
+): Promise<void> {
   const { site, office, ticket, addresses, ...terms } = parseSiteInvite(token);
   const view = localPeer.view();
   if (view.sites?.keys.some(({ key }) => key === office) === true)
@@ -23,6 +30,11 @@ export async function acceptInvite(localPeer: LocalPeer, token: string): Promise
   mustBeReal(view, 'join as a site');
   mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_SITES, 'sites');
   await renewLinkKey(localPeer);
+  const old = linksOf(view).find(
+    ({ id, side, purpose }) => id !== site && side === 'site' && purpose === 'apps',
+  );
+  if (terms.purpose === 'apps' && old !== undefined && isReplaceable(old))
+    await localPeer.command({ type: 'site.set', site: old.id, fields: { isEnded: true } }, BY_KITH);
   // The same invite must not bring back a key that the office has replaced since.
   const trust = !isRepeated && {
     pin: office,
@@ -31,23 +43,4 @@ export async function acceptInvite(localPeer: LocalPeer, token: string): Promise
   };
   const fields = { terms: { ...terms, side: 'site' }, isEnded: false, ...trust } as const;
   await localPeer.command({ type: 'site.set', site, fields }, BY_KITH);
-}
-
-/** The setting `--join` may stay for years, so it must not undo what admins have done since. */
-export async function acceptFirstInvite(
-  { localPeer, setbacks, log }: Pick<LinkParts, 'localPeer' | 'setbacks' | 'log'>,
-  token: string,
-): Promise<void> {
-  const { site } = parseSiteInvite(token);
-  const { sites } = localPeer.view();
-  const work = { kind: 'task', key: 'join as a site' } as const;
-  try {
-    if (sites?.links.has(site) !== true && sites?.ended.has(site) !== true)
-      await acceptInvite(localPeer, token);
-    setbacks.succeeded(work);
-  } catch (err) {
-    // The cluster's apps must still start.
-    log.error({ err }, 'cannot join as a site');
-    setbacks.failed(work, err, true);
-  }
 }

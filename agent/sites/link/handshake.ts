@@ -30,7 +30,7 @@ import { sendJson } from '../../lib/processes/json-lines.ts';
 const LINE_MS = 30_000;
 const LINE_BYTES_MAX = 8 * 1024;
 
-export type Credentials = Pick<Greeting, 'site' | 'pin' | 'isEmpty' | 'isDirect'> & {
+export type Credentials = Pick<Greeting, 'site' | 'pin' | 'isEmpty' | 'isDirect' | 'speaker'> & {
   readonly side: Side;
   readonly key: Signer;
   readonly ticket: Signer | null;
@@ -78,6 +78,7 @@ export async function greet(socket: TLSSocket, own: Credentials, heard?: Greetin
     ticket: prove(own.ticket),
     isEmpty,
     isDirect,
+    speaker: own.speaker,
   });
   const theirs = heard ?? (await readGreeting(socket));
   const key = check(theirs.proof);
@@ -88,6 +89,7 @@ export async function greet(socket: TLSSocket, own: Credentials, heard?: Greetin
     formerKey: former && check(former),
     ticket: theirs.ticket && check(theirs.ticket),
     isEmpty: theirs.isEmpty,
+    speaker: theirs.speaker,
   };
 }
 

@@ -4,6 +4,7 @@ import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import type { AuthorLogs } from '../../../src/ledger/author-logs.ts';
 import type { PublicKey, SiteId } from '../../../src/ledger/sites/site-types.ts';
+import type { Speaker } from '../../../src/sites/link/messages.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import type { Connection } from './connection.ts';
 import type { AgentSiteLinks, Served } from './site-links.ts';
@@ -19,7 +20,7 @@ export type LinkParts = {
   /** A throwaway certificate. Strangers can see it, so it names no host. */
   readonly tlsPair: { readonly keyPem: string; readonly certPem: string };
   /** Makes this host a member of another cluster, and restarts the agent. */
-  readonly joinCluster: (token: string) => Promise<void>;
+  readonly joinCluster: (token: string) => Promise<unknown>;
   readonly notesPath: string;
   readonly tasks: Tasks;
   readonly setbacks: Setbacks;
@@ -29,7 +30,12 @@ export type LinkParts = {
 
 /** The keys that a connection was authenticated with. It ends when either is replaced. */
 export type Trusted = { readonly site: SiteId; readonly ownKey: PublicKey; readonly theirKey: PublicKey };
-export type Session = Trusted & { readonly connection: Connection };
+export type Session = Trusted & {
+  readonly connection: Connection;
+  readonly speaker?: Speaker | undefined;
+  /** An older connection, on which another agent with the same peer key has spoken since this one began. */
+  twin?: Connection;
+};
 
 /** What the office or the site does with one session. */
 export type End = { readonly services: readonly Served[]; readonly onHeard: () => void };

@@ -31,9 +31,12 @@ type Visitor = Session & {
   held?: OrderStamp | null;
   /** The view that `held` was last compared with. */
   settled: View | null;
+  /** The hosts' addresses, and the one that an admin gave, as the site last got them. */
   toldAddresses: string | null;
+  toldGiven?: string;
   aheadSince: number | null;
   report: string | null;
+  readonly hasTwin: () => boolean;
   failures: number;
   busyUntil: number;
 };
@@ -68,6 +71,7 @@ export class OfficeEnd {
       toldAddresses: null,
       aheadSince: null,
       report: null,
+      hasTwin: () => session.twin?.closed.aborted === false,
       failures: 0,
       busyUntil: 0,
     };
@@ -95,9 +99,10 @@ export class OfficeEnd {
     return { services, onHeard: () => this.#note(visitor) };
   }
 
-  #note({ site, ownKey, held, aheadSince, report }: Visitor): void {
+  #note({ site, ownKey, held, aheadSince, report, speaker, hasTwin }: Visitor): void {
     const ahead = aheadSince !== null && held != null && { aheadAt: held.number };
-    this.#notebook.write(site, 'seen', { lastAt: Date.now(), knownKey: ownKey, ...ahead });
+    const identity = speaker && { cluster: speaker.cluster, ...(hasTwin() && { hasTwin: true }) };
+    this.#notebook.write(site, 'seen', { lastAt: Date.now(), knownKey: ownKey, ...ahead, ...identity });
     if (report !== null && this.#notebook.note(site).report?.packed !== report)
       this.#notebook.write(site, 'report', { packed: report });
   }
@@ -166,11 +171,13 @@ export class OfficeEnd {
   }
 
   async #sendAddresses(visitor: Visitor, link: Link, addresses: readonly string[]): Promise<void> {
-    if (link.dialler === 'site' && visitor.toldAddresses !== addresses.join()) {
+    const isTold = visitor.toldAddresses === addresses.join() && visitor.toldGiven === link.addresses.join();
+    if (link.dialler === 'site' && !isTold) {
       const all = new Set([...link.addresses, ...addresses]);
       await askOver(visitor.connection, ADDRESSES, [...all].slice(0, ADDRESSES_MAX));
     }
     visitor.toldAddresses = addresses.join();
+    visitor.toldGiven = link.addresses.join();
   }
 
   async #sendOrder(visitor: Visitor, link: Link, logs: AuthorLogs): Promise<void> {

@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import { findLink, mustFindLink } from '../../../src/ledger/sites/links.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { HANDSHAKE_BYTES, wireBytes } from '../../../src/sites/link/costs.ts';
-import { END } from '../../../src/sites/link/messages.ts';
+import { END, type Speaker } from '../../../src/sites/link/messages.ts';
 import { Connection } from './connection.ts';
 import type { LinkParts, Session } from './link-parts.ts';
 import type { Notebook } from './notebook.ts';
@@ -45,6 +45,7 @@ export class Sessions {
   begin(greeted: Greeted, isDialler: boolean): Connection {
     this.#mustHold(greeted);
     const { site, socket, ownKey, theirKey } = greeted;
+    const { speaker } = greeted.proven;
     const { side } = mustFindLink(this.#parts.localPeer.view(), site);
     const goodbye = answering(END[side], async () => {
       this.#leaving.add(session);
@@ -56,10 +57,13 @@ export class Sessions {
       onChannel: (channel) => this.answer(channel, site, [...end.services, goodbye]),
       onTraffic: (bytes, wasHeard) => {
         this.#notebook.count(site, bytes);
-        if (wasHeard && this.newest(site) === connection) end.onHeard();
+        const newest = this.#sessions.get(site)?.[0];
+        if (!wasHeard || newest === undefined) return;
+        if (newest.connection === connection) end.onHeard();
+        else if (areTwins(newest.speaker, speaker)) newest.twin = connection;
       },
     });
-    const session = { site, ownKey, theirKey, connection };
+    const session: Session = { site, ownKey, theirKey, connection, speaker };
     const end = this.#ends[side].begin(session);
     const all = [session, ...(this.#sessions.get(site) ?? [])];
     this.#sessions.set(site, all);
@@ -130,4 +134,8 @@ export class Sessions {
     if (!this.#trust.mayLink(greeted.site) || !this.#trust.holds(greeted))
       throw new Error('a key of the link has changed');
   }
+}
+
+function areTwins(a: Speaker | undefined, b: Speaker | undefined): boolean {
+  return a !== undefined && a.peer === b?.peer && a.run !== b.run;
 }

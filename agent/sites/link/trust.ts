@@ -1,5 +1,6 @@
 import type { TLSSocket } from 'node:tls';
 import { remembered } from '../../../src/collections/remembered.ts';
+import { digest } from '../../../src/ledger/codec.ts';
 import { isHeldBack, findLink, linksOf } from '../../../src/ledger/sites/links.ts';
 import type { Link, SiteId } from '../../../src/ledger/sites/site-types.ts';
 import type { Sealed } from '../../../src/ledger/values.ts';
@@ -11,7 +12,7 @@ import {
   type Proven,
   type Refusal,
 } from '../../../src/sites/link/judge-greeting.ts';
-import { INTRODUCE, type Greeting, type Verdict } from '../../../src/sites/link/messages.ts';
+import { INTRODUCE, type Greeting, type Speaker, type Verdict } from '../../../src/sites/link/messages.ts';
 import { BY_KITH, mustHaveLinkKey, SEED_SEAL, signerOf } from '../../lib/link-keys.ts';
 import { exchangeVerdicts, greet } from './handshake.ts';
 import type { LinkParts, Trusted } from './link-parts.ts';
@@ -19,6 +20,7 @@ import type { Notebook } from './notebook.ts';
 import { rateLimit } from './rate-limits.ts';
 
 const INTRODUCE_MS = 20_000;
+const MARK_LENGTH = 12;
 
 export type Greeted = Trusted & { readonly socket: TLSSocket; readonly proven: Proven };
 
@@ -55,7 +57,7 @@ export class Trust {
 
   async greet(socket: TLSSocket, site: SiteId, isDirect: boolean, heard?: Greeting): Promise<Greeted> {
     const view = this.#parts.localPeer.view();
-    const { side, pin, ticket, isEnded } = this.#mustKnow(site);
+    const { side, purpose, pin, ticket, isEnded } = this.#mustKnow(site);
     const key = this.#signer(mustHaveLinkKey(view).secret);
     const proven = await greet(
       socket,
@@ -66,6 +68,7 @@ export class Trust {
         key,
         isDirect,
         isEmpty: this.#isEmpty(),
+        speaker: side === 'site' && purpose === 'apps' && !isDirect ? this.#speaker() : undefined,
         ticket: ticket === null || isDirect || isEnded ? null : this.#signer(ticket),
         formerKey: (wanted) => {
           const former = view.sites?.keys.find((each) => each.key === wanted);
@@ -141,6 +144,12 @@ export class Trust {
     const link = findLink(view, site) ?? view.sites?.ended.get(site);
     if (link === undefined || !this.mayLink(site)) throw new Error('this host may not use the link');
     return link;
+  }
+
+  #speaker(): Speaker {
+    const { localPeer } = this.#parts;
+    const mark = (id: string | null | undefined): string => digest(id ?? '').slice(0, MARK_LENGTH);
+    return { cluster: mark(localPeer.view().cluster), peer: mark(localPeer.self), run: mark(localPeer.run) };
   }
 
   #isEmpty(): boolean {

@@ -25,6 +25,8 @@ export type ClusterResource = {
   readonly rehearsal?: boolean;
   /** The lowest format that a new host must have, or null for any. Older agents omit it. */
   readonly needs?: NeededFormat | null;
+  /** Only in the answer to a join: the agent now restarts with new keys. */
+  readonly fresh_keys?: boolean;
 };
 
 export type InviteResource = { readonly token: string; readonly expires_at: string };

@@ -37,7 +37,18 @@ export function siteLinkProblems({
     !activeBackupSchedules(view).some(
       ({ subject, target }) => subject.type === 'cluster' && target.type !== 'peer',
     );
+  const shops = sites.filter(
+    ({ link, state }) => link.purpose === 'apps' && link.pin !== null && state !== 'left',
+  );
+  // A box that has moved from one site to another has the same link key at both, and is connected at only one.
+  const copies = [...Map.groupBy(shops, ({ link, contact }) => contact.cluster ?? link.pin).values()].filter(
+    (group) =>
+      new Set(group.map(({ link }) => link.pin)).size > 1 ||
+      group.filter(({ state }) => state === 'connected').length > 1 ||
+      group.some(({ state, contact }) => state === 'connected' && contact.hasTwin === true),
+  );
   return [
+    ...copies.flatMap(together).map((given) => problem('site_copied', given)),
     ...(needsBackup ? [problem('office_no_backup', {})] : []),
     ...separately(away).map((given) => problem('site_away', given)),
     ...separately(troubled).map((given) => problem('site_troubled', given)),

@@ -48,6 +48,17 @@ export const LINK_KINDS = {
       hint: `Run \`kith sites:remove ${name}\`, or invite it again with \`kith sites:add ${name}\``,
     }),
   },
+  site_copied: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: SITE_ALARM,
+    describe: ({ names }: Names) => ({
+      about: names.slice(0, 1),
+      what: `${names.length === 1 ? 'Two boxes of the site' : 'The sites'} ${listed(names)} have the same identity`,
+      why: 'they run from copies of one card, so the keys and tokens of each also open the others',
+      hint: `Keep one. Back up each other box, install it again with an empty data directory, and give it an invite from \`kith sites:add ${names.at(-1)}${names.length === 1 ? '' : ' --replace'}\``,
+    }),
+  },
   site_troubled: {
     subject: 'cluster',
     severity: 'warning',

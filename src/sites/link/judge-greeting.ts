@@ -1,5 +1,6 @@
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { Link, PublicKey } from '../../ledger/sites/site-types.ts';
+import type { Speaker } from './messages.ts';
 
 /** What the other end has proved with signatures. */
 export type Proven = {
@@ -7,6 +8,7 @@ export type Proven = {
   readonly formerKey: PublicKey | null;
   readonly ticket: PublicKey | null;
   readonly isEmpty: boolean;
+  readonly speaker?: Speaker | undefined;
 };
 
 /** The refused end shows these texts. A final refusal lasts until an admin acts. */

@@ -13,6 +13,10 @@ export const PACKED_REPORT_MAX = 32_000;
 export const proofShape = z.object({ key: peer, signature: text(100) });
 export type Proof = z.infer<typeof proofShape>;
 
+/** Short hashes of a site's ids, by which the office notices copied cards. */
+const speakerShape = z.object({ cluster: text(16), peer: text(16), run: text(16) });
+export type Speaker = z.infer<typeof speakerShape>;
+
 export const greetingShape = z.object({
   version: count.min(1),
   site: siteId,
@@ -24,6 +28,7 @@ export const greetingShape = z.object({
   isEmpty: z.boolean(),
   /** The connection carries one request, and nothing else. */
   isDirect: z.boolean(),
+  speaker: speakerShape.optional(),
 });
 export type Greeting = z.infer<typeof greetingShape>;
 

@@ -11,6 +11,8 @@ export const noteShape = z.object({
       lastAt: z.number(),
       knownKey: z.string().exactOptional(),
       aheadAt: z.number().exactOptional(),
+      cluster: z.string().exactOptional(),
+      hasTwin: z.boolean().exactOptional(),
       hasLeft: z.boolean().exactOptional(),
     })
     .nullable(),
