@@ -7,9 +7,10 @@ import type { BackupSchedule, BackupTarget } from '../../src/ledger/backups/back
 import { FLOOR_MIB } from '../../src/limits/disk-need.ts';
 import { openStorage } from './open-storage.ts';
 import type { BackupParts } from './parts.ts';
-import { FULL_HINT } from '../../src/sites/backups/quota.ts';
+import { FULL_HINT, OFFICE_FULL_HINT } from '../../src/sites/backups/quota.ts';
 import { fitsNextBackup } from '../../src/protection/room.ts';
 import { enforcesReserve, reserveMiB } from '../../src/limits/disk-reserve.ts';
+import { isOfficeTarget } from '../../src/ledger/backups/backup-sites.ts';
 
 const MIB = 1024 ** 2;
 /** A first archive is assumed to shrink this well, so that a guess rarely refuses one that fits. */
@@ -21,8 +22,11 @@ export function mustFit(roomBytes: number | null, bytes: number, target: BackupT
     'disk_full',
     `${target.type === 'site' ? `The backup site "${target.name}"` : 'The target'} has no space left: ${Math.floor(roomBytes / MIB)} MiB are available, and about ${Math.ceil(bytes / MIB)} MiB are needed`,
     {
-      hint:
-        target.type === 'site' ? FULL_HINT : 'Free some space, or delete a backup that `kith backups` lists',
+      hint: isOfficeTarget(target)
+        ? OFFICE_FULL_HINT
+        : target.type === 'site'
+          ? FULL_HINT
+          : 'Free some space, or delete a backup that `kith backups` lists',
     },
   );
 }

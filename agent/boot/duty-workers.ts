@@ -52,7 +52,17 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     image: tagFollower(agent),
     launch: (duty, signal) => judgeLaunch({ ...agent, askFrontPage }, duty, signal),
     orders: async (duty, signal) =>
-      (await import('../sites/apps/follow-orders.ts')).followOrders(loggingAs('sites'), duty, signal),
+      (await import('../backups/sites/keep-backed-up.ts')).keepBackedUp(
+        loggingAs('sites'),
+        duty,
+        signal,
+        async () =>
+          (await import('../sites/apps/follow-orders.ts')).followOrders(
+            { ...loggingAs('sites'), askFrontPage },
+            duty,
+            signal,
+          ),
+      ),
     link: (duty, signal) => agent.siteLinks.work(duty, signal),
     linkKey: () => renewLinkKey(agent.localPeer),
     theft: () => prepareReplacing(agent.localPeer),

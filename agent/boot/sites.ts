@@ -4,6 +4,7 @@ import { openEntrances } from '../sites/entrance/open-entrances.ts';
 import type { AllServices } from './user-services.ts';
 import { openRollouts } from '../sites/rollouts/open-rollouts.ts';
 import { BackupSite } from '../backups/sites/backup-site.ts';
+import { openOfficeBackups } from '../backups/sites/office-backups.ts';
 
 /** Registers each feature's services, orders and reports with `agent.siteLinks`. The loop has not started yet. */
 export function openSites(parts: AsyncDisposableStack, agent: AllServices): void {
@@ -12,5 +13,6 @@ export function openSites(parts: AsyncDisposableStack, agent: AllServices): void
   parts.defer(() => agent.siteLinks.handlers.clear());
   openSiteApps(agent);
   parts.use(openSiteLogs(agent));
+  openOfficeBackups(agent);
   new BackupSite(agent).serve();
 }

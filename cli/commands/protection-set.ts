@@ -4,7 +4,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { parseSizeMiB } from '../lib/line/parse-size.ts';
 
 const FORMS =
-  'The settings copies, failover, backups and outside are on or off. Failover can also be patient or fast. The others are at=CRON, time-zone=ZONE, keep=COUNT, test-days=COUNT and test-budget=SIZE';
+  'The settings copies, failover, backups and outside are on or off. Failover can also be patient or fast. The others are at=CRON, time-zone=ZONE, keep=COUNT, test-days=COUNT and test-budget=SIZE. An office backs up its sites with sites=on, and has sites-at=CRON, sites-quota=SIZE and sites-budget=SIZE or off';
 
 export default defineCommand({
   args: { settings: { is: 'rest', summary: 'on, off or KEY=VALUE' } },
@@ -28,6 +28,13 @@ export default defineCommand({
       throw new CliError('This host runs an older agent, whose failover is only on or off', {
         hint: 'Upgrade Kith first: see `kith help upgrade`',
       });
+    if (
+      args.settings.some((word) => word.startsWith('sites')) &&
+      (await api.post('/kith/protection/preview', change)).sites === undefined
+    )
+      throw new CliError('This host runs an older agent, which cannot back up sites', {
+        hint: 'Upgrade Kith first: see `kith help upgrade`',
+      });
     if (!flags['dry-run']) return showPolicy(screen, await api.patch('/kith/protection', change));
     showPolicy(screen, await api.post('/kith/protection/preview', change));
     screen.note('Nothing was changed');
@@ -37,12 +44,15 @@ export default defineCommand({
 function parseSetting(word: string): readonly [string, unknown] {
   if (word === 'on' || word === 'off') return ['enabled', word === 'on'];
   const [, key = '', value = ''] = /^([a-z-]+)=(.+)$/.exec(word) ?? [];
-  if (/^(copies|failover|backups|outside)=(on|off)$/.test(word)) return [key, value === 'on'];
+  if (/^(copies|failover|backups|outside|sites)=(on|off)$/.test(word)) return [key, value === 'on'];
   if (/^(keep|test-days)=\d+$/.test(word)) return [key.replace('-', '_'), Number(value)];
   if (/^failover=(fast|patient)$/.test(word)) return ['pace', value];
   if (key === 'at') return ['cron', value];
   if (key === 'time-zone') return ['time_zone', value];
   const sizeMiB = parseSizeMiB(value);
   if (key === 'test-budget' && sizeMiB !== null) return ['test_budget_mib', sizeMiB];
+  if (key === 'sites-at') return ['sites_cron', value];
+  if (key === 'sites-quota' && sizeMiB !== null) return ['sites_quota_mib', sizeMiB];
+  if (key === 'sites-budget' && (sizeMiB !== null || value === 'off')) return ['sites_budget_mib', sizeMiB];
   throw new UsageError(`Invalid setting "${word}"`, FORMS);
 }

@@ -3,6 +3,7 @@ import { parseDuration } from '../../src/text/duration.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
+import { formatAgo } from '../lib/print/time.ts';
 
 export default defineCommand({
   args: { name: { is: 'required', summary: 'name of the site, such as leeds' } },
@@ -13,6 +14,7 @@ export default defineCommand({
     office: { value: 'HOST[:PORT]', summary: 'public address at which the site finds this cluster' },
     address: { value: 'HOST[:PORT]', summary: 'dial the site at this address instead' },
     replace: { kind: 'boolean', summary: "stop trusting the site's boxes, and link the next one that joins" },
+    empty: { kind: 'boolean', summary: "let a replacement open without the site's backup" },
     overrule: { kind: 'boolean', summary: "after a restore, replace the site's newer order" },
   },
   details:
@@ -25,6 +27,7 @@ export default defineCommand({
     if (flags.overrule) {
       if (
         flags.replace ||
+        flags.empty ||
         (flags.for ?? flags.boxes ?? flags.ttl ?? flags.office ?? flags.address) !== undefined
       )
         throw new UsageError('--overrule makes no invite, so it takes no other flags');
@@ -48,7 +51,20 @@ export default defineCommand({
       address: flags.address,
       office_address: flags.office,
       replace: flags.replace,
+      ...(flags.empty && { empty: true }),
     });
+    if ((flags.replace || flags.empty) && site.purpose === 'apps') {
+      const at = site.office_backup?.last_at ?? null;
+      if (flags.empty) screen.warn(`A blank box will open ${site.name} empty`);
+      else if (at === null)
+        screen.warn(
+          `This cluster knows no backup of ${site.name}, so a blank box will open it empty: without its data, domains and floating address. To back up sites, run \`kith protection:set sites=on\``,
+        );
+      else
+        screen.note(
+          `A blank box will restore the backup that ${site.name} made ${formatAgo(Date.now() - Date.parse(at))}. Later changes to its data are lost.`,
+        );
+    }
     if (screen.isJson) return screen.json(site);
     const { token, boxes, addresses } = site.invite;
     screen.line(token);

@@ -13,6 +13,7 @@ export default defineCommand({
     if (screen.isJson) return screen.json(sites);
     if (sites.length === 0) return screen.line('No sites. An admin can add one with `kith sites:add NAME`.');
     const hasReleases = sites.some(({ releases }) => releases.length > 0);
+    const hasBackups = sites.some((site) => site.office_backup !== undefined);
     screen.table(
       [
         'SITE',
@@ -23,6 +24,7 @@ export default defineCommand({
         'PROBLEMS',
         'LAST CONTACT',
         'THIS MONTH',
+        ...(hasBackups ? ['BACKUP'] : []),
       ],
       sites.flatMap((site) => [
         [
@@ -36,6 +38,7 @@ export default defineCommand({
           site.problems.length === 0 ? '' : String(site.problems.length),
           lastContact(site),
           formatBytes(site.bytes_this_month),
+          ...(hasBackups ? [backupCell(site)] : []),
         ],
         ...site.releases.slice(1).map((release) => ['', '', '', ...releaseCells(release)]),
       ]),
@@ -57,6 +60,13 @@ function releaseCells(release: SiteRelease | undefined): readonly string[] {
   return [[name, running, next].filter(Boolean).join(' '), outcome];
 }
 
+function backupCell({ office_backup: backup }: SiteResource): string {
+  if (backup === undefined) return '';
+  if (backup.restoring) return 'restoring';
+  if (backup.last_at === null) return 'never';
+  return formatAgo(Date.now() - Date.parse(backup.last_at)) + (backup.overdue ? ' (overdue)' : '');
+}
+
 function lastContact({ state, last_contact_at: at }: SiteResource): string {
   if (state === 'connected') return 'now';
   return at === null ? 'never' : formatAgo(Date.now() - Date.parse(at));
@@ -69,6 +79,7 @@ function remarksOn({
   problems,
   releases,
   backups,
+  office_backup: own,
 }: SiteResource): readonly string[] {
   return [
     ...(failure === null ? [] : [`Cannot connect: ${failure}`]),
@@ -77,6 +88,7 @@ function remarksOn({
     ...releases.flatMap(({ name, reason }) => (reason === null ? [] : `${name}: ${reason}`)),
     ...(backups?.usage == null ? [] : [usageText(backups.usage)]),
     ...(backups?.failure == null ? [] : [`Cannot store backups. ${backups.failure}`]),
+    ...(own?.failure == null ? [] : [`Its ${own.restoring ? 'restore' : 'backup'} failed. ${own.failure}`]),
     ...problems.map(({ message }) => message),
   ];
 }

@@ -31,6 +31,9 @@ export function SitesPage({ overview }: PageProps): VNode {
             ),
             Releases: (site) => <Releases site={site} />,
             Problems: (site) => <Problems site={site} />,
+            ...(sites.data?.some((site) => site.office_backup !== undefined) === true && {
+              Backup: (site: SiteResource) => <Backup site={site} />,
+            }),
             'This month': ({ bytes_this_month: bytes }) => formatSize(bytes),
           }}
         />
@@ -64,6 +67,17 @@ function Releases({ site: { releases } }: Props): VNode {
           {reason !== null && <p class="muted">{reason}</p>}
         </div>
       ))}
+    </>
+  );
+}
+
+function Backup({ site: { office_backup: backup } }: Props): VNode {
+  if (backup === undefined) return <>{UNKNOWN}</>;
+  return (
+    <>
+      {backup.last_at === null ? 'never' : <Time at={backup.last_at} />}
+      {backup.restoring ? ' (restoring)' : backup.overdue && ' (overdue)'}
+      {backup.failure !== null && <p class="muted">{backup.failure}</p>}
     </>
   );
 }

@@ -1,7 +1,8 @@
 import type { PeerId } from '../ids.ts';
 import type { Command } from '../ledger/command.ts';
-import { linksOf } from '../ledger/sites/links.ts';
+import { linksOf, findLink } from '../ledger/sites/links.ts';
 import type { View } from '../ledger/view.ts';
+import { removalsIn } from '../ledger/sites/link-keys.ts';
 
 /**
  * Gives a restored cluster the backup sites and entrances that its new host has linked. They replace the backup's links
@@ -30,4 +31,22 @@ export function* inheritLinks(
       fields: { terms, pin, addresses },
     };
   }
+}
+
+/**
+ * Keeps a restored site's replacement box linked to the office. The box's key becomes the current one, because no former
+ * host has it, and another key would revoke the invite that the site's other boxes need.
+ * @param restored without its former hosts
+ */
+export function* inheritOffice(restored: View, interim: Pick<View, 'sites'>): Generator<Command> {
+  const link = linksOf(interim).find(({ side, purpose }) => side === 'site' && purpose === 'apps');
+  const current = interim.sites?.keys[0];
+  if (link === undefined || current === undefined || findLink(restored, link.id) === undefined) return;
+  const { id: site, name, purpose, side, dialler, pin, addresses, ticket } = link;
+  yield { type: 'site.key', key: current.key, secret: current.secret, after: removalsIn(restored) };
+  yield {
+    type: 'site.set',
+    site,
+    fields: { terms: { name, purpose, side, dialler }, pin, addresses, ticket },
+  };
 }

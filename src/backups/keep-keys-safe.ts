@@ -3,6 +3,7 @@ import type { BackupSchedule } from '../ledger/backups/backup-types.ts';
 import { isDistrusted } from '../ledger/thefts/exposed.ts';
 import type { Sealed } from '../ledger/values.ts';
 import type { View } from '../ledger/view.ts';
+import { isOfficeTarget } from '../ledger/backups/backup-sites.ts';
 
 /** A backup of the cluster holds the data keys. A thief who can fetch and open it has the new CA and passwords. */
 export function mustKeepKeysSafe(view: View, passphrase: Sealed | null): void {
@@ -13,9 +14,9 @@ export function mustKeepKeysSafe(view: View, passphrase: Sealed | null): void {
   );
 }
 
-/** Whether the schedule takes the data keys out of the cluster. */
+/** Whether the schedule takes the data keys out of the cluster. An office gives its files only to the site's present boxes. */
 export function exportsKeys({ subject, target }: BackupSchedule): boolean {
-  return subject.type === 'cluster' && target.type !== 'peer';
+  return subject.type === 'cluster' && target.type !== 'peer' && !isOfficeTarget(target);
 }
 
 export function passphraseNotes(

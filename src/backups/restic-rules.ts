@@ -4,6 +4,7 @@ import type { BackupRun, BackupSchedule } from '../ledger/backups/backup-types.t
 import { allSnapshots, fileOfSnapshot, repositoryOfFile } from '../ledger/backups/snapshots.ts';
 import type { View } from '../ledger/view.ts';
 import { type AppVolume, isAmong, volumesOfSchedule } from './obstacles.ts';
+import { isOfficeTarget } from '../ledger/backups/backup-sites.ts';
 
 /** A little under a week, so that the check keeps its weekday. */
 const CHECK_EVERY_MS = 6.5 * 24 * 3_600_000;
@@ -46,7 +47,9 @@ export function nextCheck(
   const bytes =
     view.backups.runs.find(({ file }) => file !== null && repositoryOfFile(file) === repository)?.file
       ?.bytes ?? 0;
-  const parts = Math.min(PARTS_MAX, Math.max(1, Math.ceil(bytes / PART_BYTES)));
+  const target = view.backups.schedules.get(schedule)?.target;
+  const isOverUplink = target !== undefined && isOfficeTarget(target);
+  const parts = isOverUplink ? PARTS_MAX : Math.min(PARTS_MAX, Math.max(1, Math.ceil(bytes / PART_BYTES)));
   return { subset: `${(passed % parts) + 1}/${parts}`, passed };
 }
 

@@ -19,7 +19,8 @@ import type { View } from '../ledger/view.ts';
 import type { RecoveryPlan } from '../ledger/volumes/recovery-types.ts';
 import { type TargetContents, inheritBackups, inheritHistories } from './inherit-target.ts';
 import { allVolumes } from './obstacles.ts';
-import { inheritLinks } from './inherit-links.ts';
+import { inheritLinks, inheritOffice } from './inherit-links.ts';
+import { isOfficeTarget } from '../ledger/backups/backup-sites.ts';
 
 export type Succession = {
   /** The backup's stand-in. Before format 14, the peer that made it. */
@@ -81,6 +82,8 @@ export function restoredLedger(saved: Ledger, succession: Succession): RestoredL
   for (const command of takeOver(before, succession)) write(heir, command);
   for (const command of inheritLinks(before, succession.interim ?? {}, heir.peer)) write(heir, command);
   if (standing !== undefined) write(heir, { type: 'cluster.standing', standing });
+  if (found !== null && isOfficeTarget(found.target))
+    for (const command of inheritOffice(fold.view, succession.interim ?? {})) write(heir, command);
   for (const { id, file } of fold.view.backups.runs)
     if (file !== null && file.name === succession.uploaded) write(heir, { type: 'backup.forget', run: id });
   return { ops, before, view: fold.view };

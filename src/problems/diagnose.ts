@@ -45,7 +45,7 @@ import { liveFacts, type OwnSight } from './sight.ts';
 import { hostRuntimes } from '../stack/host-runtimes.ts';
 import { variantProblems } from './checks/variants.ts';
 import { issuedProblems } from './checks/issued.ts';
-import { backupSiteProblems } from './checks/backup-sites.ts';
+import { backupSiteProblems, officeBackupProblems } from './checks/backup-sites.ts';
 
 /** The cluster's problems as this peer sees them, each cause before its effects. */
 export function diagnose(sight: OwnSight, examinations: readonly Examination[]): readonly Problem[] {
@@ -67,6 +67,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...ignoredFeatures(view, statuses),
     ...siteLinkProblems(sight),
     ...backupSiteProblems(sight),
+    ...officeBackupProblems(sight),
     ...splitProblems(view),
     ...groupProblems(view),
     ...publishedPortProblems(view),

@@ -1,7 +1,7 @@
 import { isSameSealed } from '../ledger/same-sealed.ts';
 import type { PeerId } from '../ids.ts';
 import { activeBackupSchedules, backupRunsOf } from '../ledger/backups/backup-duties.ts';
-import { findBackupSite } from '../ledger/backups/backup-sites.ts';
+import { findBackupSite, isOfficeTarget } from '../ledger/backups/backup-sites.ts';
 import type { BackupSchedule } from '../ledger/backups/backup-types.ts';
 import { hostOfTarget, isSamePlace } from '../ledger/backups/describe-backup.ts';
 import { isDistrusted } from '../ledger/thefts/exposed.ts';
@@ -75,6 +75,7 @@ export function outsideModel(view: View, active: readonly BackupSchedule[]): Bac
 
 function isUsable(view: View, { target, passphrase }: BackupSchedule): boolean {
   if (target.type === 'peer' || passphrase === null || isDistrusted(view, passphrase)) return false;
-  if (target.type === 'site') return findBackupSite(view, target.name) !== undefined;
+  if (target.type === 'site')
+    return !isOfficeTarget(target) && findBackupSite(view, target.name) !== undefined;
   return target.type === 's3' || view.members.get(target.peer)?.state === 'member';
 }

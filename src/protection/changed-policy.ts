@@ -2,7 +2,7 @@ import type { BodyOf } from '../api/endpoint.ts';
 import type { protectionEndpoints } from '../api/endpoints/protection.ts';
 import { parseBackupTimes } from '../backups/next-backup.ts';
 import { DEFAULT_POLICY } from '../ledger/protection/policy.ts';
-import type { Policy } from '../ledger/protection/protection-types.ts';
+import type { Policy, SitesPolicy } from '../ledger/protection/protection-types.ts';
 
 type Change = BodyOf<typeof protectionEndpoints.set>;
 
@@ -23,5 +23,17 @@ export function changedPolicy(before: Policy, { enabled, ...change }: Change): P
     keep: change.keep ?? before.keep,
     proofDays: change.test_days ?? (enabled === undefined ? before.proofDays : days),
     proofBudgetMiB: change.test_budget_mib ?? before.proofBudgetMiB,
+    ...(before.sites && { sites: changedSites(before.sites, change, zone) }),
+  };
+}
+
+function changedSites(before: SitesPolicy, change: Change, zone: string): SitesPolicy {
+  const { sites_cron: cron, sites_budget_mib: budgetMiB = before.budgetMiB } = change;
+  return {
+    isOn: change.sites ?? before.isOn,
+    secret: before.secret,
+    cron: cron === undefined ? before.cron : parseBackupTimes(cron, zone).cron,
+    quotaMiB: change.sites_quota_mib ?? before.quotaMiB,
+    budgetMiB,
   };
 }

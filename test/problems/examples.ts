@@ -305,6 +305,8 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   volume_took_over_damaged: { host, path, known: { app, volume } },
   volume_indexes_foreign: { app, volume, dyno: 'worker.1', mark: command, why },
   backup_site_removed: { id, backup, site: 'mum' },
+  site_backup_overdue: { sites: '"leeds"' },
+  site_not_restored: { site: 'leeds', why },
   backup_site_full: { site: 'mum', usage: '470 GiB of 500 GiB used, room for 25 GiB' },
   backup_site_failing: { site: 'mum', why: 'Its folder "/mnt/disk/kith/backups-mum" is missing' },
   backup_target_removed: { id, backup, hosts: [host] },

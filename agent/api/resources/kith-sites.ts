@@ -25,7 +25,7 @@ export const siteRoutes = [
 ];
 
 function present(request: ApiRequest, link: Link): SiteResource {
-  return siteResource(request.view(), link, request.api.siteLinks);
+  return siteResource(request.view(), link, request.api.siteLinks, Date.now());
 }
 
 async function remove(request: ApiRequest): Promise<Reply<RemovedSiteResource>> {

@@ -9,7 +9,11 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { protectionEndpoints } from '../../../src/api/endpoints/protection.ts';
 import { backupSubjectText } from '../../../src/ledger/backups/describe-backup.ts';
 import type { Command } from '../../../src/ledger/command.ts';
-import { FORMAT_WITH_PLEDGES, FORMAT_WITH_PROTECTION } from '../../../src/ledger/format.ts';
+import {
+  FORMAT_WITH_PLEDGES,
+  FORMAT_WITH_PROTECTION,
+  FORMAT_WITH_SITE_REPAIRS,
+} from '../../../src/ledger/format.ts';
 import { policyOf } from '../../../src/ledger/protection/policy.ts';
 import type { Policy } from '../../../src/ledger/protection/protection-types.ts';
 import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
@@ -21,8 +25,12 @@ import { PolicyPlanner } from '../../lib/policy-planner.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
+import { newSeed } from '../../lib/link-keys.ts';
 
 type Change = BodyOf<typeof protectionEndpoints.set>;
+
+const SITE_QUOTA_MIB = 20 * 1024;
 
 export const protectionRoutes = [
   route(protectionEndpoints.show, (request) => ok(shown(request))),
@@ -41,13 +49,13 @@ async function set(request: ApiRequest, change: Change): Promise<Reply<PolicyPla
   if (change.pace !== undefined && change.pace !== current(request).pace)
     mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PLEDGES, `failover=${change.pace}`);
   const plan = await preview(request, change);
-  await request.command({ type: 'protection.set', policy: changedPolicy(current(request), change) });
+  await request.command({ type: 'protection.set', policy: changed(request, change) });
   if (change.adopt === true) await write(request, adoptCopies(request.view()));
   return ok(plan);
 }
 
 async function preview(request: ApiRequest, change: Change): Promise<PolicyPlanResource> {
-  const policy = changedPolicy(current(request), change);
+  const policy = changed(request, change);
   const findings = await new PolicyPlanner(request.api).plan({
     policy,
     settleMs: null,
@@ -64,6 +72,17 @@ async function preview(request: ApiRequest, change: Change): Promise<PolicyPlanR
 async function write(request: ApiRequest, commands: Iterable<Command>): Promise<Reply<PolicyResource>> {
   for (const command of commands) await request.command(command);
   return ok(shown(request));
+}
+
+function changed(request: ApiRequest, change: Change): Policy {
+  const { localPeer } = request.api;
+  const before = current(request);
+  if (before.sites !== undefined || !Object.keys(change).some((key) => key.startsWith('sites')))
+    return changedPolicy(before, change);
+  mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_SITE_REPAIRS, 'backups of sites');
+  const secret = localPeer.seal('cluster', BACKUP_SECRETS.passphrase, newSeed());
+  const sites = { isOn: false, secret, cron: null, quotaMiB: SITE_QUOTA_MIB, budgetMiB: null };
+  return changedPolicy({ ...before, sites }, change);
 }
 
 function current(request: ApiRequest): Policy {

@@ -14,6 +14,8 @@ import { takesSeveralBoxes } from '../../../src/sites/link/judge-greeting.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { mustHaveLinkKey, newSeed, renewLinkKey, signerOf } from '../../lib/link-keys.ts';
 import type { ApiRequest } from '../api.ts';
+import { policyOf } from '../../../src/ledger/protection/policy.ts';
+import { lastBackupAt } from '../../../src/api/sites/office-backup.ts';
 
 /** Enough for a database that fails over by itself. */
 const BOXES = 3;
@@ -29,9 +31,10 @@ export async function inviteSite(
   mustBeReal(request.view(), 'add a site');
   mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_SITES, 'sites');
   // After a theft, a mistyped name must not look as if the boxes had been dropped.
-  const known = body.replace
-    ? mustFindSite(request.view(), body.name)
-    : linksOf(request.view()).find(({ name, side }) => name === body.name && side === 'office');
+  const known =
+    body.replace || body.empty === true
+      ? mustFindSite(request.view(), body.name)
+      : linksOf(request.view()).find(({ name, side }) => name === body.name && side === 'office');
   const terms = termsOf(body, known);
   await renewLinkKey(localPeer);
 
@@ -46,6 +49,7 @@ export async function inviteSite(
     addresses: given === undefined ? (known?.addresses ?? []) : [given],
     invite: { key: signerOf(ticket).peer, office, expiresAt, boxes, usedBy: [] },
     ...(body.replace && { pin: null }),
+    ...replacementOf(request, body, known),
   };
   // A repeated request returns a new token, so its write must not be dropped as a repetition.
   await localPeer.command({ type: 'site.set', site, fields }, { ...request.context, request: null });
@@ -55,6 +59,16 @@ export async function inviteSite(
   const addresses = dialler === 'site' ? [...all].slice(0, ADDRESSES_MAX) : [];
   const token = formatSiteInvite({ site, name, purpose, dialler, office, ticket, addresses });
   return { site, invite: { token, boxes, expires_at: isoTime(expiresAt), addresses } };
+}
+
+function replacementOf(
+  request: ApiRequest,
+  { replace, empty = false }: Body,
+  known: Link | undefined,
+): Pick<Link, 'replacement'> {
+  if (known?.purpose !== 'apps' || policyOf(request.view()).sites === undefined || !(replace || empty))
+    return {};
+  return { replacement: { backupAt: lastBackupAt(known, request.api.siteLinks), isEmpty: empty } };
 }
 
 function termsOf(

@@ -28,6 +28,7 @@ import { askBackupPeer } from '../backup-service.ts';
 import { AS_AGENT, BACKUP_MS, backupDeadline, type BackupParts, isPeerAlive } from '../parts.ts';
 import { findDamage } from './find-damage.ts';
 import { serverOf, testRestore } from './test-restore.ts';
+import { isOfficeTarget } from '../../../src/ledger/backups/backup-sites.ts';
 
 /** A test starts once it was due at two looks in a row, so it never adds to the load of an install or a reboot. */
 const LOOK_MS = 5 * 60_000;
@@ -84,7 +85,9 @@ export class Proofs {
     const view = this.#parts.localPeer.view();
     const [everyMs, stored] = [policyOf(view).proofDays * DAY_MS, storedBackups(view)];
     if (everyMs === 0) return [];
+    // A test would download all of a site's data over its uplink.
     return activeBackupSchedules(view)
+      .filter(({ target }) => !isOfficeTarget(target))
       .flatMap((schedule) => proofTasks(view, schedule, Date.now(), stored))
       .filter(({ backup, subject }) =>
         isProofDue(backup, standingOf(view, backup.schedule.id, subject)?.latest, everyMs, Date.now()),

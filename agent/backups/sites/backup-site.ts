@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import { backupLinks, folderOfLink, writerOfFolder } from '../../../src/ledger/backups/backup-sites.ts';
 import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
@@ -8,8 +9,17 @@ import { pause } from '../../lib/waiting/pause.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { within } from '../../lib/waiting/within.ts';
 import type { BackupParts } from '../parts.ts';
-import { answerExchange, FILE_SERVICE, type FileRequest, PIECE_MS } from './file-service.ts';
+import {
+  answerExchange,
+  FILE_SERVICE,
+  type FileRequest,
+  PIECE_MS,
+  OFFICE_FILE_SERVICE,
+} from './file-service.ts';
 import { type FolderParts, OfficeFolders } from './office-folders.ts';
+import { policyOf } from '../../../src/ledger/protection/policy.ts';
+import { linksOf } from '../../../src/ledger/sites/links.ts';
+import { receivePaced } from './paced-body.ts';
 
 const HOUR_MS = 3_600_000;
 /** An idle site notices a missing disk within this time. */
@@ -21,7 +31,7 @@ const READS: readonly FileRequest['do'][] = ['usage', 'names', 'list', 'size', '
 type Parts = FolderParts & Pick<BackupParts, 'siteLinks'> & { readonly tasks: Tasks };
 type Office = { requests: number; report: UsageReport; measureAt: number; isMeasuring: boolean };
 
-/** This cluster as the backup site of others. */
+/** This cluster as the backup site of others: of its offices for backups, and of its own sites for apps. */
 export class BackupSite {
   readonly #parts: Parts;
   readonly #folders: OfficeFolders;
@@ -38,26 +48,29 @@ export class BackupSite {
     const { siteLinks, tasks, closing } = this.#parts;
     this.#folders.serve();
     siteLinks.reportWith(USAGE_PART, (link) => this.#report(link));
-    siteLinks.serve(FILE_SERVICE, (asked, link, signal) =>
-      Promise.resolve({
-        reply: null,
-        stream: async (channel) => {
-          const office = this.#office(link);
-          // This resets the channel, and the office repeats its request.
-          if (office.requests >= REQUESTS_MAX)
-            throw new PlatformError('rate_limit', 'Too many requests at once');
-          office.requests += 1;
-          try {
-            await answerExchange(channel, channel, asked, (body) =>
-              this.#answerAndNote(link, asked, body, signal),
-            );
-          } finally {
-            office.requests -= 1;
-            office.measureAt = 0;
-          }
-        },
-      }),
-    );
+    for (const service of [FILE_SERVICE, OFFICE_FILE_SERVICE])
+      siteLinks.serve(service, (asked, link, signal) =>
+        Promise.resolve({
+          reply: null,
+          stream: async (channel) => {
+            const office = this.#office(link);
+            // This resets the channel, and the office repeats its request.
+            if (office.requests >= REQUESTS_MAX)
+              throw new PlatformError('rate_limit', 'Too many requests at once');
+            office.requests += 1;
+            try {
+              const isPaced = service === OFFICE_FILE_SERVICE && asked.do === 'write';
+              const input = isPaced ? Readable.from(await receivePaced(channel, asked.bytes)) : channel;
+              await answerExchange(input, channel, asked, (body) =>
+                this.#answerAndNote(link, asked, body, signal),
+              );
+            } finally {
+              office.requests -= 1;
+              office.measureAt = 0;
+            }
+          },
+        }),
+      );
     tasks.run('count the hours of deleted backups', () =>
       this.#countHours().catch((error: unknown) => {
         if (!closing.aborted) throw error;
@@ -85,6 +98,11 @@ export class BackupSite {
 
   #answer(link: SiteLink, asked: FileRequest, body: Buffer, signal: AbortSignal): Promise<Buffer> {
     const folder = folderOfLink(link);
+    if (link.purpose === 'apps') {
+      if (policyOf(this.#parts.localPeer.view()).sites === undefined)
+        throw new PlatformError('conflict', 'The office keeps no backups of its sites');
+      return this.#folders.answer(folder, asked, body, signal);
+    }
     const writer = writerOfFolder(this.#parts.localPeer.view(), folder);
     if (writer?.id === link.id || READS.includes(asked.do))
       return this.#folders.answer(folder, asked, body, signal);
@@ -119,8 +137,15 @@ export class BackupSite {
   /** Nothing expires in a folder that has no link, so removing a site deletes nothing. */
   async #countHours(): Promise<void> {
     const { localPeer, tasks, closing } = this.#parts;
+    // A dead or stolen site's deletions wait for its replacement.
+    const sites = (): readonly SiteLink[] =>
+      policyOf(localPeer.view()).sites === undefined
+        ? []
+        : linksOf(localPeer.view()).filter(
+            ({ side, purpose, pin }) => side === 'office' && purpose === 'apps' && pin !== null,
+          );
     const links = (): readonly SiteLink[] =>
-      isRehearsal(localPeer.view()) ? [] : backupLinks(localPeer.view(), 'site');
+      isRehearsal(localPeer.view()) ? [] : [...backupLinks(localPeer.view(), 'site'), ...sites()];
     while (await localPeer.when(() => links().length > 0, { withinMs: Infinity, signal: closing })) {
       await pause(HOUR_MS, closing);
       if (closing.aborted) return;

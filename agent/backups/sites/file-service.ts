@@ -55,6 +55,13 @@ export const FILE_SERVICE: LinkService<FileRequest, null> = {
   reply: z.null(),
 };
 
+/** The other direction, in which the bytes of a write are paced (paced-body.ts). */
+export const OFFICE_FILE_SERVICE: LinkService<FileRequest, null> = {
+  ...FILE_SERVICE,
+  answeredBy: 'office',
+  purposes: ['apps'],
+};
+
 /** The asking side of an open channel. */
 export async function exchange(channel: Duplex, asked: FileRequest, body: Buffer): Promise<Buffer> {
   using _ = setTimeout(() => channel.destroy(), PIECE_MS);

@@ -11,6 +11,8 @@ import type { BackupParts } from '../parts.ts';
 import { answerExchange, exchange, type FileRequest, fileRequest } from './file-service.ts';
 import { OfficeFolder } from './office-folder.ts';
 import { enforcesReserve } from '../../../src/limits/disk-reserve.ts';
+import { SITE_FOLDER } from '../../../src/ledger/backups/backup-sites.ts';
+import { policyOf } from '../../../src/ledger/protection/policy.ts';
 
 const ANSWER_MS = 20_000;
 
@@ -21,7 +23,9 @@ export type FolderParts = Pick<BackupParts, 'localPeer' | 'mesh' | 'dir' | 'clos
 /** The host with the highest claim keeps the folder. */
 const CLAIMS = { none: 0, hasSettings: 1, hasFiles: 2 } as const;
 
-const named = z.object({ folder: z.string().regex(SITE_NAME) });
+const named = z.object({
+  folder: z.string().refine((name) => SITE_NAME.test(name.replace(SITE_FOLDER, ''))),
+});
 const passedOn = named.extend({ asked: fileRequest });
 const claimService: PeerService<z.infer<typeof named>, number> = {
   name: 'site-backup-claim',
@@ -57,13 +61,19 @@ export class OfficeFolders {
 
   here(name: string): OfficeFolder {
     const { dir, config, localPeer } = this.#parts;
+    const isOfSite = name.startsWith(SITE_FOLDER);
     const folder =
       this.#folders.get(name) ??
       new OfficeFolder({
         path: join(config.backupDir ?? dir.path, `backups-${name}`),
         record: join(dir.path, 'backup-folders', name),
-        quotaBytes: config.backupQuotaMiB === null ? null : config.backupQuotaMiB * 1024 ** 2,
-        keepsReserve: () => config.backupDir === null && enforcesReserve(localPeer.view()),
+        get quotaBytes(): number | null {
+          const quotaMiB = isOfSite
+            ? (policyOf(localPeer.view()).sites?.quotaMiB ?? 0)
+            : config.backupQuotaMiB;
+          return quotaMiB === null ? null : quotaMiB * 1024 ** 2;
+        },
+        keepsReserve: () => isOfSite || (config.backupDir === null && enforcesReserve(localPeer.view())),
       });
     this.#folders.set(name, folder);
     return folder;

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { type BackOff, backOffMs } from '../../../src/back-off.ts';
 import { type ErrorCode, messageOf, PlatformError } from '../../../src/errors.ts';
-import { mustFindBackupSite } from '../../../src/ledger/backups/backup-sites.ts';
+import { mustFindBackupSite, isOfficeTarget } from '../../../src/ledger/backups/backup-sites.ts';
 import { FAULT_LENGTH_MAX, usageShape } from '../../../src/api/sites/usage-part.ts';
 import type { BackupUsage } from '../../../src/sites/backups/usage-types.ts';
 import { jsonOrNull } from '../../../src/text/json-or-null.ts';
@@ -19,8 +19,18 @@ import {
   type TargetState,
   FILE_ID,
 } from '../storage.ts';
-import { exchange, FILE_SERVICE, type FileRequest, PIECE_BYTES } from './file-service.ts';
+import {
+  exchange,
+  FILE_SERVICE,
+  type FileRequest,
+  PIECE_BYTES,
+  OFFICE_FILE_SERVICE,
+} from './file-service.ts';
 import { parseListing } from './parse-listing.ts';
+import { OFFICE_BACKUP_PART } from '../../../src/api/sites/office-backup.ts';
+import { sendPaced } from './paced-body.ts';
+import { officeSchedule } from '../../../src/sites/backups/office-schedule.ts';
+import { OFFICE_FULL_HINT } from '../../../src/sites/backups/quota.ts';
 
 /** Outlasts the restart of a router or of the box, and ends before restic's lock counts as stale. */
 const OUTAGE_MS = 15 * 60_000;
@@ -30,14 +40,16 @@ const FINAL: readonly ErrorCode[] = ['not_found', 'disk_full', 'conflict', 'gone
 
 const NAME = /^kith-[\w.-]{1,240}$/;
 
+type Parts = Pick<BackupParts, 'localPeer' | 'siteLinks' | 'log'>;
+
 /** A backup site as its office sees it. Work fails at once if the site is away, but work that has begun waits for it. */
 export class SiteClient implements BackupStorage {
-  readonly #parts: BackupParts;
+  readonly #parts: Parts;
   readonly #site: string;
   readonly #signal: AbortSignal;
   #hasBegun = false;
 
-  constructor(parts: BackupParts, site: string, signal: AbortSignal) {
+  constructor(parts: Parts, site: string, signal: AbortSignal) {
     this.#parts = parts;
     this.#site = site;
     this.#signal = signal;
@@ -49,6 +61,7 @@ export class SiteClient implements BackupStorage {
   }
 
   async check(): Promise<TargetState> {
+    this.#mustFitBudget(0);
     return { roomBytes: (await this.usage()).roomBytes, isVersioned: false };
   }
 
@@ -79,6 +92,7 @@ export class SiteClient implements BackupStorage {
     let offset = 0;
     try {
       for await (const { part, isLast } of inParts(chunks, PIECE_BYTES)) {
+        if (!path.includes('/locks/')) this.#mustFitBudget(part.length);
         // A channel that has failed may still hold the piece, so it gets a copy.
         await this.#send(
           { do: 'write', path, upload, offset, bytes: part.length, isLast },
@@ -116,6 +130,19 @@ export class SiteClient implements BackupStorage {
     throw this.#failure(parsed.error, FINAL);
   }
 
+  #mustFitBudget(bytes: number): void {
+    const { localPeer, siteLinks } = this.#parts;
+    const { id, side } = mustFindBackupSite(localPeer.view(), this.#site);
+    // A restore has no schedule yet, and no budget stops it.
+    if (side !== 'site' || officeSchedule(localPeer.view(), id)?.isEnded !== false) return;
+    const budgetMiB = siteLinks.orderOf(id, OFFICE_BACKUP_PART)?.budgetMiB;
+    if (budgetMiB == null || siteLinks.contact(id).bytesThisMonth + bytes <= budgetMiB * 1024 ** 2) return;
+    throw new PlatformError(
+      'conflict',
+      `The link has used its sites-budget of ${budgetMiB} MiB for this month`,
+    );
+  }
+
   async #list(asked: FileRequest, name: RegExp): Promise<readonly ListedFile[]> {
     const files = parseListing(await this.#send(asked), name);
     if (files !== null) return files;
@@ -127,13 +154,20 @@ export class SiteClient implements BackupStorage {
     let deadline: number | null = null;
     for (let attempt = 1; ; attempt += 1) {
       this.#signal.throwIfAborted();
-      const { id } = mustFindBackupSite(localPeer.view(), this.#site);
+      const { id, side } = mustFindBackupSite(localPeer.view(), this.#site);
       // Only the site's folder may say that a file is missing. The link uses the same code for other things.
       let final: readonly ErrorCode[] = [];
       try {
-        const { channel } = await siteLinks.open(id, FILE_SERVICE, asked, this.#signal);
+        const isToOffice = side === 'site';
+        const { channel } = await siteLinks.open(
+          id,
+          isToOffice ? OFFICE_FILE_SERVICE : FILE_SERVICE,
+          asked,
+          this.#signal,
+        );
         final = FINAL;
-        const result = await exchange(channel, asked, body);
+        if (isToOffice && body.length > 0) await sendPaced(channel, body);
+        const result = await exchange(channel, asked, isToOffice ? Buffer.alloc(0) : body);
         this.#hasBegun = true;
         return result;
       } catch (cause) {
@@ -153,10 +187,13 @@ export class SiteClient implements BackupStorage {
   #failure(cause: unknown, final: readonly ErrorCode[]): PlatformError {
     const { code, hint } = cause instanceof PlatformError ? cause : { code: null, hint: 'See `kith sites`' };
     const reason = cause instanceof z.ZodError ? 'Its answer is invalid' : messageOf(cause);
+    const isOffice = isOfficeTarget({ type: 'site', name: this.#site });
     return new PlatformError(
       final.find((each) => each === code) ?? 'unavailable',
-      `Cannot use the backup site "${this.#site}". ${plainLine(reason, FAULT_LENGTH_MAX)}`,
-      { hint: hint && plainLine(hint, FAULT_LENGTH_MAX) },
+      `Cannot use ${isOffice ? "the office's disk" : `the backup site "${this.#site}"`}. ${plainLine(reason, FAULT_LENGTH_MAX)}`,
+      {
+        hint: isOffice && code === 'disk_full' ? OFFICE_FULL_HINT : hint && plainLine(hint, FAULT_LENGTH_MAX),
+      },
     );
   }
 }

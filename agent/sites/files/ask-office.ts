@@ -7,7 +7,7 @@ import { UNIT_BYTES } from '../../../src/sites/files/pace.ts';
 import { plainLine } from '../../../src/text/plain-text.ts';
 import { failWhenStalled } from '../../lib/waiting/stall.ts';
 import { unpackFrame } from './frame-zstd.ts';
-import { SILENCE_MS } from './paced-writer.ts';
+import { SILENCE_MS } from '../../lib/peer-service/paced-writer.ts';
 
 export type Office = { readonly links: Pick<SiteLinks, 'open'>; readonly site: SiteId };
 

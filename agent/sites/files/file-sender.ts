@@ -7,7 +7,7 @@ import type { SiteFile } from '../../../src/sites/files/shipment.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
 import type { FileCache } from './file-cache.ts';
-import { PacedWriter, SILENCE_MS } from './paced-writer.ts';
+import { PacedWriter, SILENCE_MS } from '../../lib/peer-service/paced-writer.ts';
 import { Pack } from './pack.ts';
 
 /** Each holds up to 3 MiB. More would only share the office's uplink. */

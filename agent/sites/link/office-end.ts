@@ -18,6 +18,8 @@ import type { Notebook } from './notebook.ts';
 import { ORDER_BYTES_MAX, pack, REPORT_BYTES_MAX, unpack } from './packing.ts';
 import { rateLimit } from './rate-limits.ts';
 import { answering, askOver } from './requests.ts';
+import { OFFICE_BACKUP_PART } from '../../../src/api/sites/office-backup.ts';
+import { restoreOrdered } from '../../../src/sites/backups/office-schedule.ts';
 
 const LOOK_MS = 3_000;
 const REST_MS_MIN = 100;
@@ -92,6 +94,7 @@ export class OfficeEnd {
         this.#limitReports(site);
         unpack(packed, REPORT_BYTES_MAX);
         visitor.report = packed;
+        if (visitor.held === null) this.#takeHeld(visitor, null);
         this.#note(visitor);
         return null;
       }),
@@ -182,6 +185,8 @@ export class OfficeEnd {
 
   async #sendOrder(visitor: Visitor, link: Link, logs: AuthorLogs): Promise<void> {
     const { held = null, connection } = visitor;
+    // An older agent would ignore the backup, and open empty.
+    if (held === null && restoreOrdered(link) === 'must' && !canRestore(visitor)) return;
     const makers = this.#parts.siteLinks.orderMakers.filter(({ part }) =>
       part.purposes.includes(link.purpose),
     );
@@ -206,4 +211,8 @@ export class OfficeEnd {
     if (taken?.hash !== hash || taken.number !== plan.stamp.number)
       throw new PlatformError('conflict', 'The site has kept another order');
   }
+}
+
+function canRestore({ report }: Visitor): boolean {
+  return report !== null && OFFICE_BACKUP_PART.name in unpack(report, REPORT_BYTES_MAX);
 }

@@ -24,8 +24,11 @@ import { ORDER_SEAL } from './site-links.ts';
 import { takesSeveralBoxes } from '../../../src/sites/link/judge-greeting.ts';
 import { ORDER_LIMITS } from '../../../src/sites/link/order-limits.ts';
 import { remembered } from '../../../src/collections/remembered.ts';
+import { OFFICE_BACKUP_PART } from '../../../src/api/sites/office-backup.ts';
+import { awaitsRestore } from '../../../src/sites/backups/office-schedule.ts';
 
 const LOOK_MS = 2_000;
+const FIRST_ORDER_MS = 15_000;
 const PART_MS = 20_000;
 const PIECE_LENGTH = 128 * 1024;
 /** What an op needs besides its body. */
@@ -87,6 +90,14 @@ export class SiteEnd {
   async #invite(site: SiteId, box: PublicKey): Promise<string> {
     if (!takesSeveralBoxes(mustFindLink(this.#parts.localPeer.view(), site)))
       throw new PlatformError('forbidden', 'The office cannot add boxes to this site');
+    const { localPeer, siteLinks, closing } = this.#parts;
+    // Only a cluster of one host can restore, and the first order says whether it must.
+    await localPeer.when(() => findLink(localPeer.view(), site)?.order !== null, {
+      withinMs: FIRST_ORDER_MS,
+      signal: closing,
+    });
+    if (awaitsRestore(localPeer.view(), site, siteLinks.orderOf(site, OFFICE_BACKUP_PART)))
+      throw new PlatformError('unavailable', 'The site must restore its backup first');
     const known = this.#invites.get(box);
     if (known !== undefined) return known;
     this.#limitBoxes(site);

@@ -21,6 +21,11 @@ export type PolicyResource = {
   /** The days between test restores. 0 means never. */
   readonly test_days: number;
   readonly test_budget_mib: number;
+  /** Whether sites for apps back up to this cluster. These four are absent until an admin sets one. */
+  readonly sites?: boolean;
+  readonly sites_cron?: string;
+  readonly sites_quota_mib?: number;
+  readonly sites_budget_mib?: number | null;
   /** Why the policy changes nothing at present. */
   readonly why_paused: string | null;
 };
@@ -54,6 +59,12 @@ export function policyResource(policy: Policy, whyPaused: string | null): Policy
     keep: policy.keep,
     test_days: policy.proofDays,
     test_budget_mib: policy.proofBudgetMiB,
+    ...(policy.sites && {
+      sites: policy.sites.isOn,
+      sites_cron: policy.sites.cron ?? policy.cron,
+      sites_quota_mib: policy.sites.quotaMiB,
+      sites_budget_mib: policy.sites.budgetMiB,
+    }),
     why_paused: whyPaused,
   };
 }
@@ -74,5 +85,15 @@ export function describePolicy(policy: PolicyResource): Readonly<Record<string, 
     'Outside backups': policy.backups && policy.outside ? 'once a schedule has an outside target' : 'off',
     'Test restores':
       days === 0 ? 'off' : `every ${every}, within ${largeSize(policy.test_budget_mib * 1024 ** 2)}`,
+    ...(policy.sites !== undefined && { 'Backups of sites': policy.sites ? sitesText(policy) : 'off' }),
   };
+}
+
+function sitesText({
+  sites_cron: cron,
+  sites_quota_mib: quota = 0,
+  sites_budget_mib: budget,
+}: PolicyResource): string {
+  const traffic = budget == null ? '' : ` and ${largeSize(budget * 1024 ** 2)} of traffic a month`;
+  return `at "${cron}", each within ${largeSize(quota * 1024 ** 2)} of disk${traffic}`;
 }

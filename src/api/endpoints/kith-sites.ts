@@ -46,6 +46,8 @@ export const siteEndpoints = {
       address: address.optional(),
       office_address: address.optional(),
       replace: z.boolean().default(false),
+      /** Lets the site's replacement open without restoring a backup. */
+      empty: z.boolean().optional(),
     }),
     result: json<InvitedSiteResource>(),
   }),

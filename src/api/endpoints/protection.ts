@@ -23,6 +23,19 @@ const change = z
       .int()
       .min(1)
       .max(2 ** 30),
+    /** Backs up every site for apps to this cluster. `enabled` does not change it. */
+    sites: z.boolean(),
+    sites_cron: label(100),
+    sites_quota_mib: z
+      .int()
+      .min(1)
+      .max(2 ** 30),
+    /** The traffic of one link in a month at which its backups stop. Null for no limit. */
+    sites_budget_mib: z
+      .int()
+      .min(1)
+      .max(2 ** 30)
+      .nullable(),
     /** Lets the policy decide the failover of the live copies that take over only by command. */
     adopt: z.boolean(),
   })

@@ -6,6 +6,7 @@ import { BASE_PART, type SiteHost, type SiteProblem } from './base-part.ts';
 import type { View } from '../../ledger/view.ts';
 import { siteBackups, type SiteBackups } from './site-backups.ts';
 import { USAGE_PART } from './usage-part.ts';
+import { officeBackup, type OfficeBackup } from './office-backup.ts';
 
 export type SiteResource = {
   readonly id: string;
@@ -35,6 +36,8 @@ export type SiteResource = {
   readonly releases: readonly SiteRelease[];
   /** At the office of a backup site, from its last report. */
   readonly backups: SiteBackups | null;
+  /** At an office that backs up its sites for apps. */
+  readonly office_backup?: OfficeBackup;
 };
 
 export type RemovedSiteResource = SiteResource & {
@@ -60,10 +63,12 @@ export function siteResource(
   view: View,
   link: Link,
   links: Pick<SiteLinks, 'contact' | 'reportOf'>,
+  now: number,
 ): SiteResource {
   const { id, name, purpose, side } = link;
   const contact = links.contact(id);
   const report = links.reportOf(id, BASE_PART);
+  const backup = officeBackup(view, link, links, now);
   return {
     id,
     name,
@@ -81,6 +86,7 @@ export function siteResource(
     problems: report?.problems ?? [],
     releases: siteReleases(view, links, link),
     backups: siteBackups(links.reportOf(id, USAGE_PART)),
+    ...(backup !== null && { office_backup: backup }),
   };
 }
 

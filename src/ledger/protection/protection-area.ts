@@ -1,7 +1,7 @@
 import { dequal } from 'dequal';
 import { z } from 'zod';
 import { anywhere, type Area } from '../area.ts';
-import { count, name } from '../body-fields.ts';
+import { bytes, count, name } from '../body-fields.ts';
 import { headsOf, writtenBy } from '../register.ts';
 import type { ProtectionBody, ProtectionCommand } from './protection-types.ts';
 import { FORMAT_WITH_PROTECTION } from '../format.ts';
@@ -17,6 +17,15 @@ const policyShape = z.object({
   keep: count.min(1),
   proofDays: count,
   proofBudgetMiB: count,
+  sites: z
+    .object({
+      isOn: z.boolean(),
+      secret: bytes,
+      cron: name.nullable(),
+      quotaMiB: count,
+      budgetMiB: count.nullable(),
+    })
+    .exactOptional(),
 });
 
 export const protectionArea: Area<ProtectionBody, ProtectionCommand> = {

@@ -1,3 +1,5 @@
+import type { Sealed } from '../values.ts';
+
 /** What every volume and database gets unless it opts out. `src/protection/plan-protection.ts` applies it. */
 export type Policy = {
   readonly hasCopies: boolean;
@@ -14,6 +16,20 @@ export type Policy = {
   readonly proofDays: number;
   /** The disk space that one test restore may take. */
   readonly proofBudgetMiB: number;
+  readonly sites?: SitesPolicy;
+};
+
+/** How an office backs up its sites for apps. */
+export type SitesPolicy = {
+  readonly isOn: boolean;
+  /** Each site's passphrase is derived from it. It stays while backups are off, so that they still open. */
+  readonly secret: Sealed;
+  /** Null for the policy's own time. */
+  readonly cron: string | null;
+  /** For each site, on the office's disk. */
+  readonly quotaMiB: number;
+  /** A site sends no more backups once its link has carried this much in a month. */
+  readonly budgetMiB: number | null;
 };
 
 export type ProtectionBody = { readonly kind: 'protection.set'; readonly policy: Policy };

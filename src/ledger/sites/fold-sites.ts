@@ -91,6 +91,7 @@ export const toSites = remembered((state: SitesState): Sites => {
 
 function toLink(id: SiteId, terms: LinkFields['terms'], { registers, order }: LinkState): Link {
   const { pin = [], isEnded = [] } = registers;
+  const replacement = registers.replacement?.[0]?.value;
   return {
     id,
     ...terms,
@@ -101,6 +102,7 @@ function toLink(id: SiteId, terms: LinkFields['terms'], { registers, order }: Li
     invite: registers.invite?.[0]?.value ?? null,
     ticket: registers.ticket?.[0]?.value ?? null,
     overrules: registers.overrules?.[0]?.value ?? null,
+    ...(replacement !== undefined && { replacement }),
     order,
     ...(order !== null && { orderNumber: order.number }),
   };

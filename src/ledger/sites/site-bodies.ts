@@ -35,6 +35,7 @@ export const SITE_BODIES: BodySchemas<SiteBody> = {
       .exactOptional(),
     ticket: bytes.nullable().exactOptional(),
     overrules: count.nullable().exactOptional(),
+    replacement: z.object({ backupAt: count.nullable(), isEmpty: z.boolean() }).exactOptional(),
     isEnded: z.boolean().exactOptional(),
   }),
   'site.order': orderStamp.extend({ site: siteId, index: count, count, piece: bytes }),

@@ -62,6 +62,8 @@ export type LinkFields = {
   readonly ticket: Sealed | null;
   /** At the office: the number of an order that an admin has allowed it to replace with an older state. */
   readonly overrules: number | null;
+  /** At the office, once an admin has replaced the boxes: the newest backup then, and whether to open without it. */
+  readonly replacement?: { readonly backupAt: number | null; readonly isEmpty: boolean };
   readonly isEnded: boolean;
 };
 

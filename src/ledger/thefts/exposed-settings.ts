@@ -10,6 +10,7 @@ import { siteVarsOf } from '../rollouts/rollout-secrets.ts';
 import type { View } from '../view.ts';
 import { isExposed, type Exposed } from './exposed.ts';
 import { isSameSealed } from '../same-sealed.ts';
+import { isOfficeTarget } from '../backups/backup-sites.ts';
 
 type Setting = readonly [sealed: Sealed | null | undefined, name: string, hint: string];
 
@@ -27,7 +28,8 @@ export function exposedSettings(view: View): readonly Exposed[] {
 }
 
 function* ofBackups(view: View): Generator<Setting> {
-  const all = [...view.backups.schedules.values()];
+  // The office chooses that passphrase, and gives a replaced box no files to open with it.
+  const all = [...view.backups.schedules.values()].filter(({ target }) => !isOfficeTarget(target));
   // The policy borrows the secrets of a user's schedule, and follows when that gets new ones.
   const own = all.filter(
     ({ isInherited, passphrase }) =>

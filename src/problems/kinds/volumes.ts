@@ -226,6 +226,27 @@ export const VOLUME_KINDS = {
       remedy: { type: 'end_schedule', schedule: id },
     }),
   },
+  site_backup_overdue: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: BACKUP_SITE,
+    describe: ({ sites }: Given<'sites'>) => ({
+      about: 'sites/backups',
+      what: `The office has no recent backup of ${sites}`,
+      hint: 'See `kith sites`. A site needs its link, restic and Kith 0.9 or newer',
+    }),
+  },
+  site_not_restored: {
+    subject: 'cluster',
+    severity: 'error',
+    alarm: BACKUP_SITE,
+    describe: ({ site, why }: Given<'site' | 'why'>) => ({
+      about: `site/${site}/restore`,
+      what: `The new box of "${site}" cannot restore its backup`,
+      why,
+      hint: `It keeps trying. To open without the data, run \`kith sites:add ${site} --empty\``,
+    }),
+  },
   backup_site_full: {
     subject: 'cluster',
     severity: 'warning',

@@ -10,6 +10,8 @@ const BLOCK_BYTES = 4_096;
 export const FULL_HINT =
   'Raise backup-quota on its box, give it a larger disk, or delete backups. Deleted backups free their space after a week';
 
+export const OFFICE_FULL_HINT = 'At the office, raise the setting sites-quota, or free some disk space';
+
 export type Disk = { readonly totalBytes: number; readonly freeBytes: number };
 export type Room = { readonly quotaBytes: number; readonly roomBytes: number; readonly upkeepBytes: number };
 

@@ -6,7 +6,7 @@ import {
   UNIT_BYTES,
   type SentUnit,
 } from '../../../src/sites/files/pace.ts';
-import { Changes } from '../../lib/waiting/changes.ts';
+import { Changes } from '../waiting/changes.ts';
 
 /** How long either side waits for a sign of life. */
 export const SILENCE_MS = 90_000;

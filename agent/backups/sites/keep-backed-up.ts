@@ -1,0 +1,198 @@
+/*
+ * A site for apps backs up to its office with an ordinary schedule of the cluster, and the office acts as its backup site.
+ *
+ * A replacement restores that backup before it creates any app or admits another box. The restore switches ledgers in one
+ * step, so after a kill it either starts again or only loads the databases. Until it has restored, or an admin has let it
+ * open empty, a replacement has no schedule, and so writes nothing that could be taken for the newest backup.
+ */
+import { hash } from 'node:crypto';
+import { z } from 'zod';
+import { type BackupOrder, OFFICE_BACKUP_PART } from '../../../src/api/sites/office-backup.ts';
+import { type BackOff, backOffMs } from '../../../src/back-off.ts';
+import { newestOfEachCluster } from '../../../src/backups/backup-names.ts';
+import { explain, PlatformError } from '../../../src/errors.ts';
+import { BACKUP_SECRETS, type Backups } from '../../../src/interfaces/backups.ts';
+import { activeBackupSchedules } from '../../../src/ledger/backups/backup-duties.ts';
+import { isOfficeTarget, officeTarget } from '../../../src/ledger/backups/backup-sites.ts';
+import type { BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
+import { repositoryName } from '../../../src/ledger/backups/schedule-names.ts';
+import type { Duty } from '../../../src/ledger/duty.ts';
+import { FORMAT_WITH_SITE_REPAIRS } from '../../../src/ledger/format.ts';
+import { findLink } from '../../../src/ledger/sites/links.ts';
+import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
+import { localAppsOf } from '../../../src/sites/apps/local-app.ts';
+import {
+  awaitsRestore,
+  officeSchedule,
+  officeScheduleId,
+  outlineOf,
+} from '../../../src/sites/backups/office-schedule.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
+import { pause } from '../../lib/waiting/pause.ts';
+import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
+import { AS_AGENT, type BackupParts } from '../parts.ts';
+import { progressOf } from './office-backups.ts';
+import { SiteClient } from './site-client.ts';
+
+type Parts = Pick<BackupParts, 'localPeer' | 'siteLinks' | 'setbacks' | 'log'> & {
+  readonly backups: Backups;
+};
+
+const LOOK_MS = 5_000;
+/** Changes that come together share one backup. */
+const SETTLE_MS = 15_000;
+const RESTART_MS = 60_000;
+/** An attempt to restore may download a lot. */
+const RETRY: BackOff = { firstMs: 5_000, maxMs: 3_600_000 };
+const SOURCE = 'office';
+const WORK = { kind: 'task', key: 'use the backups at the office' } as const;
+
+/** Works on an `orders` duty, and starts `followOrders` once the site may open. */
+export async function keepBackedUp(
+  parts: Parts,
+  { key }: Duty,
+  signal: AbortSignal,
+  followOrders: () => Promise<void>,
+): Promise<void> {
+  const keeper = new Keeper(parts, key.slice(key.indexOf('/') + 1));
+  const stop = new AbortController();
+  const keeping = keeper.run(AbortSignal.any([signal, stop.signal]));
+  try {
+    await Promise.race([keeper.opened.promise, keeping]);
+    await followOrders();
+  } finally {
+    stop.abort();
+    await keeping.catch(() => undefined);
+    progressOf(parts.siteLinks).failure = null;
+    parts.setbacks.succeeded(WORK);
+  }
+}
+
+class Keeper {
+  readonly opened = Promise.withResolvers<void>();
+  readonly #parts: Parts;
+  readonly #site: SiteId;
+  #outline: string;
+  #isLoaded = false;
+
+  constructor(parts: Parts, site: SiteId) {
+    this.#parts = parts;
+    this.#site = site;
+    this.#outline = outlineOf(parts.localPeer.view());
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { localPeer, siteLinks, setbacks, log } = this.#parts;
+    const news = (): string =>
+      `${findLink(localPeer.view(), this.#site)?.orderNumber} ${siteLinks.contact(this.#site).isConnected}`;
+    for (let failures = 0; ;) {
+      signal.throwIfAborted();
+      const known = news();
+      try {
+        await unlessAborted(this.#step(signal), signal);
+        failures = 0;
+        progressOf(siteLinks).failure = null;
+        setbacks.succeeded(WORK);
+      } catch (err) {
+        signal.throwIfAborted();
+        failures += 1;
+        log.warn({ err }, 'cannot use the backups at the office');
+        progressOf(siteLinks).failure = explain(err);
+        setbacks.failed(WORK, err);
+      }
+      const withinMs = failures === 0 ? LOOK_MS : backOffMs(RETRY, failures, Math.random());
+      await localPeer.when(() => news() !== known, { withinMs, signal });
+    }
+  }
+
+  async #step(signal: AbortSignal): Promise<void> {
+    const { localPeer, siteLinks } = this.#parts;
+    const site = this.#site;
+    if (findLink(localPeer.view(), site)?.order == null) return;
+    const order = siteLinks.orderOf(site, OFFICE_BACKUP_PART);
+    if (order != null && awaitsRestore(localPeer.view(), site, order)) {
+      // Apps that already run must still get their releases.
+      if (localAppsOf(localPeer.view(), { id: site }).length > 0) this.opened.resolve();
+      if (await this.#restore(order, signal)) return pause(RESTART_MS, signal);
+      await this.#write({ ...this.#scheduleFor(order), isEnded: true });
+    }
+    await this.#load().finally(this.opened.resolve);
+    const wanted = order?.isOn === true && localPeer.view().names.size > 0 ? order : null;
+    for (const each of activeBackupSchedules(localPeer.view()))
+      if (isOfficeTarget(each.target) && (wanted === null || each.id !== officeScheduleId(site)))
+        await this.#write({ ...each, isEnded: true });
+    if (wanted !== null) await this.#schedule(wanted);
+  }
+
+  /** False if there is nothing to restore. Otherwise the agent restarts. */
+  async #restore({ restore, passphrase }: BackupOrder, signal: AbortSignal): Promise<boolean> {
+    const target = officeTarget(this.#site);
+    const office = new SiteClient(this.#parts, target.name, signal);
+    const hasBackup = newestOfEachCluster([...(await office.names()).keys()]).length > 0;
+    if (!hasBackup && restore === 'may') return false;
+    try {
+      if (!hasBackup) throw new PlatformError('not_found', "The office no longer has this site's backups");
+      const choices = { name: null, isRehearsal: false, isPartial: false };
+      await this.#parts.backups.restoreCluster({
+        ...choices,
+        passphrase,
+        source: SOURCE,
+        file: null,
+        target,
+      });
+    } catch (error) {
+      // A thief may have deleted files before the box was replaced. The next attempt finds them again.
+      await office
+        .ask({ do: 'undelete' }, z.int())
+        .catch((err: unknown) => this.#parts.log.info({ err }, 'cannot get deleted backups back'));
+      throw error;
+    }
+    return true;
+  }
+
+  async #load(): Promise<void> {
+    if (this.#isLoaded) return;
+    const progress = progressOf(this.#parts.siteLinks);
+    progress.isLoading = true;
+    await this.#parts.backups.finishRestore(SOURCE);
+    progress.isLoading = false;
+    this.#isLoaded = true;
+  }
+
+  async #schedule(order: BackupOrder): Promise<void> {
+    const { localPeer, backups } = this.#parts;
+    const [before, schedule] = [officeSchedule(localPeer.view(), this.#site), this.#scheduleFor(order)];
+    const outline = outlineOf(localPeer.view());
+    const fields = ['cron', 'zone', 'keep', 'repository', 'isEnded'] as const;
+    if (outline === this.#outline && fields.every((field) => before?.[field] === schedule[field])) return;
+    if (before?.isEnded !== false) {
+      mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_SITE_REPAIRS, 'backups at the office');
+      // An archive would stop the apps, and send everything each time.
+      const obstacle = await backups.whyNoRestic(schedule);
+      if (obstacle !== null) throw new PlatformError('unavailable', obstacle);
+    }
+    await this.#write({ ...schedule, firstAt: Date.now() + SETTLE_MS });
+    this.#outline = outline;
+  }
+
+  #scheduleFor({ cron, zone, keep, passphrase }: BackupOrder): BackupSchedule {
+    const { localPeer } = this.#parts;
+    const [view, subject] = [localPeer.view(), { type: 'cluster' } as const];
+    return {
+      id: officeScheduleId(this.#site),
+      subject,
+      target: officeTarget(this.#site),
+      cron,
+      zone,
+      keep,
+      passphrase: localPeer.seal('cluster', BACKUP_SECRETS.passphrase, passphrase),
+      // A restored site continues its repository. One that opened empty never prunes the former one.
+      repository: repositoryName(view, subject, hash('sha256', `${view.cluster} ${passphrase}`).slice(0, 6)),
+      isEnded: false,
+    };
+  }
+
+  async #write(schedule: BackupSchedule): Promise<void> {
+    await this.#parts.localPeer.command({ type: 'backup.schedule', schedule }, AS_AGENT);
+  }
+}

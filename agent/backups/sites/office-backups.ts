@@ -1,0 +1,60 @@
+import { createHmac } from 'node:crypto';
+import {
+  type BackupOrder,
+  type BackupReport,
+  OFFICE_BACKUP_PART,
+} from '../../../src/api/sites/office-backup.ts';
+import { FAULT_LENGTH_MAX } from '../../../src/api/sites/usage-part.ts';
+import { remembered } from '../../../src/collections/remembered.ts';
+import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
+import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
+import type { SiteLinks } from '../../../src/interfaces/site-links.ts';
+import { backupRunsOf } from '../../../src/ledger/backups/backup-duties.ts';
+import { policyOf } from '../../../src/ledger/protection/policy.ts';
+import { mustFindLink } from '../../../src/ledger/sites/links.ts';
+import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
+import {
+  awaitsRestore,
+  officeScheduleId,
+  restoreOrdered,
+} from '../../../src/sites/backups/office-schedule.ts';
+
+type Parts = { readonly localPeer: LocalPeer; readonly siteLinks: SiteLinks };
+type Progress = { isLoading: boolean; failure: string | null };
+
+/** What an agent's worker tells its reporter. A site that restores has only one host. */
+export const progressOf = remembered((_links: SiteLinks): Progress => ({ isLoading: false, failure: null }));
+
+/** Registers an office's order for backups, and a site's report on them. */
+export function openOfficeBackups(parts: Parts): void {
+  parts.siteLinks.orderWith(OFFICE_BACKUP_PART, ({ id }) => orderFor(parts, id));
+  parts.siteLinks.reportWith(OFFICE_BACKUP_PART, ({ id }) => reportOn(parts, id));
+}
+
+function orderFor({ localPeer }: Parts, site: SiteId): BackupOrder | undefined {
+  const { sites, cron, zone, keep } = policyOf(localPeer.view());
+  if (sites === undefined) return undefined;
+  const secret = localPeer.open('cluster', BACKUP_SECRETS.passphrase, sites.secret);
+  return {
+    isOn: sites.isOn,
+    passphrase: createHmac('sha256', secret).update(site).digest('base64url'),
+    cron: sites.cron ?? cron,
+    zone,
+    keep,
+    budgetMiB: sites.budgetMiB,
+    restore: restoreOrdered(mustFindLink(localPeer.view(), site)),
+  };
+}
+
+function reportOn({ localPeer, siteLinks }: Parts, site: SiteId): BackupReport | undefined {
+  const [view, order] = [localPeer.view(), siteLinks.orderOf(site, OFFICE_BACKUP_PART)];
+  // Before its first order, a box shows with this part that it could restore.
+  if (order == null && mustFindLink(view, site).order !== null) return undefined;
+  const runs = backupRunsOf(view, officeScheduleId(site));
+  const { isLoading, failure } = progressOf(siteLinks);
+  return {
+    lastAt: runs.find(({ error }) => error === null)?.at ?? null,
+    isRestoring: isLoading || awaitsRestore(view, site, order),
+    failure: (failure ?? runs[0]?.error)?.slice(0, FAULT_LENGTH_MAX) ?? null,
+  };
+}
