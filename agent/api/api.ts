@@ -57,6 +57,7 @@ import type { Replicas } from '../../src/interfaces/replicas.ts';
 import type { PackageUpgrades } from './installs/package-upgrades.ts';
 import type { Mirrors } from '../../src/interfaces/mirrors.ts';
 import type { RedisServers } from '../../src/interfaces/redis-servers.ts';
+import type { BegunActs } from './begun-acts.ts';
 
 /** The parts of the agent that handlers call. */
 export type ApiServices = {
@@ -111,6 +112,7 @@ export type Api = ApiServices & {
   readonly challenges: Challenges;
   readonly dataSizes: DataSizes;
   readonly targetLookups: TargetLookups;
+  readonly begunActs: BegunActs;
   readonly openStreams: OpenStreams;
   readonly sources: Sources;
   readonly slugUploads: SlugUploads;

@@ -38,6 +38,8 @@ import { UNDOING } from '../../src/peer/dynos/outdated-part.ts';
 import { mustBeOpenToOffice } from '../../src/sites/tunnel/office-caller.ts';
 import { nameApp } from '../../src/text/name-app.ts';
 import { ACT_HEADER } from '../../src/api/events/act-header.ts';
+import { SITE_CHANGES_HEADER } from '../../src/api/sites/site-change.ts';
+import { appSites } from '../../src/ledger/rollouts/rollouts.ts';
 
 const GIT_PATH = /^\/([^/]+)\.git(?:\/|$)/;
 const APP_PATH = /^\/(?:apps|kith\/apps|v2)\/([\w-]+)/;
@@ -148,12 +150,20 @@ export class Dispatcher {
       baseUrl: baseUrlOf(message, door),
     });
     if (message.headers['if-match'] !== undefined) await this.#mustMatch(request, path);
+    if (method !== 'GET' && needs !== 'nothing') this.#beginAct(request);
     const reply = await this.#answer(match, request, path);
     if (reply === null) return;
     // The client may turn to another host next. Reads wait too, because clients poll for the end of builds and other work.
     if (method !== 'GET') await this.#api.share?.('all');
     else if (needs !== 'nothing') await this.#api.share?.('ledger');
     sendReply(message, response, reply);
+  }
+
+  #beginAct({ message, response, context }: ApiRequest): void {
+    const view = this.#api.localPeer.view();
+    if (message.headers[ACT_HEADER] === undefined || appSites(view).length === 0) return;
+    this.#api.begunActs.begin(context, view);
+    response.setHeader(SITE_CHANGES_HEADER, '1');
   }
 
   /**

@@ -43,6 +43,7 @@ import { Sources } from './sources.ts';
 import { serveTunnels } from './tunnel/at-site.ts';
 import { TrackedServer } from './tracked-server.ts';
 import { PackageUpgrades } from './installs/package-upgrades.ts';
+import { BegunActs } from './begun-acts.ts';
 
 export type ApiOptions = ApiServices & {
   /** Requests wait for this. The port opens earlier, because the peer announces it when it starts. */
@@ -112,6 +113,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     }),
     logSessions,
     openStreams,
+    begunActs: new BegunActs(),
     downloadLinks: new DownloadLinks(),
     tagChecks: new TagChecks({ images: options.images, tasks, closing: closing.signal }),
     signIns: new SignIns(),

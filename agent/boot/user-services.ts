@@ -42,6 +42,7 @@ import { AgentRedisServers } from '../databases/redis/agent-redis-servers.ts';
 import { addressHere } from '../databases/address-here.ts';
 import { AgentSiteLinks } from '../sites/link/site-links.ts';
 import { livePeersNear } from '../../src/peer/places-in.ts';
+import { intentsOf, siteChanges } from '../../src/sites/rollouts/site-changes.ts';
 
 /** The parts that users talk to: API, git and builds. */
 export type UserServices = Monitoring & {
@@ -177,6 +178,13 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     dir: dir.path,
     log: gitLog,
     gitHolders: agent.holders,
+    watchSites: (id) => {
+      const before = intentsOf(localPeer.view());
+      return () =>
+        siteChanges(before, localPeer.view(), localPeer.peers(), shared.siteLinks).flatMap(
+          ({ app, message }) => (app.id === id ? message : []),
+        );
+    },
     canChainBundles: () =>
       localPeer.peers().every(({ facts }) => (facts?.format ?? 1) >= FORMAT_WITH_BUNDLE_CHAINS),
   });

@@ -27,6 +27,8 @@ export type PushParts = {
   readonly releases: Pick<Releases, 'finish' | 'watch'>;
   /** Whether every member can read a history that consists of several bundles. */
   readonly canChainBundles: () => boolean;
+  /** Call it before a deploy. Its result then says which sites the deploy changes. */
+  readonly watchSites?: (app: App['id']) => () => readonly string[];
   readonly log: Logger;
 };
 
@@ -103,7 +105,7 @@ function settings(hooks: string): readonly string[] {
  * @param leave called after notifying a user who lost access during the build
  */
 async function answerHook(
-  { repos, localPeer, blobs, builds, releases, canChainBundles, log }: PushParts,
+  { repos, localPeer, blobs, builds, releases, canChainBundles, watchSites, log }: PushParts,
   { socket, verdict }: Hook,
   repo: string,
   { app, user, ended }: GitAsker,
@@ -151,7 +153,9 @@ async function answerHook(
       current,
       canChainBundles,
     };
+    const siteChanges = watchSites?.(app.id);
     isAccepted = await deployPush(deploy, push, say);
+    for (const line of siteChanges?.() ?? []) say(line);
   } catch (err) {
     log.warn({ app: app.id, err }, 'push failed');
     say(` !     Push rejected, ${describeError(err)}`);

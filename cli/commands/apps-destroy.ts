@@ -2,10 +2,9 @@ import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { confirm } from '../lib/line/confirm.ts';
 import { appRemotes } from '../lib/deploy/git-setup.ts';
-import { ApiError } from '../lib/line/cli-error.ts';
-import type { Context } from '../lib/line/context.ts';
 import { git } from '../lib/deploy/git.ts';
 import { offerRestore } from '../lib/data/app-trash.ts';
+import { stopsAtSites } from '../lib/sites/stops.ts';
 
 export default defineCommand({
   args: { name: { is: 'optional' } },
@@ -21,10 +20,7 @@ export default defineCommand({
     const named = args.name ?? (await context.app());
     const path = `/apps/${encodeURIComponent(named)}` as const;
     const { name } = await api.get(path);
-    const atSites =
-      flags.confirm === undefined && (await runsAtSites(context, name))
-        ? ', and stops it at all its sites'
-        : '';
+    const atSites = flags.confirm === undefined ? await stopsAtSites(context, [name]) : '';
     await confirm(
       world,
       name,
@@ -37,13 +33,3 @@ export default defineCommand({
     if (screen.isJson) screen.json(app);
   },
 });
-
-async function runsAtSites({ api }: Context, app: string): Promise<boolean> {
-  try {
-    return (await api.get(`/kith/apps/${app}/rollout`)).sites > 0;
-  } catch (error) {
-    // Older agents have no sites.
-    if (error instanceof ApiError && error.status === 404) return false;
-    throw error;
-  }
-}

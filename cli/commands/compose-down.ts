@@ -5,6 +5,7 @@ import { foreignApps } from '../lib/foreign-apps.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
+import { stopsAtSites } from '../lib/sites/stops.ts';
 
 export default defineCommand({
   args: { services: { is: 'rest', summary: 'only these services' } },
@@ -50,7 +51,7 @@ export default defineCommand({
         world,
         project,
         flags.confirm,
-        `This destroys ${apps.join(', ')} with all releases, volumes and add-ons`,
+        `This destroys ${apps.join(', ')} with all releases, volumes and add-ons${flags.confirm === undefined ? await stopsAtSites(context, apps) : ''}`,
       );
     await (flags.volumes ? destroyApps(context, project, apps, shares) : stopApps(context, apps));
     if (screen.isJson) screen.json({ project, apps, destroyed: flags.volumes });

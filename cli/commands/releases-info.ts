@@ -1,7 +1,7 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { showVars } from '../lib/config-vars.ts';
-import { newestReleases } from '../lib/releases.ts';
+import { newestReleases, releaseName } from '../lib/releases.ts';
 import { formatMoment } from '../lib/print/time.ts';
 
 export default defineCommand({
@@ -22,7 +22,7 @@ export default defineCommand({
     if (release === undefined) throw new CliError(`${await context.app()} has no releases`);
     if (screen.isJson) return screen.json(release);
     const vars = await api.get(`${appPath}/releases/${release.id}/config-vars`);
-    screen.heading(`Release ${release.label}`);
+    screen.heading(`Release ${releaseName(screen, release)}`);
     screen.line();
     screen.facts({
       By: release.user.email,
@@ -39,7 +39,7 @@ export default defineCommand({
       When: formatMoment(release.created_at, world.now()),
     });
     screen.line();
-    screen.heading(`${release.label} Config vars`);
+    screen.heading(`${releaseName(screen, release)} Config vars`);
     screen.line();
     showVars(context, vars);
   },

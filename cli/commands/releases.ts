@@ -1,7 +1,7 @@
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
-import { newestVersions } from '../lib/releases.ts';
+import { newestVersions, releaseName } from '../lib/releases.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import { hasErrors } from '../../src/ledger/releases/outcomes/has-errors.ts';
@@ -20,29 +20,30 @@ export default defineCommand({
     const app = await context.app();
     if (releases.length === 0) return screen.line(`${app} has no releases.`);
     const current = releases.find((release) => release.current);
-    screen.heading(`${app} Releases${current === undefined ? '' : ` - Current: ${current.label}`}`);
+    screen.heading(
+      `${app} Releases${current === undefined ? '' : ` - Current: ${releaseName(screen, current)}`}`,
+    );
     screen.line();
     const hasVersions =
       screen.isForPerson && releases.some(({ image_version }) => image_version !== undefined);
     screen.table(
       ['V', ...(hasVersions ? ['IMAGE'] : []), 'STATUS', 'DESCRIPTION', 'USER', 'CREATED'],
       releases.map((release) => [
-        release.current ? screen.paint.green(release.label) : release.label,
+        release.current ? screen.paint.green(releaseName(screen, release)) : releaseName(screen, release),
         ...(hasVersions ? [release.image_version ?? ''] : []),
         paintStatus(screen, release),
-        release.description,
+        release.description.replace(/(?<=^Rollback to )\S+$/, (label) =>
+          releaseName(screen, releases.find((each) => each.label === label) ?? { label }),
+        ),
         release.user.email,
         formatMoment(release.created_at, world.now()),
       ]),
     );
     for (const release of releases.filter(({ current, canary }) => current || canary)) {
       if (release.outcome?.state !== 'failed') continue;
-      const {
-        label,
-        outcome: { reason },
-      } = release;
+      const { reason } = release.outcome;
       if (hasErrors(release.outcome)) warnOfErrors({ screen }, release);
-      else screen.warn(`${label} is not live: ${reason}`);
+      else screen.warn(`${releaseName(screen, release)} is not live: ${reason}`);
     }
     if (hasMore) screen.note('Older releases are not shown. Use --num to see more.');
   },

@@ -2,9 +2,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RolloutResource } from '../../src/api/sites/rollout.ts';
 import { realName } from '../../src/settings/dotted-names.ts';
 import { exactDuration, parseDuration } from '../../src/text/duration.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { CliError, UsageError } from '../lib/line/cli-error.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
+import { stoppedSites } from '../../src/api/sites/stopped-sites.ts';
+import { confirmStops } from '../lib/sites/stops.ts';
 
 /** The office checks the sites' architectures and stacks first. For most apps that takes seconds. */
 const PREPARE_MS = 60_000;
@@ -25,9 +27,16 @@ export default defineCommand({
       value: 'SITES',
       summary: 'add sites that neither delay nor halt a rollout, or "none"',
     },
+    hold: {
+      kind: 'list',
+      value: 'SITES',
+      summary: 'keep sites on their release, or on an approved one: york=v7',
+    },
+    unhold: { kind: 'list', value: 'SITES', summary: 'let held sites follow the rollout again' },
     retry: { kind: 'boolean', summary: 'start the rollout again from the first sites' },
     off: { kind: 'boolean', summary: 'stop the app at all sites, and keep their data' },
     kith: { kind: 'boolean', summary: 'apply the flags to upgrades of Kith instead of an app' },
+    confirm: confirmFlag('APP', 'app name, to stop it at sites without a question'),
   },
   details:
     'From now on, each release goes to the first sites, and then to the others in waves. A failure halts the rollout. ' +
@@ -36,11 +45,14 @@ export default defineCommand({
     'kith sites:deploy --first leeds',
     'kith sites:deploy web=2 --at "* 2-4 * * *"',
     'kith sites:deploy --skip york',
+    'kith sites:deploy --hold york',
   ],
   async run(context) {
     const { api, screen, flags, args } = context;
     const [to, first, skip] = [namesIn(flags.to), namesIn(flags.first), namesIn(flags.skip)];
+    const holds = parseHolds(namesIn(flags.hold) ?? [], namesIn(flags.unhold) ?? []);
     const ofApp = {
+      ...(holds && { holds }),
       ...(flags.at !== undefined && { at: flags.at === 'any' ? null : flags.at }),
       ...(args.quantities.length > 0 && {
         quantities: Object.fromEntries(args.quantities.map(parseQuantity)),
@@ -59,17 +71,23 @@ export default defineCommand({
         'To stop at some sites, name the others with --to',
       );
     if (flags.kith && Object.keys(ofApp).length > 0)
-      throw new UsageError('--at and numbers of dynos apply only to apps');
+      throw new UsageError('--at, --hold, --unhold and numbers of dynos apply only to apps');
 
     const path = flags.kith
       ? ('/kith/upgrade/rollout' as const)
       : (`/kith/apps/${encodeURIComponent(await context.app())}/rollout` as const);
     const before = await api.get(path);
+    if (holds && before.holds === undefined)
+      throw new CliError('This agent is too old to hold a site', { hint: 'See `kith help upgrade`' });
+    // A hold alone must not start an app that was turned off.
+    const isOnlyHold = Object.keys(settings).join() === 'holds';
+    const change = { ...settings, ...(!isOnlyHold && { enabled: !flags.off }) };
+    await confirmStops(context, before.name, stoppedSites(before, change), flags.confirm);
     let rollout = before;
     // A retry alone needs fewer rights than a change.
     if (hasSettings || !flags.retry) {
       const skipped = skip && { skip: skip.join() === 'none' ? [] : [...before.skip, ...skip] };
-      rollout = await api.patch(path, { enabled: !flags.off, ...settings, ...skipped });
+      rollout = await api.patch(path, { ...change, ...skipped });
     }
     if (flags.retry) rollout = await api.post(`${path}/retries`);
     if (!screen.isJson && !flags.off) printPlan(context, rollout, before);
@@ -98,6 +116,8 @@ function printPlan({ screen }: Context, rollout: RolloutResource, before: Rollou
   if (at !== null) screen.line(`Sites switch at: ${at}`);
   if (skip.length > 0) screen.line(`Skipped: ${skip.join(', ')}`);
   for (const thing of leftOut) screen.warn(`Sites do not get the app's ${thing}`);
+  for (const [site, release] of Object.entries(rollout.holds ?? {}))
+    screen.line(`Held: ${site} on ${release}`);
   if (before.state !== 'off' && before.to?.join() === to?.join()) return;
   if (vars.length > 0) screen.line(`These sites can read the config vars ${vars.map(realName).join(', ')}`);
 }
@@ -106,6 +126,20 @@ function namesIn(values: readonly string[]): string[] | undefined {
   return values.length === 0
     ? undefined
     : values.flatMap((value) => value.split(',')).map((name) => name.trim());
+}
+
+function parseHolds(
+  held: readonly string[],
+  freed: readonly string[],
+): Record<string, string | null> | undefined {
+  const holds = new Map<string, string | null>(freed.map((site) => [site, null]));
+  for (const word of held) {
+    const [, site, number] = /^([^=]+)(?:=v?(\d[\w.]*))?$/.exec(word) ?? [];
+    if (site === undefined) throw new UsageError(`Expected SITE or SITE=RELEASE for --hold, got "${word}"`);
+    if (freed.includes(site)) throw new UsageError(`Use either --hold or --unhold for "${site}"`);
+    holds.set(site, number === undefined ? 'current' : `v${number}`);
+  }
+  return holds.size === 0 ? undefined : Object.fromEntries(holds);
 }
 
 function parseQuantity(word: string): readonly [string, number] {

@@ -51,6 +51,7 @@ export function Settings({ app }: AppProps): VNode {
 function Losses({ app }: AppProps): VNode {
   const volumes = useResource(`/kith/apps/${app.id}/volumes`).data ?? [];
   const addons = (useResource(`/apps/${app.id}/addons`).data ?? []).filter((each) => each.app.id === app.id);
+  const sites = useResource(`/kith/apps/${app.id}/rollout`).data?.ordered_at ?? [];
   const grouped = useResource('/kith/service-names').data ?? [];
   const group = grouped.find((each) => each.app.id === app.id)?.group;
   const others = grouped
@@ -62,6 +63,11 @@ function Losses({ app }: AppProps): VNode {
         This destroys {app.name} with all its dynos, releases, config vars, volumes and add-ons.
         {!app.database_server && ' You can undo that for a week.'}
       </p>
+      {sites.length > 0 && (
+        <p>
+          It stops at once at these sites, which keep its data: <b>{namesOf(sites)}</b>.
+        </p>
+      )}
       {volumes.length > 0 && (
         <p>
           Volumes: <b>{namesOf(volumes)}</b>. Their files stay in the trash on their host for a week.

@@ -11,6 +11,7 @@ import { DialogButton } from '../parts/dialog.tsx';
 import { Field, More, Select, numberOf, optionalOf, textOf } from '../parts/fields.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import { List } from '../parts/table.tsx';
+import { stoppedSites, type PlanChange } from '../../src/api/sites/stopped-sites.ts';
 
 type AppsProps = { readonly apps: readonly AppOverview[] };
 type Props = { readonly rollout: RolloutResource };
@@ -87,6 +88,7 @@ function Actions({ rollout }: Props): VNode {
               ? 'Upgrades no longer go to sites.'
               : 'All sites stop the app at once. They keep its data.'}
           </p>
+          <Stops rollout={rollout} change={{ enabled: false }} />
         </DialogButton>
       )}
     </div>
@@ -112,6 +114,7 @@ function AppChoice({ apps }: AppsProps): VNode {
 
 function PlanFields({ rollout }: Props): VNode {
   const { id, first, to, skip, at, wait_seconds: seconds, shared_vars: vars } = rollout;
+  const [chosen, setChosen] = useState(to ?? []);
   return (
     <>
       <Field
@@ -129,7 +132,14 @@ function PlanFields({ rollout }: Props): VNode {
         value={seconds / 60}
       />
       <More>
-        <Field label="Only these sites" name="to" value={to?.join(', ')} placeholder="All sites" isOptional />
+        <Field
+          label="Only these sites"
+          name="to"
+          value={to?.join(', ')}
+          placeholder="All sites"
+          isOptional
+          onInput={(text) => setChosen(namesIn(text))}
+        />
         <Field
           label="Skipped sites"
           name="skip"
@@ -148,16 +158,27 @@ function PlanFields({ rollout }: Props): VNode {
           />
         )}
       </More>
+      <Stops rollout={rollout} change={{ to: chosen.length === 0 ? null : chosen }} />
       {vars.length > 0 && <p>The sites can read these config vars: {vars.join(', ')}</p>}
     </>
   );
 }
 
+function Stops({ rollout, change }: Props & { readonly change: PlanChange }): VNode | null {
+  const sites = stoppedSites(rollout, change);
+  return sites.length === 0 ? null : (
+    <p role="status">
+      This stops {rollout.name} at <b>{sites.join(', ')}</b>.
+    </p>
+  );
+}
+
+function namesIn(text: string): string[] {
+  return text.split(/[\s,]+/).filter(Boolean);
+}
+
 function save(id: string, form: FormData): Promise<RolloutResource> {
-  const names = (field: string): string[] =>
-    textOf(form, field)
-      .split(/[\s,]+/)
-      .filter(Boolean);
+  const names = (field: string): string[] => namesIn(textOf(form, field));
   return api.patch(pathOf(id), {
     enabled: true,
     first: names('first'),

@@ -107,6 +107,7 @@ deploy         write           POST   /kith/apps/:app/canary/promote
 operate        write           PUT    /kith/apps/:app/https-redirect
 operate        write           DELETE /kith/apps/:app/https-redirect
 viewer         read            GET    /kith/rollouts
+user           read            GET    /kith/site-changes
 view           read            GET    /kith/apps/:app/rollout
 admin          global          PATCH  /kith/apps/:app/rollout
 deploy         write           POST   /kith/apps/:app/rollout/retries

@@ -32,6 +32,9 @@ test('deploys an app to sites, shows why it halted, and changes the rollout', as
   await ui.act('Skip leeds for till', {}, 'Skip');
   await ui.sees('v3 is waiting for york (away)');
   await ui.act('Retry the rollout of till', {}, 'Retry');
+  await ui.page.getByRole('button', { name: 'Turn off till at all sites' }).click();
+  await ui.sees(/This stops till at .*york/);
+  await ui.page.keyboard.press('Escape');
   await ui.act('Turn off till at all sites', {}, 'Turn off');
   await ui.sees('Not deployed to sites');
 });

@@ -13,6 +13,8 @@ import {
   type Watch,
 } from '../../src/sites/rollouts/waves.ts';
 import { appId, createApp, deploy, unsealed, type TestPeer } from '../ledger/builders.ts';
+import { mustFindApp } from '../../src/api/app.ts';
+import { mustFindRelease } from '../../src/api/deploys/release.ts';
 
 export const TILL = appId(1);
 /** Sites take their turns in the order of `n`. */
@@ -30,8 +32,20 @@ export function setUpChain(peer: TestPeer, sites: number, change: Partial<Rollou
   peer.run({ type: 'rollout.plan', subject: TILL, change: { isOn: true, first: [siteId(0)], ...change } });
 }
 
-export function orderAt({ view }: TestPeer, site: string): AppOrder | undefined {
-  return orderedApps(view, site, (_owner, _key, value) => unsealed(value) ?? '')[0];
+export function orderAt(
+  peer: TestPeer,
+  site: string,
+  links: Reports = new Leader(peer),
+): AppOrder | undefined {
+  return orderedApps(peer.view, site, (_owner, _key, value) => unsealed(value) ?? '', links)[0];
+}
+
+export function rollBack(peer: TestPeer, release: string): void {
+  peer.run({
+    type: 'release.rollback',
+    app: TILL,
+    to: mustFindRelease(mustFindApp(peer.view, TILL), release).id,
+  });
 }
 
 /** An office's host with the duty. It follows agent/sites/rollouts/lead-rollout.ts. */
@@ -74,14 +88,21 @@ export class Leader implements Reports {
     this.#watch = watchSites(this.#watch, sites, elapsedMs);
     const progress = nextProgress(rollout, this.#watch, planOf(peer.view, TILL).waitSeconds * 1_000);
     const wanted = wantedAtSites(peer.view, [], TILL);
-    const isDue = wanted.tag === 'app' && mustBegin(rollout, wanted.mark, sites);
+    const isDue = wanted.tag === 'app' && mustBegin(rollout, wanted, sites);
     if (current !== null && progress !== null && (!isDue || progress.tag !== 'rolling'))
       peer.run({ type: 'rollout.step', subject: TILL, after: current.op, progress });
     else if (isDue) {
-      const { label, mark, frozen, slug } = wanted;
+      const { label, mark, frozen, slug, returnsTo } = wanted;
       const files = [{ blob: slug.id, sum: slug.id, contentBytes: 1, isPacked: true }];
       const content = { tag: 'app', frozen, shipment: { slug, variants: [], stacks: [], files } } as const;
-      peer.run(beginning(rollout, { label, mark, content }, sites, (site) => this.unfit.get(site) ?? null));
+      peer.run(
+        beginning(
+          rollout,
+          { label, mark, content, returnsTo },
+          sites,
+          (site) => this.unfit.get(site) ?? null,
+        ),
+      );
     }
   }
 }

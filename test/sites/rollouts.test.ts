@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { mustBeReached } from '../../src/api/sites/must-be-reached.ts';
-import { siteReleases } from '../../src/api/sites/rollout.ts';
+import { rolloutResource, siteReleases } from '../../src/api/sites/rollout.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
 import { dutiesIn } from '../../src/ledger/areas.ts';
 import { varsKnownTo } from '../../src/ledger/rollouts/rollout-secrets.ts';
@@ -12,7 +12,12 @@ import { rolloutProblems } from '../../src/problems/checks/rollouts.ts';
 import type { AppReport } from '../../src/sites/apps/apps-part.ts';
 import { blobId, cluster, deploy, NOON, sealed, setConfig, sync, type TestPeer } from '../ledger/builders.ts';
 import { canonicalView } from '../ledger/canonical-view.ts';
-import { Leader, orderAt, setUpChain, siteId, TILL } from './chain.ts';
+import { Leader, orderAt, rollBack, setUpChain, siteId, TILL } from './chain.ts';
+import { stoppedSites } from '../../src/api/sites/stopped-sites.ts';
+import { editionToHold } from '../../src/sites/rollouts/edition-to-hold.ts';
+import { intentsOf, siteChanges } from '../../src/sites/rollouts/site-changes.ts';
+
+const NIGHT = '0 3 * * *';
 
 type Outcomes = Readonly<Record<string, AppReport['state']>>;
 
@@ -38,6 +43,22 @@ class Office extends Leader {
       this.look(60_000);
     }
     return this.#sites.map((site) => orderAt(this.peer, site)?.release ?? '-').join(' ');
+  }
+
+  hold(n: number, release = 'current'): void {
+    const { view } = this.peer;
+    const { id } = editionToHold(view, this, rolloutOf(view, TILL), mustFindSite(view, siteId(n)), release);
+    this.plan({ holds: { [siteId(n)]: id } });
+  }
+
+  windows(): readonly unknown[] {
+    return this.#sites.map((site) => orderAt(this.peer, site, this)?.at);
+  }
+
+  says(command: () => unknown): readonly string[] {
+    const before = intentsOf(this.peer.view);
+    command();
+    return siteChanges(before, this.peer.view, [], this).map(({ message }) => message);
   }
 
   plan(change: Partial<RolloutPlan>): void {
@@ -229,4 +250,100 @@ test("a site's order can be overruled only once the newest release has reached t
   expect(overrule(1)).toThrow('older release');
   office.pass(12);
   expect(overrule(1)).not.toThrow();
+});
+
+test('a return waits for no wave, window or absent site, and the window then applies again', () => {
+  const office = releasing(3);
+  office.pass(20);
+  office.plan({ at: NIGHT });
+  office.away.add(siteId(0));
+  expect(office.says(() => rollBack(office.peer, 'v3'))).toEqual([
+    'At shop-0: till goes back to v3 (as v5) when the site next connects',
+    'At shop-1, shop-2: till goes back to v3 (as v5) now',
+  ]);
+  expect(office.pass(1)).toBe('v5 v5 v5');
+  expect(office.windows()).toEqual([null, null, null]);
+  office.peer.run(deploy('three'));
+  expect(office.pass(2)).toBe('v6 v5 v5');
+  expect(office.windows()).toEqual([null, NIGHT, NIGHT]);
+});
+
+test('a return does not restart a site outside its window if the bad release never reached it', () => {
+  const office = releasing(2);
+  office.plan({ at: NIGHT });
+  office.pass(3);
+  rollBack(office.peer, 'v3');
+  office.pass(1);
+  expect(office.windows()).toEqual([null, NIGHT]);
+});
+
+test('a rollback to a release that was never approved takes the waves', () => {
+  const office = releasing(2);
+  office.pass(3);
+  office.peer.run(deploy('three'));
+  office.pass(20);
+  rollBack(office.peer, 'v4');
+  expect(office.pass(3)).toBe('v6 v5');
+});
+
+test('a return leaves untried settings to the waves', () => {
+  const office = releasing(2);
+  office.pass(20);
+  office.plan({ quantities: { web: 3 } });
+  rollBack(office.peer, 'v3');
+  expect(office.pass(3)).toBe('v5 v5');
+  expect([0, 1].map((n) => orderAt(office.peer, siteId(n))?.settings[0]?.value)).toMatchObject([
+    { quantity: 3 },
+    { quantity: 1 },
+  ]);
+});
+
+test('a held site keeps its release and its slug, and delays nothing', () => {
+  const office = new Office(3);
+  expect(office.says(() => office.hold(1))).toEqual([expect.stringContaining('At shop-1: till stays on v3')]);
+  for (let n = 0; n < 30; n += 1) office.peer.run(deploy(`later ${n}`));
+  expect(office.pass(20)).toBe('v33 v3 v33');
+  expect(blobsInReach(office.peer.view).has(blobId('one'))).toBe(true);
+  expect(office.says(() => office.plan({ holds: {} }))).toEqual(['At shop-1: till gets v33 now']);
+  expect(() => office.hold(1, 'v32')).toThrow('not an approved release');
+});
+
+test('holding the site where a rollout halted leaves it halted', () => {
+  const office = releasing(5);
+  office.pass(30, { '1 v4': 'failed' });
+  office.hold(1);
+  expect(office.pass(30)).toBe('v4 v3 v4 v3 v3');
+});
+
+test('a held first site vouches for nothing', () => {
+  const office = releasing(2);
+  office.pass(3);
+  office.hold(0);
+  expect(office.pass(30)).toBe('v4 v3');
+});
+
+test('says which sites a command changes, and nothing about mere progress', () => {
+  const office = new Office(2);
+  const { peer } = office;
+  expect(office.says(() => peer.run(deploy('two')))).toEqual([
+    'At shop-0: till gets v4 now',
+    'At shop-1: till gets v4 in waves, after that has been live at shop-0 for 10m',
+  ]);
+  expect(office.says(() => office.pass(20))).toEqual([]);
+  expect(office.says(() => office.plan({ to: [siteId(0)] }))).toEqual([
+    'At shop-1: till stops now, and keeps its data',
+  ]);
+  expect(office.says(() => peer.run({ type: 'app.destroy', app: TILL }))).toEqual([
+    'At shop-0: till stops now, and keeps its data',
+  ]);
+});
+
+test.each([
+  [{ to: ['shop-0'] }, ['shop-1']],
+  [{ enabled: false }, ['shop-0', 'shop-1']],
+  [{ quantities: { web: 0 } }, ['shop-0', 'shop-1']],
+  [{ to: null, quantities: { web: 2 } }, []],
+])('names the sites that %j would stop', (change, names) => {
+  const office = new Office(2);
+  expect(stoppedSites(rolloutResource(office.peer.view, [], office, TILL), change)).toEqual(names);
 });

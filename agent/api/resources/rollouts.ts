@@ -3,7 +3,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { rolloutEndpoints } from '../../../src/api/endpoints/rollouts.ts';
 import { rolloutResource, type RolloutResource } from '../../../src/api/sites/rollout.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { FORMAT_WITH_SITES } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_SITE_REPAIRS, FORMAT_WITH_SITES } from '../../../src/ledger/format.ts';
 import { RELEASE_TYPE } from '../../../src/ledger/releases/release-status.ts';
 import { siteVarName } from '../../../src/ledger/rollouts/rollout-secrets.ts';
 import type { RolloutPlan, Subject } from '../../../src/ledger/rollouts/rollout-types.ts';
@@ -12,6 +12,7 @@ import {
   deployCommand,
   liveRollouts,
   planOf,
+  rolloutOf,
   subjectName,
   targetsOf,
 } from '../../../src/ledger/rollouts/rollouts.ts';
@@ -29,6 +30,10 @@ import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { mayView } from '../../../src/api/access.ts';
+import type { SiteChange } from '../../../src/api/sites/site-change.ts';
+import { editionToHold } from '../../../src/sites/rollouts/edition-to-hold.ts';
+import { siteChanges } from '../../../src/sites/rollouts/site-changes.ts';
 
 type Update = BodyOf<typeof rolloutEndpoints.update>;
 
@@ -40,6 +45,7 @@ export const rolloutRoutes = [
         .sort((a, b) => a.name.localeCompare(b.name, 'en')),
     ),
   ),
+  route(rolloutEndpoints.changes, (request) => ok(changesOfAct(request))),
   route(rolloutEndpoints.info, (request) => ok(present(request, request.app().id))),
   route(rolloutEndpoints.update, (request, body) => update(request, request.app().id, body)),
   route(rolloutEndpoints.retry, (request) => retry(request, request.app().id)),
@@ -67,6 +73,7 @@ async function update(request: ApiRequest, subject: Subject, body: Update): Prom
     ...(body.skip && { skip: idsOf(body.skip) }),
     ...(body.wait_seconds !== undefined && { waitSeconds: body.wait_seconds }),
     ...(body.at !== undefined && { at: body.at === null ? null : parseSchedule(body.at).cron }),
+    ...(body.holds && { holds: holdsAfter(request, subject, body.holds) }),
     ...(body.quantities && { quantities: { ...before.quantities, ...body.quantities } }),
   };
   const plan = { ...before, ...change };
@@ -80,6 +87,39 @@ async function update(request: ApiRequest, subject: Subject, body: Update): Prom
   const chosen = plan.first.length === 0 ? { first: chooseFirst(request, plan) } : {};
   await request.command({ type: 'rollout.plan', subject, change: { ...change, ...chosen } });
   return ok(present(request, subject));
+}
+
+function holdsAfter(
+  request: ApiRequest,
+  subject: Subject,
+  changes: NonNullable<Update['holds']>,
+): RolloutPlan['holds'] {
+  const { localPeer, siteLinks } = request.api;
+  mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_SITE_REPAIRS, 'held sites');
+  const view = request.view();
+  const rollout = rolloutOf(view, subject);
+  const pinned = new Map(
+    [...rollout.pinned].filter(([site]) => appSites(view).some(({ id }) => id === site)),
+  );
+  for (const [name, release] of Object.entries(changes)) {
+    const site = mustFindSite(view, mustRunApps(view, name));
+    if (release === null) pinned.delete(site.id);
+    else pinned.set(site.id, editionToHold(view, siteLinks, rollout, site, release));
+  }
+  return Object.fromEntries([...pinned].map(([site, { id }]) => [site, id]));
+}
+
+function changesOfAct({
+  api: { begunActs, localPeer, siteLinks },
+  context,
+  caller,
+}: ApiRequest): readonly SiteChange[] {
+  const [before, view] = [begunActs.before(context), localPeer.view()];
+  if (before === undefined) return [];
+  return siteChanges(before, view, localPeer.peers(), siteLinks).filter((change) => {
+    const app = view.apps.get(change.app.id);
+    return app !== undefined && mayView(caller, app);
+  });
 }
 
 function chooseFirst(request: ApiRequest, plan: RolloutPlan): readonly SiteId[] {

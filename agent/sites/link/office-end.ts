@@ -96,6 +96,9 @@ export class OfficeEnd {
         visitor.report = packed;
         if (visitor.held === null) this.#takeHeld(visitor, null);
         this.#note(visitor);
+        // The release that a site runs decides whether its order has a window.
+        visitor.settled = null;
+        this.wake();
         return null;
       }),
     ];

@@ -72,7 +72,7 @@ function dueSource({ localPeer }: Parts, subject: Subject, sites: readonly SiteS
   const view = localPeer.view();
   const rollout = rolloutOf(view, subject);
   const wanted = wantedAtSites(view, localPeer.peers(), subject);
-  return 'mark' in wanted && mustBegin(rollout, wanted.mark, sites) ? wanted : null;
+  return 'mark' in wanted && mustBegin(rollout, wanted, sites) ? wanted : null;
 }
 
 async function begin(parts: Parts, subject: Subject, source: Source, signal: AbortSignal): Promise<void> {
@@ -82,8 +82,9 @@ async function begin(parts: Parts, subject: Subject, source: Source, signal: Abo
   const view = localPeer.view();
   const rollout = rolloutOf(view, subject);
   const sites = sightsOf(view, siteLinks, rollout);
-  if (signal.aborted || dueSource(parts, subject, sites)?.mark !== mark) return;
-  const command = beginning(rollout, { label, mark, content }, sites, (site) =>
+  const due = dueSource(parts, subject, sites);
+  if (signal.aborted || due?.mark !== mark) return;
+  const command = beginning(rollout, { label, mark, content, returnsTo: due.returnsTo }, sites, (site) =>
     content.tag === 'app' ? siteFiles.whyUnfit(site, content.shipment) : null,
   );
   await localPeer.command(command, BY_KITH);

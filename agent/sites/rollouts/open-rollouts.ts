@@ -15,7 +15,7 @@ export function openRollouts({ localPeer, siteLinks, siteFiles }: Parts): void {
   const wantedAt = (site: string): WantedUpgrade | null =>
     siteLinks.orderOf(site, UPGRADE_PART)?.wanted ?? null;
   siteLinks.orderWith(APPS_PART, ({ id }) => {
-    const apps = orderedApps(localPeer.view(), id, (...sealed) => localPeer.open(...sealed));
+    const apps = orderedApps(localPeer.view(), id, (...sealed) => localPeer.open(...sealed), siteLinks);
     return wholeOrder(localPeer.view(), apps);
   });
   siteLinks.orderWith(UPGRADE_PART, ({ id }) => ({ wanted: orderedUpgrade(localPeer.view(), id) }));

@@ -14,6 +14,7 @@ import { followPages, type Page, type Pages } from './follow-pages.ts';
 import { openRequest, requestOn } from './open-request.ts';
 import { PeerFinder } from './peer-finder.ts';
 import { ACT_HEADER } from '../../../src/api/events/act-header.ts';
+import { SITE_CHANGES_HEADER } from '../../../src/api/sites/site-change.ts';
 
 export type RequestExtras = CallOptions & {
   /** How many items of a list to read. The default is all. */
@@ -36,6 +37,8 @@ const RETRIES_MAX = 3;
 
 /** Client for a peer's API. `src/api/client.ts` explains how the compiler checks its calls. */
 export class Client implements ApiClient {
+  /** Whether an office has answered one of this client's writes. */
+  mayHaveChangedSites = false;
   readonly #finder: PeerFinder;
   /** Each command has one client. */
   readonly #act = randomUUID();
@@ -203,7 +206,10 @@ export class Client implements ApiClient {
       requestId,
     );
     const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>();
-    request.on('response', resolve);
+    request.on('response', (response) => {
+      this.mayHaveChangedSites ||= SITE_CHANGES_HEADER in response.headers;
+      resolve(response);
+    });
     request.on('timeout', () => request.destroy(new Error('timeout')));
     request.on('error', (error) =>
       reject(isLostConnection(error) ? error : connectionError(error, this.#endpoint)),

@@ -36,8 +36,8 @@ export async function askYesOrNo(world: World, question: string, withinMs?: numb
   return /^y(?:es)?$/i.test((await ask(world, `${question} [y/N] `, withinMs)).trim());
 }
 
-/** @param withinMs after this time, the answer is empty */
-export async function ask(world: World, question: string, withinMs?: number): Promise<string> {
+/** @param withinMs after this time, the answer is `silence` */
+export async function ask(world: World, question: string, withinMs?: number, silence = ''): Promise<string> {
   const { createInterface } = await import('node:readline/promises');
   using reader = createInterface({ input: world.stdin, output: world.stderr });
   const signal = AbortSignal.timeout(withinMs ?? ASK_MS_MAX);
@@ -47,7 +47,7 @@ export async function ask(world: World, question: string, withinMs?: number): Pr
     // Ctrl+C and Ctrl+D also abort the question.
     if (!(error instanceof Error) || error.name !== 'AbortError') throw error;
     world.stderr.write('\n');
-    if (signal.aborted && withinMs !== undefined) return '';
+    if (signal.aborted && withinMs !== undefined) return silence;
     throw new CliError(signal.aborted ? 'Cancelled, because no answer came' : 'Cancelled');
   }
 }

@@ -11,6 +11,7 @@ import { suggest } from './suggest.ts';
 import type { World } from './world.ts';
 import { wayBackFor } from './ways-back.ts';
 import { hintAtTrash } from './trash-hint.ts';
+import { tellSiteChanges } from '../sites/tell-site-changes.ts';
 
 /** Runs one command line and returns its exit status. Never throws. */
 export async function runCli(words: readonly string[], world: World): Promise<number> {
@@ -77,6 +78,8 @@ async function runCommand(
     const status = printError(explained, world, context.screen.appName, context.screen.siteName);
     await hintAtTrash(context, error);
     return status;
+  } finally {
+    await tellSiteChanges(context);
   }
 }
 

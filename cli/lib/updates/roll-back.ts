@@ -12,7 +12,7 @@ import { followRelease } from '../deploy/follow-release.ts';
 import { CliError } from '../line/cli-error.ts';
 import { askYesOrNo, confirm } from '../line/confirm.ts';
 import type { Context } from '../line/context.ts';
-import { newestReleases } from '../releases.ts';
+import { newestReleases, releaseName } from '../releases.ts';
 import { goBack } from './go-back.ts';
 import { readUpdates } from './points.ts';
 
@@ -31,8 +31,8 @@ type Releases = {
   readonly target: ReleaseResource | undefined;
   readonly skipped: readonly ReleaseResource[];
   readonly current: ReleaseResource | undefined;
-  /** The label of the release that undoes the rollback. */
-  readonly replaced: string | undefined;
+  /** The release that undoes the rollback. */
+  readonly replaced: Pick<ReleaseResource, 'label' | 'office_label'> | undefined;
 };
 
 /** Rolls back the code, and the data only if the user asks for it, names a restore point, or agrees at a terminal. */
@@ -49,6 +49,14 @@ export async function rollBack(context: Context, wish: RollbackWish): Promise<vo
   const label = named?.releases.find((each) => [each.app.name, each.app.id].includes(app))?.label;
   const releases = await findReleases(context, label ?? wish.to);
   const { current, target = current, skipped } = releases;
+  if (
+    /^v?\d/.test(wish.to ?? '') &&
+    target?.office_label !== undefined &&
+    target.office_label !== target.label
+  )
+    screen.warn(
+      `${target.label} is the site's own number. For the office's ${target.label}, pass office-${target.label}`,
+    );
   const rollback = current && target && { current, target, skipped, isNamed: wish.to !== undefined };
   const point = named ?? (info && rollback && fittingPoint(info, rollback));
   if (wish.data === 'restore') {
@@ -94,7 +102,7 @@ async function findReleases(context: Context, wanted: string | undefined): Promi
       : { target: await api.get(`${appPath}/releases/${encodeURIComponent(name)}`), skipped: [] }),
     // The newest release may have failed, and so never ran.
     current: eligible[0],
-    replaced: (canary?.stable ?? eligible[0])?.label,
+    replaced: canary?.stable ?? eligible[0],
   };
 }
 
@@ -107,16 +115,16 @@ async function rollBackCode(context: Context, { target, skipped, replaced }: Rel
   if (!screen.isJson && target.outcome?.state === 'failed')
     screen.warn(`${target.label} has failed before. For other releases, see \`kith releases -a APP\``);
   const made = await screen.progress(
-    `Rolling back ${screen.app(app)} to ${screen.paintErr.green(target.label)}`,
+    `Rolling back ${screen.app(app)} to ${screen.paintErr.green(releaseName(screen, target))}`,
     () => api.post(`${appPath}/releases`, { release: target.id }),
-    (release) => `done, ${release.label}`,
+    (release) => `done, ${releaseName(screen, release)}`,
   );
   const ended = await followRelease(context, appPath, made);
   if (screen.isJson) return screen.json(ended);
   const undo =
-    replaced === undefined || replaced === target.label
+    replaced === undefined || replaced.label === target.label
       ? ''
-      : `\nTo undo it, run: kith rollback ${replaced} -a APP`;
+      : `\nTo undo it, run: kith rollback ${releaseName(screen, replaced)} -a APP`;
   screen.warn(`Rollback affects code and config vars. Databases and volumes stay as they are.${undo}`);
 }
 

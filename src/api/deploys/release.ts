@@ -14,12 +14,15 @@ import { compareReleases, newestReleases } from '../../ledger/releases/release-h
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Outcome } from '../../ledger/releases/outcomes/outcome-types.ts';
 import { awaitsAnswer } from '../../ledger/releases/outcomes/must-answer.ts';
+import { officeLabelOf } from '../../sites/apps/deployed.ts';
 
 export type ReleaseResource = {
   readonly id: string;
   readonly version: number;
   /** Kith extension: `v5`, or `v5.k3f9` if both sides of a partition created a v5. */
   readonly label: string;
+  /** Kith extension, present at a site: the office's label, or null for a release that the site made itself. */
+  readonly office_label?: string | null;
   readonly description: string;
   /** Kith extension: the version of the program in a pulled image, as text for people. */
   readonly image_version?: string;
@@ -60,6 +63,7 @@ export function releaseResource(
     id: releaseUuid(release.id),
     version: release.number,
     label: release.label,
+    ...(app.ordered && { office_label: officeLabelOf(release) }),
     description: release.description,
     ...(release.slug?.origin && { image_version: imageVersion(release.slug.origin) }),
     status: release.status,
@@ -89,13 +93,15 @@ export function releasesInOrder(app: App): readonly Release[] {
 
 /**
  * Finds a release by id, number (`5`, `v5`), label (`v5.k3f9`) or `current`.
+ * At a site, `office-v7` is the newest release made from the office's v7, and `site-v5` is the same as `v5`.
  * @throws PlatformError `not_found`, or `invalid_params` if several releases share the number
  */
 export function mustFindRelease(app: App, name: string): Release {
-  const wanted = name.replace(/^v(?=\d)/, '');
+  const wanted = name.replace(/^(?:site-)?v(?=\d)/, '');
   const exact = newestReleases(app).find(
     (release) =>
       release.id === name ||
+      (name.startsWith('office-v') && name === `office-${officeLabelOf(release)}`) ||
       releaseUuid(release.id) === name.toLowerCase() ||
       release.label === `v${wanted}` ||
       (name === 'current' && release.id === app.current),

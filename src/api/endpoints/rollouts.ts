@@ -5,6 +5,7 @@ import { get, json, patch, post } from '../endpoint.ts';
 import { processType } from '../fields.ts';
 import type { RolloutResource } from '../sites/rollout.ts';
 import { configPatch } from './config-vars.ts';
+import type { SiteChange } from '../sites/site-change.ts';
 
 const sites = z.array(z.string().max(200)).max(2_000);
 
@@ -23,6 +24,8 @@ const waves = z.object({
 });
 const ofApp = waves.extend({
   at: z.string().max(200).nullable().optional(),
+  /** By site: a release such as `v7`, `current` for the one that it runs, or null to let it go. */
+  holds: z.record(z.string().max(200), z.string().max(100).nullable()).optional(),
   quantities: z.record(processType, z.number().int().min(0).max(QUANTITY_MAX)).optional(),
 });
 
@@ -34,6 +37,11 @@ export const rolloutEndpoints = {
     title: 'List the rollouts to sites',
     needs: 'viewer',
     result: json<readonly RolloutResource[]>(),
+  }),
+  changes: get('/kith/site-changes', {
+    title: 'List what the requests with the same Kith-Act header change at sites',
+    needs: 'user',
+    result: json<readonly SiteChange[]>(),
   }),
   info: get('/kith/apps/:app/rollout', { title: "Show an app's rollout to sites", needs: 'view', result }),
   update: patch('/kith/apps/:app/rollout', {

@@ -292,6 +292,12 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     effect: ', and treats them and their data as destroyed',
     isUsed: inApps(({ fate }) => fate !== undefined),
   },
+  {
+    format: formats.FORMAT_WITH_SITE_REPAIRS,
+    name: 'held sites',
+    effect: ', and may send them another release',
+    isUsed: (view) => liveApps(view).some(({ id }) => (view.rollouts?.get(id)?.pinned.size ?? 0) > 0),
+  },
 ];
 
 function inApps(isUsed: (app: App) => boolean): Feature['isUsed'] {

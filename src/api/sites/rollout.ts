@@ -28,6 +28,7 @@ import { runningRelease, wantedAtSites } from '../../sites/rollouts/wanted.ts';
 import { isSettled, mustBegin, type SiteSight } from '../../sites/rollouts/waves.ts';
 import { exactDuration } from '../../text/duration.ts';
 import { plainLine } from '../../text/plain-text.ts';
+import { typesAtSites } from '../../sites/rollouts/closing.ts';
 
 /** Sites are given by name. */
 export type RolloutResource = {
@@ -50,6 +51,11 @@ export type RolloutResource = {
   readonly to: readonly string[] | null;
   readonly first: readonly string[];
   readonly skip: readonly string[];
+  /** The release on which each held site stays. Older agents omit this field and the next two. */
+  readonly holds?: Readonly<Record<string, string>>;
+  /** The sites that are ordered to run the app, and the process types that have dynos there. */
+  readonly ordered_at?: readonly { readonly id: string; readonly name: string }[];
+  readonly process_types?: readonly string[];
   readonly at: string | null;
   readonly wait_seconds: number;
   readonly quantities: Readonly<Record<string, number>>;
@@ -97,8 +103,15 @@ export function rolloutResource(
     sites: sites.length,
     live: sites.filter(({ standing }) => standing === 'live').length,
     to: plan.to && names(plan.to),
-    first: firstSitesOf(view, { ...plan, isOn: true }).map(({ name }) => name),
+    first: firstSitesOf(view, { ...plan, isOn: true, holds: {} }).map(({ name }) => name),
     skip: names(plan.skip),
+    holds: Object.fromEntries(
+      [...rollout.pinned].flatMap(([site, { label }]) => names([site]).map((name) => [name, label])),
+    ),
+    ordered_at: appSites(view).flatMap(({ id, name }) =>
+      app && editionFor(view, rollout, id) ? { id, name } : [],
+    ),
+    process_types: app ? typesAtSites(view, app.id) : [],
     at: plan.at,
     wait_seconds: plan.waitSeconds,
     quantities: plan.quantities,
@@ -121,6 +134,7 @@ export function siteReleases(
       const { subject: id, current } = rollout;
       const edition = editionFor(view, rollout, site);
       const report = reportAbout(links, id, site);
+      const hold = edition !== null && rollout.pinned.has(site) ? `Held on ${edition.label}` : null;
       const known = {
         id,
         name: subjectName(view, id),
@@ -135,10 +149,10 @@ export function siteReleases(
           reason: `The rollout of ${current.edition.label} halted here`,
         };
       if (report === null || report.edition !== edition?.id)
-        return { ...known, outcome: 'queued', reason: null };
+        return { ...known, outcome: 'queued', reason: hold };
       if (report.state === 'live' && report.varsMark !== varsMarkOf(rollout, site))
         return { ...known, outcome: 'queued', reason: 'The site has not confirmed its new config vars' };
-      return { ...known, outcome: report.state, reason: plain(report.reason) };
+      return { ...known, outcome: report.state, reason: plain(report.reason) ?? hold };
     })
     .sort((a, b) => a.name.localeCompare(b.name, 'en'));
 }
@@ -152,13 +166,20 @@ function statusOf(
   const { subject, current } = rollout;
   const plan = planOf(view, subject);
   if (!plan.isOn) return { state: 'off', message: 'Not deployed to sites' };
-  if (firstSitesOf(view, plan).length === 0)
-    return { state: 'blocked', message: 'No first site is left. Choose another' };
+  if (firstSitesOf(view, plan).length === 0) {
+    const isHeld = sites.some(({ isFirst, isOnlyHeld }) => isFirst && isOnlyHeld);
+    return {
+      state: 'blocked',
+      message: isHeld
+        ? 'New releases wait while every first site is held'
+        : 'No first site is left. Choose another',
+    };
+  }
   const wanted = wantedAtSites(view, peers, subject);
   if ('why' in wanted) {
     if (current === null || current.progress.tag === 'done')
       return { state: 'blocked', message: `Nothing new is sent, because ${wanted.why}` };
-  } else if (current === null || mustBegin(rollout, wanted.mark, sites))
+  } else if (current === null || mustBegin(rollout, wanted, sites))
     return { state: 'preparing', message: `Preparing ${wanted.label}` };
   return { state: current.progress.tag, message: progressText(view, current, sites, plan.waitSeconds) };
 }
@@ -171,7 +192,7 @@ function progressText(
 ): string {
   const {
     progress,
-    edition: { label },
+    edition: { label, returnsTo },
   } = current;
   const nameOf = (site: SiteId): string => findLink(view, site)?.name ?? 'a removed site';
   const list = (some: readonly SiteSight[]): string =>
@@ -179,6 +200,7 @@ function progressText(
       .slice(0, NAMED_MAX)
       .map(({ id, isConnected }) => `${nameOf(id)}${isConnected ? '' : ' (away)'}`)
       .join(', ') + (some.length > NAMED_MAX ? ` and ${some.length - NAMED_MAX} more` : '');
+  if (returnsTo !== undefined) return `${label} returns to ${returnsTo[0]}, and needs no waves`;
   if (progress.tag === 'done') return `${label} has passed all waves`;
   if (progress.tag === 'halted') return `${label} halted at ${nameOf(progress.site)}: ${progress.reason}`;
   const reached = sites.filter(({ id, isSkipped }) => !isSkipped && hasReached(current, id));

@@ -13,7 +13,7 @@ export function changePlan(
 ): readonly OpDraft[] {
   const before = planOf(view, subject);
   const plan = { ...before, ...change };
-  const first = firstSitesOf(view, plan);
+  const first = firstSitesOf(view, { ...plan, holds: {} });
   if (plan.isOn && first.length < Math.max(1, change.first?.length ?? 0))
     throw new PlatformError(
       'invalid_params',
@@ -23,7 +23,9 @@ export function changePlan(
       },
     );
   if (dequal(plan, before)) return [];
-  const parents = headsOf(state.rollouts.subjects.get(subject)?.plan);
+  // A host that has the plan must also have the editions that it names.
+  const editions = new Set(Object.values(plan.holds ?? {}));
+  const parents = [...headsOf(state.rollouts.subjects.get(subject)?.plan), ...editions];
   return [{ parents, body: { kind: 'rollout.plan', subject, plan } }];
 }
 

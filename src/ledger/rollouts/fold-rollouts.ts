@@ -17,9 +17,12 @@ import type {
 
 type VarsState = ReadonlyMap<string, Register<Sealed | null>>;
 
+type Rank = Pick<Edition, 'id' | 'number'>;
+
 type SubjectState = Pick<Rollout, 'current' | 'approved' | 'sent'> & {
   readonly plan: Register<RolloutPlan>;
   readonly vars: ReadonlyMap<SiteId, VarsState>;
+  readonly passed: readonly Rank[];
 };
 
 export type RolloutsState = {
@@ -32,11 +35,15 @@ const NEW: SubjectState = {
   vars: new Map(),
   current: null,
   approved: null,
+  passed: [],
   sent: { sites: [], vars: [] },
 };
 
 /** A halt beats the waves that the other side of a split went on with. An approval is never taken back. */
 const RANKS = { rolling: 0, halted: 1, done: 2 } as const;
+
+/** A rollback to a release that was approved before these takes the waves again. */
+const PASSED_MAX = 50;
 
 export function noRollouts(): RolloutsState {
   return { subjects: new Map(), editions: LayeredMap.empty() };
@@ -81,11 +88,18 @@ function applyStep(state: SubjectState, step: Current): SubjectState {
     ...state,
     current: current === null || isFurther(step, current) ? step : current,
     approved: progress.tag === 'done' && isNewer(edition, approved) ? edition : approved,
+    passed: progress.tag === 'done' ? withPassed(state.passed, edition) : state.passed,
     sent: { ...sent, vars: union(sent.vars, vars) },
   };
 }
 
-function isNewer(edition: Edition, other: Edition | null): boolean {
+function withPassed(passed: readonly Rank[], { id, number }: Rank): readonly Rank[] {
+  return [{ id, number }, ...passed.filter((other) => other.id !== id)]
+    .sort((a, b) => (isNewer(a, b) ? -1 : 1))
+    .slice(0, PASSED_MAX);
+}
+
+function isNewer(edition: Rank, other: Rank | null): boolean {
   if (other === null) return true;
   return edition.number === other.number ? edition.id > other.id : edition.number > other.number;
 }
@@ -117,7 +131,14 @@ export const toRollouts = remembered(
         for (const site of hold.sites) held.set(site, edition);
       }
       const vars = new Map([...state.vars].map(([site, own]) => [site, toVars(own)]));
-      shown.set(subject, { ...state, subject, plan: state.plan[0]?.value ?? null, held, vars });
+      const plan = state.plan[0]?.value ?? null;
+      const pinned = new Map<SiteId, Edition>();
+      for (const [site, id] of Object.entries(plan?.holds ?? {})) {
+        const edition = editions.get(id);
+        if (edition !== undefined) pinned.set(site, edition);
+      }
+      const passed = state.passed.flatMap(({ id }) => editions.get(id) ?? []);
+      shown.set(subject, { ...state, subject, plan, passed, held, pinned, vars });
     }
     return shown;
   },

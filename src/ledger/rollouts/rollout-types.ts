@@ -25,6 +25,8 @@ export type RolloutPlan = {
   readonly quantities: Readonly<Record<string, number>>;
   /** Raised by each retry. */
   readonly attempt: number;
+  /** The editions on which an admin holds sites. */
+  readonly holds?: Readonly<Record<SiteId, OpId>> | undefined;
 };
 
 export type Content =
@@ -45,6 +47,8 @@ export type EditionFields = {
   readonly first: readonly SiteId[];
   /** The sites that unfinished rollouts left on earlier editions. */
   readonly held: readonly { readonly edition: OpId; readonly sites: readonly SiteId[] }[];
+  /** Marks a return: the labels of the approved editions with the same code and config vars, newest first. */
+  readonly returnsTo?: readonly string[] | undefined;
 };
 
 export type Progress =
@@ -77,7 +81,12 @@ export type Rollout = {
   readonly current: Current | null;
   /** The newest edition that passed all waves. */
   readonly approved: Edition | null;
+  /** The latest editions that were approved, newest first. */
+  readonly passed: readonly Edition[];
+  /** Where unfinished rollouts left sites. */
   readonly held: ReadonlyMap<SiteId, Edition>;
+  /** The editions that the plan's `holds` name. */
+  readonly pinned: ReadonlyMap<SiteId, Edition>;
   /** Each site's own config vars, sealed under `siteVarName`. */
   readonly vars: ReadonlyMap<SiteId, ReadonlyMap<string, Sealed>>;
   readonly sent: Sent;

@@ -31,7 +31,9 @@ export function rolloutOf(view: View, subject: Subject): Rollout {
       plan: null,
       current: null,
       approved: null,
+      passed: [],
       held: new Map(),
+      pinned: new Map(),
       vars: new Map(),
       sent: { sites: [], vars: [] },
     }
@@ -76,7 +78,9 @@ export function targetsOf(view: View, plan: RolloutPlan): readonly SiteLink[] {
 
 /** The plan's first sites that can still vouch for an edition. */
 export function firstSitesOf(view: View, plan: RolloutPlan): readonly SiteLink[] {
-  return targetsOf(view, plan).filter(({ id }) => plan.first.includes(id) && !plan.skip.includes(id));
+  return targetsOf(view, plan).filter(
+    ({ id }) => plan.first.includes(id) && !plan.skip.includes(id) && plan.holds?.[id] === undefined,
+  );
 }
 
 export function hasReached({ edition, progress }: Current, site: SiteId): boolean {
@@ -86,13 +90,15 @@ export function hasReached({ edition, progress }: Current, site: SiteId): boolea
 }
 
 export function editionFor(view: View, rollout: Rollout, site: SiteId): Edition | null {
-  const { subject, current, held, approved } = rollout;
+  const { subject, current, held, pinned, approved } = rollout;
   if (current === null || !isTarget(planOf(view, subject), site)) return null;
-  return hasReached(current, site) ? current.edition : (held.get(site) ?? approved);
+  return pinned.get(site) ?? (hasReached(current, site) ? current.edition : (held.get(site) ?? approved));
 }
 
-export function editionsInUse({ current, approved, held }: Rollout): readonly Edition[] {
-  return [...new Set([current?.edition, approved, ...held.values()])].flatMap((edition) => edition ?? []);
+export function editionsInUse({ current, approved, held, pinned }: Rollout): readonly Edition[] {
+  return [...new Set([current?.edition, approved, ...held.values(), ...pinned.values()])].flatMap(
+    (edition) => edition ?? [],
+  );
 }
 
 export function filesOf({ content }: Edition): readonly SiteFile[] {

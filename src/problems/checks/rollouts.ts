@@ -22,7 +22,7 @@ export function rolloutProblems(
 ): readonly Problem[] {
   return liveRollouts(view).flatMap(({ subject, current }) => {
     const plan = planOf(view, subject);
-    if (targetsOf(view, plan).length === 0) return [];
+    if (targetsOf(view, plan).every(({ id }) => plan.holds?.[id] !== undefined)) return [];
     const [name, command] = [subjectName(view, subject), deployCommand(view, subject)];
     const blocked = (why: string, hint: string): Problem => problem('rollout_blocked', { name, why, hint });
     if (firstSitesOf(view, plan).length === 0)

@@ -5,6 +5,7 @@ import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { newestReleases } from '../../ledger/releases/release-history.ts';
 import { isAllOrNothing } from '../../ledger/releases/release-status.ts';
 import { isSameSealed } from '../../ledger/same-sealed.ts';
+import type { Release } from '../../ledger/releases/release-types.ts';
 
 /** The deploy or rollback that an app runs. `request` is null if a local admin made it, or has changed its vars. */
 export type Deployed = {
@@ -21,6 +22,12 @@ const LOCAL: Deployed = { request: null, label: null, number: 0, vars: [] };
 /** Both sides of a split derive the same id, and so write one release. It also keeps the office's label. */
 export function requestOf(revision: number, mark: string, label: string | null): string {
   return ['order', revision, mark, label ?? ''].join('/');
+}
+
+/** The office's label of a site's release. Null if the site made the release itself. */
+export function officeLabelOf({ user, request }: Release): string | null {
+  const [kind, , , label] = request?.split('/') ?? [];
+  return user === ORDER_USER && kind === 'order' && label ? label : null;
 }
 
 export const deployedOf = remembered((app: App): Deployed => {

@@ -3,6 +3,7 @@ import type { AppId } from '../../ids.ts';
 import { planOf, rolloutOf } from '../../ledger/rollouts/rollouts.ts';
 import type { View } from '../../ledger/view.ts';
 import type { FrozenApp } from '../apps/app-settings.ts';
+import type { RolloutPlan } from '../../ledger/rollouts/rollout-types.ts';
 
 /** The process types that have dynos in the app's latest edition. */
 export function typesAtSites(view: View, app: AppId): readonly string[] {
@@ -18,6 +19,14 @@ export function closingType(view: View, app: AppId, next: FrozenApp): string | u
   return typesAtSites(view, app)
     .filter((type) => !running.includes(type) && quantities[type] !== 0)
     .find((type) => type === 'web' || running.length === 0);
+}
+
+/** Names a type that an admin has scaled to 0, if that leaves the sites without a web dyno or without any dyno. */
+export function stoppedType({ quantities }: RolloutPlan, next: FrozenApp): string | undefined {
+  const running = runningTypes(next);
+  return Object.keys(quantities).find(
+    (type) => quantities[type] === 0 && (type === 'web' || running.length === 0),
+  );
 }
 
 function runningTypes({ settings }: FrozenApp): readonly string[] {

@@ -11,24 +11,27 @@ import type { AppOrder } from '../apps/apps-part.ts';
 import { orderApp } from '../apps/order-app.ts';
 import type { SiteFile } from '../files/shipment.ts';
 import type { WantedUpgrade } from '../upgrades/upgrade-part.ts';
+import { skipsWindow } from './returns.ts';
+import { reportAbout, type Reports } from './sights.ts';
 
 type Open = LocalPeer['open'];
 
 /** Throws if a value cannot be unsealed, because the site would stop an app that is left out. */
-export function orderedApps(view: View, site: SiteId, open: Open): readonly AppOrder[] {
+export function orderedApps(view: View, site: SiteId, open: Open, links: Reports): readonly AppOrder[] {
   return liveRollouts(view).flatMap((rollout) => {
     const app = rollout.subject === 'kith' ? undefined : view.apps.get(rollout.subject);
     const edition = editionFor(view, rollout, site);
     if (app === undefined || edition?.content.tag !== 'app') return [];
     const { frozen, shipment: slug } = edition.content;
     const vars = openSiteVars(view, app.id, site, open);
+    const running = reportAbout(links, app.id, site)?.running ?? null;
     const order = orderApp({
       app,
       frozen,
       version: edition.id,
       slug,
       vars,
-      at: planOf(view, app.id).at,
+      at: skipsWindow(rollout, site, edition.label, running) ? null : planOf(view, app.id).at,
       open,
     });
     return { ...order, varsMark: varsMarkOf(rollout, site) };

@@ -30,14 +30,19 @@ export function reportAbout(links: Reports, subject: Subject, site: SiteId): Sub
 }
 
 /** The progress of each of the plan's sites towards the current edition. */
-export function sightsOf(view: View, links: Reports, { subject, current }: Rollout): readonly SiteSight[] {
+export function sightsOf(
+  view: View,
+  links: Reports,
+  { subject, current, pinned }: Rollout,
+): readonly SiteSight[] {
   const plan = planOf(view, subject);
   return targetsOf(view, plan).map(({ id }) => {
     const report = reportAbout(links, subject, id);
     return {
       id,
       isFirst: plan.first.includes(id),
-      isSkipped: plan.skip.includes(id),
+      isSkipped: plan.skip.includes(id) || pinned.has(id),
+      isOnlyHeld: !plan.skip.includes(id) && pinned.has(id),
       isConnected: links.contact(id).isConnected,
       standing:
         report !== null && report.edition === current?.edition.id ? STANDINGS[report.state] : 'behind',

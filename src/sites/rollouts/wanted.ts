@@ -5,28 +5,47 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import { digest } from '../../ledger/codec.ts';
 import { outcomeOf, wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
-import type { RolloutPlan, Subject } from '../../ledger/rollouts/rollout-types.ts';
-import { planOf } from '../../ledger/rollouts/rollouts.ts';
+import type { EditionFields, Subject } from '../../ledger/rollouts/rollout-types.ts';
+import { planOf, rolloutOf } from '../../ledger/rollouts/rollouts.ts';
 import { variantKey } from '../../ledger/releases/variants.ts';
 import type { UpgradeTarget } from '../../ledger/upgrades/upgrade-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { FrozenApp } from '../apps/app-settings.ts';
 import { freezeApp, whyNotForSites } from '../apps/freeze-app.ts';
 import { closingType } from './closing.ts';
+import type { AppId } from '../../ids.ts';
+import { FORMAT_WITH_SITE_REPAIRS } from '../../ledger/format.ts';
+import { haveUpgraded } from '../../upgraded.ts';
+import { returnOf } from './returns.ts';
 
 /** What the next edition is made from. */
-export type Source = { readonly label: string; readonly mark: string } & (
-  | { readonly tag: 'app'; readonly app: App; readonly slug: SlugRef; readonly frozen: FrozenApp }
-  | { readonly tag: 'kith'; readonly target: UpgradeTarget }
-);
+export type Source = Pick<EditionFields, 'label' | 'mark' | 'returnsTo'> &
+  (
+    | {
+        readonly tag: 'app';
+        readonly app: App;
+        readonly release: Release;
+        readonly slug: SlugRef;
+        readonly frozen: FrozenApp;
+      }
+    | { readonly tag: 'kith'; readonly target: UpgradeTarget }
+  );
 
 /** `unproven` waits for the office's own outcome, and `refused` for a user. */
-export type Wanted = Source | { readonly tag: 'unproven' | 'refused'; readonly why: string };
+type Withheld = {
+  readonly tag: 'unproven' | 'refused';
+  readonly why: string;
+  /** What will be wanted if the release goes live at the office. */
+  readonly starting?: Wanted;
+};
+type AppSource = Extract<Source, { tag: 'app' }>;
 
-/** What the sites should get. Nothing leaves while it has failed at the office, or is still being tried there. */
+export type Wanted = Source | Withheld;
+
+/** What the sites should get. Only a return leaves while it has failed at the office, or is still being tried there. */
 export function wantedAtSites(view: View, peers: readonly PeerStatus[], subject: Subject): Wanted {
   const plan = planOf(view, subject);
-  if (subject !== 'kith') return wantedApp(view, view.apps.get(subject), plan);
+  if (subject !== 'kith') return wantedApp(view, peers, subject);
   const { upgrade: target } = view;
   const { state, hosts } = upgradeResource(view, peers);
   if (target === null || state !== 'done' || !hosts.some(({ version }) => version === target.version))
@@ -38,26 +57,51 @@ export function runningRelease({ current, releases }: App): Release | undefined 
   return current === null ? undefined : releases.get(current);
 }
 
-function wantedApp(view: View, app: App | undefined, { quantities, attempt }: RolloutPlan): Wanted {
+/** The app as it is now, whether or not it may leave. */
+export function sourceOfApp(view: View, id: AppId): AppSource | Withheld {
+  const app = view.apps.get(id);
   const release = app && runningRelease(app);
   if (app === undefined || !release?.slug) return { tag: 'refused', why: 'it has no code yet' };
   const why = whyNotForSites(view, app, release);
   if (why !== null) return { tag: 'refused', why };
   const { label, slug } = release;
+  const { quantities, attempt } = planOf(view, id);
+  const frozen = freezeApp(view, app, release, quantities);
+  return { tag: 'app', label, mark: markOf({ release, slug, frozen }, attempt), app, release, slug, frozen };
+}
+
+function wantedApp(view: View, peers: readonly PeerStatus[], id: AppId): Wanted {
+  const source = sourceOfApp(view, id);
+  if ('why' in source) return source;
+  const { app, release, label, frozen } = source;
+  const back = haveUpgraded(peers, FORMAT_WITH_SITE_REPAIRS)
+    ? returnOf(app, rolloutOf(view, id), frozen)
+    : null;
+  if (back !== null && closingType(view, id, back.frozen) === undefined)
+    return { ...source, ...back, mark: markOf({ ...source, ...back }, planOf(view, id).attempt) };
+  const type = closingType(view, id, frozen);
+  const proven: Wanted =
+    type === undefined
+      ? source
+      : {
+          tag: 'refused',
+          why: `the sites would run no ${type} dyno. If you want that, pass ${type}=0 to sites:deploy`,
+        };
   const state = wantedFormation(app, release).length === 0 ? 'idle' : outcomeOf(app, release)?.state;
-  if (state === 'pending') return { tag: 'unproven', why: `${label} is still starting in this cluster` };
+  if (state === 'pending')
+    return { tag: 'unproven', why: `${label} is still starting in this cluster`, starting: proven };
   if (state === 'failed')
     return {
       tag: 'unproven',
       why: `${label} failed in this cluster. If it runs only at sites, scale it to 0 here`,
     };
-  const frozen = freezeApp(view, app, release, quantities);
-  const type = closingType(view, app.id, frozen);
-  if (type !== undefined)
-    return {
-      tag: 'refused',
-      why: `the sites would run no ${type} dyno. If you want that, pass ${type}=0 to sites:deploy`,
-    };
+  return proven;
+}
+
+function markOf(
+  { release, slug, frozen }: Pick<AppSource, 'release' | 'slug' | 'frozen'>,
+  attempt: number,
+): string {
   // A release that changes only the vars of the office's add-ons must not restart the sites.
   const essence = {
     ...frozen,
@@ -65,5 +109,5 @@ function wantedApp(view: View, app: App | undefined, { quantities, attempt }: Ro
     values: frozen.vars.map((key) => release.config.get(key)?.value ?? null),
   };
   // This encoding sorts keys, so all peers get the same mark.
-  return { tag: 'app', label, mark: digest(encode([essence, attempt])), app, slug, frozen };
+  return digest(encode([essence, attempt]));
 }

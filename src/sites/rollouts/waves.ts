@@ -3,6 +3,7 @@
  * each twice as large as the one before. Sites take their turns in the order of their ids, so one id describes a wave.
  *
  * Invariant: no other site is ordered to run an edition before all its first sites have run it for that long.
+ * A return repeats an edition that has passed, and so takes no waves (`returns.ts`).
  *
  * No wall clock is read. The peer with the duty counts the time that it has watched, and its successor starts from zero.
  * Both sides of a split may act, because each step rests on what the first sites themselves report.
@@ -26,7 +27,10 @@ export type Standing = 'behind' | 'switching' | 'live' | 'failed' | 'changed';
 export type SiteSight = {
   readonly id: SiteId;
   readonly isFirst: boolean;
+  /** Also true for a held site. */
   readonly isSkipped: boolean;
+  /** To hold the site where a rollout halted must not send that release to the others. */
+  readonly isOnlyHeld: boolean;
   readonly isConnected: boolean;
   readonly standing: Standing;
   readonly reason: string | null;
@@ -56,23 +60,32 @@ export function watchSites(before: Watch, sites: readonly SiteSight[], elapsedMs
 }
 
 /** Whether to start from the first sites: something new is wanted, or an admin has changed which sites must pass. */
-export function mustBegin({ current }: Rollout, mark: string, sites: readonly SiteSight[]): boolean {
+export function mustBegin(
+  { current }: Rollout,
+  { mark, returnsTo }: Pick<EditionFields, 'mark' | 'returnsTo'>,
+  sites: readonly SiteSight[],
+): boolean {
+  if (returnsTo !== undefined) return true;
   if (firstOf(sites).length === 0) return false;
   if (current?.edition.mark !== mark) return true;
   const { edition, progress } = current;
   if (progress.tag === 'done') return false;
   if (progress.tag === 'rolling') return firstOf(sites).join() !== edition.first.join();
-  return !sites.some(({ id, isSkipped }) => id === progress.site && !isSkipped);
+  return !sites.some(({ id, isSkipped, isOnlyHeld }) => id === progress.site && (!isSkipped || isOnlyHeld));
 }
 
 /** An edition that some site cannot run is halted from the start, so that no site gets it. */
 export function beginning(
   rollout: Rollout,
-  made: Pick<EditionFields, 'label' | 'mark' | 'content'>,
+  { returnsTo, ...made }: Pick<EditionFields, 'label' | 'mark' | 'content' | 'returnsTo'>,
   sites: readonly SiteSight[],
   whyUnfit: (site: SiteId) => string | null,
 ): RolloutCommand {
   const { subject, current } = rollout;
+  const begin = { type: 'rollout.begin', subject, after: current?.op ?? null } as const;
+  const fields = { ...made, number: (current?.edition.number ?? 0) + 1, first: firstOf(sites) };
+  if (returnsTo !== undefined)
+    return { ...begin, edition: { ...fields, held: [], returnsTo }, progress: { tag: 'done' } };
   const stays = new Map([...rollout.held].map(([site, { id }]) => [site, id]));
   if (current !== null && current.progress.tag !== 'done')
     for (const site of keepersOf(rollout, current, sites)) stays.set(site, current.edition.id);
@@ -82,10 +95,8 @@ export function beginning(
   }));
   const unfit = sites.find(({ id, isSkipped }) => !isSkipped && whyUnfit(id) !== null);
   return {
-    type: 'rollout.begin',
-    subject,
-    after: current?.op ?? null,
-    edition: { ...made, number: (current?.edition.number ?? 0) + 1, first: firstOf(sites), held },
+    ...begin,
+    edition: { ...fields, held },
     progress: unfit ? halt(unfit.id, whyUnfit(unfit.id), []) : { tag: 'rolling', wave: 0, upTo: '' },
   };
 }
@@ -107,7 +118,10 @@ export function nextProgress(rollout: Rollout, watch: Watch, waitMs: number): Pr
   }
 
   const vouches = (site: Watched | undefined): boolean =>
-    site?.last.standing === 'live' && site.last.isConnected && (wave > 0 || site.liveMs >= waitMs);
+    site?.last.standing === 'live' &&
+    !site.last.isOnlyHeld &&
+    site.last.isConnected &&
+    (wave > 0 || site.liveMs >= waitMs);
   // A short gap, as when a host restarts, must not let an edition pass unchecked.
   const isAbsent = ({ last, awayMs }: Watched): boolean => !last.isConnected && awayMs >= waitMs;
   if (!first.every((site) => vouches(watch.get(site)))) return null;
