@@ -71,7 +71,15 @@ export class Leader implements Reports {
 
   hear(site: string, { app, version, release, varsMark }: AppOrder, state: AppReport['state']): void {
     const reason = state === 'failed' ? 'It\u0007\ncrashed' : null;
-    this.#reports.set(site, { app, version, release, varsMark, state, running: release, reason });
+    this.#reports.set(site, {
+      app,
+      version,
+      release,
+      varsMark,
+      state,
+      running: state === 'changed' ? null : release,
+      reason,
+    });
   }
 
   restart(): void {

@@ -277,6 +277,17 @@ test('a return does not restart a site outside its window if the bad release nev
   expect(office.windows()).toEqual([null, NIGHT]);
 });
 
+test('a return lifts the window for an earlier local change, but not for a later one', () => {
+  const office = releasing(2);
+  office.plan({ at: NIGHT });
+  office.pass(20, { '1 v4': 'changed' });
+  rollBack(office.peer, 'v3');
+  office.look(0);
+  expect(office.windows()).toEqual([null, null]);
+  office.pass(1, { '1 v5': 'changed' });
+  expect(office.windows()).toEqual([NIGHT, NIGHT]);
+});
+
 test('a rollback to a release that was never approved takes the waves', () => {
   const office = releasing(2);
   office.pass(3);

@@ -81,6 +81,7 @@ export class Context {
   forApp(app: string): Context {
     const context = new Context(this.world, { ...this.#options, app });
     if (this.screen.siteName !== undefined) context.goToSite(this.screen.siteName, null);
+    else context.#client = this.#client;
     return context;
   }
 

@@ -24,14 +24,14 @@ export function orderedApps(view: View, site: SiteId, open: Open, links: Reports
     if (app === undefined || edition?.content.tag !== 'app') return [];
     const { frozen, shipment: slug } = edition.content;
     const vars = openSiteVars(view, app.id, site, open);
-    const running = reportAbout(links, app.id, site)?.running ?? null;
+    const report = reportAbout(links, app.id, site);
     const order = orderApp({
       app,
       frozen,
       version: edition.id,
       slug,
       vars,
-      at: skipsWindow(rollout, site, edition.label, running) ? null : planOf(view, app.id).at,
+      at: skipsWindow(rollout, site, edition, report) ? null : planOf(view, app.id).at,
       open,
     });
     return { ...order, varsMark: varsMarkOf(rollout, site) };

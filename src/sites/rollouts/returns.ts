@@ -12,7 +12,9 @@ import type { Edition, Rollout } from '../../ledger/rollouts/rollout-types.ts';
 import { isSameSealed } from '../../ledger/same-sealed.ts';
 import type { SiteId } from '../../ledger/sites/site-types.ts';
 import type { FrozenApp } from '../apps/app-settings.ts';
+import type { SubjectReport } from './sights.ts';
 
+export type Labelled = Pick<Edition, 'label' | 'returnsTo'>;
 export type Return = { readonly frozen: FrozenApp; readonly returnsTo: readonly string[] };
 
 /** Null if `wanted` must take the waves, or if the sites have already been ordered back. */
@@ -35,18 +37,20 @@ export function returnOf(app: App, rollout: Rollout, wanted: FrozenApp): Return 
 /**
  * Whether a site leaves its release without waiting for its window. That also holds if a later edition has overtaken
  * the return.
- * @param running the label in the site's last report
  */
 export function skipsWindow(
   { passed, pinned }: Rollout,
   site: SiteId,
-  ordered: string,
-  running: string | null,
+  ordered: Labelled,
+  report: SubjectReport | null,
 ): boolean {
-  if (pinned.has(site)) return running !== null && numberOf(running) > numberOf(ordered);
+  const running = report?.running ?? null;
+  if (pinned.has(site)) return running !== null && numberOf(running) > numberOf(ordered.label);
   const last = passed.find(({ returnsTo }) => returnsTo !== undefined);
   if (last?.returnsTo === undefined) return false;
-  if (running === null) return ordered === last.label;
+  // A return replaces an earlier local change at once. A later one lasts until the window, as usual.
+  const isChangedSince = report?.edition === last.id && ['changed', 'waiting'].includes(report.state);
+  if (running === null) return ordered.returnsTo !== undefined && !isChangedSince;
   return numberOf(running) < numberOf(last.label) && !last.returnsTo.includes(running);
 }
 

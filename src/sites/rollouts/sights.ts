@@ -8,7 +8,7 @@ import { UPGRADE_PART } from '../upgrades/upgrade-part.ts';
 import type { SiteSight, Standing } from './waves.ts';
 
 export type Reports = Pick<SiteLinks, 'contact' | 'reportOf'>;
-type SubjectReport = Pick<AppReport, 'state' | 'running' | 'reason' | 'varsMark'> & {
+export type SubjectReport = Pick<AppReport, 'state' | 'running' | 'reason' | 'varsMark'> & {
   readonly edition: string | null;
 };
 

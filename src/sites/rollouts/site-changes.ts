@@ -24,7 +24,7 @@ import type { View } from '../../ledger/view.ts';
 import { exactDuration } from '../../text/duration.ts';
 import { stoppedType } from './closing.ts';
 import { varsMarkOf } from './orders.ts';
-import { skipsWindow } from './returns.ts';
+import { skipsWindow, type Labelled } from './returns.ts';
 import { reportAbout, sightsOf, type Reports } from './sights.ts';
 import { sourceOfApp, wantedAtSites, type Wanted } from './wanted.ts';
 import { mustBegin } from './waves.ts';
@@ -101,7 +101,7 @@ function changeAt(outlook: Outlook, old: Intent | undefined, site: SiteId): stri
   if (varsMarkOf(old.rollout, site) === varsMarkOf(rollout, site)) return null;
   const edition = editionFor(view, rollout, site);
   if (edition === null) return 'gets its config vars with its first release';
-  return `restarts with its new config vars ${timeAt(links, site, windowAt(outlook, site, edition.label))}`;
+  return `restarts with its new config vars ${timeAt(links, site, windowAt(outlook, site, edition))}`;
 }
 
 function forecast(outlook: Outlook, site: SiteId): string {
@@ -111,13 +111,13 @@ function forecast(outlook: Outlook, site: SiteId): string {
   const ordered = editionFor(view, rollout, site);
   const command = deployCommand(view, subject);
   const first = firstSitesOf(view, plan);
-  const when = (label: string): string => timeAt(links, site, windowAt(outlook, site, label));
+  const when = (edition: Labelled): string => timeAt(links, site, windowAt(outlook, site, edition));
   const gets = (label: string): string =>
     label === report?.running ? `gets the settings of ${label}` : `gets ${label}`;
 
   if (ordered !== null && rollout.pinned.has(site)) {
     const { label } = ordered;
-    const stays = label === report?.running ? `stays on ${label}` : `gets ${label} ${when(label)}`;
+    const stays = label === report?.running ? `stays on ${label}` : `gets ${label} ${when(ordered)}`;
     return `${stays}, and is held until you pass --unhold to sites:deploy`;
   }
   if (next !== null && 'why' in next) return `gets nothing new, because ${next.why}`;
@@ -126,38 +126,37 @@ function forecast(outlook: Outlook, site: SiteId): string {
   const { label, returnsTo } = coming;
   if (next === null && report?.edition === current?.edition.id && report?.state === 'live')
     return `runs ${label}`;
-  if (returnsTo !== undefined && report?.running != null) {
-    return returnsTo.includes(report.running)
+  if (returnsTo !== undefined && (next !== null || report?.running != null)) {
+    return returnsTo.includes(report?.running ?? '')
       ? `already runs the same as ${label}, and restarts ${timeAt(links, site, plan.at)}`
       : `goes back to ${returnsTo[0]} (as ${label}) ${timeAt(links, site, null)}`;
   }
   const content = next ?? current?.edition.content;
   const stopped = content?.tag === 'app' ? stoppedType(plan, content.frozen) : undefined;
   const change = stopped === undefined ? gets(label) : `stops its ${stopped} dynos`;
-  if (returnsTo !== undefined || (next === null && current !== null && hasReached(current, site)))
-    return `${change} ${when(label)}`;
+  if (next === null && current !== null && hasReached(current, site)) return `${change} ${when(coming)}`;
 
   const meanwhile =
     ordered !== null && ordered.label !== report?.running
-      ? `gets ${ordered.label} ${when(ordered.label)}. It `
+      ? `gets ${ordered.label} ${when(ordered)}. It `
       : '';
   if (first.length === 0)
     return `${meanwhile}waits for ${label} until you name a first site: \`${command} --first SITE\``;
   if (next === null && current?.progress.tag === 'halted')
     return `${meanwhile}does not get ${label}, whose rollout has halted`;
   if (first.some(({ id }) => id === site))
-    return `${change} ${timeAt(links, site, windowAt(outlook, site, label), outlook.isStarting ? 'once it is live at the office' : null)}`;
+    return `${change} ${timeAt(links, site, windowAt(outlook, site, coming), outlook.isStarting ? 'once it is live at the office' : null)}`;
   const wait = plan.waitSeconds > 0 ? ` for ${exactDuration(plan.waitSeconds)}` : '';
   const turn = `in waves, after that has been live at ${first.map(({ name }) => name).join(', ')}${wait}`;
-  return `${meanwhile}${change} ${timeAt(links, site, windowAt(outlook, site, label), turn)}`;
+  return `${meanwhile}${change} ${timeAt(links, site, windowAt(outlook, site, coming), turn)}`;
 }
 
 /** A site where the app serves nobody ignores its window. */
-function windowAt({ view, links, rollout }: Outlook, site: SiteId, label: string): string | null {
+function windowAt({ view, links, rollout }: Outlook, site: SiteId, edition: Labelled): string | null {
   const report = reportAbout(links, rollout.subject, site);
   if (report === null || (report.running === null && !['changed', 'waiting'].includes(report.state)))
     return null;
-  return skipsWindow(rollout, site, label, report.running) ? null : planOf(view, rollout.subject).at;
+  return skipsWindow(rollout, site, edition, report) ? null : planOf(view, rollout.subject).at;
 }
 
 function timeAt(links: Reports, site: SiteId, window: string | null, turn: string | null = null): string {

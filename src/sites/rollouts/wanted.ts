@@ -74,6 +74,8 @@ function wantedApp(view: View, peers: readonly PeerStatus[], id: AppId): Wanted 
   const source = sourceOfApp(view, id);
   if ('why' in source) return source;
   const { app, release, label, frozen } = source;
+  const sent = rolloutOf(view, id).current?.edition;
+  if (sent?.returnsTo !== undefined && sent.mark === source.mark) return source;
   const back = haveUpgraded(peers, FORMAT_WITH_SITE_REPAIRS)
     ? returnOf(app, rolloutOf(view, id), frozen)
     : null;
