@@ -79,6 +79,15 @@ test("an admin of the office manages the site's own apps", async () => {
   expect(await there('members')).toMatch(/office:\S+ +admin/);
 });
 
+test('a command that has begun waits until the site is back', async () => {
+  const api = await apiAtLeeds('ada@example.com', 'admin');
+  await api.get('/apps/till');
+  box.kill();
+  await siteWhen(office, 'leeds', ({ state }) => state === 'away');
+  const [app] = await Promise.all([api.get('/apps/till'), box.start()]);
+  expect(app.name).toBe('till');
+});
+
 test("a tail at the site ends with the user's access at the office", async () => {
   const api = await apiAtLeeds('bob@example.com', 'viewer');
   const { logplex_url: url } = await api.post('/apps/till/log-sessions', { tail: true });

@@ -1,7 +1,10 @@
 import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { TunnelResource } from '../../../src/api/endpoints/site-tunnels.ts';
 import { ApiError } from '../line/cli-error.ts';
 import { pathOf, type Client } from './client.ts';
+
+const RECONNECT_MS = 90_000;
 
 /** The way through the office to a site's API. */
 export class SiteTunnel {
@@ -9,6 +12,7 @@ export class SiteTunnel {
   readonly #site: string;
   #app: string | null;
   #isOlder = false;
+  #wasOpen = false;
 
   constructor(office: Client, site: string, app: string | null) {
     this.#office = office;
@@ -16,10 +20,23 @@ export class SiteTunnel {
     this.#app = app;
   }
 
-  /** Opens a connection for one request. */
+  /** Opens a connection for one request. A command that has begun waits for the link, which a host's removal cuts. */
   async open(): Promise<Socket> {
+    const until = performance.now() + (this.#wasOpen ? RECONNECT_MS : 0);
+    for (;;) {
+      try {
+        return await this.#connect();
+      } catch (error) {
+        if (!(error instanceof ApiError) || error.status !== 503 || performance.now() >= until) throw error;
+        await sleep(1_000);
+      }
+    }
+  }
+
+  async #connect(): Promise<Socket> {
     const { url, older_site: isOlder = false } = await this.#ask();
     this.#isOlder = isOlder;
+    this.#wasOpen = true;
     return (await this.#office.upgrade(pathOf(url), 'kith-attach')).socket;
   }
 

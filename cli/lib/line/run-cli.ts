@@ -43,8 +43,8 @@ async function runCommand(
   world: World,
 ): Promise<number> {
   if (command.runRaw !== undefined) {
-    // Later words may belong to another program.
-    mustNotNameSite(name, words[0] ?? '');
+    // Later words of `kith heroku run` belong to the user's program.
+    for (const word of name === 'heroku' ? words.slice(0, 2) : words) mustNotNameSite(name, word);
     return command.runRaw(words, world);
   }
   const parsed = parseArgs(name, command, words);
