@@ -1,9 +1,9 @@
-import { runningDynos } from '../../../src/api/dynos/dyno.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import { hasAnswered, isChecked } from '../../../src/ledger/releases/outcomes/must-answer.ts';
 import { outcomeOf } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
 import { isGoodAnswer } from '../../../src/peer/outcomes/step-answers.ts';
+import { dynosByApp } from '../../../src/reports/dynos-by-app.ts';
 import { writeAll, type OrderParts } from './parts.ts';
 
 /** Errors count only after a good answer, and a release from before `check-releases` was never asked for one. */
@@ -11,9 +11,13 @@ export async function askOldRelease(parts: OrderParts, app: App, signal: AbortSi
   const { localPeer, askFrontPage } = parts;
   const release = currentRelease(app);
   if (release === undefined || hasAnswered(release) || !isChecked(localPeer.view(), app)) return;
-  const web = runningDynos(app, localPeer.peers()).find(
-    (dyno) => dyno.type === 'web' && dyno.phase === 'up' && dyno.release === release.id,
-  );
+  const [web] = localPeer
+    .peers()
+    .flatMap(({ peer, verdict, facts }) =>
+      (verdict === 'alive' && facts !== null ? (dynosByApp(facts).get(app.id) ?? []) : [])
+        .filter((each) => each.type === 'web' && each.phase === 'up' && each.release === release.id)
+        .map(({ dyno }) => ({ peer, dyno })),
+    );
   if (web === undefined || outcomeOf(app, release)?.state !== 'live') return;
   const status = await askFrontPage(web.peer, web.dyno);
   if (status === null || !isGoodAnswer(status)) return;
