@@ -29,6 +29,7 @@ import type { View } from './view.ts';
 import { NO_HTTPS, toHttps, type HttpsState } from './https/fold-https.ts';
 import { toUpgrade, type UpgradeState } from './upgrades/fold-upgrade.ts';
 import { toSafeguards, type SafeguardsState, toStanding } from './safeguards/fold-safeguards.ts';
+import { toProtection } from './protection/policy.ts';
 import type { Policy } from './protection/protection-types.ts';
 import type { Register } from './register.ts';
 import type { WebPorts } from './web-ports/web-port-types.ts';
@@ -200,7 +201,7 @@ export function toView(
       hasSameMembers && previous.state.safeguards === state.safeguards
         ? previous.view.safeguards
         : toSafeguards(state.safeguards, founding?.body.safeguards),
-    ...(state.protection[0] && { protection: state.protection[0].value }),
+    ...toProtection(state.protection),
     ...toStanding(state.safeguards),
     ...(state.sites.keys.length + state.sites.links.size > 0 && { sites: toSites(state.sites) }),
     ...(state.thefts.hosts.size > 0 && { thefts: state.thefts }),

@@ -8,7 +8,7 @@ import { DEFAULT_POLICY, POLICY_OFF } from '../../src/ledger/protection/policy.t
 import { failsOver, mirrorOf } from '../../src/ledger/volumes/holders.ts';
 import { wasReplacedWithCopy } from '../../src/ledger/volumes/lost-volume.ts';
 import { adoptCopies, declineBackups, resetChoices } from '../../src/protection/choices.ts';
-import { appId, sealed, sync, type TestPeer, WEB } from '../ledger/builders.ts';
+import { appId, cluster, sealed, sync, type TestPeer, WEB } from '../ledger/builders.ts';
 import { dynoFact, wantedSlot } from '../placement/builders.ts';
 import { app, Scene } from './scene.ts';
 import { policyNotes } from '../../src/protection/policy-notes.ts';
@@ -299,4 +299,16 @@ test('after any changes, the policy stops writing and has undone no choice', () 
     }
   });
   fc.assert(property, { seed: 1, numRuns: 60 });
+});
+
+test.for([0, 1])("a concurrent change of the policy keeps the secret of the sites' backups: %i", (author) => {
+  const peers = cluster(2);
+  const sites = { isOn: true, secret: sealed('secret'), cron: null, quotaMiB: 1, budgetMiB: null };
+  for (const [at, peer] of peers.entries())
+    peer.run({
+      type: 'protection.set',
+      policy: { ...DEFAULT_POLICY, keep: 3, ...(at === author && { sites }) },
+    });
+  sync(...peers);
+  for (const { view } of peers) expect(view.protection?.sites?.isOn).toBe(true);
 });

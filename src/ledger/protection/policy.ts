@@ -1,3 +1,5 @@
+import { remembered } from '../../collections/remembered.ts';
+import type { Register } from '../register.ts';
 import type { View } from '../view.ts';
 import type { Policy } from './protection-types.ts';
 
@@ -26,3 +28,11 @@ export const DEFAULT_POLICY: Policy = {
 export function policyOf({ protection }: Pick<View, 'protection'>): Policy {
   return protection ?? POLICY_OFF;
 }
+
+/** The latest write wins. If its host had not heard of `sites`, they stay, because only their secret opens the backups. */
+export const toProtection = remembered((writes: Register<Policy>): Pick<View, 'protection'> => {
+  const latest = writes[0]?.value;
+  if (latest === undefined) return {};
+  const sites = writes.find(({ value }) => value.sites !== undefined)?.value.sites;
+  return { protection: sites === undefined ? latest : { ...latest, sites } };
+});
