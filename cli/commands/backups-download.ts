@@ -56,10 +56,13 @@ async function saveParts(context: Context, ids: readonly string[], output: strin
     Promise.reject(fileError(path, error)),
   );
   let bytes = 0;
-  for (const id of ids) {
+  for (const [at, id] of ids.entries()) {
     const part = await findAnyCopy(context.api, id);
     const type = part.kind === 'dump' || part.kind === 'trash' ? 'dump' : 'tar.zst';
-    const name = `${part.subject}-${id}.${type}${'sealed' in part && part.sealed ? '.age' : ''}`;
+    // A site must not choose a local file.
+    const stem = context.site === null ? `${part.subject}-${id}` : `part-${at + 1}`;
+    if (context.site !== null) context.screen.note(`${stem} is ${part.subject}`);
+    const name = `${stem}.${type}${'sealed' in part && part.sealed ? '.age' : ''}`;
     bytes += (
       await fetchBackup(context, `/kith/copies/${id}/file`, join(path, name.replaceAll(/[^\w.-]/g, '-')))
     ).bytes;

@@ -4,6 +4,7 @@ import { formatBytes } from '../lib/print/bytes.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
+import { dumpNameAtSite } from '../lib/databases/dump-name.ts';
 import { warnIfInCheckout } from '../lib/checkout-warning.ts';
 import { writeWhole } from '../lib/write-whole.ts';
 
@@ -19,7 +20,8 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
-    const target = resolve(world.cwd, flags.output ?? `${basename(addon.name)}.dump`);
+    const name = context.site === null ? addon.name : dumpNameAtSite(addon, args.addon);
+    const target = resolve(world.cwd, flags.output ?? `${basename(name)}.dump`);
     if ((await lstat(target).catch(() => null)) !== null) {
       throw new CliError(`Cannot write "${target}": it already exists`, {
         hint: 'Choose another file name with --output',

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { loadCommand } from '../../cli/commands.ts';
 import { applyKept } from '../../cli/lib/compose/kept/apply-kept.ts';
+import { dumpNameAtSite } from '../../cli/lib/databases/dump-name.ts';
 import { appRemotes } from '../../cli/lib/deploy/git-setup.ts';
 import { Context } from '../../cli/lib/line/context.ts';
 import { goesToSites, parseArgs } from '../../cli/lib/line/parse-args.ts';
@@ -27,4 +28,10 @@ test('work at a site gets no token, git remote or Compose run, also for another 
     expect(await appRemotes(context, 'till')).toEqual([]);
     await expect(applyKept(context, 'shop')).rejects.toThrow('comes from a site');
   }
+});
+
+test("a site cannot choose the name of a dump's file", () => {
+  const addon = { id: '../latest', name: 'latest' };
+  expect(dumpNameAtSite(addon, undefined)).toMatch(/^kith-postgresql-[a-z]+-\d{5}$/);
+  expect(dumpNameAtSite(addon, 'latest')).toBe('latest');
 });
