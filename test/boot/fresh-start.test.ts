@@ -75,3 +75,12 @@ test.for(
   await eraseIfDecided(dir);
   expect(existsSync(join(dir.path, 'key'))).toBe(true);
 });
+
+test('a box that an older agent has used since the decision is never reset', async () => {
+  await using temp = await tempDir();
+  const dir = await askedAt(temp.path);
+  decideFreshStart(dir, viewWith());
+  mkdirSync(join(dir.path, 'volumes', 'photos.1'), { recursive: true });
+  await eraseIfDecided(dir);
+  expect(existsSync(join(dir.path, 'key'))).toBe(true);
+});

@@ -43,14 +43,15 @@ export async function takeInviteAtStart(agent: Parts, setting: string | null): P
   try {
     if (!isSiteInvite(token)) return await joinIfCopy(agent, token);
     const { site, name } = parseSiteInvite(token);
-    const { sites } = localPeer.view();
+    const { sites, members } = localPeer.view();
     // The setting may stay for years, so it must not undo what admins have done since.
     const isOver = start === null && sites?.ended.has(site) === true;
     if (start?.step === 'erased') await putBackSettings(localPeer, start.kept);
     else if (!isOver && (await askForFreshKeys(agent, token, { hasLogin: false })))
       return { takesFreshKeys: true };
+    // A ledger from other hosts may never have seen this invite, although it is older than their link.
     if (!isOver && sites?.links.has(site) !== true)
-      await acceptInvite(localPeer, token, (old) => old.name === name);
+      await acceptInvite(localPeer, token, (old) => old.name === name && members.size === 1);
     if (start !== null) await endFreshStart(dir);
     setbacks.succeeded(work);
   } catch (err) {

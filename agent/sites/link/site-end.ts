@@ -92,10 +92,11 @@ export class SiteEnd {
       throw new PlatformError('forbidden', 'The office cannot add boxes to this site');
     const { localPeer, siteLinks, closing } = this.#parts;
     // Only a cluster of one host can restore, and the first order says whether it must.
-    await localPeer.when(() => findLink(localPeer.view(), site)?.order !== null, {
+    const hasOrder = await localPeer.when(() => findLink(localPeer.view(), site)?.order !== null, {
       withinMs: FIRST_ORDER_MS,
       signal: closing,
     });
+    if (!hasOrder) throw new PlatformError('unavailable', 'The site is waiting for its first order');
     if (awaitsRestore(localPeer.view(), site, siteLinks.orderOf(site, OFFICE_BACKUP_PART)))
       throw new PlatformError('unavailable', 'The site must restore its backup first');
     const known = this.#invites.get(box);

@@ -4,6 +4,8 @@ import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { FILE_SERVICE } from '../../../agent/backups/sites/file-service.ts';
+import { openDataDir } from '../../../agent/boot/data-dir.ts';
+import { takeInviteAtStart } from '../../../agent/boot/joining/take-invite.ts';
 import { BY_KITH, signerOf } from '../../../agent/lib/link-keys.ts';
 import { Tasks } from '../../../agent/lib/waiting/tasks.ts';
 import { acceptInvite } from '../../../agent/sites/link/accept-invite.ts';
@@ -34,6 +36,7 @@ import { tunnelService } from '../../../src/sites/tunnel/tunnel-service.ts';
 import { UPGRADE_PART } from '../../../src/sites/upgrades/upgrade-part.ts';
 import { LedgerPeer } from '../../api/ledger-peer.ts';
 import { MemoryNetwork } from '../../helpers/memory-mesh.ts';
+import { tempDir } from '../../helpers/temp-dir.ts';
 import { appId, createApp, testSigner } from '../../ledger/builders.ts';
 
 const site = appId(1);
@@ -358,6 +361,28 @@ test('an office gets no invite from a site that it dials', async () => {
   await expect(served?.answer(STRANGER.peer as never, link(), NEVER)).rejects.toMatchObject({
     code: 'forbidden',
   });
+});
+
+test('a site admits no second box before its first order, which may ask for a restore', async () => {
+  const { parts, notebook, session, link } = setUp({ side: 'site' });
+  // Every wait runs out at once.
+  Object.assign(parts.localPeer, { when: async (holds: () => boolean) => holds() });
+  const served = new SiteEnd(parts, notebook)
+    .begin(session())
+    .services.find(({ service }) => service.name === INTRODUCE.name);
+  await expect(served?.answer(STRANGER.peer as never, link(), NEVER)).rejects.toThrow('first order');
+});
+
+test.for([true, false])('an invite in the settings ends a link only on a lone box: %s', async (isAlone) => {
+  await using temp = await tempDir();
+  const { parts, localPeer, link } = setUp({ side: 'site' });
+  const own = localPeer.view.bind(localPeer);
+  const other = [...own().members.values()].map((member) => [STRANGER.peer, member] as const);
+  const view = () => ({ ...own(), members: new Map([...own().members, ...(isAlone ? [] : other)]) });
+  localPeer.view = view;
+  const invite = formatSiteInvite({ ...link(), site: appId(2), office: STRANGER.peer, ticket: SEED });
+  await takeInviteAtStart({ ...parts, view, dir: await openDataDir(temp.path) } as never, invite);
+  expect(view().sites?.links.keys().toArray()).toEqual([isAlone ? appId(2) : site]);
 });
 
 test("an office limits the size and the rate of a site's reports", async () => {
