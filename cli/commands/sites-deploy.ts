@@ -80,7 +80,7 @@ export default defineCommand({
     if (holds && before.holds === undefined)
       throw new CliError('This agent is too old to hold a site', { hint: 'See `kith help upgrade`' });
     // A hold alone must not start an app that was turned off.
-    const isOnlyHold = Object.keys(settings).join() === 'holds';
+    const isOnlyHold = Object.keys(settings).join() === 'holds' && skip === undefined && !flags.retry;
     const change = { ...settings, ...(!isOnlyHold && { enabled: !flags.off }) };
     await confirmStops(context, before.name, stoppedSites(before, change), flags.confirm);
     let rollout = before;
@@ -103,7 +103,7 @@ export default defineCommand({
           ? 'Upgrades of Kith no longer go to sites'
           : `The sites stop ${rollout.name}, and keep its data`,
       );
-    return rollout.state === 'halted' ? 1 : 0;
+    return rollout.state === 'halted' && !isOnlyHold ? 1 : 0;
   },
 });
 

@@ -26,16 +26,19 @@ export function editionToHold(
   );
   const hasSwitched = report !== null && ['live', 'crashing', 'changed'].includes(report.state);
   const running = hasSwitched ? reported : (alike.find((edition) => edition.id !== reported?.id) ?? alike[0]);
+  // A new site has only its order to go by.
+  const ordered = editionFor(view, rollout, id);
+  const isNew = report?.running == null && report?.state !== 'waiting';
   const found =
     release === 'current'
-      ? (rollout.pinned.get(id) ?? running)
+      ? (rollout.pinned.get(id) ?? running ?? (isNew ? ordered : null))
       : [running, ...approved].find((edition) => edition?.label === release);
-  if (found !== undefined) return found;
+  if (found != null) return found;
   const labels = [...new Set(approved.map(({ label }) => label))];
   const why =
     release !== 'current'
       ? `${release} is not an approved release that this cluster still has`
-      : editionFor(view, rollout, id) === null
+      : ordered === null
         ? 'it does not run the app'
         : 'it has reported no release that this cluster still has';
   throw new PlatformError('invalid_params', `Cannot hold "${name}": ${why}`, {

@@ -53,7 +53,7 @@ test(
     expect((await office.tryKith(['doctor'])).stdout).toContain('halted at the site "leeds"');
     await till('sites:deploy --hold york');
     const { stderr } = await office.tryKith(['rollback', '-a', 'till']);
-    expect(stderr).toMatch(/At leeds: till already runs the same as v6.*\nAt york: till stays on v4/);
+    expect(stderr).toMatch(/At leeds: till .*v6.*\nAt york: till .*v4.* is held/);
     await reaches({ state: 'done', approved: 'v6', holds: { york: 'v4' } });
     expect(await york.call('/apps/till/releases/office-v4')).toMatchObject({ office_label: 'v4' });
     expect(await office.kith(['sites:remove', 'york', '--confirm', 'york'])).toMatch(
