@@ -128,7 +128,12 @@ class Keeper {
   async #restore({ restore, passphrase }: BackupOrder, signal: AbortSignal): Promise<boolean> {
     const target = officeTarget(this.#site);
     const office = new SiteClient(this.#parts, target.name, signal);
-    const hasBackup = newestOfEachCluster([...(await office.names()).keys()]).length > 0;
+    const names = [...(await office.names()).keys()];
+    // The former boxes are locked out, and what they left would hold up restic for half an hour.
+    for (const repository of names.filter((name) => name.endsWith('.restic')))
+      for (const { name } of await office.list(repository, 'locks'))
+        await office.remove(`${repository}/locks/${name}`);
+    const hasBackup = newestOfEachCluster(names).length > 0;
     if (!hasBackup && restore === 'may') return false;
     try {
       if (!hasBackup) throw new PlatformError('not_found', "The office no longer has this site's backups");
