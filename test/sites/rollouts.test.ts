@@ -11,6 +11,7 @@ import { alarmsOf } from '../../src/problems/alarms.ts';
 import { rolloutProblems } from '../../src/problems/checks/rollouts.ts';
 import type { AppReport } from '../../src/sites/apps/apps-part.ts';
 import { blobId, cluster, deploy, NOON, sealed, setConfig, sync, type TestPeer } from '../ledger/builders.ts';
+import { createAddon, settleAddon, syncAddon } from '../ledger/addon-builders.ts';
 import { canonicalView } from '../ledger/canonical-view.ts';
 import { Leader, orderAt, rollBack, setUpChain, siteId, TILL } from './chain.ts';
 import { stoppedSites } from '../../src/api/sites/stopped-sites.ts';
@@ -357,4 +358,66 @@ test.each([
 ])('names the sites that %j would stop', (change, names) => {
   const office = new Office(2);
   expect(stoppedSites(rolloutResource(office.peer.view, [], office, TILL), change)).toEqual(names);
+});
+
+test('a return leaves an untried add-on to the waves', () => {
+  const office = new Office(2);
+  const { peer } = office;
+  peer.run(createAddon(1));
+  peer.run(settleAddon(1, 'provisioned'));
+  peer.run(syncAddon(peer));
+  peer.run(deploy('two'));
+  office.pass(3);
+  rollBack(peer, 'v5');
+  expect(office.pass(3)).toBe('v7 v7');
+  expect([0, 1].map((n) => orderAt(peer, siteId(n))?.addons.length)).toEqual([1, 0]);
+});
+
+test('a past return lifts the window only for a site that still runs what it withdrew', () => {
+  const office = new Office(3);
+  office.plan({ at: NIGHT });
+  office.hold(1);
+  const release = (code: string): void => {
+    office.peer.run(deploy(code));
+    office.pass(25);
+  };
+  for (const good of ['v4', 'v7']) {
+    release(good);
+    release(`bad after ${good}`);
+    office.away.add(siteId(2));
+    rollBack(office.peer, good);
+    office.pass(2);
+  }
+  release('later');
+  office.plan({ holds: {} });
+  expect(office.windows()).toEqual([NIGHT, NIGHT, null]);
+});
+
+test('says that the rollout goes on when the site that delays it is held', () => {
+  const office = releasing(4);
+  expect(office.pass(30, { '1 v4': 'crashing' })).toBe('v4 v4 v4 v3');
+  expect(office.says(() => office.hold(1, 'v3'))).toContainEqual(
+    expect.stringContaining('At shop-3: till gets v4'),
+  );
+});
+
+test('promises no release to a site that will not try its order again', () => {
+  const office = new Office(3);
+  office.pass(1, { '1 v3': 'changed', '2 v3': 'failed' });
+  expect(office.says(() => office.plan({ at: NIGHT }))).toEqual([
+    'At shop-0: till runs v3',
+    'At shop-1: till keeps the change that was made there',
+    'At shop-2: till has failed to switch to v3',
+  ]);
+  expect(office.says(() => office.hold(1))).toEqual([expect.stringContaining('keeps the change')]);
+});
+
+test('says that a site gets the approved release while a newer one is withheld', () => {
+  const office = releasing(2);
+  office.hold(1);
+  office.pass(20);
+  office.peer.run(deploy('typo', 1, { wbe: 'run' }));
+  expect(office.says(() => office.plan({ holds: {} }))).toEqual([
+    expect.stringContaining('At shop-1: till gets v4 now. It gets nothing newer'),
+  ]);
 });

@@ -2,7 +2,7 @@
  * A rollback to an approved release is a *return*. Its edition is approved from the start, and a site that runs the
  * withdrawn code does not wait for its window.
  *
- * Invariant: a return carries only code, config vars and settings that have passed all waves.
+ * Invariant: a return carries only code, config vars, settings, add-ons and volumes that have passed all waves.
  */
 import { dequal } from 'dequal';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -51,7 +51,16 @@ export function skipsWindow(
   // A return replaces an earlier local change at once. A later one lasts until the window, as usual.
   const isChangedSince = report?.edition === last.id && ['changed', 'waiting'].includes(report.state);
   if (running === null) return ordered.returnsTo !== undefined && !isChangedSince;
-  return numberOf(running) < numberOf(last.label) && !last.returnsTo.includes(running);
+  if (numberOf(running) >= numberOf(last.label) || last.returnsTo.includes(running)) return false;
+  return ordered.returnsTo !== undefined || isWithdrawn(passed, running);
+}
+
+/** Whether a return went back past this release, and no later one came back to it. */
+function isWithdrawn(passed: readonly Edition[], release: string): boolean {
+  const number = numberOf(passed.find(({ returnsTo }) => returnsTo?.includes(release))?.label ?? release);
+  return passed.some(
+    ({ label, returnsTo = [] }) => number < numberOf(label) && returnsTo.some((to) => numberOf(to) < number),
+  );
 }
 
 function numberOf(label: string): number {
@@ -69,7 +78,7 @@ function hasSameCode({ releases }: App, a: FrozenApp, b: FrozenApp): boolean {
   );
 }
 
-/** A rollback keeps the app's settings. Those that are still untried follow in the next edition. */
+/** A rollback keeps the app's settings, add-ons and volumes. Those that are still untried follow in the next edition. */
 function withApprovedSettings(wanted: FrozenApp, target: FrozenApp, latest: FrozenApp): FrozenApp {
   const byId = ({ settings }: FrozenApp): ReadonlyMap<string, Setting> =>
     new Map(settings.map((each) => [settingId(each), each]));
@@ -79,6 +88,12 @@ function withApprovedSettings(wanted: FrozenApp, target: FrozenApp, latest: Froz
     if (dequal(setting, then.get(id))) return setting ?? [];
     return now.get(id) ?? (setting?.kind === 'formation' ? then.get(id) : undefined) ?? [];
   });
-  if (dequal(settings, wanted.settings)) return wanted;
-  return { ...wanted, settings, volumes: [...new Set([...wanted.volumes, ...latest.volumes])].sort() };
+  const addons = wanted.addons.flatMap(
+    ({ as }) => [...latest.addons, ...target.addons].find((each) => each.as === as) ?? [],
+  );
+  const isKept = dequal(settings, wanted.settings);
+  const volumes = [...new Set([...wanted.volumes, ...(isKept ? [] : latest.volumes)])]
+    .filter((name) => target.volumes.includes(name) || latest.volumes.includes(name))
+    .sort();
+  return { ...wanted, settings, addons, volumes };
 }

@@ -87,6 +87,7 @@ function outlookOf(view: View, peers: readonly PeerStatus[], links: Reports, int
 
 function changeAt(outlook: Outlook, old: Intent | undefined, site: SiteId): string | null {
   const { view, links, rollout } = outlook;
+  const isAwaitingWave = rollout.current?.progress.tag === 'rolling' && !hasReached(rollout.current, site);
   const terms = ({ mark, plan: { at, first, skip, waitSeconds, holds, quantities } }: Intent): unknown => [
     mark,
     at,
@@ -94,7 +95,8 @@ function changeAt(outlook: Outlook, old: Intent | undefined, site: SiteId): stri
     skip,
     waitSeconds,
     quantities,
-    holds?.[site],
+    // A hold on the site that delays a wave lets the release go on to the others.
+    isAwaitingWave ? (holds ?? {}) : holds?.[site],
     first.every((id) => holds?.[id]),
   ];
   if (old === undefined || !dequal(terms(old), terms(outlook))) return forecast(outlook, site);
@@ -114,18 +116,24 @@ function forecast(outlook: Outlook, site: SiteId): string {
   const when = (edition: Labelled): string => timeAt(links, site, windowAt(outlook, site, edition));
   const gets = (label: string): string =>
     label === report?.running ? `gets the settings of ${label}` : `gets ${label}`;
+  const result = resultAt(outlook, site);
+  const meanwhile =
+    ordered !== null && result === null && ordered.label !== report?.running
+      ? `gets ${ordered.label} ${when(ordered)}. It `
+      : '';
 
   if (ordered !== null && rollout.pinned.has(site)) {
     const { label } = ordered;
-    const stays = label === report?.running ? `stays on ${label}` : `gets ${label} ${when(ordered)}`;
+    const stays =
+      label === report?.running ? `stays on ${label}` : (result ?? `gets ${label} ${when(ordered)}`);
     return `${stays}, and is held until you pass --unhold to sites:deploy`;
   }
-  if (next !== null && 'why' in next) return `gets nothing new, because ${next.why}`;
+  if (next !== null && 'why' in next)
+    return `${meanwhile}gets nothing ${meanwhile ? 'newer' : 'new'}, because ${next.why}`;
   const coming = next ?? current?.edition;
   if (coming === undefined) return 'gets nothing yet';
   const { label, returnsTo } = coming;
-  if (next === null && report?.edition === current?.edition.id && report?.state === 'live')
-    return `runs ${label}`;
+  if (next === null && report?.edition === current?.edition.id && result !== null) return result;
   if (returnsTo !== undefined && (next !== null || report?.running != null)) {
     return returnsTo.includes(report?.running ?? '')
       ? `already runs the same as ${label}, and restarts ${timeAt(links, site, plan.at)}`
@@ -136,10 +144,6 @@ function forecast(outlook: Outlook, site: SiteId): string {
   const change = stopped === undefined ? gets(label) : `stops its ${stopped} dynos`;
   if (next === null && current !== null && hasReached(current, site)) return `${change} ${when(coming)}`;
 
-  const meanwhile =
-    ordered !== null && ordered.label !== report?.running
-      ? `gets ${ordered.label} ${when(ordered)}. It `
-      : '';
   if (first.length === 0)
     return `${meanwhile}waits for ${label} until you name a first site: \`${command} --first SITE\``;
   if (next === null && current?.progress.tag === 'halted')
@@ -149,6 +153,17 @@ function forecast(outlook: Outlook, site: SiteId): string {
   const wait = plan.waitSeconds > 0 ? ` for ${exactDuration(plan.waitSeconds)}` : '';
   const turn = `in waves, after that has been live at ${first.map(({ name }) => name).join(', ')}${wait}`;
   return `${meanwhile}${change} ${timeAt(links, site, windowAt(outlook, site, coming), turn)}`;
+}
+
+/** What came of the site's order. Null until the site has tried it, which it does only once. */
+function resultAt({ view, links, rollout }: Outlook, site: SiteId): string | null {
+  const report = reportAbout(links, rollout.subject, site);
+  const ordered = editionFor(view, rollout, site);
+  if (ordered === null || report?.edition !== ordered.id) return null;
+  if (report.state === 'live' || report.state === 'crashing') return `runs ${ordered.label}`;
+  if (report.varsMark !== varsMarkOf(rollout, site)) return null;
+  if (report.state === 'changed') return 'keeps the change that was made there';
+  return report.state === 'failed' ? `has failed to switch to ${ordered.label}` : null;
 }
 
 /** A site where the app serves nobody ignores its window. */
