@@ -1,4 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
+import { tellSiteUpgrade } from '../lib/sites/tell-site-changes.ts';
 import { NO_WAIT, printUpgrade, readUpgrade, watchUpgrade } from '../lib/upgrade/progress.ts';
 import { startUpgrade } from '../lib/upgrade/start-upgrade.ts';
 
@@ -25,5 +26,6 @@ export default defineCommand({
     });
     if (started === null || flags['no-wait']) printUpgrade(context, started ?? (await readUpgrade(context)));
     else await watchUpgrade(context, started);
+    if (started?.site_hosts !== undefined) await tellSiteUpgrade(context);
   },
 });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { upgradeForecast } from '../../cli/lib/sites/tell-site-changes.ts';
 import { mustBeReached } from '../../src/api/sites/must-be-reached.ts';
 import { rolloutResource, siteReleases } from '../../src/api/sites/rollout.ts';
 import { blobsInReach } from '../../src/blobs/reach.ts';
@@ -420,4 +421,12 @@ test('says that a site gets the approved release while a newer one is withheld',
   expect(office.says(() => office.plan({ holds: {} }))).toEqual([
     expect.stringContaining('At shop-1: till gets v4 now. It gets nothing newer'),
   ]);
+});
+
+test('says which sites follow an upgrade of Kith', () => {
+  const { peer } = new Office(2);
+  const forecast = (): string => upgradeForecast(rolloutResource(peer.view, [], new Leader(peer), 'kith'));
+  expect(forecast()).toContain('shop-0 first, and 10m later all others in waves');
+  peer.run({ type: 'rollout.plan', subject: 'kith', change: { isOn: false } });
+  expect(forecast()).toContain('No site');
 });
