@@ -133,6 +133,9 @@ class Keeper {
     for (const repository of names.filter((name) => name.endsWith('.restic')))
       for (const { name } of await office.list(repository, 'locks'))
         await office.remove(`${repository}/locks/${name}`);
+    // `may` rests on the former box's word, so look among its deletions too.
+    if (newestOfEachCluster(names).length === 0 && (await office.ask({ do: 'undelete' }, z.int())) > 0)
+      names.push(...(await office.names()).keys());
     const hasBackup = newestOfEachCluster(names).length > 0;
     if (!hasBackup && restore === 'may') return false;
     try {

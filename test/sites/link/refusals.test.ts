@@ -1,9 +1,13 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { duplexPair } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { FILE_SERVICE } from '../../../agent/backups/sites/file-service.ts';
+import { answerExchange, FILE_SERVICE, type FileRequest } from '../../../agent/backups/sites/file-service.ts';
+import { keepBackedUp } from '../../../agent/backups/sites/keep-backed-up.ts';
+import { OfficeFolder } from '../../../agent/backups/sites/office-folder.ts';
 import { openDataDir } from '../../../agent/boot/data-dir.ts';
 import { takeInviteAtStart } from '../../../agent/boot/joining/take-invite.ts';
 import { BY_KITH, signerOf } from '../../../agent/lib/link-keys.ts';
@@ -412,3 +416,30 @@ test.for<Partial<LinkTerms>>([{ side: 'site', purpose: 'backups' }, { side: 'off
     await expect(acceptInvite(setUp(terms).localPeer, token)).rejects.toThrow('contradicts');
   },
 );
+
+test('a replacement does not open empty if the former box has deleted and denied its backups', async () => {
+  await using temp = await tempDir();
+  const { parts, localPeer } = setUp({ side: 'site' });
+  const order = { hash: 'a'.repeat(26), basis: {}, number: 1, pieces: [Buffer.from('order')] };
+  localPeer.write({ type: 'site.order', site, follows: 0, order }, BY_KITH);
+  const folder = new OfficeFolder({ path: temp.path, record: join(temp.path, 'record'), quotaBytes: null });
+  const path = 'kith-cluster-leeds-20260101T030000Z-abcdef.tar.age';
+  writeFileSync(join(temp.path, path), 'sales');
+  await folder.answer({ do: 'remove', path }, Buffer.alloc(0), NEVER);
+  const siteLinks = {
+    contact: () => ({ isConnected: true }),
+    orderOf: () => ({ restore: 'may', passphrase: 'secret', cron: '@daily', zone: 'UTC', keep: 1 }),
+    async open(_site: string, _service: unknown, asked: FileRequest) {
+      const [channel, far] = duplexPair();
+      void answerExchange(far, far, asked, (body) => folder.answer(asked, body, NEVER));
+      return { channel };
+    },
+  };
+  const end = new AbortController();
+  const backups = { restoreCluster: async () => end.abort('restored'), finishRestore: async () => null };
+  const duty = { kind: 'orders', key: `orders/${site}` } as const;
+  await keepBackedUp({ ...parts, siteLinks, backups } as never, duty, end.signal, async () =>
+    end.abort('opened'),
+  ).catch(() => undefined);
+  expect(end.signal.reason).toBe('restored');
+});
