@@ -5,14 +5,22 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AddressResource } from '../../../src/api/addresses/address.ts';
-import type { RolloutResource } from '../../../src/api/sites/rollout.ts';
 import type { HostLoss } from '../../../src/api/survival/loss-types.ts';
 import { allAlive } from '../check.ts';
 import { seconds } from '../databases/verdict.ts';
 import type { Box } from './box.ts';
 import { runIn } from './segment.ts';
 import { MB, megabytes, mustNotStore, passes, siteAt, siteIs, soon, type Steps } from './steps.ts';
-import { createTill, Customer, deployTill, TILL } from './till.ts';
+import {
+  ADDRESS,
+  COPY_MS,
+  countReleases,
+  createTill,
+  Customer,
+  deployTill,
+  rolloutIs,
+  TILL,
+} from './till.ts';
 import { DEAD, FIBRE, MOBILE, SATELLITE } from './uplink.ts';
 import type { Premises, World } from './world.ts';
 
@@ -27,7 +35,6 @@ type Chain = {
   readonly york: Shop;
 };
 
-const ADDRESS = '192.168.1.50';
 const APP_BYTES = 30 * MB;
 const DELTA_BYTES_MAX = 200_000;
 const MONTH_BYTES_MAX = 30 * MB;
@@ -35,8 +42,6 @@ const MONTH_MS = 30 * 24 * 3_600_000;
 const IDLE_MS = 120_000;
 /** Long enough for the last reports and log lines to be sent. */
 const SETTLE_MS = 30_000;
-/** A live copy may lack the last seconds of writes. */
-const COPY_MS = 15_000;
 const IDS = { leeds: 'secret-of-leeds', york: 'secret-of-york' } as const;
 
 export const CHAIN_STEPS: Steps<Chain> = {
@@ -283,17 +288,6 @@ async function stealBox({ spare, leeds, york: { box, customer } }: Chain): Promi
 async function allRun({ office, leeds, york }: Chain, edition: string): Promise<void> {
   for (const { customer } of [leeds, york]) await customer.sees({ edition });
   await rolloutIs(office, 'done');
-}
-
-function rolloutIs(office: Box, state: RolloutResource['state']): Promise<void> {
-  return soon(`a rollout that is ${state}`, async () => {
-    const rollout = await office.api<RolloutResource>('GET', '/kith/apps/till/rollout');
-    assert.equal(rollout.state, state, rollout.message);
-  });
-}
-
-async function countReleases(box: Box): Promise<number> {
-  return (await box.api<readonly unknown[]>('GET', '/apps/till/releases')).length;
 }
 
 function logAt(office: Box): Promise<string> {

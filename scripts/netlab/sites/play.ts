@@ -3,6 +3,7 @@ import { seconds } from '../databases/verdict.ts';
 import { print, type PlayOptions } from '../share-rounds.ts';
 import { CHAIN_STEPS, openChain } from './chain.ts';
 import { HOME_STEPS, openHome } from './home.ts';
+import { MONTH_STEPS, openMonth } from './month.ts';
 import type { Steps } from './steps.ts';
 import { World } from './world.ts';
 
@@ -19,6 +20,12 @@ export const SITES_ROUNDS: readonly Entry[] = [
     hosts: 6,
     round: { about: 'an office deploys to two shops, whose uplinks and boxes fail' },
     play: (options) => playSteps('sites-chain', openChain, CHAIN_STEPS, options),
+  },
+  {
+    name: 'sites-month',
+    hosts: 7,
+    round: { about: 'an office repairs shops of one, two and three boxes, and is then lost itself' },
+    play: (options) => playSteps('sites-month', openMonth, MONTH_STEPS, options),
   },
   {
     name: 'sites-home',

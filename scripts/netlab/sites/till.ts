@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict';
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { RolloutResource } from '../../../src/api/sites/rollout.ts';
 import type { Box } from './box.ts';
 import type { Segment } from './segment.ts';
 import { soon } from './steps.ts';
 import type { World } from './world.ts';
 
 export const TILL = ['-a', 'till'] as const;
+/** Each shop's floating address. */
+export const ADDRESS = '192.168.1.50';
+/** A live copy may lack the last seconds of writes. */
+export const COPY_MS = 15_000;
 
 /** What `app/web.py` answers. */
 export type TillState = {
@@ -33,6 +38,17 @@ export async function createTill(world: World, at: Box): Promise<string> {
 export async function deployTill(at: Box, source: string, edition: string): Promise<void> {
   writeFileSync(join(source, 'edition'), `${edition}\n`);
   await at.kith('builds:create', '--source', source, ...TILL);
+}
+
+export function rolloutIs(office: Box, state: RolloutResource['state']): Promise<void> {
+  return soon(`a rollout that is ${state}`, async () => {
+    const rollout = await office.api<RolloutResource>('GET', '/kith/apps/till/rollout');
+    assert.equal(rollout.state, state, rollout.message);
+  });
+}
+
+export async function countReleases(box: Box): Promise<number> {
+  return (await box.api<readonly unknown[]>('GET', '/apps/till/releases')).length;
 }
 
 /** A client of the till. */

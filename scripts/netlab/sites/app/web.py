@@ -44,7 +44,7 @@ class Till(http.server.BaseHTTPRequestHandler):
             "bytes": sum(path.stat().st_size for path in DATA.glob("*.sale")),
         }
         body = json.dumps(state).encode()
-        self.send_response(200)
+        self.send_response(500 if EDITION == "failing" else 200)
         self.send_header("Content-Length", len(body))
         self.end_headers()
         self.wfile.write(body)
