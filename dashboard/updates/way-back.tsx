@@ -13,7 +13,7 @@ import {
   versionsIn,
 } from '../../src/api/updates/way-back.ts';
 import type { AppProps } from '../app/props.ts';
-import { ReleaseDiff } from '../app/release-diff.tsx';
+import { lazy } from '../parts/lazy.tsx';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { mayInstall } from '../lib/rights.ts';
@@ -22,6 +22,8 @@ import { Checkbox, isChecked } from '../parts/fields.tsx';
 import type { Action } from '../parts/form.tsx';
 import { Loaded, Notice } from '../parts/notice.tsx';
 import { Cautions, startInstall } from './actions.tsx';
+
+const ReleaseDiff = lazy(async () => (await import('../app/release-diff.tsx')).ReleaseDiff);
 
 type Props = AppProps & {
   readonly release?: ReleaseResource;
