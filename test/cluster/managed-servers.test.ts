@@ -214,7 +214,8 @@ test('restores a destroyed app, running and with its data', { timeout: TEST_MS }
   expect(await config('COPY')).toBe(`${await config('DATABASE_URL')}?pool=5`);
   expect(await names()).toEqual(before);
   const told = await ash.kith(['events', '-a', APP, '--json']);
-  for (const name of before) expect(told).not.toContain(`Destroyed ${name}`);
+  // Earlier tests have destroyed each add-on once.
+  for (const name of before) expect(told.split(`Destroyed ${name}`)).toHaveLength(2);
 });
 
 test(
