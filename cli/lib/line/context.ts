@@ -50,7 +50,7 @@ export class Context {
 
   /** The endpoint, or null if the command never used the API. */
   get spokenTo(): Endpoint | null {
-    return this.#client === null ? null : this.endpoint;
+    return this.#client === null || this.#site !== null ? null : this.endpoint;
   }
 
   get api(): Client {
