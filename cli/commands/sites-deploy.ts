@@ -83,6 +83,8 @@ export default defineCommand({
     const isOnlyHold = Object.keys(settings).join() === 'holds' && skip === undefined && !flags.retry;
     const change = { ...settings, ...(!isOnlyHold && { enabled: !flags.off }) };
     await confirmStops(context, before.name, stoppedSites(before, change), flags.confirm);
+    const isOnlyTiming =
+      hasSettings && Object.keys(settings).every((key) => ['holds', 'at', 'wait_seconds'].includes(key));
     let rollout = before;
     // A retry alone needs fewer rights than a change.
     if (hasSettings || !flags.retry) {
@@ -90,7 +92,7 @@ export default defineCommand({
       rollout = await api.patch(path, { ...change, ...skipped });
     }
     if (flags.retry) rollout = await api.post(`${path}/retries`);
-    if (!screen.isJson && !flags.off) printPlan(context, rollout, before);
+    if (!screen.isJson && !flags.off) printPlan(context, rollout, before, isOnlyTiming);
     for (const end = Date.now() + PREPARE_MS; rollout.state === 'preparing' && Date.now() < end;) {
       await sleep(LOOK_MS);
       rollout = await api.get(path);
@@ -107,7 +109,12 @@ export default defineCommand({
   },
 });
 
-function printPlan({ screen }: Context, rollout: RolloutResource, before: RolloutResource): void {
+function printPlan(
+  { screen }: Context,
+  rollout: RolloutResource,
+  before: RolloutResource,
+  isOnlyTiming: boolean,
+): void {
   const { name, first, to, skip, at, wait_seconds: seconds, shared_vars: vars, left_out: leftOut } = rollout;
   const wait = seconds > 0 ? ` for ${exactDuration(seconds)}` : '';
   screen.line(
@@ -115,7 +122,8 @@ function printPlan({ screen }: Context, rollout: RolloutResource, before: Rollou
   );
   if (at !== null) screen.line(`Sites switch at: ${at}`);
   if (skip.length > 0) screen.line(`Skipped: ${skip.join(', ')}`);
-  for (const thing of leftOut) screen.warn(`Sites do not get the app's ${thing}`);
+  if (before.state === 'off' || !isOnlyTiming)
+    for (const thing of leftOut) screen.warn(`Sites do not get the app's ${thing}`);
   for (const [site, release] of Object.entries(rollout.holds ?? {}))
     screen.line(`Held: ${site} on ${release}`);
   if (before.state !== 'off' && before.to?.join() === to?.join()) return;

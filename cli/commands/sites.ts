@@ -1,4 +1,4 @@
-import type { SiteRelease } from '../../src/api/sites/rollout.ts';
+import type { RolloutResource, SiteRelease } from '../../src/api/sites/rollout.ts';
 import type { SiteResource } from '../../src/api/sites/site.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
@@ -14,6 +14,12 @@ export default defineCommand({
     if (sites.length === 0) return screen.line('No sites. An admin can add one with `kith sites:add NAME`.');
     const hasReleases = sites.some(({ releases }) => releases.length > 0);
     const hasBackups = sites.some((site) => site.office_backup !== undefined);
+    const rollouts = hasReleases
+      ? (await api.get('/kith/rollouts')).filter(({ state }) => state !== 'off')
+      : [];
+    // Scripts read the outcome as one word.
+    const haltedAt = ({ name }: SiteResource): readonly RolloutResource[] =>
+      screen.isForPerson ? rollouts.filter((each) => each.halted_at === name) : [];
     screen.table(
       [
         'SITE',
@@ -31,7 +37,7 @@ export default defineCommand({
           site.side === 'site' ? `${site.name} (this cluster)` : site.name,
           site.purpose,
           site.state,
-          ...(hasReleases ? releaseCells(site.releases[0]) : []),
+          ...(hasReleases ? releaseCells(site.releases[0], haltedAt(site)) : []),
           site.hosts.length === 0
             ? ''
             : `${site.hosts.filter(({ alive }) => alive).length}/${site.hosts.length}`,
@@ -40,12 +46,9 @@ export default defineCommand({
           formatBytes(site.bytes_this_month),
           ...(hasBackups ? [backupCell(site)] : []),
         ],
-        ...site.releases.slice(1).map((release) => ['', '', '', ...releaseCells(release)]),
+        ...site.releases.slice(1).map((release) => ['', '', '', ...releaseCells(release, haltedAt(site))]),
       ]),
     );
-    const rollouts = hasReleases
-      ? (await api.get('/kith/rollouts')).filter(({ state }) => state !== 'off')
-      : [];
     if (rollouts.length > 0)
       screen.lines(['', ...rollouts.map(({ name, message }) => `${name}: ${message}`)]);
     const remarks = sites.flatMap((site) => remarksOn(site).map((text) => `${site.name}: ${text}`));
@@ -53,11 +56,15 @@ export default defineCommand({
   },
 });
 
-function releaseCells(release: SiteRelease | undefined): readonly string[] {
+function releaseCells(
+  release: SiteRelease | undefined,
+  halted: readonly RolloutResource[],
+): readonly string[] {
   if (release === undefined) return ['', ''];
   const { name, running, ordered, outcome } = release;
   const next = ordered !== null && ordered !== running && outcome !== 'live' ? `-> ${ordered}` : null;
-  return [[name, running, next].filter(Boolean).join(' '), outcome];
+  const failed = outcome === 'failed' && halted.find(({ id }) => id === release.id)?.release;
+  return [[name, running, next].filter(Boolean).join(' '), failed ? `${failed} failed` : outcome];
 }
 
 function backupCell({ office_backup: backup }: SiteResource): string {

@@ -279,6 +279,22 @@ test('a return does not restart a site outside its window if the bad release nev
   expect(office.windows()).toEqual([null, NIGHT]);
 });
 
+test('a site that already has a return is not said to go back when its app starts again', () => {
+  const office = releasing(1);
+  office.pass(20);
+  rollBack(office.peer, 'v3');
+  office.pass(3);
+  office.plan({ isOn: false });
+  expect(office.says(() => office.plan({ isOn: true })).join()).not.toContain('goes back');
+});
+
+test('names the window that a rollout waits for', () => {
+  const office = releasing(1);
+  office.plan({ at: NIGHT });
+  office.pass(3, { '0 v4': 'waiting' });
+  expect(rolloutResource(office.peer.view, [], office, TILL).message).toContain(NIGHT);
+});
+
 test('a return lifts the window for an earlier local change, but not for a later one', () => {
   const office = releasing(2);
   office.plan({ at: NIGHT });

@@ -3,6 +3,7 @@ import {
   REASON_LENGTH_MAX,
   type Current,
   type Rollout,
+  type RolloutPlan,
   type Subject,
 } from '../../ledger/rollouts/rollout-types.ts';
 import {
@@ -181,14 +182,14 @@ function statusOf(
       return { state: 'blocked', message: `Nothing new is sent, because ${wanted.why}` };
   } else if (current === null || mustBegin(rollout, wanted, sites))
     return { state: 'preparing', message: `Preparing ${wanted.label}` };
-  return { state: current.progress.tag, message: progressText(view, current, sites, plan.waitSeconds) };
+  return { state: current.progress.tag, message: progressText(view, current, sites, plan) };
 }
 
 function progressText(
   view: View,
   current: Current,
   sites: readonly SiteSight[],
-  waitSeconds: number,
+  { waitSeconds, at }: RolloutPlan,
 ): string {
   const {
     progress,
@@ -200,12 +201,16 @@ function progressText(
       .slice(0, NAMED_MAX)
       .map(({ id, isConnected }) => `${nameOf(id)}${isConnected ? '' : ' (away)'}`)
       .join(', ') + (some.length > NAMED_MAX ? ` and ${some.length - NAMED_MAX} more` : '');
-  if (returnsTo !== undefined) return `${label} returns to ${returnsTo[0]}, and needs no waves`;
+  if (returnsTo !== undefined) return `${label} is approved, as a rollback to ${returnsTo[0]}`;
   if (progress.tag === 'done') return `${label} has passed all waves`;
   if (progress.tag === 'halted') return `${label} halted at ${nameOf(progress.site)}: ${progress.reason}`;
   const reached = sites.filter(({ id, isSkipped }) => !isSkipped && hasReached(current, id));
   const awaited = reached.filter((site) => !isSettled(site) || (site.isFirst && !site.isConnected));
-  if (awaited.length > 0) return `${label} is waiting for ${list(awaited)}`;
+  const window =
+    at !== null && awaited.some(({ standing }) => standing === 'behind')
+      ? `. Running sites switch in their window (${at})`
+      : '';
+  if (awaited.length > 0) return `${label} is waiting for ${list(awaited)}${window}`;
   return progress.wave === 0 && waitSeconds > 0
     ? `${label} must stay live at ${list(reached)} for ${exactDuration(waitSeconds)}`
     : `${label} is moving to the next wave`;

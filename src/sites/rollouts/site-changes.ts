@@ -134,6 +134,9 @@ function forecast(outlook: Outlook, site: SiteId): string {
   if (coming === undefined) return 'gets nothing yet';
   const { label, returnsTo } = coming;
   if (next === null && report?.edition === current?.edition.id && result !== null) return result;
+  const isStopped = report === null || report.state === 'off';
+  if (returnsTo !== undefined && (isStopped || report.running === label))
+    return `gets ${label} ${when(coming)}`;
   if (returnsTo !== undefined && (next !== null || report?.running != null)) {
     return returnsTo.includes(report?.running ?? '')
       ? `already runs the same as ${label}, and restarts ${timeAt(links, site, plan.at)}`
