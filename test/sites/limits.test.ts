@@ -36,8 +36,9 @@ test.each(['a', '-> a\n\n'])('an archive whose header repeats %j is not read to 
 test('a site refuses a command beyond its limit until another one ends', async () => {
   const siteLinks = new AgentSiteLinks({} as never);
   serveTunnels({ siteLinks } as unknown as Api, () => createServer());
+  const from = { user: 'ada', app: null, scopes: ['global'] };
   const open = async ({ signal }: AbortController) =>
-    siteLinks.services.get('site api')?.answer({ app: null } as never, { name: 'leeds' } as SiteLink, signal);
+    siteLinks.services.get('site api')?.answer(from as never, { name: 'leeds' } as SiteLink, signal);
   const commands = Array.from({ length: TUNNELS_MAX }, () => new AbortController());
   await Promise.all(commands.map(open));
   await expect(open(new AbortController())).rejects.toMatchObject({ code: 'rate_limit' });
