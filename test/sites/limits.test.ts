@@ -35,7 +35,8 @@ test.each(['a', '-> a\n\n'])('an archive whose header repeats %j is not read to 
 
 test('a site refuses a command beyond its limit until another one ends', async () => {
   const siteLinks = new AgentSiteLinks({} as never);
-  serveTunnels({ siteLinks } as unknown as Api, () => createServer());
+  const users = new Map([['office:ada', { role: 'admin' }]]);
+  serveTunnels({ siteLinks, localPeer: { view: () => ({ users }) } } as unknown as Api, () => createServer());
   const from = { user: 'ada', app: null, scopes: ['global'] };
   const open = async ({ signal }: AbortController) =>
     siteLinks.services.get('site api')?.answer(from as never, { name: 'leeds' } as SiteLink, signal);
