@@ -7,9 +7,11 @@ import { allVolumes, isAmong } from '../../src/backups/obstacles.ts';
 import { joined, peek } from '../../src/collections/peek.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { BACKUP_SECRETS } from '../../src/interfaces/backups.ts';
+import { isOfficeTarget } from '../../src/ledger/backups/backup-sites.ts';
 import type { BackupFile, BackupSchedule, BackupSubject } from '../../src/ledger/backups/backup-types.ts';
 import { snapshotBytes } from '../../src/ledger/backups/snapshots.ts';
 import type { View } from '../../src/ledger/view.ts';
+import { timeAfter } from '../../src/sites/backups/newest-backup.ts';
 import { sealStream } from './age.ts';
 import { type PackOptions, packCluster, type TakenSnapshots } from './cluster-archive.ts';
 import { type BackupParts, type Chunks, backupDeadline } from './parts.ts';
@@ -25,7 +27,7 @@ export type MadeBackup = { readonly file: BackupFile | null; readonly faults: re
 /** Streams one backup into `storage`, or into this peer's blobs if that is null. */
 export async function makeBackup(
   parts: BackupParts,
-  { subject, passphrase, without: names }: BackupSchedule,
+  { subject, target, passphrase, without: names }: BackupSchedule,
   storage: BackupStorage | null,
   job: BackupJob,
   taken: TakenSnapshots | null = null,
@@ -67,7 +69,8 @@ export async function makeBackup(
       yield chunk;
     }
   }
-  const name = fileName(localPeer.view(), subject);
+  const earliest = storage !== null && isOfficeTarget(target) ? timeAfter((await storage.names()).keys()) : 0;
+  const name = fileName(localPeer.view(), subject, Math.max(Date.now(), earliest));
   await (storage === null ? spool(parts, measured()) : storage.write(name, measured()));
   return {
     file: {
@@ -109,7 +112,7 @@ async function* contentOf(
 }
 
 /** Sorts by time. `parseArchiveName` reads it. */
-function fileName(view: View, subject: BackupSubject): string {
-  const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '');
+function fileName(view: View, subject: BackupSubject, at: number): string {
+  const time = new Date(at).toISOString().replaceAll(/[-:]|\.\d+/g, '');
   return `kith-${backupLabel(view, subject)}-${time}-${randomBytes(3).toString('hex')}.${EXTENSIONS[subject.type]}.age`;
 }

@@ -19,6 +19,8 @@ export type VolumeRecovery = VolumeRef & {
 };
 
 export type ClusterRestore = {
+  /** Cancels the restore, unless it is already switching ledgers. */
+  readonly signal?: AbortSignal;
   readonly passphrase: string;
   /** The client's name for what it restores. A request with the same one is a repeat. */
   readonly source: string | null;

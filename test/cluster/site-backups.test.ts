@@ -2,9 +2,10 @@
 // @module-tag postgresql
 // @module-tag python
 // @module-tag restic
-import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { officeScheduleId } from '../../src/sites/backups/office-schedule.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { siteInvite, siteWhen } from '../helpers/sites.ts';
 import { answers, deploy } from './apps.ts';
@@ -50,6 +51,17 @@ test('one setting backs a site up at its office', TEST, async () => {
   expect(await office.kith(['sites'])).toContain('BACKUP');
 });
 
+test('an admin backs it up at once', TEST, async () => {
+  const [before, startedAt] = [readdirSync(folder), Date.now()];
+  const schedule = officeScheduleId((await backedUpAfter(0)).id);
+  expect(await office.kith(['backups', '--site', 'leeds'])).toContain(schedule);
+  await office.kith(['backups:run', schedule, '--site', 'leeds']);
+  await backedUpAfter(startedAt);
+  // The replacement must notice this loss.
+  for (const name of readdirSync(folder))
+    if (name.endsWith('.age') && !before.includes(name)) rmSync(join(folder, name));
+});
+
 test('a replacement stays closed while the backups are missing', TEST, async () => {
   dead.kill();
   renameSync(folder, `${folder}.away`);
@@ -79,6 +91,6 @@ test('it becomes the site again, even if it is killed meanwhile', TEST, async ()
     'leeds',
     ({ hosts, releases }) => hosts.length === 2 && releases[0]?.outcome === 'live',
   );
-  await backedUpAfter(killedAt);
+  expect((await backedUpAfter(killedAt)).office_backup?.failure).toMatch(/was missing, so the box restored/);
   expect(readdirSync(folder).filter((name) => name.endsWith('.restic'))).toHaveLength(1);
 });

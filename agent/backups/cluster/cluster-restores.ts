@@ -37,7 +37,7 @@ export class ClusterRestores {
   }
 
   async begin(asked: ClusterRestore): Notes {
-    const { source, file } = asked;
+    const { source, file, signal } = asked;
     for (let running = this.#running; running !== null; running = this.#running) {
       const notes = await running.notes.catch(() => null);
       if (notes === null) continue;
@@ -46,12 +46,14 @@ export class ClusterRestores {
       if (file !== null) await finished(Readable.from(file).resume());
       return notes;
     }
-    const notes = restoreCluster(this.#parts, asked, (step) => (this.#step = step)).catch(
-      (error: unknown) => {
-        this.#running = null;
-        throw error;
-      },
-    );
+    const parts =
+      signal === undefined
+        ? this.#parts
+        : { ...this.#parts, closing: AbortSignal.any([this.#parts.closing, signal]) };
+    const notes = restoreCluster(parts, asked, (step) => (this.#step = step)).catch((error: unknown) => {
+      this.#running = null;
+      throw error;
+    });
     this.#running = { source, notes };
     return notes;
   }

@@ -122,6 +122,7 @@ export async function restoreCluster(
   const all = [...notesOn(parts, restored).toSpliced(1, 0, ...notes), ...standingNotes(standing, sign)];
   if (asked.isRehearsal === null && standing === 'real') all.push(ORIGINAL_UNKNOWN);
   await staged.close();
+  asked.signal?.throwIfAborted();
   // An app may have been created meanwhile.
   mustBeEmpty(parts);
   const cluster = restored.view.cluster ?? '';

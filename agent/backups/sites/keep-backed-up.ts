@@ -21,6 +21,7 @@ import { FORMAT_WITH_SITE_REPAIRS } from '../../../src/ledger/format.ts';
 import { findLink } from '../../../src/ledger/sites/links.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { localAppsOf } from '../../../src/sites/apps/local-app.ts';
+import { fallsShort, knownArchives, shortfallOf } from '../../../src/sites/backups/newest-backup.ts';
 import {
   awaitsRestore,
   officeSchedule,
@@ -121,11 +122,31 @@ class Keeper {
     for (const each of activeBackupSchedules(localPeer.view()))
       if (isOfficeTarget(each.target) && (wanted === null || each.id !== officeScheduleId(site)))
         await this.#write({ ...each, isEnded: true });
-    if (wanted !== null) await this.#schedule(wanted);
+    if (wanted === null) return;
+    await new SiteClient(this.#parts, officeTarget(site).name, signal).mustNotDisplace();
+    await this.#recordShortfall(wanted);
+    await this.#schedule(wanted);
+  }
+
+  /** Records the missing backup as a failed one, so that every box of the site can report it. */
+  async #recordShortfall(order: BackupOrder): Promise<void> {
+    const { localPeer } = this.#parts;
+    const [view, at, schedule] = [localPeer.view(), order.backupAt, officeScheduleId(this.#site)];
+    const error = shortfallOf(newestOfEachCluster(knownArchives(view))[0] ?? '', order);
+    if (at === undefined || error === null || view.backups.runs.some((run) => run.at === at)) return;
+    const outcome = { schedule, attempts: 1, peer: localPeer.self, at, file: null, error };
+    await localPeer.command({ type: 'backup.run', outcome }, AS_AGENT);
   }
 
   /** False if there is nothing to restore. Otherwise the agent restarts. */
-  async #restore({ restore, passphrase }: BackupOrder, signal: AbortSignal): Promise<boolean> {
+  async #restore(order: BackupOrder, ended: AbortSignal): Promise<boolean> {
+    const { restore, passphrase } = order;
+    const unwanted = new AbortController();
+    using _ = setInterval(() => {
+      if (this.#parts.siteLinks.orderOf(this.#site, OFFICE_BACKUP_PART)?.restore === 'no')
+        unwanted.abort(new PlatformError('conflict', 'The office has cancelled the restore'));
+    }, LOOK_MS);
+    const signal = AbortSignal.any([ended, unwanted.signal]);
     const target = officeTarget(this.#site);
     const office = new SiteClient(this.#parts, target.name, signal);
     const names = [...(await office.names()).keys()];
@@ -134,13 +155,16 @@ class Keeper {
       for (const { name } of await office.list(repository, 'locks'))
         await office.remove(`${repository}/locks/${name}`);
     // `may` rests on the former box's word, so look among its deletions too.
-    if (newestOfEachCluster(names).length === 0 && (await office.ask({ do: 'undelete' }, z.int())) > 0)
+    const isMissing = newestOfEachCluster(names).length === 0 || fallsShort(names, order);
+    if (isMissing && (await office.ask({ do: 'undelete' }, z.int())) > 0)
       names.push(...(await office.names()).keys());
-    const hasBackup = newestOfEachCluster(names).length > 0;
-    if (!hasBackup && restore === 'may') return false;
+    const [name] = newestOfEachCluster(names);
+    if (name === undefined && restore === 'may') return false;
+    if (name === undefined)
+      throw new PlatformError('not_found', "The office no longer has this site's backups");
     try {
-      if (!hasBackup) throw new PlatformError('not_found', "The office no longer has this site's backups");
-      const choices = { name: null, isRehearsal: false, isPartial: false };
+      // Without a name, each volume would come from the backup whose box had the latest clock.
+      const choices = { name, isRehearsal: false, isPartial: false, signal: unwanted.signal };
       await this.#parts.backups.restoreCluster({
         ...choices,
         passphrase,
@@ -149,11 +173,12 @@ class Keeper {
         target,
       });
     } catch (error) {
+      signal.throwIfAborted();
       // A thief may have deleted files before the box was replaced. The next attempt finds them again.
       await office
         .ask({ do: 'undelete' }, z.int())
         .catch((err: unknown) => this.#parts.log.info({ err }, 'cannot get deleted backups back'));
-      throw error;
+      throw new PlatformError('unavailable', `${name}: ${explain(error)}`);
     }
     return true;
   }

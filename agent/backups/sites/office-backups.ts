@@ -13,6 +13,7 @@ import { backupRunsOf } from '../../../src/ledger/backups/backup-duties.ts';
 import { policyOf } from '../../../src/ledger/protection/policy.ts';
 import { mustFindLink } from '../../../src/ledger/sites/links.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
+import { fallsShort, knownArchives } from '../../../src/sites/backups/newest-backup.ts';
 import {
   awaitsRestore,
   officeScheduleId,
@@ -35,6 +36,8 @@ function orderFor({ localPeer }: Parts, site: SiteId): BackupOrder | undefined {
   const { sites, cron, zone, keep } = policyOf(localPeer.view());
   if (sites === undefined) return undefined;
   const secret = localPeer.open('cluster', BACKUP_SECRETS.passphrase, sites.secret);
+  const link = mustFindLink(localPeer.view(), site);
+  const [restore, backupAt] = [restoreOrdered(link), link.replacement?.backupAt];
   return {
     isOn: sites.isOn,
     passphrase: createHmac('sha256', secret).update(site).digest('base64url'),
@@ -42,7 +45,8 @@ function orderFor({ localPeer }: Parts, site: SiteId): BackupOrder | undefined {
     zone,
     keep,
     budgetMiB: sites.budgetMiB,
-    restore: restoreOrdered(mustFindLink(localPeer.view(), site)),
+    restore,
+    ...(restore === 'must' && backupAt != null && { backupAt }),
   };
 }
 
@@ -51,10 +55,14 @@ function reportOn({ localPeer, siteLinks }: Parts, site: SiteId): BackupReport |
   // Before its first order, a box shows with this part that it could restore.
   if (order == null && mustFindLink(view, site).order !== null) return undefined;
   const runs = backupRunsOf(view, officeScheduleId(site));
+  const shortfall = runs.find(({ at }) => at === order?.backupAt)?.error;
   const { isLoading, failure } = progressOf(siteLinks);
   return {
-    lastAt: runs.find(({ error }) => error === null)?.at ?? null,
+    // An old copy of a card must not make the office forget the newer backup.
+    lastAt: fallsShort(knownArchives(view), order)
+      ? null
+      : (runs.find(({ error }) => error === null)?.at ?? null),
     isRestoring: isLoading || awaitsRestore(view, site, order),
-    failure: (failure ?? runs[0]?.error)?.slice(0, FAULT_LENGTH_MAX) ?? null,
+    failure: (failure ?? runs[0]?.error ?? shortfall)?.slice(0, FAULT_LENGTH_MAX) ?? null,
   };
 }

@@ -29,6 +29,7 @@ import {
 import { parseListing } from './parse-listing.ts';
 import { OFFICE_BACKUP_PART } from '../../../src/api/sites/office-backup.ts';
 import { sendPaced } from './paced-body.ts';
+import { fallsShort, knownArchives, timeAfter } from '../../../src/sites/backups/newest-backup.ts';
 import { officeSchedule } from '../../../src/sites/backups/office-schedule.ts';
 import { OFFICE_FULL_HINT } from '../../../src/sites/backups/quota.ts';
 
@@ -62,7 +63,25 @@ export class SiteClient implements BackupStorage {
 
   async check(): Promise<TargetState> {
     this.#mustFitBudget(0);
+    await this.mustNotDisplace();
     return { roomBytes: (await this.usage()).roomBytes, isVersioned: false };
+  }
+
+  /** Rejects on an old copy of a site's card, while the office has a backup of newer data. */
+  async mustNotDisplace(): Promise<void> {
+    const view = this.#parts.localPeer.view();
+    const { id, side } = mustFindBackupSite(view, this.#site);
+    if (side !== 'site' || officeSchedule(view, id) === undefined) return;
+    const known = knownArchives(view);
+    if (!fallsShort(known, this.#parts.siteLinks.orderOf(id, OFFICE_BACKUP_PART))) return;
+    if (timeAfter((await this.names()).keys()) <= timeAfter(known)) return;
+    throw new PlatformError(
+      'conflict',
+      "Backups are on hold, because this box has older data than the office's backup",
+      {
+        hint: 'Replace it with a blank box, or keep its data with `kith sites:add SITE --empty`',
+      },
+    );
   }
 
   /** Continues work that began before the agent's restart. */

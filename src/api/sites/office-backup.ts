@@ -22,6 +22,8 @@ export type BackupOrder = {
   readonly budgetMiB: number | null;
   /** For a replacement. With `may`, it opens empty if the office has no backup. */
   readonly restore: 'must' | 'may' | 'no';
+  /** With `must`: when the former box began its last backup. */
+  readonly backupAt?: number;
 };
 
 export type BackupReport = {
@@ -43,6 +45,7 @@ export const OFFICE_BACKUP_PART: LinkPart<BackupOrder | undefined, BackupReport 
       keep: z.int().min(1),
       budgetMiB: z.int().nullable(),
       restore: z.enum(['must', 'may', 'no']),
+      backupAt: z.int().min(0).max(TIME_MAX).exactOptional(),
     })
     .optional(),
   report: z

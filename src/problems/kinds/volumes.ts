@@ -244,7 +244,7 @@ export const VOLUME_KINDS = {
       about: `site/${site}/restore`,
       what: `The new box of "${site}" cannot restore its backup`,
       why,
-      hint: `It keeps trying. To open without the data, run \`kith sites:add ${site} --empty\``,
+      hint: `It keeps trying. To use an older backup, move the newest .tar.age file out of the site's folder backups-site.ID at the office. To open without the data, run \`kith sites:add ${site} --empty\``,
     }),
   },
   backup_site_full: {
