@@ -61,7 +61,8 @@ test('the trash lasts for a week of running, whatever the date at the start', as
   const { parts, ledger, collector, gone } = await host();
   ledger.run({ type: 'app.destroy', app: appId(1) });
   parts.loop.state.fold = ledger.fold;
-  using _date = vi.spyOn(Date, 'now').mockReturnValue(ledger.wall + 9 * 86_400_000);
+  using date = vi.spyOn(Date, 'now');
+  date.mockReturnValue(ledger.wall + 9 * 86_400_000);
   for (const days of [0, 6, 8]) {
     using _ = vi.spyOn(performance, 'now').mockReturnValue(days * 86_400_000);
     await collector.collect();

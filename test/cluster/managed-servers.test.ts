@@ -209,7 +209,7 @@ test('restores a destroyed app, running and with its data', { timeout: TEST_MS }
   // This client leaves at once, and another repeats the command.
   await birch.call(`/kith/trash/apps/${APP}/restore`, { method: 'POST', body: '{}' });
   expect(await ash.kith(['apps:restore', APP])).toBe(`Restored ${APP}\n`);
-  expect(await visits(ash, APP)).toBe(Number(count) + 1);
+  expect(await visits(ash, APP)).toBe(count + 1);
   expect(await redis(ash, 'GET', 'cat')).toContain("Tom's");
   expect(await config('COPY')).toBe(`${await config('DATABASE_URL')}?pool=5`);
   expect(await names()).toEqual(before);
