@@ -40,6 +40,7 @@ test('a copied host durably changes its key and gives up its volumes', async () 
   const dir = await openDataDir(disk.dir);
   expect(await disk.steps(() => takeNewIdentity(dir))).toEqual([
     'replace key',
+    'replace key-origin',
     'rename volumes volumes.copied-*',
     'sync .',
   ]);
@@ -74,7 +75,7 @@ test('a start stores all of a grant before it durably removes the file', async (
     'replace keys.json',
     'sync .',
     'sync store: cluster addresses joining',
-    'sync store: ports epoch incarnation copyOf draining snapshotIncarnation',
+    'sync store: ports epoch incarnation copyOf nextKey draining snapshotIncarnation',
     'rm join-grant',
     'sync .',
     'write arriving',

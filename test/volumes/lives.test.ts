@@ -51,6 +51,9 @@ class Host {
     switch (step.tag) {
       case 'adopt':
         throw new Error('This volume has no mirror');
+      case 'retrieve':
+      case 'erase':
+        throw new Error('This app is never in the trash');
       case 'take': {
         const content = this.disk.get(step.copy)?.content ?? (step.isNew ? 0 : Number.NaN);
         this.disk.set(step.copy, { state: 'live', content });
