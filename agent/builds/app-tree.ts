@@ -2,7 +2,6 @@ import { constants, open, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { PlatformError } from '../../src/errors.ts';
-import { parseSlugignore } from '../../src/builds/slugignore.ts';
 import { decodeText } from '../../src/text/decode-text.ts';
 import { APP_FILES } from '../../src/builds/layout/app-folders.ts';
 import { isWithin } from '../../src/builds/layout/paths.ts';
@@ -54,6 +53,7 @@ export async function pruneSource(dir: string, spared = ''): Promise<number> {
   }
   const text = await readIgnoreFile(dir, '.slugignore');
   if (text === null) return 0;
+  const { parseSlugignore } = await import('../../src/builds/slugignore.ts');
   const ignores = parseSlugignore(text);
   let removed = 0;
   const walk = async (below: string): Promise<void> => {
