@@ -52,7 +52,9 @@ test('a new user chooses a password with a link, and signs in at another peer', 
   await ui.sees(ADA, 'header');
   await ui.go('people');
   await ui.sees('viewer', 'table');
-  expect(await ui.page.locator('section[aria-label=Users] button').count()).toBe(0);
+  expect(await ui.page.locator('section[aria-label=Users] button').allTextContents()).toEqual([
+    "Show the hosts' own users",
+  ]);
   await signOut(other());
   await ui.sees('Browsers allow passkeys only over HTTPS');
   await ui.page.goto(`${named(other())}/#/account`);
