@@ -131,6 +131,9 @@ describe('three hosts with fast failover', () => {
     expect(atRisk()).toBe(2);
     stage.do(witness, { type: 'app.destroy', app: stage.id });
     stage.run(1_000);
+    expect(atRisk()).toBeGreaterThan(0);
+    stage.do(witness, { type: 'app.purge', apps: [stage.id] });
+    stage.run(1_000);
     expect(atRisk()).toBe(0);
   });
 
