@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/formats.md`. */
-export const FORMAT = 20;
+export const FORMAT = 21;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -109,3 +109,5 @@ export const FORMAT_WITH_REDIS_DATABASE_ZERO = 19;
 export const FORMAT_WITH_WAYS_BACK = 20;
 /** The first version with which an office repairs its sites. */
 export const FORMAT_WITH_SITE_REPAIRS = 20;
+/** The first version that needs no messages for each idle volume. */
+export const FORMAT_WITH_QUIET_REST = 21;
