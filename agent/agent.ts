@@ -111,6 +111,7 @@ export async function openAgent(
       if (how === 'switch') await agent.floating.handOver();
       closing.abort();
       await opened.disposeAsync();
+      await agent.chores.settled();
       await agent.tasks.settled();
       if (how === 'leave') decideFreshStart(agent.dir, agent.view());
     },

@@ -10,6 +10,7 @@ import { holdersIn } from '../../src/peer/holders.ts';
 import { livePeersIn } from '../../src/peer/peer-statuses.ts';
 import type { AgentConfig } from '../config/config.ts';
 import { DataKeys } from '../keys/data-keys.ts';
+import { Chores } from '../lib/chores/chores.ts';
 import { Tasks } from '../lib/waiting/tasks.ts';
 import { now } from '../peer/clock.ts';
 import { registerMeshEffects } from '../peer/mesh-effects.ts';
@@ -49,6 +50,7 @@ export type AgentContext = ContextOptions &
     readonly dir: DataDir;
     readonly keys: DataKeys;
     readonly tasks: Tasks;
+    readonly chores: Chores;
     readonly setbacks: HostSetbacks;
     readonly loop: PeerLoop;
     readonly view: () => View;
@@ -71,6 +73,7 @@ export async function openContext(
   await takeNewIdentity(dir);
   const setbacks = new HostSetbacks(join(dir.path, 'setbacks.json'), log);
   const tasks = new Tasks(log, setbacks);
+  const chores = new Chores({ ...options, setbacks });
   const seed = loadSeed(dir.path);
   const keys = new DataKeys(dir.path);
   const { ledger, ...storeAndMesh } = await openStoreAndMesh(parts, {
@@ -101,6 +104,7 @@ export async function openContext(
       ? handle(event)
       : arrivals.guard(event, handle, (op) => loop.state.fold.graph.awaited.has(op)),
   );
+  chores.follow(loop.changes);
   keepSnapshot(parts, { ...options, ...storeAndMesh, loop, tasks });
   loop.perform('saveNaps', ({ naps }) => tasks.run('save naps', () => store.putRecord('naps', naps)));
   loop.perform('alarm', ({ fields, text }) => log.warn(fields, text));
@@ -113,6 +117,7 @@ export async function openContext(
     dir,
     keys,
     tasks,
+    chores,
     setbacks,
     loop,
     view: () => loop.state.fold.view,

@@ -75,7 +75,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
       ),
     repository: openFollower(loggingAs('repositories')),
   };
-  const duties = new Duties(workers, agent.tasks, loggingAs('duties').log, agent.setbacks);
+  const duties = new Duties(workers, agent.chores);
   agent.loop.perform('duties', (effect) => duties.follow(effect.duties));
   parts.defer(() => duties.close());
 }

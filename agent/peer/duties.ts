@@ -1,10 +1,7 @@
-import type { Logger } from 'pino';
-import { backOffMs, type BackOff } from '../../src/back-off.ts';
 import type { DutyKind } from '../../src/ledger/area-types.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
-import { pause } from '../lib/waiting/pause.ts';
-import type { Tasks } from '../lib/waiting/tasks.ts';
-import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 
 /**
  * Works on a duty until it is complete or `signal` aborts because this peer no longer has it. Another peer may already
@@ -13,59 +10,34 @@ import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 export type DutyWorker = (duty: Duty, signal: AbortSignal) => Promise<void>;
 export type DutyWorkers = { readonly [Kind in DutyKind]: DutyWorker };
 
-const RETRY: BackOff = { firstMs: 1_000, maxMs: 60_000 };
+/** Many workers wait for their next turn instead of returning. */
+const STEADY_MS = 30 * 60_000;
 
-type Running = { readonly stop: AbortController };
-
-/** Runs one worker for each of this peer's duties. */
+/** Runs one worker for each of this peer's duties. A duty only ends when the ledger stops listing it. */
 export class Duties {
-  readonly #workers: DutyWorkers;
-  readonly #tasks: Tasks;
-  readonly #log: Logger;
-  readonly #setbacks: Setbacks | undefined;
-  readonly #running = new Map<string, Running>();
+  readonly #chore: KeptChore;
+  #duties: readonly Duty[] = [];
 
-  constructor(workers: DutyWorkers, tasks: Tasks, log: Logger, setbacks?: Setbacks) {
-    this.#setbacks = setbacks;
-    this.#workers = workers;
-    this.#tasks = tasks;
-    this.#log = log;
+  constructor(workers: DutyWorkers, chores: Chores) {
+    this.#chore = chores.keepEach({
+      name: "do the cluster's duties",
+      due: () => this.#duties,
+      workOf: (duty) => duty,
+      run: (duty, signal) => workers[duty.kind](duty, signal),
+      untilNotDue: true,
+      cancels: true,
+      retry: { firstMs: 1_000, maxMs: 60_000 },
+      withinMs: UNTIL_STUCK,
+      steadyMs: STEADY_MS,
+    });
   }
 
-  /** Starts workers for new duties and cancels those no longer listed. */
   follow(duties: readonly Duty[]): void {
-    const wanted = new Map(duties.map((duty) => [duty.key, duty]));
-    for (const [key, { stop }] of this.#running) {
-      if (wanted.has(key)) continue;
-      stop.abort();
-      this.#running.delete(key);
-    }
-    for (const [key, duty] of wanted) {
-      if (this.#running.has(key)) continue;
-      const stop = new AbortController();
-      this.#running.set(key, { stop });
-      this.#tasks.run(`duty ${duty.kind}`, () => this.#work(duty, stop.signal));
-    }
+    this.#duties = duties;
+    this.#chore.wake();
   }
 
   close(): void {
-    this.follow([]);
-  }
-
-  /** A duty only ends when the ledger stops listing it. Until then, the worker is rerun with exponential backoff. */
-  async #work(duty: Duty, signal: AbortSignal): Promise<void> {
-    const worker: DutyWorker = this.#workers[duty.kind];
-    for (let runs = 1; !signal.aborted; runs += 1) {
-      const waitMs = backOffMs(RETRY, runs, Math.random());
-      try {
-        await worker(duty, signal);
-        if (!signal.aborted) this.#setbacks?.succeeded(duty);
-      } catch (err) {
-        if (signal.aborted) return;
-        this.#log.warn({ duty: duty.key, retryMs: waitMs, err }, 'duty failed');
-        this.#setbacks?.failed(duty, err);
-      }
-      await pause(waitMs, signal);
-    }
+    void this.#chore.stop();
   }
 }

@@ -4,7 +4,7 @@ import { AddonWorker } from '../../agent/addons/addon-worker.ts';
 import { AgentAddons } from '../../agent/addons/agent-addons.ts';
 import { databaseProviders } from '../../agent/databases/database-providers.ts';
 import { LastDumps } from '../../agent/addons/last-dumps.ts';
-import { Tasks } from '../../agent/lib/waiting/tasks.ts';
+import { testChores } from '../helpers/chores.ts';
 import { Duties } from '../../agent/peer/duties.ts';
 import type { DutyWorkers } from '../../agent/peer/duties.ts';
 import { addonDuties } from '../../src/ledger/addons/addon-work.ts';
@@ -43,7 +43,7 @@ export async function startPlatform(): Promise<Platform> {
   const workers = {
     addon: (...given: Parameters<DutyWorkers['addon']>) => worker.work(...given),
   } as unknown as DutyWorkers;
-  const tasks = new Tasks(log);
+  const chores = testChores();
   const working: { duties: Duties | null } = { duties: null };
   const following = (async () => {
     while (!closing.signal.aborted) {
@@ -54,7 +54,7 @@ export async function startPlatform(): Promise<Platform> {
   const platform = {
     ...api,
     startWorking() {
-      working.duties = new Duties(workers, tasks, log);
+      working.duties = new Duties(workers, chores);
     },
     stopWorking() {
       working.duties?.close();
@@ -64,7 +64,7 @@ export async function startPlatform(): Promise<Platform> {
       closing.abort();
       await following;
       platform.stopWorking();
-      await tasks.settled();
+      await chores.settled();
       await api[Symbol.asyncDispose]();
     },
   };
