@@ -6,7 +6,13 @@ import type { Duty } from '../../src/ledger/duty.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { readSecretFile } from '../lib/files/secret-file.ts';
 import { workProblem } from '../../src/problems/checks/failing-work.ts';
-import { isForgotten, withFailure, type FailureStreak } from '../../src/problems/failure-streak.ts';
+import {
+  isForgotten,
+  isReported,
+  savedFailure,
+  withFailure,
+  type FailureStreak,
+} from '../../src/problems/failure-streak.ts';
 import type { Problem } from '../../src/problems/problem-types.ts';
 
 /** A peer may report 100 problems in all. */
@@ -41,7 +47,7 @@ export class HostSetbacks implements Setbacks {
     this.#now = now;
     try {
       for (const each of saved.parse(JSON.parse(readSecretFile(path) ?? '[]')))
-        this.#all.set(idOf(each), withFailure(undefined, each, each.cause, true, now()));
+        this.#all.set(idOf(each), savedFailure(each, each.cause, now()));
     } catch (err) {
       log.info({ err }, 'cannot read the failing work');
     }
@@ -66,9 +72,8 @@ export class HostSetbacks implements Setbacks {
   problems(view: View, host: string, duties: readonly Duty[]): readonly Problem[] {
     for (const each of this.#all.values()) if (isForgotten(each, this.#now())) this.succeeded(each);
     return [...this.#all.values()]
-      .filter(
-        ({ isLasting, kind, key }) => isLasting && (isChore(kind) || duties.some((duty) => duty.key === key)),
-      )
+      .filter((each) => isReported(each, this.#now()))
+      .filter(({ kind, key }) => isChore(kind) || duties.some((duty) => duty.key === key))
       .flatMap((each) => workProblem(view, host, each, each.cause) ?? [])
       .slice(0, PROBLEMS_MAX);
   }

@@ -10,7 +10,8 @@ import type { Chores } from '../lib/chores/chores.ts';
 export type DutyWorker = (duty: Duty, signal: AbortSignal) => Promise<void>;
 export type DutyWorkers = { readonly [Kind in DutyKind]: DutyWorker };
 
-/** Many workers wait for their next turn instead of returning. */
+/** These workers return when they succeed. The others wait for their next turn, so a steady run is their success. */
+const RETURNING: ReadonlySet<DutyKind> = new Set(['addon', 'passwords', 'point', 'promotion', 'setup']);
 const STEADY_MS = 30 * 60_000;
 
 /** Runs one worker for each of this peer's duties. A duty only ends when the ledger stops listing it. */
@@ -28,7 +29,7 @@ export class Duties {
       cancels: true,
       retry: { firstMs: 1_000, maxMs: 60_000 },
       withinMs: UNTIL_STUCK,
-      steadyMs: STEADY_MS,
+      steadyMs: ({ kind }) => (RETURNING.has(kind) ? Infinity : STEADY_MS),
     });
   }
 

@@ -10,6 +10,7 @@ export const CHORE_KINDS = [
   'port',
   'provision',
   'prune',
+  'reaction',
   'restore',
   'router',
   'stack',
@@ -20,11 +21,14 @@ export const CHORE_KINDS = [
 /** Something that an agent does unattended. Every `Duty` is one. */
 export type Work = { readonly kind: DutyKind | (typeof CHORE_KINDS)[number]; readonly key: string };
 
-/** Where workers report failures that the ledger does not record. Those that last reach the doctor and the channels. */
+/**
+ * Where workers report failures that the ledger does not record. Those that last reach the doctor and the channels.
+ * A failure stands until `succeeded`, so call that also when the work is no longer needed.
+ */
 export type Setbacks = {
   /**
    * @param cause an error, or a text without secrets
-   * @param isFinal no retry follows, so the failure counts at once
+   * @param isFinal no retry follows soon, so the failure counts at once
    */
   failed(work: Work, cause: unknown, isFinal?: boolean): void;
   succeeded(work: Work): void;

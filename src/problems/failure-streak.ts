@@ -3,39 +3,35 @@ import type { Work } from '../interfaces/setbacks.ts';
 import { hideUrlSecrets } from '../names/secret-url.ts';
 import { plainLine } from '../text/plain-text.ts';
 
-/** A run of failures of one piece of work. `firstAt` and `lastAt` are in monotonic ms. */
+/** A run of failures of one piece of work. Times are in monotonic ms. */
 export type FailureStreak = Work & {
   readonly cause: string;
   readonly firstAt: number;
-  readonly lastAt: number;
+  readonly forgetAt: number;
   readonly isLasting: boolean;
 };
 
-type Patience = {
-  /** The failures count once the first and the latest are this far apart. */
-  readonly afterMs: number;
-  /** Without a further failure, they are over after this long. It exceeds the longest pause between attempts. */
-  readonly forgetMs: number;
-};
+type MsByKind = Partial<Record<Work['kind'], number>>;
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 const CAUSE_CHARS_MAX = 300;
-const USUAL: Patience = { afterMs: 5 * MINUTE_MS, forgetMs: 30 * MINUTE_MS };
-const PATIENCE: Partial<Record<Work['kind'], Partial<Patience>>> = {
-  addon: { afterMs: 2 * MINUTE_MS },
-  channel: { afterMs: MINUTE_MS },
-  drain: { afterMs: MINUTE_MS, forgetMs: Infinity },
-  image: { afterMs: MINUTE_MS / 2, forgetMs: 2 * DAY_MS },
-  page: { afterMs: MINUTE_MS },
-  port: { forgetMs: Infinity },
-  provision: { forgetMs: DAY_MS },
-  prune: { forgetMs: Infinity },
-  restore: { forgetMs: Infinity },
-  router: { afterMs: MINUTE_MS },
-  stack: { forgetMs: 90 * MINUTE_MS },
-  task: { forgetMs: 90 * MINUTE_MS },
+/** Failures count once the first and the latest are this far apart. */
+const USUAL_PATIENCE_MS = 5 * MINUTE_MS;
+const PATIENCE_MS: MsByKind = {
+  addon: 2 * MINUTE_MS,
+  channel: MINUTE_MS,
+  drain: MINUTE_MS,
+  image: MINUTE_MS / 2,
+  page: MINUTE_MS,
+  router: MINUTE_MS,
 };
+/** These failures are events. No work remains that could succeed, so they are shown for a while. */
+const SHOWN_MS: MsByKind = { provision: DAY_MS, reaction: DAY_MS, router: 30 * MINUTE_MS };
+/** A new agent tries all work that is due within this time. What does not fail again is no longer due. */
+const CONFIRM_MS = 90 * MINUTE_MS;
+/** These wait for their schedule, also after a restart. */
+const SCHEDULED: ReadonlySet<Work['kind']> = new Set(['drain', 'image', 'provision', 'prune']);
 
 export function withFailure(
   before: FailureStreak | undefined,
@@ -47,19 +43,30 @@ export function withFailure(
   const run = before === undefined || isForgotten(before, now) ? undefined : before;
   const firstAt = run?.firstAt ?? now;
   const isLasting =
-    isFinal || run?.isLasting === true || now - firstAt >= (PATIENCE[kind]?.afterMs ?? USUAL.afterMs);
+    isFinal || run?.isLasting === true || now - firstAt >= (PATIENCE_MS[kind] ?? USUAL_PATIENCE_MS);
   return {
     kind,
     key,
     cause: plainLine(withoutUrlPaths(causeText(cause)), CAUSE_CHARS_MAX),
     firstAt,
-    lastAt: now,
+    forgetAt: now + (SHOWN_MS[kind] ?? Infinity),
     isLasting,
   };
 }
 
-export function isForgotten({ kind, lastAt }: FailureStreak, now: number): boolean {
-  return now - lastAt > (PATIENCE[kind]?.forgetMs ?? USUAL.forgetMs);
+/** A lasting failure that the previous agent saved. */
+export function savedFailure(work: Work, cause: string, now: number): FailureStreak {
+  const streak = withFailure(undefined, work, cause, true, now);
+  return SCHEDULED.has(work.kind) ? streak : { ...streak, forgetAt: now + CONFIRM_MS };
+}
+
+/** Nothing repeats a reaction, so it needs no second failure. */
+export function isReported({ kind, firstAt, isLasting }: FailureStreak, now: number): boolean {
+  return isLasting || (kind === 'reaction' && now - firstAt >= USUAL_PATIENCE_MS);
+}
+
+export function isForgotten({ forgetAt }: FailureStreak, now: number): boolean {
+  return now > forgetAt;
 }
 
 /** An unexpected error may quote anything, such as a query with a password, so its text stays in the log. */

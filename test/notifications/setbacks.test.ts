@@ -20,21 +20,30 @@ function messages(setbacks: HostSetbacks, duties: Duty[] = []): string[] {
   return setbacks.problems(emptyFold().view, 'ash', duties).map(({ message }) => message);
 }
 
-test('reports a task while it keeps failing, without the text of an unexpected error', async () => {
+test('reports a task that fails once, without the text of an unexpected error', async () => {
   await using dir = await tempDir();
   let minutes = 0;
   const setbacks = new HostSetbacks(join(dir.path, 'file'), log, () => minutes * 60_000);
   const tasks = new Tasks(log, setbacks);
-  const failAt = async (time: number) => {
-    minutes = time;
-    tasks.run('sweep', () => Promise.reject(new Error('hunter2')));
-    await tasks.settled();
-    return messages(setbacks).join();
-  };
-  for (const time of [0, 1, 500]) expect(await failAt(time)).toBe('');
-  expect(await failAt(505)).toMatch(/"sweep": An unexpected error, which is in the agent's log$/);
-  minutes = 1_000;
+  tasks.run('sweep', () => Promise.reject(new Error('hunter2')));
+  await tasks.settled();
   expect(messages(setbacks)).toEqual([]);
+  for (minutes of [5, 1_000])
+    expect(messages(setbacks).join()).toMatch(/"sweep": An unexpected error, which is in the agent's log$/);
+  tasks.run('sweep', () => Promise.resolve());
+  await tasks.settled();
+  expect(messages(setbacks)).toEqual([]);
+});
+
+test('drops a saved failure whose work the new agent never tries', async () => {
+  await using dir = await tempDir();
+  let hours = 0;
+  const start = () => new HostSetbacks(join(dir.path, 'file'), log, () => hours * 3_600_000);
+  for (const key of ['gone', 'due']) start().failed({ kind: 'task', key }, 'No room', true);
+  const setbacks = start();
+  setbacks.failed({ kind: 'task', key: 'due' }, 'No room');
+  hours = 100;
+  expect(messages(setbacks)).toEqual(['Host "ash" cannot finish the task "due": No room']);
 });
 
 test('remembers a lasting failure across restarts, until the work succeeds', async () => {

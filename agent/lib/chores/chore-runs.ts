@@ -142,13 +142,14 @@ export class ChoreRuns<Subject> {
     slot.isStale = false;
     try {
       stop.signal.throwIfAborted();
-      using _deadline = after(withinMs, () => {
+      using timers = new DisposableStack();
+      after(timers, withinMs, () => {
         late = new PlatformError('unavailable', `It did not finish within ${withinMs / 1_000} seconds`);
         stop.abort(late);
       });
       // No second run starts beside one that ignores its signal, so no second failure would confirm the first.
-      using _hung = after(withinMs + RETRY.maxMs, () => this.#report(slot, late, true));
-      using _steady = after(slot.failure === null ? Infinity : msOf(steadyMs, slot.subject), () => {
+      after(timers, withinMs + RETRY.maxMs, () => this.#report(slot, late, true));
+      after(timers, slot.failure === null ? Infinity : msOf(steadyMs, slot.subject), () => {
         slot.attempts = 0;
         this.#clear(slot);
       });
@@ -206,8 +207,6 @@ function areSame(some: readonly unknown[], others: readonly unknown[]): boolean 
   return some.length === others.length && some.every((each, index) => Object.is(each, others[index]));
 }
 
-function after(ms: number, act: () => void): Disposable | null {
-  if (ms > TIMER_MS_MAX) return null;
-  const timer = setTimeout(act, ms).unref();
-  return { [Symbol.dispose]: () => clearTimeout(timer) };
+function after(timers: DisposableStack, ms: number, act: () => void): void {
+  if (ms <= TIMER_MS_MAX) timers.adopt(setTimeout(act, ms).unref(), clearTimeout);
 }

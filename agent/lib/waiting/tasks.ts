@@ -1,7 +1,10 @@
 import type { Logger } from 'pino';
 import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 
-/** Tracks background tasks and logs their failures by name. `settled` waits for all of them to finish. */
+/**
+ * Tracks reactions to single events. Nothing repeats them, so one failure reaches the doctor. Work that must happen is a
+ * chore instead: see agent/lib/chores/.
+ */
 export class Tasks {
   readonly #log: Logger;
   readonly #setbacks: Setbacks | undefined;
@@ -16,10 +19,10 @@ export class Tasks {
     const task = (async () => {
       try {
         await work();
-        this.#setbacks?.succeeded({ kind: 'task', key: name });
+        this.#setbacks?.succeeded({ kind: 'reaction', key: name });
       } catch (err) {
         this.#log.error({ task: name, err }, 'task failed');
-        this.#setbacks?.failed({ kind: 'task', key: name }, err);
+        this.#setbacks?.failed({ kind: 'reaction', key: name }, err);
       }
     })();
     this.#running.add(task);

@@ -48,6 +48,8 @@ export function workProblem(view: View, host: string, { kind, key }: Work, why: 
       return problem('page_failing', { ...failure, app, page: detail });
     case 'port':
       return problem('internal_port_closed', { ...failure, port: key });
+    case 'reaction':
+      return workProblem(view, host, { kind: 'task', key }, why);
     case 'restore':
       return problem('restore_unfinished', failure);
     case 'backup':
