@@ -325,7 +325,7 @@ export class AddonWorker {
     const servers = this.#redisServers(addon);
     if (servers === undefined) return null;
     const { localPeer, setbacks, log } = this.#parts;
-    const work = { kind: 'task', key: `move ${addon.name} to its own server` } as const;
+    const work = { kind: 'reaction', key: `move ${addon.name} to its own server` } as const;
     // The add-on may be destroyed meanwhile, or moved by another peer.
     const over = new AbortController();
     const wanted = AbortSignal.any([signal, over.signal]);

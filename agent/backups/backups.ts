@@ -33,6 +33,7 @@ import { BackupRunner } from './backup-runner.ts';
 import { backupService, type BackupRequest, askBackupPeer } from './backup-service.ts';
 import { mustKeepKeysSafe } from '../../src/backups/keep-keys-safe.ts';
 import { packCluster, blobGaps } from './cluster-archive.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 import { ClusterRestores } from './cluster/cluster-restores.ts';
 import { snapshotHere } from './cluster/snapshot-cluster.ts';
 import { DirectoryStorage } from './directory-storage.ts';
@@ -202,8 +203,8 @@ export class AgentBackups implements Backups {
     return this.#restores.finish(source);
   }
 
-  resumeRestore(): Promise<void> {
-    return this.#restores.resume();
+  resumeRestore(chores: Chores): void {
+    this.#restores.resume(chores);
   }
 
   async #answer(asked: BackupRequest): Promise<StreamReply<unknown>> {

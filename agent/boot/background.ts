@@ -31,7 +31,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   const { loop, closing, log } = agent;
   const followers = createFollowers(agent);
   await noteStarted(agent.store);
-  agent.usage.repeat(closing);
+  agent.usage.keep(agent.chores);
   if (agent.runtime.kind === 'docker')
     new MemoryGuard({ ...agent, availableMiB }).repeat(agent.tasks, closing);
   agent.disk.watch(loop, closing, (err) => log.error({ err }, 'disk check failed'));
@@ -42,7 +42,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   startVariants(agent);
   agent.tasks.run('follow the order for a stack', () => followOrder(agent));
   agent.tasks.run('end stale sessions', () => endStaleSessions(agent));
-  agent.tasks.run('finish a restore', () => agent.backups.resumeRestore());
+  agent.backups.resumeRestore(agent.chores);
   agent.tasks.run('follow upgrades', () => followUpgrades(agent));
   every(LOAD_EVERY_MS, closing, () =>
     loop.dispatch({ tag: 'load', load: Math.round((loadavg()[0] ?? 0) * 10) / 10 }),
@@ -51,7 +51,8 @@ export async function startBackground(agent: AllServices): Promise<void> {
     loop.changes.listen(follow);
     follow();
   }
-  agent.tasks.run('rebuild database servers', () => rebuildServers(agent));
+  rebuildServers(agent);
+  agent.indexes.keep(() => loop.state.dynos);
 }
 
 function startVariants(agent: AllServices): void {
@@ -97,7 +98,6 @@ function createFollowers(agent: AllServices): readonly (() => void)[] {
     () => agent.volumes.keeper.follow(),
     () => agent.replicas.follow(),
     () => agent.mirrors.follow(),
-    () => agent.indexes.follow(agent.loop.state.dynos),
     () => moves.follow(),
     recordServed(agent),
     logExclusion(agent),

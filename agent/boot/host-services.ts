@@ -92,7 +92,7 @@ export async function openHostServices(
   const routeFeed = feedRoutes(context, router, runtime, routerHost, forwards);
   const logsLog = log.child({ component: 'logs' });
   const logs = parts.use(
-    await openLogs({ dir: dir.logs, mesh, members: others, log: logsLog, now: Date.now }),
+    await openLogs({ ...context, dir: dir.logs, mesh, members: others, log: logsLog, now: Date.now }),
   );
   // Dispose of the router handle before the logs, so that its last lines are stored. Disposing twice is harmless.
   parts.use(router);

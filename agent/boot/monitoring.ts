@@ -46,9 +46,13 @@ export function startMonitoring(
   agent: AgentContext & DynoServices & Monitoring & { readonly addons: Addons },
 ): void {
   agent.tasks.run('record metrics', () => agent.recorder.run(agent.closing));
-  every(ERROR_LOOK_MS, agent.closing, () =>
-    agent.tasks.run('watch for 5xx', () => agent.errorWatch.look(performance.now())),
-  );
+  agent.chores.keep({
+    name: 'watch for 5xx',
+    firstMs: ERROR_LOOK_MS,
+    everyMs: ERROR_LOOK_MS,
+    withinMs: 120_000,
+    run: () => agent.errorWatch.look(performance.now()),
+  });
   const lostWrites = new LostWrites(agent.localPeer, agent.dir.path);
   every(LOSS_LOOK_MS, agent.closing, () => {
     // Each folder is measured once, and the result must be stored.

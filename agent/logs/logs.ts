@@ -31,6 +31,8 @@ import { parseBatch, type LogBatch } from '../../src/logs/wire.ts';
 import { visibleText } from '../../src/text/visible-text.ts';
 import type { LogItem, Logs } from '../../src/interfaces/logs.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 import { Tasks } from '../lib/waiting/tasks.ts';
 import { answerLogRequest } from './answer.ts';
 import { backlogOf, gapsSince } from './backlog.ts';
@@ -54,6 +56,8 @@ export type LogsOptions = SpoolLimits & {
   readonly mesh: Mesh;
   /** The other peers that are alive. */
   readonly members: () => readonly PeerId[];
+  readonly chores: Chores;
+  readonly setbacks?: Setbacks;
   readonly log: Logger;
   /** Wall-clock ms. */
   readonly now: () => number;
@@ -98,7 +102,7 @@ class PeerLogs implements Logs {
     this.#rings = rings;
     this.#spool = spool;
     this.#watched = watched;
-    this.#tasks = new Tasks(options.log);
+    this.#tasks = new Tasks(options.log, options.setbacks);
     this.board = new NewsBoard((app) => rings.ring(app)?.position ?? null);
     this.#asker = new NewsAsker({
       ...options,
@@ -295,11 +299,10 @@ class PeerLogs implements Logs {
   }
 
   #watch(app: AppId, session: TailSession): void {
-    this.#asker.refresh();
     const watched = this.#watched.get(app);
     if (watched !== undefined) {
       watched.sessions.add(session);
-      return;
+      return this.#asker.refresh();
     }
     const unsubscribe = this.#options.mesh.subscribe(logTopic(app), (from, data) => {
       const batch = parseBatch(data);
@@ -307,6 +310,7 @@ class PeerLogs implements Logs {
       else if (from !== this.#self) this.#deliver(app, from, batch);
     });
     this.#watched.set(app, { sessions: new Set([session]), unsubscribe });
+    this.#asker.refresh();
   }
 
   #unwatch(app: AppId, session: TailSession): void {

@@ -7,7 +7,8 @@ import { pause } from '../lib/waiting/pause.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
-import { Tasks } from '../lib/waiting/tasks.ts';
+import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 import { positionShape } from './exchange.ts';
 import type { Known, NewsBoard } from './news-board.ts';
 
@@ -39,6 +40,7 @@ export type NewsAskerParts = {
   readonly onNews: (peer: PeerId, app: AppId, reached: LogPosition) => Promise<void>;
   /** How long to wait for gossip before fetching missing lines. */
   readonly graceMs: number;
+  readonly chores: Chores;
   readonly log: Logger;
 };
 
@@ -48,64 +50,38 @@ export type NewsAskerParts = {
  */
 export class NewsAsker {
   readonly #parts: NewsAskerParts;
-  readonly #tasks: Tasks;
-  readonly #asking = new Map<PeerId, AbortController>();
-  #timer: NodeJS.Timeout | null = null;
-  /** Whether the set of watched apps has changed since the pending requests were sent. */
-  #isStale = false;
+  readonly #chore: KeptChore;
+  /** Ends the pending requests, which name the apps that were watched when they were sent. */
+  #outdated = new AbortController();
 
   constructor(parts: NewsAskerParts) {
     this.#parts = parts;
-    this.#tasks = new Tasks(parts.log);
+    const peers = (): readonly PeerId[] => (parts.isWatching() ? parts.members() : []);
+    this.#chore = parts.chores.keepEach({
+      name: 'poll log positions',
+      watch: peers,
+      due: peers,
+      workOf: (peer) => `poll the log positions of ${peer}`,
+      run: (peer, signal) =>
+        this.#askAgainAndAgain(peer, AbortSignal.any([signal, this.#outdated.signal])).catch((err: unknown) =>
+          parts.log.debug({ peer, err }, 'poll for log positions ended'),
+        ),
+      firstMs: parts.graceMs,
+      everyMs: parts.graceMs,
+      cancels: true,
+      withinMs: UNTIL_STUCK,
+    });
   }
 
-  /** Call when the set of watched apps changes. */
+  /** Call after the set of watched apps has changed. */
   refresh(): void {
-    this.#isStale = true;
-    this.#timer ??= setInterval(() => this.#look(), this.#parts.graceMs).unref();
+    this.#outdated.abort();
+    this.#outdated = new AbortController();
+    this.#chore.wake();
   }
 
-  async close(): Promise<void> {
-    this.#rest();
-    for (const stop of this.#asking.values()) stop.abort();
-    await this.#tasks.settled();
-  }
-
-  /** Stops the timer until the next `refresh`. */
-  #rest(): void {
-    if (this.#timer !== null) clearInterval(this.#timer);
-    this.#timer = null;
-  }
-
-  /** Keeps one poll running per live peer, and restarts the polls if the watched apps have changed. */
-  #look(): void {
-    const { members, isWatching } = this.#parts;
-    const isAtRest = !isWatching();
-    if (isAtRest) this.#rest();
-    const wanted = new Set(isAtRest ? [] : members());
-    for (const [peer, stop] of this.#asking) {
-      if (wanted.has(peer) && !this.#isStale) continue;
-      stop.abort();
-      this.#asking.delete(peer);
-    }
-    this.#isStale = false;
-    for (const peer of wanted) {
-      if (this.#asking.has(peer)) continue;
-      const stop = new AbortController();
-      this.#asking.set(peer, stop);
-      this.#tasks.run('poll log positions', () => this.#follow(peer, stop));
-    }
-  }
-
-  async #follow(peer: PeerId, stop: AbortController): Promise<void> {
-    try {
-      await this.#askAgainAndAgain(peer, stop.signal);
-    } catch (err) {
-      if (!stop.signal.aborted) this.#parts.log.debug({ peer, err }, 'failed to poll peer for log positions');
-    } finally {
-      // The next `#look` restarts the poll.
-      if (this.#asking.get(peer) === stop) this.#asking.delete(peer);
-    }
+  close(): Promise<void> {
+    return this.#chore.stop();
   }
 
   async #askAgainAndAgain(peer: PeerId, signal: AbortSignal): Promise<void> {

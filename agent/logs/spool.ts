@@ -4,6 +4,9 @@ import type { Logger } from 'pino';
 import { FLOOR_MIB } from '../../src/limits/disk-need.ts';
 import type { AppId } from '../../src/ids.ts';
 import { PAGE_BYTES, type LogPage } from '../../src/logs/page.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import type { KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 import { Tasks } from '../lib/waiting/tasks.ts';
 
 const SEGMENT_BYTES = 8 * PAGE_BYTES;
@@ -19,6 +22,8 @@ const SWEEP_MS = 10_000;
 
 /** Tests override these. */
 export type SpoolLimits = { readonly segmentsMax?: number; readonly freeMiBMin?: number };
+
+type SpoolParts = SpoolLimits & { readonly chores: Chores; readonly setbacks?: Setbacks };
 
 type Segment = {
   readonly path: string;
@@ -48,21 +53,29 @@ export class LogSpool implements AsyncDisposable {
   #opened = 0;
   #writes = 0;
   #isFailing = false;
-  #timer: NodeJS.Timeout | null = null;
+  readonly #sweeper: KeptChore;
 
   /** @param readSeqOf the last line that all of an app's readers have */
   constructor(
     dir: string,
     log: Logger,
     readSeqOf: (app: AppId) => number,
-    { segmentsMax = SEGMENTS_MAX, freeMiBMin = FLOOR_MIB }: SpoolLimits,
+    { segmentsMax = SEGMENTS_MAX, freeMiBMin = FLOOR_MIB, chores, setbacks }: SpoolParts,
   ) {
     this.#dir = dir;
     this.#log = log;
     this.#readSeqOf = readSeqOf;
     this.#segmentsMax = segmentsMax;
     this.#freeMiBMin = freeMiBMin;
-    this.#tasks = new Tasks(log);
+    this.#tasks = new Tasks(log, setbacks);
+    this.#sweeper = chores.keep({
+      name: 'drop old spooled log lines',
+      isDue: () => this.#apps.size > 0 || this.#spares.length > 0,
+      firstMs: SWEEP_MS,
+      everyMs: SWEEP_MS,
+      withinMs: SWEEP_MS,
+      run: () => this.#sweep(),
+    });
   }
 
   add(app: AppId, { bytes, lastSeq }: LogPage): void {
@@ -97,6 +110,7 @@ export class LogSpool implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#sweeper.stop();
     await this.clear();
   }
 
@@ -114,13 +128,14 @@ export class LogSpool implements AsyncDisposable {
   }
 
   #open(app: AppId): Segment {
+    const wasEmpty = this.#apps.size === 0;
     this.#makeRoom();
     this.#opened += 1;
     const buffer = this.#spares.pop() ?? Buffer.allocUnsafeSlow(SEGMENT_BYTES);
     const path = join(this.#dir, String(this.#opened));
     const segment: Segment = { path, pages: [], openedAt: performance.now(), buffer, written: null };
     this.#apps.set(app, [...(this.#apps.get(app) ?? []), segment]);
-    this.#timer ??= setInterval(() => this.#sweep(), SWEEP_MS).unref();
+    if (wasEmpty) this.#sweeper.wake();
     return segment;
   }
 
@@ -185,9 +200,6 @@ export class LogSpool implements AsyncDisposable {
         if (performance.now() - segment.openedAt > KEEP_MS) this.#drop(app, segment);
     }
     this.#spares = [];
-    if (this.#apps.size > 0 || this.#timer === null) return;
-    clearInterval(this.#timer);
-    this.#timer = null;
   }
 
   /** Warns once per series of failures. */

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { uptime } from 'node:os';
 import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
 import type { Logger } from 'pino';
@@ -6,7 +7,8 @@ import type { RouterHandle } from '../../src/interfaces/router.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { addSample, NO_HISTORY, sampleOf, TICK_SECONDS, type History } from '../../src/metrics/history.ts';
 import type { Reading } from '../../src/metrics/reading.ts';
-import { pause } from '../lib/waiting/pause.ts';
+import type { RouterCounts } from '../../src/metrics/request-counts.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 import { loadHistory, saveHistory } from './history-file.ts';
 import { findSensors, readHost } from './read-host.ts';
 
@@ -15,6 +17,8 @@ const TICKS_PER_MINUTE = 60 / TICK_SECONDS;
 const SAVE_EVERY_TICKS = 15 * TICKS_PER_MINUTE;
 /** Node's default would wake an idle agent 100 times a second. */
 const DELAY_PROBE_MS = 200;
+/** Even five wake-ups a second are many, so the probe runs only while someone asks for readings. */
+const PROBED_TICKS = 60 * TICKS_PER_MINUTE;
 
 export type RecorderParts = {
   readonly path: string;
@@ -22,6 +26,7 @@ export type RecorderParts = {
   readonly usage: { byApp(): Promise<Reading['usage']> };
   readonly disk: () => DiskFact | undefined;
   readonly view: () => View;
+  readonly chores: Chores;
   readonly log: Logger;
 };
 
@@ -33,6 +38,11 @@ export class Recorder {
   /** The longest time between two probes, for each tick of the last minute. */
   #delaysNs: readonly number[] = [];
   #history = NO_HISTORY;
+  #ticks = 0;
+  #probesUntilTick = 0;
+  #counts: RouterCounts | null = null;
+  /** Unlike the monotonic clock, the uptime includes the time that a laptop sleeps. */
+  #sampledAt = 0;
 
   constructor(parts: RecorderParts) {
     this.#parts = parts;
@@ -42,7 +52,13 @@ export class Recorder {
     return this.#history;
   }
 
-  async read(): Promise<Reading> {
+  read(): Promise<Reading> {
+    this.#probesUntilTick = this.#ticks + PROBED_TICKS;
+    this.#delay.enable();
+    return this.#measure();
+  }
+
+  async #measure(): Promise<Reading> {
     const { router, usage, disk, view } = this.#parts;
     const { known, waiting, quarantined } = view();
     const delayMs = Math.max(this.#delay.max, ...this.#delaysNs) / 1e6 - DELAY_PROBE_MS;
@@ -61,35 +77,36 @@ export class Recorder {
 
   /** Records until `signal` aborts, then saves the history. */
   async run(signal: AbortSignal): Promise<void> {
-    const { path, log } = this.#parts;
+    const { path, router, chores, log } = this.#parts;
     this.#history = await loadHistory(path, log);
-    this.#delay.enable();
-    await this.#record(signal);
+    this.#counts = await router.counts();
+    this.#sampledAt = uptime();
+    const chore = chores.keep({
+      name: 'measure this host',
+      firstMs: TICK_SECONDS * 1_000,
+      everyMs: () => Math.max(1, Math.round(this.#sampledAt + TICK_SECONDS - uptime())) * 1_000,
+      retry: { firstMs: 1_000, maxMs: TICK_SECONDS * 1_000 },
+      withinMs: 60_000,
+      run: () => this.#record(),
+    });
+    if (!signal.aborted) await once(signal, 'abort');
+    await chore.stop();
     this.#delay.disable();
     await saveHistory(path, this.#history, log);
   }
 
-  async #record(signal: AbortSignal): Promise<void> {
-    const { path, router, log } = this.#parts;
-    let counts = await router.counts();
-    // Unlike the monotonic clock, the uptime includes the time that a laptop sleeps.
-    let from = uptime();
-    for (let ticks = 1; ; ticks += 1) {
-      await pause(Math.max(1, from + TICK_SECONDS - uptime()) * 1_000, signal);
-      if (signal.aborted) return;
-      const to = uptime();
-      try {
-        const reading = await this.read();
-        const seconds = Math.max(1, Math.round((to - from) * 10) / 10);
-        this.#history = addSample(this.#history, sampleOf(counts, reading, seconds));
-        counts = reading.router ?? counts;
-        from = to;
-      } catch (err) {
-        log.warn({ err }, 'cannot measure this host');
-      }
-      this.#delaysNs = [...this.#delaysNs, this.#delay.max].slice(-TICKS_PER_MINUTE);
-      this.#delay.reset();
-      if (ticks % SAVE_EVERY_TICKS === 0) await saveHistory(path, this.#history, log);
-    }
+  async #record(): Promise<void> {
+    const { path, log } = this.#parts;
+    const now = uptime();
+    const reading = await this.#measure();
+    const seconds = Math.max(1, Math.round((now - this.#sampledAt) * 10) / 10);
+    this.#history = addSample(this.#history, sampleOf(this.#counts, reading, seconds));
+    this.#counts = reading.router ?? this.#counts;
+    this.#sampledAt = now;
+    this.#ticks += 1;
+    this.#delaysNs = [...this.#delaysNs, this.#delay.max].slice(-TICKS_PER_MINUTE);
+    if (this.#ticks > this.#probesUntilTick) this.#delay.disable();
+    this.#delay.reset();
+    if (this.#ticks % SAVE_EVERY_TICKS === 0) await saveHistory(path, this.#history, log);
   }
 }

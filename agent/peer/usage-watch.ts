@@ -13,8 +13,8 @@ import type { Reading } from '../../src/metrics/reading.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import type { Tasks } from '../lib/waiting/tasks.ts';
-import { every } from '../lib/waiting/timers.ts';
+import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 
 // Heroku's interval for R14 errors and metrics. https://devcenter.heroku.com/articles/log-runtime-metrics
 const LOOK_EVERY_MS = 20_000;
@@ -47,7 +47,6 @@ type Look = CpuMark & { readonly load: Load; readonly usage: DynoUsage };
 export type UsageWatchParts = {
   readonly runtime: Pick<Runtime, 'stats'>;
   readonly logs: Pick<Logs, 'append'>;
-  readonly tasks: Tasks;
   readonly log: Logger;
   readonly state: () => Pick<PeerState, 'dynos' | 'oneOffs'>;
   readonly view: () => View;
@@ -61,30 +60,28 @@ export class UsageWatch {
   readonly #looks = new Map<DynoId, Look>();
   /** Pending requests to the runtime, at most one per dyno. */
   readonly #asking = new Map<DynoId, Promise<DynoUsage | null>>();
-  #isLooking = false;
 
   constructor(parts: UsageWatchParts) {
     this.#parts = parts;
   }
 
-  repeat(signal: AbortSignal): void {
-    // Placement has only a guess for adopted dynos.
-    if (this.hasUnsized()) this.#parts.tasks.run('measure dynos', () => this.look());
-    every(LOOK_EVERY_MS, signal, () => this.#parts.tasks.run('measure dynos', () => this.look()));
+  keep(chores: Chores): void {
+    chores.keep({
+      name: 'measure dynos',
+      // Placement has only a guess for adopted dynos.
+      firstMs: this.hasUnsized() ? 0 : LOOK_EVERY_MS,
+      everyMs: LOOK_EVERY_MS,
+      withinMs: UNTIL_STUCK,
+      run: () => this.look(),
+    });
   }
 
-  /** Measures all dynos and logs quota errors and metrics. Does nothing if the previous round is still running. */
+  /** Measures all dynos and logs quota errors and metrics. */
   async look(): Promise<void> {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
-    try {
-      const watched = this.#watched();
-      const running = new Set(watched.map(({ dyno }) => dyno));
-      for (const dyno of this.#looks.keys()) if (!running.has(dyno)) this.#looks.delete(dyno);
-      await this.#each(watched, ANSWER_MS, (each, usage) => this.#say(each, usage));
-    } finally {
-      this.#isLooking = false;
-    }
+    const watched = this.#watched();
+    const running = new Set(watched.map(({ dyno }) => dyno));
+    for (const dyno of this.#looks.keys()) if (!running.has(dyno)) this.#looks.delete(dyno);
+    await this.#each(watched, ANSWER_MS, (each, usage) => this.#say(each, usage));
   }
 
   /** The current usage of an app's dynos on this host. Omits dynos that cannot be measured in time. */

@@ -7,6 +7,7 @@ import type { ReplicaDriver } from '../../src/interfaces/replicas.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import { PROBLEM_LENGTH_MAX, type ServerTrouble } from '../../src/reports/replica.ts';
 import type { Observation } from '../../src/roles/replica-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 import type { VotersParts } from '../lib/roles/voters.ts';
 
 const LOOK_MS = 5_000;
@@ -14,63 +15,68 @@ const LOOK_MS = 5_000;
 const SILENT_LOOKS = 12;
 const SILENT: ServerTrouble = { fault: 'refuses', problem: 'The server does not answer' };
 
-export type LoneServersParts = Pick<VotersParts, 'localPeer' | 'closing' | 'tasks' | 'log'> & {
+export type LoneServersParts = Pick<VotersParts, 'closing' | 'log'> & {
+  readonly chores: Chores;
   readonly state: () => PeerState;
   /** Null unless the dyno is a database server without roles. */
   readonly openObserver: (life: DynoLife) => ReplicaDriver | null;
   readonly reportTrouble: (dyno: DynoId, trouble: ServerTrouble | null) => void;
 };
 
+type Observer = { readonly life: DynoLife; driver: ReplicaDriver | null; silences: number };
+
 const loneIn = valuesWhere<DynoLife>(isLone);
 
 /** Observes the database servers that have no roles, such as those of a single host. It gives them no orders. */
-export class LoneServers {
-  readonly #parts: LoneServersParts;
-  readonly #watched = new Set<DynoId>();
+export function observeLoneServers(parts: LoneServersParts, everyMs: number = LOOK_MS): void {
+  const { state, chores, closing } = parts;
+  const observers = new Map<DynoId, Observer>();
+  const isOver = ({ life }: Observer): boolean => !isLone(state().dynos.get(life.dyno));
+  closing.addEventListener('abort', () =>
+    observers.forEach(({ driver }) => void driver?.[Symbol.asyncDispose]()),
+  );
+  chores.keepEach<Observer>({
+    name: 'observe database servers',
+    watch: () => [state().dynos],
+    due() {
+      for (const life of loneIn(state().dynos))
+        if (!observers.has(life.dyno)) observers.set(life.dyno, { life, driver: null, silences: 0 });
+      return observers.values();
+    },
+    workOf: ({ life }) => `observe the database server ${life.dyno}`,
+    inputsOf: (observer) => [isOver(observer)],
+    async run(observer) {
+      if (!isOver(observer)) return await observe(parts, observer);
+      observers.delete(observer.life.dyno);
+      report(parts, observer.life.dyno, null);
+      await observer.driver?.[Symbol.asyncDispose]();
+    },
+    firstMs: everyMs,
+    everyMs,
+    withinMs: SILENT_LOOKS * LOOK_MS,
+  });
+}
 
-  constructor(parts: LoneServersParts) {
-    this.#parts = parts;
+async function observe(parts: LoneServersParts, observer: Observer): Promise<void> {
+  const { dyno } = observer.life;
+  try {
+    observer.driver ??= parts.openObserver(observer.life);
+    if (observer.driver !== null) report(parts, dyno, troubleOf(await observer.driver.step(null)));
+    observer.silences = 0;
+  } catch (err) {
+    if (observer.silences === 0) parts.log.info({ dyno, err }, 'database server did not answer');
+    observer.silences += 1;
+    if (observer.driver !== null && observer.silences >= SILENT_LOOKS) report(parts, dyno, SILENT);
   }
+}
 
-  /** Called after each change of state. */
-  follow(): void {
-    const { state, tasks, closing } = this.#parts;
-    for (const life of loneIn(state().dynos)) {
-      if (this.#watched.has(life.dyno) || closing.aborted) continue;
-      this.#watched.add(life.dyno);
-      tasks.run('observe a database server', () =>
-        this.#watch(life).finally(() => this.#watched.delete(life.dyno)),
-      );
-    }
-  }
-
-  async #watch(life: DynoLife): Promise<void> {
-    const { state, localPeer, openObserver, closing, log } = this.#parts;
-    const { dyno } = life;
-    const isOver = (): boolean => closing.aborted || !isLone(state().dynos.get(dyno));
-    await using drivers = new AsyncDisposableStack();
-    let driver: ReplicaDriver | null = null;
-    let silences = 0;
-    for (;;) {
-      await localPeer.when(isOver, { withinMs: LOOK_MS, signal: closing }).catch(() => false);
-      if (isOver()) return this.#report(dyno, null);
-      try {
-        driver ??= drivers.use(openObserver(life));
-        if (driver !== null) this.#report(dyno, troubleOf(await driver.step(null)));
-        silences = 0;
-      } catch (err) {
-        if (silences === 0) log.info({ dyno, err }, 'database server did not answer');
-        silences += 1;
-        if (driver !== null && silences >= SILENT_LOOKS) this.#report(dyno, SILENT);
-      }
-    }
-  }
-
-  #report(dyno: DynoId, trouble: ServerTrouble | null): void {
-    const { state, reportTrouble, closing } = this.#parts;
-    if (!closing.aborted && !dequal(state().dynos.get(dyno)?.trouble ?? null, trouble))
-      reportTrouble(dyno, trouble);
-  }
+function report(
+  { state, reportTrouble, closing }: LoneServersParts,
+  dyno: DynoId,
+  trouble: ServerTrouble | null,
+): void {
+  if (!closing.aborted && !dequal(state().dynos.get(dyno)?.trouble ?? null, trouble))
+    reportTrouble(dyno, trouble);
 }
 
 function isLone(life: DynoLife | undefined): boolean {

@@ -12,7 +12,7 @@ import type { Replicated } from '../../src/peer/roles-world.ts';
 import { hasData } from '../../src/roles/roles-state.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
-import { LoneServers, type LoneServersParts } from './lone-servers.ts';
+import { observeLoneServers, type LoneServersParts } from './lone-servers.ts';
 import { RolesKeepers, type RolesKeepersParts } from './roles-keepers.ts';
 import { rolesService, type RolesRequest } from './roles-service.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
@@ -33,12 +33,11 @@ type Parts = RolesKeepersParts &
 export class AgentReplicas implements Replicas {
   readonly #parts: Parts;
   readonly #keepers: RolesKeepers;
-  readonly #lone: LoneServers;
 
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#keepers = new RolesKeepers(parts);
-    this.#lone = new LoneServers(parts);
+    observeLoneServers(parts);
   }
 
   serve(): void {
@@ -47,7 +46,6 @@ export class AgentReplicas implements Replicas {
 
   follow(): void {
     this.#keepers.follow();
-    this.#lone.follow();
   }
 
   async replicate(

@@ -6,7 +6,7 @@ import { expect, test, vi } from 'vitest';
 import { sealStream } from '../../agent/backups/age.ts';
 import { BackupRunner } from '../../agent/backups/backup-runner.ts';
 import { CLUSTER_ENTRY } from '../../agent/backups/cluster-archive.ts';
-import { signOfOriginal, watchOriginal } from '../../agent/backups/cluster/original-cluster.ts';
+import { originalWatch, signOfOriginal } from '../../agent/backups/cluster/original-cluster.ts';
 import { restoreCluster } from '../../agent/backups/cluster/restore-cluster.ts';
 import { changeAndMirror } from '../../agent/backups/copies/restore-volume.ts';
 import { finishRecovery } from '../../agent/backups/finish-recovery.ts';
@@ -221,10 +221,7 @@ test('a restored cluster yields to an original that still runs', async () => {
   const hosts = [{ peer: 'original', addrs: ['/ip4/192.0.2.2/tcp/1'] }] as never;
   expect(await signOfOriginal(host, view, hosts)).toContain('answers');
   expect(await signOfOriginal(host, view, [])).toContain('is in use');
-  const watching = watchOriginal(host, { hosts, at: Date.now() } as never);
-  await turn();
-  end.abort();
-  await watching;
+  await originalWatch(host, { hosts, at: Date.now() } as never).run(end.signal);
   expect(command.mock.lastCall?.[0]).toEqual({ type: 'cluster.standing', standing: 'rehearsal' });
 });
 

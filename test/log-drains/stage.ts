@@ -9,6 +9,7 @@ import type { FoundLogDrain } from '../../src/ledger/log-drains/drain-duties.ts'
 import type { Logs } from '../../src/interfaces/logs.ts';
 import { MemoryNetwork, type MemoryMesh } from '../helpers/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
+import { testChores } from '../helpers/chores.ts';
 import { SyslogReceiver } from './receivers.ts';
 
 export const APP = 'a0000000-0000-4000-8000-000000000001' as AppId;
@@ -83,6 +84,7 @@ export class DrainStage implements AsyncDisposable {
     const log = pino({ level: 'info' }, { write: (line: string) => this.logged.push(line) });
     const others = (): readonly PeerId[] => mesh.connected();
     const logs = await openLogs({
+      chores: testChores(),
       dir: join(this.#dir, name),
       mesh,
       members: others,

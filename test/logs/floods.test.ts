@@ -11,6 +11,7 @@ import type { LogItem } from '../../src/interfaces/logs.ts';
 import { TailProgress } from '../../src/logs/tail-progress.ts';
 import { MemoryNetwork } from '../helpers/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
+import { testChores } from '../helpers/chores.ts';
 
 const loud = 'a0000000-0000-4000-8000-000000000001' as AppId;
 const quiet = 'a0000000-0000-4000-8000-000000000002' as AppId;
@@ -27,6 +28,7 @@ async function setUp(place: string, options: Partial<LogsOptions> = {}) {
     const mesh = network.add(name);
     const members = () => mesh.connected();
     const logs = await openLogs({
+      chores: testChores(),
       dir: join(dir, name),
       mesh,
       members,

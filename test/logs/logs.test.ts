@@ -10,12 +10,21 @@ import type { LogItem, Logs } from '../../src/interfaces/logs.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { MemoryNetwork, type MemoryMesh } from '../helpers/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
+import { testChores } from '../helpers/chores.ts';
 
 const app = 'a0000000-0000-4000-8000-000000000001' as AppId;
 const log = pino({ level: 'silent' });
 
 async function openAt(dir: string, mesh: MemoryMesh, overrides: Partial<LogsOptions> = {}): Promise<Logs> {
-  return openLogs({ dir, mesh, members: () => mesh.connected(), log, now: Date.now, ...overrides });
+  return openLogs({
+    chores: testChores(),
+    dir,
+    mesh,
+    members: () => mesh.connected(),
+    log,
+    now: Date.now,
+    ...overrides,
+  });
 }
 
 function say(logs: Logs, text: string, process = 'web.1'): void {

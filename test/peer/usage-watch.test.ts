@@ -1,6 +1,5 @@
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { UsageWatch } from '../../agent/peer/usage-watch.ts';
 import type { OneOffFact } from '../../src/facts.ts';
 import type { AppId, DynoId, ReleaseId } from '../../src/ids.ts';
@@ -35,7 +34,6 @@ function watchOf(
   const watch = new UsageWatch({
     runtime: { stats },
     logs: { append: ({ process, text }) => lines.push(`${process}: ${text}`) },
-    tasks: new Tasks(log),
     log,
     state: () => ({ dynos: new Map(), oneOffs: Array.from({ length: dynos }, (_, i) => oneOff(i + 1)) }),
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all that is looked at
@@ -70,19 +68,17 @@ test('logs runtime metrics for apps that enable them', async () => {
   ]);
 });
 
-test('a hung runtime gets one request per dyno, a few at a time, and rounds do not overlap', async () => {
+test('a hung runtime gets one request per dyno, a few at a time', async () => {
   const asked: DynoId[] = [];
   const { promise, resolve } = Promise.withResolvers<DynoStats>();
   const { watch } = watchOf(10, (dyno) => {
     asked.push(dyno);
     return promise;
   });
-  const first = watch.look();
-  await watch.look();
-  await watch.look();
+  const rounds = [watch.look(), watch.look()];
   expect(asked).toHaveLength(4);
   resolve(using(1));
-  await first;
+  await Promise.all(rounds);
   expect(new Set(asked).size).toBe(10);
   expect(asked).toHaveLength(10);
 });

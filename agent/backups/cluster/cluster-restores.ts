@@ -1,26 +1,26 @@
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { type BackOff, backOffMs } from '../../../src/back-off.ts';
+import type { BackOff } from '../../../src/back-off.ts';
 import { allVolumes } from '../../../src/backups/obstacles.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { ClusterRestore } from '../../../src/interfaces/backups.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
-import { pause } from '../../lib/waiting/pause.ts';
+import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
+import type { Chores } from '../../lib/chores/chores.ts';
 import { serverUp } from '../finish-recovery.ts';
 import type { BackupParts } from '../parts.ts';
 import { untilReady } from '../recover-volume.ts';
 import type { Recoveries } from '../recoveries.ts';
 import { awaitedServers, loadingStep } from './loading-step.ts';
-import { watchOriginal } from './original-cluster.ts';
+import { originalWatch } from './original-cluster.ts';
 import { restoreCluster } from './restore-cluster.ts';
 import { readRestoreRecord, writeRestoreRecord } from './restore-record.ts';
 import { SiteClient } from '../sites/site-client.ts';
 
 type Notes = Promise<readonly string[]>;
 
-/** After a power cut, the target may boot later than this host. */
-const RETRY: BackOff = { firstMs: 30_000, maxMs: 600_000 };
-const ATTEMPTS_MAX = 6;
+/** After a power cut, the target may boot later than this host. Each attempt may download a whole backup. */
+const RETRY: BackOff = { firstMs: 30_000, maxMs: 24 * 3_600_000 };
 const WORK = { kind: 'restore', key: 'cluster' } as const;
 
 /** A restore outlives its client and the agent, so a repeated request waits for the same result. */
@@ -65,10 +65,20 @@ export class ClusterRestores {
   }
 
   /** Call at the agent's start. */
-  async resume(): Promise<void> {
-    const record = await readRestoreRecord(this.#parts);
-    if (record !== null)
-      await Promise.all([watchOriginal(this.#parts, record), this.#finishUnattended(record.source)]);
+  resume(chores: Chores): void {
+    const run = async (): Promise<void> => {
+      const record = await readRestoreRecord(this.#parts);
+      if (record === null) return;
+      chores.keep(originalWatch(this.#parts, record));
+      chores.keep({
+        name: 'finish a restore',
+        work: WORK,
+        retry: RETRY,
+        withinMs: UNTIL_STUCK,
+        run: () => this.finish(record.source),
+      });
+    };
+    chores.keep({ name: 'read the record of a restore', withinMs: UNTIL_STUCK, run });
   }
 
   /** Null unless this host has restored its cluster from that source. */
@@ -83,19 +93,6 @@ export class ClusterRestores {
     } catch (error) {
       this.#parts.setbacks.failed(WORK, error, true);
       throw error;
-    }
-  }
-
-  async #finishUnattended(source: string | null): Promise<void> {
-    const { closing, log } = this.#parts;
-    for (let attempt = 1; attempt <= ATTEMPTS_MAX && !closing.aborted; attempt += 1) {
-      try {
-        await this.finish(source);
-        return;
-      } catch (err) {
-        log.warn({ attempt, err }, 'failed to finish the restore');
-        await pause(backOffMs(RETRY, attempt, Math.random()), closing);
-      }
     }
   }
 

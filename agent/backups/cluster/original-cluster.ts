@@ -2,7 +2,7 @@ import { peerRef } from '../../../src/api/peer-names.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { nextStanding } from '../../../src/ledger/safeguards/standing.ts';
 import type { View } from '../../../src/ledger/view.ts';
-import { pause } from '../../lib/waiting/pause.ts';
+import { UNTIL_STUCK, type Chore } from '../../lib/chores/chore-types.ts';
 import { AS_AGENT, type BackupParts } from '../parts.ts';
 import type { RestoreRecord } from './restore-record.ts';
 
@@ -25,22 +25,25 @@ export async function signOfOriginal(parts: BackupParts, view: View, hosts: Host
 }
 
 /** Turns a provisional cluster into a rehearsal if the original returns. */
-export async function watchOriginal(parts: BackupParts, record: RestoreRecord): Promise<void> {
-  const { localPeer, closing, log } = parts;
-  const isOpen = (): boolean => !closing.aborted && localPeer.view().standing === 'provisional';
+export function originalWatch(parts: BackupParts, record: RestoreRecord): Chore {
+  const { localPeer, log } = parts;
+  const isDue = (): boolean => localPeer.view().standing === 'provisional';
   const hosts = record.hosts.slice(0, HOSTS_MAX);
-  while (isOpen()) {
-    const alive = await answering(parts, hosts);
-    const standing = nextStanding(alive.length, hosts.length, Date.now() - record.at);
-    if (standing !== 'provisional' && isOpen()) {
+  return {
+    name: 'look for the original cluster',
+    isDue,
+    everyMs: LOOK_MS,
+    retry: { firstMs: LOOK_MS, maxMs: LOOK_MS },
+    withinMs: UNTIL_STUCK,
+    async run(signal) {
+      const alive = await answering(parts, hosts);
+      const standing = nextStanding(alive.length, hosts.length, Date.now() - record.at);
+      if (standing === 'provisional' || signal.aborted || !isDue()) return;
       if (standing === 'rehearsal')
         log.warn({ peers: alive }, 'the original cluster is back, so this one is now a rehearsal');
-      await localPeer
-        .command({ type: 'cluster.standing', standing }, AS_AGENT)
-        .catch((err: unknown) => log.warn({ err }, 'failed to record whether this is a rehearsal'));
-    }
-    await pause(LOOK_MS, closing);
-  }
+      await localPeer.command({ type: 'cluster.standing', standing }, AS_AGENT);
+    },
+  };
 }
 
 async function answering(parts: BackupParts, hosts: Hosts): Promise<readonly PeerId[]> {

@@ -20,8 +20,8 @@ import type { SlotVolume } from '../../../../src/placement/types.ts';
 import type { Problem } from '../../../../src/problems/problem-types.ts';
 import { problem } from '../../../../src/problems/problem.ts';
 import { shellQuote } from '../../../../src/text/shell-quote.ts';
-import { pause } from '../../../lib/waiting/pause.ts';
-import type { Tasks } from '../../../lib/waiting/tasks.ts';
+import { UNTIL_STUCK } from '../../../lib/chores/chore-types.ts';
+import type { Chores } from '../../../lib/chores/chores.ts';
 import { findDataFolders, type DataFolder } from './find-data-folders.ts';
 import { NOT_NEEDED, NOT_SERVED, rebuildSpec } from './rebuild-spec.ts';
 
@@ -37,14 +37,16 @@ type Parts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'peers'>;
   readonly runtime: Pick<Runtime, 'exec'>;
   readonly logs: Pick<Logs, 'append'>;
-  readonly tasks: Tasks;
-  readonly closing: AbortSignal;
+  readonly chores: Chores;
   readonly folderOf: (volume: SlotVolume) => string;
 };
 
 type Watch = {
   readonly life: DynoLife;
-  readonly ended: AbortController;
+  looks: number;
+  restMs: number;
+  /** The dyno's own scripts rebuild the indexes, or none needs it. */
+  isNeedless: boolean;
   /** By the path of the data in the dyno. */
   readonly problems: Map<string, Problem>;
 };
@@ -52,27 +54,22 @@ type Watch = {
 export class IndexKeeper {
   readonly #parts: Parts;
   readonly #watches = new Map<DynoId, Watch>();
-  #seen: ReadonlyMap<DynoId, DynoLife> | null = null;
 
   constructor(parts: Parts) {
     this.#parts = parts;
   }
 
-  /** Called after each change of state. */
-  follow(dynos: ReadonlyMap<DynoId, DynoLife>): void {
-    if (dynos === this.#seen) return;
-    this.#seen = dynos;
-    for (const [dyno, { ended }] of this.#watches) {
-      if (dynos.get(dyno)?.state.tag === 'up') continue;
-      ended.abort();
-      this.#watches.delete(dyno);
-    }
-    for (const [dyno, life] of dynos) {
-      if (life.state.tag !== 'up' || life.slot.volumes.length === 0 || this.#watches.has(dyno)) continue;
-      const watch = { life, ended: new AbortController(), problems: new Map() };
-      this.#watches.set(dyno, watch);
-      this.#parts.tasks.run('check the indexes in a volume', () => this.#watch(watch));
-    }
+  keep(dynos: () => ReadonlyMap<DynoId, DynoLife>): void {
+    this.#parts.chores.keepEach({
+      name: 'check the indexes in volumes',
+      watch: () => [dynos()],
+      due: () => this.#due(dynos()),
+      workOf: ({ life }) => `check the indexes of the dyno ${life.dyno}`,
+      run: (watch, signal) => this.#look(watch, signal),
+      everyMs: ({ restMs }) => restMs,
+      cancels: true,
+      withinMs: UNTIL_STUCK,
+    });
   }
 
   problems(): readonly Problem[] {
@@ -84,31 +81,43 @@ export class IndexKeeper {
     ];
   }
 
-  async #watch(watch: Watch): Promise<void> {
-    const { localPeer, closing, folderOf } = this.#parts;
+  #due(dynos: ReadonlyMap<DynoId, DynoLife>): readonly Watch[] {
+    for (const dyno of this.#watches.keys())
+      if (dynos.get(dyno)?.state.tag !== 'up') this.#watches.delete(dyno);
+    for (const [dyno, life] of dynos) {
+      if (life.state.tag === 'up' && life.slot.volumes.length > 0 && !this.#watches.has(dyno))
+        this.#watches.set(dyno, { life, looks: 0, restMs: 0, isNeedless: false, problems: new Map() });
+    }
+    return [...this.#watches.values()].filter(
+      ({ isNeedless, looks, problems }) => !isNeedless && (looks < LOOKS || problems.size > 0),
+    );
+  }
+
+  async #look(watch: Watch, signal: AbortSignal): Promise<void> {
+    const { localPeer, folderOf } = this.#parts;
     const { slot } = watch.life;
     const app = localPeer.view().apps.get(slot.app);
-    const scripts = app && bundledScripts(app);
-    if (scripts && scripts.commit === (await scriptsVersion('postgresql'))) return;
-    const signal = AbortSignal.any([closing, watch.ended.signal]);
-    for (let look = 1; !signal.aborted && (look <= LOOKS || watch.problems.size > 0); look += 1) {
-      const startedAt = performance.now();
-      for (const volume of slot.volumes.filter(({ isReadOnly }) => isReadOnly !== true)) {
-        // The checks of the disk report its errors.
-        const folders = await findDataFolders(folderOf(volume)).catch(() => []);
-        for (const folder of folders) await this.#tend(watch, volume, folder, signal);
-      }
-      const restMs = look > 2 ? REST_FACTOR * (performance.now() - startedAt) : 0;
-      await pause(Math.max(restMs, backOffMs(AGAIN, look, Math.random())), signal);
+    const scripts = watch.looks === 0 && app && bundledScripts(app);
+    if (scripts) watch.isNeedless = scripts.commit === (await scriptsVersion('postgresql'));
+    if (watch.isNeedless) return;
+    const startedAt = performance.now();
+    for (const volume of slot.volumes.filter(({ isReadOnly }) => isReadOnly !== true)) {
+      // The checks of the disk report its errors.
+      const folders = await findDataFolders(folderOf(volume)).catch(() => []);
+      for (const folder of folders) if (!watch.isNeedless) await this.#tend(watch, volume, folder, signal);
     }
+    watch.looks += 1;
+    const restMs = watch.looks > 2 ? REST_FACTOR * (performance.now() - startedAt) : 0;
+    watch.restMs = Math.max(restMs, backOffMs(AGAIN, watch.looks, Math.random()));
   }
 
   async #tend(
-    { life, problems, ended }: Watch,
+    watch: Watch,
     volume: SlotVolume,
     { path, names }: DataFolder,
     signal: AbortSignal,
   ): Promise<void> {
+    const { life, problems } = watch;
     const { localPeer, logs } = this.#parts;
     const { apps } = localPeer.view();
     const { arch } = process;
@@ -136,7 +145,7 @@ export class IndexKeeper {
     const { status, said } = await this.#run(life.dyno, rebuildSpec(folder, arch, origin), signal);
     if (status !== 0 && status !== NOT_SERVED && status !== NOT_NEEDED) return report(said);
     problems.delete(folder);
-    if (status === NOT_NEEDED) ended.abort();
+    if (status === NOT_NEEDED) watch.isNeedless = true;
     if (status !== 0 || !isAtRisk) return;
     const text = `Rebuilt PostgreSQL's indexes in ${folder} for ${arch}`;
     logs.append({ app: life.slot.app, source: 'heroku', process: dyno, text });
