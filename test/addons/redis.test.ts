@@ -319,3 +319,23 @@ test('rejects a server older than Redis 7 and reports its version', () => {
   );
   for (const version of ['7.0.15', '8.2.1', '10.0.0']) mustBeNewEnough(infoOf(version), url);
 });
+
+test('keeps pipelined replies in order, with large values, errors and a lost connection', async () => {
+  const { admin } = await new RedisServer(server.url, addressHere('127.0.0.1')).connect(signal);
+  const value = Buffer.alloc(300_000, '00ff0d0a', 'hex');
+  const replies = await Promise.allSettled([
+    admin.sendBytes('ECHO', value).then((echo) => value.equals(echo as Buffer)),
+    admin.send('NONSENSE'),
+    admin.send('EVAL', 'return {ARGV[1], false, {-7}}', '0', 'Zoë'),
+    admin.send('QUIT'),
+    admin.send('PING'),
+  ]);
+  expect(replies).toMatchObject([
+    { value: true },
+    { reason: { message: expect.stringMatching(/^ERR unknown/) } },
+    { value: ['Zoë', null, [-7]] },
+    { value: 'OK' },
+    { status: 'rejected' },
+  ]);
+  await expect(admin.send('PING')).rejects.toThrow(/closed|ECONNRESET/);
+});

@@ -1,9 +1,6 @@
-import { answeringLookup } from '../../../outside/dial.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AddressHere } from '../address-here.ts';
 
-const CONNECT_MS = 5_000;
-const COMMAND_MS = 20_000;
 const SILENCE_MS = 60_000;
 
 type Word = string | Buffer;
@@ -82,46 +79,27 @@ export class RedisServer {
     }
   }
 
-  /**
-   * Opens a connection that lasts until it is closed or `signal` aborts.
-   * @param sendMs how long a command may wait to be sent, or 0 for no limit. It never limits the wait for the reply
-   */
-  async connect(signal: AbortSignal, sendMs: number = COMMAND_MS): Promise<RedisConnection> {
-    signal.throwIfAborted();
-    const url = this.#here(this.url);
-    url.pathname = '';
+  /** Opens a connection that lasts until it is closed or `signal` aborts. */
+  async connect(signal: AbortSignal): Promise<RedisConnection> {
     // Load the driver lazily: most peers never connect to a database.
-    const { createClient, RESP_TYPES } = await import('@redis/client');
+    const { RedisSocket } = await import('./redis-socket.ts');
     signal.throwIfAborted();
-    const client = createClient({
-      url: url.href,
-      RESP: 2,
-      commandOptions: { timeout: sendMs, typeMapping: { [RESP_TYPES.BLOB_STRING]: String } },
-      socket: {
-        connectTimeout: CONNECT_MS,
-        reconnectStrategy: false,
-        lookup: answeringLookup(Number(url.port || 6379)),
-      },
-    });
-    // Without a listener, a lost connection would crash the agent. The pending command rejects anyway.
-    client.on('error', () => {});
-    const onAbort = (): void => close();
-    signal.addEventListener('abort', onAbort, { once: true });
+    const socket = new RedisSocket(this.#here(this.url));
     const close = (): void => {
-      signal.removeEventListener('abort', onAbort);
-      if (client.isOpen) client.destroy();
+      signal.removeEventListener('abort', close);
+      socket.close();
     };
-    const inBytes = { timeout: sendMs, typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer } };
+    signal.addEventListener('abort', close);
     try {
-      await client.connect();
+      await socket.logIn();
     } catch (error) {
       close();
       throw readable(error, this.url);
     }
     return {
       admin: {
-        send: (...words) => client.sendCommand(words),
-        sendBytes: (...words) => client.sendCommand(words, inBytes),
+        send: (...words) => socket.send(words, false),
+        sendBytes: (...words) => socket.send(words, true),
       },
       close,
     };

@@ -11,8 +11,7 @@ export async function connectTo(
   signal: AbortSignal,
 ): Promise<RedisAdmin> {
   const url = `redis://${encodeURIComponent(user)}:${encodeURIComponent(password)}@${isIPv6(host) ? `[${host}]` : host}:${port}`;
-  // The client never cancels a command's timer, so each would wake the agent once more. Callers bound their own waits.
-  const { admin } = await new RedisServer(url, (address) => new URL(address)).connect(signal, 0);
+  const { admin } = await new RedisServer(url, (address) => new URL(address)).connect(signal);
   await admin.send('SELECT', BOOKS_DATABASE);
   return admin;
 }

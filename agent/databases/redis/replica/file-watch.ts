@@ -42,9 +42,13 @@ export class FileWatch {
   }
 
   async #look(admin: RedisAdmin, fileBytes: number): Promise<void> {
-    this.#misses = (await hasFiles(join(this.#data, 'appendonlydir'), fileBytes)) ? 0 : this.#misses + 1;
-    if (this.#misses === 0 && (await sizeOf(join(this.#data, 'users.acl'))) === 0)
-      await admin.send('ACL', 'SAVE');
+    // Calls that run together share their wake-ups.
+    const [isWhole, userBytes] = await Promise.all([
+      hasFiles(join(this.#data, 'appendonlydir'), fileBytes),
+      sizeOf(join(this.#data, 'users.acl')).catch(() => null),
+    ]);
+    this.#misses = isWhole ? 0 : this.#misses + 1;
+    if (isWhole && userBytes === 0) await admin.send('ACL', 'SAVE');
     if (this.#misses < MISSES_MIN || (this.areLost && performance.now() < this.#rewritesAt)) return;
     this.#rewritesAt = performance.now() + REWRITE_AGAIN_MS;
     await admin.send('BGREWRITEAOF');
@@ -52,13 +56,11 @@ export class FileWatch {
 }
 
 async function hasFiles(dir: string, bytes: number): Promise<boolean> {
-  if ((await sizeOf(join(dir, MANIFEST))) === 0) return false;
-  const names = (await readdir(dir)).filter((name) => name !== MANIFEST);
+  const names = ((await unlessMissing(readdir(dir))) ?? []).filter((name) => name !== MANIFEST);
   // Sizes alone would miss an empty file, and Redis does not count its first base.
   if (!['.base.', '.incr.'].every((kind) => names.some((name) => name.includes(kind)))) return false;
-  let found = 0;
-  for (const name of names) found += await sizeOf(join(dir, name));
-  return found >= bytes;
+  const [manifest, ...sizes] = await Promise.all([MANIFEST, ...names].map((name) => sizeOf(join(dir, name))));
+  return manifest !== 0 && sizes.reduce((sum, size) => sum + size, 0) >= bytes;
 }
 
 async function sizeOf(path: string): Promise<number> {
