@@ -33,14 +33,15 @@ export async function startBackground(agent: AllServices): Promise<void> {
   await noteStarted(agent.store);
   agent.usage.keep(agent.chores);
   if (agent.runtime.kind === 'docker')
-    new MemoryGuard({ ...agent, availableMiB }).repeat(agent.tasks, closing);
+    new MemoryGuard({ ...agent, availableMiB }).repeat(agent.chores, agent.loop);
   agent.disk.watch(loop, closing, (err) => log.error({ err }, 'disk check failed'));
   agent.collector.repeat(closing);
   agent.volumes.keeper.repeat(closing);
   agent.mirrors.repeat(closing);
-  shareStack(agent, closing);
+  shareStack(agent);
+  followStack({ ...agent, choice: agent.config.runtime, startOver: () => agent.startOver('stay') });
   startVariants(agent);
-  agent.tasks.run('follow the order for a stack', () => followOrder(agent));
+  followOrder(agent);
   agent.tasks.run('end stale sessions', () => endStaleSessions(agent));
   agent.backups.resumeRestore(agent.chores);
   agent.tasks.run('follow upgrades', () => followUpgrades(agent));
@@ -89,12 +90,6 @@ function createFollowers(agent: AllServices): readonly (() => void)[] {
     () => pageFeed.follow(),
     () => agent.localNames.follow(),
     forgetDestroyed(agent.localPeer, agent),
-    followStack({
-      ...agent,
-      stack: agent.stacks,
-      choice: config.runtime,
-      startOver: () => agent.startOver('stay'),
-    }),
     () => agent.volumes.keeper.follow(),
     () => agent.replicas.follow(),
     () => agent.mirrors.follow(),

@@ -66,6 +66,7 @@ export async function openHostServices(
       : await openRuntime(config.runtime, {
           dir: dir.path,
           log: runtimeLog,
+          setbacks: context.setbacks,
           stackImage: stacks.base.image,
           slugImage: stackImage,
           dynoDiskMiB,
@@ -87,7 +88,14 @@ export async function openHostServices(
   const sharesNetwork = runtime.groups === undefined;
   const wantsShortcuts = !isLoopback(routerHost);
   const forwards = parts.use(
-    new ForwardKeeper({ helper: networkHelper, router, sharesNetwork, wantsShortcuts, log }),
+    new ForwardKeeper({
+      helper: networkHelper,
+      router,
+      sharesNetwork,
+      wantsShortcuts,
+      chores: context.chores,
+      log,
+    }),
   );
   const routeFeed = feedRoutes(context, router, runtime, routerHost, forwards);
   const logsLog = log.child({ component: 'logs' });

@@ -18,7 +18,7 @@ import { needsGuard } from '../../src/limits/needs-lease.ts';
 
 /** Starts the loop with what the last agent left running, and connects the sources of its events. */
 export async function startLoop(parts: AsyncDisposableStack, agent: AllServices): Promise<void> {
-  const { loop, store, mesh, own, blobs, runtime, router, logs, closing, log } = agent;
+  const { loop, store, mesh, own, blobs, runtime, router, logs, log } = agent;
   const ports: ListenPorts = {
     mesh: agent.meshPort,
     api: agent.apiPort,
@@ -53,7 +53,6 @@ export async function startLoop(parts: AsyncDisposableStack, agent: AllServices)
   const portKeeper = new InternalPortKeeper({
     ...agent,
     routerPorts: () => routerPorts(agent.routerHost, router),
-    signal: closing,
   });
   portKeeper.follow(router);
   router.onWebPorts(() => portKeeper.refresh());

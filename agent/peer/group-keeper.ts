@@ -1,4 +1,3 @@
-import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
 import type { GroupNetwork, GroupWatcher, NetworkedDyno } from '../../src/interfaces/group-network.ts';
 import type { PortReport } from '../../src/interfaces/router.ts';
@@ -6,12 +5,13 @@ import { groupLinks, localGroups } from '../../src/peer/routes/group-routes.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
 import { pause } from '../lib/waiting/pause.ts';
-import type { Tasks } from '../lib/waiting/tasks.ts';
 import type { AppId } from '../../src/ids.ts';
 import { OPEN_SOCKETS } from '../../src/routing/ports/open-services.ts';
-import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import type { KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 
 const RETRY_MS = 3_000;
+const LINK_MS_MAX = 300_000;
 const ADMIT_MS_MAX = 30_000;
 const ADMIT_EVERY_MS = 10;
 
@@ -20,33 +20,38 @@ type Parts = {
   readonly loop: { readonly state: PeerState };
   /** Schedules a new route table, which leads to `onTable`. */
   readonly refresh: () => void;
-  readonly tasks: Tasks;
-  readonly setbacks: Setbacks;
-  readonly log: Logger;
+  readonly chores: Chores;
   readonly closing: AbortSignal;
 };
 
 /** Keeps the runtime's service names in step with the ledger and the router. See src/peer/routes/group-routes.ts. */
 export class GroupKeeper implements GroupWatcher {
   readonly #parts: Parts;
+  readonly #linking: KeptChore;
   #table: RouteTable | null = null;
   #listeners: Readonly<Record<string, number>> | null = null;
-  #isDue = false;
-  #isLinking = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#linking = parts.chores.keep({
+      name: 'update service names',
+      // The previous agent's links stay until both are known.
+      isDue: () => this.#table !== null && this.#listeners !== null,
+      retry: { firstMs: RETRY_MS, maxMs: RETRY_MS },
+      withinMs: LINK_MS_MAX,
+      run: () => this.#link(),
+    });
   }
 
   /** @param table the table that the router now uses */
   onTable(table: RouteTable): void {
     this.#table = table;
-    this.#linkSoon();
+    this.#linking.wake();
   }
 
   onPorts({ services = {} }: PortReport): void {
     this.#listeners = services;
-    this.#linkSoon();
+    this.#linking.wake();
   }
 
   isOpen(app: AppId): boolean {
@@ -89,34 +94,6 @@ export class GroupKeeper implements GroupWatcher {
       ...(this.isOpen(dyno.app) ? Object.values(OPEN_SOCKETS) : []),
     ];
     return groupAt[dyno.host] === id && keys.every((key) => this.#listeners?.[key] !== undefined);
-  }
-
-  #linkSoon(): void {
-    this.#isDue = true;
-    // The previous agent's links stay until both are known.
-    if (this.#isLinking || this.#table === null || this.#listeners === null) return;
-    this.#isLinking = true;
-    this.#parts.tasks.run('link service names', () => this.#linkWhileDue());
-  }
-
-  async #linkWhileDue(): Promise<void> {
-    const { closing, setbacks, log } = this.#parts;
-    const work = { kind: 'task', key: 'update service names' } as const;
-    let hasFailed = false;
-    while (this.#isDue && !closing.aborted) {
-      this.#isDue = false;
-      try {
-        await this.#link();
-        setbacks.succeeded(work);
-      } catch (err) {
-        if (!hasFailed) log.warn({ err }, 'failed to update service names');
-        hasFailed = true;
-        setbacks.failed(work, err);
-        this.#isDue = true;
-        await pause(RETRY_MS * (0.5 + Math.random()), closing);
-      }
-    }
-    this.#isLinking = false;
   }
 
   #link(): Promise<void> {

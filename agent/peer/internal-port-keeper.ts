@@ -2,12 +2,12 @@ import { dequal } from 'dequal';
 import type { Logger } from 'pino';
 import type { PortReport, RouterHandle } from '../../src/interfaces/router.ts';
 import type { RouterPort, Runtime } from '../../src/interfaces/runtime.ts';
-import { pause } from '../lib/waiting/pause.ts';
-import type { Tasks } from '../lib/waiting/tasks.ts';
 import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import type { KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 
 const RETRY_MS = 3_000;
-const ALLOWING = { kind: 'task', key: 'give dynos access to internal ports' } as const;
+const ALLOW_MS_MAX = 300_000;
 
 type Wanted = { readonly numbers: readonly number[]; readonly router: readonly RouterPort[] };
 
@@ -15,26 +15,30 @@ type Parts = {
   readonly runtime: Pick<Runtime, 'allowPorts' | 'internalHost'>;
   /** The router's ports for clients. Call `refresh` when they change. */
   readonly routerPorts?: () => readonly RouterPort[];
-  readonly tasks: Tasks;
+  readonly chores: Chores;
   readonly setbacks?: Setbacks;
   readonly log: Logger;
-  readonly signal: AbortSignal;
-  readonly retryMs?: number;
 };
 
 /** Gives dynos access to the ports that the router listens on, and logs the internal ports that it cannot listen on. */
 export class InternalPortKeeper {
   readonly #parts: Parts;
+  readonly #allowing: KeptChore;
   /** Failures already logged, by port number. */
   #failed: ReadonlyMap<number, string> = new Map();
   /** Null until the router reports. The previous agent's rules stay until then. */
   #listening: readonly number[] | null = null;
   #allowed: Wanted | null = null;
-  #isAtIt = false;
-  #isRefused = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#allowing = parts.chores.keep({
+      name: 'give dynos access to internal ports',
+      isDue: () => this.#listening !== null,
+      retry: { firstMs: RETRY_MS, maxMs: RETRY_MS },
+      withinMs: ALLOW_MS_MAX,
+      run: () => this.#allow(),
+    });
   }
 
   follow(router: Pick<RouterHandle, 'onPorts'>): void {
@@ -48,36 +52,16 @@ export class InternalPortKeeper {
   }
 
   refresh(): void {
-    if (this.#isAtIt || this.#listening === null) return;
-    this.#isAtIt = true;
-    this.#parts.tasks.run('allow internal ports', () => this.#allow());
+    this.#allowing.wake();
   }
 
-  /** Loops until the latest report is applied. A newer report can arrive at any time, and the Engine may be down. */
   async #allow(): Promise<void> {
-    const { signal, routerPorts, retryMs = RETRY_MS } = this.#parts;
-    while (!signal.aborted) {
-      const wanted = { numbers: this.#listening ?? [], router: routerPorts?.() ?? [] };
-      if (dequal(wanted, this.#allowed)) break;
-      this.#allowed = (await this.#tryToAllow(wanted)) ? wanted : null;
-      if (this.#allowed === null) await pause(retryMs * (0.5 + Math.random()), signal);
-    }
-    this.#isAtIt = false;
-  }
-
-  async #tryToAllow({ numbers, router }: Wanted): Promise<boolean> {
-    const { runtime, log } = this.#parts;
-    try {
-      await runtime.allowPorts(numbers, router);
-      this.#isRefused = false;
-      this.#parts.setbacks?.succeeded(ALLOWING);
-      return true;
-    } catch (err) {
-      if (!this.#isRefused) log.warn({ numbers, err }, 'failed to give dynos access to internal ports');
-      this.#isRefused = true;
-      this.#parts.setbacks?.failed(ALLOWING, err);
-      return false;
-    }
+    const { runtime, routerPorts } = this.#parts;
+    const wanted = { numbers: this.#listening ?? [], router: routerPorts?.() ?? [] };
+    if (dequal(wanted, this.#allowed)) return;
+    this.#allowed = null;
+    await runtime.allowPorts(wanted.numbers, wanted.router);
+    this.#allowed = wanted;
   }
 
   #tell(listening: PortReport['listening'], failed: PortReport['failed']): void {

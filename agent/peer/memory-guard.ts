@@ -3,11 +3,12 @@ import { R15 } from '../../src/dynos/error-lines.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { chooseVictim } from '../../src/limits/out-of-memory.ts';
-import type { Tasks } from '../lib/waiting/tasks.ts';
-import { every } from '../lib/waiting/timers.ts';
 import type { UsageWatch } from './usage-watch.ts';
+import type { Chores } from '../lib/chores/chores.ts';
+import type { PeerLoop } from './peer-loop.ts';
 
 const LOOK_EVERY_MS = 2_000;
+const LOOK_MS_MAX = 120_000;
 const AVAILABLE_MIB_MIN = 64;
 /** One low reading may pass by itself. */
 const LOW_LOOKS = 2;
@@ -29,31 +30,35 @@ export type MemoryGuardParts = {
 export class MemoryGuard {
   readonly #parts: MemoryGuardParts;
   #lowLooks = 0;
-  #isActing = false;
 
   constructor(parts: MemoryGuardParts) {
     this.#parts = parts;
   }
 
-  repeat(tasks: Tasks, signal: AbortSignal): void {
-    every(LOOK_EVERY_MS, signal, () => tasks.run('guard memory', () => this.look()));
+  repeat(chores: Chores, loop: Pick<PeerLoop, 'state'>): void {
+    const name = 'guard memory';
+    // Unlike `keep`, this adds no look after a change. The looks are counted to measure time.
+    chores.keepEach({
+      name,
+      watch: () => [loop.state.dynos, loop.state.oneOffs],
+      due: () => (this.#parts.usage.hasUnsized() ? [name] : []),
+      workOf: () => name,
+      everyMs: LOOK_EVERY_MS,
+      retry: { firstMs: LOOK_EVERY_MS, maxMs: LOOK_EVERY_MS },
+      withinMs: LOOK_MS_MAX,
+      run: () => this.look(),
+    });
   }
 
   async look(): Promise<void> {
-    if (this.#isActing) return;
     this.#lowLooks = this.#isLow() ? this.#lowLooks + 1 : 0;
     if (this.#lowLooks < LOW_LOOKS) return;
     this.#lowLooks = -PAUSE_LOOKS;
-    this.#isActing = true;
-    try {
-      await this.#killOne();
-    } finally {
-      this.#isActing = false;
-    }
+    await this.#killOne();
   }
 
   #isLow(): boolean {
-    return this.#parts.usage.hasUnsized() && this.#parts.availableMiB() < AVAILABLE_MIB_MIN;
+    return this.#parts.availableMiB() < AVAILABLE_MIB_MIN;
   }
 
   async #killOne(): Promise<void> {

@@ -3,13 +3,13 @@ import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
-import { every } from '../lib/waiting/timers.ts';
-import type { Tasks } from '../lib/waiting/tasks.ts';
 import { hasOnlyNewest } from '../../src/stack/default-stack.ts';
 import type { Stack } from '../../src/ledger/cluster/cluster-types.ts';
+import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 
-/** Packing the image occupies a CPU for half a minute, so the first check waits until well after boot. */
-const CHECK_EVERY_MS = 10 * 60_000;
+/** Packing the image occupies a CPU for half a minute, so it waits until well after boot. */
+const FIRST_MS = 10 * 60_000;
 /** Retry delay after a failure, such as a full disk. */
 const AGAIN_MS = 6 * 3_600_000;
 const COPIES = 2;
@@ -23,7 +23,7 @@ export type ShareStackParts = {
   readonly blobs: Pick<Blobs, 'replicate'>;
   /** Other peers that are alive. */
   readonly others: () => readonly PeerId[];
-  readonly tasks: Tasks;
+  readonly chores: Chores;
   readonly log: Logger;
 };
 
@@ -31,13 +31,15 @@ export type ShareStackParts = {
  * Copies a stack image that exists only in Docker into the cluster. Otherwise `docker system prune -a` would delete it
  * permanently whenever no container uses it, for example after a reboot.
  */
-export function shareStack(parts: ShareStackParts, signal: AbortSignal): void {
-  const { tasks } = parts;
-  let notBefore = 0;
-  every(CHECK_EVERY_MS, signal, () => {
-    if (performance.now() < notBefore || !isToShare(parts.localPeer)) return;
-    notBefore = performance.now() + AGAIN_MS;
-    tasks.run('share stack', () => shareNow(parts));
+export function shareStack(parts: ShareStackParts): void {
+  parts.chores.keep({
+    name: 'share the stack image',
+    isDue: () => isToShare(parts.localPeer),
+    firstMs: FIRST_MS,
+    everyMs: AGAIN_MS,
+    retry: { firstMs: AGAIN_MS, maxMs: AGAIN_MS },
+    withinMs: UNTIL_STUCK,
+    run: (signal) => shareNow(parts, signal),
   });
 }
 
@@ -57,13 +59,13 @@ export function isToShare(localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers'>)
   return first === localPeer.self;
 }
 
-export async function shareNow(parts: ShareStackParts): Promise<void> {
+export async function shareNow(parts: ShareStackParts, signal?: AbortSignal): Promise<void> {
   const { localPeer, stack, log } = parts;
   const shared = await stack.share();
   // A stack may have been imported in the meantime.
   if (shared === null || localPeer.view().stacks.has(shared.arch)) return;
   log.info("sharing this host's stack image because the cluster has none for this architecture");
-  await publishStack(parts, { name: STACK_IMAGE, ...shared });
+  await publishStack(parts, { name: STACK_IMAGE, ...shared }, signal);
 }
 
 /** Records a local blob as a stack image, and copies it to other peers. */

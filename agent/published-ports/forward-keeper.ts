@@ -10,6 +10,8 @@ import { hostNetworks } from '../lib/network-helper/host-networks.ts';
 import { DOCKER_DROPS_FORWARDS, LEASE_SECONDS } from '../lib/network-helper/requests.ts';
 import { boundSockets } from '../lib/processes/bound-sockets.ts';
 import { pause } from '../lib/waiting/pause.ts';
+import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 
 /** A third of the rules' lease. Each renewal also restores rules that were flushed. */
 const RENEW_MS = 10_000;
@@ -25,6 +27,7 @@ type Parts = {
   readonly sharesNetwork: boolean;
   /** An agent that listens only on loopback leaves the host's firewall alone. */
   readonly wantsShortcuts: boolean;
+  readonly chores: Chores;
   readonly log: Logger;
 };
 
@@ -41,6 +44,7 @@ export type ForwardProblem = { readonly reason: string; readonly hint: string };
 export class ForwardKeeper implements Disposable {
   problem: ForwardProblem | null = null;
   readonly #parts: Parts;
+  readonly #renewing: KeptChore;
   #routes: Pick<RouteTable, 'published' | 'floating' | 'sleepers'> | null = null;
   #shortcuts: readonly Shortcut[] = [];
   #ports: PortReport = { listening: [], failed: [] };
@@ -50,13 +54,22 @@ export class ForwardKeeper implements Disposable {
   #isHelperWell = false;
   /** Null until the first wish: the previous agent may have left rules. */
   #hasRules: boolean | null = null;
-  #timer: NodeJS.Timeout | undefined;
-  #isDue = false;
-  #running: Promise<void> | null = null;
+  #tried: PromiseWithResolvers<void> | null = null;
+  /** The wait that a change has asked for, after the run that applies it. Null once that run has begun. */
+  #askedMs: number | null = null;
+  #restMs = RENEW_MS;
   #isDisposed = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#renewing = parts.chores.keep({
+      name: 'forward published ports',
+      isDue: () =>
+        this.#tried !== null || this.#hasRules === true || this.#hasPublished() || this.#stale().length > 0,
+      everyMs: () => (this.#stale().length > 0 ? RECHECK_MS : this.#restMs),
+      withinMs: UNTIL_STUCK,
+      run: () => this.#renew(),
+    });
     parts.router.onPublished(() => this.#soon(RENEW_MS));
     parts.router.onPorts((report) => {
       this.#ports = report;
@@ -71,13 +84,13 @@ export class ForwardKeeper implements Disposable {
 
   /** Resolves when the latest change has been tried. */
   get settled(): Promise<void> {
-    return this.#running ?? Promise.resolve();
+    return this.#tried?.promise ?? Promise.resolve();
   }
 
   /** Waits until the kernel follows the latest routes, or until `signal`. A dyno that stopped sooner would refuse clients. */
   async applied(signal: AbortSignal): Promise<void> {
-    if (this.#running === null) return;
-    await Promise.race([this.#running, once(signal, 'abort')]);
+    if (this.#tried === null) return;
+    await Promise.race([this.#tried.promise, once(signal, 'abort')]);
     await pause(LAST_PACKETS_MS, signal);
   }
 
@@ -101,7 +114,8 @@ export class ForwardKeeper implements Disposable {
   /** The rules stay for the next agent, until their lease ends. */
   [Symbol.dispose](): void {
     this.#isDisposed = true;
-    clearTimeout(this.#timer);
+    void this.#renewing.stop();
+    this.#tried?.resolve();
   }
 
   /** A shortcut is open only while its port is the router's. It keeps its connections while a router starts. */
@@ -121,27 +135,28 @@ export class ForwardKeeper implements Disposable {
   }
 
   #soon(nextMs: number): void {
-    this.#isDue = true;
-    this.#running ??= this.#whileDue(nextMs).finally(() => (this.#running = null));
+    if (this.#isDisposed) return;
+    this.#askedMs = Math.min(nextMs, this.#askedMs ?? nextMs);
+    this.#tried ??= Promise.withResolvers();
+    this.#renewing.wake();
   }
 
-  async #whileDue(nextMs: number): Promise<void> {
-    clearTimeout(this.#timer);
-    while (this.#isDue && !this.#isDisposed) {
-      this.#isDue = false;
-      const found = await this.#apply().catch(problemOf);
-      // A missing shortcut only costs speed.
-      const problem = this.#hasPublished() ? found : null;
-      if (problem !== null && problem.reason !== this.problem?.reason && !this.#isDisposed)
-        this.#parts.log.warn(
-          { reason: problem.reason },
-          'cannot forward published ports; the router relays them',
-        );
-      this.problem = problem;
-    }
-    const isUrgent = this.#stale().length > 0;
-    if (this.#isDisposed || (this.#hasRules !== true && !this.#hasPublished() && !isUrgent)) return;
-    this.#timer = setTimeout(() => this.#soon(RENEW_MS), isUrgent ? RECHECK_MS : nextMs).unref();
+  /** A failure reaches the doctor as `problem`. */
+  async #renew(): Promise<void> {
+    this.#restMs = this.#askedMs ?? RENEW_MS;
+    this.#askedMs = null;
+    const found = await this.#apply().catch(problemOf);
+    // A missing shortcut only costs speed.
+    const problem = this.#hasPublished() ? found : null;
+    if (problem !== null && problem.reason !== this.problem?.reason && !this.#isDisposed)
+      this.#parts.log.warn(
+        { reason: problem.reason },
+        'cannot forward published ports; the router relays them',
+      );
+    this.problem = problem;
+    if (this.#askedMs !== null) return this.#soon(this.#restMs);
+    this.#tried?.resolve();
+    this.#tried = null;
   }
 
   #hasPublished(): boolean {

@@ -8,6 +8,7 @@ import type { HostFolders } from '../../src/interfaces/host-folders.ts';
 import { lastRuntime, noteRuntime } from './last-runtime.ts';
 import { countLeftRunning } from './process/left-running.ts';
 import { openProcessRuntime } from './process/process-runtime.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 /** At boot the agent and the Engine start together, and an Engine with many containers starts slowly. */
 const ENGINE_WAIT_MS = 30_000;
@@ -17,6 +18,7 @@ export type RuntimeOptions = {
   /** The peer's data directory. Must exist. */
   readonly dir: string;
   readonly log: Logger;
+  readonly setbacks?: Setbacks;
   /** Base image for containers. */
   readonly stackImage?: string;
   /** The image for slugs that include no stack, if the Engine has it. Otherwise they run on `stackImage`. */

@@ -31,11 +31,11 @@ import { DEFAULT_STACK, stackKey, type StackSpec } from '../../src/stacks.ts';
 import { ensureStack, type StackSource } from './ensure-stack.ts';
 import { findStackEngine, type StackEngine } from '../lib/docker/stack-engine.ts';
 import { inspectStack } from './inspect.ts';
-import type { Setbacks, Work } from '../../src/interfaces/setbacks.ts';
+import { PlatformError } from '../../src/errors.ts';
+import { oneAtATime } from '../lib/waiting/one-at-a-time.ts';
 
 // Allows for 300 MB over a home uplink, plus an import on a slow disk.
 const ENSURE_MS = 30 * 60_000;
-const AGAIN_MS = 60_000;
 
 type Engine = Pick<StackEngine, 'image' | 'import' | 'pull' | 'share' | 'pack'>;
 
@@ -48,7 +48,6 @@ export type StackKeeperParts = {
   readonly blobs: Blobs;
   readonly holders: (blob: BlobId) => readonly PeerId[];
   readonly log: Logger;
-  readonly setbacks?: Setbacks;
   readonly connect?: () => Promise<Engine | null>;
 };
 
@@ -56,9 +55,7 @@ export type StackKeeperParts = {
 export class StackKeeper implements LocalStack, AsyncDisposable {
   readonly #parts: StackKeeperParts;
   readonly #abort = new AbortController();
-  #seen: BlobId | null = null;
-  #lookAt = 0;
-  #running: Promise<void> | null = null;
+  readonly #inTurn = oneAtATime();
   /** The source blob of the Engine's image at the last check. */
   #inEngine: string | null = null;
   #said = '';
@@ -85,42 +82,30 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
 
   /** Runs before the runtime is chosen. Installs the image from a local blob or a registry, without other peers. */
   async prepare(stack: Pick<Stack, 'blob'> | null): Promise<void> {
-    this.#lookAt = performance.now() + AGAIN_MS;
-    this.#running = this.#ensure(stack?.blob ?? null, () => []).then(
-      () => {},
+    await this.#inTurn(() => this.#ensure(stack?.blob ?? null, () => [])).catch(
       // The Engine may have died, which `openRuntime` will detect.
       (err: unknown) => this.#parts.log.info({ err }, 'could not prepare the stack image'),
     );
-    await this.#running;
-    this.#running = null;
+  }
+
+  /** The blob of `wanted`. Null until this host or a live peer has it. */
+  obtainable(view: View): BlobId | null {
+    const { blobs, holders } = this.#parts;
+    const blob = this.wanted(view)?.blob;
+    return blob !== undefined && (blobs.has(blob) || holders(blob).length > 0) ? blob : null;
   }
 
   /**
-   * Fetches the ledger's stack from other peers if the Engine does not have it. Call on every change. Calls `onReady`
-   * once a new image is installed.
+   * Fetches and imports the blob, unless the Engine has it or there is no Engine.
+   * @returns whether the image is new to this agent
    */
-  follow(view: View, onReady: () => void): void {
-    const { blobs, holders, log } = this.#parts;
-    const stack = this.wanted(view);
-    if (stack === null || this.#running !== null) return;
-    // Recheck periodically, because `docker system prune -a` removes the image if no container uses it.
-    if ([this.#seen, this.#inEngine].includes(stack.blob) && performance.now() < this.#lookAt) return;
-    // Peers that hold the blob will announce it soon.
-    if (!blobs.has(stack.blob) && holders(stack.blob).length === 0) return;
-    this.#seen = stack.blob;
-    const before = this.#inEngine;
-    this.#running = this.#ensure(stack.blob, holders)
-      .then((isReady) => {
-        if (isReady && before !== stack.blob) onReady();
-      })
-      .catch((err: unknown) => {
-        log.debug({ err }, 'could not fetch the stack image');
-        if (!this.#abort.signal.aborted) this.#parts.setbacks?.failed(this.#work, err);
-      })
-      .finally(() => {
-        this.#lookAt = performance.now() + AGAIN_MS;
-        this.#running = null;
-      });
+  install(blob: BlobId): Promise<boolean> {
+    return this.#inTurn(async () => {
+      const before = this.#inEngine;
+      const failure = await this.#ensure(blob, this.#parts.holders);
+      if (failure !== null) throw new PlatformError('unavailable', failure);
+      return before !== blob && this.#inEngine === blob;
+    });
   }
 
   /**
@@ -155,14 +140,14 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#abort.abort();
-    await this.#running;
+    await this.#inTurn(async () => {});
   }
 
-  /** @returns whether the Engine's image now matches the ledger */
-  async #ensure(blob: BlobId | null, holders: StackKeeperParts['holders']): Promise<boolean> {
+  /** @returns why the Engine's image does not match the blob, or null */
+  async #ensure(blob: BlobId | null, holders: StackKeeperParts['holders']): Promise<string | null> {
     const { image, blobs, log } = this.#parts;
     const engine = await this.#connect();
-    if (engine === null) return false;
+    if (engine === null) return null;
     const source: StackSource = this.#isOwn
       ? { from: 'cluster', blob, blobs, holders }
       : { from: 'registry' };
@@ -173,15 +158,10 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
     this.#step = null;
     if (found !== this.#said) log.info({ image, found }, 'checked the stack image');
     this.#said = found;
+    if (found === 'ready' && this.#inEngine === blob) return null;
     this.#inEngine = (await engine.image(image))?.blob ?? null;
-    if (blob === null || !this.#isOwn || this.#inEngine === blob) this.#parts.setbacks?.succeeded(this.#work);
-    else this.#parts.setbacks?.failed(this.#work, found === 'ready' ? 'it still has an older image' : found);
-    return blob !== null && this.#inEngine === blob;
-  }
-
-  /** A host may keep two stacks, and the success of one must not hide the other's failure. */
-  get #work(): Work {
-    return { kind: 'stack', key: this.#parts.image };
+    if (this.#inEngine === blob) return null;
+    return found === 'ready' ? 'it still has an older image' : found;
   }
 
   get #isOwn(): boolean {

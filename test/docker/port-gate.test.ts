@@ -1,15 +1,12 @@
 // @module-tag docker
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { guardBridge } from '../../agent/runtimes/docker/networks/firewall.ts';
 import { runHostScript } from '../../agent/runtimes/docker/host-script.ts';
 import { ensureNetwork, type DynoNetwork } from '../../agent/runtimes/docker/networks/network.ts';
-import { PortGateRepair } from '../../agent/runtimes/docker/networks/port-gate-repair.ts';
 import { PortGate } from '../../agent/runtimes/docker/networks/port-gate.ts';
 import { connectEngine, type Engine } from '../../agent/lib/docker/engine.ts';
-import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { rawDyno } from '../router/helpers/dynos.ts';
 import { ask, listenAt, portTable, routePort } from '../router/helpers/ports.ts';
 import { startRouter, target } from '../router/helpers/test-router.ts';
@@ -106,23 +103,17 @@ test('restores flushed rules with only the allowed ports open', async () => {
   expect((await rules()).toSorted()).toEqual(before.toSorted());
 });
 
-test('retries opening ports until the bridge firewall is back, and logs the failure once', async () => {
+test('opens ports again only once the bridge firewall is back', async () => {
   await gates.one.allow([61_010]);
   await forgetGuard();
-  const said: string[] = [];
-  const log = pino({}, { write: (line: string) => said.push(line) });
-  const tasks = new Tasks(log);
-  const repair = new PortGateRepair({ portGate: gates.one, tasks, log, retryMs: 50 });
-  await repair.repair();
-  await repair.repair();
-  expect(said).toHaveLength(1);
-  expect(said[0]).toContain(`Cannot open internal ports to dynos on \\"${network.bridge}\\"`);
+  await expect(gates.one.restore()).rejects.toThrow(
+    `Cannot open internal ports to dynos on "${network.bridge}"`,
+  );
   await guardBridge(network, helperOf(ONE));
-  await tasks.settled();
+  await gates.one.restore();
   const toOne = (rule: string): boolean => rule.endsWith(`-j KITH-TCP-${ONE}`);
   expect((await rules()).filter(toOne)).toHaveLength(1);
   expect(await opened(ONE)).toEqual([61_010]);
-  expect(said.slice(1)).toEqual([expect.stringContaining('restored firewall rules for internal ports')]);
 });
 
 test("keeps the previous agent's ports open until the first allow", async () => {

@@ -6,6 +6,7 @@ import { HelperError } from '../../agent/lib/network-helper/client.ts';
 import { ForwardKeeper } from '../../agent/published-ports/forward-keeper.ts';
 import type { PortReport } from '../../src/interfaces/router.ts';
 import type { RouteTable } from '../../src/routing/table.ts';
+import { testChores } from '../helpers/chores.ts';
 
 const ADDRESS = '10.0.9.50';
 
@@ -43,6 +44,7 @@ test('a stopping dyno waits for the helper to change the forwards, but not forev
     helper: helperWith(answer.promise),
     router: { published: { ranges: {} }, onPublished() {}, onPorts() {} },
     wantsShortcuts: true,
+    chores: testChores(),
     sharesNetwork: false,
     log: pino({ level: 'silent' }),
   });
@@ -69,6 +71,7 @@ async function keeperWith(answer: (body: object) => Promise<null>, ports: PortRe
     router: { published: null, onPublished() {}, onPorts: (tell) => void handlers.push(tell) },
     sharesNetwork: true,
     wantsShortcuts: true,
+    chores: testChores(),
     log: pino({ level: 'silent' }),
   });
   onTestFinished(() => keeper[Symbol.dispose]());

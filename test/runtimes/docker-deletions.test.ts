@@ -11,6 +11,8 @@ import { LaunchFiles } from '../../agent/runtimes/docker/launch-files.ts';
 import { Sidecars } from '../../agent/runtimes/docker/networks/sidecars.ts';
 import { leaveEngine } from '../../agent/runtimes/docker/own-containers.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
+import { testChores } from '../helpers/chores.ts';
+import { eventually } from '../helpers/eventually.ts';
 
 const WEB = { [LABEL.dyno]: 'web', [LABEL.networkHolder]: 'guard' };
 const CONTAINERS: { Id: string; State: string; Labels: Record<string, string> }[] = [
@@ -24,6 +26,8 @@ const CONTAINERS: { Id: string; State: string; Labels: Record<string, string> }[
 const asOrdinaryUser = () => vi.spyOn(process as { getuid(): number }, 'getuid').mockReturnValue(1000);
 
 function setUp() {
+  const closing = new AbortController();
+  onTestFinished(() => closing.abort());
   const removed: string[] = [];
   const rules = { restore: async () => {} };
   const parts = {
@@ -42,6 +46,7 @@ function setUp() {
     files: {
       removeOthers: async (isKept: (id: string) => boolean) => isKept('web') || removed.push('files'),
     },
+    chores: testChores({ closing: closing.signal }),
     peer: 'self',
     network: { name: 'kith', bridge: 'none' },
     portGate: rules,
@@ -56,7 +61,6 @@ function setUp() {
     networkHolders,
     dynos: new KnownDynos(),
     images: { isBusy: false },
-    tasks: { run: () => {} },
   };
 }
 
@@ -73,10 +77,23 @@ test.for<[string, string[], (host: ReturnType<typeof setUp>) => unknown]>([
   using _ = asOrdinaryUser();
   const host = setUp();
   const housekeeping = new Housekeeping(host as never);
-  onTestFinished(() => housekeeping.close());
   prepare(host);
   await housekeeping.reconcile();
   expect(host.removed).toEqual(expected);
+});
+
+test('housekeeping goes on without the rules for internal ports, and restores them later', async () => {
+  using _ = asOrdinaryUser();
+  const host = setUp();
+  let tries = 0;
+  host.parts.portGate = {
+    async restore() {
+      if (++tries < 3) throw new Error('iptables is locked');
+    },
+  };
+  await new Housekeeping(host as never).reconcile();
+  expect(host.removed).toEqual(['unstarted']);
+  await eventually(() => tries === 3);
 });
 
 test('a peer that leaves the Engine removes nothing while it has dynos there', async () => {

@@ -7,6 +7,7 @@ import { NetworkHolders } from '../../agent/runtimes/docker/networks/network-hol
 import { DYNO_UID } from '../../src/containers/users.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { dynoSpec } from './dyno-spec.ts';
+import { testChores } from '../helpers/chores.ts';
 
 const SETTINGS = { isPulled: true, mayBeRoot: false, user: '5:5', files: [] };
 const SIDECAR = { container: SETTINGS, lender: {} };
@@ -41,6 +42,7 @@ async function make(more: object, untilArmed = async () => {}) {
       },
     },
     peer: 'peer',
+    chores: testChores(),
     network: { name: 'kith' },
     groups: rules,
     hostAccess: rules,

@@ -1,10 +1,6 @@
-import { rename, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import {
-  hostNameServers,
-  upstreamServers,
-  watchNameServers,
-} from '../../agent/runtimes/docker/networks/name-servers.ts';
+import { hostNameServers, upstreamServers } from '../../agent/runtimes/docker/networks/name-servers.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 test('reads name servers from all files, excluding loopback addresses', async () => {
@@ -16,31 +12,6 @@ test('reads name servers from all files, excluding loopback addresses', async ()
   );
   await writeFile(`${dir.path}/b`, '# nameserver 192.0.2.9\nnameserver 192.0.2.1\nnameserver 192.0.2.2\n');
   expect(hostNameServers(files)).toEqual(['192.0.2.1', '192.0.2.2']);
-});
-
-test('reports changed name servers and ignores other file changes', async () => {
-  await using dir = await tempDir('kith-dns-');
-  const file = `${dir.path}/resolv.conf`;
-  const replace = async (text: string): Promise<void> => {
-    await writeFile(`${file}.new`, text);
-    await rename(`${file}.new`, file);
-  };
-  await replace('nameserver 192.0.2.1\n');
-  let changes = 0;
-  const told = Promise.withResolvers<void>();
-  const stop = watchNameServers(
-    () => {
-      changes += 1;
-      told.resolve();
-    },
-    [file],
-    10,
-  );
-  await replace('# by the router\nnameserver 192.0.2.1\n');
-  await replace('nameserver 192.0.2.7\n');
-  await told.promise;
-  stop();
-  expect(changes).toBe(1);
 });
 
 test.each([

@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { Tasks } from '../../agent/lib/waiting/tasks.ts';
-import { QuotaWatch } from '../../agent/runtimes/docker/quotas/quota-watch.ts';
+import { watchQuotas } from '../../agent/runtimes/docker/quotas/quota-watch.ts';
+import { testChores } from '../helpers/chores.ts';
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'setTimeout', 'clearTimeout', 'performance'] });
@@ -16,7 +16,7 @@ function watchLost(recount: (disk: { isLost: boolean }) => Promise<void>) {
   const counts: number[] = [];
   const said: boolean[] = [];
   const log = pino({ level: 'silent' });
-  const watch = new QuotaWatch({
+  watchQuotas({
     hasLostCount: async () => disk.isLost,
     recount: async () => {
       counts.push(Math.round(performance.now() / 1_000));
@@ -24,24 +24,23 @@ function watchLost(recount: (disk: { isLost: boolean }) => Promise<void>) {
     },
     onChange: (holds) => said.push(holds),
     holds: true,
-    tasks: new Tasks(log),
+    chores: testChores(),
     log,
   });
-  return { disk, counts, said, watch };
+  return { disk, counts, said };
 }
 
 test('rescans inconsistent quotas immediately, without reporting a change', async () => {
-  const { counts, said, watch } = watchLost(async (disk) => {
+  const { counts, said } = watchLost(async (disk) => {
     disk.isLost = false;
   });
   await vi.advanceTimersByTimeAsync(60_000);
   expect(counts).toHaveLength(1);
   expect(said).toEqual([]);
-  watch.close();
 });
 
 test('reports when limits stay unenforced, and again when enforcement resumes', async () => {
-  const { disk, said, watch } = watchLost(async () => await new Promise(() => {}));
+  const { disk, said } = watchLost(async () => await new Promise(() => {}));
   await vi.advanceTimersByTimeAsync(10_000);
   expect(said).toEqual([]);
   await vi.advanceTimersByTimeAsync(10_000);
@@ -49,16 +48,14 @@ test('reports when limits stay unenforced, and again when enforcement resumes', 
   disk.isLost = false;
   await vi.advanceTimersByTimeAsync(10_000);
   expect(said).toEqual([false, true]);
-  watch.close();
 });
 
 test('retries failed rescans with backoff', async () => {
-  const { counts, watch } = watchLost(async () => {
+  const { counts } = watchLost(async () => {
     throw new Error('no space left');
   });
   await vi.advanceTimersByTimeAsync(400_000);
   const pauses = counts.slice(1).map((at, index) => at - (counts[index] ?? 0));
   expect(pauses.length).toBeGreaterThan(3);
   expect(pauses).toEqual(pauses.toSorted((a, b) => a - b));
-  watch.close();
 });

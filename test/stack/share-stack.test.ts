@@ -1,6 +1,6 @@
 import { pino } from 'pino';
-import { expect, test } from 'vitest';
-import { isToShare, shareNow } from '../../agent/peer/share-stack.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { isToShare, shareNow, shareStack } from '../../agent/peer/share-stack.ts';
 import { StackKeeper } from '../../agent/stack/stack-keeper.ts';
 import type { PeerFacts } from '../../src/facts.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
@@ -9,6 +9,9 @@ import { FileBlobs } from '../api/file-blobs.ts';
 import { clusterWithApp, type TestPeer } from '../ledger/builders.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { MemoryEngine } from './memory-engine.ts';
+import { testChores } from '../helpers/chores.ts';
+import { HostSetbacks } from '../../agent/notifications/host-setbacks.ts';
+import { PlatformError } from '../../src/errors.ts';
 
 function statusOf({ id }: TestPeer, facts: Partial<PeerFacts>): PeerStatus {
   return { peer: id, verdict: 'alive', facts: { peer: id, arch: 'x64', ...facts } } as PeerStatus;
@@ -61,4 +64,31 @@ test('the first peer with an Engine shares its stack image if the cluster has no
   engine.images.clear();
   await stack.prepare(a.view.stacks.get('x64') ?? null);
   expect(engine.images.get(STACK_IMAGE)).toEqual({ blob });
+});
+
+test('a failure to share stands before the doctor between attempts, six hours apart', async () => {
+  await using dir = await tempDir('kith-stack-');
+  const [peer] = clusterWithApp(1);
+  if (peer === undefined) throw new Error('No peer');
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const log = pino({ level: 'silent' });
+  const setbacks = new HostSetbacks(`${dir.path}/setbacks.json`, log);
+  const blobs = new FileBlobs(dir.path);
+  const share = vi
+    .fn(async () => null)
+    .mockRejectedValue(new PlatformError('unavailable', 'The disk is full'));
+  const localPeer = hostOf(peer, [statusOf(peer, { runtime: 'docker' })]);
+  shareStack({ localPeer, stack: { share }, blobs, others: () => [], chores: testChores({ setbacks }), log });
+  const problemsAfter = async (hours: number): Promise<string[]> => {
+    await vi.advanceTimersByTimeAsync(hours * 3_600_000);
+    return setbacks.problems(peer.view, 'ash', []).map(({ message }) => message);
+  };
+  for (let hour = 0; hour < 9; hour += 1)
+    expect(await problemsAfter(1)).toEqual([
+      expect.stringMatching(/share the stack image.*The disk is full/),
+    ]);
+  expect(share).toHaveBeenCalledTimes(2);
+  share.mockResolvedValue(null);
+  expect(await problemsAfter(6)).toEqual([]);
 });

@@ -7,7 +7,6 @@ import type { BlobId } from '../../src/ids.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { FileBlobs } from '../api/file-blobs.ts';
 import { clusterWithApp, type TestPeer } from '../ledger/builders.ts';
-import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { MemoryEngine } from './memory-engine.ts';
 
@@ -35,12 +34,12 @@ test("imports the ledger's stack once and notifies the agent", async () => {
     connect,
   });
   const { view } = peerWithStack(id);
-  let heard = 0;
-  keeper.follow(view, () => (heard += 1));
-  await eventually(() => heard === 1);
-  keeper.follow(view, () => (heard += 1));
+  expect(keeper.obtainable(view)).toBe(id);
+  engine.refusal = new Error('no space left');
+  await expect(keeper.install(id)).rejects.toThrow('no space left');
+  engine.refusal = null;
+  expect([await keeper.install(id), await keeper.install(id)]).toEqual([true, false]);
   expect(await keeper.status()).toEqual({ engine: true, image: STACK_IMAGE, present: true, blob: id });
-  expect(heard).toBe(1);
 });
 
 test('skips a stack that is already installed or is for another architecture', async () => {
@@ -55,11 +54,8 @@ test('skips a stack that is already installed or is for another architecture', a
   expect(engine.images.get(STACK_IMAGE)).toEqual({ blob: id });
   engine.refusal = new Error('unexpected Engine request');
   const { view } = peerWithStack(id);
-  const unexpected = (): never => {
-    throw new Error('Unexpected onReady call');
-  };
-  keeper.follow(view, unexpected);
+  expect(await keeper.install(id)).toBe(false);
   await using other = new StackKeeper({ ...parts, arch: 'arm64' });
-  other.follow(view, unexpected);
+  expect(other.obtainable(view)).toBeNull();
   expect(engine.images.size).toBe(1);
 });

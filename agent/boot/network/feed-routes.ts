@@ -25,7 +25,7 @@ export type RouteFeed = {
 
 /** Gives the router a new table whenever a route changes. Most changes of state affect none. */
 export function feedRoutes(
-  { config, keys, loop, tasks, setbacks, log, closing }: AgentContext,
+  { config, keys, loop, tasks, chores, closing }: AgentContext,
   router: RouterHandle,
   runtime: Runtime,
   routerHost: string,
@@ -41,7 +41,7 @@ export function feedRoutes(
   let sentFrom: readonly unknown[] = [];
   let served = Promise.resolve();
   const refresh = coalesce(() => tasks.run('set routes', send));
-  const keeper = network && new GroupKeeper({ network, loop, refresh, tasks, setbacks, log, closing });
+  const keeper = network && new GroupKeeper({ network, loop, refresh, chores, closing });
   const send = async (): Promise<void> => {
     const httpsPort = urlPorts(loop.state.fold.view, router).https;
     if (httpsPort !== settings.httpsPort) [settings, built] = [{ ...settings, httpsPort }, null];

@@ -4,38 +4,40 @@ import type { StackOrder } from '../../../src/ledger/cluster/cluster-types.ts';
 import { builderOf, canUseDocker, missingStack, ordersContainers } from '../../../src/stack/stack-order.ts';
 import { stackKey, type StackSpec } from '../../../src/stacks.ts';
 import { pause } from '../../lib/waiting/pause.ts';
-import { every } from '../../lib/waiting/timers.ts';
 import { isWorking, restartWithContainers } from '../../peer/follow-stack.ts';
 import { publishStack } from '../../peer/share-stack.ts';
 import type { AllServices } from '../user-services.ts';
+import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 
 const LOOK_MS = 1_000;
 const AFTER_ERROR_MS = 60_000;
 /** A host that died during its switch must not hold up the others. */
 const TURN_MS = 5 * 60_000;
 
-export async function followOrder(agent: AllServices): Promise<void> {
-  const { hostDocker, runtime, view, closing, log } = agent;
+export function followOrder(agent: AllServices): void {
+  const { hostDocker, runtime, view, closing, chores } = agent;
   const isUsable = canUseDocker({ docker: hostDocker.fact() });
   const maySwitch = (): boolean => isUsable && runtime.kind === 'process' && view().stackOrder !== null;
   const isMissing = (): boolean => isUsable && missingStack(view(), process.arch) !== undefined;
   const hasWork = (): boolean => hostDocker.builder.fact !== null || isMissing() || maySwitch();
-  while (!closing.aborted) {
-    try {
-      await agent.when(hasWork, { withinMs: Infinity, signal: closing });
+  let isRestarting = false;
+  chores.keep({
+    name: 'follow the order for a stack',
+    watch: () => [hasWork()],
+    isDue: () => !isRestarting && hasWork(),
+    everyMs: LOOK_MS,
+    retry: { firstMs: AFTER_ERROR_MS, maxMs: AFTER_ERROR_MS },
+    withinMs: UNTIL_STUCK,
+    async run() {
       const [order, stack] = [view().stackOrder, ownStack(agent)];
       if (order !== null && stack !== undefined) await build(agent, order, stack);
       if (closing.aborted) return;
       // A failure stays on record, so that the next host takes over.
       if (!isMissing() || hostDocker.fact().state !== 'failed') await hostDocker.builder.clear();
       hostDocker.publish();
-      if (maySwitch() && (await switchIfReady(agent))) return;
-      await pause(LOOK_MS, closing);
-    } catch (err) {
-      if (!closing.aborted) log.info({ err }, 'cannot follow the order for a stack');
-      await pause(AFTER_ERROR_MS, closing);
-    }
-  }
+      isRestarting = maySwitch() && (await switchIfReady(agent));
+    },
+  });
 }
 
 /** The stack that this host should be building. */
@@ -48,9 +50,8 @@ async function build(agent: AllServices, { id, base }: StackOrder, stack: StackS
   const { hostDocker, blobs, view, closing } = agent;
   const over = new AbortController();
   const isWanted = (): boolean => view().stackOrder?.id === id && ownStack(agent) === stack;
-  every(LOOK_MS, over.signal, () => {
-    if (!isWanted()) over.abort();
-  });
+  const end = (): void => over.abort();
+  agent.when(() => !isWanted(), { withinMs: Infinity, signal: over.signal }).then(end, end);
   const store = async (packed: Readable): Promise<void> => {
     const { id: blob, bytes } = await blobs.write(packed);
     // A 64-bit agent may have a 32-bit Docker.
@@ -63,7 +64,7 @@ async function build(agent: AllServices, { id, base }: StackOrder, stack: StackS
   };
   await hostDocker.builder
     .build({ order: id, suite: stack.suite, base }, store, AbortSignal.any([closing, over.signal]))
-    .finally(() => over.abort());
+    .finally(end);
 }
 
 /** @returns whether the agent is restarting */

@@ -13,7 +13,8 @@ export type HostStacks = {
   readonly base: StackKeeper;
   /** The `base` of an agent that starts with this view. */
   readonly baseIn: (view: View) => StackKeeper;
-  readonly follow: StackKeeper['follow'];
+  /** The keepers whose image this host needs. */
+  readonly neededIn: (view: View) => readonly StackKeeper[];
 };
 
 export async function openHostStacks(
@@ -21,16 +22,11 @@ export async function openHostStacks(
   context: AgentContext,
   blobs: Blobs,
 ): Promise<HostStacks> {
-  const { config, dir, holders, setbacks, log } = context;
-  const shared = { arch: process.arch, blobs, holders, setbacks, log: log.child({ component: 'stack' }) };
+  const { config, dir, holders, log } = context;
+  const shared = { arch: process.arch, blobs, holders, log: log.child({ component: 'stack' }) };
   const stack = parts.use(new StackKeeper({ ...shared, image: config.stackImage }));
   if (config.runtime === 'process' || config.stackImage !== DEFAULT_STACK.image)
-    return {
-      stack,
-      base: stack,
-      baseIn: () => stack,
-      follow: (view, onReady) => stack.follow(view, onReady),
-    };
+    return { stack, base: stack, baseIn: () => stack, neededIn: () => [stack] };
 
   const newest = parts.use(new StackKeeper({ ...shared, image: NEWEST_STACK.image, spec: NEWEST_STACK }));
   // `openRuntime` reports an Engine that does not answer.
@@ -45,9 +41,6 @@ export async function openHostStacks(
     stack,
     base: baseIn(context.view()),
     baseIn,
-    follow(view, onReady) {
-      stack.follow(view, onReady);
-      if (baseIn(view) === newest) newest.follow(view, onReady);
-    },
+    neededIn: (view) => (baseIn(view) === newest ? [stack, newest] : [stack]),
   };
 }

@@ -20,6 +20,7 @@ import type { HostStacks } from './host-stacks.ts';
 /** A shorter import is not worth a second start. */
 const PATIENCE_MS = 3_000;
 const LOOK_MS = 2_000;
+const LOOK_MS_MAX = 120_000;
 
 /** The data directories whose agent has restarted after an import. */
 const restarted = new Set<string>();
@@ -28,17 +29,19 @@ const restarted = new Set<string>();
 export async function prepareStack(context: AgentContext, stacks: HostStacks): Promise<string | null> {
   if ((await install(context, stacks.base)) === 'importing') return 'Docker is importing the stack image';
   if (!(await mustAwaitStack(context, stacks.base))) return null;
-  const { view, closing, tasks, log } = context;
+  const { view, chores, log } = context;
   log.warn('this host runs no dynos until it has a stack image; see `kith stack`');
-  tasks.run('restart with the first stack image', async () => {
-    while (!closing.aborted) {
-      const found = await stacks
-        .baseIn(view())
-        .status()
-        .catch((err: unknown) => log.debug({ err }, 'cannot look for the stack image'));
-      if (found?.present === true) return context.startOver('stay');
-      await pause(LOOK_MS, closing);
-    }
+  let isPresent = false;
+  chores.keep({
+    name: 'look for the first stack image',
+    isDue: () => !isPresent,
+    everyMs: LOOK_MS,
+    retry: { firstMs: LOOK_MS, maxMs: LOOK_MS },
+    withinMs: LOOK_MS_MAX,
+    async run() {
+      isPresent = (await stacks.baseIn(view()).status()).present;
+      if (isPresent) context.startOver('stay');
+    },
   });
   return NO_STACK;
 }

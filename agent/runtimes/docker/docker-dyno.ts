@@ -90,6 +90,10 @@ export class DockerDyno {
     return this.#listening !== null || this.#isAlive;
   }
 
+  get hasUnsavedPosition(): boolean {
+    return this.#log.position.since !== this.#savedSince;
+  }
+
   /**
    * Returns the log position as of the previous call, or null if it is already saved. Lagging by one call gives the
    * agent time to write those lines to disk.

@@ -38,7 +38,6 @@ import type {
 import type { SlugFiles } from '../../../src/interfaces/slug-files.ts';
 import { isAlive } from '../../lib/docker/docker.ts';
 import { engineError, unlessGone, within } from '../../lib/docker/engine.ts';
-import { Tasks } from '../../lib/waiting/tasks.ts';
 import { containerWriter, writableFolders } from '../freezing/container-writer.ts';
 import { DynoFreezer } from '../freezing/dyno-freezer.ts';
 import { MapsHelper } from '../freezing/maps-helper.ts';
@@ -61,7 +60,7 @@ import { discardDyno, leaveEngine, ownContainers, removeContainer } from './own-
 import { countQuotas, hasLostCount } from './quotas/btrfs-quota.ts';
 import { describeIsolation } from './isolation.ts';
 import { openParts, type DockerParts, type DockerRuntimeOptions } from './parts.ts';
-import { QuotaWatch } from './quotas/quota-watch.ts';
+import { watchQuotas } from './quotas/quota-watch.ts';
 import { SlugImages } from './images/slug-images.ts';
 import { measure } from './stats.ts';
 import { tryDyno } from './trial.ts';
@@ -69,10 +68,9 @@ import { Sidecars } from './networks/sidecars.ts';
 import type { Problem } from '../../../src/problems/problem-types.ts';
 import type { Place } from '../../../src/place.ts';
 import { runInIsolatedContainer } from './run-isolated.ts';
+import { LogPositions } from './output/log-positions.ts';
 
 const START_MS_MAX = 60_000;
-/** Longer than the agent takes to record the lines it received, so a saved position never skips unsaved lines. */
-const POSITIONS_EVERY_MS = 3_000;
 /** Allows for a disk with many terabytes and snapshots. */
 const RECOUNT_MS_MAX = 24 * 3_600_000;
 
@@ -90,7 +88,6 @@ class DockerRuntime implements Runtime {
   readonly freezer = new DynoFreezer();
   readonly #maps: MapsHelper;
   readonly #parts: DockerParts;
-  readonly #tasks: Tasks;
   readonly #dynos = new KnownDynos();
   readonly #images: SlugImages;
   readonly #networkHolders: NetworkHolders;
@@ -99,19 +96,15 @@ class DockerRuntime implements Runtime {
   readonly #housekeeping: Housekeeping;
   readonly #firewall: FirewallWatch;
   readonly #watch: EngineWatch;
-  readonly #positionTimer: NodeJS.Timeout;
+  readonly #positions: LogPositions;
   #handler: (event: RuntimeEvent) => void = () => {};
-  readonly #quotaWatch: QuotaWatch | null;
   #isDiskBound: boolean;
-  #isClosed = false;
 
   private constructor(parts: DockerParts) {
-    const tasks = new Tasks(parts.log);
     const images = new SlugImages(parts);
-    const networkHolders = new NetworkHolders({ ...parts, tasks });
+    const networkHolders = new NetworkHolders(parts);
     this.#parts = parts;
     this.#maps = new MapsHelper(parts);
-    this.#tasks = tasks;
     this.#images = images;
     this.#networkHolders = networkHolders;
     this.#sidecars = new Sidecars(parts, this.#dynos);
@@ -122,8 +115,8 @@ class DockerRuntime implements Runtime {
       networkHolders,
       emit: this.#emit,
     });
-    this.#housekeeping = new Housekeeping({ parts, dynos: this.#dynos, images, networkHolders, tasks });
-    this.#firewall = new FirewallWatch({ parts, networkHolders, tasks });
+    this.#housekeeping = new Housekeeping({ parts, dynos: this.#dynos, images, networkHolders });
+    this.#firewall = new FirewallWatch({ parts, networkHolders });
     this.#watch = new EngineWatch({
       ...parts,
       onEvent: (event) => this.#onContainer(event),
@@ -134,9 +127,8 @@ class DockerRuntime implements Runtime {
       onAvailable: (on, reason) => this.#handler({ tag: 'available', on, reason }),
     });
     this.#isDiskBound = parts.isolation.disk.holds;
-    this.#quotaWatch = this.#watchQuotas();
-    const save = (): Promise<void> => this.#dynos.savePositions(parts.files);
-    this.#positionTimer = setInterval(() => tasks.run('save log positions', save), POSITIONS_EVERY_MS);
+    this.#watchQuotas();
+    this.#positions = new LogPositions(this.#dynos, parts);
   }
 
   static async open(
@@ -285,11 +277,11 @@ class DockerRuntime implements Runtime {
   }
 
   async exec(dyno: DynoId, spec: ExecSpec): Promise<ExecSession> {
-    return await execIn(this.#enter(dyno), spec, this.#tasks);
+    return await execIn(this.#enter(dyno), spec, this.#parts.tasks);
   }
 
   async copyOut(dyno: DynoId, path: string): Promise<Readable> {
-    return await copyOutOf(this.#enter(dyno), path, this.#tasks);
+    return await copyOutOf(this.#enter(dyno), path, this.#parts.tasks);
   }
 
   async runIsolated(spec: IsolatedSpec, signal: AbortSignal): Promise<string> {
@@ -332,27 +324,25 @@ class DockerRuntime implements Runtime {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
-    clearInterval(this.#positionTimer);
+    if (this.#parts.closing.signal.aborted) return;
+    this.#parts.closing.abort();
     this.#images.close();
-    this.#housekeeping.close();
     this.#maps.close();
-    this.#firewall.close();
     this.#parts.groups.close();
-    this.#quotaWatch?.close();
-    await Promise.all([this.#watch.close(), this.#networkHolders.close(), this.#parts.hostAccess.close()]);
+    await Promise.all([this.#watch.close(), this.#firewall.close(), this.#parts.hostAccess.close()]);
     for (const dyno of this.#dynos.all()) dyno.close();
-    await this.#tasks.settled();
-    await this.#dynos.savePositions(this.#parts.files);
+    await this.#parts.chores.settled();
+    await this.#parts.tasks.settled();
+    await this.#positions.save();
   }
 
   readonly #emit = (event: DynoRuntimeEvent): void => {
+    if (event.tag === 'output') this.#positions.onOutput();
     if (event.tag === 'exited') {
       const stopping = this.#sidecars.stopAll(event.dyno, 'gently');
-      this.#tasks.run('stop sidecars', () => stopping);
+      this.#parts.tasks.run('stop sidecars', () => stopping);
       this.#parts.groups.leave(event.dyno);
-      this.#tasks.run('close ports of the host', () => this.#parts.hostAccess.leave(event.dyno));
+      this.#parts.tasks.run('close ports of the host', () => this.#parts.hostAccess.leave(event.dyno));
       this.freezer.forget(event.dyno);
     }
     this.#handler(event);
@@ -377,11 +367,11 @@ class DockerRuntime implements Runtime {
     };
   }
 
-  #watchQuotas(): QuotaWatch | null {
+  #watchQuotas(): void {
     const { engine, peer, stackImage, isolation, log } = this.#parts;
     const { btrfs, holds } = isolation.disk;
-    if (btrfs === null) return null;
-    return new QuotaWatch({
+    if (btrfs === null) return;
+    watchQuotas({
       hasLostCount: () => hasLostCount(btrfs),
       recount: () => countQuotas({ engine, peer, image: stackImage }, 'recount', RECOUNT_MS_MAX),
       onChange: (isBound) => {
@@ -389,13 +379,13 @@ class DockerRuntime implements Runtime {
         this.#handler({ tag: 'isolation', sentence: this.isolation });
       },
       holds,
-      tasks: this.#tasks,
+      chores: this.#parts.chores,
       log,
     });
   }
 
   #follow(dyno: DockerDyno): void {
-    this.#tasks.run('follow dyno', () => dyno.run());
+    this.#parts.tasks.run('follow dyno', () => dyno.run());
   }
 
   async #discard({ parts: { dyno, container, networkHolder } }: DockerDyno): Promise<void> {
@@ -406,7 +396,8 @@ class DockerRuntime implements Runtime {
   #onContainer({ container, what, labels }: ContainerEvent): void {
     if (labels[LABEL.role] === 'berth') {
       this.#networkHolders.forget(container);
-      if (what === 'die') this.#tasks.run('kill dyno that lost its network', () => this.#endOf(container));
+      if (what === 'die')
+        this.#parts.tasks.run('kill dyno that lost its network', () => this.#endOf(container));
       return;
     }
     const dyno = this.#dynos.get(dynoIdOf(labels));

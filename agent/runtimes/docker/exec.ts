@@ -9,7 +9,7 @@ import { splitsOutput } from '../../lib/processes/splits-output.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { familyOf, listProcesses, signalAll } from '../keeper/process-tree.ts';
 import { holdStdio, type HeldStdio } from './output/container-stdio.ts';
-import { engineError, statusOf, within } from '../../lib/docker/engine.ts';
+import { engineError, statusOf, unlessGone, within } from '../../lib/docker/engine.ts';
 import { isIn } from './inside.ts';
 import { execEnv, wrapperArgv } from './wrapper.ts';
 
@@ -103,7 +103,7 @@ async function begin(
     const started = exec.start({ hijack: true, stdin: true, Tty: isTty });
     const connection: Duplex = await within(BEGIN_MS_MAX, 'a request to run a command', started);
     const session = sessionOf(exec, holdStdio(connection, isTty, isSplit), connection, () =>
-      tasks.run('stop a command', () => endCommand(dyno, exec, mark)),
+      tasks.run('stop a command', () => unlessGone(endCommand(dyno, exec, mark))),
     );
     return { exec, session };
   } catch (cause) {

@@ -1,7 +1,6 @@
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { DynoId } from '../../../src/ids.ts';
 import type { DockerDyno } from './docker-dyno.ts';
-import type { LaunchFiles } from './launch-files.ts';
 
 /** This peer's dynos that the agent knows to be in the Engine, and those being started. */
 export class KnownDynos {
@@ -9,7 +8,6 @@ export class KnownDynos {
   /** Keeps housekeeping from treating the containers of starting dynos as strays. */
   readonly #starting = new Set<DynoId>();
   #hasListed = false;
-  #isSaving = false;
 
   /** Whether the previous agent's dynos have been adopted. Until then, an unknown container may still be needed. */
   get hasListed(): boolean {
@@ -88,20 +86,5 @@ export class KnownDynos {
   /** The dyno that uses this holder's network. */
   ofNetworkHolder(networkHolder: string): DockerDyno | null {
     return this.all().find(({ parts }) => parts.networkHolder === networkHolder) ?? null;
-  }
-
-  /** Saves how far each log has been read, so that the next agent can resume there. */
-  async savePositions(files: LaunchFiles): Promise<void> {
-    // On a slow host, the previous round may still be writing the same files.
-    if (this.#isSaving) return;
-    this.#isSaving = true;
-    try {
-      for (const dyno of this.all()) {
-        const position = dyno.newPosition();
-        if (position !== null) await files.savePosition(dyno.parts.dyno, position);
-      }
-    } finally {
-      this.#isSaving = false;
-    }
   }
 }

@@ -1,7 +1,7 @@
 import { mkdir, realpath } from 'node:fs/promises';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../../src/errors.ts';
-import { connectEngine, statusOf, within, type Engine } from '../../lib/docker/engine.ts';
+import { connectEngine, isAway, statusOf, within, type Engine } from '../../lib/docker/engine.ts';
 import { cannotRunDynos, factsOf, remapsUsers } from './engine-facts.ts';
 import { guardBridge } from './networks/firewall.ts';
 import { DockerGroups } from './networks/docker-groups.ts';
@@ -16,11 +16,15 @@ import { FlowLookups } from './networks/flow-lookups.ts';
 import { HostAccess } from './host-access/host-access.ts';
 import { SideEffects } from './side-effects/side-effects.ts';
 import type { HostHelper } from './host-script.ts';
+import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
+import { Chores } from '../../lib/chores/chores.ts';
+import { Tasks } from '../../lib/waiting/tasks.ts';
 
 export type DockerRuntimeOptions = {
   /** The peer's data directory. */
   readonly dir: string;
   readonly log: Logger;
+  readonly setbacks?: Setbacks;
   /** Base image for containers. */
   readonly stackImage: string;
   /** The image for slugs that include no stack, if the Engine has it. Otherwise they run on `stackImage`. */
@@ -51,6 +55,10 @@ export type DockerParts = {
   readonly isolation: Isolation;
   readonly files: LaunchFiles;
   readonly folders?: HostFolders | undefined;
+  readonly tasks: Tasks;
+  readonly chores: Chores;
+  /** Ends the chores. A runtime that fails its trial closes long before the agent. */
+  readonly closing: AbortController;
   readonly log: Logger;
 };
 
@@ -86,6 +94,9 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
   const asked = { peer, image: stackImage, dynoDiskMiB, log };
   const isolation = await isolationOf(engine, network, asked);
   const files = await LaunchFiles.open(dir, peer);
+  const closing = new AbortController();
+  const setbacks = exceptOutages(options.setbacks);
+  const chores = new Chores({ log, setbacks, closing: closing.signal });
   return {
     engine,
     peer,
@@ -95,11 +106,24 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
     sideEffects,
     portGate,
     groups,
-    hostAccess: new HostAccess(network, helper, log),
+    hostAccess: new HostAccess(network, helper, chores),
     isolation,
     files,
     folders: options.folders,
+    tasks: new Tasks(log, setbacks),
+    chores,
+    closing,
     log,
+  };
+}
+
+/** An absent Engine has its own alarm. */
+function exceptOutages(setbacks: Setbacks | undefined): Setbacks {
+  const isOutage = (error: unknown): boolean =>
+    error instanceof Error && (isAway(error) || isOutage(error.cause));
+  return {
+    failed: (work, cause, isFinal) => (isOutage(cause) ? undefined : setbacks?.failed(work, cause, isFinal)),
+    succeeded: (work) => setbacks?.succeeded(work),
   };
 }
 

@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { Place } from '../../../../src/place.ts';
 import { isAway, reasonOf } from '../../../lib/docker/engine.ts';
-import type { Tasks } from '../../../lib/waiting/tasks.ts';
 import { guardBridge, guardRules } from '../networks/firewall.ts';
 import type { HostHelper } from '../host-script.ts';
 import type { NetworkHolders } from '../networks/network-holders.ts';
@@ -16,6 +15,8 @@ import { RulesetReader } from './ruleset-reader.ts';
 import { missingRules, type ExpectedRule, type Ruleset } from './ruleset.ts';
 import type { Problem } from '../../../../src/problems/problem-types.ts';
 import { problem } from '../../../../src/problems/problem.ts';
+import { UNTIL_STUCK, type KeptChore } from '../../../lib/chores/chore-types.ts';
+import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
 
 const CHECK_EVERY_MS = 60_000;
 /** Virtual machines have no network while their rule is missing. */
@@ -33,7 +34,6 @@ const QUIET_FAILURES = 5;
 type Options = {
   readonly parts: DockerParts;
   readonly networkHolders: Pick<NetworkHolders, 'anySpare'>;
-  readonly tasks: Tasks;
 };
 
 /**
@@ -44,25 +44,38 @@ export class FirewallWatch {
   readonly #options: Options;
   readonly #helper: HostHelper;
   readonly #reader: RulesetReader;
-  readonly #timer: NodeJS.Timeout;
-  readonly #bridgeTimer: NodeJS.Timeout;
+  readonly #inTurn = oneAtATime();
+  readonly #bridgeWatch: KeptChore;
   #bridgeMisses = 0;
   #findings: FirewallFindings | null = null;
   /** Identifies the rules that were last found to work. */
   #goodHash = '';
   #loggedIds: readonly string[] = [];
-  #checking: Promise<void> = Promise.resolve();
   #waiting: Promise<void> | null = null;
   #failuresInRow = 0;
   #isClosed = false;
 
   constructor(options: Options) {
-    const { engine, stackImage, peer } = options.parts;
+    const { engine, stackImage, peer, chores, sideEffects } = options.parts;
     this.#options = options;
     this.#helper = { engine, image: stackImage, peer };
     this.#reader = new RulesetReader(this.#helper);
-    this.#timer = setInterval(() => void this.#checkSoon(), CHECK_EVERY_MS).unref();
-    this.#bridgeTimer = setTimeout(() => this.#watchBridges(), BRIDGES_EVERY_MS).unref();
+    chores.keep({
+      name: 'check the firewall',
+      firstMs: CHECK_EVERY_MS,
+      everyMs: CHECK_EVERY_MS,
+      withinMs: UNTIL_STUCK,
+      run: () => this.#checkSoon(),
+    });
+    this.#bridgeWatch = chores.keep({
+      name: 'look at the bridges',
+      isDue: () => sideEffects.bridges.length > 0,
+      firstMs: BRIDGES_EVERY_MS,
+      everyMs: BRIDGES_EVERY_MS,
+      withinMs: UNTIL_STUCK,
+      // The usual check reports failures.
+      run: () => this.#inTurn(() => this.#lookAtBridges()).catch(() => undefined),
+    });
   }
 
   /** Checks now. A host that is too slow for that reports its previous check. */
@@ -83,33 +96,18 @@ export class FirewallWatch {
 
   /** Deletes what ended agents have left, without waiting for the next check. */
   tidy(): void {
-    this.#checking = this.#checking.then(() =>
-      this.#attempt(async () => this.#deleteOrphans(await this.#reader.read())),
-    );
-    const done = this.#checking;
-    this.#options.tasks.run('tidy the firewall', () => done);
+    void this.#inTurn(() => this.#attempt(async () => this.#deleteOrphans(await this.#reader.read())));
   }
 
-  close(): void {
+  async close(): Promise<void> {
     this.#isClosed = true;
-    clearInterval(this.#timer);
-    clearTimeout(this.#bridgeTimer);
     this.#reader.close();
-  }
-
-  #watchBridges(): void {
-    const done = this.#checking.then(async () => {
-      // The usual check reports failures.
-      await this.#lookAtBridges().catch(() => undefined);
-      if (this.#isClosed) this.#reader.close();
-      else this.#bridgeTimer.refresh();
-    });
-    this.#checking = done;
-    this.#options.tasks.run('look at the bridges', () => done);
+    // A check under way may open the reader again.
+    await this.#inTurn(async () => this.#reader.close());
   }
 
   async #lookAtBridges(): Promise<void> {
-    if (this.#isClosed || this.#options.parts.sideEffects.bridges.length === 0) return;
+    if (this.#isClosed) return;
     if (this.#failuresInRow > 0 || JSON.stringify(this.#findings).length > QUICK_CHARS_MAX) return;
     if (bridgeRuleIn(await this.#reader.read()) !== 'missing') this.#bridgeMisses = 0;
     else if (this.#bridgeMisses < BRIDGE_MISSES_MAX) {
@@ -118,16 +116,13 @@ export class FirewallWatch {
     }
   }
 
-  /** One check runs at a time, and at most one waits. Never rejects. */
+  /** One check runs at a time, and at most one waits. Never rejects: failures show in `knownProblems`. */
   #checkSoon(): Promise<void> {
-    if (this.#waiting !== null) return this.#waiting;
-    const next = this.#checking.then(() => {
+    this.#waiting ??= this.#inTurn(() => {
       this.#waiting = null;
       return this.#attempt(() => this.#check());
     });
-    this.#checking = this.#waiting = next;
-    this.#options.tasks.run('check the firewall', () => next);
-    return next;
+    return this.#waiting;
   }
 
   async #attempt(work: () => Promise<void>): Promise<void> {
@@ -140,14 +135,15 @@ export class FirewallWatch {
       // An absent Engine has its own alarm.
       this.#failuresInRow = isAway(err) ? 1 : this.#failuresInRow + 1;
     }
-    if (this.#isClosed) this.#reader.close();
   }
 
   async #check(): Promise<void> {
     const { network, portGate, sideEffects } = this.#options.parts;
     const { ruleset, failure } = await this.#readAndRestore();
     await this.#deleteOrphans(ruleset);
+    const hadBridges = sideEffects.bridges.length > 0;
     await sideEffects.repair(ruleset);
+    if (!hadBridges) this.#bridgeWatch.wake();
     const hostBridges = sideEffects.bridges;
     const hash = createHash('sha256')
       .update(JSON.stringify([ruleset, hostBridges]))

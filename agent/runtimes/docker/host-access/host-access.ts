@@ -10,7 +10,6 @@
 import { isIPv6 } from 'node:net';
 import { dequal } from 'dequal';
 import type { ContainerInfo } from 'dockerode';
-import type { Logger } from 'pino';
 import { readScript } from '../../../../outside/read-script.ts';
 import type { HostListener } from '../../../../src/containers/host-listeners.ts';
 import type { RouterPort } from '../../../../src/interfaces/runtime.ts';
@@ -24,17 +23,20 @@ import { networkHolderIdOf, networkHolderOf, type NetworkHolder } from '../netwo
 import type { DynoNetwork } from '../networks/network.ts';
 import { isIn, portMatch } from '../networks/port-gate.ts';
 import { ListenerHelper } from './listener-helper.ts';
+import type { KeptChore } from '../../../lib/chores/chore-types.ts';
+import type { Chores } from '../../../lib/chores/chores.ts';
 
 const SCRIPT = readScript(import.meta.dirname, 'host-rules.sh');
 const LOOK_EVERY_MS = 3_000;
-const RETRY_MS = 15_000;
+const RETRY = { firstMs: LOOK_EVERY_MS, maxMs: 15_000 };
+const UPDATE_MS_MAX = 300_000;
 
 type Rules = readonly { readonly family: ExpectedRule['family']; readonly matches: readonly string[] }[];
 
 export class HostAccess {
   readonly #network: DynoNetwork;
   readonly #helper: HostHelper;
-  readonly #log: Logger;
+  readonly #updating: KeptChore;
   readonly #chain: string;
   readonly #finder: ListenerHelper;
   /** The containers in the host's network, by dyno. */
@@ -50,21 +52,25 @@ export class HostAccess {
   #written: ReadonlySet<string> = new Set();
   /** The previous agent's rules stay until its dynos are known. */
   #state: 'new' | 'open' | 'closed' = 'new';
-  #timer: NodeJS.Timeout | undefined;
-  #looking: Promise<void> | null = null;
-  #hasFailed = false;
 
-  constructor(network: DynoNetwork, helper: HostHelper, log: Logger) {
+  constructor(network: DynoNetwork, helper: HostHelper, chores: Chores) {
     this.#network = network;
     this.#helper = helper;
-    this.#log = log;
     this.#chain = `KITH-OWN-${helper.peer}`;
     this.#finder = new ListenerHelper(helper);
+    this.#updating = chores.keep({
+      name: 'update the ports that dynos reach on this host',
+      isDue: () => this.#state === 'open',
+      everyMs: () => (this.#onHost.size > 0 ? LOOK_EVERY_MS : Infinity),
+      retry: RETRY,
+      withinMs: UPDATE_MS_MAX,
+      run: () => this.#update(),
+    });
   }
 
   allowApi({ host, port }: Place): void {
     this.#api = isLoopback(host) ? [] : [{ host, port, protocol: 'tcp' }];
-    this.#look();
+    this.#updating.wake();
   }
 
   /** Adds the running dynos among this peer's containers. */
@@ -76,25 +82,24 @@ export class HostAccess {
         this.#add(Labels[LABEL.dyno] ?? '', Id, holder);
     }
     if (this.#state === 'new') this.#state = 'open';
-    this.#look();
+    this.#updating.wake();
   }
 
   /** Adds a dyno, which must not start before this resolves. */
   async enter(dyno: string, container: string, holder: NetworkHolder): Promise<void> {
     this.#add(dyno, container, holder);
-    this.#look();
+    this.#updating.wake();
     await this.#apply().catch((err: unknown) => {
       // Otherwise, outdated rules only keep some ports closed.
       if (holder.hosts.some((address) => this.#written.has(address))) throw err;
-      this.#onFailure(err);
     });
   }
 
   /** Never rejects. After a failure, the rules are written again later. */
   async leave(dyno: string): Promise<void> {
-    if (this.#onHost.delete(dyno) || this.#trusted.delete(dyno)) this.#look();
+    if (this.#onHost.delete(dyno) || this.#trusted.delete(dyno)) this.#updating.wake();
     else if (this.#applied !== null) return;
-    if (this.#state === 'open') await this.#apply().catch((err: unknown) => this.#onFailure(err));
+    if (this.#state === 'open') await this.#apply().catch(this.#updating.wake);
   }
 
   /** Empty while a change is under way. */
@@ -109,15 +114,14 @@ export class HostAccess {
   async restore(): Promise<void> {
     if (this.expectedRules().length === 0) return;
     this.#applied = null;
-    this.#look();
+    this.#updating.wake();
     await this.#apply();
   }
 
   /** Leaves the rules for the next agent. */
   async close(): Promise<void> {
     this.#state = 'closed';
-    clearTimeout(this.#timer);
-    await this.#looking;
+    await this.#updating.stop();
     this.#finder.stop();
   }
 
@@ -140,32 +144,12 @@ export class HostAccess {
     if (hasHostPorts === true) this.#trusted.set(dyno, hosts);
   }
 
-  /** Repeats while there are ports to follow or rules to write. */
-  #look(): void {
-    if (this.#state !== 'open' || this.#looking !== null) return;
-    clearTimeout(this.#timer);
-    const containers = [...this.#onHost.values()];
-    this.#looking = this.#update(containers)
-      .catch((err: unknown) => this.#onFailure(err))
-      .finally(() => {
-        this.#looking = null;
-        if (containers.length > 0 || this.#onHost.size > 0 || !dequal(this.#wanted(), this.#applied))
-          this.#timer = setTimeout(() => this.#look(), this.#hasFailed ? RETRY_MS : LOOK_EVERY_MS).unref();
-      });
-  }
-
-  async #update(containers: readonly string[]): Promise<void> {
+  async #update(): Promise<void> {
     try {
-      this.#listeners = await this.#finder.portsOf(containers);
+      this.#listeners = await this.#finder.portsOf([...this.#onHost.values()]);
     } finally {
       await this.#apply();
     }
-    this.#hasFailed = false;
-  }
-
-  #onFailure(err: unknown): void {
-    if (!this.#hasFailed) this.#log.warn({ err }, 'could not update the ports that dynos reach on this host');
-    this.#hasFailed = true;
   }
 
   #wanted(): Rules {

@@ -1,11 +1,9 @@
-import { unwatchFile, watchFile } from 'node:fs';
 import { isIP, isIPv4 } from 'node:net';
 import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
 
 /** The second file lists systemd-resolved's upstream servers, which Docker passes to containers on such hosts. */
 const FILES = ['/etc/resolv.conf', '/run/systemd/resolve/resolv.conf'];
 const ENGINE_SETTINGS = '/etc/docker/daemon.json';
-const LOOK_EVERY_MS = 15_000;
 
 /** The host's non-loopback IPv4 name servers. One may be on this host, and so need a firewall exception. */
 export function hostNameServers(files: readonly string[] = FILES): readonly string[] {
@@ -34,27 +32,4 @@ export function upstreamServers(
     .flatMap(([, address = '']) => (isIP(address) === 0 ? [] : [address]));
   const reachable = [...new Set(all)].filter((address) => isIPv4(address) && !address.startsWith('127.'));
   return { onHost: all[0] === reachable[0] ? null : (all[0] ?? null), reachable };
-}
-
-/**
- * Calls `onChange` when the name servers change, as after a move to another network.
- * @returns a function that stops watching
- */
-export function watchNameServers(
-  onChange: () => void,
-  files: readonly string[] = FILES,
-  everyMs = LOOK_EVERY_MS,
-): () => void {
-  let known = hostNameServers(files).join();
-  const look = (): void => {
-    const now = hostNameServers(files).join();
-    if (now === known) return;
-    known = now;
-    onChange();
-  };
-  // Polls, because these files get replaced and are often symlinks.
-  for (const file of files) watchFile(file, { interval: everyMs, persistent: false }, look);
-  return () => {
-    for (const file of files) unwatchFile(file, look);
-  };
 }

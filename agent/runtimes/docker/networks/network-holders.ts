@@ -1,8 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ContainerCreateOptions, ContainerInfo } from 'dockerode';
 import type { Logger } from 'pino';
 import { DYNO_UID } from '../../../../src/containers/users.ts';
-import type { Tasks } from '../../../lib/waiting/tasks.ts';
 import { unlessGone, within, type Engine } from '../../../lib/docker/engine.ts';
 import { withSelinuxLabels } from '../../../lib/docker/selinux.ts';
 import { LABEL, ownedBy } from '../labels.ts';
@@ -10,13 +8,15 @@ import type { DynoNetwork } from './network.ts';
 import { guardingHolder, type GuardFiles } from './guarding-holder.ts';
 import { helperName } from '../../../lib/docker/helper-name.ts';
 import { linkLocalAddress, withLinkLocal } from './link-local.ts';
+import type { KeptChore } from '../../../lib/chores/chore-types.ts';
+import type { Chores } from '../../../lib/chores/chores.ts';
 
 const MADE_MS_MAX = 60_000;
 /** Holders kept ready. With two, a dyno and its replacement need not wait for each other. */
 const SPARE = 2;
 /** Lets the dyno that took a holder start first. Starting two containers concurrently is no faster. */
 const REFILL_AFTER_MS = 500;
-const RETRY_MS = 5_000;
+const RETRY = { firstMs: 5_000, maxMs: 60_000 };
 const MIB = 2 ** 20;
 
 /** A sleeping container that holds a network namespace for one dyno. */
@@ -43,7 +43,7 @@ type Options = {
   readonly peer: string;
   readonly stackImage: string;
   readonly network: DynoNetwork;
-  readonly tasks: Tasks;
+  readonly chores: Chores;
   readonly log: Logger;
 };
 
@@ -54,11 +54,22 @@ type Options = {
 export class NetworkHolders {
   readonly #options: Options;
   readonly #spare: NetworkHolder[] = [];
-  #making: Promise<void> | null = null;
-  #isClosed = false;
+  readonly #refilling: KeptChore;
+  /** False until the holders of the previous agent have been adopted. */
+  #isInUse = false;
+  #isMaking = false;
 
   constructor(options: Options) {
     this.#options = options;
+    this.#refilling = options.chores.keep({
+      name: 'create spare network holders',
+      isDue: () => this.#isInUse && this.#spare.length < SPARE,
+      firstMs: REFILL_AFTER_MS,
+      everyMs: 0,
+      retry: RETRY,
+      withinMs: 2 * MADE_MS_MAX,
+      run: () => this.#addSpare(),
+    });
   }
 
   /** Takes a holder from the pool or creates one. The caller is responsible for removing it. */
@@ -66,7 +77,7 @@ export class NetworkHolders {
     if (guard !== undefined || shape !== undefined) return await this.#make(guard, shape);
     for (;;) {
       const spare = this.#spare.shift();
-      this.#refillSoon();
+      this.fill();
       if (spare === undefined) return await this.#make();
       if (await this.#isAlive(spare)) return spare;
     }
@@ -74,19 +85,20 @@ export class NetworkHolders {
 
   /** Fills the pool, so that a newly started peer is ready for dynos. */
   fill(): void {
-    this.#refillSoon();
+    this.#isInUse = true;
+    this.#refilling.wake();
   }
 
   /** Replaces the spare holders, because a holder keeps the name servers that it was created with. */
   async renew(): Promise<void> {
     for (const { id } of this.#spare.splice(0))
       await unlessGone(this.#options.engine.getContainer(id).remove({ force: true }));
-    this.#refillSoon();
+    this.fill();
   }
 
   /** Whether the Engine may contain a holder that is still being created. */
   get isBusy(): boolean {
-    return this.#making !== null;
+    return this.#isMaking;
   }
 
   /** Adds an unused holder to the pool, such as one left by a previous agent. */
@@ -109,29 +121,13 @@ export class NetworkHolders {
     if (index !== -1) this.#spare.splice(index, 1);
   }
 
-  /** Leaves the spare holders running for the next agent. */
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    await this.#making;
-  }
-
-  /** Creates holders one at a time, after a delay that gives a starting dyno priority. */
-  #refillSoon(): void {
-    if (this.#making !== null || this.#isClosed) return;
-    const { tasks, log } = this.#options;
-    const making = (async () => {
-      try {
-        await sleep(REFILL_AFTER_MS);
-        while (this.#spare.length < SPARE && !this.#isClosed) this.#spare.push(await this.#make());
-      } catch (err) {
-        log.info({ err }, 'could not create a spare network holder');
-        if (!this.#isClosed) setTimeout(() => this.#refillSoon(), RETRY_MS).unref();
-      } finally {
-        this.#making = null;
-      }
-    })();
-    this.#making = making;
-    tasks.run('create spare network holders', () => making);
+  async #addSpare(): Promise<void> {
+    this.#isMaking = true;
+    try {
+      this.#spare.push(await this.#make());
+    } finally {
+      this.#isMaking = false;
+    }
   }
 
   async #make(guard?: GuardFiles, shape?: HolderShape): Promise<NetworkHolder> {

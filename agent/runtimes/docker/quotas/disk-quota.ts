@@ -6,7 +6,7 @@ import { ownedBy } from '../labels.ts';
 import { helperName } from '../../../lib/docker/helper-name.ts';
 
 const ASK_MS_MAX = 10_000;
-/** If a quota scan takes longer, dynos start anyway and `QuotaWatch` waits for the scan. */
+/** If a quota scan takes longer, dynos start anyway and `watchQuotas` waits for the scan. */
 const COUNT_MS_MAX = 30_000;
 
 type StorageInfo = {

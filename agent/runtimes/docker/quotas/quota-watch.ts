@@ -1,9 +1,12 @@
 import type { Logger } from 'pino';
-import { backOffMs, type BackOff } from '../../../../src/back-off.ts';
-import { reasonOf } from '../../../lib/docker/engine.ts';
-import type { Tasks } from '../../../lib/waiting/tasks.ts';
+import type { BackOff } from '../../../../src/back-off.ts';
+import { UNTIL_STUCK } from '../../../lib/chores/chore-types.ts';
+import type { Chores } from '../../../lib/chores/chores.ts';
+import { pause } from '../../../lib/waiting/pause.ts';
+import { unlessAborted } from '../../../lib/waiting/unless-aborted.ts';
 
 const CHECK_EVERY_MS = 2_000;
+const CHECK_MS_MAX = 60_000;
 /** Most rescans finish within this time and are not worth reporting. */
 const QUIET_MS = 10_000;
 const RETRY: BackOff = { firstMs: 5_000, maxMs: 3_600_000 };
@@ -17,7 +20,7 @@ type Options = {
   readonly onChange: (holds: boolean) => void;
   /** Whether limits were last reported as enforced. */
   readonly holds: boolean;
-  readonly tasks: Tasks;
+  readonly chores: Chores;
   readonly log: Logger;
 };
 
@@ -25,76 +28,45 @@ type Options = {
  * Starts a btrfs rescan when quota data becomes inconsistent, which any container removal can cause. btrfs enforces no
  * disk limits until the rescan finishes, so a long one is reported.
  */
-export class QuotaWatch {
-  readonly #options: Options;
-  readonly #timer: NodeJS.Timeout;
-  #holds: boolean;
-  #lostAt: number | null = null;
-  #retryAt = 0;
-  #recounts = 0;
-  #isChecking = false;
-  #isCounting = false;
-
-  constructor(options: Options) {
-    this.#options = options;
-    this.#holds = options.holds;
-    this.#timer = setInterval(
-      () => options.tasks.run('check disk quotas', () => this.#check()),
-      CHECK_EVERY_MS,
-    );
-  }
-
-  close(): void {
-    clearInterval(this.#timer);
-  }
-
-  async #check(): Promise<void> {
-    if (this.#isChecking) return;
-    this.#isChecking = true;
-    try {
-      const isLost = await this.#options.hasLostCount();
-      const now = performance.now();
-      if (!isLost) {
-        this.#lostAt = null;
-        this.#recounts = 0;
-        this.#tell(true);
-        return;
-      }
-      this.#lostAt ??= now;
-      if (now - this.#lostAt >= QUIET_MS) this.#tell(false);
-      if (!this.#isCounting && now >= this.#retryAt) void this.#recount();
-    } finally {
-      this.#isChecking = false;
-    }
-  }
-
-  /** Not tracked in `tasks`, because shutdown must not wait: a rescan continues without the agent. */
-  async #recount(): Promise<void> {
-    const { log, recount } = this.#options;
-    this.#isCounting = true;
-    const begun = performance.now();
-    this.#recounts += 1;
-    const retryMs = backOffMs(RETRY, this.#recounts, Math.random());
-    try {
-      await recount();
+export function watchQuotas(options: Options): void {
+  const { chores, log } = options;
+  let { holds } = options;
+  let lostAt: number | null = null;
+  let restUntil = 0;
+  const rescan = chores.keep({
+    name: 'rescan btrfs quotas',
+    isDue: () => lostAt !== null,
+    untilNotDue: true,
+    retry: RETRY,
+    withinMs: UNTIL_STUCK,
+    async run(signal) {
+      if (restUntil > performance.now()) await pause(restUntil - performance.now(), signal);
+      if (lostAt === null || signal.aborted) return;
+      const begun = performance.now();
+      // Shutdown must not wait: a rescan continues without the agent.
+      await unlessAborted(options.recount(), signal).finally(() => {
+        restUntil = performance.now() + (performance.now() - begun) * REST_SHARE;
+      });
       log.info({ tookMs: Math.round(performance.now() - begun) }, 'rescanned inconsistent btrfs quotas');
-    } catch (error) {
-      log.warn({ reason: reasonOf(error), retryMs }, 'could not rescan btrfs quotas');
-    }
-    const ended = performance.now();
-    this.#retryAt = ended + Math.max(retryMs, (ended - begun) * REST_SHARE);
-    this.#isCounting = false;
-  }
-
-  #tell(holds: boolean): void {
-    if (holds === this.#holds) return;
-    this.#holds = holds;
-    this.#options.log.warn(
-      { holds },
-      holds
-        ? 'disk limits are enforced again'
-        : 'disk limits are not enforced: btrfs quotas are inconsistent',
-    );
-    this.#options.onChange(holds);
-  }
+    },
+  });
+  const tell = (isEnforced: boolean): void => {
+    if (isEnforced === holds) return;
+    holds = isEnforced;
+    if (holds) log.warn({ holds }, 'disk limits are enforced again');
+    else log.warn({ holds }, 'disk limits are not enforced: btrfs quotas are inconsistent');
+    options.onChange(holds);
+  };
+  chores.keep({
+    name: 'check disk quotas',
+    firstMs: CHECK_EVERY_MS,
+    everyMs: CHECK_EVERY_MS,
+    withinMs: CHECK_MS_MAX,
+    async run() {
+      const before = lostAt;
+      lostAt = (await options.hasLostCount()) ? (before ?? performance.now()) : null;
+      if (lostAt !== before) rescan.wake();
+      if (lostAt === null || performance.now() - lostAt >= QUIET_MS) tell(lostAt === null);
+    },
+  });
 }
