@@ -1,16 +1,13 @@
+import type { Container } from 'dockerode';
 import type { DynoStats } from '../../../src/interfaces/runtime.ts';
 import { engineError, statusOf, within } from '../../lib/docker/engine.ts';
 import type { DockerDynoParts } from './docker-dyno.ts';
+import { findCounters, readCounters, type Counters, type EngineStats } from './cgroup-counters.ts';
 
 const ASK_MS_MAX = 15_000;
 const MIB = 2 ** 20;
 
-/** The fields used from the Engine's stats response, for cgroup v1 or v2. */
-type EngineStats = {
-  readonly memory_stats?: { readonly stats?: Readonly<Record<string, number>>; readonly usage?: number };
-  readonly cpu_stats?: { readonly cpu_usage?: { readonly total_usage?: number } };
-  readonly pids_stats?: { readonly current?: number };
-};
+const countersOf = new WeakMap<Container, Counters | null>();
 
 /** A dyno's current resource usage, or null if it is no longer running. */
 export async function measure({
@@ -18,21 +15,31 @@ export async function measure({
   name,
 }: Pick<DockerDynoParts, 'container' | 'name'>): Promise<DynoStats | null> {
   try {
+    const counted = await askKernel(container);
+    if (counted !== null) return parseStats(counted);
     const options = { stream: false, 'one-shot': true } as const;
-    return parseStats(
-      await within(ASK_MS_MAX, 'a request for container statistics', container.stats(options)),
-    );
+    const answer = await within(ASK_MS_MAX, 'a request for container statistics', container.stats(options));
+    // The Engine omits the usage of a stopped container.
+    return answer.memory_stats?.usage === undefined ? null : parseStats(answer);
   } catch (error) {
     if (statusOf(error) === 404 || statusOf(error) === 409) return null;
     throw engineError(`Cannot read the resource usage of "${name}"`, error);
   }
 }
 
-/** Returns null for a stopped container, for which the Engine sends empty statistics. */
+async function askKernel(container: Container): Promise<EngineStats | null> {
+  if (!countersOf.has(container)) {
+    const { State } = await within(ASK_MS_MAX, 'a request to inspect a container', container.inspect());
+    if (State.Running) countersOf.set(container, findCounters(State.Pid, container.id));
+  }
+  const counters = countersOf.get(container);
+  return counters ? readCounters(counters) : null;
+}
+
 function parseStats(answer: unknown): DynoStats | null {
   const { memory_stats: memory, cpu_stats: cpu, pids_stats: pids } = answer as EngineStats;
   const stats = memory?.stats;
-  if (memory?.usage === undefined || stats === undefined) return null;
+  if (stats === undefined) return null;
   // cgroup v1 reports rss, cache (including tmpfs) and swap. v2 reports anon and file (including shmem), but no swap.
   const shared = stats['shmem'] ?? 0;
   const isV1 = stats['rss'] !== undefined;
