@@ -12,8 +12,13 @@ import { collectGarbage } from './collect-garbage.ts';
 const LOOK_MS = 20_000;
 /** Of one core. Work that is still running would take the memory again. */
 const QUIET_CPU_SHARE_MAX = 0.15;
-/** An idle process grows by less after a collection, so it never repeats one. */
-const GROWTH_MIN = 1.25;
+/** Only bulk work makes a process grow this much. */
+const BULK_GROWTH = 1.25;
+/** An idle agent gathers garbage too, and V8 would let that reach half the size of the heap. */
+const GARBAGE_BYTES_MAX = 8 * 1024 ** 2;
+/** Of one core, for collections of that garbage. A slow host therefore pauses less often. */
+const COLLECTING_SHARE_MAX = 0.001;
+const PAUSE_MS_MIN = 120_000;
 /** A collection of a larger heap would pause a small host for seconds. V8 collects such heaps in steps. */
 const COLLECTED_BYTES_MAX = 128 * 1024 ** 2;
 
@@ -23,6 +28,7 @@ export function keepReturningMemory(lookMs: number = LOOK_MS): void {
   /** The smallest size since the last collection. */
   let leanBytes = process.memoryUsage.rss();
   let cpuMs = 0;
+  let affordableAt = 0;
   setInterval(() => {
     const { user, system } = process.cpuUsage();
     const isQuiet = (user + system) / 1_000 - cpuMs <= QUIET_CPU_SHARE_MAX * lookMs;
@@ -30,8 +36,11 @@ export function keepReturningMemory(lookMs: number = LOOK_MS): void {
     if (!isQuiet) return;
     trimAllocator();
     leanBytes = Math.min(leanBytes, process.memoryUsage.rss());
-    if (process.memoryUsage.rss() < GROWTH_MIN * leanBytes) return;
+    const now = performance.now();
+    const bytesMax = now >= affordableAt ? leanBytes + GARBAGE_BYTES_MAX : BULK_GROWTH * leanBytes;
+    if (process.memoryUsage.rss() < bytesMax) return;
     compactHeap();
+    affordableAt = now + Math.max(PAUSE_MS_MIN, (performance.now() - now) / COLLECTING_SHARE_MAX);
     trimAllocator();
     leanBytes = process.memoryUsage.rss();
   }, lookMs).unref();
