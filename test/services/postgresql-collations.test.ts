@@ -176,7 +176,7 @@ test('disables an index that fails only if it is known to come from another arch
 test('opens without a rebuild that could fill the disk', async () => {
   const before = await addon.sql(TRIGRAM_FILES);
   mkdirSync(join(service.home, 'bin'));
-  writeFileSync(join(service.home, 'bin', 'df'), '#!/bin/sh\necho 20\n', { mode: 0o755 });
+  writeFileSync(join(service.home, 'bin', 'df'), '#!/bin/sh\necho 20 20\n', { mode: 0o755 });
   await restartFrom('');
   expect(service.said).toMatch(/free disk space\n.*Kept an index/);
   expect(await addon.sql(TRIGRAM_FILES)).toEqual(before);

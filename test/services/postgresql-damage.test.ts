@@ -166,7 +166,7 @@ test('fails the backup of a bad page, remembers it, and replaces the copy once t
   // A new driver probes at once.
   await damaged.dropDriver();
   await damaged.until(pair.lead(), { fault: 'damaged' });
-  damaged.replace('df', 'echo 330; exit');
+  damaged.replace('df', 'echo 330 330; exit');
   await damaged.start();
   await pair.sync(false);
   expect(await damaged.until(pair.lead(), { fault: 'damaged' })).not.toHaveProperty('cannotWrite');

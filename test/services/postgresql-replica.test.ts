@@ -254,7 +254,7 @@ test.each([
 
 test('caps the slot by free space, and copies a follower that lost it', async () => {
   await pair.follower.kill();
-  pair.primary.replace('df', 'echo 200; exit');
+  pair.primary.replace('df', 'echo 200 200; exit');
   await pair.primary.start();
   const alone = pair.lead({ waits: false });
   await pair.primary.until(alone, { tag: 'leading' });
@@ -270,7 +270,7 @@ test('caps the slot by free space, and copies a follower that lost it', async ()
       .step(alone)
       .then(() => pair.primary.sql(`SELECT wal_status = 'reserved' FROM pg_replication_slots`)),
   );
-  pair.follower.replace('df', 'echo 100; exit');
+  pair.follower.replace('df', 'echo 100 100; exit');
   await pair.follower.start();
   await pair.follower.until(pair.follow(), { tag: 'following', ...saying('disk') });
   pair.follower.replace('df', '');
