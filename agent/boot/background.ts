@@ -36,8 +36,9 @@ export async function startBackground(agent: AllServices): Promise<void> {
     new MemoryGuard({ ...agent, availableMiB }).repeat(agent.chores, agent.loop);
   agent.disk.watch(loop, closing, (err) => log.error({ err }, 'disk check failed'));
   agent.collector.repeat(closing);
-  agent.volumes.keeper.repeat(closing);
-  agent.mirrors.repeat(closing);
+  agent.volumes.keeper.start();
+  agent.mirrors.start();
+  new UnattendedMoves({ ...agent, state: () => agent.loop.state }).start();
   shareStack(agent);
   followStack({ ...agent, choice: agent.config.runtime, startOver: () => agent.startOver('stay') });
   startVariants(agent);
@@ -79,8 +80,6 @@ function createFollowers(agent: AllServices): readonly (() => void)[] {
     tasks,
     log: agent.log.child({ component: 'certificates' }),
   });
-  const moves = new UnattendedMoves({ ...agent, state: () => agent.loop.state });
-  moves.repeat(agent.closing);
   const pageFeed = new PageFeed(agent, join(config.dir, 'pages.json'));
   return [
     () => exchange.want(),
@@ -90,10 +89,8 @@ function createFollowers(agent: AllServices): readonly (() => void)[] {
     () => pageFeed.follow(),
     () => agent.localNames.follow(),
     forgetDestroyed(agent.localPeer, agent),
-    () => agent.volumes.keeper.follow(),
     () => agent.replicas.follow(),
     () => agent.mirrors.follow(),
-    () => moves.follow(),
     recordServed(agent),
     logExclusion(agent),
   ];

@@ -42,6 +42,7 @@ export async function openFolders(
   const watch = parts.use(
     new FolderWatch({
       looker: parts.use(new Looker(() => startLookHelper(stackImage))),
+      chores: context.chores,
       dataDir: await realpath(dir.path),
       report: (states) => queueMicrotask(() => loop.dispatch({ tag: 'folders', states })),
       record: async (name, place) =>

@@ -35,12 +35,16 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
   const log = agent.log.child({ component: 'mirrors' });
   const admits = (from: PeerId, part: Omit<MirrorPart, 'copy'>): boolean =>
     admitsFeed(view(), from, part, folders.held());
+  let heldChanges = 0;
   const engine = await openMirrorEngine({
     ...agent,
     dir: join(dir.path, 'volumes'),
     name: agent.config.name,
     admits,
-    onChange: () => loop.changes.announce(),
+    onChange() {
+      heldChanges += 1;
+      loop.changes.announce();
+    },
     log,
   });
   const folderOf = folders.path.bind(folders);
@@ -58,6 +62,7 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
       if (copy !== undefined) await engine.setAside(volume, await folders.keptPath(volume, copy));
     },
     admits,
+    heldChanges: () => heldChanges,
     countsDir: join(dir.path, 'volumes', '.mirrors', 'counts'),
     state: () => loop.state,
     uptime: () => uptimeOf(now()),

@@ -13,6 +13,8 @@ import { stateText, type FolderState } from '../../src/reports/folder-state.ts';
 import { judgeSighting, type Found, type Sighting } from '../../src/folders/sighting.ts';
 import type { HostFolders } from '../../src/interfaces/host-folders.ts';
 import type { FolderPlace } from '../../src/ledger/folders/folder-types.ts';
+import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 import type { Looker } from './looker.ts';
 
 /** Each look starts several small processes, so a host with many folders takes longer for a round. */
@@ -20,6 +22,7 @@ const [ROUND_MS_MIN, LOOK_EVERY_MS] = [5_000, 1_000];
 
 type Parts = {
   readonly looker: Looker;
+  readonly chores: Chores;
   readonly dataDir: string;
   readonly report: (states: Readonly<Record<string, FolderState>>) => void;
   /** Records that the folder now lies on a deeper mount. */
@@ -31,19 +34,28 @@ type Watched = {
   place: FolderPlace;
   state: FolderState;
   mark: string | null;
-  isBusy: boolean;
-  isFailing: boolean;
 };
 
 export class FolderWatch implements HostFolders, Disposable {
   readonly #parts: Parts;
   readonly #folders = new Map<string, Watched>();
   #onFound: Parameters<HostFolders['onFound']>[0] | null = null;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #looks: KeptChore;
   #isClosed = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#looks = parts.chores.keepEach({
+      name: 'check host folders',
+      due: () => this.#folders,
+      // A look at the former path may hang.
+      workOf: ([name, { place }]) => `check the folder "${name}" at ${place.path}`,
+      inputsOf: ([, folder]) => [folder],
+      run: ([name, folder]) => this.#tend(name, folder),
+      everyMs: () => Math.max(ROUND_MS_MIN, this.#folders.size * LOOK_EVERY_MS),
+      retry: { firstMs: ROUND_MS_MIN, maxMs: ROUND_MS_MIN },
+      withinMs: UNTIL_STUCK,
+    });
   }
 
   /** Sets this host's folders. */
@@ -52,14 +64,10 @@ export class FolderWatch implements HostFolders, Disposable {
     for (const name of this.#folders.keys()) if (!places.has(name)) this.#folders.delete(name);
     for (const [name, place] of places) {
       if (this.#folders.get(name)?.place === place) continue;
-      const folder: Watched = { place, state: 'unchecked', mark: null, isBusy: false, isFailing: false };
-      this.#folders.set(name, folder);
-      void this.#tend(name, folder);
+      this.#folders.set(name, { place, state: 'unchecked', mark: null });
     }
     this.#report();
-    clearInterval(this.#timer);
-    const round = (): void => this.#folders.forEach((folder, name) => void this.#tend(name, folder));
-    this.#timer = setInterval(round, Math.max(ROUND_MS_MIN, places.size * LOOK_EVERY_MS)).unref();
+    this.#looks.wake();
   }
 
   /** Looks at a path that an admin wants to add. */
@@ -83,29 +91,18 @@ export class FolderWatch implements HostFolders, Disposable {
 
   [Symbol.dispose](): void {
     this.#isClosed = true;
-    clearInterval(this.#timer);
+    void this.#looks.stop();
     this.#folders.clear();
   }
 
-  /** Never rejects. A failed helper says nothing about the folder, so its state stays. */
+  /** A failed helper says nothing about the folder, so its state stays. */
   async #tend(name: string, folder: Watched): Promise<void> {
-    if (folder.isBusy) return;
-    folder.isBusy = true;
-    try {
-      const seen = await this.#look(name, folder);
-      if (seen.state !== 'ready' || this.#folders.get(name) !== folder) return;
-      if (seen.place.mountPoint !== folder.place.mountPoint) await this.#parts.record(name, seen.place);
-      if (seen.mark !== folder.mark && this.#onFound !== null) {
-        await this.#onFound(name, seen);
-        folder.mark = seen.mark;
-      }
-      folder.isFailing = false;
-    } catch (err) {
-      if (!folder.isFailing && !this.#isClosed)
-        this.#parts.log.warn({ folder: name, err }, 'could not check a folder');
-      folder.isFailing = true;
-    } finally {
-      folder.isBusy = false;
+    const seen = await this.#look(name, folder);
+    if (seen.state !== 'ready' || this.#folders.get(name) !== folder) return;
+    if (seen.place.mountPoint !== folder.place.mountPoint) await this.#parts.record(name, seen.place);
+    if (seen.mark !== folder.mark && this.#onFound !== null) {
+      await this.#onFound(name, seen);
+      folder.mark = seen.mark;
     }
   }
 

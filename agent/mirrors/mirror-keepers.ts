@@ -1,4 +1,6 @@
 import { randomBytes } from 'node:crypto';
+import { remembered } from '../../src/collections/remembered.ts';
+import type { View } from '../../src/ledger/view.ts';
 import type { DynoId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
 import type { Store } from '../../src/interfaces/store.ts';
@@ -39,6 +41,10 @@ export type MirrorKeepersParts = VotersParts & {
   /** What the file of a dyno's guard says. */
   readonly guardEnd: (dyno: DynoId) => number;
 };
+
+const mirroredById = remembered(
+  (apps: View['apps']) => new Map(mirroredIn(apps).map((owned) => [owned.volume.id, owned])),
+);
 
 /** The shell of `stepMirror`, for each volume in which this peer has a seat or a vote. */
 export class MirrorKeepers {
@@ -106,7 +112,7 @@ export class MirrorKeepers {
   }
 
   #find(id: VolumeId): OwnedVolume | undefined {
-    return mirroredIn(this.#parts.localPeer.view().apps).find(({ volume }) => volume.id === id);
+    return mirroredById(this.#parts.localPeer.view().apps).get(id);
   }
 
   #create(key: string, volume: VolumeId, base: string): MirrorKeeper {

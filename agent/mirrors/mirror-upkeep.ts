@@ -1,14 +1,17 @@
 import { dequal } from 'dequal';
 import type { VolumeId } from '../../src/ids.ts';
-import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
+import type { HeldMirror, MirrorEngine } from '../../src/interfaces/mirrors.ts';
 import { holdersOf, mirrorOf } from '../../src/ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
 import { heldFact, needOf, seedOf, volumesById } from '../../src/mirrors/held-mirrors.ts';
 import { tiedUsers, whyNotRunOn } from '../../src/mirrors/mirror-hosts.ts';
-import { mirroredIn } from '../../src/mirrors/plan-feeds.ts';
+import { mirroredIn, REST_MS } from '../../src/mirrors/plan-feeds.ts';
 import type { WantedSlot } from '../../src/placement/types.ts';
 import { knownSlots } from '../../src/placement/wanted.ts';
 import type { MirrorFact } from '../../src/reports/mirror.ts';
+import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
+import type { MirrorKeepers } from './mirror-keepers.ts';
 import type { Feeds, FeedsParts } from './feeds.ts';
 import { slotOn } from '../../src/placement/slot-on.ts';
 import { isAway } from '../../src/ledger/volumes/home-of.ts';
@@ -16,11 +19,21 @@ import { isAway } from '../../src/ledger/volumes/home-of.ts';
 /** An interrupted move can resume for this long. */
 const SPARE_MS = 3_600_000;
 const AGAIN_MS = 30_000;
+const AGAIN = { firstMs: AGAIN_MS, maxMs: AGAIN_MS };
+/** Also the pace of verification. */
+const BUSY_LOOK_MS = 1_000;
+/** The lowest age that `heldFact` reports. */
+const FRESH_SECONDS = 5;
+const COLLECT_MS = 60_000;
 
+type Keepers = Pick<MirrorKeepers, 'start' | 'factOf'>;
 type Facts = Readonly<Record<VolumeId, MirrorFact>>;
 
 export type MirrorUpkeepParts = FeedsParts & {
   readonly engine: MirrorEngine;
+  readonly chores: Chores;
+  /** Counts the changes of `engine.held()`. */
+  readonly heldChanges: () => number;
   readonly report: (facts: Facts) => void;
   /** Fetches and unpacks the slot's slug. */
   readonly prepare: (slot: WantedSlot) => Promise<void>;
@@ -30,35 +43,89 @@ export type MirrorUpkeepParts = FeedsParts & {
 export class MirrorUpkeep {
   readonly #parts: MirrorUpkeepParts;
   readonly #feeds: Feeds;
-  readonly #rolesFact: (volume: VolumeId) => Partial<MirrorFact>;
+  readonly #keepers: Keepers;
+  #looks: KeptChore | undefined;
   /** When each mirror may go, by name. One that the roles have named and dropped need not wait. */
   #dropAt = new Map<string, number>();
-  /** When to prepare each slug again. */
-  #prepareAt = new Map<string, number>();
+  /** Slugs that a host which is away may have. */
+  readonly #awaited = new Set<string>();
   #steps = 0;
   #reported: Facts = {};
   #sources: ReadonlySet<string> | null = null;
 
-  constructor(parts: MirrorUpkeepParts, feeds: Feeds, rolesFact: (volume: VolumeId) => Partial<MirrorFact>) {
-    this.#rolesFact = rolesFact;
+  constructor(parts: MirrorUpkeepParts, feeds: Feeds, keepers: Keepers) {
+    this.#keepers = keepers;
     this.#parts = parts;
     this.#feeds = feeds;
   }
 
-  look(): void {
-    this.report();
-    this.#dropSpare();
-    this.#prepareSlugs();
-    this.#verify();
+  start(): void {
+    const { chores, localPeer, engine, heldChanges } = this.#parts;
+    const drops = chores.keepEach({
+      name: 'delete former live copies',
+      due: () => this.#spare(),
+      workOf: ({ volume }) => ({ kind: 'volume', key: `volume/${volume}/delete a former live copy of` }),
+      run: ({ volume }) => engine.drop(volume),
+      untilNotDue: true,
+      retry: AGAIN,
+      withinMs: UNTIL_STUCK,
+    });
+    this.#looks = chores.keep({
+      name: 'report on live copies',
+      watch: () => [localPeer.view().apps, heldChanges()],
+      run: () => {
+        this.#keepers.start();
+        this.#report();
+        this.#verify();
+        drops.wake();
+      },
+      everyMs: () => this.#lookMs(),
+      retry: { firstMs: BUSY_LOOK_MS, maxMs: REST_MS },
+      withinMs: UNTIL_STUCK,
+    });
+    chores.keepEach({
+      name: 'fetch slugs for live copies',
+      watch: () => [localPeer.view()],
+      due: () =>
+        mirroredIn(localPeer.view().apps)
+          .filter(({ volume }) => mirrorOf(volume)?.peer === localPeer.self)
+          .flatMap((owned) => this.slotsOf(owned)),
+      workOf: ({ app, type }) =>
+        `prepare ${type} of "${localPeer.view().apps.get(app)?.name}" for a failover`,
+      inputsOf: ({ slug }) => [slug],
+      run: (slot) => this.#prepare(slot),
+      everyMs: ({ slug }) => (this.#awaited.has(slug) ? AGAIN_MS : Infinity),
+      retry: AGAIN,
+      withinMs: UNTIL_STUCK,
+    });
+    chores.keep({
+      name: 'delete the indexes of former live copies',
+      run: () => this.#collect(),
+      firstMs: COLLECT_MS,
+      everyMs: COLLECT_MS,
+      withinMs: UNTIL_STUCK,
+    });
   }
 
-  report(): void {
+  /** Called when a verifier has got work. */
+  wake(): void {
+    this.#looks?.wake();
+  }
+
+  /** Ages grow without an event, so even calm mirrors need a look. */
+  #lookMs(): number {
+    const facts = Object.values(this.#reported);
+    if (facts.length === 0 && mirroredIn(this.#parts.localPeer.view().apps).length === 0) return Infinity;
+    return facts.every(isCalm) ? REST_MS : BUSY_LOOK_MS;
+  }
+
+  #report(): void {
     const { localPeer, engine, report } = this.#parts;
     const facts: Record<VolumeId, MirrorFact> = {};
     for (const held of engine.held())
       facts[held.volume] = {
         ...heldFact(localPeer.view(), held, Date.now()),
-        ...this.#rolesFact(held.volume),
+        ...this.#keepers.factOf(held.volume),
         ...(held.lacksRoom === true && { lacksRoom: true }),
       };
     for (const { volume } of mirroredIn(localPeer.view().apps)) {
@@ -75,7 +142,7 @@ export class MirrorUpkeep {
   }
 
   /** Lets the engine forget copies that have left this peer. */
-  async collect(): Promise<void> {
+  async #collect(): Promise<void> {
     const { localPeer, engine } = this.#parts;
     const places = [...volumesById(localPeer.view().apps).values()].flatMap((volume) => {
       if (volume === null) return [];
@@ -96,7 +163,7 @@ export class MirrorUpkeep {
       .map((slot) => slotOn(slot, process.arch));
   }
 
-  /** The volumes take turns, so that the budget holds for all of them together. */
+  /** The volumes take turns, so that the budget holds for all of them together. A verifier reports its own failures. */
   #verify(): void {
     const { localPeer, engine, tasks } = this.#parts;
     const waiting = mirroredIn(localPeer.view().apps)
@@ -108,11 +175,11 @@ export class MirrorUpkeep {
     if (next !== undefined) tasks.run('verify a mirror', () => next.step());
   }
 
-  #dropSpare(): void {
-    const { localPeer, engine, tasks } = this.#parts;
+  #spare(): readonly HeldMirror[] {
+    const { localPeer, engine } = this.#parts;
     const [view, now, before] = [localPeer.view(), performance.now(), this.#dropAt];
     this.#dropAt = new Map();
-    for (const held of engine.held()) {
+    return engine.held().filter((held) => {
       const volume = volumesById(view.apps).get(held.volume);
       const need = needOf(view, localPeer.peers(), localPeer.self, held, localPeer.trashTime());
       const wasNamed =
@@ -121,27 +188,29 @@ export class MirrorUpkeep {
       if (need !== 'needed')
         at = Math.min(before.get(held.copy) ?? at, need === 'none' ? now + AGAIN_MS : at);
       const isDue = need !== 'needed' && now >= at;
-      this.#dropAt.set(held.copy, isDue ? now + AGAIN_MS : at);
-      if (isDue) tasks.run('delete a mirror', () => engine.drop(held.volume));
-    }
+      this.#dropAt.set(held.copy, isDue ? now : at);
+      return isDue;
+    });
   }
 
-  #prepareSlugs(): void {
-    const { localPeer, prepare, tasks, closing, log } = this.#parts;
-    const held = mirroredIn(localPeer.view().apps).filter(
-      ({ volume }) => mirrorOf(volume)?.peer === localPeer.self,
-    );
-    const slots = held.flatMap((owned) => this.slotsOf(owned));
-    this.#prepareAt = new Map(slots.map(({ slug }) => [slug, this.#prepareAt.get(slug) ?? 0]));
-    for (const slot of slots) {
-      if (performance.now() < (this.#prepareAt.get(slot.slug) ?? 0)) continue;
-      this.#prepareAt.set(slot.slug, Infinity);
-      tasks.run('warm slug', () =>
-        prepare(slot).catch((err: unknown) => {
-          if (!closing.aborted) log.info({ slug: slot.slug, err }, 'failed to prefetch slug');
-          this.#prepareAt.set(slot.slug, performance.now() + AGAIN_MS);
-        }),
-      );
+  async #prepare(slot: WantedSlot): Promise<void> {
+    const { localPeer, prepare, log } = this.#parts;
+    this.#awaited.delete(slot.slug);
+    try {
+      await prepare(slot);
+    } catch (err) {
+      const isAtHand = localPeer
+        .peers()
+        .some(({ verdict, facts }) => verdict === 'alive' && facts?.blobs.includes(slot.slug));
+      if (isAtHand) throw err;
+      log.info({ slug: slot.slug, err }, 'failed to prefetch slug');
+      this.#awaited.add(slot.slug);
     }
   }
+}
+
+/** Whether the fact is unlikely to change soon. */
+function isCalm({ ageSeconds, sentBytes, verification, takesOverInSeconds }: MirrorFact): boolean {
+  if (verification === undefined) return ageSeconds === FRESH_SECONDS && takesOverInSeconds === undefined;
+  return sentBytes === undefined && !verification.isRunning && verification.verifiedAt !== null;
 }

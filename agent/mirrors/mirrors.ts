@@ -26,7 +26,6 @@ import { afterFailedPrefetch } from '../../src/peer/mirror-moves.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
-import { every } from '../lib/waiting/timers.ts';
 import { rollbackError, tellCounts } from './feed-counts.ts';
 import { RollbackGuard, type FeedCount } from './rollback-guard.ts';
 import { Feeds } from './feeds.ts';
@@ -41,8 +40,6 @@ import type { CommandOf } from '../../src/ledger/command.ts';
 import { isAlive } from '../../src/api/survival/live-copy.ts';
 import { hasMissedProbe } from '../../src/membership/missed-probe.ts';
 
-const LOOK_MS = 1_000;
-const COLLECT_MS = 60_000;
 /** A round, a slug or the stored rounds of a mirror can be large. */
 const WORK_MS = 3_600_000;
 const VOTE_MS = 15_000;
@@ -89,7 +86,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     this.#upkeep = new MirrorUpkeep(
       { ...parts, engine: { ...parts.engine, drop: (id) => this.#giveUp(id) } },
       this.#feeds,
-      (id) => this.#keepers.factOf(id),
+      this.#keepers,
     );
   }
 
@@ -97,12 +94,8 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     serve(this.#parts.mesh, mirrorService, (request, from) => this.#answer(request, from));
   }
 
-  repeat(signal: AbortSignal): void {
-    every(LOOK_MS, signal, () => {
-      this.#keepers.start();
-      this.#upkeep.look();
-    });
-    every(COLLECT_MS, signal, () => this.#parts.tasks.run('forget old copies', () => this.#upkeep.collect()));
+  start(): void {
+    this.#upkeep.start();
   }
 
   /** Called after each change of state. */
@@ -245,7 +238,8 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     if (request.do === 'reached') return this.#mustHaveReached(request, from);
     if (request.do === 'promote') return this.#promoteHere(request);
     if (request.do === 'mend') return (await this.#mustVerifier(request)).mendCopy();
-    if (request.do === 'verify') return (await this.#mustVerifier(request)).start();
+    if (request.do === 'verify')
+      return (await this.#mustVerifier(request)).start().finally(() => this.#upkeep.wake());
     if (request.do === 'refresh') return this.#refreshHere(request);
     await Promise.all(this.#upkeep.slotsOf(this.#must(request)).map((slot) => this.#parts.prepare(slot)));
     return this.#untilVoting(request);

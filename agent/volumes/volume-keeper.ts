@@ -1,7 +1,6 @@
 import type { Logger } from 'pino';
 import { allVolumes } from '../../src/backups/obstacles.ts';
 import type { VolumeId } from '../../src/ids.ts';
-import type { View } from '../../src/ledger/view.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import {
   planVolumes,
@@ -9,14 +8,12 @@ import {
   type HeldCopy,
   type VolumeStep,
 } from '../../src/volumes/plan-volumes.ts';
-import type { Tasks } from '../lib/waiting/tasks.ts';
-import { every } from '../lib/waiting/timers.ts';
+import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 import type { VolumeFolders } from './volume-folders.ts';
 import type { MirrorEngine } from '../../src/interfaces/mirrors.ts';
-import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
-/** Retry interval for failed steps. */
-const AGAIN_MS = 15_000;
+const AGAIN = { firstMs: 1_000, maxMs: 15_000 };
 const SWEEP_EVERY_MS = 3_600_000;
 /** The author of commands that the agent issues itself. */
 const SELF = { user: 'kith', request: null } as const;
@@ -29,68 +26,60 @@ export type VolumeKeeperParts = {
   readonly busy: ReadonlySet<VolumeId>;
   /** Resolves once the ops of the current view are on the disk. */
   readonly stored: () => Promise<void>;
-  readonly tasks: Tasks;
-  readonly setbacks: Setbacks;
+  readonly chores: Chores;
   readonly log: Logger;
 };
 
 /** Reconciles the volume copies on this peer's disk with the ledger, in both directions. */
 export class VolumeKeeper {
   readonly #parts: VolumeKeeperParts;
-  #seen: View | null = null;
-  #isWorking = false;
+  #steps: KeptChore | undefined;
 
   constructor(parts: VolumeKeeperParts) {
     this.#parts = parts;
   }
 
-  repeat(signal: AbortSignal): void {
-    every(AGAIN_MS, signal, () => this.look());
-    const { tasks, folders, localPeer } = this.#parts;
+  start(): void {
+    const { chores, localPeer } = this.#parts;
+    this.#steps = chores.keepEach({
+      name: 'reconcile volumes',
+      watch: () => [localPeer.view()],
+      due: () => Map.groupBy(this.#plan(), ({ volume }) => volume),
+      workOf: ([volume]) => ({ kind: 'volume', key: `volume/${volume}/maintain` }),
+      inputsOf: ([, steps]) => [localPeer.view(), JSON.stringify(steps)],
+      run: ([, steps]) => this.#attempt(steps),
+      atOnce: 1,
+      untilNotDue: true,
+      retry: AGAIN,
+      withinMs: UNTIL_STUCK,
+    });
+    chores.keep({
+      name: 'delete expired copies of volumes',
+      run: () => this.#sweep(),
+      everyMs: SWEEP_EVERY_MS,
+      withinMs: UNTIL_STUCK,
+    });
+  }
+
+  /** Called when a volume is no longer busy. */
+  look(): void {
+    this.#steps?.wake();
+  }
+
+  async #sweep(): Promise<void> {
+    const { folders, localPeer } = this.#parts;
     // The restore of a large cluster stages copies for days, in a cluster without apps.
     const isAwaited = (copy: string): boolean =>
       localPeer.view().names.size === 0 ||
       allVolumes(localPeer.view()).some(({ volume }) => volume.place.copy === copy);
-    const sweep = (): void =>
-      tasks.run('sweep volumes', () =>
-        folders.sweep(
-          performance.now(),
-          volumesAtRisk(localPeer.view(), localPeer.peers(), localPeer.trashTime()),
-          isAwaited,
-        ),
-      );
-    sweep();
-    every(SWEEP_EVERY_MS, signal, sweep);
-  }
-
-  /** Called after each change of state. */
-  follow(): void {
-    if (this.#parts.localPeer.view() !== this.#seen) this.look();
-  }
-
-  /** Plans the outstanding steps and runs them in order. */
-  look(): void {
-    if (this.#isWorking) return;
-    const { tasks } = this.#parts;
-    const steps = this.#plan();
-    if (steps.length === 0) return;
-    this.#isWorking = true;
-    tasks.run('reconcile volumes', async () => {
-      try {
-        for (const step of steps) await this.#attempt(step);
-      } finally {
-        this.#isWorking = false;
-      }
-      // These steps, or ops that arrived meanwhile, may require further steps.
-      this.follow();
-    });
+    const atRisk = volumesAtRisk(localPeer.view(), localPeer.peers(), localPeer.trashTime());
+    await folders.sweep(performance.now(), atRisk, isAwaited);
   }
 
   #plan(): readonly VolumeStep[] {
     const { localPeer, folders, busy } = this.#parts;
-    this.#seen = localPeer.view();
     return planVolumes(
-      this.#seen,
+      localPeer.view(),
       localPeer.self,
       [...folders.held(), ...this.#mirrors()],
       busy,
@@ -104,23 +93,22 @@ export class VolumeKeeper {
       .flatMap(({ volume, copy, instant }) => (instant === null ? [] : { volume, copy, state: 'arrived' }));
   }
 
-  async #attempt(step: VolumeStep): Promise<void> {
-    const { log, busy, setbacks } = this.#parts;
-    const { volume } = step;
-    if (busy.has(volume)) return;
-    const work = { kind: 'volume', key: `volume/${volume}/maintain` } as const;
-    try {
-      // A power cut could otherwise undo the op, and leave a live volume in the trash.
-      if (step.tag === 'discard' || step.tag === 'erase') await this.#parts.stored();
-      await this.perform(step);
-      // These change only the disk, so no new view would lead to the next step.
-      if (step.tag === 'retrieve' || step.tag === 'discard') this.#seen = null;
-      log.info({ volume, step: step.tag }, 'volume reconciled');
-      setbacks.succeeded(work);
-    } catch (err) {
-      log.warn({ volume, step: step.tag, err }, 'failed to reconcile volume');
-      setbacks.failed(work, err);
+  /** A failed step does not hold up the volume's other steps. */
+  async #attempt(steps: readonly VolumeStep[]): Promise<void> {
+    const { log, busy } = this.#parts;
+    const errors: unknown[] = [];
+    for (const step of steps) {
+      if (busy.has(step.volume)) break;
+      try {
+        // A power cut could otherwise undo the op, and leave a live volume in the trash.
+        if (step.tag === 'discard' || step.tag === 'erase') await this.#parts.stored();
+        await this.perform(step);
+        log.info({ volume: step.volume, step: step.tag }, 'volume reconciled');
+      } catch (error) {
+        errors.push(error);
+      }
     }
+    if (errors.length > 0) throw errors[0];
   }
 
   async perform(step: VolumeStep): Promise<void> {

@@ -87,7 +87,7 @@ const volumeService: PeerService<Request> = {
 };
 
 type Parts = Omit<VolumeCopyingParts, 'send' | 'give' | 'keep'> &
-  Pick<VolumeKeeperParts, 'stored' | 'tasks' | 'setbacks' | 'log' | 'mirrorEngine'> & {
+  Pick<VolumeKeeperParts, 'stored' | 'chores' | 'log' | 'mirrorEngine'> & {
     readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve' | 'self' | 'isConnected'>;
     readonly tasks: Tasks;
     /** Other live peers that hold a blob. */

@@ -46,7 +46,15 @@ const copiedIn = fromValues((app: App): OwnedVolume[] =>
   ),
 );
 
-/** Call this every few seconds, with the `watch` of the last call. */
+/** If not, `planReturns` has nothing to do until the view changes. */
+export function hasHomeWork({ apps }: HomeSight['view'], self: PeerId): boolean {
+  return copiedIn(apps).some(
+    ({ volume }) =>
+      writerOf(volume) === self && (volume.home?.peer !== self || volume.home.cause === 'failed'),
+  );
+}
+
+/** Call this every few seconds while `hasHomeWork`, with the `watch` of the last call. */
 export function planReturns(
   before: HomeWatch,
   sight: HomeSight,

@@ -68,8 +68,8 @@ async function openServices() {
   /** Returns whether the volume's folder has stayed. */
   const destroy = async () => {
     ledger.run({ type: 'volume.destroy', ...REF });
-    services.volumes.keeper.look();
-    await tasks.get('reconcile volumes')!();
+    services.volumes.keeper.start();
+    await parts.chores.settled();
     return existsSync(disk.at(FOLDER));
   };
   return { ...services, disk, end, world, ledger, pledges, lives, other, destroy };

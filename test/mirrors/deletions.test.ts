@@ -1,6 +1,6 @@
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { askPeer } from '../../agent/lib/peer-service/ask.ts';
 import { serve } from '../../agent/lib/peer-service/serve.ts';
 import { tellCounts } from '../../agent/mirrors/feed-counts.ts';
@@ -9,12 +9,12 @@ import { Lineages } from '../../agent/mirrors/lineages.ts';
 import { LostFolders } from '../../agent/mirrors/lost-folders.ts';
 import { MirrorKeepers } from '../../agent/mirrors/mirror-keepers.ts';
 import { mirrorService } from '../../agent/mirrors/mirror-service.ts';
-import { MirrorUpkeep } from '../../agent/mirrors/mirror-upkeep.ts';
 import { AgentMirrors } from '../../agent/mirrors/mirrors.ts';
 import { RollbackGuard } from '../../agent/mirrors/rollback-guard.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { DynoId, OpId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { HeldMirror, MirrorFeed } from '../../src/interfaces/mirrors.ts';
+import type { Work } from '../../src/interfaces/setbacks.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { admitsFeed, needOf } from '../../src/mirrors/held-mirrors.ts';
 import { areCountsFrozen, contains, inheritsLineage } from '../../src/mirrors/lineage.ts';
@@ -70,7 +70,7 @@ function replaced({
   };
 }
 
-async function holder(self = B) {
+async function holder(self = B, held = () => [HELD]) {
   const [stage, dir, [there, mesh]] = [replaced(), await testDir(), twoMeshes()];
   const done: string[] = [];
   const parts = {
@@ -80,7 +80,7 @@ async function holder(self = B) {
     dir,
     self,
     countsDir: dir,
-    engine: { held: () => [HELD], verifierOf: () => undefined, drop: async () => void done.push('deleted') },
+    engine: { held, verifierOf: () => undefined, drop: async () => void done.push('deleted') },
     setAside: async () => void done.push('kept'),
     lostFolders: new LostFolders({ ...stage.parts, dir: join(dir, 'notes'), folderOf: () => dir }),
     state: () => ({ ...state, self, fold: stage.ledger.fold }),
@@ -88,19 +88,20 @@ async function holder(self = B) {
     inherits: () => true,
     report: () => {},
     uptime: () => 0,
+    heldChanges: () => 0,
   };
   const guard = new RollbackGuard(parts as never);
   await guard.findRollback(A, [{ ...PART, count: 5, lineage: [] }]);
   const mirrors = new AgentMirrors(parts as never);
   mirrors.serve();
-  const wait = (seconds: number) => {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
-    try {
-      mirrors.repeat(new AbortController().signal);
-      vi.advanceTimersByTime(seconds * 1_000);
-    } finally {
-      vi.useRealTimers();
+  const wait = async (seconds: number) => {
+    if (!vi.isFakeTimers()) {
+      vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+      onTestFinished(() => void vi.useRealTimers());
+      mirrors.start();
     }
+    await vi.advanceTimersByTimeAsync(seconds * 1_000);
+    await parts.chores.settled();
   };
   return { ...stage, parts, there, guard, mirrors, done, wait };
 }
@@ -154,14 +155,13 @@ describe('a live copy stays', () => {
     ['for good while it is needed', { mirror: mirrorWith() }, [0, 0, 0]],
     ['for an hour after an interrupted move', {}, [0, 0, 1]],
   ] as const)('%s', async ([, change, deletions]) => {
-    const { parts, show, done } = await holder();
+    const { wait, show, done } = await holder();
     show(change);
-    const upkeep = new MirrorUpkeep(parts as never, { find: () => undefined } as never, () => ({}));
-    const counts = [1, 60, 62].map((minutes) => {
-      using _ = vi.spyOn(performance, 'now').mockReturnValue(minutes * 60_000);
-      upkeep.look();
-      return done.length;
-    });
+    const counts: number[] = [];
+    for (const seconds of [60, 3_500, 50]) {
+      await wait(seconds);
+      counts.push(done.length);
+    }
     expect(counts).toEqual(deletions);
   });
 });
@@ -186,11 +186,34 @@ test.for<
     return answer(stage);
   });
   stage.show({ mirror: mirrorWith() });
-  stage.wait(1);
+  await stage.wait(3);
   stage.show({ mirror: REPLACED, ...change });
-  stage.wait(1);
-  await stage.parts.tasks.settled();
+  await stage.wait(3);
   expect(stage.done).toEqual(outcome);
+});
+
+test('a live copy that cannot be deleted stays a failure while another one goes', async () => {
+  let held = [HELD, { ...HELD, volume: 'other' as VolumeId, copy: 'other' }];
+  const { parts, show, wait } = await holder(B, () => held);
+  show(
+    {},
+    { volumes: new Map(), destroyedVolumes: new Map(held.map(({ volume }) => [volume, {} as never])) },
+  );
+  const failing = new Set<string>();
+  Object.assign(parts.setbacks, {
+    failed: ({ key }: Work) => failing.add(key),
+    succeeded: ({ key }: Work) => failing.delete(key),
+  });
+  const drop = async (volume: VolumeId) => {
+    if (volume === VOLUME) throw new Error('The disk fails');
+    held = [HELD];
+  };
+  Object.assign(parts.engine, { drop });
+  await wait(40);
+  expect([held, [...failing]]).toEqual([[HELD], [`volume/${VOLUME}/delete a former live copy of`]]);
+  held = [];
+  await wait(5);
+  expect([...failing]).toEqual([]);
 });
 
 test("the policy's live copy is kept if an empty volume replaces its lost one", async () => {
@@ -208,8 +231,7 @@ test("the policy's live copy is kept if an empty volume replaces its lost one", 
   });
   ledger.fold = heir.fold;
   Object.assign(parts.localPeer, { view: () => heir.view });
-  wait(40);
-  await parts.tasks.settled();
+  await wait(40);
   expect(done).toEqual(['kept']);
 });
 
@@ -366,7 +388,7 @@ test('a replaced live copy is kept if its writer has ever shown older files', as
   await expect(tellCounts(there, B, [{ ...PART, count: 4 }], parts.closing)).rejects.toThrow('older');
   for (const mirror of [mirrorWith(), REPLACED]) {
     show({ mirror });
-    wait(1);
+    await wait(3);
   }
   await parts.tasks.settled();
   expect(done).toEqual(['kept']);

@@ -7,6 +7,7 @@ import { moveLive } from '../../agent/volumes/live-move.ts';
 import { verifyTarget } from '../../agent/volumes/verify-move.ts';
 import { VolumeCopying } from '../../agent/volumes/volume-copying.ts';
 import { VolumeFolders } from '../../agent/volumes/volume-folders.ts';
+import { testChores } from '../helpers/chores.ts';
 import { VolumeKeeper } from '../../agent/volumes/volume-keeper.ts';
 import { VolumeRestoring } from '../../agent/volumes/volume-restoring.ts';
 import { VolumeWork } from '../../agent/volumes/volume-work.ts';
@@ -72,7 +73,14 @@ async function host() {
       feed: () => ({ round, sentBytes: () => 0, [Symbol.asyncDispose]: async () => {} }),
     },
   };
-  const [keeper, work] = [new VolumeKeeper(parts as never), new VolumeWork(parts as never, parts.busy)];
+  const work = new VolumeWork(parts as never, parts.busy);
+  const reconcile = async () => {
+    const end = new AbortController();
+    const chores = testChores({ closing: end.signal });
+    new VolumeKeeper({ ...parts, chores } as never).start();
+    await chores.settled();
+    end.abort();
+  };
   return {
     ...stage,
     parts,
@@ -87,14 +95,13 @@ async function host() {
     move: () => moveLive(parts as never, work, [REF], B),
     content: () => readFileSync(join(folders.path(VOLUME, stage.volume().place.copy), 'file'), 'utf8'),
     count: (folder: string) => readdirSync(join(root, folder)).length,
-    reconcile: () => {
-      keeper.look();
-      return parts.tasks.settled();
-    },
+    reconcile,
     sweepAfter: async (days: number) => {
       await folders.sweep(performance.now() - days * DAY_MS);
-      keeper.repeat(parts.closing);
-      await parts.tasks.settled();
+      // Only the sweep is under test.
+      parts.busy.add(VOLUME);
+      await reconcile();
+      parts.busy.delete(VOLUME);
     },
   };
 }

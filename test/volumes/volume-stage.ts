@@ -12,6 +12,7 @@ import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
 import { firstRoles } from '../../src/ledger/volumes/roles.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
 import { inSync, withFollower } from '../../src/roles/changes.ts';
+import { testChores } from '../helpers/chores.ts';
 import { MemoryNetwork } from '../helpers/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { appId, clusterWithApp, TestPeer } from '../ledger/builders.ts';
@@ -72,7 +73,14 @@ export function volumeStage(self = A) {
     ledger,
     report,
     volume,
-    parts: { localPeer, log, setbacks, tasks: new Tasks(log), closing: end.signal },
+    parts: {
+      localPeer,
+      log,
+      setbacks,
+      tasks: new Tasks(log),
+      chores: testChores({ setbacks, closing: end.signal }),
+      closing: end.signal,
+    },
     /** Fixes the view to one that differs in just these fields, so that no other guard hides the one under test. */
     show: (change: Partial<Volume>, app: Partial<App> = {}): View => {
       const volumes = new Map([[VOLUME, { ...volume(), ...change }]]);
