@@ -22,8 +22,9 @@ export class FeedLink {
   hasChanges = true;
   /** When `setOpened` last ran. Monotonic. */
   openedAt = -Infinity;
-  /** False if the holder's agent is too old. */
+  /** These two are false if the holder's agent is too old. */
   canVerify = false;
+  canRepeat = false;
   /** The holder's name for this connection. Null if its agent is too old for heartbeats. */
   name: string | null = null;
   /** By the mirror's name: a file that the holder has lost, and that the first round sends again. */
@@ -55,6 +56,7 @@ export class FeedLink {
       const { message, pieces } = await this.wire.receive();
       if (message.tag === 'ok') {
         this.canVerify = message.canVerify === true;
+        this.canRepeat = message.canRepeat === true;
         this.name = message.feed ?? null;
         return;
       }

@@ -7,10 +7,11 @@ import { Changes } from '../lib/waiting/changes.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { FeedLink, type Source } from './feed-link.ts';
 import type { FileThread } from './file-thread.ts';
-import type { SourcePaths } from './files/source-files.ts';
+import type { Look, SourcePaths } from './files/source-files.ts';
 import type { Heartbeat } from './heartbeat.ts';
 import { restAfter } from './pacing.ts';
 import { captureRunning, captureStopped, OPENED_FRESH_MS } from './round.ts';
+import type { SharedTurn } from './shared-turn.ts';
 import { forUsers, Wire } from './wire.ts';
 import { Pair } from './verification/pair.ts';
 import { Verifier } from './verification/verifier.ts';
@@ -26,6 +27,7 @@ export type FeedOptions = {
   readonly thread: FileThread;
   readonly heartbeat: Heartbeat;
   readonly turns: Semaphore;
+  readonly sharedTurn: SharedTurn;
   readonly onClosed: () => void;
 };
 type RoundOptions = Parameters<MirrorFeed['round']>[0];
@@ -33,6 +35,8 @@ type RoundOptions = Parameters<MirrorFeed['round']>[0];
 const CONNECT_MS = 10_000;
 /** A longer look goes on as a whole round, so that it holds up no other feed. */
 const LOOK_MS = 1_000;
+/** A look's part of a shared turn. */
+const GLANCE_MS = 5;
 const REFUSALS_PER_WALK = 5;
 /** A step of a verifier gives up after this many broken connections or failed rounds. */
 const STEP_ATTEMPTS = 5;
@@ -54,6 +58,8 @@ export class Feed implements MirrorFeed {
   #roundCount = 0;
   #failure: unknown = new PlatformError('unavailable', 'The live copy is not current');
   #canVerify = false;
+  /** A file may have been written that the last list of opened files lacks. */
+  #mayHaveOpened = true;
 
   constructor(options: FeedOptions) {
     this.#options = options;
@@ -138,19 +144,36 @@ export class Feed implements MirrorFeed {
 
   /** Whether the heartbeat has done this round's work. If not, the sources may be in the middle of a pass. */
   async #beat(): Promise<boolean> {
-    const { heartbeat, freezer } = this.#options;
+    const { heartbeat, freezer, sharedTurn } = this.#options;
     const link = this.#link;
     if (link?.name == null || link.wire.signal.aborted || link.hasChanges) return false;
     const folders = this.paths.map(({ folder }) => folder);
+    const glance = ({ files }: Source, mapped: ReadonlySet<bigint> | null): Promise<Look> =>
+      sharedTurn.run(async () =>
+        link.wire.signal.aborted ? 'changed' : files.call('look', mapped, GLANCE_MS),
+      );
     const isUnchanged = async (): Promise<boolean> => {
-      const mapped = await freezer.mapped(folders);
-      for (const { files } of this.#sources)
-        if (!(await link.inTurn(() => files.call('isUnchanged', mapped, LOOK_MS)))) return false;
+      const first = await Promise.all(this.#sources.map((source) => glance(source, null)));
+      const mapped = first.includes('unsure') ? await freezer.mapped(folders) : null;
+      this.#mayHaveOpened ||= mapped !== null;
+      for (const [at, source] of this.#sources.entries()) {
+        let found = first[at];
+        if (found === 'unsure') found = await glance(source, mapped);
+        if (found === 'working') found = await link.inTurn(() => source.files.call('look', null, LOOK_MS));
+        if (found !== 'same') return false;
+      }
       return true;
     };
-    const isAccepted = await heartbeat.join({ wire: link.wire, name: link.name, isUnchanged });
-    if (isAccepted && performance.now() - link.openedAt > OPENED_FRESH_MS)
+    const isAccepted = await heartbeat.join({
+      wire: link.wire,
+      name: link.name,
+      canRepeat: link.canRepeat,
+      isUnchanged,
+    });
+    if (isAccepted && this.#mayHaveOpened && performance.now() - link.openedAt > OPENED_FRESH_MS) {
       await link.setOpened(await freezer.opened(folders));
+      this.#mayHaveOpened = false;
+    }
     return isAccepted;
   }
 

@@ -26,6 +26,18 @@ export class FileThread {
   #running: Running | null = null;
   #lastObject = 0;
   #objects = 0;
+  #bundle: Request[] | null = null;
+
+  /** Sends the calls in one message, and gets their results in one. None of them may use `hand`. */
+  together<T>(calls: readonly (() => Promise<T>)[]): Promise<T>[] {
+    const bundle: Request[] = (this.#bundle = []);
+    try {
+      return calls.map((call) => call());
+    } finally {
+      this.#bundle = null;
+      this.#running?.worker.postMessage(bundle, []);
+    }
+  }
 
   open<Kind extends keyof Classes>(
     kind: Kind,
@@ -71,7 +83,8 @@ export class FileThread {
     const { worker, waiting } = (this.#running ??= this.#start());
     const response = Promise.withResolvers<unknown>();
     waiting.push(response);
-    worker.postMessage(request, moved);
+    if (this.#bundle === null) worker.postMessage([request], moved);
+    else this.#bundle.push(request);
     return response.promise;
   }
 
@@ -83,9 +96,11 @@ export class FileThread {
       resourceLimits: { maxYoungGenerationSizeMb: 8 },
     });
     const waiting: Running['waiting'] = [];
-    worker.on('message', (response: Response) => {
-      if ('error' in response) waiting.shift()?.reject(Object.assign(new Error(), response.error));
-      else waiting.shift()?.resolve(response.value);
+    worker.on('message', (responses: readonly Response[]) => {
+      for (const response of responses) {
+        if ('error' in response) waiting.shift()?.reject(Object.assign(new Error(), response.error));
+        else waiting.shift()?.resolve(response.value);
+      }
     });
     worker.on('error', (error) => {
       if (this.#running?.worker === worker) this.#running = null;

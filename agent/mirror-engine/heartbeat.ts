@@ -13,6 +13,8 @@ export type Member = {
   readonly wire: Wire;
   /** The holder's name for the connection. */
   readonly name: string;
+  /** Whether the holder remembers the names in a connection's last beat. */
+  readonly canRepeat: boolean;
   /** Whether the folders still equal the holder's last instant. */
   readonly isUnchanged: () => Promise<boolean>;
 };
@@ -30,6 +32,8 @@ const LOOKS_MS = 2_000;
 export class Heartbeat {
   /** The beat that waits for its mark. */
   #open: Beat | null = null;
+  /** The names in each carrier's last beat. */
+  readonly #named = new WeakMap<Wire, string>();
 
   /** Resolves with true once the holder knows that the member's folders were unchanged after this call. */
   async join(member: Member): Promise<boolean> {
@@ -55,14 +59,15 @@ export class Heartbeat {
   }
 
   async #send(carrier: Wire, { looks }: Beat): Promise<ReadonlySet<Member>> {
-    const found = await Promise.all(
-      looks
-        .values()
-        .map((look) => within(look, LOOKS_MS, () => new Error('The look is late')).catch(() => false)),
-    );
-    const members = [...looks.keys()].filter((_, at) => found[at]);
+    const unchanged: Member[] = [];
+    const all = looks.entries().map(async ([member, look]) => (await look) && unchanged.push(member));
+    await within(Promise.allSettled(all), LOOKS_MS, () => new Error('A look is late')).catch(() => undefined);
+    const members = unchanged.toSorted((a, b) => (a.name < b.name ? -1 : 1));
     if (members.length === 0) return new Set();
-    const answers = await carrier.ask({ tag: 'beat', feeds: members.map(({ name }) => name) });
+    const feeds = members.map(({ name }) => name);
+    const isRepeat = members.every(({ canRepeat }) => canRepeat) && this.#named.get(carrier) === feeds.join();
+    this.#named.set(carrier, feeds.join());
+    const answers = await carrier.ask({ tag: 'beat', ...(!isRepeat && { feeds }) });
     const accepted = members.filter((_, at) => answers[at] === 1);
     for (const { wire } of accepted) wire.rest();
     return new Set(accepted);

@@ -30,6 +30,7 @@ import { HeldRecords } from './held-records.ts';
 import { Holder } from './holder.ts';
 import { receiveFeed } from './receive-feed.ts';
 import { RestingFeeds } from './resting-feeds.ts';
+import { SharedTurn } from './shared-turn.ts';
 import { forUsers, SERVICE, Wire } from './wire.ts';
 
 export type MirrorEngineOptions = {
@@ -70,7 +71,15 @@ export async function openMirrorEngine(
     log,
     thread: new FileThread(),
   });
-  const sending = { freezer, log, ownHost: options.name, thread: new FileThread(), turns: new Semaphore(1) };
+  const [thread, turns] = [new FileThread(), new Semaphore(1)];
+  const sending = {
+    freezer,
+    log,
+    ownHost: options.name,
+    thread,
+    turns,
+    sharedTurn: new SharedTurn(thread, turns),
+  };
   const feeds = new Set<Feed>();
   const heartbeats = new Map<PeerId, Heartbeat>();
   const resting = new RestingFeeds();

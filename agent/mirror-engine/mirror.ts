@@ -1,4 +1,4 @@
-import { rm, stat } from 'node:fs/promises';
+import { lstat, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { syncFolder } from '../../outside/replace.ts';
@@ -10,6 +10,7 @@ import { pause } from '../lib/waiting/pause.ts';
 import { type Bin, makeFolder, namesOf } from '../lib/volume-files/disk.ts';
 import type { FileThread, Remote } from './file-thread.ts';
 import { MEMORY_BYTES } from './files/batch-memory.ts';
+import { stampOf } from './files/inodes.ts';
 import type { MirrorFiles } from './files/mirror-files.ts';
 import type { HeldRecord, HeldRecords } from './held-records.ts';
 import { Journal, JOURNAL_BYTES } from './journal.ts';
@@ -41,6 +42,8 @@ const MIB = 1024 ** 2;
 /** A round waits in the journal for this long at most. The limits keep the work before a failover short. */
 const APPLY_AFTER_MS = 300_000;
 const GIVE_UP_EVERY_MS = 3_600_000;
+/** An idle mirror closes its index after this long. The file thread ends with the last index. */
+const CLOSE_AFTER_MS = 60_000;
 const WAITING_NODES_MAX = 1000;
 /** A longer backlog stays in the journal when the agent stops. */
 const STOP_MS = 5000;
@@ -76,6 +79,10 @@ export class Mirror {
   #mustApply = false;
   #timer: NodeJS.Timeout | undefined;
   #files: Remote<MirrorFiles> | null = null;
+  /** When anything but `rest` last used the index. Monotonic. */
+  #usedAt = 0;
+  /** From when `rest` closed the index until the next probe: the stamps of the probed folders. */
+  #stamps: ReadonlyMap<string, string | null> | null = null;
   #applied: Promise<unknown> = Promise.resolve();
 
   constructor(volume: VolumeId, dir: string, parts: MirrorParts) {
@@ -117,6 +124,7 @@ export class Mirror {
   }
 
   get files(): Remote<MirrorFiles> {
+    this.#usedAt = performance.now();
     if (this.#files === null || this.#files.isClosed())
       this.#files = this.#parts.thread.open('mirror', this.dir);
     return this.#files;
@@ -281,6 +289,19 @@ export class Mirror {
     });
   }
 
+  /** What `settle` does after a round, for a heartbeat. Deleting a name changes its folder's stamp, so that needs no index. */
+  async rest(): Promise<void> {
+    const { feeder } = this;
+    const isClosed = this.#files?.isClosed() === true && this.#isIdle();
+    if (isClosed && this.#stamps !== null && (await haveStamps(this.#stamps))) return;
+    // The mirror may have been taken meanwhile.
+    feeder?.wire.signal.throwIfAborted();
+    const usedAt = this.#usedAt;
+    await this.settle(true);
+    this.#usedAt = usedAt;
+    if (performance.now() - usedAt >= CLOSE_AFTER_MS) await this.#inOrder(() => this.#closeIndex(feeder));
+  }
+
   /** Drops the batch that was arriving when its connection ended. */
   async abandon(): Promise<void> {
     await this.#direct.catch(() => undefined);
@@ -344,6 +365,7 @@ export class Mirror {
     return this.#inOrder(async () => {
       if (this.#readers.size > 0) return false;
       await this.#applyDue(0);
+      this.#stamps = null;
       await this.files.call('distrust');
       return true;
     });
@@ -372,6 +394,23 @@ export class Mirror {
       await this.journal.close();
       await this.#files?.close();
     });
+  }
+
+  #isIdle(): boolean {
+    const { journal, record } = this;
+    const isWhole = record.instant !== null && record.isDamaged !== true;
+    return isWhole && journal.stored.length + journal.incomingBytes + this.#readers.size === 0;
+  }
+
+  /** Only while that feeder lasts, because a new one uses the index out of turn. */
+  async #closeIndex(feeder: Feeder | null): Promise<void> {
+    const mayClose = (): boolean => feeder?.wire.signal.aborted === false && this.#isIdle();
+    if (!mayClose() || !(await this.files.call('facts')).isChecked) return;
+    const stamps = await this.files.call('probedFolders', PROBED.round);
+    await this.#orGiveUp(() => this.#probe(PROBED.round));
+    if (!(await haveStamps(stamps)) || !mayClose()) return;
+    this.#stamps = stamps;
+    await this.#files?.close();
   }
 
   #endReaders(why: string): void {
@@ -486,8 +525,11 @@ export class Mirror {
   }
 
   async #probe(count: number): Promise<void> {
-    if (this.record.instant !== null && count > 0 && this.#readers.size === 0)
-      await this.files.call('probe', count);
+    if (this.record.instant === null || count === 0 || this.#readers.size > 0) return;
+    // An index that was deleted together with the files would miss none of them.
+    if (this.#stamps !== null && !(await haveStamps(this.#stamps))) await this.files.call('mustBeChecked');
+    this.#stamps = null;
+    await this.files.call('probe', count);
   }
 
   async #orGiveUp<T>(work: () => Promise<T>): Promise<T> {
@@ -519,4 +561,10 @@ export class Mirror {
     await syncFolder(this.dir);
     while (!(await this.files.call('check'))) signal.throwIfAborted();
   }
+}
+
+async function haveStamps(stamps: ReadonlyMap<string, string | null>): Promise<boolean> {
+  for (const [path, stamp] of stamps)
+    if ((await lstat(path, { bigint: true }).then(stampOf, () => '')) !== stamp) return false;
+  return true;
 }

@@ -49,9 +49,9 @@ export async function receiveFeed(reception: Reception): Promise<void> {
       wire,
       mirrors: fed.map(({ mirror }) => mirror),
       isAdmitted: () => parts.every((part) => reception.admits(part)),
-      check: () => Promise.all(fed.map(({ mirror }) => mirror.settle(true))),
+      check: () => Promise.all(fed.map(({ mirror }) => mirror.rest())),
     });
-    await wire.send({ tag: 'ok', canVerify: true, feed });
+    await wire.send({ tag: 'ok', canVerify: true, canRepeat: true, feed });
     await receiveRounds(reception, fed);
   } catch (error) {
     wire.refuse(error);
@@ -82,6 +82,7 @@ async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise
   const { wire } = reception;
   const parts = fed.map(({ part }) => part);
   let mark = now();
+  let named: readonly string[] = [];
   for (;;) {
     const { message, pieces } = await wire.receive();
     const mirror = 'part' in message ? fed[message.part]?.mirror : undefined;
@@ -90,7 +91,8 @@ async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise
       continue;
     }
     if (message.tag === 'beat') {
-      await wire.send({ tag: 'ok' }, reception.resting.hear(message.feeds, mark));
+      named = message.feeds ?? named;
+      await wire.send({ tag: 'ok' }, reception.resting.hear(named, mark));
       continue;
     }
     if ((message.tag === 'verify' || message.tag === 'rescan') && mirror) {

@@ -23,7 +23,7 @@ export class RestingFeeds {
   add(feed: RestingFeed): string {
     const name = randomBytes(9).toString('base64url');
     feed.wire.signal.throwIfAborted();
-    this.#entries.set(name, { ...feed, checkedAt: performance.now(), isChecking: false });
+    this.#entries.set(name, { ...feed, checkedAt: performance.now() + CHECK_MS, isChecking: false });
     feed.wire.signal.addEventListener('abort', () => this.#entries.delete(name), { once: true });
     return name;
   }
@@ -41,7 +41,8 @@ export class RestingFeeds {
     for (const mirror of mirrors)
       if (mark.monotonic > (mirror.measured?.monotonic ?? 0)) mirror.measured = mark;
     wire.rest();
-    if (mark.monotonic - entry.checkedAt >= CHECK_MS) {
+    // All checks fall on the same beat.
+    if (Math.floor(mark.monotonic / CHECK_MS) > Math.floor(entry.checkedAt / CHECK_MS)) {
       [entry.checkedAt, entry.isChecking] = [mark.monotonic, true];
       entry.check().then(
         () => (entry.isChecking = false),

@@ -11,6 +11,8 @@ const SILENT_TICKS_MAX = 5;
 const HEAD_BYTES = 8;
 const FRAME_BYTES_MAX = 64 * 1024 ** 2;
 const QUEUED_MAX = 4;
+/** Each write may become a packet, so short data joins its head. */
+const JOINED_BYTES_MAX = 16 * 1024;
 const NO_DATA = new Uint8Array();
 
 function messageShape() {
@@ -31,13 +33,18 @@ function messageShape() {
     // Only to a holder whose first `ok` had `canVerify`. The data of `verify`, and of its `ok`, is JSON.
     z.object({ tag: z.literal('verify'), part }),
     z.object({ tag: z.literal('rescan'), part }),
-    // Only to a holder whose first `ok` had `feed`. See heartbeat.ts.
-    z.object({ tag: z.literal('beat'), feeds: z.array(name) }),
+    // Only to a holder whose first `ok` had `feed`. With `canRepeat`, `feeds` defaults to the last list. See heartbeat.ts.
+    z.object({ tag: z.literal('beat'), feeds: z.array(name).optional() }),
     // From the holder.
     z.object({ tag: z.literal('reset'), part, key: name }),
     z.object({ tag: z.literal('index'), part }),
     z.object({ tag: z.literal('indexed'), part, token: name, lost: z.string().optional() }),
-    z.object({ tag: z.literal('ok'), canVerify: z.boolean().optional(), feed: name.optional() }),
+    z.object({
+      tag: z.literal('ok'),
+      canVerify: z.boolean().optional(),
+      canRepeat: z.boolean().optional(),
+      feed: name.optional(),
+    }),
     z.object({ tag: z.literal('error'), isFull: z.boolean(), message: z.string() }),
     // From both.
     z.object({ tag: z.literal('tick') }),
@@ -157,8 +164,8 @@ export class Wire {
     const head = Buffer.from(' '.repeat(HEAD_BYTES) + JSON.stringify(message));
     head.writeUInt32BE(head.length - HEAD_BYTES, 0);
     head.writeUInt32BE(data.length, 4);
-    this.#channel.write(head);
-    if (data.length > 0) this.#channel.write(data);
+    for (const piece of data.length > JOINED_BYTES_MAX ? [head, data] : [Buffer.concat([head, data])])
+      this.#channel.write(piece);
   }
 
   #take(piece: Buffer): void {

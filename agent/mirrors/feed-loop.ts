@@ -37,6 +37,7 @@ export class FeedLoop {
   #isAhead = false;
   #neededBytes: number | null = null;
   #measuredAt = -Infinity;
+  #mayHaveGrown = true;
 
   /** @param measure gives the bytes of all its volumes */
   constructor(plan: FeedPlan, log: Logger, measure: () => Promise<number>) {
@@ -105,6 +106,9 @@ export class FeedLoop {
   async measureNeed(): Promise<void> {
     if (performance.now() - this.#measuredAt < MEASURE_EVERY_MS) return;
     this.#measuredAt = performance.now();
+    // A walk would keep an idle disk awake.
+    if (!this.#mayHaveGrown && this.#neededBytes !== null) return;
+    this.#mayHaveGrown = false;
     this.#neededBytes = await this.#measure().catch(() => null);
   }
 
@@ -141,6 +145,7 @@ export class FeedLoop {
       return backOffMs(AGAIN, this.#failures, Math.random());
     } finally {
       this.#startedAt = Infinity;
+      this.#mayHaveGrown ||= this.#sentBytes > 0 || this.#failures > 0;
     }
   }
 }

@@ -1,6 +1,11 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
+import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { timesMappings } from '../../agent/mirror-engine/files/compare-node.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { Hosts, signal, treeOf } from './hosts.ts';
@@ -86,3 +91,84 @@ test('idle connections tick again once the heartbeats end', async () => {
   await vi.advanceTimersByTimeAsync(5_000);
   expect(tags).toEqual(['tick', 'tick', 'tick', 'tick']);
 });
+
+/** The test's timeout bounds it. */
+async function beatUntil(beat: () => Promise<unknown>, isDone: () => boolean) {
+  do {
+    await sleep(20);
+    await beat();
+  } while (!isDone());
+}
+
+function untilUninspected({ hosts, beat }: Awaited<ReturnType<typeof idleCopies>>) {
+  let seen = -1;
+  return beatUntil(beat, () => seen === (seen = hosts.mapReadings));
+}
+
+test('small idle volumes share one message to their thread, and their dynos are not inspected', async ({
+  skip,
+}) => {
+  const copies = await idleCopies(8);
+  const { hosts, beat } = copies;
+  skip(!timesMappings(hosts.dir), 'This file system hides writes through mappings');
+  await untilUninspected(copies);
+  using posted = vi.spyOn(Worker.prototype, 'postMessage');
+  let sent = '';
+  hosts.onWrite = (data) => (sent += data.toString()) !== '';
+  hosts.mapReadings = 0;
+  expect(await beat()).toEqual([]);
+  const looks = posted.mock.calls.filter(([requests]) => requests[0]?.method === 'look');
+  expect([looks.length, hosts.mapReadings]).toEqual([1, 0]);
+  expect(sent).toContain('{"tag":"beat"}');
+});
+
+test('the next heartbeat finds each write through a new mapping', { tags: ['python'] }, async ({ skip }) => {
+  const copies = await idleCopies(1);
+  const { hosts, volumes, beat } = copies;
+  skip(!timesMappings(hosts.dir), 'This file system hides writes through mappings');
+  vi.useRealTimers();
+  const folder = hosts.folder('a', volumes[0]);
+  writeFileSync(join(folder, 'table'), 'some rows');
+  await sleep(20);
+  await untilUninspected(copies);
+  const script = `import mmap, os, sys
+memory = mmap.mmap(os.open('table', os.O_RDWR), 0)
+for line in sys.stdin:
+  memory[7] += 1
+  print(flush=True)`;
+  const app = spawn('python3', ['-c', script], { cwd: folder });
+  onTestFinished(() => void app.kill());
+  hosts.mapped = new Set([statSync(join(folder, 'table'), { bigint: true }).ino]);
+  for (let write = 0; write < 2; write += 1) {
+    app.stdin.write('\n');
+    await once(app.stdout, 'data');
+    expect(await beat()).toEqual(volumes);
+    expect(await hosts.mirrored('b', volumes[0])).toEqual(treeOf(folder));
+    await untilUninspected(copies);
+  }
+});
+
+test.for(['nothing', 'files/file', '.'])(
+  'an idle copy closes its index, and stays whole after losing %s',
+  async (lost) => {
+    const { hosts, volumes, beat } = await idleCopies(1);
+    vi.useRealTimers();
+    const [folder, held] = [hosts.folder('a', volumes[0]), join(hosts.dir, 'b/.mirrors/held/v0')];
+    writeFileSync(join(folder, 'file'), 'text');
+    await beat();
+    await hosts.mirrored('b', volumes[0]);
+    const [realNow, time] = [performance.now.bind(performance), { aheadMs: 0 }];
+    using _ = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + time.aheadMs);
+    const beatLater = async () => {
+      time.aheadMs += 70_000;
+      await beat();
+    };
+    await beatUntil(beatLater, () => !existsSync(join(held, 'index/index.db-wal')));
+    rmSync(join(held, lost), { recursive: true, force: true });
+    await beatUntil(beatLater, () => existsSync(join(held, 'files/file')));
+    writeFileSync(join(folder, 'file'), 'newer');
+    await beat();
+    await hosts.b.take(volumes[0]!, join(hosts.dir, 'b/taken'));
+    expect(treeOf(join(hosts.dir, 'b/taken'))).toEqual(treeOf(folder));
+  },
+);

@@ -25,6 +25,7 @@ export class Hosts {
   c!: MirrorEngine;
   isAdmitted = true;
   freezes = 0;
+  mapReadings = 0;
   pids: number[] = [];
   mapped = new Set<bigint>();
   /** Returns false to cut the link instead of delivering the bytes. */
@@ -61,7 +62,10 @@ export class Hosts {
 
   async restart(...hosts: Host[]) {
     const freezer: Freezer = {
-      mapped: async () => this.mapped,
+      mapped: async () => {
+        this.mapReadings += 1;
+        return this.mapped;
+      },
       opened: async () => new Set(await readOpened(this.pids)),
       freeze: async (_, limitMs) => {
         this.freezes += 1;

@@ -49,6 +49,10 @@ export class FileIndex extends IndexDatabase {
     return this.#ids('SELECT max(id) AS id FROM nodes')[0] ?? ROOT;
   }
 
+  firstIds(count: number): number[] {
+    return this.#ids('SELECT id FROM nodes LIMIT ?', count);
+  }
+
   child(parent: number, name: string): number | undefined {
     return this.#ids('SELECT id FROM links WHERE parent = ? AND name = ?', parent, name)[0];
   }

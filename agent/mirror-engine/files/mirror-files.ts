@@ -5,6 +5,7 @@ import { applyBatch, PUNCH_HOLE } from './apply-batch.ts';
 import { canWait, readGroup, type StoredBatch } from './batch-group.ts';
 import { BatchMemory } from './batch-memory.ts';
 import { type Change, damaged, type Extent, parseChanges, readChanges, ROOT } from './changes.ts';
+import { folderStampOf } from './compare-node.ts';
 import { FileIndex } from './file-index.ts';
 import { newToken } from './index-database.ts';
 import { closing } from './inodes.ts';
@@ -36,6 +37,10 @@ export class MirrorFiles {
   facts(): { readonly token: string; readonly key: string; readonly isChecked: boolean } {
     const index = this.#index;
     return { token: index.fact('token'), key: index.fact('key'), isChecked: index.fact('role') === 'mirror' };
+  }
+
+  mustBeChecked(): void {
+    if (!this.facts().isChecked) throw damaged('its index is lost');
   }
 
   /** Notes that the files may differ from the index. */
@@ -96,7 +101,7 @@ export class MirrorFiles {
   /** Applies the collected batch. An interruption leaves the files at no instant. */
   applyOnce(bytes: number, token: string): void {
     this.#description?.return(undefined);
-    if (!this.facts().isChecked) throw damaged('its index is lost');
+    this.mustBeChecked();
     const entries = parseChanges(this.#memory.take(bytes));
     const changes = entries.map(([change]) => change);
     applyBatch(this.#dir, this.#index, { changes, entries, tokens: [token, token] });
@@ -142,6 +147,27 @@ export class MirrorFiles {
       }
       if (stat.isDirectory()) folders.push(link.id);
     }
+  }
+
+  /** The stamps of the folders whose names `probe` looks for, by path. A null proves nothing. */
+  probedFolders(count: number): ReadonlyMap<string, string | null> {
+    const [ids, parents] = [[ROOT], new Set([ROOT])];
+    for (const { id, parent } of ids
+      .values()
+      .flatMap((each) => this.#index.children(each))
+      .take(count)) {
+      ids.push(id);
+      parents.add(parent);
+    }
+    const paths = [...parents].map((id) => join(this.#dir, 'files', this.#index.pathTo(id)));
+    return new Map(
+      paths.map((path) => {
+        const stat = unless(['ENOENT', 'ENOTDIR', 'ELOOP', 'EACCES', 'ENAMETOOLONG'], () =>
+          lstatSync(path, { bigint: true }),
+        );
+        return [path, stat && folderStampOf(stat)];
+      }),
+    );
   }
 
   /** No batch may be half applied. */

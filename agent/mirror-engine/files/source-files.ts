@@ -2,6 +2,7 @@ import { closeSync, openSync, statfsSync, existsSync, renameSync, rmSync } from 
 import { join } from 'node:path';
 import { unless } from '../../lib/volume-files/system-calls.ts';
 import { type Change, checked, encodeChange, ROOT } from './changes.ts';
+import { FewFiles } from './few-files.ts';
 import { FileIndex } from './file-index.ts';
 import { Scanner } from './scanner.ts';
 import { Spool } from './spool.ts';
@@ -29,11 +30,19 @@ export type Progress = {
   readonly isFull: boolean;
 };
 
+/** `unsure` asks for the mapped files, and `working` for more time. After `changed`, `work` must finish the pass. */
+export type Look = 'same' | 'changed' | 'unsure' | 'working';
+
 /** These bound the memory on both sides, and the work that an interruption wastes. */
 const BATCH_BYTES = 16 * 1024 ** 2;
 const BATCH_CHANGES = 20_000;
 /** The kernel queues 16,384 events by default. */
 const DRAIN_MS = 500;
+/** An overflow costs a walk of the tree. Up to this size that is cheap, so an idle volume leaves its events to its looks. */
+const CHEAP_WALK_NODES = 10_000;
+const IDLE_AFTER_MS = 60_000;
+/** Stamps alone wait this long for the next batch's commit. Losing them only means that files are read again. */
+const STAMPS_WAIT_MS = 30_000;
 const COMMIT_ROOM_BYTES = 2 * 1024 ** 2;
 const PATROL_EVERY_MS = 3_600_000;
 const PATROL_FOLDERS_MAX = 50;
@@ -41,8 +50,8 @@ const PATROL_NAMES = 2000;
 
 /** The writer's side of one volume in a feed. Its committed index describes the batches that the holder has stored. */
 export class SourceFiles {
-  /** All share one timer, so that an idle volume does not wake the thread. */
-  static readonly #open = new Set<SourceFiles>();
+  /** Those whose events cannot wait for the next look. They share one timer. */
+  static readonly #drained = new Set<SourceFiles>();
   static #timer: NodeJS.Timeout | undefined;
   readonly #paths: SourcePaths;
   readonly #former: FormerIndex;
@@ -52,6 +61,10 @@ export class SourceFiles {
   #scanner: Scanner | null = null;
   #job: Generator<void, boolean | void> | null = null;
   #mapped: ReadonlySet<bigint> = new Set();
+  #few: FewFiles | null = null;
+  #isSmall: boolean | null = null;
+  #storedAt = -Infinity;
+  #mayHaveStamps = false;
   #changes = 0;
   #newNodes = 0;
   #unpatrolled: number[] = [];
@@ -64,11 +77,7 @@ export class SourceFiles {
     this.#spool = new Spool(paths.index);
     this.#index = new FileIndex(paths.index);
     this.#suspects = new Suspects(this.#index, true);
-    SourceFiles.#open.add(this);
-    if (SourceFiles.#open.size === 1)
-      SourceFiles.#timer = setInterval(() => {
-        for (const each of SourceFiles.#open) each.#suspects.drain();
-      }, DRAIN_MS).unref();
+    this.#drainOften(true);
   }
 
   token(): string {
@@ -132,6 +141,8 @@ export class SourceFiles {
 
   /** Starts a job, or with null continues the unfinished one. Unless frozen, it stops at a full batch. */
   work(job: Job | null, limitMs: number, isFrozen: boolean): Progress {
+    this.#drainOften(true);
+    this.#mayHaveStamps = true;
     const startedAt = performance.now();
     if (job !== null) this.#job = this.#run(job);
     let state: Progress['state'] = this.#job === null ? 'unsettled' : 'working';
@@ -147,13 +158,26 @@ export class SourceFiles {
     return { state, workMs, bytes: this.#spool.bytes, newNodes: this.#newNodes, isFull: this.#isFull() };
   }
 
-  /** A whole round's work if nothing has changed. Otherwise it returns false, and `work` must finish the pass. */
-  isUnchanged(mapped: ReadonlySet<bigint>, limitMs: number): boolean {
-    this.patrol();
-    const { state, bytes } = this.work({ tag: 'pass', mapped, isStill: false }, limitMs, false);
-    if (state !== 'settled' || bytes > 0) return false;
-    this.commit(null);
-    return true;
+  /** A whole round's work if nothing has changed. The first call of each look comes without `mapped`. */
+  look(mapped: ReadonlySet<bigint> | null, limitMs: number): Look {
+    if (this.#job === null && mapped === null) {
+      this.patrol();
+      this.#few ??= new FewFiles(this.#paths.folder, this.#index);
+      if (!this.#suspects.isEmpty() || !this.#few.haveRested()) return 'unsure';
+    }
+    if (this.#job !== null || mapped !== null || this.#mapped.size > 0 || this.#suspects.isPolling) {
+      const pass: Job = { tag: 'pass', mapped: mapped ?? this.#mapped, isStill: false };
+      const { state, bytes } = this.work(this.#job === null ? pass : null, limitMs, false);
+      if (state === 'unsettled' || bytes > 0) return 'changed';
+      if (state === 'working') return state;
+    }
+    const now = performance.now();
+    if (this.#mayHaveStamps && now - this.#storedAt >= STAMPS_WAIT_MS) this.commit(null);
+    if (now - this.#suspects.heardAt >= IDLE_AFTER_MS) {
+      this.#isSmall ??= this.#index.firstIds(CHEAP_WALK_NODES).length < CHEAP_WALK_NODES;
+      this.#drainOften(!this.#isSmall);
+    }
+    return 'same';
   }
 
   setOpened(inodes: ReadonlySet<bigint>): void {
@@ -177,22 +201,40 @@ export class SourceFiles {
 
   /** Ends the batch. An empty one has no token. */
   commit(token: string | null): void {
-    if (token !== null) this.#index.setFact('token', token);
+    if (token !== null) {
+      this.#index.setFact('token', token);
+      this.#storedAt = performance.now();
+    }
+    this.#mayHaveStamps = false;
     // The last round from a bad disk keeps its index in memory. If that is lost, the holder sends its own.
     if (takesWrites(this.#paths.index)) this.#index.commit();
     this.#clear();
   }
 
   close(): void {
-    SourceFiles.#open.delete(this);
-    if (SourceFiles.#open.size === 0) clearInterval(SourceFiles.#timer);
+    this.#drainOften(false);
     this.#release();
+  }
+
+  #drainOften(isOn: boolean): void {
+    const drained = SourceFiles.#drained;
+    if (isOn) {
+      drained.add(this);
+      SourceFiles.#timer ??= setInterval(
+        () => drained.forEach((each) => each.#suspects.drain()),
+        DRAIN_MS,
+      ).unref();
+    } else if (drained.delete(this) && drained.size === 0) {
+      clearInterval(SourceFiles.#timer);
+      SourceFiles.#timer = undefined;
+    }
   }
 
   #run(job: Job): Generator<void, boolean | void> {
     this.#scanner ??= new Scanner(this.#paths.folder, this.#index, this.#suspects, (change, data = []) => {
       for (const piece of encodeChange(change, data)) this.#spool.append(piece);
       this.#changes += 1;
+      this.#few = this.#isSmall = null;
       if (change.tag === 'create') this.#newNodes += 1;
     });
     if (job.tag === 'forget') return this.#scanner.forget();
@@ -215,7 +257,7 @@ export class SourceFiles {
   #release(): void {
     this.#job?.return();
     this.#job = null;
-    this.#scanner = null;
+    this.#scanner = this.#few = this.#isSmall = null;
     this.#clear();
     this.#former[Symbol.dispose]();
     this.#suspects[Symbol.dispose]();

@@ -29,6 +29,8 @@ export class Suspects implements Disposable {
   /** Folders whose entries are all suspect. */
   readonly listings = new Map<number, number>();
   hasSeenEvents = false;
+  /** Of the last event. Monotonic. */
+  heardAt = -Infinity;
   /** Files that are open for writing. They can change without an event, so every pass looks at them. */
   opened = new Set<number>();
   /** Files whose last write caused no event. */
@@ -66,6 +68,18 @@ export class Suspects implements Disposable {
 
   drain(): void {
     for (const event of this.#inotify?.drain() ?? []) this.#note(event);
+  }
+
+  /** Whether nothing up to now suggests a change, and events would tell of one. */
+  isEmpty(): boolean {
+    this.drain();
+    const lists = [this.nodes, this.names, this.listings, this.#unwatchedFolders];
+    return !this.#isAll && lists.every(({ size }) => size === 0);
+  }
+
+  /** Whether every pass has files to look at. */
+  get isPolling(): boolean {
+    return this.#polled.size + this.opened.size > 0;
   }
 
   addAll(): void {
@@ -179,6 +193,7 @@ export class Suspects implements Disposable {
 
   #note({ watch, mask, name }: InotifyEvent): void {
     this.hasSeenEvents = true;
+    this.heardAt = performance.now();
     if (mask & IN.OVERFLOW) {
       // The end of a watch may be among the lost events, so the walk asks for each watch again.
       for (const lost of this.#watched.keys()) this.#release(lost);

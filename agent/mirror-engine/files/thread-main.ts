@@ -34,16 +34,19 @@ function perform({ object, create, method, values }: Request): unknown {
   return Reflect.apply(Reflect.get(target, method) as () => unknown, target, values);
 }
 
-parentPort?.on('message', (request: Request) => {
+function answer(request: Request): Response {
   try {
-    const value = perform(request);
-    parentPort?.postMessage(
-      { value } satisfies Response,
-      value instanceof Uint8Array ? [value.buffer as ArrayBuffer] : [],
-    );
+    return { value: perform(request) };
   } catch (thrown) {
     const { message, stack, code, errcode } = thrown as NodeJS.ErrnoException & { errcode?: number };
-    const error = { message, stack, code: errcode === SQLITE_FULL ? 'ENOSPC' : code };
-    parentPort?.postMessage({ error } satisfies Response, []);
+    return { error: { message, stack, code: errcode === SQLITE_FULL ? 'ENOSPC' : code } };
   }
+}
+
+parentPort?.on('message', (requests: readonly Request[]) => {
+  const responses = requests.map(answer);
+  const moved = responses.flatMap((each) =>
+    'value' in each && each.value instanceof Uint8Array ? (each.value.buffer as ArrayBuffer) : [],
+  );
+  parentPort?.postMessage(responses, moved);
 });
