@@ -123,15 +123,21 @@ export async function openAgent(
 
 /** A peer that was removed, or whose view is outdated, cannot write. That must not fail its start. */
 async function ensureTokenSoon(agent: AgentContext & DynoServices): Promise<void> {
-  const { localPeer, dir, config, loop, tasks, closing } = agent;
+  const { localPeer, dir, config, loop, chores } = agent;
   try {
     await ensureToken(localPeer, dir.token, config.name);
   } catch (error) {
     const isOutdated = error instanceof PlatformError && isOutdatedError(error.toRecord());
     if (!isOutdated && !isRemoved(loop.state)) throw error;
     const canWrite = (): boolean => whyOutdated(loop.state) === null && !isRemoved(loop.state);
-    tasks.run('register the token', async () => {
-      if (await agent.when(canWrite, { withinMs: Infinity, signal: closing })) await ensureTokenSoon(agent);
+    let isRegistered = false;
+    const isDue = (): boolean => !isRegistered && canWrite();
+    chores.keep({
+      name: 'register the token',
+      watch: () => [isDue()],
+      isDue,
+      withinMs: 60_000,
+      run: () => ensureToken(localPeer, dir.token, config.name).then(() => (isRegistered = true)),
     });
   }
 }

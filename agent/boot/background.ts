@@ -9,7 +9,6 @@ import { copyText, REMOVED } from '../../src/reports/removed.ts';
 import { CertFeed } from '../certificates/cert-feed.ts';
 import { recordServed } from '../updates/record-served.ts';
 import { openKeyExchange } from '../keys/key-exchange.ts';
-import { every } from '../lib/waiting/timers.ts';
 import { followStack } from '../peer/follow-stack.ts';
 import { forgetDestroyed } from '../peer/forget-destroyed.ts';
 import { shareStack } from '../peer/share-stack.ts';
@@ -23,6 +22,7 @@ import { followOrder } from './stacks/follow-order.ts';
 import { rebuildServers } from '../databases/setup/rebuild-servers.ts';
 import { followVariants, type VariantParts } from '../builds/variants/follow-variants.ts';
 import { commitReader } from '../git/commit-reader.ts';
+import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 
 const LOAD_EVERY_MS = 60_000;
 
@@ -30,12 +30,13 @@ const LOAD_EVERY_MS = 60_000;
 export async function startBackground(agent: AllServices): Promise<void> {
   const { loop, closing, log } = agent;
   const followers = createFollowers(agent);
+  openKeyExchange({ ...agent, onFetched: () => loop.changes.announce() });
   await noteStarted(agent.store);
   agent.usage.keep(agent.chores);
   if (agent.runtime.kind === 'docker')
     new MemoryGuard({ ...agent, availableMiB }).repeat(agent.chores, agent.loop);
   agent.disk.watch(loop, closing, (err) => log.error({ err }, 'disk check failed'));
-  agent.collector.repeat(closing);
+  agent.collector.repeat(agent.chores);
   agent.volumes.keeper.start();
   agent.mirrors.start();
   new UnattendedMoves({ ...agent, state: () => agent.loop.state }).start();
@@ -43,12 +44,19 @@ export async function startBackground(agent: AllServices): Promise<void> {
   followStack({ ...agent, choice: agent.config.runtime, startOver: () => agent.startOver('stay') });
   startVariants(agent);
   followOrder(agent);
-  agent.tasks.run('end stale sessions', () => endStaleSessions(agent));
+  endStaleSessions(agent);
   agent.backups.resumeRestore(agent.chores);
-  agent.tasks.run('follow upgrades', () => followUpgrades(agent));
-  every(LOAD_EVERY_MS, closing, () =>
-    loop.dispatch({ tag: 'load', load: Math.round((loadavg()[0] ?? 0) * 10) / 10 }),
-  );
+  followUpgrades(agent);
+  feedCertificates(agent);
+  new PageFeed(agent, join(agent.config.dir, 'pages.json')).start();
+  forgetDestroyed(agent.localPeer, agent);
+  agent.chores.keep({
+    name: 'measure the load',
+    firstMs: LOAD_EVERY_MS,
+    everyMs: LOAD_EVERY_MS,
+    withinMs: Infinity,
+    run: () => loop.dispatch({ tag: 'load', load: Math.round((loadavg()[0] ?? 0) * 10) / 10 }),
+  });
   for (const follow of followers) {
     loop.changes.listen(follow);
     follow();
@@ -65,30 +73,29 @@ function startVariants(agent: AllServices): void {
     hasBooted: () => agent.loop.state.placeFrom === null,
     onLog: (app, text) => agent.logs.append({ app, source: 'app', process: 'api', text }),
   };
-  for (const kind of ['pull', 'build'] as const)
-    agent.tasks.run(`${kind} releases for this architecture`, () => followVariants(parts, kind));
+  for (const kind of ['pull', 'build'] as const) followVariants(parts, kind);
+}
+
+function feedCertificates({ config, keys, tls, domainTls, view, chores, log }: AllServices): void {
+  const feed = new CertFeed({
+    open: (app, name, sealed) => keys.open(app, name, sealed),
+    send: domainTls.send,
+    suffixes: suffixesOf(config.domain, LOCAL_SUFFIX),
+    log: log.child({ component: 'certificates' }),
+  });
+  chores.keep({
+    name: 'send certificates',
+    watch: () => [view().apps, view().addresses, view().ca, keys.count],
+    retry: { firstMs: 1_000, maxMs: 10_000 },
+    withinMs: UNTIL_STUCK,
+    run: () => feed.update(view(), tls.issue()),
+  });
 }
 
 /** Each function brings one part up to date with the peer's state. */
 function createFollowers(agent: AllServices): readonly (() => void)[] {
-  const { config, keys, tls, view, tasks } = agent;
-  const exchange = openKeyExchange({ ...agent, signal: agent.closing });
-  const certFeed = new CertFeed({
-    open: (app, name, sealed) => keys.open(app, name, sealed),
-    send: agent.domainTls.send,
-    suffixes: suffixesOf(config.domain, LOCAL_SUFFIX),
-    tasks,
-    log: agent.log.child({ component: 'certificates' }),
-  });
-  const pageFeed = new PageFeed(agent, join(config.dir, 'pages.json'));
   return [
-    () => exchange.want(),
-    () => tls.follow(view(), keys, tasks),
-    agent.domainTls.follow,
-    () => certFeed.follow(view(), tls.issue()),
-    () => pageFeed.follow(),
     () => agent.localNames.follow(),
-    forgetDestroyed(agent.localPeer, agent),
     () => agent.replicas.follow(),
     () => agent.mirrors.follow(),
     recordServed(agent),

@@ -55,6 +55,8 @@ export type AgentContext = ContextOptions &
     readonly loop: PeerLoop;
     readonly view: () => View;
     readonly when: When;
+    /** The `watch` of a chore that reads the ledger and the peers' statuses. */
+    readonly clusterNews: () => readonly unknown[];
     /** Live peers that report holding a blob. */
     readonly holders: (blob: string) => readonly PeerId[];
     /** Other peers that are alive. */
@@ -122,6 +124,7 @@ export async function openContext(
     loop,
     view: () => loop.state.fold.view,
     when: loop.changes.when,
+    clusterNews: () => [loop.state.fold.view, loop.state.facts, loop.state.own, loop.state.verdictChanges],
     holders: (blob) => holdersIn(loop.state, blob),
     others: () => livePeersIn(loop.state),
   };

@@ -44,7 +44,7 @@ export async function openJobs(agent: AgentContext & HostServices, oneOffs: OneO
     onUp: ({ dyno, name }) => scheduler.dispatch({ tag: 'started', run: dyno, dyno: name }),
     onExit: ({ dyno }, status, reason) => scheduler.dispatch({ tag: 'ended', run: dyno, status, reason }),
   });
-  return new AgentJobs({ ...agent, world: parts.world }, scheduler);
+  return new AgentJobs({ ...agent, world: parts.world, hasJobs: () => jobsIn(view()).length > 0 }, scheduler);
 }
 
 function runnersAmong(state: PeerState, job: Job, among: readonly PeerStatus[]): readonly PeerId[] | string {

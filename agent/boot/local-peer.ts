@@ -70,7 +70,7 @@ export function createLocalPeer(
   const isNeeded = (blob: BlobId): boolean =>
     blobsInReach(loop.state.fold.view).has(blob) || slugsInUse(loop.state).has(blob);
   collector.include({ collect: () => mendBlobs(agent, isNeeded) });
-  agent.tasks.run('verify blobs', () => scrubBlobs(agent));
+  scrubBlobs(agent);
   const portHost = { name, router, runtime, forwards: agent.forwards, state: () => loop.state };
   // Notifications ask only for these checks, so every kind of problem with an alarm belongs here.
   const routine = async (): Promise<readonly Problem[]> => {

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Metrics } from '../../src/interfaces/metrics.ts';
-import { LOSS_LOOK_MS, LostWrites } from '../events/lost-writes.ts';
+import { LostWrites } from '../events/lost-writes.ts';
 import { OutageRecorder } from '../events/outage-recorder.ts';
 import { shareMetrics } from '../metrics/cluster-metrics.ts';
 import { Recorder } from '../metrics/recorder.ts';
@@ -13,6 +13,7 @@ import type { Addons } from '../../src/interfaces/addons.ts';
 import { every } from '../lib/waiting/timers.ts';
 import { ERROR_LOOK_MS, ErrorWatch } from '../metrics/error-watch.ts';
 import { ownSight } from '../../src/problems/sight.ts';
+import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 
 export type Monitoring = {
   readonly recorder: Recorder;
@@ -54,19 +55,22 @@ export function startMonitoring(
     run: () => agent.errorWatch.look(performance.now()),
   });
   const lostWrites = new LostWrites(agent.localPeer, agent.dir.path);
-  every(LOSS_LOOK_MS, agent.closing, () => {
+  agent.chores.keep({
+    name: 'measure lost writes',
+    watch: () => [agent.view().timeline.failover, agent.loop.state.own],
     // Each folder is measured once, and the result must be stored.
-    if (agent.loop.state.own.disk?.trouble === undefined)
-      agent.tasks.run('measure lost writes', () => lostWrites.look(agent.closing));
+    isDue: () => agent.loop.state.own.disk?.trouble === undefined && lostWrites.unmeasured().length > 0,
+    untilNotDue: true,
+    withinMs: UNTIL_STUCK,
+    run: (signal) => lostWrites.look(signal),
   });
   const sources = { ...agent, hostDomain: agent.config.domain };
   parts.use(
-    new Notifier(
-      agent.localPeer,
-      agent.notifications,
-      () => ownSight(sources, agent.errorWatch.rates, Date.now()),
-      agent.setbacks,
-      agent.log.child({ component: 'notifications' }),
-    ),
+    new Notifier({
+      ...agent,
+      courier: agent.notifications,
+      sight: () => ownSight(sources, agent.errorWatch.rates, Date.now()),
+      log: agent.log.child({ component: 'notifications' }),
+    }),
   );
 }

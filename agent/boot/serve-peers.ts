@@ -24,7 +24,13 @@ export async function servePeers(parts: AsyncDisposableStack, agent: AllServices
   serveUsage(mesh, agent.usage);
   serveExaminations(mesh, agent.examine);
   serveUpkeep(mesh, {
-    beginDrain: (on) => tasks.run('drain', () => localPeer.drain(localPeer.self, on)),
+    // The drain goes on after this wait has run out.
+    beginDrain: (on) =>
+      tasks.run('drain', () =>
+        localPeer
+          .drain(localPeer.self, on)
+          .catch((err: unknown) => agent.log.warn({ err }, 'not drained yet')),
+      ),
     collect: () => agent.collector.collect(),
   });
   agent.volumes.serve();

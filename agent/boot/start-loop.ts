@@ -15,6 +15,7 @@ import { openWebPorts, tallyHostPorts } from './network/web-ports.ts';
 import type { AllServices } from './user-services.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
 import { needsGuard } from '../../src/limits/needs-lease.ts';
+import { verdictOf } from '../../src/membership/membership.ts';
 
 /** Starts the loop with what the last agent left running, and connects the sources of its events. */
 export async function startLoop(parts: AsyncDisposableStack, agent: AllServices): Promise<void> {
@@ -84,7 +85,7 @@ async function adoptDynos(agent: AllServices): Promise<readonly AdoptedDyno[]> {
   }));
 }
 
-function followAddresses({ loop, mesh, own, router, view, closing }: AllServices, ports: ListenPorts): void {
+function followAddresses({ loop, mesh, own, router, view, chores }: AllServices, ports: ListenPorts): void {
   const tellWebPorts = (): void => {
     const webPorts = openWebPorts(view(), router);
     if (webPorts.join() !== loop.state.identity.webPorts?.join())
@@ -97,7 +98,14 @@ function followAddresses({ loop, mesh, own, router, view, closing }: AllServices
     mesh.moved();
   });
   own.look();
-  own.repeat(closing);
+  own.repeat(chores, () =>
+    view()
+      .members.values()
+      .some(
+        ({ peer, state }) =>
+          state === 'member' && peer !== mesh.self && verdictOf(loop.state.membership, peer) !== 'alive',
+      ),
+  );
   mesh.onConnected(() => own.look());
 }
 

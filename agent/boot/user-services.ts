@@ -74,7 +74,7 @@ type Earlier = AgentContext & HostServices & DynoServices;
 export type AllServices = Earlier & UserServices;
 
 export async function openUserServices(parts: AsyncDisposableStack, agent: Earlier): Promise<UserServices> {
-  const { config, own, dir, past, loop, localPeer, blobs, runtime, router, logs, log } = agent;
+  const { config, dir, past, loop, localPeer, blobs, runtime, router, logs, log } = agent;
   const siteLinks = new AgentSiteLinks(localPeer);
   const neighbours = new Neighbours(agent);
   const reconnected = loop.started.then(() => neighbours.meet());
@@ -191,7 +191,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
   agent.collector.include(git, builds, shared.siteFiles);
   const localTls = new LocalTls(agent);
   const domainTls = openDomainTls(agent, localTls);
-  const tls = openTls(own, config.domain);
+  const tls = openTls(agent);
   const apiLog = log.child({ component: 'api' });
   const api = parts.use(
     await openApi({

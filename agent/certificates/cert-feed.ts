@@ -6,7 +6,6 @@ import type { Cert } from '../../src/ledger/domains/cert-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { CertTable, ServedCert, TlsPair } from '../../src/routing/choose-certificate.ts';
 import { certKeyName } from '../lib/certificates/cert-key-name.ts';
-import type { Tasks } from '../lib/waiting/tasks.ts';
 import { OwnCertificates, type Issue } from './own-certificates.ts';
 import { fromValues } from '../../src/collections/from-values.ts';
 import { remembered } from '../../src/collections/remembered.ts';
@@ -42,7 +41,6 @@ export type CertFeedOptions = {
   readonly send: (table: CertTable) => void;
   /** `APP.<suffix>` serves the app named APP. */
   readonly suffixes: readonly string[];
-  readonly tasks: Tasks;
   readonly log: Logger;
 };
 
@@ -57,8 +55,6 @@ export class CertFeed {
   #made: readonly unknown[] | null = null;
   /** How many private keys in that table could not be decrypted yet. */
   #unopened = 0;
-  #isMaking = false;
-  #wanted: { readonly view: View; readonly issue: Issue } | null = null;
 
   constructor(options: CertFeedOptions) {
     this.#options = options;
@@ -66,60 +62,26 @@ export class CertFeed {
   }
 
   /**
-   * Call after each change.
+   * Sends a table if it has changed. Calls must not overlap.
    * @param issue issues a certificate from the cluster's CA. Null until the CA's key is available. Nothing is sent
    * until then, so a router that outlived the previous agent keeps its certificates.
    */
-  follow(view: View, issue: Issue | null): void {
-    const last = this.#wanted?.view;
-    const isSameView = last?.apps === view.apps && last.addresses === view.addresses;
-    if (issue === null || (isSameView && issue === this.#wanted?.issue)) return;
-    this.#wanted = { view, issue };
-    if (this.#isMaking) return;
-    this.#isMaking = true;
-    this.#options.tasks.run('send certificates', async () => {
-      try {
-        while (await this.#make());
-      } catch (error) {
-        this.#wanted = null; // Retry after the next change.
-        throw error;
-      } finally {
-        this.#isMaking = false;
-      }
-    });
-  }
-
-  /** @returns whether there is more to do */
-  async #make(): Promise<boolean> {
-    const wanted = this.#wanted;
-    if (wanted === null) return false;
-    const ofDomains = domainsWithCert(wanted.view);
-    const addresses = [...wanted.view.addresses.keys()];
-    const made = [wanted.issue, JSON.stringify(ofDomains), addresses.join()].concat(
-      marksOfApps(wanted.view.apps),
-    );
-    const isNew = this.#made === null || !isMadeFrom(this.#made, made);
-    if (isNew || this.#unopened > 0) {
-      const apps = [...wanted.view.apps.values()].filter(({ destroyed }) => !destroyed);
-      const { certs, unopened } = this.#certsOf(apps);
-      if (isNew || unopened !== this.#unopened) {
-        if (this.#made === null && apps.length > AWAITED_APPS_MAX)
-          this.#options.send({
-            certs,
-            ofDomains,
-            ...(await this.#own.follow([], wanted.issue, addresses)),
-            isIssuing: true,
-          });
-        const own = await this.#own.follow(apps, wanted.issue, addresses);
-        this.#options.send({ certs, ofDomains, ...own });
-        this.#made = made;
-        this.#unopened = unopened;
-      }
-    }
-    if (this.#wanted !== wanted) return true;
-    // A data key can arrive without any app changing, so the next `follow` must not be skipped.
-    if (this.#unopened > 0) this.#wanted = null;
-    return false;
+  async update(view: View, issue: Issue | null): Promise<void> {
+    if (issue === null) return;
+    const { send } = this.#options;
+    const ofDomains = domainsWithCert(view);
+    const addresses = [...view.addresses.keys()];
+    const made = [issue, JSON.stringify(ofDomains), addresses.join()].concat(marksOfApps(view.apps));
+    const isSame = this.#made !== null && isMadeFrom(this.#made, made);
+    if (isSame && this.#unopened === 0) return;
+    const apps = [...view.apps.values()].filter(({ destroyed }) => !destroyed);
+    const { certs, unopened } = this.#certsOf(apps);
+    if (isSame && unopened === this.#unopened) return;
+    if (this.#made === null && apps.length > AWAITED_APPS_MAX)
+      send({ certs, ofDomains, ...(await this.#own.follow([], issue, addresses)), isIssuing: true });
+    send({ certs, ofDomains, ...(await this.#own.follow(apps, issue, addresses)) });
+    this.#made = made;
+    this.#unopened = unopened;
   }
 
   #certsOf(apps: readonly App[]): { readonly certs: Record<CertId, ServedCert>; readonly unopened: number } {

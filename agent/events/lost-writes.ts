@@ -5,8 +5,8 @@ import { KITH_USER } from '../../src/ledger/events/actor.ts';
 import { lostMsOf, measuredSpanText } from '../../src/ledger/events/lost-writes.ts';
 import { copyOfKept } from '../../src/api/data/kept-copy.ts';
 import { keptFolders } from '../lib/files/disk-copies.ts';
+import type { View } from '../../src/ledger/view.ts';
 
-export const LOSS_LOOK_MS = 10_000;
 const WALK_MS = 30 * 60_000;
 
 type Ledger = Pick<LocalPeer, 'self' | 'view' | 'command'>;
@@ -17,30 +17,29 @@ export class LostWrites {
   readonly #dataDir: string;
   /** A walk visits every file, so each agent tries a folder once. */
   readonly #tried = new Set<string>();
-  /** A hung disk must not collect calls. */
-  #isBusy = false;
 
   constructor(ledger: Ledger, dataDir: string) {
     this.#ledger = ledger;
     this.#dataDir = dataDir;
   }
 
-  async look(closing: AbortSignal): Promise<void> {
-    if (this.#isBusy) return;
-    this.#isBusy = true;
-    await this.#measure(closing).finally(() => (this.#isBusy = false));
+  /** The takeovers from this host that it has yet to measure. */
+  unmeasured(): View['timeline']['failover'] {
+    const { timeline } = this.#ledger.view();
+    return timeline.failover.filter(
+      ({ loss }) =>
+        loss?.host === this.#ledger.self &&
+        !this.#tried.has(loss.copy ?? '') &&
+        lostMsOf(timeline, loss.copy) === null,
+    );
   }
 
-  async #measure(closing: AbortSignal): Promise<void> {
+  async look(closing: AbortSignal): Promise<void> {
     const [{ self }, view] = [this.#ledger, this.#ledger.view()];
-    const unmeasured = view.timeline.failover.filter(
-      ({ loss }) => loss?.host === self && lostMsOf(view.timeline, loss.copy) === null,
-    );
-    if (unmeasured.length === 0) return;
     for (const folder of await keptFolders(this.#dataDir)) {
       const copy = copyOfKept(folder);
-      const entry = unmeasured.find((each) => each.loss?.copy === copy);
-      if (entry?.loss === undefined || this.#tried.has(copy)) continue;
+      const entry = this.unmeasured().find((each) => each.loss?.copy === copy);
+      if (entry?.loss === undefined) continue;
       const { loss, hlc, app = null } = entry;
       // A host without a clock battery may not know the time yet.
       if (Date.now() < hlc.ms) continue;

@@ -19,8 +19,9 @@ import { KITH_USER } from '../../src/ledger/events/actor.ts';
 import { absenceShape } from '../../src/ledger/events/event-area.ts';
 import { momentShape } from '../../src/metrics/history.ts';
 import { thisMoment } from '../lib/processes/this-moment.ts';
-import type { Tasks } from '../lib/waiting/tasks.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
+import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 
 const LOOK_MS = 2_000;
 /** A host first gets time to learn that it was removed, or that its disk is an old copy. */
@@ -36,7 +37,8 @@ const fileShape = z.object({
 
 type Parts = {
   readonly localPeer: LocalPeer;
-  readonly tasks: Tasks;
+  readonly chores: Chores;
+  readonly clusterNews: () => readonly unknown[];
   readonly log: Logger;
   readonly path: string;
   /** `doctor` already reports a disk that takes no data. */
@@ -48,8 +50,7 @@ export class OutageRecorder implements Outages, AsyncDisposable {
   readonly #parts: Parts;
   #state: OutageState | null = null;
   #saved: SavedOutages | null = null;
-  #timer: NodeJS.Timeout | undefined;
-  #work: Promise<void> | null = null;
+  #chore: KeptChore | undefined;
   #writeAt = 0;
 
   constructor(parts: Parts) {
@@ -57,7 +58,7 @@ export class OutageRecorder implements Outages, AsyncDisposable {
   }
 
   async start(): Promise<this> {
-    const { localPeer } = this.#parts;
+    const { localPeer, chores, clusterNews } = this.#parts;
     const saved = await this.#load();
     this.#state = startOutages(
       { host: localPeer.self, run: localPeer.run },
@@ -66,8 +67,14 @@ export class OutageRecorder implements Outages, AsyncDisposable {
       thisMoment(),
     );
     this.#writeAt = performance.now() + FIRST_WRITE_MS;
-    this.#timer = setInterval(() => this.#look(), LOOK_MS).unref();
-    this.#look();
+    this.#chore = chores.keep({
+      name: 'record outages',
+      watch: clusterNews,
+      everyMs: () => this.#restMs(),
+      retry: { firstMs: FIRST_WRITE_MS, maxMs: BEAT_MS },
+      withinMs: UNTIL_STUCK,
+      run: () => this.#look(),
+    });
     return this;
   }
 
@@ -80,49 +87,42 @@ export class OutageRecorder implements Outages, AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    clearInterval(this.#timer);
+    const stopped = this.#chore?.stop();
     if (this.#state === null || !this.#parts.isDiskWritable()) return;
-    const saving = Promise.allSettled([this.#work])
+    const saving = Promise.resolve(stopped)
       .then(() => this.#state && this.#save(toSaved({ ...this.#state, now: thisMoment() }, true)))
       .catch((err: unknown) => this.#parts.log.warn({ err }, 'cannot note the clean stop'));
     await unlessLate(saving, CLOSE_MS_MAX);
   }
 
-  #look(): void {
+  #restMs(): number {
+    const [state, saved] = [this.#state, this.#saved];
+    if (state === null || saved === null) return BEAT_MS;
+    const isSettling = state.watch.away.some(({ backAt }) => backAt !== null);
+    if (isSettling || dueAbsences(state.outbox).length > 0) return LOOK_MS;
+    return Math.max(LOOK_MS, BEAT_MS - Math.abs(state.now.wallMs - saved.last.wallMs));
+  }
+
+  async #look(): Promise<void> {
     const { localPeer, isDiskWritable } = this.#parts;
     // A removed host and the copy of a data directory have left the mesh, so all others look down.
     const isMember = localPeer.view().members.get(localPeer.self)?.state === 'member';
-    if (this.#state === null || this.#work !== null || !isMember || localPeer.twins().copyOf !== null) return;
+    if (this.#state === null || !isMember || localPeer.twins().copyOf !== null) return;
     const state = stepOutages(this.#state, localPeer.peers(), thisMoment());
     this.#state = state;
     if (!isDiskWritable()) return;
     const next = toSaved(state, false);
-    if (performance.now() >= this.#writeAt && dueAbsences(state.outbox).length > 0)
-      this.#run('record an outage', this.#record(state));
-    else if (isWorthSaving(this.#saved, next)) this.#run('note that the agent is running', this.#save(next));
-  }
-
-  #run(name: string, work: Promise<void>): void {
-    this.#work = work;
-    this.#parts.tasks.run(name, () => work.finally(() => (this.#work = null)));
-  }
-
-  async #record(state: OutageState): Promise<void> {
+    if (isWorthSaving(this.#saved, next)) await this.#save(next);
     const absences = dueAbsences(state.outbox);
-    this.#writeAt = performance.now() + BEAT_MS;
-    await this.#parts.localPeer.command(
-      { type: 'outage.record', absences },
-      { user: KITH_USER, request: null },
-    );
-    this.#writeAt = 0;
+    if (performance.now() < this.#writeAt || absences.length === 0) return;
+    await localPeer.command({ type: 'outage.record', absences }, { user: KITH_USER, request: null });
     this.#state = { ...state, outbox: afterWrite(state.outbox, absences) };
     await this.#save(toSaved(this.#state, false));
   }
 
   async #save(saved: SavedOutages): Promise<void> {
-    // Set first, so that a failure is retried at the next beat and not at each look.
-    this.#saved = saved;
     await replaceFile(this.#parts.path, JSON.stringify({ owner: this.#owner(), ...saved }));
+    this.#saved = saved;
   }
 
   async #load(): Promise<SavedOutages | null> {
@@ -144,6 +144,6 @@ export class OutageRecorder implements Outages, AsyncDisposable {
 }
 
 function isWorthSaving(saved: SavedOutages | null, next: SavedOutages): boolean {
-  if (saved === null || Math.abs(next.last.wallMs - saved.last.wallMs) >= BEAT_MS) return true;
+  if (saved === null || Math.abs(next.last.wallMs - saved.last.wallMs) >= BEAT_MS - LOOK_MS) return true;
   return !dequal(saved.outbox.waiting, next.outbox.waiting);
 }

@@ -11,17 +11,19 @@ import type { JobRun, RunsOf } from '../../src/jobs/run-types.ts';
 import type { Job } from '../../src/ledger/jobs/job-types.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
-import { every } from '../lib/waiting/timers.ts';
 import { jobsService, runJobService } from './job-services.ts';
 import type { Scheduler, SchedulerParts } from './scheduler.ts';
 import { jobName } from '../../src/text/job-name.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 
 /** Includes fetching the slug. */
 const START_MS = 150_000;
 /** How long a new job may take to reach its runner. */
 const JOB_ARRIVES_MS = 5_000;
 
-type JobsParts = Pick<SchedulerParts, 'world' | 'closing' | 'tasks'> & {
+type JobsParts = Pick<SchedulerParts, 'world' | 'closing'> & {
+  readonly chores: Chores;
+  readonly hasJobs: () => boolean;
   readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
   readonly when: When;
 };
@@ -38,12 +40,19 @@ export class AgentJobs implements Jobs {
 
   /** Call this after the last agent's dynos are adopted, or their runs count as lost. */
   serve(): void {
-    const { mesh, closing, tasks } = this.#parts;
+    const { mesh, chores, hasJobs } = this.#parts;
     serve(mesh, jobsService, (message, from) => this.#scheduler.dispatch({ tag: 'message', from, message }));
     serve(mesh, runJobService, ({ job, run }) => this.#runHere(job, run));
-    every(WAKE_MS, closing, () =>
-      tasks.run('wake jobs', async () => this.#scheduler.dispatch({ tag: 'wake' })),
-    );
+    chores.keep({
+      name: 'wake jobs',
+      watch: () => [hasJobs()],
+      isDue: hasJobs,
+      firstMs: WAKE_MS,
+      everyMs: WAKE_MS,
+      retry: { firstMs: WAKE_MS, maxMs: WAKE_MS },
+      withinMs: Infinity,
+      run: () => this.#scheduler.dispatch({ tag: 'wake' }),
+    });
   }
 
   readonly runsOf: RunsOf = (job) => {

@@ -42,6 +42,11 @@ export class DataKeys {
     return id;
   }
 
+  /** Keys are never removed, so this shows each arrival. */
+  get count(): number {
+    return this.#keys.size;
+  }
+
   has(id: string): boolean {
     return this.#keys.has(id);
   }

@@ -15,6 +15,7 @@ import { findLinks } from './links.ts';
 import { takenNames } from '../../src/problems/checks/names.ts';
 import type { Problem } from '../../src/problems/problem-types.ts';
 import { problem } from '../../src/problems/problem.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 
 /** An interface may be created again with the same address, and a socket may have failed to open. */
 const LOOK_EVERY_MS = 10_000;
@@ -25,6 +26,7 @@ type Parts = {
   readonly config: { readonly name: string; readonly host: string };
   readonly own: { readonly names: readonly string[] };
   readonly loop: { readonly state: PeerState };
+  readonly chores: Chores;
   readonly tasks: Tasks;
 };
 
@@ -35,12 +37,22 @@ export class LocalNames implements AsyncDisposable {
   #linksFrom: readonly unknown[] = [];
   #stateFrom: readonly unknown[] = [];
   #wishesFrom: readonly unknown[] = [];
-  #look: NodeJS.Timeout | undefined;
+  #isOn = false;
   #isLeaving = false;
   #isClosed = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    parts.chores.keep({
+      name: 'find the networks for local names',
+      watch: () => [this.#isOn],
+      isDue: () => this.#isOn && !this.#isClosed,
+      firstMs: LOOK_EVERY_MS,
+      everyMs: LOOK_EVERY_MS,
+      retry: { firstMs: LOOK_EVERY_MS, maxMs: LOOK_EVERY_MS },
+      withinMs: Infinity,
+      run: () => this.#followLinks(this.#isOn),
+    });
   }
 
   /** Whether the name leads to this cluster, or will once it is probed. */
@@ -87,7 +99,6 @@ export class LocalNames implements AsyncDisposable {
   /** Keeps the names in caches, because the router goes on serving while the agent restarts. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
-    clearTimeout(this.#look);
     await Promise.all(this.#responders.map((responder) => responder.close()));
     this.#responders = [];
   }
@@ -109,8 +120,7 @@ export class LocalNames implements AsyncDisposable {
       tasks.run('close multicast sockets', () => old.close());
     }
     this.#open(this.#responders.filter((each) => !before.includes(each) || each.sockets.failure !== null));
-    clearTimeout(this.#look);
-    if (isOn) this.#look = setTimeout(() => this.#followLinks(true), LOOK_EVERY_MS);
+    this.#isOn = isOn;
   }
 
   #open(responders: readonly LinkResponder[]): void {

@@ -3,6 +3,8 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { ToldRecord } from '../../src/ledger/notifications/notify-types.ts';
 import { isRehearsal } from '../../src/ledger/safeguards/standing.ts';
 import {
+  CALM_LOOK_MS,
+  isCalm,
   LOOK_EVERY_MS,
   NEW_NOTIFIER,
   settleSend,
@@ -16,56 +18,83 @@ import { RoutineDoctor } from './routine-doctor.ts';
 import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 import { alarmsIn } from '../../src/problems/alarms.ts';
 import type { OwnSight } from '../../src/problems/sight.ts';
+import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
+import { pause } from '../lib/waiting/pause.ts';
+
+/** A timer on the grid may fire half a second early. */
+const GAP_MS_MIN = LOOK_EVERY_MS - 500;
+
+type Parts = {
+  readonly localPeer: LocalPeer;
+  readonly courier: Courier;
+  readonly sight: () => OwnSight;
+  readonly clusterNews: () => readonly unknown[];
+  readonly chores: Chores;
+  readonly setbacks: Setbacks;
+  readonly log: Logger;
+};
 
 /** Performs what `stepNotifier` decides. Disposing waits for deliveries and their records, so a restart repeats nothing. */
 export class Notifier implements AsyncDisposable {
-  readonly #localPeer: LocalPeer;
-  readonly #courier: Courier;
-  readonly #sight: () => OwnSight;
-  readonly #setbacks: Setbacks;
+  readonly #parts: Parts;
   readonly #doctor: RoutineDoctor;
-  readonly #log: Logger;
   readonly #tasks: Tasks;
-  readonly #timer: NodeJS.Timeout;
+  readonly #looking: KeptChore;
+  readonly #examining: KeptChore;
   #state = NEW_NOTIFIER;
 
-  constructor(
-    localPeer: LocalPeer,
-    courier: Courier,
-    sight: () => OwnSight,
-    setbacks: Setbacks,
-    log: Logger,
-  ) {
-    this.#localPeer = localPeer;
-    this.#courier = courier;
-    this.#sight = sight;
-    this.#setbacks = setbacks;
-    this.#doctor = new RoutineDoctor(localPeer, sight);
-    this.#log = log;
-    this.#tasks = new Tasks(log);
-    this.#timer = setInterval(
-      () => this.#tasks.run('watch for trouble', async () => this.#look()),
-      LOOK_EVERY_MS,
-    ).unref();
+  constructor(parts: Parts) {
+    const { localPeer, chores } = parts;
+    this.#parts = parts;
+    this.#doctor = new RoutineDoctor(localPeer, parts.sight);
+    this.#tasks = new Tasks(parts.log, parts.setbacks);
+    this.#looking = chores.keep({
+      name: 'watch for trouble',
+      watch: () => (localPeer.view().channels.size === 0 ? [] : parts.clusterNews()),
+      firstMs: LOOK_EVERY_MS,
+      everyMs: () => (isCalm(this.#state) ? CALM_LOOK_MS : LOOK_EVERY_MS),
+      retry: { firstMs: LOOK_EVERY_MS, maxMs: CALM_LOOK_MS },
+      withinMs: UNTIL_STUCK,
+      run: async (signal) => {
+        // A look reads all apps, so a burst of changes shares one.
+        const sinceMs = performance.now() - this.#state.lookedAt;
+        if (sinceMs < GAP_MS_MIN) await pause(LOOK_EVERY_MS - sinceMs, signal);
+        if (!signal.aborted) this.#look();
+      },
+    });
+    this.#examining = chores.keep({
+      name: 'run the doctor',
+      isDue: () => this.#isSender() && this.#doctor.isDue(isCalm(this.#state)),
+      retry: { firstMs: CALM_LOOK_MS, maxMs: CALM_LOOK_MS },
+      withinMs: 60_000,
+      run: async () => {
+        if (await this.#doctor.refresh()) this.#looking.wake();
+      },
+    });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    clearInterval(this.#timer);
+    await Promise.all([this.#looking.stop(), this.#examining.stop()]);
     await this.#tasks.settled();
   }
 
+  #isSender(): boolean {
+    return this.#parts.localPeer.view().channels.size > 0 && this.#state.senderSince !== null;
+  }
+
   #look(): void {
-    const localPeer = this.#localPeer;
+    const { localPeer } = this.#parts;
     // The copy of a data directory has left the mesh, so all other hosts look down.
     if (localPeer.twins().copyOf !== null) return;
     const view = localPeer.view();
     if (isRehearsal(view)) return;
     const { channels } = view;
     const statuses = localPeer.peers();
-    if (channels.size === 0 || this.#state.senderSince === null) this.#doctor.forget();
-    else this.#tasks.run('run the doctor', () => this.#doctor.refreshIfDue());
-    const alarms = channels.size === 0 ? [] : alarmsIn(this.#sight(), this.#doctor.diagnosis);
-    const separate = this.#courier.separateChannels();
+    if (this.#isSender()) this.#examining.wake();
+    else this.#doctor.forget();
+    const alarms = channels.size === 0 ? [] : alarmsIn(this.#parts.sight(), this.#doctor.diagnosis);
+    const separate = this.#parts.courier.separateChannels();
     this.#perform(
       stepNotifier(
         this.#state,
@@ -86,22 +115,25 @@ export class Notifier implements AsyncDisposable {
 
   async #send(send: Send): Promise<void> {
     const { channel, subject } = send.record;
-    const error = await this.#courier.send(send.via, channel, send.message, send.isProbe);
+    const error = await this.#parts.courier.send(send.via, channel, send.message, send.isProbe);
     if (error === null)
-      this.#log.info({ channel, subject }, send.isProbe ? 'receiver reached' : 'notification sent');
-    else this.#log.warn({ channel, subject, peer: send.via, reason: error }, 'notification failed');
+      this.#parts.log.info({ channel, subject }, send.isProbe ? 'receiver reached' : 'notification sent');
+    else this.#parts.log.warn({ channel, subject, peer: send.via, reason: error }, 'notification failed');
     // Only admins may see the reason, which names the receiver.
-    if (error !== null) this.#setbacks.failed({ kind: 'channel', key: channel }, '');
-    else if (!send.isProbe) this.#setbacks.succeeded({ kind: 'channel', key: channel });
+    if (error !== null) this.#parts.setbacks.failed({ kind: 'channel', key: channel }, '');
+    else if (!send.isProbe) this.#parts.setbacks.succeeded({ kind: 'channel', key: channel });
     this.#perform(settleSend(this.#state, send, error, performance.now()));
   }
 
   async #record(record: ToldRecord): Promise<void> {
     try {
-      await this.#localPeer.command({ type: 'notify.told', ...record }, { user: 'kith', request: null });
+      await this.#parts.localPeer.command(
+        { type: 'notify.told', ...record },
+        { user: 'kith', request: null },
+      );
     } catch (err) {
       // The disk may be full. The next look tries again.
-      this.#log.debug({ err }, 'cannot record a notification');
+      this.#parts.log.debug({ err }, 'cannot record a notification');
     }
   }
 }

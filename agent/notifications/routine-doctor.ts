@@ -5,8 +5,12 @@ import type { Diagnosis } from '../../src/problems/alarms.ts';
 import { diagnose } from '../../src/problems/diagnose.ts';
 import type { Examination } from '../../src/problems/problem-types.ts';
 import type { OwnSight } from '../../src/problems/sight.ts';
+import type { View } from '../../src/ledger/view.ts';
 
-const EVERY_MS = 10_000;
+/** The waits end just before a look of the notifier. */
+const EVERY_MS = 9_000;
+/** Most of what only an examination finds must last for minutes to raise an alarm. */
+const CALM_MS = 29_000;
 /** In a large cluster, this bounds the average rate of requests. */
 const PER_HOST_MS = 1_000;
 
@@ -17,7 +21,7 @@ export class RoutineDoctor {
   readonly #sight: () => OwnSight;
   /** A live host that misses a round keeps its last result, so that its problems do not start anew. */
   readonly #examined = new Map<PeerId, Examination>();
-  #dueAt = 0;
+  #last: { readonly at: number; readonly view: View } | null = null;
 
   constructor(localPeer: LocalPeer, sight: () => OwnSight) {
     this.#localPeer = localPeer;
@@ -29,10 +33,19 @@ export class RoutineDoctor {
     this.#examined.clear();
   }
 
-  async refreshIfDue(): Promise<void> {
-    if (performance.now() < this.#dueAt) return;
+  isDue(isCalm: boolean): boolean {
+    if (this.#last === null) return true;
+    const mayRest = isCalm && this.#last.view === this.#localPeer.view();
+    const waitMs = Math.max(mayRest ? CALM_MS : EVERY_MS, PER_HOST_MS * this.#localPeer.peers().length);
+    return performance.now() - this.#last.at >= waitMs;
+  }
+
+  /** @returns whether other problems were found than last time */
+  async refresh(): Promise<boolean> {
     const localPeer = this.#localPeer;
-    this.#dueAt = performance.now() + Math.max(EVERY_MS, PER_HOST_MS * localPeer.peers().length);
+    const round = { at: performance.now(), view: localPeer.view() };
+    const found = (): string | undefined => this.diagnosis?.problems.map(({ id }) => id).join();
+    const before = found();
     for (const each of await localPeer.examine({ isRoutine: true })) this.#examined.set(each.peer, each);
     const statuses = localPeer.peers();
     const silent = new Set<PeerId>();
@@ -43,5 +56,7 @@ export class RoutineDoctor {
     }
     const examinations = statuses.flatMap(({ peer }) => this.#examined.get(peer) ?? []);
     this.diagnosis = { problems: diagnose(this.#sight(), examinations), silent };
+    this.#last = round;
+    return found() !== before;
   }
 }

@@ -1,5 +1,4 @@
-import { backOffMs, type BackOff } from '../../src/back-off.ts';
-import { explain } from '../../src/errors.ts';
+import { explain, PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
@@ -8,17 +7,15 @@ import { digest } from '../../src/ledger/codec.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { plainLine } from '../../src/text/plain-text.ts';
 import { PAGE_VARS, type AppPages, type PageVar } from '../../src/routing/custom-pages.ts';
-import { pause } from '../lib/waiting/pause.ts';
-import { Semaphore } from '../lib/waiting/semaphore.ts';
-import type { Tasks } from '../lib/waiting/tasks.ts';
 import { fetchPage } from './fetch-page.ts';
 import { PageCache } from './page-cache.ts';
 import { valuesWhere } from '../../src/collections/from-values.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
-import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
+import { remembered } from '../../src/collections/remembered.ts';
 
 const REFRESH_MS = 10 * 60_000;
-const RETRY: BackOff = { firstMs: 5_000, maxMs: REFRESH_MS };
 /** Enough that one slow server does not delay the other pages. */
 const FETCHES_MAX = 4;
 
@@ -26,12 +23,12 @@ type Parts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'open' | 'self'>;
   readonly router: Pick<RouterHandle, 'setPages'>;
   readonly logs: Pick<Logs, 'append'>;
-  readonly tasks: Tasks;
-  readonly setbacks: Setbacks;
-  readonly closing: AbortSignal;
+  readonly chores: Chores;
 };
 
 type Source = {
+  /** Names the page in the cache. */
+  readonly key: string;
   readonly app: AppId;
   readonly name: PageVar;
   readonly sealedUrl: Uint8Array;
@@ -43,64 +40,56 @@ type Source = {
 export class PageFeed {
   readonly #parts: Parts;
   readonly #cache: PageCache;
-  readonly #fetches = new Semaphore(FETCHES_MAX);
-  readonly #watched = new Map<string, Source & { readonly stop: AbortController }>();
-  #seen: View | null = null;
+  #sending: KeptChore | undefined;
+  /** The failures that the apps' logs have shown, by key. */
+  readonly #told = new Map<string, string | null>();
 
   constructor(parts: Parts, cachePath: string) {
     this.#parts = parts;
     this.#cache = new PageCache(cachePath);
   }
 
-  /** Call after each change of state. */
-  follow(): void {
-    const { localPeer, tasks, closing } = this.#parts;
-    const view = localPeer.view();
-    if (view === this.#seen || closing.aborted) return;
-    const sources = sourcesIn(view);
-    const mustSend = this.#seen === null || this.#watched.keys().some((key) => !sources.has(key));
-    this.#seen = view;
-    for (const [key, { occasion, stop }] of this.#watched) {
-      if (sources.get(key)?.occasion === occasion) continue;
-      stop.abort();
-      this.#watched.delete(key);
-    }
-    for (const [key, source] of sources) {
-      if (this.#watched.has(key)) continue;
-      const stop = new AbortController();
-      this.#watched.set(key, { ...source, stop });
-      tasks.run('refresh a page', () => this.#watch(key, source, AbortSignal.any([closing, stop.signal])));
-    }
-    if (mustSend) this.#send();
+  start(): void {
+    const { localPeer, chores } = this.#parts;
+    const sources = (): ReadonlyMap<string, Source> => sourcesIn(localPeer.view());
+    this.#sending = chores.keep({
+      name: 'save pages',
+      watch: () => [...sources().keys()],
+      withinMs: UNTIL_STUCK,
+      run: () => this.#send(sources()),
+    });
+    chores.keepEach({
+      name: 'refresh pages',
+      watch: () => [sources()],
+      due: () => sources().values(),
+      workOf: ({ app, name }) => ({ kind: 'page', key: `page/${app}/${name}` }),
+      inputsOf: ({ key, occasion }) => [key, occasion],
+      everyMs: REFRESH_MS,
+      retry: { firstMs: 5_000, maxMs: REFRESH_MS },
+      atOnce: FETCHES_MAX,
+      cancels: true,
+      withinMs: UNTIL_STUCK,
+      run: (source, signal) => this.#refresh(source, signal),
+    });
   }
 
-  async #watch(key: string, source: Source, signal: AbortSignal): Promise<void> {
-    const work = { kind: 'page', key: `page/${source.app}/${source.name}` } as const;
-    let told: string | null = null;
-    for (let failures = 0; !signal.aborted;) {
-      const problem = await this.#fetches
-        .run(signal, () => this.#refresh(key, source, signal))
-        .then(() => null, describe);
-      if (signal.aborted) return;
-      if (problem !== told) this.#tell(key, source, problem);
-      told = problem;
-      if (problem === null) this.#parts.setbacks.succeeded(work);
-      else this.#parts.setbacks.failed(work, problem);
-      failures = problem === null ? 0 : failures + 1;
-      // A page that was fetched waits longest.
-      await pause(backOffMs(RETRY, failures === 0 ? Infinity : failures, Math.random()), signal);
-    }
+  async #refresh(source: Source, signal: AbortSignal): Promise<void> {
+    const problem = await this.#fetch(source, signal).then(() => null, describe);
+    signal.throwIfAborted();
+    if (problem !== (this.#told.get(source.key) ?? null)) this.#tell(source, problem);
+    this.#told.set(source.key, problem);
+    if (problem !== null) throw new PlatformError('unavailable', problem);
   }
 
-  async #refresh(key: string, { app, name, sealedUrl }: Source, signal: AbortSignal): Promise<void> {
+  async #fetch({ key, app, name, sealedUrl }: Source, signal: AbortSignal): Promise<void> {
     const { localPeer } = this.#parts;
     const url = localPeer.open(app, name, sealedUrl).trim();
     if (url === '') return;
     const page = await fetchPage(url, { allowed: localPeer.view().allowedNetworks }, signal);
-    if (!signal.aborted && this.#cache.set(key, page)) this.#send();
+    if (!signal.aborted && this.#cache.set(key, page)) this.#sending?.wake();
   }
 
-  #tell(key: string, { app, name }: Source, problem: string | null): void {
+  #tell({ key, app, name }: Source, problem: string | null): void {
     const { localPeer, logs } = this.#parts;
     const what = `${name} on ${localPeer.view().members.get(localPeer.self)?.name ?? 'this peer'}`;
     const fallback = this.#cache.get(key) === undefined ? 'default page' : 'last copy';
@@ -109,33 +98,35 @@ export class PageFeed {
     logs.append({ app, source: 'heroku', process: 'router', text });
   }
 
-  #send(): void {
+  #send(sources: ReadonlyMap<string, Source>): void {
     const table: Record<string, AppPages> = {};
-    for (const [key, { app, name }] of this.#watched) {
+    for (const [key, { app, name }] of sources) {
       const page = this.#cache.get(key);
       if (page !== undefined) table[app] = { ...table[app], [name]: page };
     }
     this.#parts.router.setPages(table);
-    this.#cache.keepOnly(this.#watched);
-    this.#parts.tasks.run('save pages', async () => this.#cache.save());
+    this.#cache.keepOnly(sources);
+    for (const key of this.#told.keys()) if (!sources.has(key)) this.#told.delete(key);
+    this.#cache.save();
   }
 }
 
 const appsWithPages = valuesWhere(({ config }: App) => PAGE_VARS.some((name) => config.has(name)));
 
 /** Reads the latest config, so that a page can be set while releases fail. */
-function sourcesIn({ apps, allowedNetworks }: View): ReadonlyMap<string, Source> {
+const sourcesIn = remembered(({ apps, allowedNetworks }: View): ReadonlyMap<string, Source> => {
   const sources = new Map<string, Source>();
   for (const { id: app, config, destroyed, maintenance } of appsWithPages(apps)) {
     for (const name of PAGE_VARS) {
       const sealedUrl = config.get(name)?.value ?? null;
       if (destroyed || sealedUrl === null) continue;
       const occasion = `${maintenance} ${allowedNetworks.join()}`;
-      sources.set(`${app} ${name} ${digest(sealedUrl)}`, { app, name, sealedUrl, occasion });
+      const key = `${app} ${name} ${digest(sealedUrl)}`;
+      sources.set(key, { key, app, name, sealedUrl, occasion });
     }
   }
   return sources;
-}
+});
 
 function describe(error: unknown): string {
   return plainLine(explain(error), 500);

@@ -8,7 +8,6 @@ import { slugsInUse } from '../../src/peer/dynos/slugs-in-use.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Collected } from '../../src/interfaces/local-peer.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import { every } from '../lib/waiting/timers.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 import type { Now } from '../../src/step.ts';
@@ -16,9 +15,12 @@ import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
 import { unlessMissing } from '../lib/volume-files/disk.ts';
 import { trashDates, trashTime } from '../../src/ledger/apps/trash/trash-time.ts';
 import type { FolderAges } from '../lib/files/folder-ages.ts';
+import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 
 const COLLECT_EVERY_MS = 10 * 60_000;
-const OWN_WORK = 'slugs and images';
+const OWN_WORK = { kind: 'collect', key: 'slugs and images' } as const;
+const OTHERS_WORK = { kind: 'collect', key: 'files' } as const;
 
 export type CollectorParts = {
   readonly loop: PeerLoop;
@@ -59,17 +61,26 @@ export class Collector {
     this.#others.push(...others);
   }
 
-  repeat(signal: AbortSignal): void {
-    every(COLLECT_EVERY_MS, signal, () => void this.#attempt(OWN_WORK, [this]));
+  repeat(chores: Chores): void {
+    chores.keep({
+      name: 'collect garbage',
+      work: OWN_WORK,
+      firstMs: COLLECT_EVERY_MS,
+      everyMs: COLLECT_EVERY_MS,
+      retry: { firstMs: COLLECT_EVERY_MS, maxMs: COLLECT_EVERY_MS },
+      withinMs: UNTIL_STUCK,
+      run: () => this.collect(),
+    });
   }
 
-  async #attempt(key: string, parts: readonly Collectable[], now: number = 0): Promise<void> {
+  /** Their failures are reported apart, and do not fail a user's collection. */
+  async #collectOthers(now: number): Promise<void> {
     const { setbacks, log } = this.#parts;
     const errors: unknown[] = [];
-    for (const part of parts) await part.collect(now).catch((err: unknown) => errors.push(err));
+    for (const part of this.#others) await part.collect(now).catch((err: unknown) => errors.push(err));
     for (const err of errors) log.error({ err }, 'garbage collection failed');
-    if (errors.length === 0) setbacks.succeeded({ kind: 'collect', key });
-    else setbacks.failed({ kind: 'collect', key }, errors[0]);
+    if (errors.length === 0) setbacks.succeeded(OTHERS_WORK);
+    else setbacks.failed(OTHERS_WORK, errors[0]);
   }
 
   /** Runs one collection. Concurrent callers share it. */
@@ -77,7 +88,7 @@ export class Collector {
     this.#running ??= this.#collect().finally(() => (this.#running = null));
     const collected = await this.#running;
     // A collection at a user's request also ends the alarm.
-    this.#parts.setbacks.succeeded({ kind: 'collect', key: OWN_WORK });
+    this.#parts.setbacks.succeeded(OWN_WORK);
     return collected;
   }
 
@@ -108,7 +119,7 @@ export class Collector {
       }),
     );
     for (const id of gone) await blobs.remove(id);
-    await this.#attempt('files', this.#others, this.#trashTime);
+    await this.#collectOthers(this.#trashTime);
     await runtime.collect(inUse);
     const bytesOf = (list: readonly HeldBlob[]): number => list.reduce((sum, { bytes }) => sum + bytes, 0);
     const collected = {

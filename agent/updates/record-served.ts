@@ -4,17 +4,16 @@ import { boundHosts } from '../../src/images/image-hosts.ts';
 import { hasServed } from '../../src/peer/updates/judge-update.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { isOnTrial, isUndecided } from '../../src/ledger/images/image-trial.ts';
-import type { Tasks } from '../lib/waiting/tasks.ts';
-import { every } from '../lib/waiting/timers.ts';
 import { saveTrial } from './watch-update.ts';
+import type { Chores } from '../lib/chores/chores.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
 
 /** A dyno that merely stays up causes no change of state. */
 const LOOK_EVERY_MS = 2_000;
 
 type Parts = {
   readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers' | 'command'>;
-  readonly tasks: Pick<Tasks, 'run'>;
-  readonly closing: AbortSignal;
+  readonly chores: Chores;
 };
 
 const undecidedApps = valuesWhere(isUndecided);
@@ -23,13 +22,25 @@ const undecidedApps = valuesWhere(isUndecided);
  * Records that an automatic update may have served on this host. Another peer could miss a dyno that is up only briefly.
  * @returns a function to call on every change
  */
-export function recordServed({ localPeer, tasks, closing }: Parts): () => void {
+export function recordServed({ localPeer, chores }: Parts): () => void {
   /** Outlives the dyno, in case the first write fails. */
   const served = new Map<AppId, string>();
-  const tried = new Set<AppId>();
+  const undecided = (): readonly App[] => undecidedApps(localPeer.view().apps);
+  const saving = chores.keepEach({
+    name: 'keep updates',
+    due: () =>
+      undecided().flatMap(({ id, name, imageTrial: trial }) =>
+        trial !== null && served.get(id) === trial.request ? [{ id, name, trial }] : [],
+      ),
+    workOf: ({ name }) => `keep the update of ${name}`,
+    untilNotDue: true,
+    retry: { firstMs: LOOK_EVERY_MS, maxMs: LOOK_EVERY_MS },
+    withinMs: 60_000,
+    run: ({ id, trial }) => saveTrial(localPeer, id, { ...trial, state: 'kept' }),
+  });
   let isFirstLook = true;
   const look = (): void => {
-    for (const app of undecidedApps(localPeer.view().apps)) {
+    for (const app of undecided()) {
       const { id, imageTrial: trial } = app;
       const host = localPeer.peers().find(({ peer }) => peer === localPeer.self);
       if (trial === null || host === undefined) continue;
@@ -39,15 +50,18 @@ export function recordServed({ localPeer, tasks, closing }: Parts): () => void {
         (trial.point !== undefined || trial.backups.length > 0) &&
         boundHosts(localPeer.view(), app).includes(host.peer);
       if ((isInDoubt && hasData) || hasServed(app, host, Date.now())) served.set(id, trial.request);
-      if (served.get(id) !== trial.request || tried.has(id)) continue;
-      tried.add(id);
-      tasks.run('keep an update', () => saveTrial(localPeer, id, { ...trial, state: 'kept' }));
+      if (served.get(id) === trial.request) saving.wake();
     }
     isFirstLook = false;
   };
-  every(LOOK_EVERY_MS, closing, () => {
-    tried.clear();
-    look();
+  const isDue = (): boolean => undecided().length > 0;
+  chores.keep({
+    name: 'watch updates',
+    watch: () => [isDue()],
+    isDue,
+    everyMs: LOOK_EVERY_MS,
+    withinMs: 60_000,
+    run: look,
   });
   return look;
 }

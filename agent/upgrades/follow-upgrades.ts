@@ -18,7 +18,6 @@ import {
   type UpgradeHost,
 } from '../../src/ledger/upgrades/plan-upgrade.ts';
 import { NOTE_LENGTH_MAX, type Upgrade } from '../../src/ledger/upgrades/upgrade-types.ts';
-import { pause } from '../lib/waiting/pause.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
@@ -26,6 +25,7 @@ import { readChoice, updateChoice } from './choice.ts';
 import { outcomeHere, prepare, type Outcome } from './prepare.ts';
 import { settleTrial } from './trial.ts';
 import type { UpgradeParts } from './upgrade-parts.ts';
+import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 
 const LOOK_MS = 400;
 const RETRY_MS = 30_000;
@@ -39,9 +39,8 @@ const turnService: PeerService<{ readonly upgrade: string }, boolean> = {
   reply: z.boolean(),
 };
 
-/** Runs until the agent closes. */
-export async function followUpgrades(parts: UpgradeParts): Promise<void> {
-  const { config, localPeer, closing: signal, log } = parts;
+export function followUpgrades(parts: UpgradeParts): void {
+  const { config, localPeer, chores } = parts;
   serve(parts.mesh, turnService, (asked, from) => {
     const { upgrade } = localPeer.view();
     return (
@@ -50,35 +49,39 @@ export async function followUpgrades(parts: UpgradeParts): Promise<void> {
       agreesToTurn(upgrade, from, hostsOf(parts))
     );
   });
-  while (!signal.aborted) {
-    try {
-      if (await settleTrial(parts)) await untilTurn(parts);
-      return parts.startOver('switch');
-    } catch (err) {
-      if (signal.aborted) return;
-      log.error({ err }, 'upgrade step failed');
-      parts.setbacks.failed({ kind: 'task', key: 'upgrade Kith' }, err);
-      await pause(RETRY_MS * (0.5 + Math.random()), signal);
-    }
-  }
+  const takeStep = stepper(parts);
+  let phase: 'trial' | 'following' | 'switching' = 'trial';
+  const isDue = (): boolean => phase === 'trial' || (phase === 'following' && openUpgrade(parts) !== null);
+  chores.keep({
+    name: 'upgrade Kith',
+    watch: () => [isDue()],
+    isDue,
+    everyMs: () => LOOK_MS * (0.5 + Math.random()),
+    retry: { firstMs: RETRY_MS, maxMs: RETRY_MS },
+    withinMs: UNTIL_STUCK,
+    async run() {
+      if (phase === 'trial') phase = (await settleTrial(parts)) ? 'following' : 'switching';
+      if (phase === 'following' && (await takeStep())) phase = 'switching';
+      if (phase === 'switching') parts.startOver('switch');
+    },
+  });
 }
 
-async function untilTurn(parts: UpgradeParts): Promise<void> {
-  const { localPeer, closing: signal } = parts;
-  const stored = localPeer.view().upgrade?.id;
+/** Returns `step` for the open upgrade. It remembers whether this host has had news since its start. */
+function stepper(parts: UpgradeParts): () => Promise<boolean> {
+  const stored = parts.localPeer.view().upgrade?.id;
   const aloneFrom = performance.now() + FIND_PEERS_MS;
-  for (let isInformed = false; ;) {
-    await localPeer.when(() => openUpgrade(parts) !== null, { withinMs: Infinity, signal });
-    signal.throwIfAborted();
+  let isInformed = false;
+  return async () => {
     const upgrade = openUpgrade(parts);
+    if (upgrade === null) return false;
     isInformed ||=
-      upgrade?.id !== stored ||
+      upgrade.id !== stored ||
       parts.others().length > 0 ||
       hostsOf(parts).length === 1 ||
       performance.now() > aloneFrom;
-    if (upgrade !== null && (await step(parts, upgrade, isInformed))) return;
-    await pause(LOOK_MS * (0.5 + Math.random()), signal);
-  }
+    return await step(parts, upgrade, isInformed);
+  };
 }
 
 /** The upgrade, if this host has work left in it. */

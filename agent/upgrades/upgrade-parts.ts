@@ -4,7 +4,7 @@ import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { RouterHandle } from '../../src/interfaces/router.ts';
-import type { Setbacks } from '../../src/interfaces/setbacks.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 
 export type UpgradeParts = {
   readonly config: { readonly dir: string; readonly takesUpgrades: boolean; readonly upgradeWaitMs: number };
@@ -17,5 +17,5 @@ export type UpgradeParts = {
   readonly startOver: (how: 'switch') => void;
   readonly closing: AbortSignal;
   readonly log: Logger;
-  readonly setbacks: Setbacks;
+  readonly chores: Chores;
 };

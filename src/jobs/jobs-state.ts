@@ -71,7 +71,7 @@ export type JobsWorld = {
 };
 
 export type JobsEvent =
-  /** Sent every `WAKE_MS`. */
+  /** Sent every `WAKE_MS` while there are jobs. */
   | { readonly tag: 'wake' }
   | { readonly tag: 'message'; readonly from: PeerId; readonly message: JobsMessage }
   | { readonly tag: 'runNow'; readonly job: JobId; readonly run: string }

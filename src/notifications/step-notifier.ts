@@ -25,6 +25,8 @@ import { alarmSender, seesMajority, sendersAmong } from './senders.ts';
 import { nextWatch, RECONNECT_MS, type Watch } from './watch.ts';
 
 export const LOOK_EVERY_MS = 2_000;
+/** Well below `STALL_MS`. */
+export const CALM_LOOK_MS = 10_000;
 export const DELIVERY_MS_MAX = 15_000;
 /** A new sender waits until the previous one has finished its delivery, and the record has arrived. */
 const TAKEOVER_MS = DELIVERY_MS_MAX + 10_000;
@@ -86,7 +88,21 @@ export type Sight = {
   readonly separate?: ReadonlySet<string>;
 };
 
-/** Call this every `LOOK_EVERY_MS`. Starts at most one delivery per channel. */
+/** Whether nothing is under way, and nothing waits for time to pass. */
+export function isCalm(state: NotifierState): boolean {
+  const { watch, separateWatch, lookedAt, senderSince, firstSince, busy, retries, unrecorded } = state;
+  return (
+    busy.length + unrecorded.length === 0 &&
+    (senderSince === null || retries.size === 0) &&
+    [senderSince, firstSince].every((since) => since === null || lookedAt - since >= TAKEOVER_MS) &&
+    [watch, separateWatch].every((each) => each.values().every(({ isSteady }) => isSteady))
+  );
+}
+
+/**
+ * Starts at most one delivery per channel. Call this every `LOOK_EVERY_MS`. While it is calm and the cluster does not
+ * change, every `CALM_LOOK_MS` is enough.
+ */
 export function stepNotifier(
   before: NotifierState,
   sight: Sight,

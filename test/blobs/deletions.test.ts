@@ -12,6 +12,7 @@ import { FileBlobs } from '../api/file-blobs.ts';
 import { appId, blobId, createApp } from '../ledger/builders.ts';
 import { A, REF, testDir, volumeStage } from '../volumes/volume-stage.ts';
 import { FolderAges } from '../../agent/lib/files/folder-ages.ts';
+import { testChores } from '../helpers/chores.ts';
 
 const NAMES = ['backup', 'running', 'new', 'unused'];
 
@@ -113,10 +114,12 @@ test('only a destroyed app loses its repository and its logs', async () => {
   await repos.collect(ledger.view.apps.values(), Infinity);
   expect([1, 2, 3].filter((n) => readdirSync(join(dir, 'git')).includes(`${appId(n)}.git`))).toEqual([1, 3]);
   const remove = vi.fn();
+  const chores = testChores();
   forgetDestroyed(parts.localPeer, {
-    ...parts,
+    chores,
     logs: { remove },
     builds: { purgeCache: () => {} },
-  } as never)();
+  } as never);
+  await chores.settled();
   expect(remove.mock.calls).toEqual([[appId(2)]]);
 });

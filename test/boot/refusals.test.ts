@@ -10,10 +10,12 @@ import type { JoinRequest } from '../../src/interfaces/mesh.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import { hashSecret } from '../../src/peer/invite-token.ts';
+import { eventually } from '../helpers/eventually.ts';
 import { MemoryNetwork } from '../helpers/memory-mesh.ts';
 import { accessCommand, EVE } from '../ledger/access-history.ts';
 import { CLUSTER, cluster, sync, testSigner, type TestPeer } from '../ledger/builders.ts';
 import { theftOf } from '../ledger/theft-commands.ts';
+import { testChores } from '../helpers/chores.ts';
 
 const NEWCOMER = testSigner(8).peer;
 const [OLD_KEY, NEW_KEY] = ['a'.repeat(16), 'b'.repeat(16)];
@@ -74,7 +76,11 @@ test('data keys go only to members, and a key from after a theft only to those t
   host.run({ type: 'member.admit', peer: NEWCOMER, invite: null, name: 'shed' });
   for (const command of theftOf(NEWCOMER, NEW_KEY)) host.run(command);
   const network = new MemoryNetwork();
-  openKeyExchange({ ...parts, mesh: network.add(host.id) } as never);
+  openKeyExchange({
+    ...parts,
+    chores: testChores({ closing: AbortSignal.abort() }),
+    mesh: network.add(host.id),
+  } as never);
   const ask = async (peer: string, stolen: string[]) =>
     Object.keys(await askPeer(network.add(peer), host.id, dataKeysService, { stolen }, { withinMs: 60_000 }));
   expect([await ask('stranger', []), await ask(NEWCOMER, [])]).toEqual([[], []]);
@@ -121,14 +127,8 @@ test('a joining host ignores a removal with a wrong signature', () => {
 async function expectEnded(host: TestPeer, other: TestPeer, parts: object): Promise<void> {
   sync(host, other);
   expect(host.view.tokens.get('late')?.revoked).toBe(false);
-  const stop = new AbortController();
-  await endStaleSessions({
-    ...parts,
-    closing: stop.signal,
-    log: pino({ level: 'silent' }),
-    when: () => stop.abort(),
-  } as never);
-  expect(host.view.tokens.get('late')?.revoked).toBe(true);
+  endStaleSessions({ ...parts, chores: testChores(), log: pino({ level: 'silent' }) } as never);
+  await eventually(() => host.view.tokens.get('late')?.revoked === true);
 }
 
 test('ends a session that began with a replaced password during a split', async () => {

@@ -2,7 +2,6 @@ import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { CertFeed } from '../../agent/certificates/cert-feed.ts';
 import type { Issue } from '../../agent/certificates/own-certificates.ts';
-import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { CertId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
@@ -33,7 +32,6 @@ function startFeed({ hasKeys = true } = {}) {
   const [peer] = clusterWithApp(1);
   if (peer === undefined) throw new Error('no peer');
   const sent: CertTable[] = [];
-  const tasks = new Tasks(log);
   const keys = { there: hasKeys };
   const feed = new CertFeed({
     open: (_app, name) => {
@@ -42,12 +40,10 @@ function startFeed({ hasKeys = true } = {}) {
     },
     send: (table) => sent.push(table),
     suffixes: ['localhost', 'lan'],
-    tasks,
     log,
   });
   const follow = async (by: Issue | null = issue): Promise<CertTable | undefined> => {
-    feed.follow(peer.view, by);
-    await tasks.settled();
+    await feed.update(peer.view, by);
     return sent.at(-1);
   };
   return { peer, sent, keys, follow };
@@ -110,7 +106,7 @@ test('sends nothing for changes that do not affect certificates', async () => {
 
 test('retries a failed issuance after the next change', async () => {
   const { sent, follow } = startFeed();
-  await follow(() => Promise.reject(new Error('no luck')));
+  await expect(follow(() => Promise.reject(new Error('no luck')))).rejects.toThrow('no luck');
   expect(sent).toEqual([]);
   expect(await follow()).toBeDefined();
 });

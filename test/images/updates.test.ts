@@ -51,6 +51,7 @@ import { pointsOf, runningJob } from '../../src/ledger/restore-points/points.ts'
 import { stepUpdate } from '../../src/peer/updates/step-update.ts';
 import { appId, blobId, slugOf } from '../ledger/builders.ts';
 import { listEvents } from '../../src/api/events/list-events.ts';
+import { testChores } from '../helpers/chores.ts';
 
 const NEVER = new AbortController().signal;
 const ANN = { user: 'ann@example.com', request: null };
@@ -441,19 +442,19 @@ test('keeps an update whose worker never passed its check, and reports the app a
 test.each(['restart', 'release'])("a volume's host keeps an update after a %s", async (event) => {
   const closing = new AbortController();
   onTestFinished(() => closing.abort());
-  const writes: Promise<unknown>[] = [];
-  const tasks = { run: (_: string, write: () => Promise<unknown>) => void writes.push(write()) };
-  const start = (): (() => void) => recordServed({ ...api, tasks, closing: closing.signal });
+  const chores = testChores({ closing: closing.signal });
+  const start = (): (() => void) => recordServed({ ...api, chores });
   addBackedUpVolume('data', '/app/a');
   await deploy({ back_up_first: true });
   const look = start();
   look();
   await failingUpdate();
   look();
-  expect(writes).toEqual([]);
+  await chores.settled();
+  expect(app().imageTrial?.state).not.toBe('kept');
   if (event === 'release') await api.call('PATCH', '/apps/wiki/config-vars', { FIX: '1' });
   (event === 'restart' ? start() : look)();
-  await Promise.all(writes);
+  await chores.settled();
   expect(app().imageTrial?.state).toBe('kept');
 });
 

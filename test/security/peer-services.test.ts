@@ -7,7 +7,6 @@ import { dataKeysService, openKeyExchange } from '../../agent/keys/key-exchange.
 import { askPeer } from '../../agent/lib/peer-service/ask.ts';
 import { serve } from '../../agent/lib/peer-service/serve.ts';
 import { anyReply } from '../../agent/lib/peer-service/service.ts';
-import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { serveOneOffs, startOnFirst, type RemoteRequest } from '../../agent/one-offs/remote-one-offs.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import type { View } from '../../src/ledger/view.ts';
@@ -16,6 +15,7 @@ import { eventually } from '../helpers/eventually.ts';
 import { MemoryNetwork } from '../helpers/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { bareApp } from '../helpers/bare-app.ts';
+import { testChores } from '../helpers/chores.ts';
 
 /**
  * A member may be buggy, compromised or on another version. The agent must survive any input on a channel and report
@@ -170,11 +170,11 @@ test('sends data keys only to members, and accepts only valid keys', async () =>
       members: new Map([[ash.self, { state }]]),
     }) as unknown as View;
   const stop = new AbortController();
-  const parts = { tasks: new Tasks(log), log, view: viewOf, signal: stop.signal };
+  const parts = { chores: testChores({ closing: stop.signal }), log, view: viewOf, onFetched: () => {} };
   openKeyExchange({ ...parts, mesh: birch, keys: birchKeys });
   expect(await askPeer(ash, birch.self, dataKeysService, {}, { withinMs: 60_000 })).toEqual({});
   state = 'member';
-  openKeyExchange({ ...parts, mesh: ash, keys: ashKeys }).want();
+  openKeyExchange({ ...parts, mesh: ash, keys: ashKeys });
   await eventually(() => ashKeys.has(current));
   stop.abort();
 });
@@ -209,9 +209,9 @@ test.each([
   const members = new Map([[ash.self, { state: 'member' }]]);
   const view = { ...emptyFold().view, ...viewWith(value), dataKey: current, members } as unknown as View;
   const stop = new AbortController();
-  const parts = { tasks: new Tasks(log), log, view: () => view, signal: stop.signal };
+  const parts = { chores: testChores({ closing: stop.signal }), log, view: () => view, onFetched: () => {} };
   openKeyExchange({ ...parts, mesh: birch, keys: birchKeys });
-  openKeyExchange({ ...parts, mesh: ash, keys: ashKeys }).want();
+  openKeyExchange({ ...parts, mesh: ash, keys: ashKeys });
   await eventually(() => ashKeys.has(other));
   expect(ashKeys.open('app' as never, 'KEY', value)).toBe('kept');
   stop.abort();

@@ -40,6 +40,7 @@ import { MemoryNetwork } from '../helpers/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { blobId, testSigner } from '../ledger/builders.ts';
 import { BROKEN, packAgent } from './packages.ts';
+import { testChores } from '../helpers/chores.ts';
 
 const BY = { user: 'kith', request: null };
 const OTHER = testSigner(1).peer;
@@ -69,10 +70,10 @@ async function setUp() {
     new MemoryNetwork(),
     new AbortController(),
   ];
-  let following = Promise.resolve();
+  const chores = testChores({ closing: stop.signal });
   onTestFinished(async () => {
     stop.abort();
-    await following;
+    await chores.settled();
     await temp[Symbol.asyncDispose]();
   });
   mkdirSync(versionsDir(dir));
@@ -92,12 +93,15 @@ async function setUp() {
     startOver: vi.fn<UpgradeParts['startOver']>(),
     closing: stop.signal,
     log: pino({ level: 'silent' }),
-    setbacks: { failed: () => {}, succeeded: () => {} },
+    chores,
   };
   const report = (peer: PeerId, stage: UpgradeStage) =>
     localPeer.write({ type: 'upgrade.report', peer, report: { upgrade: TARGET.id, stage, note: '' } }, BY);
-  const follow = (change: Partial<UpgradeParts> = {}) =>
-    (following = followUpgrades({ ...parts, ...change }));
+  /** Resolves once the host has taken one step. */
+  const follow = (change: Partial<UpgradeParts> = {}) => {
+    followUpgrades({ ...parts, ...change });
+    return chores.settled();
+  };
   return { dir, parts, localPeer, reached, report, follow, other: network.add(OTHER) };
 }
 
@@ -177,25 +181,13 @@ test.for(['has upgrades off', 'lets others change its folder', 'has failed befor
     if (why === 'lets others change its folder') chmodSync(dir, 0o777);
     if (why === 'has failed before')
       updateChoice(dir, { failure: { upgrade: TARGET.id, reason: 'It crashed' } });
-    const hasSwitched = follow({ config: { ...parts.config, takesUpgrades: why !== 'has upgrades off' } });
-    await Promise.race([hasSwitched, secondLook(localPeer)]);
+    await follow({ config: { ...parts.config, takesUpgrades: why !== 'has upgrades off' } });
     expect(localPeer.view().upgrade?.reports.get(localPeer.self)?.stage).toBe(
       why === 'has failed before' ? 'failed' : 'skipped',
     );
     expect(readChoice(dir).trial).toBeNull();
   },
 );
-
-/** Resolves once the host has finished one step without switching. Call it right after `follow`. */
-function secondLook(localPeer: LedgerPeer): Promise<void> {
-  return new Promise((resolve) => {
-    const when = vi.spyOn(localPeer, 'when');
-    when.mockImplementation((condition, options) => {
-      if (when.mock.calls.length === 2) resolve();
-      return localPeer.changes.when(condition, options);
-    });
-  });
-}
 
 test.for([
   'objects',
@@ -213,7 +205,7 @@ test.for([
     if (what === 'cancels the upgrade') localPeer.write({ type: 'upgrade.set', target: null }, BY);
     return what !== 'objects';
   });
-  await Promise.race([follow(), secondLook(localPeer)]);
+  await follow();
   expect(readChoice(dir).trial).toBeNull();
 });
 

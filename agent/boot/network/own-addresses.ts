@@ -6,16 +6,18 @@ import { type Announced, announcedAddresses } from '../../config/addresses.ts';
 import { ROUTER_PORT_ABOVE } from '../../config/advertise.ts';
 import type { AgentConfig } from '../../config/config.ts';
 import { textOrEmpty } from '../../lib/files/text-or-empty.ts';
-import { every } from '../../lib/waiting/timers.ts';
 import type { ListenPorts } from '../past.ts';
+import type { Chores } from '../../lib/chores/chores.ts';
 
 type Interfaces = ReturnType<typeof networkInterfaces>;
 
 const LOOK_EVERY_MS = 1_000;
+/** While all peers answer, no address that they use has gone. */
+const REST_MS = 5_000;
 /** Listing the interfaces takes milliseconds on a host with many containers. These files are cheaper to read. */
 const ADDRESS_FILES = ['/proc/net/fib_trie', '/proc/net/if_inet6'];
 /** The files do not show whether a cable is plugged in. */
-const SKIPS_MAX = 9;
+const TRUSTED_LOOKS = 10;
 /** Grace period for missing addresses. A brief cable or Wi-Fi outage hides them, but their connections survive. */
 const HIDDEN_MS = 4_000;
 /** A removed floating address stays on its interface for a moment. */
@@ -125,15 +127,26 @@ export class OwnAddresses {
     for (const watcher of this.#watchers) watcher();
   }
 
-  repeat(signal: AbortSignal): void {
-    let seen: string | null = null;
-    let skips = 0;
-    every(LOOK_EVERY_MS, signal, () => {
-      const text = readAddresses();
-      const maySkip = text === seen && this.#hiddenSince === null && skips < SKIPS_MAX;
-      skips = maySkip && text !== '' ? skips + 1 : 0;
-      seen = text;
-      if (skips === 0) this.look();
+  /** @param missesPeer whether some member does not answer */
+  repeat(chores: Chores, missesPeer: () => boolean): void {
+    let seen = '';
+    let listedAt = 0;
+    const isOffline = (): boolean => isEveryAddress(this.#config.host) && this.#names.length === 0;
+    const everyMs = (): number =>
+      missesPeer() || this.#hiddenSince !== null || isOffline() ? LOOK_EVERY_MS : REST_MS;
+    chores.keep({
+      name: "follow this host's addresses",
+      watch: () => [everyMs()],
+      everyMs,
+      retry: { firstMs: LOOK_EVERY_MS, maxMs: REST_MS },
+      withinMs: Infinity,
+      run: () => {
+        const text = readAddresses();
+        const isFresh = performance.now() - listedAt < TRUSTED_LOOKS * everyMs();
+        if (text === seen && text !== '' && this.#hiddenSince === null && isFresh) return;
+        this.look();
+        [seen, listedAt] = [text, performance.now()];
+      },
     });
   }
 }

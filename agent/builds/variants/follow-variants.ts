@@ -24,8 +24,9 @@ import { blobsOfSlug } from '../../../src/ledger/releases/blobs-of-slug.ts';
 import type { SlugRef, Variant } from '../../../src/ledger/releases/release-types.ts';
 import { slugOn, variantKey } from '../../../src/ledger/releases/variants.ts';
 import { visibleText } from '../../../src/text/visible-text.ts';
-import { pause } from '../../lib/waiting/pause.ts';
 import { whileNewest, type NewestParts } from './while-newest.ts';
+import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
+import type { Chores } from '../../lib/chores/chores.ts';
 
 export type VariantParts = NewestParts & {
   readonly arch: string;
@@ -39,11 +40,14 @@ export type VariantParts = NewestParts & {
   /** False until this peer has heard from the others, or has given up on them. */
   readonly hasBooted: () => boolean;
   readonly onLog: (app: AppId, text: string) => void;
+  readonly clusterNews: () => readonly unknown[];
+  readonly chores: Chores;
   readonly closing: AbortSignal;
   readonly log: Logger;
 };
 
 const LOOK_MS = 1_000;
+const REST_MS = 60_000;
 const AFTER_REFUSAL_MS = 30_000;
 const ATTEMPT_MS_MAX = 12 * 3_600_000;
 const COPIES_ELSEWHERE = 2;
@@ -53,29 +57,30 @@ const BY_KITH = { user: 'kith', request: null };
 
 /**
  * Makes the variants that fall to this host, one at a time: see `src/variants/plan-variants.ts`.
- * @param kind each kind has a loop, so that a slow build holds up no pull
+ * @param kind each kind is a chore, so that a slow build holds up no pull
  */
-export async function followVariants(parts: VariantParts, kind: 'pull' | 'build'): Promise<void> {
-  const { localPeer, arch, closing, log } = parts;
+export function followVariants(parts: VariantParts, kind: 'pull' | 'build'): void {
+  const { localPeer, arch, chores } = parts;
   const isOfKind = ({ slug }: { readonly slug: SlugRef }): boolean =>
     (slug.origin === undefined) === (kind === 'build');
   const lacking = valuesWhere((app: App) => lackingReleases(app, arch).some(isOfKind));
   const hasWork = (): boolean => parts.hasBooted() && lacking(localPeer.view().apps).length > 0;
-  const untilWork = (): Promise<boolean> =>
-    localPeer.when(hasWork, { withinMs: Infinity, signal: closing }).catch(() => false);
-  for (let since: DueSince = new Map(); !closing.aborted && (await untilWork());) {
-    const view = localPeer.view();
-    const missing = missingVariants(view, localPeer.peers(), lacking(view.apps)).filter(isOfKind);
-    const step = stepMaker(since, missing, localPeer.self, performance.now());
-    since = step.state;
-    try {
+  let since: DueSince = new Map();
+  chores.keep({
+    name: `${kind} releases for this architecture`,
+    watch: () => (hasWork() ? parts.clusterNews() : []),
+    isDue: hasWork,
+    everyMs: () => (since.size > 0 ? LOOK_MS : REST_MS),
+    retry: { firstMs: AFTER_REFUSAL_MS, maxMs: AFTER_REFUSAL_MS },
+    withinMs: UNTIL_STUCK,
+    async run() {
+      const view = localPeer.view();
+      const missing = missingVariants(view, localPeer.peers(), lacking(view.apps)).filter(isOfKind);
+      const step = stepMaker(since, missing, localPeer.self, performance.now());
+      since = step.state;
       for (const effect of step.effects) await attempt(parts, effect);
-      await pause(LOOK_MS, closing);
-    } catch (err) {
-      if (!closing.aborted) log.warn({ err }, 'failed to record an attempt at a variant');
-      await pause(AFTER_REFUSAL_MS, closing);
-    }
-  }
+    },
+  });
 }
 
 async function attempt(parts: VariantParts, { missing, record }: MakerEffect): Promise<void> {
