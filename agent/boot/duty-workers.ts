@@ -25,6 +25,7 @@ import { shareFrontPages, type FrontPage } from '../health/front-page.ts';
 import { isHttp2Slot } from '../peer/http2-dynos.ts';
 import { portsOfSlot } from '../../src/peer/routes/route-dyno-ports.ts';
 import type { DynoId } from '../../src/ids.ts';
+import { VisitorWatch } from '../release-phase/visitor-watch.ts';
 
 /** Gives each kind of duty its worker. A kind without one is a compile error. */
 export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServices): void {
@@ -33,6 +34,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
   const certificates = new AutoCertificates(loggingAs('certificates'));
   const logDrains = parts.use(createLogDrains(loggingAs('drains')));
   const askFrontPage = shareFrontPages(agent.mesh, (dyno) => frontPageOf(agent, dyno), agent.closing);
+  const visitors = new VisitorWatch(agent);
   const workers: DutyWorkers = {
     ...pipelineWorkers(loggingAs('pipelines')),
     addon: (duty, signal) => addons.work(duty, signal),
@@ -50,7 +52,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     'site-upgrade': (duty, signal) => takeUpgrades(agent, duty, signal),
     protection: (duty, signal) => applyPolicy(agent, duty, signal),
     image: tagFollower(agent),
-    launch: (duty, signal) => judgeLaunch({ ...agent, askFrontPage }, duty, signal),
+    launch: (duty, signal) => judgeLaunch({ ...agent, askFrontPage, visitors }, duty, signal),
     orders: async (duty, signal) =>
       (await import('../backups/sites/keep-backed-up.ts')).keepBackedUp(
         loggingAs('sites'),

@@ -102,6 +102,9 @@ export class Notifier implements AsyncDisposable {
         performance.now(),
       ),
     );
+    // No message is due any more. The ledger reports one that was given up.
+    if (!this.#isSender() || this.#state.retries.size === 0)
+      for (const key of channels.keys()) this.#parts.setbacks.succeeded({ kind: 'channel', key });
   }
 
   #perform({ state, effects }: Step<NotifierState, NotifierEffect>): void {

@@ -3,7 +3,7 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { releaseOfDuty } from '../../src/ledger/releases/outcomes/launch-duties.ts';
-import type { Question, Reply } from '../../src/peer/outcomes/step-answers.ts';
+import { awaitsVisitors, type Question, type Reply } from '../../src/peer/outcomes/step-answers.ts';
 import {
   beginWatch,
   keepsWatching,
@@ -12,6 +12,7 @@ import {
 } from '../../src/peer/outcomes/step-launch.ts';
 import { VISITS_PER_READ } from '../../src/peer/outcomes/visits.ts';
 import { pause } from '../lib/waiting/pause.ts';
+import type { VisitorWatch } from './visitor-watch.ts';
 
 /** A push waits during the first minute. A failed release may be watched for weeks, and a live one for an hour. */
 const LOOKS = { earlyMs: 100, lateMs: 2_000, liveMs: 15_000, lateAfterMs: 60_000 } as const;
@@ -21,6 +22,7 @@ type Parts = {
   readonly config: { readonly steadyMs: number };
   readonly logs: Pick<Logs, 'recent'>;
   readonly askFrontPage: (peer: PeerId, dyno: DynoId) => Promise<number | null>;
+  readonly visitors: VisitorWatch;
   readonly closing: AbortSignal;
 };
 
@@ -34,6 +36,7 @@ export async function judgeLaunch(parts: Parts, duty: Duty, signal: AbortSignal)
   const closing = AbortSignal.any([parts.closing]);
   const replies: Reply[] = [];
   let watch = beginWatch(performance.now());
+  let readsAtRest: number | undefined;
   while (!closing.aborted) {
     const view = localPeer.view();
     const found = releaseOfDuty(view, duty);
@@ -46,7 +49,14 @@ export async function judgeLaunch(parts: Parts, duty: Duty, signal: AbortSignal)
       if (effect.type === 'release.outcome') await localPeer.command(effect, { user: 'kith', request: null });
       else void replyTo(parts, found.app.id, effect).then((reply) => replies.push(reply));
     }
-    await pause(pauseMs(watch, signal.aborted), closing);
+    const waitMs = pauseMs(watch, signal.aborted);
+    // The log is read between two rests, so that the visit which ended the first one counts.
+    const reads = watch.answers.reads?.count;
+    const mayRest = waitMs === LOOKS.liveMs && effects.length === 0 && reads !== readsAtRest;
+    if (mayRest && keepsWatching(watch, sight) && awaitsVisitors(watch.answers, sight)) {
+      readsAtRest = reads;
+      await parts.visitors.untilNews(found.app, closing);
+    } else await pause(waitMs, closing);
   }
 }
 

@@ -1,6 +1,8 @@
 import type { Message } from '../../src/notifications/alarm.ts';
 import { sendersAmong } from '../../src/notifications/senders.ts';
 import {
+  CALM_LOOK_MS,
+  isCalm,
   LOOK_EVERY_MS,
   NEW_NOTIFIER,
   settleSend,
@@ -13,6 +15,7 @@ import type { SimPeer } from './sim-peer.ts';
 import type { Stage } from './stage.ts';
 import { alarmsIn } from '../../src/problems/alarms.ts';
 import { sightOf } from '../problems/sights.ts';
+import { isMadeFrom } from '../../src/peer/work.ts';
 
 const DELIVERY_MS = 300;
 
@@ -25,6 +28,7 @@ export class SimNotifications {
   attempts = 0;
   readonly #stage: Stage;
   readonly #states = new Map<string, NotifierState>();
+  readonly #seen = new Map<string, readonly unknown[]>();
 
   constructor(stage: Stage) {
     this.#stage = stage;
@@ -52,6 +56,11 @@ export class SimNotifications {
     clock.after(LOOK_EVERY_MS, () => this.#look(peer));
     if (!peer.isRunning() || clock.now < peer.stalledUntil) return;
     const { view } = peer.state.fold;
+    const news = [view, peer.state.facts, peer.state.own, peer.state.verdictChanges];
+    const last = this.#states.get(runOf(peer));
+    const mayRest = last !== undefined && isCalm(last) && peer.now().mono - last.lookedAt < CALM_LOOK_MS;
+    if (mayRest && isMadeFrom(this.#seen.get(runOf(peer)) ?? [], news)) return;
+    this.#seen.set(runOf(peer), news);
     const statuses = peerStatusesIn(peer.state);
     const alarms = alarmsIn(sightOf(view, statuses, { self: peer.peer, now: peer.now().wall }), null);
     const sight = { self: peer.peer, statuses, channels: view.channels, alarms, separate: this.separate };

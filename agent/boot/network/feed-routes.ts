@@ -42,6 +42,11 @@ export function feedRoutes(
   let served = Promise.resolve();
   const refresh = coalesce(() => tasks.run('set routes', send));
   const keeper = network && new GroupKeeper({ network, loop, refresh, chores, closing });
+  const naming = chores.keep({
+    name: 'name apps in dynos',
+    withinMs: 60_000,
+    run: () => last !== null && address !== null && runtime.nameApps?.(namesWithoutDns(last), address),
+  });
   const send = async (): Promise<void> => {
     const httpsPort = urlPorts(loop.state.fold.view, router).https;
     if (httpsPort !== settings.httpsPort) [settings, built] = [{ ...settings, httpsPort }, null];
@@ -63,9 +68,8 @@ export function feedRoutes(
     };
     const isSame = last?.apps === table.apps && deltaBetween(last, table).length === 0;
     const hasSameNames = last?.names === table.names && last.suffixes.join() === table.suffixes.join();
-    if (!hasSameNames && address !== null)
-      tasks.run('name apps in dynos', async () => await runtime.nameApps?.(namesWithoutDns(table), address));
     last = table;
+    if (!hasSameNames) naming.wake();
     sentFrom = loop.state.routesFrom;
     forwards.follow(table, planShortcuts(table, loop.state.fold.view, loop.state.dynos));
     try {

@@ -169,6 +169,11 @@ export function isUnproven(answers: Answers, sight: AnswerSight): boolean {
   return isJudged(sight) && (wantsAnswer(answers, sight) || wantsVisits(answers, sight));
 }
 
+/** Whether only a visit can bring new evidence. */
+export function awaitsVisitors(answers: Answers, sight: AnswerSight): boolean {
+  return answers.reads?.isOut === false && answers.visits.hasSwitched && !wantsAnswer(answers, sight);
+}
+
 export function isGoodAnswer(status: number): boolean {
   return status !== SILENCE && status < 500;
 }
