@@ -34,5 +34,6 @@ test('reports the faults of a server without roles, until it gets a role', async
   await redis.stop('SIGKILL');
   await until('refuses');
   Object.assign(life, { replica: {} });
-  await eventually(() => life.trouble === null);
+  await until(undefined);
+  expect(life.trouble).toBeNull();
 });

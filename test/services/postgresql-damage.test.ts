@@ -275,13 +275,16 @@ test('asks for a switch once the running primary has lost pages, and keeps that 
   expect(kept(pair.follower)).toBe(before + 1);
 });
 
-test("finds a follower's missing file on request", async () => {
-  const file = await newTable('gone');
-  inVolume(pair.follower, `rm ${file}`);
+test.each([
+  ['gone', 'rm'],
+  ['cut', 'truncate --size=8192'],
+])("finds on request that a follower's file is %s", async (state, command) => {
+  const table = `follower_${state}`;
+  inVolume(pair.follower, `${command} ${await newTable(table)}`);
   expect(await pair.follower.checkFiles()).toBe(true);
   await pair.follower.idlePosition();
   await pair.sync();
-  expect(await pair.follower.sql('SELECT count(*)::int FROM gone')).toBe(500);
+  expect(await pair.follower.sql(`SELECT count(*)::int FROM ${table}`)).toBe(500);
 });
 
 test('does not rewind a copy to a truncated file', async () => {
