@@ -5,6 +5,7 @@
  * The work itself reports nothing. A quiet process trims its allocator now and then, which takes less than a millisecond
  * if nothing was freed. It collects garbage only after it has grown.
  */
+import { executionAsyncResource } from 'node:async_hooks';
 import { getHeapStatistics } from 'node:v8';
 import { systemCall } from '../volume-files/system-calls.ts';
 import { collectGarbage } from './collect-garbage.ts';
@@ -22,7 +23,10 @@ const PAUSE_MS_MIN = 120_000;
 /** A collection of a larger heap would pause a small host for seconds. V8 collects such heaps in steps. */
 const COLLECTED_BYTES_MAX = 128 * 1024 ** 2;
 
+const keptTicks: object[] = [];
+
 export function keepReturningMemory(lookMs: number = LOOK_MS): void {
+  keepTicksFast();
   // This flag of V8 asks to spend memory instead of CPU time.
   if (process.execArgv.includes('--no-memory-reducer')) return;
   /** The smallest size since the last collection. */
@@ -44,6 +48,14 @@ export function keepReturningMemory(lookMs: number = LOOK_MS): void {
     trimAllocator();
     leanBytes = process.memoryUsage.rss();
   }, lookMs).unref();
+}
+
+/**
+ * A thorough collection forgets the layout of objects of which none is alive. If that hits the entries of
+ * `process.nextTick`, each later tick costs five times as much, and streams need several per request. So one entry stays.
+ */
+function keepTicksFast(): void {
+  process.nextTick(() => keptTicks.push(executionAsyncResource()));
 }
 
 function compactHeap(): void {
