@@ -1,9 +1,13 @@
 import { once } from 'node:events';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
+import { PortRoutes } from '../../agent/router/ports/port-routes.ts';
+import { Routes } from '../../agent/router/routes.ts';
+import { DEFAULT_SETTINGS } from '../../agent/router/settings.ts';
+import { parsePortKey } from '../../src/routing/ports/port-key.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { httpDyno } from './helpers/dynos.ts';
-import { dial, listenAt, ownHost, portTable, routePort } from './helpers/ports.ts';
+import { dial, listenAt, NUMBER, ownHost, portTable, routePort } from './helpers/ports.ts';
 import { APP, HOST, routeApp, startRouter, tableOf, target, type TestRouter } from './helpers/test-router.ts';
 
 /** Opening a connection causes one report, so a second one shows that the open connection counts. */
@@ -41,3 +45,27 @@ test.each(['open', 'waiting'])(
     socket.destroy();
   },
 );
+
+test.each(['request', 'relayed connection'])('a timer runs only while a %s is open', (kind) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const routes = new Routes(DEFAULT_SETTINGS);
+  const ports = new PortRoutes(routes);
+  const reported: string[] = [];
+  routes.activity.start({ routes, ports }, (apps) => reported.push(...apps));
+  const dyno = target({ port: 1 });
+  routes.setTable(portTable(ownHost(), routePort([dyno], { app: APP }), { sleepers: [APP] }));
+  vi.advanceTimersByTime(1_000);
+  expect(vi.getTimerCount()).toBe(0);
+
+  const open =
+    kind === 'request'
+      ? routes.reservation(dyno, { app: APP, client: '', isUpgrade: false })
+      : ports.reservation(dyno, parsePortKey(String(NUMBER)));
+  expect(reported.splice(0)).toEqual(kind === 'request' ? [APP] : []);
+  vi.advanceTimersByTime(3_000);
+  open.leave();
+  vi.advanceTimersByTime(1_000);
+  expect(reported).toEqual([APP, APP, APP]);
+  expect(vi.getTimerCount()).toBe(0);
+});

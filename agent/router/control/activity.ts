@@ -13,11 +13,12 @@ type Traffic = {
 /**
  * Tells the agent which of the apps that may sleep are in use. The first request is reported at once, because it may
  * have to wake the app. Open and held requests are reported every second, which also repairs a lost report.
+ * No timer runs while none of these apps is in use.
  */
 export class Activity {
   #sleepers: readonly AppId[] = [];
   #unreported = new Set<string>();
-  #timer: NodeJS.Timeout | null = null;
+  #isLookDue = false;
   #core: Traffic | null = null;
   #report: (apps: readonly AppId[]) => void = () => {};
 
@@ -29,19 +30,25 @@ export class Activity {
   follow({ sleepers = [] }: RouteTable): void {
     this.#sleepers = sleepers;
     this.#unreported = new Set(sleepers);
-    if (sleepers.length > 0) this.#timer ??= setInterval(() => this.#reportOpen(), REPORT_EVERY_MS).unref();
-    else if (this.#timer !== null) {
-      clearInterval(this.#timer);
-      this.#timer = null;
-    }
+    this.lookSoon();
   }
 
   /** Runs for every request. Ignores any text that is not the id of an app that may sleep. */
   note(app: string): void {
-    if (this.#unreported.size > 0 && this.#unreported.delete(app)) this.#report([app as AppId]);
+    if (this.#unreported.size === 0 || !this.#unreported.delete(app)) return;
+    this.#report([app as AppId]);
+    this.lookSoon();
+  }
+
+  /** Call when a connection opens whose app is not known. */
+  lookSoon(): void {
+    if (this.#isLookDue || this.#sleepers.length === 0) return;
+    this.#isLookDue = true;
+    setTimeout(() => this.#reportOpen(), REPORT_EVERY_MS).unref();
   }
 
   #reportOpen(): void {
+    this.#isLookDue = false;
     if (this.#core === null) return;
     const { routes, ports } = this.#core;
     const connected = ports.appsInUse();
@@ -49,6 +56,8 @@ export class Activity {
       (app) => routes.loads.ofApp(app) > 0 || routes.heldCount(app) > 0 || connected.has(app),
     );
     this.#unreported = new Set(this.#sleepers).difference(new Set(open));
-    if (open.length > 0) this.#report(open);
+    if (open.length === 0) return;
+    this.#report(open);
+    this.lookSoon();
   }
 }

@@ -88,6 +88,7 @@ export class PortRoutes {
    */
   reservation({ dyno }: RouteTarget, key: PortKey): Reservation {
     this.#connections.set(dyno, (this.#connections.get(dyno) ?? 0) + 1);
+    this.#routes.activity.lookSoon();
     return {
       isCurrent: () => isAmong(this.get(key)?.up, dyno),
       leave: () => {
