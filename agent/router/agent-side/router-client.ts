@@ -14,7 +14,6 @@ import type {
 } from '../../../src/interfaces/router.ts';
 import type { PublishedReport } from '../../../src/routing/published/report-types.ts';
 import { pause } from '../../lib/waiting/pause.ts';
-import { Tasks } from '../../lib/waiting/tasks.ts';
 import type { ListenOptions, RouterMessage } from '../control/control.ts';
 import type { OpenRouterOptions } from './open-options.ts';
 import { connectRouter, leaveRouter, stopRouter } from './router-lifecycle.ts';
@@ -37,7 +36,6 @@ export class RouterClient implements RouterHandle {
   isOtherVersion = false;
   readonly #options: OpenRouterOptions;
   readonly #log: Logger;
-  readonly #tasks: Tasks;
   readonly #closed = new AbortController();
   readonly #news = new RouterNews();
   #isOldRouterTold = false;
@@ -46,11 +44,11 @@ export class RouterClient implements RouterHandle {
   #pid: number | null = null;
   readonly #outbox: RouterOutbox;
   #logServer: Promise<AsyncDisposable> | null = null;
+  #reconnected: Promise<void> = Promise.resolve();
 
   constructor(options: OpenRouterOptions) {
     this.#options = options;
     this.#log = options.log;
-    this.#tasks = new Tasks(options.log);
     this.#outbox = new RouterOutbox(options.log);
     this.#outbox.set({ t: 'proxies', ranges: options.trustProxy });
     this.httpPort = options.port;
@@ -187,7 +185,7 @@ export class RouterClient implements RouterHandle {
     this.#socket = null;
     const logServer = this.#logServer?.then((server) => server[Symbol.asyncDispose]());
     await Promise.all([socket === null ? null : leaveRouter(socket), logServer]);
-    await this.#tasks.settled();
+    await this.#reconnected;
   }
 
   #onMessage(message: Exclude<RouterMessage, { t: 'hello' | 'failed' }>): void {
@@ -226,9 +224,10 @@ export class RouterClient implements RouterHandle {
       { kind: 'router', key: 'exits' },
       'it has ended more than once in half an hour',
     );
-    this.#tasks.run('reconnect router', () => this.#reconnect());
+    this.#reconnected = this.#reconnect();
   }
 
+  /** Never rejects. */
   async #reconnect(): Promise<void> {
     const { signal } = this.#closed;
     for (let failures = 1; !signal.aborted; failures += 1) {
