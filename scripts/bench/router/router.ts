@@ -13,7 +13,7 @@ import { keepAwake, LOAD_CORE, pin, pinSelf, PROXY_CORE } from './cores.ts';
 import { countDroppedLines } from './dropped-lines.ts';
 import { requestsPerCpuSecond, type Target } from './h2load.ts';
 import { startNginx } from './rivals.ts';
-import { POST_BYTES, SHAPES, type Shape } from './shapes.ts';
+import { PAGE, POST_BYTES, SHAPES, type Shape } from './shapes.ts';
 import { checkHost } from './stage.ts';
 import { inTurns } from './turns.ts';
 
@@ -43,8 +43,10 @@ export async function benchRouter({ quick }: { readonly quick: boolean }): Promi
   const [dynoPort] = await Promise.all([
     createApp(agent, SMALL),
     createApp(agent, { ...SMALL, name: 'all' }),
+    createApp(agent, { ...SMALL, name: 'plain' }),
   ]);
   must(await kith(agent.dir, ['routing:set', 'keepalive=all', '-a', 'all']));
+  must(await kith(agent.dir, ['routing:set', 'compression=off', '-a', 'plain']));
   const nginx = await startNginx(cluster.dir, Number(dynoPort), owner);
   const port = portOf(agent.ready.http);
   const safe = { app: SMALL.name, ports: { http: port, https: port, h2: port }, pids: routersOf(agent.dir) };
@@ -55,7 +57,7 @@ export async function benchRouter({ quick }: { readonly quick: boolean }): Promi
   owner.use(pinSelf(LOAD_CORE));
   owner.use(keepAwake());
 
-  const rows = rowsOf(safe, { ...safe, app: 'all' });
+  const rows = rowsOf(safe, { ...safe, app: 'all' }, { ...safe, app: 'plain' });
   // Lets V8 compile every path.
   for (const { target, shape } of rows) await requestsPerCpuSecond(target, shape, bodyFile, 2 * requests);
   for (let round = 0; round < rounds; round += 1) {
@@ -73,7 +75,8 @@ export async function benchRouter({ quick }: { readonly quick: boolean }): Promi
   return report(rows, rounds, await countDroppedLines(agent));
 }
 
-function rowsOf(safe: Target, all: Target): readonly Row[] {
+/** In the headline rows, Kith does the same work as nginx. Where its default differs, that gets another row. */
+function rowsOf(safe: Target, all: Target, plain: Target): readonly Row[] {
   const row = (shape: Shape, note: string, target: Target, isHeadline: boolean): Row => ({
     title: shape.title + note,
     shape,
@@ -83,9 +86,11 @@ function rowsOf(safe: Target, all: Target): readonly Row[] {
     nginx: [],
   });
   return [
-    ...SHAPES.map((shape) =>
-      shape.isPost ? row(shape, ', `keepalive=all`', all, true) : row(shape, '', safe, true),
-    ),
+    ...SHAPES.map((shape) => {
+      if (shape === PAGE) return row(shape, ', `compression=off`', plain, true);
+      return shape.isPost ? row(shape, ', `keepalive=all`', all, true) : row(shape, '', safe, true);
+    }),
+    row(PAGE, ', default: only Kith compresses', safe, false),
     ...SHAPES.filter(({ isPost }) => isPost).map((shape) => row(shape, ', default', safe, false)),
   ];
 }

@@ -10,11 +10,14 @@ export type Shape = {
 export const PAGE_BYTES = 32 * 1024;
 export const POST_BYTES = 1024;
 
+/** The only response that is large enough to be compressed. */
+export const PAGE: Shape = { title: 'GET of a 32 KB page', protocol: 'http', path: '/page.html', isPost: false };
+
 export const SHAPES: readonly Shape[] = [
   { title: 'GET', protocol: 'http', path: '/', isPost: false },
   { title: 'HTTPS GET', protocol: 'https', path: '/', isPost: false },
   { title: 'HTTP/2 GET', protocol: 'h2', path: '/', isPost: false },
-  { title: 'GET of a 32 KB page', protocol: 'http', path: '/page.html', isPost: false },
+  PAGE,
   { title: 'POST', protocol: 'http', path: '/', isPost: true },
   { title: 'HTTP/2 POST', protocol: 'h2', path: '/', isPost: true },
 ];
