@@ -2,6 +2,8 @@
  * The router has one data path, and it speaks HTTP/1.1. A bridge makes an HTTP/2 stream look like a connection that
  * carries one request. That costs a second parse, but routing, validation, limits, retries and logs exist only once,
  * and links between routers stay the same. Chunked encoding carries all that gRPC needs: two streams and trailers.
+ *
+ * Events that occur only once still use `on`, because `once` wraps and removes a listener for every request.
  */
 import type { Http2Stream } from 'node:http2';
 import { Duplex } from 'node:stream';
@@ -12,7 +14,7 @@ import type { BodyLength, Header } from '../../../src/routing/http1/http-syntax.
 import { lastChunk } from '../../../src/routing/http2/to-http1.ts';
 import { fieldsToHttp2, joinRepeated, type Fields } from '../../../src/routing/http2/to-http2.ts';
 import { isBorrowed } from '../io/read-buffer.ts';
-import { copyToSpare, giveBack } from '../io/spares.ts';
+import { copyToSpare, giveBack, SPARE_BYTES_MIN } from '../io/spares.ts';
 import { keep, wireOf, type Copier } from '../io/wire.ts';
 import { joinUpload } from './join-upload.ts';
 
@@ -44,7 +46,7 @@ export abstract class Bridge extends Duplex implements Copier {
     const trailers: Header[] = [];
     const body = length === 'chunked' ? new ChunkedScanner(false, trailers) : scanBody(length);
     this.#sink = { stream, body };
-    stream.once('wantTrailers', () => {
+    stream.on('wantTrailers', () => {
       if (body.isDone)
         this.#guard(() => sendFields(fieldsToHttp2(trailers), (all) => stream.sendTrailers(all)));
     });
@@ -69,8 +71,8 @@ export abstract class Bridge extends Duplex implements Copier {
     if (onUploaded !== undefined)
       joinUpload(stream, (data) => this.#lend(stream, data, isChunked), onUploaded);
     let trailers: readonly string[] = [];
-    stream.once('trailers', (_headers: unknown, _flags: number, fields: string[]) => (trailers = fields));
-    stream.once('end', () => {
+    stream.on('trailers', (_headers: unknown, _flags: number, fields: string[]) => (trailers = fields));
+    stream.on('end', () => {
       if (!this.isReceivedWhole()) this.destroy();
       else if (isChunked) this.push(lastChunk(trailers), 'latin1');
     });
@@ -100,7 +102,7 @@ export abstract class Bridge extends Duplex implements Copier {
   #send(data: Buffer, done: () => void): void {
     let at = 0;
     while (this.#sink === null) {
-      const length = this.sendHead(data.subarray(at));
+      const length = this.sendHead(at === 0 ? data : data.subarray(at));
       if (length === null) {
         this.#partialHead = keep(data.subarray(at));
         return done();
@@ -139,12 +141,12 @@ export function sendFields<Result>(fields: Fields, send: (fields: Fields) => Res
 
 function write(stream: Http2Stream, pieces: readonly Buffer[], done: () => void): void {
   const [first = NOTHING] = pieces;
-  const isCopied = pieces.length > 1 || isBorrowed(first);
-  const data = isCopied ? copyToSpare(pieces) : first;
-  const isEncrypted = isCopied && stream.session?.encrypted === true;
+  const isSpare = pieces.length > 1 || (first.length >= SPARE_BYTES_MIN && isBorrowed(first));
+  const data = isSpare ? copyToSpare(pieces) : keep(first);
+  const isEncrypted = isSpare && stream.session?.encrypted === true;
   stream.write(data, (error) => {
     // After a reset, Node calls back while a plain socket may still be sending these bytes. TLS sends only copies.
-    if (isCopied && error == null && (isEncrypted || !stream.destroyed)) giveBack(data);
+    if (isSpare && error == null && (isEncrypted || !stream.destroyed)) giveBack(data);
     done();
     if (stream.destroyed) skipNextStackTrace();
   });

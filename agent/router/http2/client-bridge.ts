@@ -34,8 +34,8 @@ export class ClientBridge extends Bridge implements Upload {
     if (!this.#isWebSocket)
       this.receiveBody(stream, isChunked, mayBeLarge ? (bytes) => window.count(bytes) : undefined);
     // Node emits `aborted` in the middle of closing the stream.
-    stream.once('aborted', () => process.nextTick(() => this.#onClose()));
-    stream.once('close', () => this.#onClose());
+    stream.on('aborted', () => process.nextTick(() => this.#onClose()));
+    stream.on('close', () => this.#onClose());
   }
 
   get unreadBytes(): number {

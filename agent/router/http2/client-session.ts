@@ -102,7 +102,7 @@ export class ClientSession implements Connection, Timed {
     callers.add(client);
     this.#streams += 1;
     const bridge = new ClientBridge(stream, fields, this.#window);
-    bridge.once('close', () => {
+    bridge.on('close', () => {
       callers.remove(client);
       this.#streams -= 1;
       this.#restartIdle();

@@ -5,7 +5,7 @@
  */
 
 /** Smaller copies cause little garbage collection. */
-const SPARE_BYTES_MIN = 16 * 1024;
+export const SPARE_BYTES_MIN = 16 * 1024;
 const FREE_BYTES_MAX = 8 * 1024 * 1024;
 /** All free spares are dropped this often, so that an idle router has none. */
 const KEEP_MS = 5_000;

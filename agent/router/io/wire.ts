@@ -299,7 +299,7 @@ export class Wire implements BareReader {
   #send(data: Buffer): boolean {
     const sent = this.#writeNow(data, 0, data.length);
     if (sent === data.length) return true;
-    const rest = data.subarray(sent);
+    const rest = sent === 0 ? data : data.subarray(sent);
     if (!isBorrowed(rest) || copiesAtOnce(this.socket)) return this.socket.write(rest);
     return this.#isSocket ? writeLater(this.socket, rest) : this.socket.write(Buffer.from(rest));
   }
