@@ -110,7 +110,8 @@ try {
 
 for (const signal of ['SIGTERM', 'SIGINT'] as const)
   process.on(signal, () => router.ending.shutdown(GRACE_MS));
-keepReturningMemory();
+// Steady requests make the heap grow again at once, so each look would collect.
+keepReturningMemory({ collectingCpuShareMax: 0.02 });
 // Keep running when the agent's terminal closes.
 process.on('SIGHUP', () => {});
 // A missing socket means that the data directory was deleted. No agent can reach this process again.

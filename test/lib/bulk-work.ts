@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keepReturningMemory } from '../../agent/lib/processes/return-memory.ts';
 
-keepReturningMemory(100);
+keepReturningMemory({ lookMs: 100 });
 const before = process.memoryUsage.rss();
 let buffers = Array.from({ length: 4_000 }, () => Buffer.alloc(50_000, 1));
 if (process.memoryUsage.rss() < before + 150e6) throw new Error('The buffers took no memory');

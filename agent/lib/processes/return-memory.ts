@@ -25,7 +25,16 @@ const COLLECTED_BYTES_MAX = 128 * 1024 ** 2;
 
 const keptTicks: object[] = [];
 
-export function keepReturningMemory(lookMs: number = LOOK_MS): void {
+type Options = {
+  readonly lookMs?: number;
+  /** A busier process only trims. A collection also discards optimised code, which is then compiled again. */
+  readonly collectingCpuShareMax?: number;
+};
+
+export function keepReturningMemory({
+  lookMs = LOOK_MS,
+  collectingCpuShareMax = QUIET_CPU_SHARE_MAX,
+}: Options = {}): void {
   keepTicksFast();
   // This flag of V8 asks to spend memory instead of CPU time.
   if (process.execArgv.includes('--no-memory-reducer')) return;
@@ -35,14 +44,14 @@ export function keepReturningMemory(lookMs: number = LOOK_MS): void {
   let affordableAt = 0;
   setInterval(() => {
     const { user, system } = process.cpuUsage();
-    const isQuiet = (user + system) / 1_000 - cpuMs <= QUIET_CPU_SHARE_MAX * lookMs;
+    const cpuShare = ((user + system) / 1_000 - cpuMs) / lookMs;
     cpuMs = (user + system) / 1_000;
-    if (!isQuiet) return;
+    if (cpuShare > QUIET_CPU_SHARE_MAX) return;
     trimAllocator();
     leanBytes = Math.min(leanBytes, process.memoryUsage.rss());
     const now = performance.now();
     const bytesMax = now >= affordableAt ? leanBytes + GARBAGE_BYTES_MAX : BULK_GROWTH * leanBytes;
-    if (process.memoryUsage.rss() < bytesMax) return;
+    if (cpuShare > collectingCpuShareMax || process.memoryUsage.rss() < bytesMax) return;
     compactHeap();
     affordableAt = now + Math.max(PAUSE_MS_MIN, (performance.now() - now) / COLLECTING_SHARE_MAX);
     trimAllocator();

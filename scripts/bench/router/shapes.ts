@@ -11,7 +11,12 @@ export const PAGE_BYTES = 32 * 1024;
 export const POST_BYTES = 1024;
 
 /** The only response that is large enough to be compressed. */
-export const PAGE: Shape = { title: 'GET of a 32 KB page', protocol: 'http', path: '/page.html', isPost: false };
+export const PAGE: Shape = {
+  title: 'GET of a 32 KB page',
+  protocol: 'http',
+  path: '/page.html',
+  isPost: false,
+};
 
 export const SHAPES: readonly Shape[] = [
   { title: 'GET', protocol: 'http', path: '/', isPost: false },
