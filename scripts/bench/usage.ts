@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
+import { textOrEmpty } from '../../agent/lib/files/text-or-empty.ts';
 import { hostProcesses } from '../lib/host-processes.ts';
 
 /** The resources that one process has used so far. */
@@ -13,7 +14,8 @@ export type Usage = {
 
 /** Returns `agent`, `router` or `keeper` for Kith's processes, and the program name for any other. */
 export function roleOf(pid: number): string {
-  const args = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+  // A short-lived process may have ended since it was listed.
+  const args = textOrEmpty(`/proc/${pid}/cmdline`).split('\0');
   const script = args.find((arg) => /\/main\.[jt]s$/.test(arg)) ?? '';
   if (script === '') return basename(args[0] ?? '');
   return script.split('/').at(-2) ?? '';
