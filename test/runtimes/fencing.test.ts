@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { statSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { machine } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -11,6 +12,7 @@ import { DynoManager } from '../../agent/peer/dyno-manager.ts';
 import { LeaseFiles } from '../../agent/peer/lease-files.ts';
 import { containerOf } from '../../agent/runtimes/docker/container-spec.ts';
 import { guardingHolder } from '../../agent/runtimes/docker/networks/guarding-holder.ts';
+import { SLEEPING_GUARD } from '../../agent/runtimes/lib/sleeping-guard.ts';
 import { confineWithBubblewrap } from '../../agent/runtimes/process/bubblewrap.ts';
 import { guardLease } from '../../agent/runtimes/process/guard-lease.ts';
 import { launchOf } from '../../agent/runtimes/process/launch.ts';
@@ -63,6 +65,31 @@ test.for([
   expect(stdout.trim().replaceAll('\n', ' ')).toBe(outcome);
 });
 
+test.for([
+  ['its end comes nearer', '2**62', '1.00', '5 5'],
+  ['it sees a renewal only after the end', '900000+0', '900.00', '2**62 2**62'],
+  ['it loses its clock', '2**62', '', '2**62 2**62'],
+  ['its file is gone at the end', '900000+0', '900.00', null],
+] as const)('a sleeping guard kills when %s', async ([, end, uptime, next]) => {
+  await using dir = await tempDir();
+  const at = (name: string) => join(dir.path, name);
+  writeFileSync(at('lease'), `${end} ${end}\n`);
+  writeFileSync(at('uptime'), '1.00 0\n');
+  using dyno = spawn('sleep', ['600'], { detached: true });
+  const args = ['kith-lease', machine(), at('lease'), at('uptime'), String(dyno.pid)];
+  using guard = spawn('perl', ['-e', SLEEPING_GUARD, ...args]);
+  const info = `/proc/${guard.pid}/fdinfo`;
+  // An absolute timer on CLOCK_BOOTTIME, which counts while the host is suspended.
+  await expect
+    .poll(() => readdirSync(info).map((fd) => readFileSync(join(info, fd), 'utf8')).join(''), { timeout: 20_000 })
+    .toMatch(/clockid: 7\nticks: 0\nsettime flags: 01/);
+  writeFileSync(at('later'), uptime);
+  renameSync(at('later'), at('uptime'));
+  if (next === null) rmSync(at('lease'));
+  else writeFileSync(at('lease'), next);
+  expect(await once(dyno, 'exit')).toEqual([null, 'SIGKILL']);
+});
+
 test('a process does not start after its lease', async () => {
   const files = await leaseFiles();
   files.extend(DYNO, 1);
@@ -70,10 +97,10 @@ test('a process does not start after its lease', async () => {
   expect(String(spawnSync(program!, [...args, 'echo', 'started']).stdout)).toBe('its lease has ended\n');
 });
 
-test('a process and its children are killed at the end of the lease, even if they ignore SIGTERM', async () => {
+test.for(['perl', 'no-perl'])('a process and its children are killed at the end of the lease, even if they ignore SIGTERM (%s)', async (perl) => {
   const files = await leaseFiles();
   files.extend(DYNO, 1e14);
-  const [program, ...args] = guardLease(files.path(DYNO));
+  const [program, ...args] = guardLease(files.path(DYNO)).map((arg) => arg.replaceAll('bin/perl', `bin/${perl}`));
   const script = 'trap "" TERM; (echo up; sleep 60; echo survived) & wait';
   const dyno = spawn(program!, [...args, 'bash', '-c', script], { detached: true });
   let output = '';
@@ -112,7 +139,7 @@ test("a leased container lives in the pid namespace of a guard that has another 
   const guard = guardingHolder({}, { leaseFile: '/lease' });
   expect(dyno.HostConfig?.PidMode).toBe('container:guard');
   expect(guard.User).not.toBe(dyno.User);
-  expect(guard.Entrypoint?.at(-1)).toMatch(/^outlast /m);
+  expect(guard.Entrypoint?.[2]).toMatch(/^outlast /m);
   expect(guard.HostConfig?.Mounts).toMatchObject([{ Source: '/lease' }, { Source: '/proc/uptime' }]);
 });
 

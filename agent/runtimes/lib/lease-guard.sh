@@ -22,3 +22,10 @@ outlast() {
     elif (( END - 10#${kith_now/./}0 > 5000 )); then read -r -t $rest -u 9; else read -r -t 0.2 -u 9; fi
   done
 }
+# Becomes sleeping-guard.pl, or returns if that cannot run here. Arguments: its text, and its last arguments.
+hand_over() {
+  [[ $HOSTTYPE == x86_64 || $HOSTTYPE == aarch64 ]] || return 0
+  LC_ALL=C /usr/bin/perl -e 'exit(8 != length pack "p", 0)' 2>/dev/null || return 0
+  shopt -s execfail
+  LC_ALL=C exec /usr/bin/perl -e "$1" kith-lease "$HOSTTYPE" "$LEASE" "$UPTIME" "${@:2}"
+}

@@ -1,6 +1,7 @@
 import type { ContainerCreateOptions } from 'dockerode';
 import { readScript } from '../../../../outside/read-script.ts';
 import { DYNO_UID } from '../../../../src/containers/users.ts';
+import { SLEEPING_GUARD } from '../../lib/sleeping-guard.ts';
 import { bind } from '../bind.ts';
 import { LABEL } from '../labels.ts';
 import type { DynoSpec } from '../../../../src/interfaces/runtime.ts';
@@ -36,7 +37,7 @@ export function guardingHolder(
   const Mounts = [bind(leaseFile, LEASE, true), bind('/proc/uptime', UPTIME, true)];
   const guard = {
     ...holder,
-    Entrypoint: ['/bin/bash', '-c', WAIT],
+    Entrypoint: ['/bin/bash', '-c', WAIT, 'kith-lease', SLEEPING_GUARD, ''],
     User: `${GUARD_UID}:${GUARD_UID}`,
     Labels: { ...holder.Labels, [LABEL.guard]: 'yes' },
     HostConfig: { ...holder.HostConfig, Mounts },
@@ -44,7 +45,7 @@ export function guardingHolder(
   if (idFile === undefined) return guard;
   return {
     ...guard,
-    Entrypoint: ['/bin/bash', '-c', WAIT + KILL],
+    Entrypoint: ['/bin/bash', '-c', WAIT + KILL, 'kith-lease', SLEEPING_GUARD, ID],
     // The Engine gives capabilities only to root.
     User: '0:0',
     HostConfig: {

@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# Arguments: the text of sleeping-guard.pl, and perhaps the file with the id of the container to kill.
 LEASE=@LEASE@ UPTIME=@UPTIME@
 . ../../lib/lease-guard.sh
+hand_over "$1" 0 "$2"
 outlast $$
