@@ -13,6 +13,7 @@ import type { PeerState } from '../../src/peer/state.ts';
 import { confirmedOf } from '../../src/roles/confirmed.ts';
 import { restoreMirror, waitFact } from '../../src/roles/mirrors/mirror-state.ts';
 import type { MirrorEffect, MirrorState, MirrorWorld } from '../../src/roles/mirrors/mirror-state.ts';
+import { signsOf } from '../../src/roles/mirrors/rest.ts';
 import { stepMirror } from '../../src/roles/mirrors/step-mirror.ts';
 import { RESEND_MS } from '../../src/roles/timing.ts';
 import type { Heard } from '../../src/roles/voting.ts';
@@ -147,6 +148,7 @@ export class MirrorKeepers {
       store,
       restore: restoreMirror,
       step: stepMirror,
+      signsOf,
       world() {
         const found = current();
         return found && mirrorWorldOf(state(), found, { ...shell, now: performance.now(), uptime: uptime() });

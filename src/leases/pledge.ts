@@ -38,6 +38,11 @@ export type Pledge = Stance & {
   readonly until: number;
 };
 
+/** Stands for all leases between a writer and a voter. It means nothing to a peer that differs in any of them. */
+export function jointKey(pledges: readonly Pledge[]): string {
+  return digest(['all', ...pledges.map(({ key }) => key).sort()].join(' '));
+}
+
 export function pledgeFrom(
   before: Pledge | undefined,
   next: Stance & Pick<Pledge, 'volume' | 'base'>,

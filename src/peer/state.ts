@@ -204,9 +204,13 @@ export type PeerState = {
   /** The leases of local singletons and volumes, by bidder. `leaseAt` is when to check them next, in mono ms. */
   readonly leases: ReadonlyMap<DynoId, Lease>;
   readonly leaseAt: number;
+  /** Leases and guards need no care before this uptime, unless one of these inputs changes. */
+  readonly leasesRest: { readonly from: readonly unknown[]; readonly until: number } | null;
   readonly pledges: ReadonlyMap<VolumeId, Pledge>;
   /** By the uptime. */
   readonly pledgesAskedAt: number;
+  /** The `jointKey` of what each voter has pledged since then. */
+  readonly pledgedBy: ReadonlyMap<PeerId, string>;
   readonly guards: ReadonlyMap<DynoId, Guard>;
   /** The volumes of the one-off dynos that run or are about to. */
   readonly oneOffMounts: ReadonlyMap<DynoId, readonly Mount[]>;

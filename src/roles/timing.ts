@@ -4,6 +4,8 @@
 export const TICK_MS = 250;
 /** A longer gap between steps means that this peer was stalled, which says nothing about the others. */
 export const GAP_MS_MAX = 1_000;
+/** The time between two steps of a resting voter; see `mirrors/rest.ts`. */
+export const REST_MS = 15_000;
 export const RESEND_MS = 700;
 
 /** A follower that is silent for this long closes the primary to new clients. */
@@ -39,6 +41,8 @@ export const LAG_NEWS_MS = 5_000;
 /** How often the voters hear of a new confirmed position, and of an unchanged one. */
 export const TELL_MS = 2_000;
 export const RETELL_MS = 60_000;
+/** Once a position has been repeated twice to voters that stayed alive, they have stored it. */
+export const SETTLED_RETELL_MS = 900_000;
 /** How long a copy that has restarted waits for the other's host, which may be checking its disk after a power cut. */
 export const BOOT_MS = 180_000;
 /** Both disks may have filled together. The follower's host needs this long to look at its disk and tell. */

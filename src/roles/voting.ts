@@ -12,7 +12,7 @@ import {
   type Votes,
 } from './ballot.ts';
 import { confirmedOf, STORE_MS, withConfirmed, type Confirmed } from './confirmed.ts';
-import { GAP_MS_MAX, HEAR_MS, NEW_WITNESS_MS, RESEND_MS, RETELL_MS, TELL_MS, TICK_MS } from './timing.ts';
+import { GAP_MS_MAX, HEAR_MS, NEW_WITNESS_MS, RESEND_MS, REST_MS, RETELL_MS, SETTLED_RETELL_MS, TELL_MS, TICK_MS } from './timing.ts';
 
 /** What every voter knows, for a database or for a mirror. */
 export type VoterWorld = {
@@ -67,7 +67,9 @@ export type VoterTurn<State = VoterState, World = VoterWorld, Effect = { readonl
 };
 
 /** These spans last as long as all is well. */
-const STEADY_SPAN = /^(tell|retell \d+|linked|in sync|fit)$/;
+const STEADY_SPAN = /^(tell|(retell|settled) \d+|linked|in sync|fit)$/;
+/** These also count while a voter rests. They say nothing about the silence of others. */
+const RESTING_SPAN = /^((retell|settled) \d+|in sync)$/;
 
 /** Whether no wait or vote is under way. News causes a step anyway, so other steps can then be `GAP_MS_MAX` apart. */
 export function isCalm({ spans, votes }: VoterState): boolean {
@@ -78,11 +80,11 @@ export function beginTurn<State extends VoterState, World extends VoterWorld, Ef
   before: State,
   world: World,
 ): VoterTurn<State, World, Effect> {
-  const gapMs = Math.min(world.now - before.steppedAt, GAP_MS_MAX);
+  const gapMs = world.now - before.steppedAt;
   const spans = new Map<string, number>();
   const span: VoterTurn['span'] = (name, holds, counts = true) => {
     if (!holds) return -1;
-    const addedMs = counts ? gapMs : 0;
+    const addedMs = counts ? Math.min(gapMs, RESTING_SPAN.test(name) ? REST_MS : GAP_MS_MAX) : 0;
     const ms = (before.spans.get(name) ?? -addedMs) + addedMs;
     spans.set(name, ms);
     return ms;
@@ -144,12 +146,15 @@ export function learnConfirmed({ state, world }: VoterTurn, heard: Heard | null,
 
 /** Lets the primary tell the other voters the confirmed position. */
 export function tellConfirmed(turn: VoterTurn): void {
-  const { state, world, every } = turn;
+  const { state, world, span, every } = turn;
   const { roles } = state.votes;
   const position = confirmedOf(state);
   if (roles.primary.peer !== world.self || position === 0) return;
   const isNews = every('tell', TELL_MS, true) && position !== state.told;
-  if (!every(`retell ${roles.version}`, RETELL_MS, true) && !isNews) return;
+  const doAllListen = peersOf(roles).every((peer) => peer === world.self || world.verdictOf(peer) === 'alive');
+  const settledMs = span(`settled ${roles.version}`, doAllListen && position === state.told);
+  const retellMs = settledMs > 2 * RETELL_MS + REST_MS ? SETTLED_RETELL_MS : RETELL_MS;
+  if (!every(`retell ${roles.version}`, retellMs, true) && !isNews) return;
   state.told = position;
   send(turn, peersOf(roles), 'tell');
 }

@@ -3,7 +3,7 @@ import { MirrorKeepers } from '../../agent/mirrors/mirror-keepers.ts';
 import { LeaseFiles } from '../../agent/peer/lease-files.ts';
 import type { DynoId, PeerId } from '../../src/ids.ts';
 import { WARNING_MS } from '../../src/leases/lease.ts';
-import type { PledgeMessage } from '../../src/leases/pledge.ts';
+import { jointKey, type PledgeMessage } from '../../src/leases/pledge.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { FORMAT_WITH_PLEDGES } from '../../src/ledger/format.ts';
 import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
@@ -114,6 +114,7 @@ function asking() {
 }
 
 const ASK = asking().sent()[0]!;
+const JOINT = [jointKey([...asking().state.pledges.values()])];
 const PLEDGE = { ...ASK, t: 'pledge' } as const;
 
 function running() {
@@ -168,7 +169,7 @@ describe('a voter', () => {
   ])('pledges nothing %s', ([, happen]) => {
     const voter = hostOf(C);
     happen(voter);
-    voter.hear(A, ASK);
+    for (const keys of [ASK.keys, JOINT]) voter.hear(A, { ...ASK, keys });
     expect(voter.sent()).toEqual([]);
   });
 
@@ -179,7 +180,26 @@ describe('a voter', () => {
   });
 });
 
+test('a joint key binds the voter, and renews only the roles that it was made from', () => {
+  const [voter, writer, changed] = [hostOf(C), asking(), asking()];
+  voter.now.uptime += 1_000;
+  voter.hear(A, { ...ASK, keys: JOINT });
+  changed.stand({ roles: AGAIN });
+  for (const { hear } of [writer, changed]) hear(C, voter.sent()[0]!);
+  expect([voter.boundMs(), writer.end(), changed.end()]).toEqual([WAIT, END, -Infinity]);
+});
+
 describe('a writer in sync', () => {
+  test('rests until the next renewal', () => {
+    const { at, state, sent } = running();
+    at(START);
+    const rest = state.leasesRest;
+    at(START + 9_999);
+    expect(state.leasesRest).toBe(rest);
+    at(START + 10_000);
+    expect(sent().at(-1)?.askedAt).toBe(START + 10_000);
+  });
+
   test.for([B, C])('needs one pledge, and counts from before it asked (%#)', (from) => {
     const { at, hear, told } = asking();
     at(START + 5_000);

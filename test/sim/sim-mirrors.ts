@@ -8,6 +8,9 @@ import { drainMoves } from '../../src/peer/mirror-moves.ts';
 import { mirrorWorldOf } from '../../src/peer/mirror-world.ts';
 import { restoreMirror, waitFact } from '../../src/roles/mirrors/mirror-state.ts';
 import type { MirrorEffect, MirrorState, MirrorWorld } from '../../src/roles/mirrors/mirror-state.ts';
+import { isMadeFrom } from '../../src/peer/work.ts';
+import { signsOf } from '../../src/roles/mirrors/rest.ts';
+import { REST_MS } from '../../src/roles/timing.ts';
 import { stepMirror } from '../../src/roles/mirrors/step-mirror.ts';
 import { planVolumes } from '../../src/volumes/plan-volumes.ts';
 import { SimMirrorFiles } from './sim-mirror-files.ts';
@@ -28,6 +31,7 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
   readonly #files: SimMirrorFiles;
   readonly #volume: VolumeId;
   readonly #reported = new Map<SimPeer, unknown>();
+  readonly #seen = new Map<SimPeer, readonly unknown[]>();
 
   constructor(sim: Sim, files: SimMirrorFiles, volume: VolumeId) {
     super(sim, volume.slice(-1));
@@ -39,6 +43,18 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
     return peer.isRunning()
       ? mirroredIn(peer.state.fold.view.apps).find(({ volume }) => volume.id === this.#volume)
       : undefined;
+  }
+
+  /** Steps, unless the voter rests. */
+  look(peer: SimPeer): void {
+    const [state, now] = [this.stateAt(peer), peer.now().mono];
+    if (state === undefined) return;
+    const signs = signsOf(state, this.world(peer, { now, canPersist: true, newCopy: () => '' }));
+    const { fold, stopping, verdictChanges, facts, own } = peer.state;
+    const seen = [fold.view, stopping, verdictChanges, facts, own, state.votes, ...(signs ?? [{}])];
+    if (isMadeFrom(this.#seen.get(peer) ?? [], seen) && now < state.steppedAt + REST_MS) return;
+    this.#seen.set(peer, seen);
+    this.dispatch(peer, { tag: 'tick' });
   }
 
   promote(peer: SimPeer, cause: 'failover' | 'forced'): void {
@@ -189,7 +205,7 @@ export class SimMirrors {
       if (!dequal(facts, peer.state.mirrors ?? {})) peer.dispatch({ tag: 'mirrors', facts });
     }
     for (const voters of this.voters)
-      if (this.#sim.random.chance(0.6)) voters.dispatch(peer, { tag: 'tick' });
+      if (this.#sim.random.chance(0.6)) voters.look(peer);
     this.#finishMove(peer);
     this.#keep(peer);
   }

@@ -3,10 +3,12 @@ import type { PeerId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import type { Command } from '../../../src/ledger/command.ts';
+import { GAP_MS_MAX } from '../../../src/roles/timing.ts';
 import { askPeer } from '../peer-service/ask.ts';
 import type { PeerService } from '../peer-service/service.ts';
 import { pause } from '../waiting/pause.ts';
 import type { Tasks } from '../waiting/tasks.ts';
+import { every } from '../waiting/timers.ts';
 
 const SEND_MS = 5_000;
 const AGAIN_MS = 1_000;
@@ -21,13 +23,14 @@ export type VotersParts = {
   readonly log: Logger;
 };
 
-type Runnable = { run(): Promise<void>; dispatch(event: { readonly tag: 'tick' }): void };
+type Runnable = { run(): Promise<void>; look(): void; dispatch(event: { readonly tag: 'tick' }): void };
 
 /** Runs this peer's keepers of votes, and delivers their messages and commands. */
 export class Voters<Keeper extends Runnable> {
   readonly #parts: VotersParts;
   readonly #running = new Map<string, Keeper>();
   readonly #writing = new Set<string>();
+  #isLooking = false;
 
   constructor(parts: VotersParts) {
     this.#parts = parts;
@@ -41,6 +44,8 @@ export class Voters<Keeper extends Runnable> {
     const keeper = create();
     this.#running.set(key, keeper);
     if (closing.aborted) return keeper;
+    if (!this.#isLooking) every(GAP_MS_MAX, closing, () => this.#running.forEach((each) => each.look()));
+    this.#isLooking = true;
     tasks.run('keep roles', async () => {
       try {
         await keeper.run();

@@ -1,7 +1,8 @@
 import type { Logger } from 'pino';
 import type { Store } from '../../../src/interfaces/store.ts';
+import { isMadeFrom } from '../../../src/peer/work.ts';
 import { freshVotes, type Votes } from '../../../src/roles/ballot.ts';
-import { GAP_MS_MAX } from '../../../src/roles/timing.ts';
+import { GAP_MS_MAX, REST_MS } from '../../../src/roles/timing.ts';
 import { isCalm, type VoterState, type VoterWorld } from '../../../src/roles/voting.ts';
 import type { Step } from '../../../src/step.ts';
 import { Changes } from '../waiting/changes.ts';
@@ -28,6 +29,8 @@ export type VotesKeeperParts<State, Event, World, Effect> = {
   readonly afterStore?: (state: State) => void;
   /** Called after each step. Returns the longest wait for the next, unless the voter is calm. */
   readonly follow: (before: State, state: State, world: World) => number;
+  /** Lets a calm voter rest until these values change. It must then get a `look` every `GAP_MS_MAX`. */
+  readonly signsOf?: (state: State, world: World) => readonly unknown[] | null;
   readonly log: Logger;
 };
 
@@ -43,6 +46,7 @@ export class VotesKeeper<
   readonly #inbox: (Event | Tick)[] = [];
   #state: State | null = null;
   #isStoreFailing = false;
+  #isRestOver: (() => boolean) | null = null;
   readonly when = this.#changes.when;
 
   constructor(parts: VotesKeeperParts<State, Event, World, Effect>) {
@@ -59,6 +63,11 @@ export class VotesKeeper<
     this.#changes.announce();
   }
 
+  /** Ends a rest if there is a reason. It costs far less than a step. */
+  look(): void {
+    if (this.#isRestOver?.() === true) this.dispatch({ tag: 'tick' });
+  }
+
   /** Resolves when the world has ended. */
   async run(): Promise<void> {
     const { key, store, world: worldOf, restore, perform, follow, log } = this.#parts;
@@ -66,6 +75,8 @@ export class VotesKeeper<
     try {
       for (let world = worldOf(); world !== null; world = worldOf()) {
         const before = this.#state ?? restore(stored ?? freshVotes(world.published), world.now);
+        // Read before the step, so that no change falls between the two.
+        const signs = this.#parts.signsOf?.(before, world) ?? null;
         const { state, effects } = await this.#step(before, this.#inbox.shift() ?? { tag: 'tick' }, world);
         this.#state = state;
         this.#parts.afterStore?.(state);
@@ -74,12 +85,22 @@ export class VotesKeeper<
         this.#changes.announce();
         const waitMs = follow(before, state, world);
         const isResting = waitMs < GAP_MS_MAX && state.votes === before.votes && isCalm(state);
-        await this.when(() => this.#inbox.length > 0, { withinMs: isResting ? restMs() : waitMs });
+        if (isResting && signs !== null && !this.#isStoreFailing) await this.#rest(state, world, signs);
+        else await this.when(() => this.#inbox.length > 0, { withinMs: isResting ? restMs() : waitMs });
       }
     } finally {
       this.#state = null;
       this.#changes.announce();
     }
+  }
+
+  async #rest(state: State, world: World, signs: readonly unknown[]): Promise<void> {
+    this.#isRestOver = () => {
+      const current = this.#parts.signsOf?.(state, world) ?? null;
+      return current === null || !isMadeFrom(signs, current);
+    };
+    await this.when(() => this.#inbox.length > 0, { withinMs: onGrid(REST_MS) });
+    this.#isRestOver = null;
   }
 
   async #step(before: State, event: Event | Tick, world: World): Promise<Step<State, Effect>> {

@@ -36,7 +36,8 @@ export function localWriters(state: PeerState): readonly Writer[] {
   );
 }
 
-export function tendGuards(work: Work, writers: readonly Writer[]): void {
+/** Returns the uptime from which a guard needs care again. */
+export function tendGuards(work: Work, writers: readonly Writer[]): number {
   const { state } = work;
   const now = uptimeOf(work.now);
   for (const writer of writers) tendGuard(work, writer);
@@ -47,6 +48,8 @@ export function tendGuards(work: Work, writers: readonly Writer[]): void {
     // Nobody saw this dyno exit, and its guard would not hear of a later lease.
     else if (guard.until > now + LEASE_MS) setGuard(work, dyno, { ...guard, until: now });
   }
+  if (writers.some(({ dyno }) => !state.guards.has(dyno))) return now;
+  return Math.min(...state.guards.values().map(({ until }) => until - WARNING_MS));
 }
 
 export function isGuarded({ guards }: PeerState, { dyno }: Bidder): boolean {

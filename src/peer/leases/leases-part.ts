@@ -18,7 +18,7 @@ import { explainDefeat, explainEnd, leaseObstacle } from './lease-obstacle.ts';
 import { COUNT_MAX } from '../parsing/read-fields.ts';
 import { sendJoined } from './send-joined.ts';
 import { answerAsk, followElectorate, releaseBid, tellVoters } from './voter-part.ts';
-import { random, withEntry, withoutEntry, type Work } from '../work.ts';
+import { isMadeFrom, random, withEntry, withoutEntry, type Work } from '../work.ts';
 import type { LeaseWait } from '../../limits/lease-waits.ts';
 import { distanceMs } from '../../membership/round-trips.ts';
 import { travelMs } from '../../membership/timing.ts';
@@ -27,10 +27,25 @@ import { hasGuard } from '../../limits/needs-lease.ts';
 import { askForPledges } from './pledges-part.ts';
 import { needsMajority } from './volume-terms.ts';
 
+/** The resolution of /proc/uptime. */
+const UPTIME_STEP_MS = 10;
+
 /** Obtains and renews the leases of this peer's singleton dynos and volumes; see `src/leases/lease.ts`. */
 export function tendLeases(work: Work): void {
   const { state, now } = work;
   followElectorate(work);
+  const { fold, dynos, oneOffMounts, leases, pledges, guards, stopping, facts, own, formats } = state;
+  const from = [fold, dynos, oneOffMounts, leases, pledges, guards, stopping, facts, own, formats];
+  const uptime = uptimeOf(now);
+  if (state.leasesRest === null || uptime >= state.leasesRest.until || !isMadeFrom(state.leasesRest.from, from))
+    state.leasesRest = { from, until: tendAll(work) };
+  const restMs = state.leasesRest.until - uptime;
+  state.leaseAt = now.mono + (restMs > 0 ? restMs + UPTIME_STEP_MS : RETRY_MS);
+}
+
+/** Returns the uptime before which time alone changes nothing. Only pledged leases rest: others need every step. */
+function tendAll(work: Work): number {
+  const { state } = work;
   const writers = localWriters(state);
   const copies = wantedCopies(state, writers);
   for (const lease of state.leases.values()) {
@@ -39,7 +54,8 @@ export function tendLeases(work: Work): void {
     if (lease.until === null || isVolumeBid(lease)) releaseBid(work, lease);
     state.leases = withoutEntry(state.leases, lease.dyno);
   }
-  state.leaseAt = askForPledges(work) || copies.size > 0 ? now.mono + RETRY_MS : Infinity;
+  const renewAt = askForPledges(work);
+  let mayRest = copies.size === 0;
   const tended = [...copies.values()].filter((bidder) => !letsRunOut(state, bidder));
   renewTogether(work, tended);
   for (const bidder of tended) {
@@ -50,10 +66,10 @@ export function tendLeases(work: Work): void {
     if (life.slot.singleton !== true || life.state.tag === 'fetching' || life.state.tag === 'crashed')
       continue;
     tendSingleton(work, life, state.leases.get(life.dyno) ?? firstLease(work, life));
-    state.leaseAt = now.mono + RETRY_MS;
+    mayRest = false;
   }
-  tendGuards(work, writers);
-  if (state.guards.values().some(({ until }) => until < Infinity)) state.leaseAt = now.mono + RETRY_MS;
+  const warnAt = tendGuards(work, writers);
+  return mayRest ? Math.min(renewAt, warnAt) : -Infinity;
 }
 
 /** Lets the next dyno start without waiting for the lease to run out. */

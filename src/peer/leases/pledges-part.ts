@@ -2,8 +2,9 @@
 import type { ErrorRecord } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
 import { RENEWALS_MAX, RETRY_MS } from '../../leases/lease.ts';
-import { pledgeFrom, type Pledge, type PledgeMessage } from '../../leases/pledge.ts';
+import { jointKey, pledgeFrom, type Pledge, type PledgeMessage } from '../../leases/pledge.ts';
 import type { Command } from '../../ledger/command.ts';
+import { FORMAT_WITH_QUIET_REST } from '../../ledger/format.ts';
 import { isPledged } from '../../ledger/volumes/roles.ts';
 import { leaseMsOf } from '../../mirrors/failover-wait.ts';
 import { votersOf } from '../../roles/ballot.ts';
@@ -26,42 +27,46 @@ export function onStance(work: Work, { volume, base, stance }: PeerEvent & { tag
   work.replan = true;
 }
 
-/** Renews the leases of all of this peer's volumes once the first is due. Returns whether it has any. */
-export function askForPledges(work: Work): boolean {
+/** Renews the leases of all of this peer's volumes once the first is due. Returns the uptime of the next renewal. */
+export function askForPledges(work: Work): number {
   const { state } = work;
   const now = uptimeOf(work.now);
   const led = openPledges(state, state.self);
+  const dueAt = (): number => Math.min(...led.map((pledge) => renewAt(pledge, state.pledgesAskedAt)));
+  if (now < dueAt()) return dueAt();
   // Dynos on a hung disk may never exit, so only the lease's end lets the mirror take over.
   const isHung = state.resources?.disk.isStalled === true || state.resources?.disk.trouble === 'hung';
-  if (led.some((pledge) => now >= state.pledgesAskedAt + renewMs(pledge, now))) {
-    state.pledgesAskedAt = now;
-    for (const pledge of led) if (pledge.isUntold === true) renew(work, pledge, now);
-    for (const to of isHung ? [] : state.connected) {
-      const keys = led.flatMap(({ roles, key }) => (votersOf(roles).includes(to) ? key : []));
-      const ask = { t: 'pledge-ask', run: state.own.series ?? '', askedAt: Math.floor(now) } as const;
-      while (keys.length > 0)
-        work.effects.push({ tag: 'send', to, message: { ...ask, keys: keys.splice(0, RENEWALS_MAX) } });
-    }
+  const untold = led.filter(({ isUntold }) => isUntold === true);
+  renew(work, untold, now);
+  for (const to of isHung ? [] : state.connected) {
+    const keys = keysFor(state, to, votedOnBy(led, to));
+    const ask = { t: 'pledge-ask', run: state.own.series ?? '', askedAt: Math.floor(now) } as const;
+    while (keys.length > 0)
+      work.effects.push({ tag: 'send', to, message: { ...ask, keys: keys.splice(0, RENEWALS_MAX) } });
   }
-  return led.length > 0;
+  state.pledgesAskedAt = now;
+  state.pledgedBy = new Map();
+  return dueAt();
 }
 
 export function onPledgeMessage(work: Work, from: PeerId, message: PledgeMessage): void {
   const { state } = work;
   const now = uptimeOf(work.now);
   const [writer, voter] = message.t === 'pledge' ? [state.self, from] : [from, state.self];
-  const meant = openPledges(state, writer).filter(
-    ({ key, roles }) => message.keys.includes(key) && votersOf(roles).includes(voter),
-  );
+  const shared = votedOnBy(openPledges(state, writer), voter);
+  const joint = jointKey(shared);
+  const isJoint = message.keys.includes(joint);
+  const meant = isJoint ? shared : shared.filter(({ key }) => message.keys.includes(key));
+  if (meant.length === 0) return;
   if (message.t === 'pledge') {
-    if (message.run === state.own.series && message.askedAt <= now)
-      for (const pledge of meant) renew(work, pledge, message.askedAt);
-    return;
+    if (message.run !== state.own.series || message.askedAt > now) return;
+    if (meant.length === shared.length) state.pledgedBy = withEntry(state.pledgedBy, from, joint);
+    return renew(work, meant, message.askedAt);
   }
   // A voter whose disk went back may have forgotten a takeover, so it first hears the others.
-  if (state.placeFrom !== null || meant.length === 0) return;
-  for (const pledge of meant) keep(work, { ...pledge, until: now + (pledge.roles.waitMs ?? 0) });
-  const keys = meant.map(({ key }) => key);
+  if (state.placeFrom !== null) return;
+  extend(work, meant, (waitMs) => now + waitMs);
+  const keys = isJoint ? [joint] : meant.map(({ key }) => key);
   work.effects.push({ tag: 'send', to: from, message: { ...message, t: 'pledge', keys } });
 }
 
@@ -89,19 +94,34 @@ function openPledges(state: PeerState, writer: PeerId): readonly Pledge[] {
   });
 }
 
+function votedOnBy(pledges: readonly Pledge[], voter: PeerId): readonly Pledge[] {
+  return pledges.filter(({ roles }) => votersOf(roles).includes(voter));
+}
+
+/** Only a voter that has just granted exactly these leases gets the joint key. So one volume cannot hold up the rest. */
+function keysFor(state: PeerState, voter: PeerId, shared: readonly Pledge[]): string[] {
+  const granted = state.pledgedBy.get(voter);
+  const knowsJoint = (state.facts.get(voter)?.format ?? 0) >= FORMAT_WITH_QUIET_REST;
+  return knowsJoint && shared.length > 1 && granted === jointKey(shared) ? [granted] : shared.map(({ key }) => key);
+}
+
 /** A lease that has missed a renewal asks more often. */
-function renewMs({ roles: { waitMs = 0 }, until }: Pledge, now: number): number {
+function renewAt({ roles: { waitMs = 0 }, until }: Pledge, askedAt: number): number {
   const ms = Math.min(waitMs / RENEWALS_PER_WAIT, RENEW_MS_MAX);
-  return until - now < leaseMsOf(waitMs) - 2 * ms ? RETRY_MS : ms;
+  const missedAt = until - leaseMsOf(waitMs) + 2 * ms;
+  return Math.min(askedAt + ms, Math.max(missedAt, askedAt + RETRY_MS));
 }
 
-function renew(work: Work, pledge: Pledge, askedAt: number): void {
-  const until = askedAt + leaseMsOf(pledge.roles.waitMs ?? 0);
+function renew(work: Work, pledges: readonly Pledge[], askedAt: number): void {
   // Placement keeps a volume's dynos until their successors can start.
-  if (pledge.until <= uptimeOf(work.now)) work.replan = true;
-  if (until > pledge.until) keep(work, { ...pledge, until });
+  if (pledges.some(({ until }) => until <= uptimeOf(work.now))) work.replan = true;
+  extend(work, pledges, (waitMs) => askedAt + leaseMsOf(waitMs));
 }
 
-function keep({ state }: Work, pledge: Pledge): void {
-  state.pledges = withEntry(state.pledges, pledge.volume, pledge);
+function extend({ state }: Work, pledges: readonly Pledge[], endOf: (waitMs: number) => number): void {
+  const longer = pledges.flatMap((pledge) => {
+    const until = endOf(pledge.roles.waitMs ?? 0);
+    return until > pledge.until ? [[pledge.volume, { ...pledge, until }] as const] : [];
+  });
+  if (longer.length > 0) state.pledges = new Map([...state.pledges, ...longer]);
 }

@@ -15,7 +15,7 @@ const OVERRULE_MS = 10_000;
 const OBSTACLE_MS = 10_000;
 /** Each change is an op, so a mirror that keeps falling behind must stay current for longer before it counts again. */
 const LAPSES_FREE = 3;
-const PROOF_MS_MAX = 10 * 60_000;
+export const PROOF_MS_MAX: number = 10 * 60_000;
 const FORGIVE_MS = 3_600_000;
 /** Longer than a vote normally takes. */
 const LAPSE_MS = 2_000;
