@@ -63,7 +63,10 @@ export class Inside {
   #attach(place: DynoPlace, session: ExecSession, isSplit: boolean): AttachStream {
     const { tasks, log } = this.#parts;
     const control = {
-      resize: (columns: number, rows: number) => tasks.run('resize', () => session.resize(columns, rows)),
+      resize: (columns: number, rows: number) =>
+        tasks.run('resize', () =>
+          session.resize(columns, rows).catch((err: unknown) => log.debug({ err }, 'failed to resize')),
+        ),
       hangUp: () => session.stdio.destroy(),
     };
     const stream = new AttachStream(session.stdio, control, undefined, isSplit);

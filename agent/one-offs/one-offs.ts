@@ -21,6 +21,8 @@ import type { DynoRuntimeEvent, DynoSpec, FoundDyno, Runtime } from '../../src/i
 import type { MountOf } from '../../src/volumes/mount-of.ts';
 import { fetchSlug, slugBlobs } from '../lib/files/slug-files.ts';
 import { splitsOutput } from '../lib/processes/splits-output.ts';
+import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { AttachStream } from './attach-stream.ts';
 import { ABSENT, endDyno, HANG_UP, STOP, type EndPlan } from './end-dyno.ts';
@@ -63,6 +65,7 @@ export type OneOffsParts = {
   /** How far each dyno's output has been logged. The next agent resumes there. */
   readonly positions: { advance(dyno: DynoId, seq: number): number; forget(dyno: DynoId): void };
   readonly tasks: Tasks;
+  readonly chores: Chores;
   readonly log: Logger;
   readonly holders: (blob: BlobId) => readonly PeerId[];
   readonly environment: (app: App, release: Release, name: string) => Record<string, string>;
@@ -85,7 +88,8 @@ export class OneOffs implements Disposable {
   readonly #running = new Map<DynoId, Running>();
   /** The volumes of each one-off dyno. An entry stays until the runtime has removed the dyno. */
   readonly #mounted = new Map<DynoId, { readonly fact: OneOffFact; readonly volumes: ReadonlySet<string> }>();
-  readonly #removing = new Set<DynoId>();
+  readonly #removing = new Map<DynoId, OneOffFact>();
+  readonly #removals: KeptChore;
   readonly #took = new TookOneOffs();
   /** Dynos that are starting. An early exit event is held here, so that the client still gets the output and status. */
   readonly #starting = new Map<DynoId, DynoRuntimeEvent | null>();
@@ -95,6 +99,13 @@ export class OneOffs implements Disposable {
 
   constructor(parts: OneOffsParts) {
     this.#parts = parts;
+    this.#removals = parts.chores.keepEach({
+      name: 'remove one-off dynos',
+      due: () => this.#removing.values(),
+      workOf: ({ dyno }) => `remove dyno ${dyno}`,
+      withinMs: UNTIL_STUCK,
+      run: (fact) => this.#remove(fact),
+    });
   }
 
   watch(watcher: OneOffWatcher): void {
@@ -265,14 +276,17 @@ export class OneOffs implements Disposable {
           : `exited with status ${status}`;
       this.#watcher?.onExit(fact, status, this.#stopReasons.get(event.dyno) ?? failure);
       this.#forget(event.dyno, true);
-      this.#removing.add(event.dyno);
-      this.#parts.tasks.run('remove one-off', async () => {
-        if (!(await this.#parts.mayRemove(fact))) return;
-        await this.#parts.runtime.remove(event.dyno).finally(() => this.#removing.delete(event.dyno));
-        this.#parts.positions.forget(event.dyno);
-        if (this.#mounted.delete(event.dyno)) this.#parts.onUnmounted();
-      });
+      this.#removing.set(event.dyno, fact);
+      this.#removals.wake();
     }
+  }
+
+  async #remove(fact: OneOffFact): Promise<void> {
+    if (!(await this.#parts.mayRemove(fact))) return;
+    await this.#parts.runtime.remove(fact.dyno);
+    this.#removing.delete(fact.dyno);
+    this.#parts.positions.forget(fact.dyno);
+    if (this.#mounted.delete(fact.dyno)) this.#parts.onUnmounted();
   }
 
   onLease(dyno: DynoId, event: LeaseEvent): void {
@@ -334,11 +348,13 @@ export class OneOffs implements Disposable {
   }
 
   async #attach(dyno: DynoId, asked: NonNullable<OneOffRequest['attach']>): Promise<AttachStream> {
-    const { runtime, tasks } = this.#parts;
+    const { runtime, tasks, log } = this.#parts;
     const stdio: Duplex = await runtime.attach(dyno);
     const control = {
       resize: (columns: number, rows: number) =>
-        tasks.run('resize', () => runtime.resize(dyno, columns, rows)),
+        tasks.run('resize', () =>
+          runtime.resize(dyno, columns, rows).catch((err: unknown) => log.debug({ err }, 'failed to resize')),
+        ),
       hangUp: (why: 'left' | 'absent') => this.#hangUp(dyno, why),
     };
     return new AttachStream(stdio, control, undefined, splitsOutput(asked));

@@ -19,6 +19,8 @@ import type {
   SlugDoubt,
 } from '../../src/interfaces/runtime.ts';
 import type { MountOf } from '../../src/volumes/mount-of.ts';
+import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { Chores } from '../lib/chores/chores.ts';
 import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
 import { fetchSlug, slugBlobs, slugFiles, type SlugBlobs } from '../lib/files/slug-files.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
@@ -46,6 +48,7 @@ export type DynoManagerParts = {
   readonly positions: OutputPositions;
   readonly leaseFiles: LeaseFiles;
   readonly tasks: Tasks;
+  readonly chores: Chores;
   readonly log: Logger;
   readonly closing: AbortSignal;
   readonly report: (dyno: DynoId, event: DynoEvent) => void;
@@ -82,12 +85,21 @@ export class DynoManager {
   /** Volumes of dynos that were started, until the runtime has removed them. */
   readonly #mounted = new Map<DynoId, ReadonlySet<VolumeId>>();
   /** Finished dynos whose removal the runtime has not confirmed. */
-  readonly #leftovers = new Set<DynoId>();
+  readonly #leftovers = new Map<DynoId, { readonly mayRun: boolean }>();
+  readonly #removals: KeptChore;
+  #isRuntimeAway = false;
   /** Dynos that had exited when they were adopted. The state machine already knows of these exits. */
   readonly #foundExited = new Set<DynoId>();
 
   constructor(parts: DynoManagerParts) {
     this.#parts = parts;
+    this.#removals = parts.chores.keepEach({
+      name: 'remove dynos',
+      due: () => (this.#isRuntimeAway ? [] : this.#leftovers),
+      workOf: ([dyno]) => `remove dyno ${dyno}`,
+      withinMs: UNTIL_STUCK,
+      run: ([dyno, { mayRun }]) => this.#removeLeftover(dyno, mayRun),
+    });
     parts.runtime.onEvent((event) => this.#onRuntime(event));
   }
 
@@ -127,7 +139,7 @@ export class DynoManager {
         break;
       case 'signal':
         this.#fetching.get(life.dyno)?.abort();
-        tasks.run('signal dyno', () => this.#parts.runtime.signal(life.dyno, effect.signal));
+        tasks.run('signal dyno', () => this.#signal(life, effect.signal));
         break;
       case 'log':
         this.#say(life, effect.text);
@@ -138,18 +150,9 @@ export class DynoManager {
   remove(dyno: DynoId): void {
     this.#fetching.get(dyno)?.abort();
     this.#booted(dyno);
-    this.#parts.tasks.run('remove dyno', async () => {
-      // If the runtime is unavailable, the removal is retried when it returns.
-      this.#leftovers.add(dyno);
-      this.#parts.leaseFiles.end(dyno);
-      await this.#parts.runtime.remove(dyno);
-      this.#leftovers.delete(dyno);
-      const slot = this.#slots.get(dyno);
-      this.#slots.delete(dyno);
-      if (this.#mounted.delete(dyno)) this.#parts.onUnmounted();
-      this.#parts.positions.forget(dyno);
-      if (slot !== undefined && needsGuard(slot)) await this.#parts.leaseFiles.remove(dyno);
-    });
+    this.#parts.leaseFiles.end(dyno);
+    this.#leftovers.set(dyno, { mayRun: this.#isRuntimeAway });
+    this.#removals.wake();
   }
 
   /** Fetches and unpacks a slug in advance. */
@@ -295,7 +298,8 @@ export class DynoManager {
   #onRuntime(event: RuntimeEvent): void {
     if (event.tag === 'available') {
       this.#parts.onAvailable(event.on, event.reason);
-      if (event.on) for (const dyno of this.#leftovers) this.#endLeftover(dyno);
+      this.#isRuntimeAway = !event.on;
+      this.#removals.wake();
       return;
     }
     if (event.tag === 'isolation') {
@@ -352,13 +356,26 @@ export class DynoManager {
   }
 
   /** A leftover may still be running if it missed its stop signal or started just as the runtime went down. */
-  #endLeftover(dyno: DynoId): void {
-    this.#parts.tasks.run('remove leftover dyno', async () => {
-      await this.#parts.runtime.signal(dyno, 'SIGKILL');
-      await this.#parts.runtime.remove(dyno);
-      this.#leftovers.delete(dyno);
-      if (this.#mounted.delete(dyno)) this.#parts.onUnmounted();
-    });
+  async #removeLeftover(dyno: DynoId, mayRun: boolean): Promise<void> {
+    const { runtime, onUnmounted, positions, leaseFiles } = this.#parts;
+    this.#leftovers.set(dyno, { mayRun: true });
+    if (mayRun) await runtime.signal(dyno, 'SIGKILL');
+    await runtime.remove(dyno);
+    if (this.#mounted.delete(dyno)) onUnmounted();
+    positions.forget(dyno);
+    const slot = this.#slots.get(dyno);
+    if (slot !== undefined && needsGuard(slot)) await leaseFiles.remove(dyno);
+    this.#slots.delete(dyno);
+    this.#leftovers.delete(dyno);
+  }
+
+  /** The state machine times the stop, and ends with the dyno's removal. */
+  async #signal(life: DynoLife, signal: Parameters<Runtime['signal']>[1]): Promise<void> {
+    try {
+      await this.#parts.runtime.signal(life.dyno, signal);
+    } catch (err) {
+      this.#parts.log.warn({ dyno: nameOf(life), app: life.slot.app, signal, err }, 'failed to signal dyno');
+    }
   }
 
   #say(life: Pick<DynoLife, 'slot'>, text: string): void {

@@ -47,11 +47,11 @@ async function openChosen(
   { stackImage = STACK_IMAGE, engineWaitMs = ENGINE_WAIT_MS, ...options }: RuntimeOptions,
 ): Promise<Runtime> {
   const { dir, log } = options;
-  if (choice === 'process') return await openProcessRuntime({ dir, log });
+  if (choice === 'process') return await openProcessRuntime(options);
   if (choice === 'auto' && (await countLeftRunning(dir)) > 0) {
     const reason =
       'dynos from a previous agent still run as processes; to use containers, restart the agent after they stop';
-    return await openProcesses(reason, { dir, log });
+    return await openProcesses(reason, options);
   }
   const hadDocker = (await lastRuntime(dir)) === 'docker';
   if (choice === 'auto' && hadDocker) await awaitEngine(log, engineWaitMs);
@@ -65,18 +65,15 @@ async function openChosen(
     if (choice === 'docker') throw mustBeDocker(cause);
     options.onFallback?.(cause);
     const reason = messageOf(cause);
-    const runtime = await openProcesses(reason, { dir, log });
+    const runtime = await openProcesses(reason, options);
     if (hadDocker) log.warn({ reason }, "this peer's previous dynos may still be running in containers");
     return runtime;
   }
 }
 
-async function openProcesses(
-  reason: string,
-  { dir, log }: Pick<RuntimeOptions, 'dir' | 'log'>,
-): Promise<Runtime> {
-  const runtime = await openProcessRuntime({ dir, log });
-  log.info({ runtime: 'process', isolation: runtime.isolation, reason }, 'dynos run as processes');
+async function openProcesses(reason: string, options: RuntimeOptions): Promise<Runtime> {
+  const runtime = await openProcessRuntime(options);
+  options.log.info({ runtime: 'process', isolation: runtime.isolation, reason }, 'dynos run as processes');
   return runtime;
 }
 

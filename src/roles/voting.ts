@@ -12,7 +12,17 @@ import {
   type Votes,
 } from './ballot.ts';
 import { confirmedOf, STORE_MS, withConfirmed, type Confirmed } from './confirmed.ts';
-import { GAP_MS_MAX, HEAR_MS, NEW_WITNESS_MS, RESEND_MS, REST_MS, RETELL_MS, SETTLED_RETELL_MS, TELL_MS, TICK_MS } from './timing.ts';
+import {
+  GAP_MS_MAX,
+  HEAR_MS,
+  NEW_WITNESS_MS,
+  RESEND_MS,
+  REST_MS,
+  RETELL_MS,
+  SETTLED_RETELL_MS,
+  TELL_MS,
+  TICK_MS,
+} from './timing.ts';
 
 /** What every voter knows, for a database or for a mirror. */
 export type VoterWorld = {
@@ -151,7 +161,9 @@ export function tellConfirmed(turn: VoterTurn): void {
   const position = confirmedOf(state);
   if (roles.primary.peer !== world.self || position === 0) return;
   const isNews = every('tell', TELL_MS, true) && position !== state.told;
-  const doAllListen = peersOf(roles).every((peer) => peer === world.self || world.verdictOf(peer) === 'alive');
+  const doAllListen = peersOf(roles).every(
+    (peer) => peer === world.self || world.verdictOf(peer) === 'alive',
+  );
   const settledMs = span(`settled ${roles.version}`, doAllListen && position === state.told);
   const retellMs = settledMs > 2 * RETELL_MS + REST_MS ? SETTLED_RETELL_MS : RETELL_MS;
   if (!every(`retell ${roles.version}`, retellMs, true) && !isNews) return;

@@ -10,6 +10,7 @@ import type { SlotVolume } from '../../src/placement/types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { DynoRuntimeEvent, DynoSpec, Runtime } from '../../src/interfaces/runtime.ts';
+import { testChores } from '../helpers/chores.ts';
 import { OneOffLeases } from '../../agent/one-offs/one-off-leases.ts';
 
 export const release = { id: 'r1', slug: { id: 's1', arch: 'any', processTypes: {} } } as unknown as Release;
@@ -89,6 +90,7 @@ export function openStage(mayRemove = async () => true): Stage {
       },
       forget: (dyno) => positions.delete(dyno),
     },
+    chores: testChores(),
     tasks: new Tasks(log),
     log,
     when: new Changes().when,

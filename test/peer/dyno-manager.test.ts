@@ -10,6 +10,7 @@ import { beginLife } from '../../src/dynos/life.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { DynoId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { RuntimeEvent } from '../../src/interfaces/runtime.ts';
+import { testChores } from '../helpers/chores.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { wantedSlot } from '../placement/builders.ts';
 
@@ -17,7 +18,7 @@ const log = pino({ level: 'silent' });
 const DYNO = 'dyno-1' as DynoId;
 
 test('kills and removes a leftover dyno when the runtime becomes available again', async () => {
-  const tasks = new Tasks(log);
+  const chores = testChores();
   const done: string[] = [];
   let isAway = true;
   let tell: (event: RuntimeEvent) => void = () => {};
@@ -27,7 +28,8 @@ test('kills and removes a leftover dyno when the runtime becomes available again
     return Promise.resolve();
   };
   const parts = {
-    tasks,
+    chores,
+    leaseFiles: { end: () => {} },
     log,
     runtime: {
       onEvent: (handler: typeof tell) => (tell = handler),
@@ -41,14 +43,15 @@ test('kills and removes a leftover dyno when the runtime becomes available again
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all that removing needs
   const manager = new DynoManager(parts as unknown as DynoManagerParts);
   manager.remove(DYNO);
-  await tasks.settled();
+  await chores.settled();
   expect(done).toEqual([]);
+  tell({ tag: 'available', on: false, reason: '' });
   isAway = false;
   tell({ tag: 'available', on: true, reason: '' });
-  await tasks.settled();
+  await chores.settled();
   tell({ tag: 'available', on: true, reason: '' });
-  await tasks.settled();
-  expect(done).toEqual(['back', 'SIGKILL', 'remove', 'back']);
+  await chores.settled();
+  expect(done).toEqual(['away', 'back', 'SIGKILL', 'remove', 'back']);
 });
 
 test('a dyno with a volume is up once its port is open and its starting file is gone', async () => {
@@ -59,6 +62,7 @@ test('a dyno with a volume is up once its port is open and its starting file is 
   let tell: (event: RuntimeEvent) => void = () => {};
   const parts = {
     tasks,
+    chores: testChores(),
     log,
     runtime: { onEvent: (handler: typeof tell) => (tell = handler) },
     mountOf: () => ({ source: volume.path, path: '/app/data' }),

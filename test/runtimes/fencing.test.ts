@@ -22,6 +22,7 @@ import type { DynoId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { DynoSpec } from '../../src/interfaces/runtime.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
 import type { WantedSlot } from '../../src/placement/types.ts';
+import { testChores } from '../helpers/chores.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { wantedSlot } from '../placement/builders.ts';
 import { dynoSpec } from './dyno-spec.ts';
@@ -81,7 +82,13 @@ test.for([
   const info = `/proc/${guard.pid}/fdinfo`;
   // An absolute timer on CLOCK_BOOTTIME, which counts while the host is suspended.
   await expect
-    .poll(() => readdirSync(info).map((fd) => readFileSync(join(info, fd), 'utf8')).join(''), { timeout: 20_000 })
+    .poll(
+      () =>
+        readdirSync(info)
+          .map((fd) => readFileSync(join(info, fd), 'utf8'))
+          .join(''),
+      { timeout: 20_000 },
+    )
     .toMatch(/clockid: 7\nticks: 0\nsettime flags: 01/);
   writeFileSync(at('later'), uptime);
   renameSync(at('later'), at('uptime'));
@@ -97,19 +104,24 @@ test('a process does not start after its lease', async () => {
   expect(String(spawnSync(program!, [...args, 'echo', 'started']).stdout)).toBe('its lease has ended\n');
 });
 
-test.for(['perl', 'no-perl'])('a process and its children are killed at the end of the lease, even if they ignore SIGTERM (%s)', async (perl) => {
-  const files = await leaseFiles();
-  files.extend(DYNO, 1e14);
-  const [program, ...args] = guardLease(files.path(DYNO)).map((arg) => arg.replaceAll('bin/perl', `bin/${perl}`));
-  const script = 'trap "" TERM; (echo up; sleep 60; echo survived) & wait';
-  const dyno = spawn(program!, [...args, 'bash', '-c', script], { detached: true });
-  let output = '';
-  dyno.stdout.on('data', (chunk: Buffer) => {
-    output += String(chunk);
-    files.extend(DYNO, 1);
-  });
-  expect([await once(dyno, 'close'), output]).toEqual([[null, 'SIGKILL'], 'up\n']);
-});
+test.for(['perl', 'no-perl'])(
+  'a process and its children are killed at the end of the lease, even if they ignore SIGTERM (%s)',
+  async (perl) => {
+    const files = await leaseFiles();
+    files.extend(DYNO, 1e14);
+    const [program, ...args] = guardLease(files.path(DYNO)).map((arg) =>
+      arg.replaceAll('bin/perl', `bin/${perl}`),
+    );
+    const script = 'trap "" TERM; (echo up; sleep 60; echo survived) & wait';
+    const dyno = spawn(program!, [...args, 'bash', '-c', script], { detached: true });
+    let output = '';
+    dyno.stdout.on('data', (chunk: Buffer) => {
+      output += String(chunk);
+      files.extend(DYNO, 1);
+    });
+    expect([await once(dyno, 'close'), output]).toEqual([[null, 'SIGKILL'], 'up\n']);
+  },
+);
 
 test('a leased process starts under its guard, with and without a sandbox', async () => {
   const plain = await openSandbox('off', '', false, log);
@@ -161,7 +173,7 @@ test('a lease file changes in place, and a half-written one grants nothing', asy
 });
 
 async function managerOf(patch: Partial<WantedSlot>) {
-  const [files, tasks] = [await leaseFiles(), new Tasks(log)];
+  const [files, chores] = [await leaseFiles(), testChores()];
   const runtime = {
     onEvent: vi.fn(),
     start: vi.fn<(spec: DynoSpec) => void>(),
@@ -169,7 +181,9 @@ async function managerOf(patch: Partial<WantedSlot>) {
     remove: vi.fn(),
   };
   const manager = new DynoManager({
-    tasks,
+    tasks: new Tasks(log),
+    chores,
+    onAvailable: () => {},
     log,
     runtime,
     leaseFiles: files,
@@ -184,7 +198,7 @@ async function managerOf(patch: Partial<WantedSlot>) {
     manager,
     runtime,
     files,
-    tasks,
+    chores,
     life: { ...beginLife(start, { mono: 0, wall: 0 }).state, token: 7 },
   };
 }
@@ -206,13 +220,14 @@ test.for<Partial<WantedSlot>>([{ singleton: true }, { volumes: [MOUNT] }])(
 test.for([{ tag: 'start' }, { tag: 'signal', signal: 'SIGTERM' }] as const)(
   'a volume is in use from a $tag until the runtime has removed the dyno',
   async (effect) => {
-    const { manager, runtime, tasks, life } = await managerOf({ volumes: [MOUNT] });
+    const { manager, runtime, chores, life } = await managerOf({ volumes: [MOUNT] });
     manager.perform(life, effect);
     runtime.remove.mockRejectedValueOnce(new Error('The runtime is away'));
+    manager.remove(DYNO);
     for (const isMounted of [true, false]) {
-      manager.remove(DYNO);
-      await tasks.settled();
+      await chores.settled();
       expect(manager.isMounted(MOUNT.volume)).toBe(isMounted);
+      for (const on of [false, true]) runtime.onEvent.mock.calls[0]![0]({ tag: 'available', on });
     }
   },
 );

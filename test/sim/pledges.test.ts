@@ -250,6 +250,21 @@ test("the majority's lease applies only while the cluster has an older agent, an
   expect(stage.starts()).toBe(starts);
 });
 
+test('idle volumes share one key, and a voter that does not answer it gets the full list', () => {
+  const { stage, witness } = house();
+  stage.run(60_000);
+  const send = vi.spyOn(stage.sim.network, 'send');
+  const sizes = () => {
+    send.mockClear();
+    stage.run(30_000);
+    const sent = send.mock.calls.map(([, , message]) => message as PeerMessage);
+    return new Set(sent.flatMap((message) => (message.t === 'pledge-ask' ? message.keys.length : [])));
+  };
+  expect(sizes()).toEqual(new Set([1]));
+  Object.assign(witness.state, { pledges: new Map([...witness.state.pledges].slice(1)) });
+  expect(sizes()).toEqual(new Set([1, 2]));
+});
+
 describe('a destroyed app', () => {
   test.each([100, 120_000])('runs and is protected again if it is restored after %i ms', (ms) => {
     const { stage, writer, witness } = house();

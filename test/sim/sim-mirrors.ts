@@ -204,8 +204,7 @@ export class SimMirrors {
       }
       if (!dequal(facts, peer.state.mirrors ?? {})) peer.dispatch({ tag: 'mirrors', facts });
     }
-    for (const voters of this.voters)
-      if (this.#sim.random.chance(0.6)) voters.look(peer);
+    for (const voters of this.voters) if (this.#sim.random.chance(0.6)) voters.look(peer);
     this.#finishMove(peer);
     this.#keep(peer);
   }

@@ -3,6 +3,7 @@ import { messageOf } from '../../../src/errors.ts';
 import { onJsonLines } from '../../lib/processes/json-lines.ts';
 import { AgentLink } from './agent-link.ts';
 import { KeptDyno } from './kept-dyno.ts';
+import { watchKills } from './memory-use.ts';
 import { listProcesses, type ProcessEntry } from './process-tree.ts';
 import { NOT_RUNNING, type AttachAnswer, type Greeting, type Launch, type Request } from './protocol.ts';
 import { readLine } from './read-line.ts';
@@ -22,6 +23,7 @@ export class Keeper {
   readonly #orphanMarker: string;
   readonly #isReachable: () => boolean;
   readonly #exit: () => void;
+  readonly #mayHaveKilled = watchKills();
   #link: AgentLink | null = null;
   #hasOrphanKiller = false;
   #idleTimer: NodeJS.Timeout | undefined;
@@ -45,7 +47,9 @@ export class Keeper {
       this.#memoryTimer = undefined;
       if (this.#dynos.size === 0) return;
       let listed: readonly ProcessEntry[] | undefined;
-      for (const dyno of this.#dynos.values()) dyno.checkMemory(() => (listed ??= listProcesses()));
+      const mayHaveKilled = this.#mayHaveKilled();
+      for (const dyno of this.#dynos.values())
+        dyno.checkMemory(() => (listed ??= listProcesses()), mayHaveKilled);
       this.#watchMemory();
     }, MEMORY_CHECK_MS);
   }

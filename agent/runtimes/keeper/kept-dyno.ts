@@ -38,6 +38,7 @@ export class KeptDyno {
   #isStarted = false;
   #listening = false;
   #host: string | null = null;
+  #wasChecked = false;
   #outOfMemory = false;
   #exited: Exit | null = null;
   #isEnding = false;
@@ -179,8 +180,10 @@ export class KeptDyno {
   }
 
   /** Kills the whole dyno if it exceeded its memory limit, even if only one process was responsible. */
-  checkMemory(processes: () => readonly ProcessEntry[]): void {
+  checkMemory(processes: () => readonly ProcessEntry[], mayHaveKilled: boolean): void {
     if (!this.isRunning || this.#outOfMemory) return;
+    if (this.#wasChecked && !mayHaveKilled && typeof this.#launch.cgroup?.oom === 'string') return;
+    this.#wasChecked = true;
     if (!exceedsMemory(this.#pid, this.#launch, processes)) return;
     this.#outOfMemory = true;
     void this.kill();

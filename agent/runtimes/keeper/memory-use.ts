@@ -22,6 +22,19 @@ export function exceedsMemory(
   return total(residentKiB) > memoryMiBMax && total(sharedOutKiB) > memoryMiBMax;
 }
 
+/**
+ * Returns a function that says whether the kernel may have killed a process for memory lately. One file then stands for
+ * those of all cgroups. It says so twice, because a cgroup's count follows the host's.
+ */
+export function watchKills(): () => boolean {
+  let counts: readonly (string | undefined)[] = [];
+  return () => {
+    const count = /^oom_kill (\d+)/m.exec(textOrEmpty('/proc/vmstat'))?.[1];
+    counts = [count, ...counts.slice(0, 2)];
+    return count === undefined || count !== counts[2];
+  };
+}
+
 /** Prevents new processes in a cgroup that is being killed. */
 export function forbidForks(cgroup: CgroupFiles | null | undefined): void {
   if (typeof cgroup?.pidsMax !== 'string') return;

@@ -109,8 +109,9 @@ export class Inside {
     void ended.then(() => (isOver = true));
     stdio.once('close', () => {
       if (isOver || stdio.readableEnded) return;
+      // A keeper that has lost the link ends its commands itself.
       this.#tasks.run('stop a command', () =>
-        this.#link.request({ tag: 'signal', dyno: id, signal: 'SIGKILL' }),
+        this.#link.request({ tag: 'signal', dyno: id, signal: 'SIGKILL' }).catch(() => {}),
       );
     });
   }

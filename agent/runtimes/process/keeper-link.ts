@@ -132,7 +132,8 @@ export class KeeperLink implements AsyncDisposable {
     log.error('lost the connection to the keeper');
     this.#isRegaining = true;
     this.#client = this.#regain();
-    tasks.run('reconnect to the keeper', () => this.#client);
+    // It gives up only when the agent closes.
+    tasks.run('reconnect to the keeper', () => this.#client.catch(() => {}));
   }
 
   async #regain(): Promise<KeeperClient> {

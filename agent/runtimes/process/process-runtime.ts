@@ -47,12 +47,14 @@ import { StatsReader } from './stats.ts';
 import { SLUG_UID, Users } from './users.ts';
 import { findDevices } from '../lib/devices.ts';
 import { examineCgroups } from './examine-cgroups.ts';
+import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import type { Problem } from '../../../src/problems/problem-types.ts';
 import { runInIsolatedSandbox } from './run-isolated.ts';
 
 export type ProcessRuntimeOptions = {
   /** The peer's data directory. */ readonly dir: string;
   readonly log: Logger;
+  readonly setbacks?: Setbacks;
   readonly bubblewrap?: 'auto' | 'off';
   readonly cgroups?: 'auto' | 'off';
 };
@@ -73,7 +75,10 @@ export async function openProcessRuntime(options: ProcessRuntimeOptions): Promis
   const slugs = await SlugStore.open(join(dir, 'slugs'), isRoot ? SLUG_UID : null);
   const users = isRoot ? new Users() : null;
   const cgroups = options.cgroups === 'off' ? null : await Cgroups.open(owner, isRoot);
-  return await ProcessRuntime.open({ dir, owner, dynosDir, sandbox, cgroups, slugs, users, log });
+  return await ProcessRuntime.open(
+    { dir, owner, dynosDir, sandbox, cgroups, slugs, users, log },
+    new Tasks(log, options.setbacks),
+  );
 }
 
 type Parts = {
@@ -122,8 +127,8 @@ class ProcessRuntime implements Runtime {
     this.#inside = new Inside(this.#link, parts.cgroups, tasks);
   }
 
-  static async open(parts: Parts): Promise<ProcessRuntime> {
-    const runtime = new ProcessRuntime(parts, new Tasks(parts.log));
+  static async open(parts: Parts, tasks: Tasks): Promise<ProcessRuntime> {
+    const runtime = new ProcessRuntime(parts, tasks);
     const records = await runtime.#link.list();
     for (const record of records.filter(({ exited }) => exited === null)) {
       runtime.#addWriter(record, await foldersOf(record, runtime.#places.filesOf(record.dyno)));
@@ -163,7 +168,7 @@ class ProcessRuntime implements Runtime {
     const records = await this.#link.list();
     for (const record of records) this.#dynos.adopt(record, lastSeq(record.dyno as DynoId));
     // Not awaited, so that the caller receives the list before any event about these dynos.
-    this.#tasks.run('follow dynos', () => this.#link.request(this.#dynos.followRequest()));
+    this.#follow(this.#link);
     return records.map((record) => ({
       dyno: record.dyno as DynoId,
       labels: record.labels,
@@ -275,7 +280,11 @@ class ProcessRuntime implements Runtime {
     clearTimeout(this.#respares.get(slugId));
     const timer = setTimeout(() => {
       this.#respares.delete(slugId);
-      this.#tasks.run('create spare slug copy', () => this.#parts.slugs.respare(slugId));
+      this.#tasks.run('create spare slug copy', () =>
+        this.#parts.slugs
+          .respare(slugId)
+          .catch((err: unknown) => this.#parts.log.warn({ err }, 'failed to create a spare slug copy')),
+      );
     }, RESPARE_MS);
     this.#respares.set(slugId, timer.unref());
   }
@@ -297,7 +306,16 @@ class ProcessRuntime implements Runtime {
   #onRegained(client: KeeperClient, kept: readonly DynoRecord[]): void {
     this.#inside.onLost();
     this.#emit(this.#dynos.lost(new Set(kept.map((record) => record.dyno))));
-    this.#tasks.run('follow dynos', () => client.request(this.#dynos.followRequest()));
+    this.#follow(client);
+  }
+
+  /** Fails only with the link, which reports that itself, and follows again when it is back. */
+  #follow(keeper: Pick<KeeperLink, 'request'>): void {
+    this.#tasks.run('follow dynos', () =>
+      keeper
+        .request(this.#dynos.followRequest())
+        .catch((err: unknown) => this.#parts.log.warn({ err }, 'failed to follow dynos')),
+    );
   }
 
   #mustRun(dyno: DynoId): DynoRecord {

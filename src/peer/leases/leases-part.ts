@@ -37,7 +37,11 @@ export function tendLeases(work: Work): void {
   const { fold, dynos, oneOffMounts, leases, pledges, guards, stopping, facts, own, formats } = state;
   const from = [fold, dynos, oneOffMounts, leases, pledges, guards, stopping, facts, own, formats];
   const uptime = uptimeOf(now);
-  if (state.leasesRest === null || uptime >= state.leasesRest.until || !isMadeFrom(state.leasesRest.from, from))
+  if (
+    state.leasesRest === null ||
+    uptime >= state.leasesRest.until ||
+    !isMadeFrom(state.leasesRest.from, from)
+  )
     state.leasesRest = { from, until: tendAll(work) };
   const restMs = state.leasesRest.until - uptime;
   state.leaseAt = now.mono + (restMs > 0 ? restMs + UPTIME_STEP_MS : RETRY_MS);

@@ -102,7 +102,9 @@ function votedOnBy(pledges: readonly Pledge[], voter: PeerId): readonly Pledge[]
 function keysFor(state: PeerState, voter: PeerId, shared: readonly Pledge[]): string[] {
   const granted = state.pledgedBy.get(voter);
   const knowsJoint = (state.facts.get(voter)?.format ?? 0) >= FORMAT_WITH_QUIET_REST;
-  return knowsJoint && shared.length > 1 && granted === jointKey(shared) ? [granted] : shared.map(({ key }) => key);
+  return knowsJoint && shared.length > 1 && granted === jointKey(shared)
+    ? [granted]
+    : shared.map(({ key }) => key);
 }
 
 /** A lease that has missed a renewal asks more often. */
