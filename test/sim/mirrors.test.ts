@@ -71,6 +71,7 @@ describe('three hosts with fast failover', () => {
     const stage = new MirrorStage(3).fast();
     const { writer, holder, witness } = stage.cast();
     stage.mirrors.move(writer, holder.peer);
+    stage.until('its dynos have stopped', () => writer.state.dynos.size === 0, 40_000);
     stage.until('the holder serves', () => stage.serves(holder), 10_000);
     stage.wish(holder, { isOn: false });
     writer.crash('power-off');
@@ -244,6 +245,7 @@ describe('three hosts with fast failover', () => {
     const stage = new MirrorStage(3).fast();
     const { writer, holder, witness } = stage.cast();
     stage.mirrors.move(writer, witness.peer);
+    stage.until('its dynos have stopped', () => writer.state.dynos.size === 0, 40_000);
     stage.until('the third host serves', () => stage.serves(witness), 10_000);
     stage.untilSafe();
     expect([stage.cast().holder.name, stage.files.losses]).toEqual([holder.name, []]);
