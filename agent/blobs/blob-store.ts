@@ -18,6 +18,7 @@ import { PausedDownloads } from './paused-downloads.ts';
 import { SharedUplink, type Surroundings } from './shared-uplink.ts';
 import { copyTargets } from '../../src/blobs/copy-targets.ts';
 import { ONE_PLACE } from '../../src/nearness/places.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 
 /** Each read of a blob costs a trip to the thread pool. */
 const SEND_BYTES = 256 * 1024;
@@ -29,6 +30,7 @@ export type BlobStoreOptions = {
   readonly log: Logger;
   /** Writes that would leave less free disk space than this are rejected. */
   readonly freeBytesMin?: number;
+  readonly setbacks?: Setbacks;
   readonly surroundings?: Surroundings;
 };
 
@@ -68,7 +70,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
     this.#held = held;
     this.#mesh = options.mesh;
     this.#log = options.log;
-    this.#tasks = new Tasks(this.#log);
+    this.#tasks = new Tasks(this.#log, options.setbacks);
     this.#paused = new PausedDownloads(this.#tasks);
     this.#surroundings = options.surroundings ?? ALL_NEAR;
     this.#uplink = new SharedUplink({

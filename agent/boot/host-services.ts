@@ -53,7 +53,13 @@ export async function openHostServices(
   const { stackImage, dynoDiskMiB } = config;
   const surroundings = blobSurroundings(context.loop, context.when);
   const blobs = parts.use(
-    await openBlobs({ dir: dir.blobs, mesh, surroundings, log: log.child({ component: 'blobs' }) }),
+    await openBlobs({
+      dir: dir.blobs,
+      mesh,
+      surroundings,
+      setbacks: context.setbacks,
+      log: log.child({ component: 'blobs' }),
+    }),
   );
   const stacks = await openHostStacks(parts, context, blobs);
   const hostFolders = await openFolders(parts, context, stacks.base.image);
