@@ -50,6 +50,7 @@ export class MirrorUpkeep {
   /** Slugs that a host which is away may have. */
   readonly #awaited = new Set<string>();
   #steps = 0;
+  #wasVerifying = false;
   #reported: Facts = {};
   #sources: ReadonlySet<string> | null = null;
 
@@ -166,11 +167,13 @@ export class MirrorUpkeep {
   /** The volumes take turns, so that the budget holds for all of them together. A verifier reports its own failures. */
   #verify(): void {
     const { localPeer, engine, tasks } = this.#parts;
-    const waiting = mirroredIn(localPeer.view().apps)
-      .flatMap(
-        ({ volume }) => (volume.hold === null && engine.verifierOf(mirrorOf(volume)?.copy ?? '')) || [],
-      )
-      .filter(({ hasWork }) => hasWork);
+    const all = mirroredIn(localPeer.view().apps).flatMap(
+      ({ volume }) => (volume.hold === null && engine.verifierOf(mirrorOf(volume)?.copy ?? '')) || [],
+    );
+    const isVerifying = all.some(({ hasWork, fact }) => hasWork || fact.isRunning);
+    if (isVerifying && !this.#wasVerifying) for (const each of all) each.joinIn();
+    this.#wasVerifying = isVerifying;
+    const waiting = all.filter(({ hasWork }) => hasWork);
     const next = waiting[(this.#steps += 1) % waiting.length];
     if (next !== undefined) tasks.run('verify a mirror', () => next.step());
   }

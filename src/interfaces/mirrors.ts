@@ -42,6 +42,8 @@ export interface MirrorVerifier {
   readonly hasWork: boolean;
   /** Does one second's share of the background work, or all of an urgent walk. Never rejects. */
   step(): Promise<void>;
+  /** Begins the next walk now if it is nearly due, because the disks are awake anyway. */
+  joinIn(): void;
   /** Begins an urgent walk over both sides. Returns the `verifiedAt` with which it will end. */
   start(): Promise<number>;
   /** Mends the damage that the holder has found so far. */

@@ -13,6 +13,11 @@ export function isWalkDue(
   return last.verifiedAt === null || Math.abs(now - last.verifiedAt) >= days * DAY_MS;
 }
 
+/** Whether to begin early, along with another volume's walk. Daily walks thus come together, and wake a disk once. */
+export function isWalkNear(last: Parameters<typeof isWalkDue>[0], now: number): boolean {
+  return isWalkDue(last, now + DAY_MS / 2);
+}
+
 /**
  * How long to verify the target of a move before it takes over. In a swap, the former writer's files become the mirror,
  * so the rest can follow afterwards. Names cannot wait as well, because a missing file then looks like a deletion.

@@ -172,3 +172,15 @@ test.for(['nothing', 'files/file', '.'])(
     expect(treeOf(join(hosts.dir, 'b/taken'))).toEqual(treeOf(folder));
   },
 );
+
+test('a verification joins another one only if it is nearly due', async () => {
+  const { hosts } = await idleCopies(1);
+  const verifier = hosts.a.verifierOf('m')!;
+  while (verifier.hasWork) await verifier.step();
+  const joins = [11, 13].map((hours) => {
+    using _ = vi.spyOn(Date, 'now').mockReturnValue(verifier.fact.verifiedAt! + hours * 3_600_000);
+    verifier.joinIn();
+    return verifier.hasWork;
+  });
+  expect(joins).toEqual([false, true]);
+});

@@ -8,7 +8,7 @@
 import type { Logger } from 'pino';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { MirrorVerifier } from '../../../src/interfaces/mirrors.ts';
-import { isWalkDue, shortPath } from '../../../src/mirrors/plan-verification.ts';
+import { isWalkDue, isWalkNear, shortPath } from '../../../src/mirrors/plan-verification.ts';
 import { type DamagedFile, FILES_LISTED_MAX, type VerificationFact } from '../../../src/reports/mirror.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
@@ -110,6 +110,11 @@ export class Verifier implements MirrorVerifier {
     (await this.#load()).walk = walk;
     [this.#againAt, this.#savedAt, this.#problem] = [-Infinity, -Infinity, null];
     return walk.startedAt;
+  }
+
+  joinIn(): void {
+    const progress = this.#progress;
+    if (progress !== null && isWalkNear(progress, Date.now())) progress.walk ??= newWalk(false);
   }
 
   /** A round has replaced a file that the holder had lost. That disk may have more damage. */
