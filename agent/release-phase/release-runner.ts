@@ -162,7 +162,8 @@ export class ReleaseRunner {
     const { slug, status, reason } = ended;
     const output = await this.#keep(ended.output);
     while (!this.#closing.signal.aborted) {
-      if (localPeer.view().apps.get(app)?.releases.get(release)?.status !== 'pending') return;
+      const found = localPeer.view().apps.get(app);
+      if (found?.destroyed !== false || found.releases.get(release)?.status !== 'pending') return;
       try {
         await localPeer.command(
           { type: 'release.settle', app, release, slug, status, output, reason },

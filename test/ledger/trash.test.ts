@@ -69,6 +69,15 @@ test('never purges an app that is back', () => {
   expect(peer.decide(PURGE).ok).toBe(false);
 });
 
+test('a restore fails the releases that were pending, so that no command runs twice', () => {
+  const migrating = { web: 'serve', release: 'migrate' };
+  const peer = after(deploy('one'), deploy('two', 1, migrating), deploy('three', 1, migrating), DESTROY);
+  expect(restore(peer).join()).toContain('had not finished');
+  const statuses = [...peer.app().releases.values()].map(({ status }) => status);
+  expect(statuses.filter((status) => status !== 'succeeded')).toEqual(['failed', 'failed']);
+  expect(peer.app().releases.get(peer.app().current!)?.slug?.id).toBe(blobId('one'));
+});
+
 describe('domains and ports', () => {
   const claims = (id: typeof app): Command[] => [
     { type: 'domain.add', app: id, hostname: 'www.example.com', domain: id },

@@ -1,7 +1,8 @@
 /*
  * A destroyed app keeps its id and its registers, so a restore mostly revives them. One command writes, in this order:
  *
- * 1. Ops that give up what others have taken meanwhile, and rights that have ended (`lapsed-claims.ts`).
+ * 1. Ops that give up what others have taken meanwhile, and rights that have ended (`lapsed-claims.ts`). Releases that
+ *    were pending fail.
  * 2. A hold on each volume, and a release that attaches an heir for each database (`returning-data.ts`).
  * 3. `app.restore`, with those ops as parents, so that no peer sees the app alive without them.
  * 4. The heirs. A peer that saw one in a destroyed app would remove it.
@@ -22,6 +23,7 @@ import { draftRef } from '../../draft-ref.ts';
 import type { Fold } from '../../fold-state.ts';
 import type { OpDraft } from '../../op.ts';
 import { headsOf } from '../../register.ts';
+import { failPendingReleases } from '../../releases/decide-release-phase.ts';
 import type { View } from '../../view.ts';
 import { mustShareNothing } from '../../volumes/mount-rules.ts';
 import type { App } from '../app-types.ts';
@@ -65,7 +67,12 @@ export function restoreApps(
       );
     const name = mustFreeName(before, wish.name, by.user);
     const restore = { before: before.view, fold, state, app, wish, command, by };
-    const steps = [...lapsedClaims(restore), ...earlierScale(restore), ...returningData(restore)];
+    const steps = [
+      ...lapsedClaims(restore),
+      ...interruptedReleases(restore),
+      ...earlierScale(restore),
+      ...returningData(restore),
+    ];
     drafts.push(...steps.filter((step) => typeof step !== 'string'));
     const losses = shortened(steps.filter((step) => typeof step === 'string'));
     return {
@@ -121,6 +128,14 @@ function mustLendNothing(view: View, app: App): void {
       { hint: `Detach it there first: kith addons:detach ${borrower.attachment.name} -a ${name}` },
     );
   }
+}
+
+/** A command may have begun, even if this peer knows of no attempt, and must not run twice. */
+function* interruptedReleases(restore: Restore): Generator<RestoreStep> {
+  const drafts = failPendingReleases(restore, 'the app was destroyed before it finished', restore.by.user);
+  yield* drafts;
+  if (drafts.length > 0)
+    yield `A release that had not finished has failed. See \`kith releases -a ${restore.wish.name}\``;
 }
 
 /** A project's services were stopped in order just before their destruction. A task that has completed stays so. */
