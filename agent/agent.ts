@@ -91,7 +91,7 @@ export async function openAgent(
     await foundCluster(agent.localPeer, agent.keys, config, readFreshStart(agent.dir)?.kept);
   await ensureTokenSoon(agent);
   const { takesFreshKeys } = await takeInviteAtStart(agent, config.join);
-  if (!takesFreshKeys) await carryLinks(parts, agent);
+  if (!takesFreshKeys) await carryLinks(agent);
   await startBackground(agent);
   parts.use(await agent.outages.start());
   startMonitoring(parts, agent);

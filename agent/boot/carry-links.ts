@@ -8,24 +8,25 @@ import { rejoinWith } from './joining/join.ts';
 import type { AllServices } from './user-services.ts';
 
 /** Starts the links' connections once the cluster has a link. Call this after the loop has started. */
-export async function carryLinks(parts: AsyncDisposableStack, agent: AllServices): Promise<void> {
+export async function carryLinks(agent: AllServices): Promise<void> {
   if (agent.view().sites !== undefined) return await startCarrier(agent);
-  const stop = agent.loop.changes.listen(() => {
-    if (agent.view().sites === undefined) return;
-    stop();
-    agent.tasks.run('start the links to sites', () => startCarrier(agent));
+  const hasLinks = (): boolean => agent.view().sites !== undefined;
+  let isStarted = false;
+  agent.chores.keep({
+    name: 'start the links to sites',
+    watch: () => [hasLinks()],
+    isDue: () => hasLinks() && !isStarted,
+    withinMs: 60_000,
+    run: async () => {
+      await startCarrier(agent);
+      isStarted = true;
+    },
   });
-  parts.defer(stop);
 }
 
 async function startCarrier(agent: AllServices): Promise<void> {
   const { config, loop, localPeer, siteLinks } = agent;
   const { LinkCarrier } = await import('../sites/link/link-carrier.ts');
-  const sources = { ...agent, hostDomain: config.domain };
-  siteLinks.reportWith(
-    BASE_PART,
-    baseReporter(localPeer, () => ownSight(sources, agent.errorWatch.rates, Date.now())),
-  );
   const carrier = new LinkCarrier({
     ...agent,
     authorLogs: () => (whyOutdated(loop.state) === null ? loop.state.logs : null),
@@ -36,6 +37,11 @@ async function startCarrier(agent: AllServices): Promise<void> {
     log: agent.log.child({ component: 'links' }),
   });
   await carrier.start();
+  const sources = { ...agent, hostDomain: config.domain };
+  siteLinks.reportWith(
+    BASE_PART,
+    baseReporter(localPeer, () => ownSight(sources, agent.errorWatch.rates, Date.now())),
+  );
   siteLinks.use(carrier);
   loop.changes.listen(() => carrier.follow(agent.view()));
   carrier.follow(agent.view());

@@ -12,7 +12,7 @@ export function openSites(parts: AsyncDisposableStack, agent: AllServices): void
   parts.use(openEntrances(agent));
   parts.defer(() => agent.siteLinks.handlers.clear());
   openSiteApps(agent);
-  parts.use(openSiteLogs(agent));
+  openSiteLogs(agent);
   openOfficeBackups(agent);
   new BackupSite(agent).serve();
 }

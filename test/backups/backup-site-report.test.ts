@@ -5,6 +5,7 @@ import { expect, test, vi } from 'vitest';
 import { BackupSite } from '../../agent/backups/sites/backup-site.ts';
 import { exchange, type FileRequest } from '../../agent/backups/sites/file-service.ts';
 import type { UsageReport } from '../../src/sites/backups/usage-types.ts';
+import { testChores } from '../helpers/chores.ts';
 import { MemoryNetwork } from '../helpers/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
@@ -30,7 +31,7 @@ test('a backup site reports a disk that refuses writes, until one succeeds', asy
     mesh: new MemoryNetwork().add('box'),
     localPeer: { self: 'box', view: () => view },
     config: { backupDir: null, backupQuotaMiB: null },
-    tasks: { run: () => undefined },
+    chores: testChores(),
   } as unknown as ConstructorParameters<typeof BackupSite>[0]).serve();
   const fault = () => siteLinks.reportWith.mock.lastCall?.[1](link).fault;
   const upload = 'a'.repeat(32);

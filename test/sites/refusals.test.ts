@@ -10,6 +10,7 @@ import { mustFindLink } from '../../src/ledger/sites/links.ts';
 import { entrancesOf, forwardedNames } from '../../src/sites/entrance/plan-entrance.ts';
 import { fileService } from '../../src/sites/files/file-service.ts';
 import { logsService } from '../../src/sites/logs/log-service.ts';
+import { testChores } from '../helpers/chores.ts';
 import { MemoryNetwork } from '../helpers/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { addLogDrain, blobId, cluster, type TestPeer } from '../ledger/builders.ts';
@@ -63,7 +64,7 @@ test("a second office of the same name cannot change the first one's backups", a
     closing: signal,
     mesh: new MemoryNetwork().add(peer.id),
     config: { backupDir: null, backupQuotaMiB: null },
-    tasks: { run: () => {} },
+    chores: testChores(),
   } as never).serve();
   const [path, upload] = ['kith-a.age', 'a'.repeat(32)];
   const changes: FileRequest[] = [

@@ -5,8 +5,7 @@ import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
 import type { SiteId, SiteLink } from '../../../src/ledger/sites/site-types.ts';
 import { FAULT_LENGTH_MAX, USAGE_PART, usageShape } from '../../../src/api/sites/usage-part.ts';
 import type { UsageReport } from '../../../src/sites/backups/usage-types.ts';
-import { pause } from '../../lib/waiting/pause.ts';
-import type { Tasks } from '../../lib/waiting/tasks.ts';
+import type { Chores } from '../../lib/chores/chores.ts';
 import { within } from '../../lib/waiting/within.ts';
 import type { BackupParts } from '../parts.ts';
 import {
@@ -28,7 +27,7 @@ const MEASURE_MS = 5 * 60_000;
 const REQUESTS_MAX = 16;
 const READS: readonly FileRequest['do'][] = ['usage', 'names', 'list', 'size', 'read'];
 
-type Parts = FolderParts & Pick<BackupParts, 'siteLinks'> & { readonly tasks: Tasks };
+type Parts = FolderParts & Pick<BackupParts, 'siteLinks'> & { readonly chores: Chores };
 type Office = { requests: number; report: UsageReport; measureAt: number; isMeasuring: boolean };
 
 /** This cluster as the backup site of others: of its offices for backups, and of its own sites for apps. */
@@ -45,7 +44,7 @@ export class BackupSite {
   }
 
   serve(): void {
-    const { siteLinks, tasks, closing } = this.#parts;
+    const { siteLinks, chores } = this.#parts;
     this.#folders.serve();
     siteLinks.reportWith(USAGE_PART, (link) => this.#report(link));
     for (const service of [FILE_SERVICE, OFFICE_FILE_SERVICE])
@@ -71,11 +70,20 @@ export class BackupSite {
           },
         }),
       );
-    tasks.run('count the hours of deleted backups', () =>
-      this.#countHours().catch((error: unknown) => {
-        if (!closing.aborted) throw error;
-      }),
-    );
+    chores.keepEach({
+      name: 'count the hours of deleted backups',
+      due: () => this.#expiringLinks().map(folderOfLink),
+      workOf: (name) => `remove the deleted backups of "${name}"`,
+      firstMs: HOUR_MS,
+      everyMs: HOUR_MS,
+      // A failed run may have counted its hour, so even with jitter no retry comes sooner.
+      retry: { firstMs: 1.25 * HOUR_MS, maxMs: 1.25 * HOUR_MS },
+      withinMs: HOUR_MS,
+      run: async (name, signal) => {
+        const folder = this.#folders.here(name);
+        if (await folder.isHere()) await folder.passHour(signal);
+      },
+    });
   }
 
   async #answerAndNote(
@@ -135,28 +143,14 @@ export class BackupSite {
   }
 
   /** Nothing expires in a folder that has no link, so removing a site deletes nothing. */
-  async #countHours(): Promise<void> {
-    const { localPeer, tasks, closing } = this.#parts;
+  #expiringLinks(): readonly SiteLink[] {
+    const view = this.#parts.localPeer.view();
+    if (view.sites === undefined || isRehearsal(view)) return [];
     // A dead or stolen site's deletions wait for its replacement.
-    const sites = (): readonly SiteLink[] =>
-      policyOf(localPeer.view()).sites === undefined
-        ? []
-        : linksOf(localPeer.view()).filter(
-            ({ side, purpose, pin }) => side === 'office' && purpose === 'apps' && pin !== null,
-          );
-    const links = (): readonly SiteLink[] =>
-      isRehearsal(localPeer.view()) ? [] : [...backupLinks(localPeer.view(), 'site'), ...sites()];
-    while (await localPeer.when(() => links().length > 0, { withinMs: Infinity, signal: closing })) {
-      await pause(HOUR_MS, closing);
-      if (closing.aborted) return;
-      for (const name of new Set(links().map(folderOfLink)))
-        tasks.run(`remove the deleted backups of "${name}"`, async () => {
-          const folder = this.#folders.here(name);
-          // Hours must not queue up behind a disk that hangs, and then pass at once.
-          const signal = AbortSignal.any([closing, AbortSignal.timeout(PIECE_MS)]);
-          if (await folder.isHere()) await folder.passHour(signal);
-        });
-    }
+    const sites = linksOf(view).filter(
+      ({ side, purpose, pin }) => side === 'office' && purpose === 'apps' && pin !== null,
+    );
+    return [...backupLinks(view, 'site'), ...(policyOf(view).sites === undefined ? [] : sites)];
   }
 
   #office({ id }: SiteLink): Office {

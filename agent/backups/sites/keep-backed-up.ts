@@ -8,7 +8,7 @@
 import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { type BackupOrder, OFFICE_BACKUP_PART } from '../../../src/api/sites/office-backup.ts';
-import { type BackOff, backOffMs } from '../../../src/back-off.ts';
+import type { BackOff } from '../../../src/back-off.ts';
 import { newestOfEachCluster } from '../../../src/backups/backup-names.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import { BACKUP_SECRETS, type Backups } from '../../../src/interfaces/backups.ts';
@@ -29,15 +29,18 @@ import {
   outlineOf,
 } from '../../../src/sites/backups/office-schedule.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
+import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
+import { passingChore, type ChoreParts } from '../../lib/chores/passing-chore.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
 import { AS_AGENT, type BackupParts } from '../parts.ts';
 import { progressOf } from './office-backups.ts';
 import { SiteClient } from './site-client.ts';
 
-type Parts = Pick<BackupParts, 'localPeer' | 'siteLinks' | 'setbacks' | 'log'> & {
-  readonly backups: Backups;
-};
+type Parts = Pick<BackupParts, 'localPeer' | 'siteLinks' | 'log'> &
+  ChoreParts & {
+    readonly backups: Backups;
+  };
 
 const LOOK_MS = 5_000;
 /** Changes that come together share one backup. */
@@ -46,7 +49,6 @@ const RESTART_MS = 60_000;
 /** An attempt to restore may download a lot. */
 const RETRY: BackOff = { firstMs: 5_000, maxMs: 3_600_000 };
 const SOURCE = 'office';
-const WORK = { kind: 'task', key: 'use the backups at the office' } as const;
 
 /** Works on an `orders` duty, and starts `followOrders` once the site may open. */
 export async function keepBackedUp(
@@ -55,17 +57,30 @@ export async function keepBackedUp(
   signal: AbortSignal,
   followOrders: () => Promise<void>,
 ): Promise<void> {
-  const keeper = new Keeper(parts, key.slice(key.indexOf('/') + 1));
-  const stop = new AbortController();
-  const keeping = keeper.run(AbortSignal.any([signal, stop.signal]));
+  const { localPeer, siteLinks } = parts;
+  const site = key.slice(key.indexOf('/') + 1);
+  const [keeper, progress] = [new Keeper(parts, site), progressOf(siteLinks)];
   try {
-    await Promise.race([keeper.opened.promise, keeping]);
+    await using _ = passingChore(parts, {
+      name: 'use the backups at the office',
+      watch: () => [findLink(localPeer.view(), site)?.orderNumber, siteLinks.contact(site).isConnected],
+      everyMs: LOOK_MS,
+      retry: RETRY,
+      withinMs: UNTIL_STUCK,
+      run: async (ended) => {
+        try {
+          await unlessAborted(keeper.step(ended), ended);
+          progress.failure = null;
+        } catch (error) {
+          progress.failure = explain(error);
+          throw error;
+        }
+      },
+    });
+    await unlessAborted(keeper.opened.promise, signal);
     await followOrders();
   } finally {
-    stop.abort();
-    await keeping.catch(() => undefined);
-    progressOf(parts.siteLinks).failure = null;
-    parts.setbacks.succeeded(WORK);
+    progress.failure = null;
   }
 }
 
@@ -82,31 +97,7 @@ class Keeper {
     this.#outline = outlineOf(parts.localPeer.view());
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { localPeer, siteLinks, setbacks, log } = this.#parts;
-    const news = (): string =>
-      `${findLink(localPeer.view(), this.#site)?.orderNumber} ${siteLinks.contact(this.#site).isConnected}`;
-    for (let failures = 0; ;) {
-      signal.throwIfAborted();
-      const known = news();
-      try {
-        await unlessAborted(this.#step(signal), signal);
-        failures = 0;
-        progressOf(siteLinks).failure = null;
-        setbacks.succeeded(WORK);
-      } catch (err) {
-        signal.throwIfAborted();
-        failures += 1;
-        log.warn({ err }, 'cannot use the backups at the office');
-        progressOf(siteLinks).failure = explain(err);
-        setbacks.failed(WORK, err);
-      }
-      const withinMs = failures === 0 ? LOOK_MS : backOffMs(RETRY, failures, Math.random());
-      await localPeer.when(() => news() !== known, { withinMs, signal });
-    }
-  }
-
-  async #step(signal: AbortSignal): Promise<void> {
+  async step(signal: AbortSignal): Promise<void> {
     const { localPeer, siteLinks } = this.#parts;
     const site = this.#site;
     if (findLink(localPeer.view(), site)?.order == null) return;
@@ -142,10 +133,10 @@ class Keeper {
   async #restore(order: BackupOrder, ended: AbortSignal): Promise<boolean> {
     const { restore, passphrase } = order;
     const unwanted = new AbortController();
-    using _ = setInterval(() => {
+    using _ = this.#parts.siteLinks.onChange(() => {
       if (this.#parts.siteLinks.orderOf(this.#site, OFFICE_BACKUP_PART)?.restore === 'no')
         unwanted.abort(new PlatformError('conflict', 'The office has cancelled the restore'));
-    }, LOOK_MS);
+    });
     const signal = AbortSignal.any([ended, unwanted.signal]);
     const target = officeTarget(this.#site);
     const office = new SiteClient(this.#parts, target.name, signal);

@@ -5,7 +5,7 @@ import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import type { SiteLinks } from '../../../src/interfaces/site-links.ts';
 import type { SiteRoutes } from '../../../src/routing/table.ts';
 import type { Changes } from '../../lib/waiting/changes.ts';
-import type { Tasks } from '../../lib/waiting/tasks.ts';
+import type { Chores } from '../../lib/chores/chores.ts';
 
 export type EntranceParts = {
   readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers'>;
@@ -17,7 +17,7 @@ export type EntranceParts = {
   readonly routerHost: string;
   readonly setSiteRoutes: (routes: SiteRoutes) => Promise<void>;
   readonly setbacks: Setbacks;
-  readonly tasks: Tasks;
+  readonly chores: Chores;
   readonly closing: AbortSignal;
   readonly log: Logger;
 };

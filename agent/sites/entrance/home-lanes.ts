@@ -122,7 +122,8 @@ export class HomeLanes implements Disposable {
   #fail(cause: unknown): void {
     if (this.#wanted === 0 || this.#retry !== undefined) return;
     this.#failures += 1;
-    this.#parts.onFailure(cause);
+    // A host that only serves its last visitors may never open a lane again, so its failure would stand.
+    if (this.#isChosen) this.#parts.onFailure(cause);
     this.#retry = setTimeout(
       () => {
         this.#retry = undefined;

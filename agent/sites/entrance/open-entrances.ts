@@ -12,7 +12,7 @@ const REST_MS_PER_LINK = 2;
 
 /** Runs both ends of entrances. src/sites/entrance/protocol.ts explains how they work. */
 export function openEntrances(parts: EntranceParts): Disposable {
-  const { localPeer, siteLinks, loop, tasks, closing } = parts;
+  const { localPeer, siteLinks, loop, chores, closing } = parts;
   const opened = new DisposableStack();
   const home = opened.use(new HomeSide(parts));
   const outer = opened.use(new PublicSide(parts));
@@ -23,23 +23,27 @@ export function openEntrances(parts: EntranceParts): Disposable {
   }));
 
   let followed: View | null = null;
-  let isBusy = false;
-  const follow = (): void => {
-    const view = localPeer.view();
-    if (isBusy || closing.aborted || (view.sites === undefined && followed === null)) return;
-    if (view.sites === followed?.sites && view.https === followed?.https) return home.choose();
-    isBusy = true;
-    tasks.run('route links and entrances', async () => {
-      try {
-        await parts.setSiteRoutes({ ...home.follow(view), ...(await outer.follow(view)) });
-        followed = view;
-      } finally {
-        await pause(followed === view ? REST_MS_PER_LINK * (view.sites?.links.size ?? 0) : RETRY_MS, closing);
-        isBusy = false;
-        follow();
-      }
-    });
+  const isRouted = (): boolean => {
+    const { sites, https } = localPeer.view();
+    return sites === followed?.sites && (followed === null || https === followed.https);
   };
-  opened.defer(loop.changes.listen(follow));
+  const choose = (): void => {
+    if (isRouted() && !closing.aborted) home.choose();
+  };
+  chores.keep({
+    name: 'route links and entrances',
+    watch: () => [localPeer.view().sites, localPeer.view().https],
+    isDue: () => !isRouted(),
+    retry: { firstMs: RETRY_MS, maxMs: RETRY_MS },
+    withinMs: 60_000,
+    run: async (signal) => {
+      const view = localPeer.view();
+      await parts.setSiteRoutes({ ...home.follow(view), ...(await outer.follow(view)) });
+      followed = view;
+      await pause(REST_MS_PER_LINK * (view.sites?.links.size ?? 0), signal);
+      choose();
+    },
+  });
+  opened.defer(loop.changes.listen(choose));
   return opened;
 }

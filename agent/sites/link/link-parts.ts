@@ -5,6 +5,7 @@ import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import type { AuthorLogs } from '../../../src/ledger/author-logs.ts';
 import type { PublicKey, SiteId } from '../../../src/ledger/sites/site-types.ts';
 import type { Speaker } from '../../../src/sites/link/messages.ts';
+import type { Chores } from '../../lib/chores/chores.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import type { Connection } from './connection.ts';
 import type { AgentSiteLinks, Served } from './site-links.ts';
@@ -22,6 +23,7 @@ export type LinkParts = {
   /** Makes this host a member of another cluster, and restarts the agent. */
   readonly joinCluster: (token: string) => Promise<unknown>;
   readonly notesPath: string;
+  readonly chores: Chores;
   readonly tasks: Tasks;
   readonly setbacks: Setbacks;
   readonly closing: AbortSignal;

@@ -6,12 +6,12 @@ import { readFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { z } from 'zod';
 import { replaceFile } from '../../../outside/replace.ts';
-import { backOffMs } from '../../../src/back-off.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { Contact } from '../../../src/interfaces/site-links.ts';
 import type { WaitOptions } from '../../../src/interfaces/when.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { emptyNote, mergeNotes, noteShape, type Note } from '../../../src/sites/link/notes.ts';
+import { UNTIL_STUCK, type KeptChore } from '../../lib/chores/chore-types.ts';
 import { openStream } from '../../lib/peer-service/ask.ts';
 import { serveStream } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
@@ -38,9 +38,9 @@ export class Notebook {
   readonly #notes = new Map<SiteId, Note>();
   readonly #holders = new Map<SiteId, Map<PeerId, number>>();
   readonly #followers = new Set<(site: SiteId) => void>();
-  readonly #followed = new Set<PeerId>();
   readonly #changes = new Changes();
-  #unsaved: 'nothing' | 'counts' | 'news' = 'nothing';
+  #saving: KeptChore | null = null;
+  #isSaved = true;
 
   constructor(parts: LinkParts, onNews: (site: SiteId) => void) {
     this.#parts = parts;
@@ -48,7 +48,7 @@ export class Notebook {
   }
 
   async start(): Promise<void> {
-    const { localPeer, notesPath, mesh, tasks, log } = this.#parts;
+    const { localPeer, notesPath, mesh, log } = this.#parts;
     try {
       const { cluster, notes } = fileShape.parse(JSON.parse(await readFile(notesPath, 'utf8')));
       // This host may have joined another cluster since.
@@ -59,10 +59,8 @@ export class Notebook {
         log.warn({ err }, 'cannot read the notes on sites');
     }
     serveStream(mesh, NOTES, () => ({ reply: null, out: this.#feed() }));
-    const follow = (peer: PeerId): void => tasks.run('follow notes on sites', () => this.#follow(peer));
-    mesh.onConnected(follow);
-    for (const peer of mesh.connected()) follow(peer);
-    tasks.run('keep notes on sites', () => this.#keepSaved());
+    this.#keepFollowing();
+    this.#keepSaved();
   }
 
   note(site: SiteId): Note {
@@ -119,7 +117,7 @@ export class Notebook {
     const month = thisMonth();
     const bytes = Object.fromEntries(Object.entries(merged.bytes).filter(([key]) => key >= month));
     this.#notes.set(note.site, { ...merged, bytes });
-    if (this.#unsaved === 'nothing') this.#unsaved = 'counts';
+    this.#isSaved = false;
     if (merged.report !== before.report) this.#tell(note.site);
   }
 
@@ -132,7 +130,7 @@ export class Notebook {
   }
 
   #tell(site: SiteId): void {
-    this.#unsaved = 'news';
+    this.#saving?.wake();
     this.#changes.announce();
     this.#onNews(site);
   }
@@ -167,56 +165,68 @@ export class Notebook {
     return out.once('close', () => this.#followers.delete(follower));
   }
 
-  async #follow(peer: PeerId): Promise<void> {
-    const { mesh, closing, log } = this.#parts;
-    if (this.#followed.has(peer)) return;
-    this.#followed.add(peer);
-    for (let failures = 1; mesh.isConnected(peer) && !closing.aborted; failures += 1) {
-      const signal = AbortSignal.any([closing]);
-      try {
-        const { channel } = await openStream(mesh, peer, NOTES, null, { withinMs: 10_000, signal });
-        for await (const line of jsonLines(LINE_BYTES_MAX)(channel)) {
-          const { note, heldSince } = lineShape.parse(line);
-          this.#take(note);
-          this.#setHolder(note.site, peer, heldSince);
-          failures = 1;
-        }
-      } catch (err) {
-        // The peer has stopped, or has not heard of the first link yet.
-        log.debug({ peer, err }, 'cannot follow the notes on sites');
-      }
-      for (const site of this.#holders.keys()) this.#setHolder(site, peer, null);
-      await pause(backOffMs({ firstMs: 200, maxMs: 5_000 }, failures, Math.random()), signal);
-    }
-    this.#followed.delete(peer);
+  #keepFollowing(): void {
+    const { mesh, chores } = this.#parts;
+    let connects = 0;
+    const { wake } = chores.keepEach({
+      name: 'follow the notes on sites',
+      due: () => mesh.connected(),
+      workOf: (peer) => `follow the notes of ${peer} on sites`,
+      inputsOf: () => [connects],
+      untilNotDue: true,
+      retry: { firstMs: 200, maxMs: 5_000 },
+      withinMs: UNTIL_STUCK,
+      run: (peer, signal) => this.#follow(peer, signal),
+    });
+    mesh.onConnected(() => {
+      connects += 1;
+      wake();
+    });
   }
 
-  async #keepSaved(): Promise<void> {
-    const { closing } = this.#parts;
-    closing.addEventListener('abort', () => this.#changes.announce());
-    while (!closing.aborted) {
-      await this.#changes.when(() => this.#unsaved === 'news' || closing.aborted, { withinMs: SAVE_MS_MAX });
-      await this.#save();
-      await pause(Math.max(1_000, SAVE_MS_PER_SITE * this.#notes.size), closing);
+  async #follow(peer: PeerId, signal: AbortSignal): Promise<void> {
+    const { mesh, log } = this.#parts;
+    try {
+      const { channel } = await openStream(mesh, peer, NOTES, null, { withinMs: 10_000, signal });
+      for await (const line of jsonLines(LINE_BYTES_MAX)(channel)) {
+        const { note, heldSince } = lineShape.parse(line);
+        this.#take(note);
+        this.#setHolder(note.site, peer, heldSince);
+      }
+    } catch (err) {
+      // The peer has stopped, or has not heard of the first link yet.
+      log.debug({ peer, err }, 'cannot follow the notes on sites');
     }
-    await this.#save();
+    for (const site of this.#holders.keys()) this.#setHolder(site, peer, null);
+  }
+
+  #keepSaved(): void {
+    const { chores, tasks, closing } = this.#parts;
+    const name = 'save the reports of sites';
+    const saving = chores.keep({
+      name,
+      everyMs: SAVE_MS_MAX,
+      withinMs: SAVE_MS_MAX,
+      run: async (signal) => {
+        await this.#save();
+        await pause(Math.max(1_000, SAVE_MS_PER_SITE * this.#notes.size), signal);
+      },
+    });
+    this.#saving = saving;
+    closing.addEventListener('abort', () => tasks.run(name, () => saving.stop().then(() => this.#save())));
   }
 
   async #save(): Promise<void> {
-    const { localPeer, notesPath, setbacks } = this.#parts;
-    if (this.#unsaved === 'nothing') return;
-    this.#unsaved = 'nothing';
-    for (const site of localPeer.view().sites?.ended.keys() ?? []) this.#notes.delete(site);
-    const work = { kind: 'task', key: 'save the reports of sites' } as const;
+    const { localPeer, notesPath } = this.#parts;
+    if (this.#isSaved) return;
+    this.#isSaved = true;
+    const { cluster, sites } = localPeer.view();
+    for (const site of sites?.ended.keys() ?? []) this.#notes.delete(site);
     try {
-      await replaceFile(
-        notesPath,
-        JSON.stringify({ cluster: localPeer.view().cluster, notes: [...this.#notes.values()] }),
-      );
-      setbacks.succeeded(work);
+      await replaceFile(notesPath, JSON.stringify({ cluster, notes: [...this.#notes.values()] }));
     } catch (error) {
-      this.#unsaved = 'counts';
-      setbacks.failed(work, error);
+      this.#isSaved = false;
+      throw error;
     }
   }
 }

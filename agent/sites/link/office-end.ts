@@ -1,6 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { officeAddresses } from '../../../src/api/sites/office-addresses.ts';
-import { backOffMs } from '../../../src/back-off.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AuthorLogs } from '../../../src/ledger/author-logs.ts';
 import { digest } from '../../../src/ledger/codec.ts';
@@ -10,9 +9,10 @@ import type { Link, OrderStamp } from '../../../src/ledger/sites/site-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { ADDRESSES, HELD, ORDER, PACKED_ORDER_MAX, REPORT } from '../../../src/sites/link/messages.ts';
 import { planOrder } from '../../../src/sites/link/plan-order.ts';
-import { Changes } from '../../lib/waiting/changes.ts';
+import { UNTIL_STUCK, type KeptChore } from '../../lib/chores/chore-types.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
+import { passingChore, type PassingChore } from '../../lib/chores/passing-chore.ts';
 import type { End, LinkParts, Session } from './link-parts.ts';
 import type { Notebook } from './notebook.ts';
 import { ORDER_BYTES_MAX, pack, REPORT_BYTES_MAX, unpack } from './packing.ts';
@@ -39,8 +39,9 @@ type Visitor = Session & {
   aheadSince: number | null;
   report: string | null;
   readonly hasTwin: () => boolean;
-  failures: number;
-  busyUntil: number;
+  /** From a round until `update` succeeds. Further rounds pass it by, and so do not shorten its back-off. */
+  needsUpdate: boolean;
+  readonly update: PassingChore;
 };
 
 /** Keeps the orders of the sites that are connected to this host up to date, and takes their reports. */
@@ -48,21 +49,28 @@ export class OfficeEnd {
   readonly #parts: LinkParts;
   readonly #notebook: Notebook;
   readonly #visitors = new Set<Visitor>();
-  readonly #changes = new Changes();
+  readonly #rounds: KeptChore;
   readonly #limitReports = rateLimit('reports', { burst: 200, msEach: 20_000 });
   readonly #limitStamps = rateLimit('confirmations', { burst: 200, msEach: 10_000 });
   #isSplit = false;
-  #isDue = false;
-  #isRunning = false;
+  #addresses: readonly string[] = [];
+  /** The time spent on making orders in this round. */
+  #workMs = 0;
 
   constructor(parts: LinkParts, notebook: Notebook) {
     this.#parts = parts;
     this.#notebook = notebook;
+    this.#rounds = parts.chores.keep({
+      name: 'find the sites that need an order',
+      isDue: () => this.#visitors.size > 0,
+      everyMs: LOOK_MS,
+      withinMs: UNTIL_STUCK,
+      run: (signal) => this.#round(signal),
+    });
   }
 
   wake(): void {
-    this.#isDue = true;
-    this.#changes.announce();
+    this.#rounds.wake();
   }
 
   begin(session: Session): End {
@@ -74,16 +82,21 @@ export class OfficeEnd {
       aheadSince: null,
       report: null,
       hasTwin: () => session.twin?.closed.aborted === false,
-      failures: 0,
-      busyUntil: 0,
+      needsUpdate: false,
+      update: passingChore(this.#parts, {
+        name: 'send an order',
+        work: { kind: 'order', key: `order/${site}` },
+        isDue: () => visitor.needsUpdate,
+        retry: { firstMs: 1_000, maxMs: 600_000 },
+        withinMs: UNTIL_STUCK,
+        run: () => this.#update(visitor),
+      }),
     };
     this.#visitors.add(visitor);
     connection.closed.addEventListener('abort', () => {
       this.#visitors.delete(visitor);
-      this.#parts.setbacks.succeeded({ kind: 'order', key: `order/${site}` });
-      this.wake();
+      void visitor.update[Symbol.asyncDispose]();
     });
-    if (!this.#isRunning) this.#parts.tasks.run('send orders to sites', () => this.#run());
     const services = [
       answering(HELD, (held) => {
         this.#limitStamps(site);
@@ -119,61 +132,42 @@ export class OfficeEnd {
     this.wake();
   }
 
-  async #run(): Promise<void> {
-    const { localPeer, closing, tasks } = this.#parts;
-    this.#isRunning = true;
-    try {
-      while (this.#visitors.size > 0) {
-        this.#isDue = false;
-        const addresses = officeAddresses(localPeer.view(), localPeer.peers());
-        const told = addresses.join();
-        this.#isSplit = localPeer.peers().some(({ verdict }) => verdict !== 'alive');
-        let workMs = 0;
-        for (const visitor of this.#visitors) {
-          const now = performance.now();
-          if (this.#isSplit && now - (visitor.aheadSince ?? now) > AHEAD_MS_MAX) visitor.connection.close();
-          if (visitor.held === undefined || visitor.busyUntil > now) continue;
-          if (visitor.settled === localPeer.view() && visitor.toldAddresses === told) continue;
-          tasks.run('update a site', () => this.#update(visitor, addresses));
-          workMs += performance.now() - now;
-          await nextTurn();
-        }
-        await pause(Math.max(REST_MS_MIN, REST_FACTOR * workMs), closing);
-        await this.#changes.when(() => this.#isDue || this.#visitors.size === 0, { withinMs: LOOK_MS });
-      }
-    } finally {
-      this.#isRunning = false;
+  async #round(signal: AbortSignal): Promise<void> {
+    const { localPeer } = this.#parts;
+    this.#addresses = officeAddresses(localPeer.view(), localPeer.peers());
+    const told = this.#addresses.join();
+    this.#isSplit = localPeer.peers().some(({ verdict }) => verdict !== 'alive');
+    this.#workMs = 0;
+    for (const visitor of this.#visitors) {
+      const now = performance.now();
+      if (this.#isSplit && now - (visitor.aheadSince ?? now) > AHEAD_MS_MAX) visitor.connection.close();
+      if (visitor.held === undefined || visitor.needsUpdate) continue;
+      if (visitor.settled === localPeer.view() && visitor.toldAddresses === told) continue;
+      visitor.needsUpdate = true;
+      visitor.update.wake();
+      await nextTurn();
     }
+    await pause(Math.max(REST_MS_MIN, REST_FACTOR * this.#workMs), signal);
   }
 
-  async #update(visitor: Visitor, addresses: readonly string[]): Promise<void> {
-    const { localPeer, authorLogs, setbacks, log } = this.#parts;
-    const { site, connection } = visitor;
-    const [view, logs] = [localPeer.view(), authorLogs()];
-    const link = findLink(view, site);
-    if (link === undefined || logs === null) return;
-    const work = { kind: 'order', key: `order/${site}` } as const;
-    visitor.busyUntil = Infinity;
-    visitor.settled = view;
-    try {
-      // A site must learn new addresses even while its order cannot be made.
-      const sent = await Promise.allSettled([
-        this.#sendOrder(visitor, link, logs),
-        this.#sendAddresses(visitor, link, addresses),
-      ]);
-      for (const each of sent) if (each.status === 'rejected') throw each.reason;
-      Object.assign(visitor, { failures: 0, busyUntil: 0 });
-      setbacks.succeeded(work);
-      if (visitor.settled !== localPeer.view()) this.wake();
-    } catch (err) {
-      if (connection.closed.aborted) return;
-      visitor.settled = null;
-      visitor.failures += 1;
-      visitor.busyUntil =
-        performance.now() + backOffMs({ firstMs: 1_000, maxMs: 600_000 }, visitor.failures, Math.random());
-      log.warn({ site: link.name, err }, 'cannot send an order');
-      setbacks.failed(work, err);
+  async #update(visitor: Visitor): Promise<void> {
+    const { localPeer, authorLogs } = this.#parts;
+    const [view, logs, began] = [localPeer.view(), authorLogs(), performance.now()];
+    const link = findLink(view, visitor.site);
+    if (link === undefined || logs === null) {
+      Object.assign(visitor, { settled: null, needsUpdate: false });
+      return;
     }
+    visitor.settled = view;
+    // A site must learn new addresses even while its order cannot be made.
+    const sending = [
+      this.#sendOrder(visitor, link, logs),
+      this.#sendAddresses(visitor, link, this.#addresses),
+    ];
+    this.#workMs += performance.now() - began;
+    for (const each of await Promise.allSettled(sending)) if (each.status === 'rejected') throw each.reason;
+    visitor.needsUpdate = false;
+    if (visitor.settled !== localPeer.view()) this.wake();
   }
 
   async #sendAddresses(visitor: Visitor, link: Link, addresses: readonly string[]): Promise<void> {

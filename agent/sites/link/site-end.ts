@@ -1,5 +1,5 @@
-import { backOffMs } from '../../../src/back-off.ts';
 import { PlatformError } from '../../../src/errors.ts';
+import type { Work } from '../../../src/interfaces/setbacks.ts';
 import { findLink, mustFindLink } from '../../../src/ledger/sites/links.ts';
 import { ADDRESSES_MAX } from '../../../src/ledger/sites/site-bodies.ts';
 import type { Link, OrderStamp, PublicKey, SiteId } from '../../../src/ledger/sites/site-types.ts';
@@ -13,7 +13,8 @@ import {
   REPORT,
 } from '../../../src/sites/link/messages.ts';
 import { BY_KITH } from '../../lib/link-keys.ts';
-import { pause } from '../../lib/waiting/pause.ts';
+import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
+import { passingChore } from '../../lib/chores/passing-chore.ts';
 import { within } from '../../lib/waiting/within.ts';
 import type { End, LinkParts, Session } from './link-parts.ts';
 import type { Notebook } from './notebook.ts';
@@ -27,6 +28,7 @@ import { remembered } from '../../../src/collections/remembered.ts';
 import { OFFICE_BACKUP_PART } from '../../../src/api/sites/office-backup.ts';
 import { awaitsRestore } from '../../../src/sites/backups/office-schedule.ts';
 
+/** Parts of a report, such as a restore's progress, change without an announcement. */
 const LOOK_MS = 2_000;
 const FIRST_ORDER_MS = 15_000;
 const PART_MS = 20_000;
@@ -53,7 +55,7 @@ export class SiteEnd {
 
   begin(session: Session): End {
     const { site, ownKey } = session;
-    this.#parts.tasks.run('report to the office', () => this.#keepReporting(session));
+    this.#keepReporting(session);
     return {
       services: [
         answering(ORDER, ({ follows, stamp, packed }) => this.#store(site, follows, stamp, packed)),
@@ -108,17 +110,21 @@ export class SiteEnd {
     return token;
   }
 
-  async #keepReporting({ site, connection }: Session): Promise<void> {
-    const { localPeer, setbacks, log } = this.#parts;
-    const work = { kind: 'task', key: 'send a report to the office' } as const;
+  #keepReporting({ site, connection }: Session): void {
+    const { localPeer, siteLinks, setbacks } = this.#parts;
     // A report that never stops changing then costs about 20 MB a month.
     const allowance = new Allowance({ burst: 120, msEach: 180_000 });
     const parts: Record<string, unknown> = {};
     let sent: { readonly order?: Link['order']; readonly json?: string } = {};
-    for (let failures = 0; !connection.closed.aborted;) {
-      const link = findLink(localPeer.view(), site);
-      if (link === undefined) break;
-      try {
+    const { name } = mustFindLink(localPeer.view(), site);
+    const reporting = passingChore(this.#parts, {
+      name: `send the report of "${name}" to its office`,
+      everyMs: LOOK_MS,
+      retry: { firstMs: LOOK_MS, maxMs: 300_000 },
+      withinMs: UNTIL_STUCK,
+      run: async () => {
+        const link = findLink(localPeer.view(), site);
+        if (link === undefined) return;
         if (link.order !== sent.order) await askOver(connection, HELD, stampOf(link));
         sent = { ...sent, order: link.order };
         await this.#refresh(link, parts);
@@ -127,20 +133,13 @@ export class SiteEnd {
           await askOver(connection, REPORT, packReport(json));
           sent = { ...sent, json };
         }
-        failures = 0;
-        setbacks.succeeded(work);
-      } catch (err) {
-        if (connection.closed.aborted) break;
-        failures += 1;
-        log.warn({ err }, 'cannot send a report');
-        setbacks.failed(work, err);
-      }
-      await pause(
-        backOffMs({ firstMs: LOOK_MS, maxMs: 300_000 }, failures, Math.random()),
-        connection.closed,
-      );
-    }
-    setbacks.succeeded(work);
+      },
+    });
+    const end = async (): Promise<void> => {
+      await reporting[Symbol.asyncDispose]();
+      for (const { part } of siteLinks.reportMakers) setbacks.succeeded(making(part.name));
+    };
+    connection.closed.addEventListener('abort', () => void end());
   }
 
   /** A part that fails keeps its last value, so that the others still reach the office. */
@@ -148,7 +147,7 @@ export class SiteEnd {
     const { siteLinks, setbacks } = this.#parts;
     for (const { part, make } of siteLinks.reportMakers) {
       if (!part.purposes.includes(link.purpose)) continue;
-      const work = { kind: 'task', key: `make the report on ${part.name}` } as const;
+      const work = making(part.name);
       try {
         const made = await within(Promise.resolve(make(link)), PART_MS, () => new Error('It took too long'));
         part.report.parse(made);
@@ -159,6 +158,10 @@ export class SiteEnd {
       }
     }
   }
+}
+
+function making(part: string): Work {
+  return { kind: 'task', key: `make the report on ${part}` };
 }
 
 function stampOf({ order }: Link): OrderStamp | null {

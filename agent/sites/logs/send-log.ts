@@ -1,4 +1,3 @@
-import type { Logger } from 'pino';
 import { backOffMs, NO_JITTER, type BackOff } from '../../../src/back-off.ts';
 import type { AppId, PeerId } from '../../../src/ids.ts';
 import type { Logs } from '../../../src/interfaces/logs.ts';
@@ -7,7 +6,9 @@ import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import type { LogDrainMessage } from '../../../src/logs/drain-frame.ts';
 import type { LogPosition } from '../../../src/logs/position.ts';
 import { BATCH_CHARS, BATCH_LINES, logsService } from '../../../src/sites/logs/log-service.ts';
+import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 import { pause } from '../../lib/waiting/pause.ts';
+import { passingChore, type ChoreParts } from '../../lib/chores/passing-chore.ts';
 import { KeptLines, lossNotice } from './kept-lines.ts';
 
 /** The first lines after a new contact go soon. Later ones wait for more, because each batch costs extra bytes. */
@@ -23,67 +24,73 @@ export type WantedLog = {
   readonly dir: string;
 };
 
-export type SendParts = {
+export type SendParts = ChoreParts & {
   readonly self: PeerId;
   readonly logs: Logs;
   readonly siteLinks: SiteLinks;
-  readonly log: Logger;
 };
 
 /** Keeps this host's lines of one app on disk, and sends them to the office. Runs until `until` aborts. */
 export async function sendLog(parts: SendParts, wanted: WantedLog, until: AbortSignal): Promise<void> {
-  const { self, logs, siteLinks, log } = parts;
+  const { self, logs, siteLinks } = parts;
   const kept = await KeptLines.open(wanted.dir);
   const over = new AbortController();
   const signal = AbortSignal.any([until, over.signal]);
   const lines: LogDrainMessage[] = [];
   let position: LogPosition | null = kept.position;
   let chars = 0;
+  let rounds = 0;
+
+  const isConnected = (): boolean => siteLinks.contact(wanted.site).isConnected;
+  const roundMs = (): number => backOffMs(ROUNDS, rounds, NO_JITTER);
+  await using sending = passingChore(parts, {
+    name: `send the log lines of app ${wanted.app} to the office`,
+    isDue: () => isConnected() && !kept.isEmpty,
+    firstMs: roundMs,
+    everyMs: roundMs,
+    retry: ROUNDS,
+    withinMs: UNTIL_STUCK,
+    run: async (ended) => {
+      rounds += 1;
+      while (!kept.isEmpty) await kept.sendOldest((packed) => sendBatch(siteLinks, wanted, packed, ended));
+    },
+  });
+  using _ = siteLinks.onChange(() => {
+    if (!isConnected()) rounds = 0;
+    sending.wake();
+  });
 
   const save = async (): Promise<void> => {
     chars = 0;
-    if (lines.length > 0 && position !== null) await kept.add(lines.splice(0), position);
+    if (lines.length === 0 || position === null) return;
+    const wasEmpty = kept.isEmpty;
+    await kept.add(lines.splice(0), position);
+    if (wasEmpty) sending.wake();
   };
-  const collect = async (): Promise<void> => {
-    const from = new Map(position === null ? [] : [[self, position]]);
-    for await (const items of logs.follow(wanted.app, from, 0, signal)) {
-      for (const item of items) {
-        if (('gap' in item ? item.gap : item.line).peer !== self) continue;
-        if ('line' in item) position = { boot: item.boot, seq: item.line.seq };
-        const line = 'gap' in item ? lossNotice(item.gap.dropped) : item.line;
-        chars += line.text.length;
-        if (lines.push(line) >= BATCH_LINES || chars >= BATCH_CHARS) await save();
-      }
-    }
-  };
-  const saveRegularly = async (): Promise<void> => {
-    while (!signal.aborted) {
-      await pause(SAVE_MS, signal);
-      await save();
-    }
-  };
-  const send = async (): Promise<void> => {
-    let rounds = 0;
-    while (!signal.aborted) {
-      if (!siteLinks.contact(wanted.site).isConnected) rounds = 0;
-      else if (!kept.isEmpty) {
-        rounds += 1;
-        await sendKept();
-      }
-      await pause(backOffMs(ROUNDS, Math.max(1, rounds), NO_JITTER), signal);
-    }
-  };
-  const sendKept = async (): Promise<void> => {
-    try {
-      while (!kept.isEmpty) await kept.sendOldest((packed) => sendBatch(siteLinks, wanted, packed, signal));
-    } catch (err) {
-      if (!signal.aborted) log.warn({ app: wanted.app, err }, 'failed to send log lines to the office');
-    }
-  };
+  await using saving = passingChore(parts, {
+    name: `save the log lines of app ${wanted.app}`,
+    isDue: () => lines.length > 0,
+    withinMs: UNTIL_STUCK,
+    run: async (ended) => {
+      await pause(SAVE_MS, ended);
+      // Only a new start finds the unsaved lines again.
+      if (!over.signal.aborted) await save().catch((error: unknown) => over.abort(error));
+    },
+  });
 
-  const loops = [collect(), saveRegularly(), send()].map((loop) => loop.finally(() => over.abort()));
-  await Promise.allSettled(loops);
-  await Promise.all(loops);
+  const from = new Map(position === null ? [] : [[self, position]]);
+  for await (const items of logs.follow(wanted.app, from, 0, signal)) {
+    for (const item of items) {
+      if (('gap' in item ? item.gap : item.line).peer !== self) continue;
+      over.signal.throwIfAborted();
+      if ('line' in item) position = { boot: item.boot, seq: item.line.seq };
+      const line = 'gap' in item ? lossNotice(item.gap.dropped) : item.line;
+      chars += line.text.length;
+      if (lines.push(line) >= BATCH_LINES || chars >= BATCH_CHARS) await save();
+      else if (lines.length === 1) saving.wake();
+    }
+  }
+  over.signal.throwIfAborted();
 }
 
 async function sendBatch(

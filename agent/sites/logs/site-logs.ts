@@ -10,14 +10,10 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { AppId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
-import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import { linksOf } from '../../../src/ledger/sites/links.ts';
 import { localAppOf } from '../../../src/sites/apps/local-app.ts';
 import { logsPart } from '../../../src/sites/logs/log-service.ts';
-import type { Changes } from '../../lib/waiting/changes.ts';
-import { oneAtATime } from '../../lib/waiting/one-at-a-time.ts';
-import { pause } from '../../lib/waiting/pause.ts';
-import type { Tasks } from '../../lib/waiting/tasks.ts';
+import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 import { receiveLogs, type ReceiveParts } from './receive-logs.ts';
 import { sendLog, type SendParts, type WantedLog } from './send-log.ts';
 
@@ -26,35 +22,41 @@ const RETRY_MS = 60_000;
 export type SiteLogsParts = ReceiveParts &
   Omit<SendParts, 'self'> & {
     readonly localPeer: LocalPeer;
-    readonly loop: { readonly changes: Changes };
     readonly dir: { readonly path: string };
-    readonly setbacks: Setbacks;
-    readonly tasks: Tasks;
-    readonly closing: AbortSignal;
   };
 
-export function openSiteLogs(parts: SiteLogsParts): Disposable {
+export function openSiteLogs(parts: SiteLogsParts): void {
+  const { chores, view, localPeer } = parts;
   receiveLogs(parts);
-  const running = new Map<string, () => Promise<void>>();
-  const inTurn = oneAtATime();
-  const follow = async (): Promise<void> => {
-    const wanted = wantedLogs(parts);
-    for (const [dir, stop] of running) {
-      if (wanted.some((each) => each.dir === dir)) continue;
-      running.delete(dir);
-      await stop();
-      await rm(dir, { recursive: true, force: true });
-    }
-    for (const each of wanted) if (!running.has(each.dir)) running.set(each.dir, keepSending(parts, each));
-  };
-  let seen: unknown = null;
-  const stopListening = parts.loop.changes.listen(() => {
-    const view = parts.view();
-    if (view === seen || view.sites === undefined) return;
-    seen = view;
-    parts.tasks.run('find the logs that the office wants', () => inTurn(follow));
+  /** The logs whose sending has stopped, by folder. */
+  const stopped = new Map<string, WantedLog>();
+  chores.keepEach({
+    name: 'keep log lines for the office',
+    watch: () => [view()],
+    due: () => wantedLogs(parts),
+    // Ids, because a new name must not start a second writer in the same folder.
+    workOf: ({ app, site }) => `keep the log lines of app ${app} for the office of site ${site}`,
+    cancels: true,
+    untilNotDue: true,
+    retry: { firstMs: 3_000, maxMs: RETRY_MS },
+    steadyMs: RETRY_MS,
+    withinMs: UNTIL_STUCK,
+    run: (wanted, signal) => {
+      stopped.delete(wanted.dir);
+      const sending = sendLog({ ...parts, self: localPeer.self }, wanted, signal);
+      return sending.finally(() => {
+        stopped.set(wanted.dir, wanted);
+        removing.wake();
+      });
+    },
   });
-  return { [Symbol.dispose]: stopListening };
+  const removing = chores.keepEach({
+    name: 'remove log lines that the office no longer wants',
+    due: () => stopped.values().filter(({ dir }) => wantedLogs(parts).every((each) => each.dir !== dir)),
+    workOf: ({ app }) => `remove the kept log lines of app ${app}`,
+    withinMs: UNTIL_STUCK,
+    run: ({ dir }) => rm(dir, { recursive: true, force: true }).then(() => stopped.delete(dir)),
+  });
 }
 
 function wantedLogs({ view, siteLinks, dir }: SiteLogsParts): readonly WantedLog[] {
@@ -66,27 +68,4 @@ function wantedLogs({ view, siteLinks, dir }: SiteLogsParts): readonly WantedLog
         : { site, app, atOffice, dir: join(dir.path, 'site-logs', `${site}.${app}`) };
     }),
   );
-}
-
-/** @returns a function that stops it */
-function keepSending(parts: SiteLogsParts, wanted: WantedLog): () => Promise<void> {
-  const { localPeer, setbacks, closing, tasks } = parts;
-  const stop = new AbortController();
-  const signal = AbortSignal.any([closing, stop.signal]);
-  const work = { kind: 'task', key: 'keep log lines for the office' } as const;
-  const ended = (async () => {
-    while (!signal.aborted) {
-      const working = setTimeout(() => setbacks.succeeded(work), RETRY_MS).unref();
-      await sendLog({ ...parts, self: localPeer.self }, wanted, signal).catch((error: unknown) =>
-        setbacks.failed(work, error),
-      );
-      clearTimeout(working);
-      await pause(RETRY_MS, signal);
-    }
-  })();
-  tasks.run(work.key, () => ended);
-  return () => {
-    stop.abort();
-    return ended;
-  };
 }

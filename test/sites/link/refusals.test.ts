@@ -11,7 +11,6 @@ import { OfficeFolder } from '../../../agent/backups/sites/office-folder.ts';
 import { openDataDir } from '../../../agent/boot/data-dir.ts';
 import { takeInviteAtStart } from '../../../agent/boot/joining/take-invite.ts';
 import { BY_KITH, signerOf } from '../../../agent/lib/link-keys.ts';
-import { Tasks } from '../../../agent/lib/waiting/tasks.ts';
 import { acceptInvite } from '../../../agent/sites/link/accept-invite.ts';
 import { Connection } from '../../../agent/sites/link/connection.ts';
 import { exchangeVerdicts, greet, type Credentials } from '../../../agent/sites/link/handshake.ts';
@@ -39,6 +38,7 @@ import { logsService } from '../../../src/sites/logs/log-service.ts';
 import { tunnelService } from '../../../src/sites/tunnel/tunnel-service.ts';
 import { UPGRADE_PART } from '../../../src/sites/upgrades/upgrade-part.ts';
 import { LedgerPeer } from '../../api/ledger-peer.ts';
+import { testChores } from '../../helpers/chores.ts';
 import { MemoryNetwork } from '../../helpers/memory-mesh.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 import { appId, createApp, testSigner } from '../../ledger/builders.ts';
@@ -100,6 +100,7 @@ function setUp(change: Partial<LinkTerms> = {}) {
     tlsPair: {},
     joinCluster: (token: string) => localPeer.join(token).then(() => Promise.reject(new Error('Joined'))),
     tasks: { run: () => {} },
+    chores: testChores({ closing: AbortSignal.abort() }),
     setbacks: { failed: () => {}, succeeded: () => {} },
     closing: NEVER,
     log: pino({ level: 'silent' }),
@@ -240,7 +241,7 @@ test.for(SIDES)('the %s of an entrance sends nothing about its apps', async (sid
     onChannel: (channel) =>
       void answerRequest(channel, opposite, (name) => services.find(({ service }) => service.name === name)),
   });
-  new Sessions({ ...parts, tasks: new Tasks(parts.log) }, notebook, trust).begin(
+  new Sessions({ ...parts, chores: testChores() }, notebook, trust).begin(
     { ...(await meet()).greeted, socket: near },
     false,
   );
@@ -428,6 +429,7 @@ test('a replacement does not open empty if the former box has deleted and denied
   await folder.answer({ do: 'remove', path }, Buffer.alloc(0), NEVER);
   const siteLinks = {
     contact: () => ({ isConnected: true }),
+    onChange: () => new DisposableStack(),
     orderOf: () => ({ restore: 'may', passphrase: 'secret', cron: '@daily', zone: 'UTC', keep: 1 }),
     async open(_site: string, _service: unknown, asked: FileRequest) {
       const [channel, far] = duplexPair();
@@ -438,8 +440,11 @@ test('a replacement does not open empty if the former box has deleted and denied
   const end = new AbortController();
   const backups = { restoreCluster: async () => end.abort('restored'), finishRestore: async () => null };
   const duty = { kind: 'orders', key: `orders/${site}` } as const;
-  await keepBackedUp({ ...parts, siteLinks, backups } as never, duty, end.signal, async () =>
-    end.abort('opened'),
+  await keepBackedUp(
+    { ...parts, siteLinks, backups, chores: testChores() } as never,
+    duty,
+    end.signal,
+    async () => end.abort('opened'),
   ).catch(() => undefined);
   expect(end.signal.reason).toBe('restored');
 });

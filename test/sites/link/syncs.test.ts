@@ -9,6 +9,7 @@ import { emptyLogs } from '../../../src/ledger/author-logs.ts';
 import { mustFindLink } from '../../../src/ledger/sites/links.ts';
 import { HELD } from '../../../src/sites/link/messages.ts';
 import { LedgerPeer } from '../../api/ledger-peer.ts';
+import { testChores } from '../../helpers/chores.ts';
 import { MemoryNetwork } from '../../helpers/memory-mesh.ts';
 import { WatchedDisk } from '../../helpers/watched-disk.ts';
 import { appId } from '../../ledger/builders.ts';
@@ -25,9 +26,9 @@ test.for<[string, object, string[]]>([
   await using parts = new AsyncDisposableStack();
   parts.defer(() => end.abort());
   localPeer.write({ type: 'site.set', site, fields: { terms } }, BY_KITH);
-  const tasks = new Map<string, () => Promise<void>>();
+  const chores = testChores({ closing: end.signal });
   using wake = vi.spyOn(OfficeEnd.prototype, 'wake');
-  await carryLinks(parts, {
+  await carryLinks({
     localPeer,
     view: () => localPeer.view(),
     loop: {
@@ -41,21 +42,23 @@ test.for<[string, object, string[]]>([
     dir: { path: disk.dir },
     siteLinks: new AgentSiteLinks(localPeer),
     mesh: new MemoryNetwork().add(localPeer.self),
-    tasks: { run: (name: string, task: () => Promise<void>) => tasks.set(name, task) },
+    chores,
+    tasks: { run: () => {} },
     setbacks: { failed: () => {}, succeeded: () => {} },
     closing: end.signal,
     log: pino({ level: 'silent' }),
   } as never);
   const open = () => {
     disk.note('send');
+    end.abort();
     throw new Error('The site does not answer');
   };
   const office = wake.mock.contexts[0] as OfficeEnd;
   const { services } = office.begin({ site, connection: { closed: end.signal, open } } as never);
   const held = services.find(({ service }) => service.name === HELD.name)!;
-  await held.answer(null as never, mustFindLink(localPeer.view(), site), end.signal);
-  const sending = tasks.get('send orders to sites')!();
-  expect(await disk.steps(tasks.get('update a site')!)).toEqual(expected);
-  end.abort();
-  await sending;
+  const steps = await disk.steps(async () => {
+    await held.answer(null as never, mustFindLink(localPeer.view(), site), end.signal);
+    await chores.settled();
+  });
+  expect(steps).toEqual(expected);
 });
