@@ -11,6 +11,7 @@ import { benchPorts } from './bench/ports.ts';
 import { benchBodies } from './bench/router/bodies/bodies.ts';
 import { benchRouterDetails } from './bench/router/details.ts';
 import { benchRouter } from './bench/router/router.ts';
+import { benchScaleHosts } from './bench/scale/hosts.ts';
 import { benchScaleJoin } from './bench/scale/join.ts';
 import { benchScaleLogs } from './bench/scale/logs.ts';
 import { benchScalePushes } from './bench/scale/pushes/pushes.ts';
@@ -54,6 +55,7 @@ const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> 
   'scale-logs': benchScaleLogs,
   'scale-ledger': benchScaleLedger,
   'scale-routes': benchScaleRoutes,
+  'scale-hosts': benchScaleHosts,
   'scale-join': benchScaleJoin,
   'scale-pushes': benchScalePushes,
 };

@@ -53,11 +53,17 @@ export class BenchCluster implements AsyncDisposable {
     return this.#agents;
   }
 
+  async grow(size: number): Promise<void> {
+    while (this.#agents.length < size) await this.#add(`p${this.#agents.length + 1}`);
+    await this.#met();
+  }
+
   /** Restarts a killed peer with its old data directory. */
-  async restart(agent: AgentProcess): Promise<AgentProcess> {
+  async restart(agent: AgentProcess, readyMs: number = READY_MS): Promise<AgentProcess> {
     const again = await AgentProcess.start({
       dir: agent.dir,
       name: agent.name,
+      readyMs,
       env: this.#env,
     });
     this.#agents[this.#agents.indexOf(agent)] = again;
