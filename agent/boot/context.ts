@@ -79,6 +79,7 @@ export async function openContext(
   const seed = loadSeed(dir.path);
   const keys = new DataKeys(dir.path);
   const { ledger, ...storeAndMesh } = await openStoreAndMesh(parts, {
+    setbacks,
     config,
     own,
     dir,

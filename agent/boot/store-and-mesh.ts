@@ -27,6 +27,7 @@ import { Snapshots } from '../snapshots/snapshots.ts';
 import type { OnProgress } from '../snapshots/stored-ops.ts';
 import { extendTrial } from '../upgrades/launch.ts';
 import type { Ledger } from '../../src/ledger/ledger.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { answeringProbes } from './answer-probes.ts';
 import { withRebuildStatus } from './rebuild-status.ts';
@@ -52,6 +53,7 @@ type Options = {
   readonly dir: DataDir;
   readonly seed: Uint8Array;
   readonly keys: DataKeys;
+  readonly setbacks: Setbacks;
   readonly stopping: AbortSignal;
   readonly log: Logger;
 };
@@ -124,6 +126,7 @@ export async function openStoreAndMesh(
         listen: meshHosts(config.host).map((host) => multiaddrOfPlace({ host, port })),
         announced: () => (port === 0 ? null : own.mesh(port)),
         log,
+        setbacks: options.setbacks,
         mdns: mdnsOf(cluster),
       });
     }),

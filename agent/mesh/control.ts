@@ -1,6 +1,7 @@
 import type { Stream } from '@libp2p/interface';
 import * as cbor from '@ipld/dag-cbor';
 import { Flow } from './flow.ts';
+import { afterSilence } from './overload.ts';
 
 /** Limits on one message and on the queue for a slow peer. `send` returns false beyond either. */
 export const MESSAGE_BYTES_MAX = 1024 * 1024;
@@ -61,12 +62,12 @@ export class Control {
     this.#note({ t: 'ping' });
   }
 
-  /** Whether the other side answers a ping within `withinMs`. */
+  /** Whether the other side answers a ping within `withinMs`, or later if this agent is overloaded. */
   isAlive(withinMs: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const timer = setTimeout(() => resolve(false), withinMs);
+      const timer = afterSilence(withinMs, () => resolve(false));
       this.#pongs.push(() => {
-        clearTimeout(timer);
+        timer[Symbol.dispose]();
         resolve(true);
       });
       this.ping();

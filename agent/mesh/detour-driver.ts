@@ -13,6 +13,7 @@ const ASK_MS = 12_000;
 /** Performs the effects of `stepDetours`. A connection is not yet a link, so retries continue until the `up` event. */
 export class DetourDriver {
   readonly #circuit: Circuit;
+  readonly #expectsDirect: (peer: PeerId) => Promise<boolean>;
   readonly #tasks: Tasks;
   readonly #log: Logger;
   readonly #asking = new Set<PeerId>();
@@ -20,7 +21,14 @@ export class DetourDriver {
   #state: ReturnType<typeof startDetours>;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(self: PeerId, circuit: Circuit, tasks: Tasks, log: Logger) {
+  constructor(
+    self: PeerId,
+    circuit: Circuit,
+    expectsDirect: (peer: PeerId) => Promise<boolean>,
+    tasks: Tasks,
+    log: Logger,
+  ) {
+    this.#expectsDirect = expectsDirect;
     this.#circuit = circuit;
     this.#tasks = tasks;
     this.#log = log;
@@ -47,8 +55,10 @@ export class DetourDriver {
 
   async #ask({ peer, relays }: DetoursEffect): Promise<void> {
     this.#asking.add(peer);
+    // A relayed link costs three hosts' time. If a direct one soon replaces it, it only delays the other handshakes.
+    const isNeedless = await this.#expectsDirect(peer);
     for (const relay of relays) {
-      if (!this.#state.lost.has(peer)) break;
+      if (isNeedless || !this.#state.lost.has(peer)) break;
       try {
         const signal = AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(ASK_MS)]);
         await this.#circuit.dial(peer, relay, signal);

@@ -16,11 +16,6 @@ export const RELAYS_PER_ROUND = 2;
 /** Maximum rounds started at once. The rest are postponed by `CROWD_MS`. */
 const ROUNDS_MAX = 4;
 const CROWD_MS = 250;
-/**
- * How long a new member may wait for the direct handshakes. On busy hosts these are slow, and a relayed one costs three
- * hosts' time and is soon replaced. The limit is for a path that accepts connections, but loses their data.
- */
-export const HANDSHAKES_MS_MAX = 60_000;
 
 type Lost = {
   /** Consecutive rounds that produced no link. */
@@ -29,8 +24,6 @@ type Lost = {
   readonly askAt: number;
   /** The relay of the lost link. It probably caused the loss, so it is tried last. */
   readonly broken: PeerId | null;
-  /** Until then, rounds wait for direct handshakes. 0 once a direct dial or a link has failed. */
-  readonly yieldsUntil: number;
 };
 
 export type DetoursState = {
@@ -40,8 +33,6 @@ export type DetoursState = {
   readonly lost: ReadonlyMap<PeerId, Lost>;
   /** Directly linked members that can relay. Older agents cannot. */
   readonly relays: ReadonlySet<PeerId>;
-  /** Whether a direct handshake with any member is under way. */
-  readonly isBusy: boolean;
 };
 
 export type DetoursEvent =
@@ -51,9 +42,8 @@ export type DetoursEvent =
   | { readonly tag: 'down'; readonly peer: PeerId; readonly relay: PeerId | null }
   /** This directly linked member can relay. */
   | { readonly tag: 'relay'; readonly peer: PeerId }
-  /** A direct dial failed, and not because its handshake was slow. */
+  /** The direct dial for which rounds were skipped has failed. */
   | { readonly tag: 'unreachable'; readonly peer: PeerId }
-  | { readonly tag: 'handshakes'; readonly isBusy: boolean }
   | { readonly tag: 'tick' };
 
 /** Connect to `peer` through the first of `relays` that reaches it. */
@@ -64,7 +54,7 @@ export type DetoursEffect = {
 };
 
 export function startDetours(self: PeerId): DetoursState {
-  return { self, members: new Set(), lost: new Map(), relays: new Set(), isBusy: false };
+  return { self, members: new Set(), lost: new Map(), relays: new Set() };
 }
 
 /**
@@ -81,7 +71,7 @@ export function stepDetours(
 ): Step<DetoursState, DetoursEffect> {
   switch (event.tag) {
     case 'members':
-      return askDue(setMembers(state, event.peers, now, random), now);
+      return askDue(setMembers(state, event.peers, now + START_MS * (1 + random())), now);
     case 'up': {
       const lost = new Map(state.lost);
       lost.delete(event.peer);
@@ -93,21 +83,16 @@ export function stepDetours(
       if (!state.members.has(event.peer)) return askDue({ ...state, relays }, now);
       // Both ends lose the link at the same time. The peer with the lower id dials first.
       const askAt = now + FIRST_MS * (state.self < event.peer ? 1 : 2 + random());
-      const lost = new Map(state.lost).set(event.peer, {
-        failures: 0,
-        askAt,
-        broken: event.relay,
-        yieldsUntil: 0,
-      });
+      const lost = new Map(state.lost).set(event.peer, { failures: 0, askAt, broken: event.relay });
       return askDue({ ...state, relays, lost }, now);
     }
     case 'relay': {
       if (state.relays.has(event.peer) || !state.members.has(event.peer)) return askDue(state, now);
       const soon = now + RELAY_NEWS_MS * (1 + random());
       const lost = new Map(
-        [...state.lost].map(([peer, entry]) => [
+        [...state.lost].map(([peer, { askAt, broken }]) => [
           peer,
-          { ...entry, failures: 0, askAt: Math.min(entry.askAt, soon) },
+          { failures: 0, askAt: Math.min(askAt, soon), broken },
         ]),
       );
       return askDue({ ...state, relays: new Set(state.relays).add(event.peer), lost }, now);
@@ -115,14 +100,9 @@ export function stepDetours(
     case 'unreachable': {
       const entry = state.lost.get(event.peer);
       if (entry === undefined) return askDue(state, now);
-      return askDue(
-        { ...state, lost: new Map(state.lost).set(event.peer, { ...entry, yieldsUntil: 0 }) },
-        now,
-      );
+      const lost = new Map(state.lost).set(event.peer, { ...entry, failures: 0, askAt: now });
+      return askDue({ ...state, lost }, now);
     }
-    case 'handshakes':
-      // The next handshake often begins at once, so start no round in between.
-      return { state: { ...state, isBusy: event.isBusy }, effects: [] };
     case 'tick':
       return askDue(state, now);
     default:
@@ -136,18 +116,11 @@ export function nextAskAt({ lost, relays }: DetoursState): number {
   return Math.min(Infinity, ...[...lost.values()].map(({ askAt }) => askAt));
 }
 
-function setMembers(
-  state: DetoursState,
-  peers: readonly PeerId[],
-  now: number,
-  random: () => number,
-): DetoursState {
-  const askAt = now + START_MS * (1 + random());
+function setMembers(state: DetoursState, peers: readonly PeerId[], askAt: number): DetoursState {
   const members = new Set(peers.filter((peer) => peer !== state.self));
   const lost = new Map([...state.lost].filter(([peer]) => members.has(peer)));
   for (const peer of members)
-    if (!state.members.has(peer))
-      lost.set(peer, { failures: 0, askAt, broken: null, yieldsUntil: now + HANDSHAKES_MS_MAX });
+    if (!state.members.has(peer)) lost.set(peer, { failures: 0, askAt, broken: null });
   return { ...state, members, lost, relays: state.relays.intersection(members) };
 }
 
@@ -157,7 +130,7 @@ function askDue(state: DetoursState, now: number): Step<DetoursState, DetoursEff
   const lost = new Map(state.lost);
   const due = [...lost].filter(([, { askAt }]) => askAt <= now).sort(([, a], [, b]) => a.askAt - b.askAt);
   for (const [peer, entry] of due) {
-    if (effects.length >= ROUNDS_MAX || (state.isBusy && now < entry.yieldsUntil)) {
+    if (effects.length >= ROUNDS_MAX) {
       lost.set(peer, { ...entry, askAt: now + CROWD_MS });
       continue;
     }

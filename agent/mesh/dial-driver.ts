@@ -5,6 +5,7 @@ import { isOnline } from '../lib/outside/inside-networks.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { answering } from './answering.ts';
 import {
+  addrsOf,
   type DialerEffect,
   type DialerEvent,
   lostTargets,
@@ -12,15 +13,23 @@ import {
   startDialer,
   stepDialer,
 } from './dialer.ts';
-import type { DetoursEvent } from './detours.ts';
 import type { Libp2pNode } from './libp2p-node.ts';
 import { LostPeerWatch } from './lost-peer-watch.ts';
+import { afterSilence, watchLoad } from './overload.ts';
+import { probePort } from './probe-port.ts';
+import { TLS_AGREED } from './tls.ts';
+import { placeOfMultiaddr } from '../../src/place.ts';
 import { travelMs } from '../../src/membership/timing.ts';
 
 /** Total timeout for dialling all addresses of a peer. */
 const DIAL_MS = 20_000;
 /** TCP, TLS, and the choice of protocols before and after TLS. */
 const DIAL_TRIPS = 4;
+const SLOW_DIAL_MS = 1_000;
+/** How long relays wait for a look at a peer's ports. */
+const KNOCK_MS = 300;
+/** Not a TimeoutError, which would suggest overload: even a busy host accepts TCP connections. */
+const ABSENT = new Error('No address is reachable');
 
 /** Performs the effects of `stepDialer`. A connection is not yet a link, so only the `up` event counts as success. */
 export class DialDriver {
@@ -28,8 +37,7 @@ export class DialDriver {
   readonly #tasks: Tasks;
   readonly #log: Logger;
   readonly #distanceMs: (peer: PeerId) => number;
-  readonly #tellDetours: (event: DetoursEvent) => void;
-  #handshakes = 0;
+  readonly #onDetour: (peer: PeerId) => void;
   #state: ReturnType<typeof startDialer>;
   readonly #dials = new Map<PeerId, AbortController>();
   #timer: NodeJS.Timeout | undefined;
@@ -46,9 +54,9 @@ export class DialDriver {
     tasks: Tasks,
     log: Logger,
     distanceMs: (peer: PeerId) => number = () => 0,
-    tellDetours: (event: DetoursEvent) => void = () => {},
+    onDetour: (peer: PeerId) => void = () => {},
   ) {
-    this.#tellDetours = tellDetours;
+    this.#onDetour = onDetour;
     this.#distanceMs = distanceMs;
     this.#libp2p = libp2p;
     this.#tasks = tasks;
@@ -67,6 +75,7 @@ export class DialDriver {
     this.#state = state;
     for (const effect of effects) {
       if (effect.tag === 'cancel') this.#dials.get(effect.peer)?.abort();
+      else if (effect.tag === 'detour') this.#onDetour(effect.peer);
       else this.#tasks.run('dial', () => this.#dial(effect));
     }
     this.#lostPeerWatch.watch();
@@ -74,6 +83,17 @@ export class DialDriver {
     const at = nextDialAt(state);
     if (at !== Infinity)
       this.#timer = setTimeout(() => this.step({ tag: 'tick' }), Math.max(0, at - now)).unref();
+  }
+
+  /** Whether a direct link is on its way. Looks at the peer's ports, since it may have started after the last dial. */
+  async expectsLink(peer: PeerId): Promise<boolean> {
+    const target = this.#state.targets.get(peer);
+    if (target?.path === 'unknown') {
+      const places = addrsOf(target).flatMap((addr) => placeOfMultiaddr(addr) ?? []);
+      const ports = await Promise.all(places.map(({ host, port }) => probePort(host, port, KNOCK_MS)));
+      if (ports.includes('open')) this.step({ tag: 'open', peer });
+    }
+    return this.#state.targets.get(peer)?.path === 'open';
   }
 
   stop(): void {
@@ -86,18 +106,23 @@ export class DialDriver {
   async #dial({ peer, addrs, patienceMs }: DialerEffect & { tag: 'dial' }): Promise<void> {
     const controller = new AbortController();
     this.#dials.set(peer, controller);
+    const wasOverloaded = watchLoad();
+    using _ = setTimeout(() => wasOverloaded() && this.step({ tag: 'overloaded' }), SLOW_DIAL_MS).unref();
     try {
       const targets = addrs.flatMap((addr) => this.#parse(addr, peer));
       const signal = AbortSignal.any([controller.signal, AbortSignal.timeout(DIAL_MS)]);
-      const withinMs = patienceMs + travelMs(this.#distanceMs(peer), DIAL_TRIPS);
-      await this.#dialOneOf(targets, withinMs, signal);
+      await this.#dialOneOf(peer, targets, patienceMs + travelMs(this.#distanceMs(peer), DIAL_TRIPS), signal);
     } catch (err) {
       this.#log.debug({ peer, addrs, err }, 'dial failed');
-      const isLate = err instanceof Error && err.name === 'TimeoutError';
+      const isLate = isTimeout(err);
       // A newer dial replaced this one. Do not count the failure against it.
       if (this.#dials.get(peer) !== controller) return;
-      this.step({ tag: 'failed', peer, isLate });
-      if (!isLate && !controller.signal.aborted) this.#tellDetours({ tag: 'unreachable', peer });
+      this.step({
+        tag: 'failed',
+        peer,
+        isLate,
+        isInconclusive: err === ABSENT || (isLate && wasOverloaded()),
+      });
       // While this host has no network, a failed dial to another host says nothing about the peer.
       if (!controller.signal.aborted && (isOnline() || !addrs.some(isElsewhere)))
         for (const handler of this.#missedHandlers) handler(peer);
@@ -110,29 +135,40 @@ export class DialDriver {
    * Dials the addresses in the order they respond, each with its own timeout. An old address may now belong to another
    * peer.
    */
-  async #dialOneOf(targets: readonly Multiaddr[], patienceMs: number, signal: AbortSignal): Promise<void> {
-    // Not a TimeoutError, which would suggest overload: even a busy host accepts TCP connections.
-    let failure: unknown = new Error('No address is reachable');
+  async #dialOneOf(
+    peer: PeerId,
+    targets: readonly Multiaddr[],
+    patienceMs: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    let failure: unknown = ABSENT;
     for await (const target of answering(targets, patienceMs, signal)) {
-      const within = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]);
-      this.#countHandshakes(1);
+      this.step({ tag: 'open', peer });
       try {
-        // Force a new connection. We only dial when no existing connection is a direct link.
-        await this.#libp2p.dial(target, { signal: within, force: true });
-        return;
+        return await this.#shakeHands(target, patienceMs, signal);
       } catch (error) {
         failure = error;
         if (signal.aborted) break;
-      } finally {
-        this.#countHandshakes(-1);
+        if (!isTimeout(error)) this.step({ tag: 'broken', peer });
       }
     }
     throw failure;
   }
 
-  #countHandshakes(change: number): void {
-    this.#handshakes += change;
-    this.#tellDetours({ tag: 'handshakes', isBusy: this.#handshakes > 0 });
+  /** Gives up early only on silence. An agent that has answered is merely busy, and a new handshake would add to that. */
+  async #shakeHands(target: Multiaddr, patienceMs: number, signal: AbortSignal): Promise<void> {
+    const silence = new AbortController();
+    using timer = afterSilence(patienceMs, () =>
+      silence.abort(new DOMException('The peer is silent', 'TimeoutError')),
+    );
+    await this.#libp2p.dial(target, {
+      signal: AbortSignal.any([signal, silence.signal]),
+      // We only dial when no existing connection is a direct link.
+      force: true,
+      onProgress: ({ type }: { readonly type: string }) => {
+        if (type === TLS_AGREED) timer[Symbol.dispose]();
+      },
+    });
   }
 
   #parse(addr: string, peer: PeerId): Multiaddr[] {
@@ -143,6 +179,10 @@ export class DialDriver {
       return [];
     }
   }
+}
+
+function isTimeout(error: unknown): boolean {
+  return error instanceof Error && error.name === 'TimeoutError';
 }
 
 function isElsewhere(addr: string): boolean {

@@ -10,7 +10,7 @@ const RELAYED_RETRY: BackOff = { firstMs: 22_500, maxMs: 22_500 };
 /** Extra delay for the peer with the higher id, so that two peers rarely dial each other at once. */
 const YIELD_MS = 1_000;
 /**
- * Maximum concurrent dials. The limit shrinks when early attempts time out, because many peers starting together would
+ * Maximum concurrent dials. The limit shrinks when dials are slow or time out, because many peers starting together would
  * slow one another down.
  */
 const DIALS_MAX = 8;
@@ -24,7 +24,7 @@ const LATE_TRIES = 3;
  * backoff.
  */
 const NEWS_EVERY_MS = 5_000;
-/** Connect timeout per address. It doubles after each failure to give a busy host more time. */
+/** How long an address may stay silent. It doubles after each failure to give a busy host more time. */
 export const PATIENCE: BackOff = { firstMs: 4_000, maxMs: 16_000 };
 
 type Target = {
@@ -37,6 +37,11 @@ type Target = {
   readonly isRelayed: boolean;
   /** A new address arrived too late for the current dial. */
   readonly hasNews: boolean;
+  /**
+   * What is known of the direct path. It is `open` from when a port accepts a connection until the dial ends, and
+   * `broken` after a handshake or link has failed. A closed or silent port leaves it `unknown`: the host may be booting.
+   */
+  readonly path: 'unknown' | 'open' | 'broken';
   /** Consecutive failed dials. */
   readonly failures: number;
   /** When the link was lost, in monotonic ms. */
@@ -68,8 +73,19 @@ export type DialerEvent =
   | { readonly tag: 'down'; readonly peer: PeerId }
   /** A TCP probe of one of the peer's addresses succeeded. */
   | { readonly tag: 'answers'; readonly peer: PeerId }
-  /** A dial did not become a link. */
-  | { readonly tag: 'failed'; readonly peer: PeerId; readonly isLate?: boolean }
+  /** One of the peer's ports accepted a connection, and a handshake should follow. */
+  | { readonly tag: 'open'; readonly peer: PeerId }
+  /** A handshake failed. The dial may still try other addresses. */
+  | { readonly tag: 'broken'; readonly peer: PeerId }
+  /** A dial did not become a link. It is inconclusive if no port was open, or if this agent was too busy. */
+  | {
+      readonly tag: 'failed';
+      readonly peer: PeerId;
+      readonly isLate?: boolean;
+      readonly isInconclusive?: boolean;
+    }
+  /** A dial is slow, and this agent has no time to spare. */
+  | { readonly tag: 'overloaded' }
   | { readonly tag: 'tick' };
 
 export type DialerEffect =
@@ -80,7 +96,9 @@ export type DialerEffect =
       /** Timeout per address. */
       readonly patienceMs: number;
     }
-  | { readonly tag: 'cancel'; readonly peer: PeerId };
+  | { readonly tag: 'cancel'; readonly peer: PeerId }
+  /** An open path did not lead to a link. */
+  | { readonly tag: 'detour'; readonly peer: PeerId };
 
 export function startDialer(self: PeerId): DialerState {
   return { self, targets: new Map(), width: DIALS_AT_START, newsAt: -Infinity };
@@ -118,16 +136,30 @@ export function stepDialer(
           // If the lost link was relayed, a direct dial may still be pending.
           state: target.state === 'dialing' ? 'dialing' : 'down',
           isRelayed: false,
+          path: 'broken',
           failures: 0,
           lostAt: now,
-          dialAt: now + firstDelay(state.self, event.peer, random),
+          dialAt: now + firstDelay(state.self, event.peer, random()),
         })),
         now,
       );
     case 'answers':
       return onAnswers(state, event.peer, now, random);
+    case 'open':
+      return dialDue(
+        change(state, event.peer, (target) =>
+          target.path === 'unknown'
+            ? { ...target, path: 'open', dialAt: Math.min(target.dialAt, now) }
+            : target,
+        ),
+        now,
+      );
+    case 'broken':
+      return onBroken(state, event.peer, now);
     case 'failed':
-      return onFailed(state, event.peer, event.isLate === true, now, random);
+      return onFailed(state, event, now, random);
+    case 'overloaded':
+      return { state: { ...state, width: Math.ceil(state.width / 2) }, effects: [] };
     case 'tick':
       return dialDue(state, now);
     default:
@@ -150,17 +182,19 @@ function setMembers(
   random: () => number,
 ): Step<DialerState, DialerEffect> {
   const targets = new Map<PeerId, Target>();
+  const jitter = random();
   for (const { peer, addrs } of members) {
     if (peer === state.self) continue;
     const known = state.targets.get(peer);
     if (known === undefined) {
-      const dialAt = now + firstDelay(state.self, peer, random);
+      const dialAt = now + firstDelay(state.self, peer, jitter);
       targets.set(peer, {
         addrs,
         learned: [],
         state: 'down',
         isRelayed: false,
         hasNews: false,
+        path: 'unknown',
         failures: 0,
         lostAt: now,
         dialAt,
@@ -221,7 +255,7 @@ function onAnswers(
 function dialAnew(state: DialerState, now: number, random: () => number): Step<DialerState, DialerEffect> {
   const targets = new Map(allSoon(state.targets, now, random));
   const stale = [...targets].filter(
-    ([, target]) => target.state === 'dialing' && target.failures >= LATE_TRIES,
+    ([, target]) => target.state === 'dialing' && target.path !== 'open' && target.failures >= LATE_TRIES,
   );
   for (const [peer, target] of stale)
     targets.set(peer, { ...target, state: 'down', failures: 0, dialAt: now + random() * NEWS_MS });
@@ -232,17 +266,18 @@ function dialAnew(state: DialerState, now: number, random: () => number): Step<D
   };
 }
 
-/** Returns the members that have no link, with their addresses. */
+/** Returns the members that a dial has failed to reach, with their addresses. */
 export function lostTargets({ targets }: DialerState): readonly Lost[] {
-  return [...targets].flatMap(([peer, { state, isRelayed, addrs, learned, lostAt }]) =>
-    state === 'up' || isRelayed ? [] : [{ peer, lostAt, addrs: [...new Set([...addrs, ...learned])] }],
+  return [...targets].flatMap(([peer, { state, isRelayed, path, failures, addrs, learned, lostAt }]) =>
+    state === 'up' || isRelayed || path === 'open' || failures === 0
+      ? []
+      : [{ peer, lostAt, addrs: [...new Set([...addrs, ...learned])] }],
   );
 }
 
 function onFailed(
   state: DialerState,
-  peer: PeerId,
-  isLate: boolean,
+  { peer, isLate = false, isInconclusive = false }: DialerEvent & { tag: 'failed' },
   now: number,
   random: () => number,
 ): Step<DialerState, DialerEffect> {
@@ -251,10 +286,22 @@ function onFailed(
   // A timeout in the first few attempts suggests overload, so dial fewer peers at once. A later one suggests a dead
   // host.
   const width = isLate && target.failures < LATE_TRIES ? Math.ceil(state.width / 2) : state.width;
-  return dialDue(
-    change({ ...state, width }, peer, () => retry(target, now, random)),
+  const path = isInconclusive ? 'unknown' : target.path;
+  return onBroken(
+    change({ ...state, width }, peer, () => retry({ ...target, path }, now, random)),
+    peer,
     now,
   );
+}
+
+/** Lets relays take over if they have been waiting for this path. */
+function onBroken(state: DialerState, peer: PeerId, now: number): Step<DialerState, DialerEffect> {
+  if (state.targets.get(peer)?.path !== 'open') return dialDue(state, now);
+  const next = dialDue(
+    change(state, peer, (target) => ({ ...target, path: 'broken' })),
+    now,
+  );
+  return { ...next, effects: [...next.effects, { tag: 'detour', peer }] };
 }
 
 function learn(target: Target, addrs: readonly string[], now: number, random: () => number): Target {
@@ -281,14 +328,18 @@ function withNews(
   return { ...soon(target, now, random), hasNews: target.state === 'dialing' };
 }
 
-function firstDelay(self: PeerId, peer: PeerId, random: () => number): number {
-  return self < peer ? 0 : YIELD_MS + random() * YIELD_MS;
+function firstDelay(self: PeerId, peer: PeerId, jitter: number): number {
+  return self < peer ? 0 : YIELD_MS + jitter * YIELD_MS;
 }
 
 function retry(target: Target, now: number, random: () => number): Target {
   if (target.hasNews) return { ...target, state: 'down', hasNews: false, dialAt: now + random() * NEWS_MS };
   const dialAt = now + backOffMs(target.isRelayed ? RELAYED_RETRY : RETRY, target.failures + 1, random());
   return { ...target, state: 'down', failures: Math.min(target.failures + 1, 16), dialAt };
+}
+
+export function addrsOf({ addrs, learned }: Target): readonly string[] {
+  return [...new Set([...addrs, ...learned])].slice(0, ADDRS_MAX);
 }
 
 function countDialing(targets: ReadonlyMap<PeerId, Target>): number {
@@ -303,14 +354,21 @@ function dialDue(state: DialerState, now: number): Step<DialerState, DialerEffec
   const effects: DialerEffect[] = [];
   const targets = new Map(state.targets);
   let dialing = countDialing(targets);
+  let handshakes = [...targets.values()].filter(
+    (target) => target.state === 'dialing' && target.path === 'open',
+  ).length;
   const due = [...targets].filter(([, target]) => isWaiting(target) && target.dialAt <= now);
-  for (const [peer, target] of due.sort(([, a], [, b]) => a.dialAt - b.dialAt)) {
-    if (dialing >= state.width) break;
+  // Peers that start together go round the ring of ids, each from its own place. In a common order they would all dial
+  // the same peer at once, and both ends of a pair would often dial each other.
+  due.sort(([one, a], [other, b]) => a.dialAt - b.dialAt || (one < other ? -1 : 1));
+  for (const [peer, target] of due) {
+    // Relays wait for an open path, so it must not queue behind dials to silent hosts.
+    if ((target.path === 'open' ? handshakes : dialing) >= state.width) continue;
+    if (target.path === 'open') handshakes += 1;
     dialing += 1;
     targets.set(peer, { ...target, state: 'dialing', hasNews: false });
-    const addrs = [...new Set([...target.addrs, ...target.learned])].slice(0, ADDRS_MAX);
     const patienceMs = backOffMs(PATIENCE, target.failures + 1, NO_JITTER);
-    effects.push({ tag: 'dial', peer, addrs, patienceMs });
+    effects.push({ tag: 'dial', peer, addrs: addrsOf(target), patienceMs });
   }
   return effects.length === 0 ? { state, effects } : { state: { ...state, targets }, effects };
 }

@@ -22,6 +22,7 @@ import type { Logger } from 'pino';
 import { PlatformError } from '../../src/errors.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { JoinGrant, JoinRequest, LinkEnd, Mesh, StandingHandler } from '../../src/interfaces/mesh.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 import { placeOfMultiaddr } from '../../src/place.ts';
 import { Tasks } from '../lib/waiting/tasks.ts';
 import { abortQuietly } from './abort.ts';
@@ -53,6 +54,8 @@ export type MeshOptions = {
   /** Returns the multiaddrs to advertise. If omitted or null, the listen addresses are advertised. */
   readonly announced?: () => readonly string[] | null;
   readonly log: Logger;
+  /** Hears of failed tasks. A mesh that lives only during the start has none. */
+  readonly setbacks?: Setbacks;
   /** Finds members on the LAN. Null disables mDNS. */
   readonly mdns: { readonly serviceTag: string } | null;
 };
@@ -65,6 +68,7 @@ export async function openMesh({
   listen,
   announced = () => null,
   log: parent,
+  setbacks,
   mdns,
 }: MeshOptions): Promise<Mesh> {
   const log = parent.child({ component: 'mesh' });
@@ -73,7 +77,7 @@ export async function openMesh({
   const circuit = new Circuit(gate);
   const discovery = mdns === null ? null : await openDiscovery(mdns.serviceTag);
   const libp2p = await startLibp2pNode({ identity, gate, circuit, listen, announced, discovery });
-  const tasks = new Tasks(log);
+  const tasks = new Tasks(log, setbacks);
   const gossip = new Gossip(libp2p, identity, gate, tasks, log);
   const mesh = new Libp2pMesh({ self: identity.self, libp2p, gate, circuit, gossip, discovery, tasks, log });
   await mesh.start();
@@ -135,9 +139,9 @@ class Libp2pMesh implements Mesh {
       tasks,
       log,
       (peer) => this.distanceMs(peer),
-      (event) => this.#detours.step(event),
+      (peer) => this.#detours.step({ tag: 'unreachable', peer }),
     );
-    this.#detours = new DetourDriver(self, circuit, tasks, log);
+    this.#detours = new DetourDriver(self, circuit, (peer) => this.#dialer.expectsLink(peer), tasks, log);
     this.#links = new Links(
       self,
       {

@@ -1,4 +1,4 @@
-import { connectLimit, dial } from '../../outside/dial.ts';
+import { dial } from '../../outside/dial.ts';
 import type { PortState } from '../../src/membership/types.ts';
 
 /**
@@ -6,7 +6,9 @@ import type { PortState } from '../../src/membership/types.ts';
  * response, bad hostname) are inconclusive and reported as `timeout`.
  */
 export async function probePort(host: string, port: number, timeoutMs: number): Promise<PortState> {
-  using limit = connectLimit(timeoutMs);
+  const limit = new AbortController();
+  // In a busy agent, the timer can run before an answer that has long arrived is read.
+  using _ = setTimeout(() => setImmediate(() => limit.abort()), timeoutMs);
   try {
     (await dial(host, port, null, limit.signal)).destroy();
     return 'open';

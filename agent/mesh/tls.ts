@@ -29,6 +29,8 @@ type TcpConnection = MessageStream & {
   readonly readBuffer: { readonly byteLength: number; subarray(): Uint8Array; consume(bytes: number): void };
 };
 
+/** The progress event of a dial whose other end has answered, and speaks TLS. */
+export const TLS_AGREED = 'kith:tls-agreed';
 const ALPN_NONE = 'libp2p';
 // Disable session tickets: a resumed session would not present the certificate.
 const VERSION = { minVersion: 'TLSv1.3', secureOptions: constants.SSL_OP_NO_TICKET } as const;
@@ -72,7 +74,11 @@ class NativeTls implements ConnectionEncrypter {
     return secured(connection, socket, muxers, options);
   }
 
-  secureOutbound(connection: MessageStream, options?: SecureConnectionOptions): Promise<SecuredConnection> {
+  secureOutbound(
+    connection: MessageStream,
+    options?: SecureConnectionOptions & { onProgress?(event: Event): void },
+  ): Promise<SecuredConnection> {
+    options?.onProgress?.(new Event(TLS_AGREED));
     const muxers = this.#muxers(options);
     const ALPNProtocols = [...muxers.keys(), ALPN_NONE];
     const socket = connect({ ...this.#options, socket: below(connection), ALPNProtocols });
@@ -126,7 +132,7 @@ async function secured(
   }
   const signal = options?.signal;
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const onAbort = (): void => reject(new Error('The TLS handshake timed out'));
+  const onAbort = (): void => reject(new DOMException('The TLS handshake timed out', 'TimeoutError'));
   const onClose = (): void => reject(new Error('The connection closed during the TLS handshake'));
   signal?.addEventListener('abort', onAbort);
   socket.once('secure', resolve).once('close', onClose).on('error', reject);

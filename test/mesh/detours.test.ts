@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import {
   type DetoursEvent,
   type DetoursState,
-  HANDSHAKES_MS_MAX,
   nextAskAt,
   RETRY,
   startDetours,
@@ -91,39 +90,4 @@ test('tries a returning relay soon, regardless of the backoff', () => {
     state,
   );
   expect(nextAskAt(back.state) - now).toBeLessThan(3_000);
-});
-
-test('uses no relay for a new member while direct handshakes are under way', () => {
-  const { state, asked } = play([
-    [0, { tag: 'members', peers: [self, lost, r1] }],
-    [0, { tag: 'handshakes', isBusy: true }],
-    [1, { tag: 'up', peer: r1 }],
-    [2, { tag: 'relay', peer: r1 }],
-    [10_000, { tag: 'tick' }],
-  ]);
-  expect(asked).toEqual([]);
-  const askedAfter = (event: DetoursEvent, at = 11_000) =>
-    play(
-      [
-        [10_001, event],
-        [at, { tag: 'tick' }],
-      ],
-      state,
-    ).asked.map(({ peer }) => peer);
-  expect(askedAfter({ tag: 'tick' })).toEqual([]);
-  expect(askedAfter({ tag: 'handshakes', isBusy: false })).toEqual([lost]);
-  expect(askedAfter({ tag: 'unreachable', peer: lost })).toEqual([lost]);
-  expect(askedAfter({ tag: 'tick' }, HANDSHAKES_MS_MAX)).toEqual([lost]);
-});
-
-test('relays a lost link at once, also during other handshakes', () => {
-  const { asked } = play(
-    [
-      [1_000, { tag: 'handshakes', isBusy: true }],
-      [1_000, { tag: 'down', peer: lost, relay: null }],
-      [2_000, { tag: 'tick' }],
-    ],
-    linked(),
-  );
-  expect(asked.map(({ peer }) => peer)).toEqual([lost]);
 });

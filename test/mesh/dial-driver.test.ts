@@ -21,6 +21,22 @@ function peersAt(count: number, ...ports: number[]): { peer: PeerId; addrs: stri
   return Array.from({ length: count }, () => ({ peer: createSigner(randomBytes(32)).peer, addrs }));
 }
 
+test('relays wait for a host that has booted since its last dial, but not for a link that was just lost', async () => {
+  const port = await freePort();
+  const libp2p = { dial: () => new Promise(() => {}) } as unknown as Libp2pNode;
+  const driver = new DialDriver(self, libp2p, new Tasks(log), log);
+  const missed = new Promise<PeerId>((resolve) => driver.onMissed(resolve));
+  driver.step({ tag: 'members', members: peersAt(1, port) });
+  const peer = await missed;
+  expect(await driver.expectsLink(peer)).toBe(false);
+  await using _ = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
+  await eventually(() => driver.expectsLink(peer));
+  driver.step({ tag: 'up', peer });
+  driver.step({ tag: 'down', peer });
+  expect(await driver.expectsLink(peer)).toBe(false);
+  driver.stop();
+});
+
 test('offline hosts do not block dials to other peers', async () => {
   const server = createServer((socket) => socket.on('error', () => {})).listen(0, '127.0.0.1');
   await once(server, 'listening');

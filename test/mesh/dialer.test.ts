@@ -209,3 +209,47 @@ test('redials all lost peers when one responds, restarting pending dials', () =>
     { tag: 'dial', peer: other },
   ]);
 });
+
+test('peers that start together each dial their successors first', () => {
+  const { effects } = play([[0, members(...(['z', 'q', 'a', 'y', 'n', 'p', 'o'] as PeerId[]))]]);
+  expect(effects).toEqual(['0 dial n', '0 dial o', '0 dial p', '0 dial q']);
+});
+
+test('dials an open port at once, even while silent hosts hold every place', () => {
+  const { state } = play([[0, members(...(['n', 'o', 'p', 'q', 'z'] as PeerId[]))]]);
+  expect(play([[1, { tag: 'open', peer: later }]], state).effects).toEqual(['1 dial z']);
+});
+
+test.each(['broken', 'failed'] as const)(
+  'relays wait only once for an open port whose dial ends as %s',
+  (tag) => {
+    const { state, effects } = play([
+      [0, members(later)],
+      [1, { tag: 'open', peer: later }],
+      [2, { tag, peer: later }],
+      [3, { tag: 'open', peer: later }],
+    ]);
+    expect(effects).toEqual(['0 dial z', '2 detour z']);
+    expect(state.targets.get(later)?.path).toBe('broken');
+  },
+);
+
+test('keeps a handshake with a host that booted late when other hosts return', () => {
+  let { state } = play([[0, members(later)]]);
+  for (const now of [0, 20_000, 40_000, 60_000])
+    ({ state } = play(
+      [
+        [now, { tag: 'failed', peer: later, isInconclusive: true }],
+        [now + 19_000, { tag: 'tick' }],
+      ],
+      state,
+    ));
+  const { effects } = play(
+    [
+      [80_000, { tag: 'open', peer: later }],
+      [80_001, { tag: 'answers', peer: later }],
+    ],
+    state,
+  );
+  expect(effects).toEqual([]);
+});

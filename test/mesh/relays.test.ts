@@ -64,6 +64,15 @@ test('links members through a relay, then directly once they can reach each othe
   });
 });
 
+test('links through a relay if another peer has the same private address', async () => {
+  const hidden = [await startHidden(), await startHidden(), await startHidden()];
+  await using _ = { [Symbol.asyncDispose]: async () => void (await Promise.all(hidden.map(close))) };
+  const [left, right, relay] = hidden as [Hidden, Hidden, Hidden];
+  const members = hidden.map(({ member }) => ({ ...member, addrs: relay.member.addrs }));
+  for (const { mesh } of hidden) mesh.setMembers(members);
+  await eventually(() => left.mesh.relayed()[right.mesh.self] === relay.mesh.self, { withinMs: LINKED_MS });
+});
+
 type Hidden = Awaited<ReturnType<typeof startHidden>>;
 
 async function close({ mesh }: Hidden): Promise<void> {
