@@ -14,6 +14,7 @@ import type { PeerEffect } from '../../src/peer/effects.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
 import type { GossipMessage, PeerMessage } from '../../src/peer/messages.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
+import type { PortState } from '../../src/membership/types.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { registerSendOps } from './op-transfer.ts';
@@ -90,11 +91,11 @@ async function probePorts(
   effect: PeerEffect & { tag: 'probePorts' },
 ): Promise<void> {
   const { peer, agent, router } = effect.target;
-  const [agentState, routerState] = await Promise.all(
-    [agent, router].map(({ host, port }) =>
-      mesh.probePort(host, port, PROBE_TIMEOUT_MS + mesh.distanceMs(peer)),
-    ),
-  );
-  if (agentState === undefined || routerState === undefined) return;
+  const probe = ({ host, port }: typeof agent): Promise<PortState> =>
+    mesh.probePort(host, port, PROBE_TIMEOUT_MS + mesh.distanceMs(peer));
+  // The router matters only if the agent refuses. For a distant host, waiting for that would cost a round trip.
+  const early = mesh.distanceMs(peer) > 0 ? probe(router) : null;
+  const agentState = await probe(agent);
+  const routerState = agentState === 'refused' ? await (early ?? probe(router)) : 'timeout';
   loop.dispatch({ tag: 'ports', peer, agent: agentState, router: routerState });
 }

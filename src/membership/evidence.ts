@@ -1,8 +1,8 @@
 import type { PeerId } from '../ids.ts';
 import { silenceEvidence, spreadEvidence } from './gossip.ts';
-import { change, watchedMembers, type Draft, type Member } from './state.ts';
+import { change, clusterSize, wasNeverLinked, watchedMembers, type Draft, type Member } from './state.ts';
 import { bury } from './suspicion.ts';
-import { RESTART_MS, portsBackOffMs } from './timing.ts';
+import { LINKING_MS, RESTART_MS, openPortRestMs, portsBackOffMs } from './timing.ts';
 import type { Evidence, MembershipEvent } from './types.ts';
 
 // One observer might be behind a broken firewall, so two must see their connections refused.
@@ -12,7 +12,17 @@ const WITNESSES = 2;
 export function onPorts(draft: Draft, event: Extract<MembershipEvent, { tag: 'ports' }>): void {
   const member = draft.members.get(event.peer);
   if (member === undefined || member.connected || draft.now < draft.doubtUntil) return;
-  if (event.agent === 'open') return forget(draft, member);
+  if (event.agent === 'open') {
+    if (member.linkingUntil === null && wasNeverLinked(member))
+      change(draft, member.peer, { linkingUntil: draft.now + LINKING_MS * clusterSize(draft) });
+    // An agent accepts one connection per turn of its event loop, so checks delay the dials to a busy one.
+    if (member.portsDueAt !== null)
+      change(draft, member.peer, {
+        portsDueAt: Math.max(member.portsDueAt, draft.now + openPortRestMs(draft.now - member.lostAt)),
+      });
+    return forget(draft, member);
+  }
+  if (member.linkingUntil !== null) change(draft, member.peer, { linkingUntil: -Infinity });
   if (event.agent !== 'refused' || event.router === 'timeout') return;
   const found = event.router === 'refused' ? 'gone' : 'agentOnly';
   hearEvidence(draft, { peer: member.peer, by: draft.self, incarnation: member.incarnation, found });
@@ -51,6 +61,10 @@ export function watchPorts(draft: Draft): void {
   for (const member of watchedMembers(draft)) {
     if (!isLost(member)) {
       if (member.portsDueAt !== null) change(draft, member.peer, { portsDueAt: null });
+    } else if (draft.now < draft.doubtUntil) {
+      // The result would be ignored.
+      if ((member.portsDueAt ?? 0) < draft.doubtUntil)
+        change(draft, member.peer, { portsDueAt: draft.doubtUntil });
     } else if (member.portsDueAt === null || draft.now >= member.portsDueAt) {
       draft.effects.push({ tag: 'probePorts', peer: member.peer });
       change(draft, member.peer, { portsDueAt: draft.now + portsBackOffMs(draft.now - member.lostAt) });

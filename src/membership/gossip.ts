@@ -2,7 +2,7 @@ import type { PeerId } from '../ids.ts';
 import { rosterOf } from './roster.ts';
 import { clusterSize, draw, type Draft, type Outgoing } from './state.ts';
 import { GOSSIP_FANOUT, GOSSIP_MS, RUMOURS_PER_MESSAGE_MAX, retransmits } from './timing.ts';
-import type { Evidence, Rumour } from './types.ts';
+import type { Evidence, Rumour, SwimMessage } from './types.ts';
 
 /** Queues a rumour for gossip, replacing any earlier rumour about the same peer. */
 export function spreadRumour(draft: Draft, rumour: Rumour): void {
@@ -85,11 +85,16 @@ function listeners(draft: Draft): readonly PeerId[] {
   return [...first, ...draw(draft, silent, GOSSIP_FANOUT - first.length)];
 }
 
-export function hasNews({ self, members, rumours, evidence }: Draft): boolean {
-  if (evidence.size > 0) return true;
-  if (members.size > 1) return rumours.size > 0;
-  // In a cluster of two, nobody needs to hear that the other peer is alive, so that rumour never leaves the queue.
-  return rumours.values().some(({ news }) => news.peer === self || news.state !== 'alive');
+export function hasNews(draft: Draft): boolean {
+  const { rumours, evidence } = draft;
+  if (rumours.size === 0 && evidence.size === 0) return false;
+  const [only, second] = rosterOf(draft).companions;
+  if (only === undefined || second !== undefined) return true;
+  // A peer is not told that it is alive, or what it found itself. With one listener, such news never leaves the queue.
+  return (
+    rumours.values().some(({ news }) => news.peer !== only || news.state !== 'alive') ||
+    evidence.values().some(({ news }) => news.peer !== only && news.by !== only)
+  );
 }
 
 /** Counts one transmission of our own rumour. Every ping includes it anyway; it is queued only to trigger gossip. */
@@ -101,6 +106,13 @@ function countOwn(draft: Draft): void {
 export function aboutSelf(draft: Draft): Rumour {
   const { self, incarnation, left } = draft;
   return { peer: self, incarnation, state: left ? 'left' : 'alive', by: self };
+}
+
+/** Replaces that rumour, which is two thirds of an idle ping, with its number. Older agents do not read this form. */
+export function shortened(message: SwimMessage): SwimMessage {
+  if (message.t !== 'ping') return message;
+  const [own, ...rumours] = message.rumours;
+  return own?.state === 'alive' ? { ...message, rumours, incarnation: own.incarnation } : message;
 }
 
 /** Takes up to `count` of the least-sent items, and removes those that have no retransmissions left. */

@@ -165,7 +165,7 @@ function onMessage(draft: Draft, from: PeerId, message: SwimMessage): void {
   if ('evidence' in message) for (const evidence of message.evidence) hearEvidence(draft, evidence);
   switch (message.t) {
     case 'ping':
-      onWord(draft, from, incarnationOf(from, message.rumours));
+      onWord(draft, from, message.incarnation ?? incarnationOf(from, message.rumours));
       if (message.rtt !== undefined) addRoundTrip(draft, from, message.rtt);
       return message.n === UNANSWERED ? undefined : sendAck(draft, from, message.n);
     case 'ack':

@@ -2,7 +2,7 @@ import type { PeerId } from '../ids.ts';
 import { aboutSelf, rumoursFor, sendPing } from './gossip.ts';
 import { rosterOf, stalest } from './roster.ts';
 import { adjustHealth } from './self-doubt.ts';
-import { change, clusterSize, draw, type Draft, type Probe } from './state.ts';
+import { change, clusterSize, draw, isLinking, type Draft, type Probe } from './state.ts';
 import { accuse } from './suspicion.ts';
 import type { SwimMessage } from './types.ts';
 import { HELPERS, INDIRECT_MS, RELAY_MS, directTimeoutMs, nextRttMs, periodMs, travelMs } from './timing.ts';
@@ -28,6 +28,7 @@ export function startProbe(draft: Draft, target: PeerId): void {
   const member = draft.members.get(target);
   const isProbed = draft.probes.some((probe) => probe.target === target);
   if (member === undefined || draft.left || isProbed || draft.probes.length >= PROBES_MAX) return;
+  if (isLinking(draft, member)) return change(draft, target, { askedAt: draft.now });
   const timeoutMs = member.connected
     ? directTimeoutMs(member.rttMs, draft.health) + travelMs(member.distanceMs, 1)
     : 0;
@@ -148,7 +149,7 @@ function fail(draft: Draft, probe: Probe): void {
     adjustHealth(draft, probe.indirectUntil === null ? 1 : withoutDistant(draft, probe.silent).length);
   }
   accuse(draft, member);
-  probeSilent(draft, probe);
+  if (draft.now >= draft.doubtUntil) probeSilent(draft, probe);
 }
 
 /**

@@ -4,8 +4,9 @@
  */
 import type { PeerId } from '../ids.ts';
 import { sendPing } from './gossip.ts';
+import { onSlowAck } from './self-doubt.ts';
 import { change, type Draft, type MembershipState } from './state.ts';
-import { DISTANCE_MS_MAX, DISTANCE_MS_MIN } from './timing.ts';
+import { DISTANCE_MS_MAX, DISTANCE_MS_MIN, STALL_MS } from './timing.ts';
 
 const SAMPLES_MAX = 8;
 /** The first samples are taken while both agents are busy with the new link. */
@@ -35,6 +36,7 @@ export function measureAck(draft: Draft, peer: PeerId, n: number): void {
   const sampleMs = draft.now - member.timed.sentAt;
   change(draft, peer, { timed: null, untoldMs: sampleMs });
   addRoundTrip(draft, peer, sampleMs);
+  if (sampleMs >= STALL_MS) onSlowAck(draft);
   // Find out at once whether the link is slow, or only this ack was.
   const isSurprise =
     member.roundTripsMs.length < SAMPLES_MAX || sampleMs > 2 * Math.min(...member.roundTripsMs);

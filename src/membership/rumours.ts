@@ -3,9 +3,9 @@ import { nextRandom, seedOf } from '../prng.ts';
 import { spreadRumour } from './gossip.ts';
 import { startProbe } from './probe.ts';
 import { adjustHealth } from './self-doubt.ts';
-import type { Draft } from './state.ts';
+import { clusterSize, wasNeverLinked, type Draft } from './state.ts';
 import { bury, revive, suspect } from './suspicion.ts';
-import { JURORS } from './timing.ts';
+import { JURORS, periodMs } from './timing.ts';
 import type { Rumour } from './types.ts';
 
 /** Accepts, verifies or refutes a rumour from another peer. Ignores rumours about non-members. */
@@ -32,7 +32,13 @@ function doubleCheck(draft: Draft, rumour: Rumour): void {
   const member = draft.members.get(rumour.peer);
   if (member === undefined || rumour.incarnation < member.incarnation) return;
   const isWitness = member.suspicion?.by.includes(draft.self) === true;
-  if (isWitness || !isJuror(draft, rumour)) return;
+  // A probe's messages repeat the rumour. If each repeat caused another probe, they would multiply.
+  const isChecked =
+    member.askedAt >= (member.suspicion?.since ?? Infinity) &&
+    draft.now - member.askedAt < periodMs(clusterSize(draft)) * (1 + draft.health);
+  // Other peers have heard from it, so they can judge it better.
+  const isHearsay = member.incarnation > 0 && wasNeverLinked(member);
+  if (isWitness || isChecked || isHearsay || !isJuror(draft, rumour)) return;
   if (member.connected || member.status === 'suspect') startProbe(draft, rumour.peer);
 }
 

@@ -1,7 +1,8 @@
 import { clusterSize, type Draft, type MembershipState } from './state.ts';
-import { HEALTH_MAX, suspicionMsMin } from './timing.ts';
+import { HEALTH_MAX, HELPERS, STALL_MS, suspicionMsMin } from './timing.ts';
 
 const SEVERE_LAG_MS = 1_000;
+const RECENT_MS = 5_000;
 
 /**
  * Handles a stall of our own event loop, which makes other peers look silent. Cancels probes in flight and lengthens
@@ -12,6 +13,18 @@ export function onLag(draft: Draft, ms: number): void {
   draft.health = Math.max(draft.health, Math.min(HEALTH_MAX, 1 + Math.floor(ms / SEVERE_LAG_MS)));
   if (ms < SEVERE_LAG_MS) return;
   draft.doubtUntil = Math.max(draft.doubtUntil, draft.now + suspicionMsMin(clusterSize(draft)));
+}
+
+/**
+ * Treats it as a stall if most near peers answer late. An agent with a backlog of messages keeps all its deadlines, so
+ * it notices no stall. But its probes fail, and each failure adds more messages to every backlog.
+ */
+export function onSlowAck(draft: Draft): void {
+  const recent = [...draft.members.values()].filter(
+    ({ distanceMs, heardAt }) => distanceMs === 0 && draft.now - heardAt < RECENT_MS,
+  );
+  const slow = recent.filter(({ roundTripsMs }) => (roundTripsMs.at(-1) ?? 0) >= STALL_MS).length;
+  if (slow > HELPERS && slow > recent.length / 2) onLag(draft, 3 * SEVERE_LAG_MS);
 }
 
 /** Adjusts Lifeguard's local health score. Acks lower it; missed responses and rumours we must refute raise it. */

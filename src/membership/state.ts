@@ -38,6 +38,8 @@ export type Member = {
   readonly findings: ReadonlyMap<PeerId, Evidence['found']>;
   /** The end of the grace period for an agent restart. Set once per restart; no dynos move until then. */
   readonly restartingUntil: number | null;
+  /** Set once, when we find the agent listening before our first link to it; see `isLinking`. */
+  readonly linkingUntil: number | null;
   /** When to check the peer's ports next; null while it is connected, down or gone. */
   readonly portsDueAt: number | null;
   readonly verdict: Verdict;
@@ -227,6 +229,7 @@ export function newMember(peer: PeerId, now: number): Member {
     suspicion: null,
     findings: new Map(),
     restartingUntil: null,
+    linkingUntil: null,
     portsDueAt: null,
     verdict: 'unreachable',
     verdictAt: now,
@@ -260,4 +263,16 @@ export function draw(draft: Draft, peers: readonly PeerId[], count: number): rea
 /** The number of members, including this peer. */
 export function clusterSize(state: { readonly members: ReadonlyMap<PeerId, Member> }): number {
   return state.members.size + 1;
+}
+
+export function wasNeverLinked({ connected, lostAt }: Member): boolean {
+  return !connected && lostAt === -Infinity;
+}
+
+/**
+ * Whether our first link to a running agent is still to come. Until then we leave it to the peers that have one. After a
+ * power cut our helpers lack links too, so a probe would fail, and the rumours would take the time that handshakes need.
+ */
+export function isLinking(draft: Draft, member: Member): boolean {
+  return wasNeverLinked(member) && draft.now < (member.linkingUntil ?? -Infinity);
 }

@@ -1,12 +1,15 @@
 import type { PeerId } from '../ids.ts';
 import { silenceEvidence, spreadRumour } from './gossip.ts';
 import { rosterOf } from './roster.ts';
-import { change, clusterSize, watchedMembers, type Draft, type Member } from './state.ts';
-import { CONFIRMATIONS, suspicionMs, travelMs } from './timing.ts';
+import { change, clusterSize, isLinking, watchedMembers, type Draft, type Member } from './state.ts';
+import { CONFIRMATIONS, HELPERS, suspicionMs, travelMs } from './timing.ts';
 
 /** Suspects a peer after our probe failed. Does nothing just after a local stall, when a failure proves nothing. */
 export function accuse(draft: Draft, member: Member): void {
-  if (draft.now < draft.doubtUntil) return;
+  if (draft.now < draft.doubtUntil || isLinking(draft, member)) return;
+  // While a large cluster starts, handshakes delay the acks, and helpers without a link send their nacks at once.
+  if (member.connected && watchedMembers(draft).filter((each) => isLinking(draft, each)).length > HELPERS)
+    return;
   change(draft, member.peer, { reachable: false });
   if (member.status === 'alive' || member.status === 'suspect') {
     suspect(draft, member.peer, member.incarnation, draft.self);

@@ -19,6 +19,8 @@ export const GOSSIP_MS = 100;
 export const RUMOURS_PER_MESSAGE_MAX = 16;
 /** An agent whose router still answers is given this long to come back. */
 export const RESTART_MS = 30_000;
+/** How long a first link to a listening agent may take, for each member of the cluster. */
+export const LINKING_MS = 2_000;
 export const HEALTH_MAX = 7;
 /** The number of confirmations that reduces the suspicion timeout to its minimum. */
 export const CONFIRMATIONS = 2;
@@ -91,4 +93,9 @@ export function portsBackOffMs(sinceMs: number): number {
   // A host's processes do not all exit at once, so the first check may run before the last socket closes.
   if (sinceMs < 120) return 40;
   return sinceMs < RESTART_MS + 5_000 ? 300 : 5_000;
+}
+
+/** The least delay after a check found the agent listening. The longer it has outlived its link, the less likely it is dying. */
+export function openPortRestMs(sinceMs: number): number {
+  return Math.min(sinceMs / 4, 15_000);
 }

@@ -27,6 +27,8 @@ export type SwimMessage =
       readonly evidence: readonly Evidence[];
       /** The round trip that the sender last measured on this link, in ms. */
       readonly rtt?: number;
+      /** Stands for the sender's `alive` rumour about itself. */
+      readonly incarnation?: number;
     }
   | {
       readonly t: 'ack';

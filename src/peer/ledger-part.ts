@@ -197,9 +197,22 @@ const inOrder = remembered((peers: ReadonlySet<PeerId>) => [...peers].sort());
 export function syncIfDue(work: Work): void {
   const { state, now } = work;
   if (now.mono < state.syncAt) return;
-  state.syncAt = now.mono + SYNC_EVERY_MS * (0.5 + random(work));
   const peers = inOrder(state.connected);
-  const peer = peers[Math.floor(random(work) * peers.length)];
+  syncWith(work, peers[Math.floor(random(work) * peers.length)]);
+}
+
+/** Brings a round that is due before the next probe forward to this one, so that both share a wake-up and a packet. */
+export function syncAlongProbe(work: Work): void {
+  const { membership, syncAt } = work.state;
+  const probe = membership.probes.at(-1);
+  if (probe?.sentAt !== work.now.mono || syncAt > (membership.nextProbeAt ?? 0)) return;
+  if (membership.health === 0 && membership.members.get(probe.target)?.reachable === true)
+    syncWith(work, probe.target);
+}
+
+function syncWith(work: Work, peer: PeerId | undefined): void {
+  const { state, now } = work;
+  state.syncAt = Math.max(state.syncAt, now.mono) + SYNC_EVERY_MS * (0.5 + random(work));
   if (peer === undefined) return;
   work.effects.push({ tag: 'send', to: peer, message: { t: 'digest', digest: syncDigest(work) } });
 }

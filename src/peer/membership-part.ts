@@ -1,8 +1,11 @@
 import type { PeerId } from '../ids.ts';
+import { FORMAT_WITH_QUIET_REST } from '../ledger/format.ts';
+import { shortened } from '../membership/gossip.ts';
 import { stepMembership } from '../membership/membership.ts';
 import type { MembershipEvent } from '../membership/types.ts';
 import { setAsking, stopAnswering } from './facts/ask-facts.ts';
 import { greet } from './greeting.ts';
+import { syncAlongProbe } from './ledger-part.ts';
 import { portTarget } from './routes/reach.ts';
 import type { PeerState } from './state.ts';
 import type { Work } from './work.ts';
@@ -11,12 +14,16 @@ import type { Work } from './work.ts';
 export function detect(work: Work, event: MembershipEvent): void {
   const { state, now } = work;
   const next = stepMembership(state.membership, event, now);
+  const isNewPeriod = next.state.nextProbeAt !== state.membership.nextProbeAt;
   state.membership = next.state;
   for (const effect of next.effects) {
     switch (effect.tag) {
-      case 'send':
-        work.effects.push({ tag: 'send', to: effect.to, message: { t: 'swim', message: effect.message } });
+      case 'send': {
+        const readsShort = (state.facts.get(effect.to)?.format ?? 1) >= FORMAT_WITH_QUIET_REST;
+        const message = readsShort ? shortened(effect.message) : effect.message;
+        work.effects.push({ tag: 'send', to: effect.to, message: { t: 'swim', message } });
         break;
+      }
       case 'probePorts': {
         const target = portTarget(state, effect.peer);
         if (target !== null) work.effects.push({ tag: 'probePorts', target });
@@ -43,6 +50,7 @@ export function detect(work: Work, event: MembershipEvent): void {
         break;
     }
   }
+  if (isNewPeriod) syncAlongProbe(work);
 }
 
 export function onConnected(work: Work, peer: PeerId): void {

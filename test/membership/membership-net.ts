@@ -12,7 +12,6 @@ import type { MembershipEffect, MembershipEvent, PortState } from '../../src/mem
 
 type Pending = { readonly at: number; readonly order: number; readonly run: () => void };
 
-const LATENCY_MS = 1;
 const RESET_MS = 10;
 
 /** Runs several peers' failure detectors on a virtual clock and a network with injectable faults. */
@@ -31,12 +30,17 @@ export class MembershipNet {
   #order = 0;
   #random: number;
   lossRate = 0;
+  latencyMs = 1;
 
-  constructor(size: number, seed = 1) {
+  constructor(size: number, seed = 1, linkingMs = 0) {
     this.#random = seed;
     this.ids = Array.from({ length: size }, (_, at) => `p${String(at).padStart(3, '0')}` as PeerId);
     for (const peer of this.ids) this.boot(peer);
-    for (const a of this.ids) for (const b of this.ids) if (a < b) this.link(a, b);
+    for (const a of this.ids)
+      for (const b of this.ids.filter((id) => a < id)) {
+        if (linkingMs === 0) this.link(a, b);
+        else this.later(this.draw() * linkingMs, () => this.link(a, b));
+      }
   }
 
   peer(at: number): PeerId {
@@ -178,7 +182,7 @@ export class MembershipNet {
     this.sent += 1;
     const { to, message } = effect;
     if (!this.#links.has(key(from, to)) || this.draw() < this.lossRate) return;
-    this.later(LATENCY_MS, () => {
+    this.later(this.latencyMs, () => {
       if (!this.#cut.has(key(from, to))) this.event(to, { tag: 'message', from, message });
     });
   }

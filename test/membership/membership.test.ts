@@ -44,6 +44,46 @@ test('an idle cluster costs each peer about four messages a second, however larg
   }
 });
 
+test('peers that link slowly after a power cut do not accuse each other', () => {
+  const net = new MembershipNet(20, 1, 30_000);
+  net.run(31_000);
+  expect(net.isWhole()).toBe(true);
+  expect(net.ids.filter((peer) => net.state(peer).incarnation > 1)).toEqual([]);
+});
+
+test('a frozen agent whose port is open becomes down for a peer that never had a link to it', () => {
+  const net = healthyNet(3);
+  const [restarted, frozen] = [net.peer(0), net.peer(1)];
+  net.kill(frozen, { agent: 'open', router: 'open' });
+  net.run(20_000);
+  net.restart(restarted);
+  net.event(restarted, { tag: 'hearsay', peer: frozen, incarnation: 1 });
+  net.runUntil(() => net.verdict(frozen, restarted) === 'down', 25_000);
+  expect(net.verdict(net.peer(2), restarted)).toBe('alive');
+});
+
+test('two peers stop gossiping while the third stays off', () => {
+  const net = healthyNet(3);
+  net.kill(net.peer(2), REFUSED);
+  net.run(10_000);
+  const before = net.sent;
+  net.run(10_000);
+  expect(net.sent - before).toBeLessThanOrEqual(44);
+});
+
+test('peers that all answer late cause no flood of probes, and still find a dead host afterwards', () => {
+  const net = healthyNet(10);
+  for (const by of net.ids) for (const peer of others(net, by)) net.event(by, { tag: 'onLan', peer });
+  net.latencyMs = 700;
+  net.run(30_000);
+  const before = net.sent;
+  net.run(20_000);
+  expect((net.sent - before) / 10 / 20).toBeLessThan(6);
+  net.latencyMs = 1;
+  net.silence(net.peer(1));
+  net.runUntil(allSay(net, net.peer(1), 'down'), 30_000);
+});
+
 test('a killed peer is unreachable at once, and gone when two peers find its ports closed', () => {
   for (const size of [3, 5, 20]) {
     const net = healthyNet(size);

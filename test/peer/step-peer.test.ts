@@ -152,6 +152,35 @@ describe('synchronisation', () => {
     expect(sentTo(b.hear(a, digest as never), a).map(({ t }) => t)).toEqual(['vector']);
   });
 
+  test('at rest, digests travel with pings, and pings name no peer', () => {
+    const [a, b] = two();
+    meet(a, b);
+    a.hear(b, { t: 'facts', records: [b.state.own] });
+    const packets: string[] = [];
+    for (let wakes = 0; wakes < 200; wakes += 1) {
+      a.mono = Math.max(a.mono, nextWake(a.state));
+      const sent = only(a.step({ tag: 'wake' }), 'send').map(({ message }) => message);
+      if (wakes >= 100 && sent.length > 0) packets.push(JSON.stringify(sent));
+      for (const each of sent) {
+        if (each.t !== 'swim') continue;
+        const ack = { t: 'ack', n: each.message.n, incarnation: 1, rumours: [], evidence: [] } as const;
+        a.hear(b, { t: 'swim', message: ack });
+      }
+    }
+    expect(packets.join()).toContain('digest');
+    expect(packets.filter((packet) => !packet.includes('ping') || packet.includes(a.id))).toEqual([]);
+  });
+
+  test('a short ping reports the incarnation, and an older agent gets the long one', () => {
+    const [a, b] = two();
+    meet(a, b);
+    a.hear(b, { t: 'swim', message: { t: 'ping', n: 1, incarnation: 7, rumours: [], evidence: [] } });
+    expect(a.state.membership.members.get(b.id)?.incarnation).toBe(7);
+    a.hear(b, { t: 'facts', records: [{ ...b.state.own, incarnation: 7, format: 20 }] });
+    const [ping] = only(a.step({ tag: 'connected', peer: b.id }), 'send');
+    expect(ping?.message).toMatchObject({ message: { rumours: [{ peer: a.id, state: 'alive' }] } });
+  });
+
   test('a burst of gaps triggers one request', () => {
     const [a, b] = two();
     meet(a, b);

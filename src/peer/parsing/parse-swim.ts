@@ -20,6 +20,7 @@ export function parseSwim(value: unknown): SwimMessage {
         rumours: rumoursIn(fields),
         evidence: evidenceIn(fields),
         ...(fields['rtt'] !== undefined && { rtt: countIn(fields, 'rtt') }),
+        ...(fields['incarnation'] !== undefined && { incarnation: countIn(fields, 'incarnation') }),
       };
     case 'ack':
       return {
