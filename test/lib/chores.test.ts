@@ -166,3 +166,11 @@ test('reports a chore that cannot tell what is due', async () => {
   await pass(7 * MINUTE);
   expect(doctor().join()).toContain('plan to sweep');
 });
+
+test('pauses work that always makes itself due again', async () => {
+  const { chores } = await host();
+  const run = vi.fn<() => void>();
+  chores.keep({ ...SWEEP, watch: () => [{}], run });
+  await pass(50);
+  expect(run).toHaveBeenCalledTimes(10);
+});

@@ -8,6 +8,9 @@ import type { ChoreForEach } from './chore-types.ts';
 const RETRY: BackOff = { firstMs: 3_000, maxMs: 300_000 };
 /** The doctor does not wait for a retry that is further away. */
 const DISTANT_MS = 600_000;
+/** Work that keeps making itself due must not keep the agent from all else. */
+const RERUNS_MAX = 10;
+const RERUN_PAUSE_MS = 100;
 /** Node fires a longer timer at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
@@ -24,6 +27,9 @@ type Slot<Subject> = {
   notBefore: number;
   /** Runs in a row that left the work undone. */
   attempts: number;
+  /** Runs in a row without a wait between them. */
+  reruns: number;
+  heldUntil: number;
   /** The message of the failure that stands. */
   failure: string | null;
   run: AbortController | null;
@@ -109,8 +115,16 @@ export class ChoreRuns<Subject> {
 
   #newSlot(work: Work, subject: Subject): Slot<Subject> {
     const nextAt = performance.now() + msOf(this.#chore.firstMs ?? 0, subject);
-    const untried = { inputs: [], isDue: true, isStale: false, attempts: 0, failure: null, run: null };
-    return { work, subject, nextAt, notBefore: nextAt, ...untried };
+    const untried = {
+      inputs: [],
+      isDue: true,
+      isStale: false,
+      attempts: 0,
+      reruns: 0,
+      failure: null,
+      run: null,
+    };
+    return { work, subject, nextAt, notBefore: nextAt, heldUntil: 0, ...untried };
   }
 
   #startRuns(): void {
@@ -128,7 +142,10 @@ export class ChoreRuns<Subject> {
       const running: Promise<void> = this.#run(slot, slot.run).finally(() => {
         slot.run = null;
         this.#running.delete(running);
+        slot.reruns += 1;
+        slot.heldUntil = slot.reruns < RERUNS_MAX ? 0 : performance.now() + RERUN_PAUSE_MS;
         this.look();
+        if (slot.run === null) slot.reruns = 0;
       });
       this.#running.add(running);
     }
@@ -195,8 +212,8 @@ export class ChoreRuns<Subject> {
   }
 }
 
-function startOf({ isStale, notBefore, nextAt }: Slot<unknown>): number {
-  return isStale ? notBefore : nextAt;
+function startOf({ isStale, notBefore, nextAt, heldUntil }: Slot<unknown>): number {
+  return Math.max(heldUntil, isStale ? notBefore : nextAt);
 }
 
 function msOf<Subject>(ms: number | ((subject: Subject) => number), subject: Subject): number {
