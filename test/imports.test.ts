@@ -84,6 +84,46 @@ test('programs are started through outside/run.ts', () => {
   expect(found.toSorted()).toEqual(globSync(Object.values(DIRECT_SPAWNS).flat(), { cwd: root }).toSorted());
 });
 
+/** A repeating timer that outlives its function, or a loop that runs until its signal aborts. */
+const LOOP =
+  /(?<!using _ = )setInterval\(|(?<![.\w]|function )every\(|(?:while \(|; )!\S*\.aborted|while \(await \S+\.when\(/;
+
+/** The files of agent/ that keep a loop outside agent/lib/chores, by reason. */
+const OWN_LOOPS = {
+  'runs in a process or thread that has no runner': [
+    '{network-helper/main,still-trees/{main,watch-main},mirror-engine/files/source-files}.ts',
+    'lib/processes/return-memory.ts',
+  ],
+  'times a lease, a vote or a failover': [
+    '{boot/keep-leases,one-offs/one-off-leases,lib/roles/voters,mirrors/feed-loop,peer/disks/disk-watch}.ts',
+    'runtimes/{docker/engine-watch,process/keeper-link}.ts',
+  ],
+  'serves open connections': [
+    'api/{dashboard/terminal-socket,log-stream,open-streams,output-stream,tracked-server}.ts',
+    '{blobs/blob-offer,lib/{carry,close-when-reset},logs/{news-asker,tail-session},mirror-engine/wire}.ts',
+    '{runtimes/docker/docker-dyno,sites/{entrance/lane-pool,link/connection}}.ts',
+  ],
+  'ends with one job': [
+    '{backups/{cluster/watching-hosts,proofs/within-budget},boot/joining/{join-status,refill-store}}.ts',
+    '{builds/release-slug,lib/waiting/unless-late,one-offs/end-dyno,peer/dyno-manager}.ts',
+    'release-phase/release-runner.ts',
+  ],
+  'works on a duty, which the runner starts, retries and reports': [
+    '{backups/{history/history-duty,proofs/proofs},images/follow-tag,protection/apply-policy}.ts',
+    '{log-drains/{log-drains,http-sender,syslog-sender},repositories/follow-{repository,requests}}.ts',
+    '{release-phase/judge-launch,updates/watch-update}.ts',
+    'sites/{apps/follow-orders,rollouts/{lead-rollout,take-upgrades}}.ts',
+  ],
+};
+
+test('background work is a chore, and has no loop of its own', () => {
+  const cwd = join(root, 'agent');
+  const found = globSync('**/*.ts', { cwd, exclude: ['router/**', 'mesh/**', 'lib/chores/**'] }).filter(
+    (file) => LOOP.test(readFileSync(join(cwd, file), 'utf8')),
+  );
+  expect(found.toSorted()).toEqual(globSync(Object.values(OWN_LOOPS).flat(), { cwd }).toSorted());
+});
+
 test('the dashboard imports only types from the agent and the CLI', () => {
   const wrong = globSync('dashboard/**/*.{ts,tsx}', { cwd: root }).filter((file) =>
     /^import (?!type )[^;]*\.\.\/(?:agent|cli)\//m.test(readFileSync(join(root, file), 'utf8')),
