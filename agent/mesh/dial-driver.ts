@@ -10,6 +10,7 @@ import {
   type DialerEvent,
   lostTargets,
   nextDialAt,
+  PATIENCE,
   startDialer,
   stepDialer,
 } from './dialer.ts';
@@ -25,6 +26,8 @@ import { travelMs } from '../../src/membership/timing.ts';
 const DIAL_MS = 20_000;
 /** TCP, TLS, and the choice of protocols before and after TLS. */
 const DIAL_TRIPS = 4;
+/** Ends before libp2p's own limits, which report a timeout as a failed encryption. */
+const HANDSHAKE_MS = PATIENCE.maxMs - 500;
 const SLOW_DIAL_MS = 1_000;
 /** How long relays wait for a look at a peer's ports. */
 const KNOCK_MS = 300;
@@ -158,9 +161,9 @@ export class DialDriver {
   /** Gives up early only on silence. An agent that has answered is merely busy, and a new handshake would add to that. */
   async #shakeHands(target: Multiaddr, patienceMs: number, signal: AbortSignal): Promise<void> {
     const silence = new AbortController();
-    using timer = afterSilence(patienceMs, () =>
-      silence.abort(new DOMException('The peer is silent', 'TimeoutError')),
-    );
+    const giveUp = (): void => silence.abort(new DOMException('The handshake timed out', 'TimeoutError'));
+    using timer = afterSilence(patienceMs, giveUp);
+    using _ = setTimeout(giveUp, HANDSHAKE_MS).unref();
     await this.#libp2p.dial(target, {
       signal: AbortSignal.any([signal, silence.signal]),
       // We only dial when no existing connection is a direct link.
