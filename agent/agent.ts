@@ -136,7 +136,6 @@ async function ensureTokenSoon(agent: AgentContext & DynoServices): Promise<void
       name: 'register the token',
       watch: () => [isDue()],
       isDue,
-      withinMs: 60_000,
       run: () => ensureToken(localPeer, dir.token, config.name).then(() => (isRegistered = true)),
     });
   }

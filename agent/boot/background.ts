@@ -22,7 +22,6 @@ import { followOrder } from './stacks/follow-order.ts';
 import { rebuildServers } from '../databases/setup/rebuild-servers.ts';
 import { followVariants, type VariantParts } from '../builds/variants/follow-variants.ts';
 import { commitReader } from '../git/commit-reader.ts';
-import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 
 const LOAD_EVERY_MS = 60_000;
 
@@ -54,7 +53,6 @@ export async function startBackground(agent: AllServices): Promise<void> {
     name: 'measure the load',
     firstMs: LOAD_EVERY_MS,
     everyMs: LOAD_EVERY_MS,
-    withinMs: Infinity,
     run: () => loop.dispatch({ tag: 'load', load: Math.round((loadavg()[0] ?? 0) * 10) / 10 }),
   });
   for (const follow of followers) {
@@ -87,7 +85,6 @@ function feedCertificates({ config, keys, tls, domainTls, view, chores, log }: A
     name: 'send certificates',
     watch: () => [view().apps, view().addresses, view().ca, keys.count],
     retry: { firstMs: 1_000, maxMs: 10_000 },
-    withinMs: UNTIL_STUCK,
     run: () => feed.update(view(), tls.issue()),
   });
 }

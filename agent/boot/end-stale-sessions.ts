@@ -1,7 +1,6 @@
 import { staleSessions } from '../../src/ledger/credentials/stale-sessions.ts';
 import type { AllServices } from './user-services.ts';
 import { sweepIssued } from '../../src/ledger/issued/decide-issued.ts';
-import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 
 /** Spreads the peers out, so that only a few write the same revocation. */
 const SPREAD_MS_PER_PEER = 100;
@@ -22,7 +21,6 @@ export function endStaleSessions({ localPeer, loop, view, chores, log }: AllServ
     isDue: () => hasStrays() || staleSessions(loop.state.fold, Date.now()).length > 0,
     firstMs: () => Math.random() * view().members.size * SPREAD_MS_PER_PEER,
     retry: { firstMs: 3_000, maxMs: 10_000 },
-    withinMs: UNTIL_STUCK,
     async run(signal) {
       if (hasStrays()) {
         await localPeer.command({ type: 'issued.sweep' }, BY_KITH);

@@ -10,7 +10,6 @@ import type { AgentContext } from './context.ts';
 import type { DynoServices } from './dyno-services.ts';
 import type { HostServices } from './host-services.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
-import { every } from '../lib/waiting/timers.ts';
 import { ERROR_LOOK_MS, ErrorWatch } from '../metrics/error-watch.ts';
 import { ownSight } from '../../src/problems/sight.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
@@ -51,7 +50,6 @@ export function startMonitoring(
     name: 'watch for 5xx',
     firstMs: ERROR_LOOK_MS,
     everyMs: ERROR_LOOK_MS,
-    withinMs: 120_000,
     run: () => agent.errorWatch.look(performance.now()),
   });
   const lostWrites = new LostWrites(agent.localPeer, agent.dir.path);

@@ -31,28 +31,24 @@ export class DomainCertificate {
     return this.#made?.pair ?? null;
   }
 
-  /**
-   * Brings `current` up to date. Calls must not overlap.
-   * @returns false if that has to wait for a data key
-   */
-  async update(view: View, now: number): Promise<boolean> {
+  /** Brings `current` up to date, unless a data key is missing. Calls must not overlap. */
+  async update(view: View, now: number): Promise<void> {
     const { domain } = view.https;
     const source = pairInUse(view.https);
     if (domain === null || source === null) {
       this.#made = null;
-      return true;
+      return;
     }
     const names = domain.authority === null ? [`*.${domain.name}`] : namesUnder(domain.name, view);
     const from = [source.cert, ...names].join();
     const made = this.#made;
     // After the clock was set back, the certificate may not be valid yet.
-    if (made?.from === from && now >= made.at && now < made.at + RENEW_AFTER_MS) return true;
+    if (made?.from === from && now >= made.at && now < made.at + RENEW_AFTER_MS) return;
     const key = this.#options.open(HTTPS_KEY_NAME, source.key);
-    if (key === null) return false;
+    if (key === null) return;
     const opened = { cert: source.cert, key };
     const pair = domain.authority === null ? opened : await this.#options.issue(opened, names);
     this.#made = { from, at: now, pair: { ...pair, names } };
-    return true;
   }
 }
 

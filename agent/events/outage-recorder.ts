@@ -20,7 +20,7 @@ import { absenceShape } from '../../src/ledger/events/event-area.ts';
 import { momentShape } from '../../src/metrics/history.ts';
 import { thisMoment } from '../lib/processes/this-moment.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
-import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { KeptChore } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 
 const LOOK_MS = 2_000;
@@ -72,7 +72,6 @@ export class OutageRecorder implements Outages, AsyncDisposable {
       watch: clusterNews,
       everyMs: () => this.#restMs(),
       retry: { firstMs: FIRST_WRITE_MS, maxMs: BEAT_MS },
-      withinMs: UNTIL_STUCK,
       run: () => this.#look(),
     });
     return this;

@@ -49,8 +49,6 @@ export class AgentJobs implements Jobs {
       isDue: hasJobs,
       firstMs: WAKE_MS,
       everyMs: WAKE_MS,
-      retry: { firstMs: WAKE_MS, maxMs: WAKE_MS },
-      withinMs: Infinity,
       run: () => this.#scheduler.dispatch({ tag: 'wake' }),
     });
   }

@@ -8,7 +8,6 @@ import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
 import { type DataKeys, keysShape } from './data-keys.ts';
 import { keysInUse } from './keys-in-use.ts';
-import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 
 const CALL_MS = 3_000;
@@ -49,7 +48,6 @@ export function openKeyExchange(parts: KeyExchangeParts): void {
     watch: () => [parts.view()],
     isDue: () => keysInUse(parts.view()).some((id) => !keys.has(id)),
     everyMs: RETRY_MS,
-    withinMs: UNTIL_STUCK,
     async run(signal) {
       for (const peer of mesh.connected()) if (!signal.aborted) await take(parts, peer);
     },

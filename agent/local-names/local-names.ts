@@ -49,8 +49,6 @@ export class LocalNames implements AsyncDisposable {
       isDue: () => this.#isOn && !this.#isClosed,
       firstMs: LOOK_EVERY_MS,
       everyMs: LOOK_EVERY_MS,
-      retry: { firstMs: LOOK_EVERY_MS, maxMs: LOOK_EVERY_MS },
-      withinMs: Infinity,
       run: () => this.#followLinks(this.#isOn),
     });
   }

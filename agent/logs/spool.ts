@@ -73,7 +73,6 @@ export class LogSpool implements AsyncDisposable {
       isDue: () => this.#apps.size > 0 || this.#spares.length > 0,
       firstMs: SWEEP_MS,
       everyMs: SWEEP_MS,
-      withinMs: SWEEP_MS,
       run: () => this.#sweep(),
     });
   }

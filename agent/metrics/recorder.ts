@@ -86,7 +86,6 @@ export class Recorder {
       firstMs: TICK_SECONDS * 1_000,
       everyMs: () => Math.max(1, Math.round(this.#sampledAt + TICK_SECONDS - uptime())) * 1_000,
       retry: { firstMs: 1_000, maxMs: TICK_SECONDS * 1_000 },
-      withinMs: 60_000,
       run: () => this.#record(),
     });
     if (!signal.aborted) await once(signal, 'abort');

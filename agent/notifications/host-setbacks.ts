@@ -68,6 +68,13 @@ export class HostSetbacks implements Setbacks {
     if (before?.isLasting === true) this.#save();
   }
 
+  resumed(work: Work): string | null {
+    const before = this.#all.get(idOf(work));
+    if (before?.kind !== 'task' || before.forgetAt === Infinity) return null;
+    this.#all.set(idOf(work), savedFailure(work, before.cause, this.#now(), true));
+    return before.cause;
+  }
+
   /** @param duties those that this peer has now */
   problems(view: View, host: string, duties: readonly Duty[]): readonly Problem[] {
     for (const each of this.#all.values()) if (isForgotten(each, this.#now())) this.succeeded(each);

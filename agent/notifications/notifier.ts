@@ -18,7 +18,7 @@ import { RoutineDoctor } from './routine-doctor.ts';
 import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 import { alarmsIn } from '../../src/problems/alarms.ts';
 import type { OwnSight } from '../../src/problems/sight.ts';
-import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { KeptChore } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 import { pause } from '../lib/waiting/pause.ts';
 
@@ -55,7 +55,6 @@ export class Notifier implements AsyncDisposable {
       firstMs: LOOK_EVERY_MS,
       everyMs: () => (isCalm(this.#state) ? CALM_LOOK_MS : LOOK_EVERY_MS),
       retry: { firstMs: LOOK_EVERY_MS, maxMs: CALM_LOOK_MS },
-      withinMs: UNTIL_STUCK,
       run: async (signal) => {
         // A look reads all apps, so a burst of changes shares one.
         const sinceMs = performance.now() - this.#state.lookedAt;
@@ -67,7 +66,6 @@ export class Notifier implements AsyncDisposable {
       name: 'run the doctor',
       isDue: () => this.#isSender() && this.#doctor.isDue(isCalm(this.#state)),
       retry: { firstMs: CALM_LOOK_MS, maxMs: CALM_LOOK_MS },
-      withinMs: 60_000,
       run: async () => {
         if (await this.#doctor.refresh()) this.#looking.wake();
       },

@@ -11,7 +11,7 @@ import { fetchPage } from './fetch-page.ts';
 import { PageCache } from './page-cache.ts';
 import { valuesWhere } from '../../src/collections/from-values.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
-import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { KeptChore } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 import { remembered } from '../../src/collections/remembered.ts';
 
@@ -55,7 +55,6 @@ export class PageFeed {
     this.#sending = chores.keep({
       name: 'save pages',
       watch: () => [...sources().keys()],
-      withinMs: UNTIL_STUCK,
       run: () => this.#send(sources()),
     });
     chores.keepEach({
@@ -68,7 +67,6 @@ export class PageFeed {
       retry: { firstMs: 5_000, maxMs: REFRESH_MS },
       atOnce: FETCHES_MAX,
       cancels: true,
-      withinMs: UNTIL_STUCK,
       run: (source, signal) => this.#refresh(source, signal),
     });
   }

@@ -23,7 +23,6 @@ export function stopReuseOnStrayBytes(parts: Parts): void {
     workOf: (id) => `turn off connection reuse for ${parts.localPeer.view().apps.get(id)?.name ?? id}`,
     untilNotDue: true,
     retry: { firstMs: 1_000, maxMs: 30_000 },
-    withinMs: 60_000,
     run: (id) => stopReuse(parts, id).then(() => stopping.delete(id)),
   });
   parts.router.onStrayBytes((id) => {

@@ -13,7 +13,6 @@ import type { Reading } from '../../src/metrics/reading.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 
 // Heroku's interval for R14 errors and metrics. https://devcenter.heroku.com/articles/log-runtime-metrics
@@ -71,7 +70,6 @@ export class UsageWatch {
       // Placement has only a guess for adopted dynos.
       firstMs: this.hasUnsized() ? 0 : LOOK_EVERY_MS,
       everyMs: LOOK_EVERY_MS,
-      withinMs: UNTIL_STUCK,
       run: () => this.look(),
     });
   }

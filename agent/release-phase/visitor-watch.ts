@@ -33,7 +33,6 @@ export class VisitorWatch {
       workOf: (name) => name,
       firstMs: LOOK_MS,
       everyMs: LOOK_MS,
-      withinMs: 60_000,
       run: async () => {
         const asked = [...this.#waiting].slice(0, APPS_PER_REQUEST);
         const ids = asked.map(({ app }) => app.id);

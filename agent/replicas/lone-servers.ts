@@ -53,7 +53,6 @@ export function observeLoneServers(parts: LoneServersParts, everyMs: number = LO
     },
     firstMs: everyMs,
     everyMs,
-    withinMs: SILENT_LOOKS * LOOK_MS,
   });
 }
 

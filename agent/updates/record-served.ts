@@ -35,7 +35,6 @@ export function recordServed({ localPeer, chores }: Parts): () => void {
     workOf: ({ name }) => `keep the update of ${name}`,
     untilNotDue: true,
     retry: { firstMs: LOOK_EVERY_MS, maxMs: LOOK_EVERY_MS },
-    withinMs: 60_000,
     run: ({ id, trial }) => saveTrial(localPeer, id, { ...trial, state: 'kept' }),
   });
   let isFirstLook = true;
@@ -60,7 +59,6 @@ export function recordServed({ localPeer, chores }: Parts): () => void {
     watch: () => [isDue()],
     isDue,
     everyMs: LOOK_EVERY_MS,
-    withinMs: 60_000,
     run: look,
   });
   return look;

@@ -32,4 +32,6 @@ export type Setbacks = {
    */
   failed(work: Work, cause: unknown, isFinal?: boolean): void;
   succeeded(work: Work): void;
+  /** Says that work is due. If it is a task that the previous agent left failing, keeps and returns the cause. */
+  resumed?(work: Work): string | null;
 };

@@ -30,6 +30,8 @@ const PATIENCE_MS: MsByKind = {
 const SHOWN_MS: MsByKind = { provision: DAY_MS, reaction: DAY_MS, router: 30 * MINUTE_MS };
 /** A new agent tries all work that is due within this time. What does not fail again is no longer due. */
 const CONFIRM_MS = 90 * MINUTE_MS;
+/** A new agent knows much sooner which tasks are due. */
+const RESUME_MS = 10 * MINUTE_MS;
 /** These wait for their schedule, also after a restart. */
 const SCHEDULED: ReadonlySet<Work['kind']> = new Set(['drain', 'image', 'provision', 'prune']);
 
@@ -55,9 +57,10 @@ export function withFailure(
 }
 
 /** A lasting failure that the previous agent saved. */
-export function savedFailure(work: Work, cause: string, now: number): FailureStreak {
+export function savedFailure(work: Work, cause: string, now: number, isDue: boolean = false): FailureStreak {
+  const keptMs = work.kind === 'task' && !isDue ? RESUME_MS : CONFIRM_MS;
   const streak = withFailure(undefined, work, cause, true, now);
-  return SCHEDULED.has(work.kind) ? streak : { ...streak, forgetAt: now + CONFIRM_MS };
+  return SCHEDULED.has(work.kind) ? streak : { ...streak, forgetAt: now + keptMs };
 }
 
 /** Nothing repeats a reaction, so it needs no second failure. */

@@ -14,13 +14,16 @@ const FULL = new PlatformError('unavailable', 'The disk is full');
 const SWEEP = { name: 'sweep', withinMs: Infinity };
 const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 
-async function host() {
+/** @param saved the tasks that were failing when the previous agent stopped */
+async function host(saved: readonly string[] = []) {
   const dir = await tempDir();
   vi.useFakeTimers();
   onTestFinished(async () => {
     vi.useRealTimers();
     await dir[Symbol.asyncDispose]();
   });
+  const before = new HostSetbacks(join(dir.path, 'file'), pino({ enabled: false }));
+  for (const key of saved) before.failed({ kind: 'task', key }, FULL, true);
   const setbacks = new HostSetbacks(join(dir.path, 'file'), pino({ enabled: false }));
   const closing = new AbortController();
   const changes = new Changes();
@@ -113,10 +116,10 @@ test('does not retry failing work at each change', async () => {
 test('aborts and reports a late run, and starts none beside it', async () => {
   const { chores, doctor } = await host();
   const { runs, run } = heldWork();
-  chores.keep({ ...SWEEP, withinMs: MINUTE, run });
+  chores.keep({ name: 'sweep', run });
   await pass(HOUR);
   expect(runs.map(({ signal }) => signal.aborted)).toEqual([true]);
-  expect(doctor().join()).toContain('It did not finish within 60 seconds');
+  expect(doctor().join()).toContain('It did not finish within 300 seconds');
 });
 
 test('starts cancelled work again once its earlier run has ended', async () => {
@@ -173,4 +176,43 @@ test('pauses work that always makes itself due again', async () => {
   chores.keep({ ...SWEEP, watch: () => [{}], run });
   await pass(50);
   expect(run).toHaveBeenCalledTimes(10);
+});
+
+test('does not repeat or report work that a slow host finishes late', async () => {
+  const { chores, doctor } = await host();
+  const run = vi.fn<() => Promise<void>>(() => new Promise((resolve) => setTimeout(resolve, 70_000)));
+  chores.keep({ ...SWEEP, withinMs: MINUTE, run });
+  await pass(HOUR);
+  expect([run.mock.calls.length, doctor()]).toEqual([1, []]);
+});
+
+test('resumes regular work within its interval after a long failure', async () => {
+  const { chores } = await host();
+  const run = vi.fn<() => Promise<void>>().mockRejectedValue(FULL);
+  chores.keep({ ...SWEEP, everyMs: 2_000, run });
+  await pass(HOUR);
+  run.mockReset();
+  await pass(2_001);
+  expect(run).toHaveBeenCalled();
+});
+
+test('goes on before the next sweep when it once cannot tell what is due', async () => {
+  const { chores } = await host();
+  const [isDue, run] = [vi.fn<() => boolean>(() => true), vi.fn<() => void>()];
+  chores.keep({ ...SWEEP, everyMs: 10_000, isDue, run });
+  await pass(1);
+  isDue.mockImplementationOnce(() => expect.unreachable());
+  await pass(15_000);
+  expect(run).toHaveBeenCalledTimes(2);
+});
+
+test('keeps only those failures of the previous agent whose work still awaits its turn', async () => {
+  const { chores, doctor } = await host(['sweep', 'plan to sweep', 'remove a dyno', 'follow']);
+  chores.keep({ ...SWEEP, firstMs: HOUR, run: () => {} });
+  chores.keep({ ...SWEEP, name: 'follow', steadyMs: MINUTE, run: heldWork().run });
+  expect(doctor()).toHaveLength(4);
+  await pass(11 * MINUTE);
+  expect(doctor()).toEqual([expect.stringContaining('"sweep"')]);
+  await pass(HOUR);
+  expect(doctor()).toEqual([]);
 });

@@ -78,7 +78,7 @@ export class ClusterRestores {
         run: () => this.finish(record.source),
       });
     };
-    chores.keep({ name: 'read the record of a restore', withinMs: UNTIL_STUCK, run });
+    chores.keep({ name: 'read the record of a restore', run });
   }
 
   /** Null unless this host has restored its cluster from that source. */

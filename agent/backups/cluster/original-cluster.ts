@@ -2,7 +2,7 @@ import { peerRef } from '../../../src/api/peer-names.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { nextStanding } from '../../../src/ledger/safeguards/standing.ts';
 import type { View } from '../../../src/ledger/view.ts';
-import { UNTIL_STUCK, type Chore } from '../../lib/chores/chore-types.ts';
+import type { Chore } from '../../lib/chores/chore-types.ts';
 import { AS_AGENT, type BackupParts } from '../parts.ts';
 import type { RestoreRecord } from './restore-record.ts';
 
@@ -33,8 +33,6 @@ export function originalWatch(parts: BackupParts, record: RestoreRecord): Chore 
     name: 'look for the original cluster',
     isDue,
     everyMs: LOOK_MS,
-    retry: { firstMs: LOOK_MS, maxMs: LOOK_MS },
-    withinMs: UNTIL_STUCK,
     async run(signal) {
       const alive = await answering(parts, hosts);
       const standing = nextStanding(alive.length, hosts.length, Date.now() - record.at);

@@ -6,7 +6,6 @@ import { keyIdOf } from '../../../src/ledger/key-id.ts';
 import type { AgentContext } from '../context.ts';
 import type { HostServices } from '../host-services.ts';
 import type { LocalTls } from './local-tls.ts';
-import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 
 /** Short, because a host without a battery sets its clock only after the start. */
 const CHECK_EVERY_MS = 30_000;
@@ -43,7 +42,6 @@ export function openDomainTls(
     watch: () => [view().https, view().domains, keys.count],
     everyMs: CHECK_EVERY_MS,
     retry: { firstMs: 1_000, maxMs: CHECK_EVERY_MS },
-    withinMs: UNTIL_STUCK,
     async run() {
       try {
         await certificate.update(view(), Date.now());

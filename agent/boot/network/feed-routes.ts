@@ -44,7 +44,6 @@ export function feedRoutes(
   const keeper = network && new GroupKeeper({ network, loop, refresh, chores, closing });
   const naming = chores.keep({
     name: 'name apps in dynos',
-    withinMs: 60_000,
     run: () => last !== null && address !== null && runtime.nameApps?.(namesWithoutDns(last), address),
   });
   const send = async (): Promise<void> => {

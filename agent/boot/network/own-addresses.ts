@@ -139,7 +139,6 @@ export class OwnAddresses {
       watch: () => [everyMs()],
       everyMs,
       retry: { firstMs: LOOK_EVERY_MS, maxMs: REST_MS },
-      withinMs: Infinity,
       run: () => {
         const text = readAddresses();
         const isFresh = performance.now() - listedAt < TRUSTED_LOOKS * everyMs();

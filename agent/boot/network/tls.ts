@@ -36,7 +36,6 @@ export function openTls({ own, config: { domain }, view, keys, chores }: AgentCo
   chores.keep({
     name: 'issue certificate',
     watch: () => [issue(), own.names, own.floating],
-    withinMs: 60_000,
     async run() {
       pair = (await issue()?.([...own.names, ...own.floating, DASHBOARD_NAME, ...ofDomain])) ?? null;
     },

@@ -6,6 +6,7 @@ import { onGrid } from '../waiting/timers.ts';
 import type { ChoreForEach } from './chore-types.ts';
 
 const RETRY: BackOff = { firstMs: 3_000, maxMs: 300_000 };
+const WITHIN_MS = 300_000;
 /** The doctor does not wait for a retry that is further away. */
 const DISTANT_MS = 600_000;
 /** Work that keeps making itself due must not keep the agent from all else. */
@@ -76,6 +77,7 @@ export class ChoreRuns<Subject> {
       if (!this.#isBlind) this.#log.error({ chore: this.#chore.name, err }, 'cannot tell what work is due');
       this.#isBlind = true;
       this.#setbacks.failed(planning, err);
+      this.#lookIn(RETRY.firstMs);
     }
   }
 
@@ -87,6 +89,11 @@ export class ChoreRuns<Subject> {
 
   async settled(): Promise<void> {
     while (this.#running.size > 0) await Promise.all(this.#running);
+  }
+
+  #lookIn(ms: number): void {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.look(), Math.min(Math.ceil(ms), TIMER_MS_MAX)).unref();
   }
 
   #plan(): void {
@@ -115,16 +122,9 @@ export class ChoreRuns<Subject> {
 
   #newSlot(work: Work, subject: Subject): Slot<Subject> {
     const nextAt = performance.now() + msOf(this.#chore.firstMs ?? 0, subject);
-    const untried = {
-      inputs: [],
-      isDue: true,
-      isStale: false,
-      attempts: 0,
-      reruns: 0,
-      failure: null,
-      run: null,
-    };
-    return { work, subject, nextAt, notBefore: nextAt, heldUntil: 0, ...untried };
+    const untried = { inputs: [], isDue: true, isStale: false, attempts: 0, reruns: 0, run: null };
+    const failure = this.#setbacks.resumed?.(work) ?? null;
+    return { work, subject, nextAt, notBefore: nextAt, heldUntil: 0, failure, ...untried };
   }
 
   #startRuns(): void {
@@ -132,12 +132,9 @@ export class ChoreRuns<Subject> {
     const waiting = [...this.#slots.values()].filter((slot) => slot.run === null && startOf(slot) < Infinity);
     for (const slot of waiting.toSorted((a, b) => startOf(a) - startOf(b))) {
       if (this.#isStopped || this.#running.size >= (this.#chore.atOnce ?? Infinity)) return;
-      const waitMs = Math.min(startOf(slot) - performance.now(), TIMER_MS_MAX);
+      const waitMs = startOf(slot) - performance.now();
       // Timers count whole ms, and may fire up to one early.
-      if (waitMs > 1) {
-        this.#timer = setTimeout(() => this.look(), Math.ceil(waitMs)).unref();
-        return;
-      }
+      if (waitMs > 1) return this.#lookIn(waitMs);
       slot.run = new AbortController();
       const running: Promise<void> = this.#run(slot, slot.run).finally(() => {
         slot.run = null;
@@ -154,7 +151,7 @@ export class ChoreRuns<Subject> {
   async #run(slot: Slot<Subject>, stop: AbortController): Promise<void> {
     // The work may wake its own chore, so the look that started it must end first.
     await Promise.resolve();
-    const { run, withinMs, steadyMs = Infinity, everyMs = Infinity, untilNotDue } = this.#chore;
+    const { run, withinMs = WITHIN_MS, steadyMs = Infinity, everyMs = Infinity, untilNotDue } = this.#chore;
     let late: PlatformError | undefined;
     slot.isStale = false;
     try {
@@ -163,15 +160,15 @@ export class ChoreRuns<Subject> {
       after(timers, withinMs, () => {
         late = new PlatformError('unavailable', `It did not finish within ${withinMs / 1_000} seconds`);
         stop.abort(late);
+        // No second run starts beside one that ignores its signal, so no second failure would confirm the first.
+        after(timers, RETRY.maxMs, () => this.#report(slot, late, true));
       });
-      // No second run starts beside one that ignores its signal, so no second failure would confirm the first.
-      after(timers, withinMs + RETRY.maxMs, () => this.#report(slot, late, true));
       after(timers, slot.failure === null ? Infinity : msOf(steadyMs, slot.subject), () => {
         slot.attempts = 0;
         this.#clear(slot);
       });
       await run(slot.subject, stop.signal);
-      stop.signal.throwIfAborted();
+      if (late === undefined) stop.signal.throwIfAborted();
       this.#clear(slot);
       if (untilNotDue === true) this.#backOff(slot);
       else this.#rest(slot, msOf(everyMs, slot.subject));
@@ -189,7 +186,9 @@ export class ChoreRuns<Subject> {
 
   /** @returns the wait before the next attempt */
   #backOff(slot: Slot<Subject>): number {
-    const { retry = RETRY } = this.#chore;
+    const { everyMs } = this.#chore;
+    const maxMs = Math.min(RETRY.maxMs, typeof everyMs === 'number' ? Math.max(1_000, everyMs) : Infinity);
+    const { retry = { ...RETRY, maxMs } } = this.#chore;
     slot.attempts += 1;
     const waitMs = backOffMs(retry, slot.attempts, Math.random());
     slot.nextAt = performance.now() + waitMs;

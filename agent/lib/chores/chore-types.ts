@@ -9,10 +9,13 @@ type Timing<Subject> = {
   readonly everyMs?: number | ((subject: Subject) => number);
   /** For work that should make itself unnecessary: while it stays due, a success is retried like a failure. */
   readonly untilNotDue?: boolean;
-  /** By default from 3 seconds to 5 minutes. A change shortens the wait to `retry.firstMs`. */
+  /** By default from 3 seconds to 5 minutes, or to a fixed `everyMs`. A change shortens the wait to `retry.firstMs`. */
   readonly retry?: BackOff;
-  /** A longer run is aborted and reported. Use `UNTIL_STUCK` for work that limits its own steps. */
-  readonly withinMs: number;
+  /**
+   * A longer run is aborted: it must throw if it gives up, and has succeeded if it returns. By default 5 minutes. Use
+   * `UNTIL_STUCK` for long work that limits its own steps.
+   */
+  readonly withinMs?: number;
   /** For work that never ends, such as holding a connection: a run that lasts this long ends earlier failures. */
   readonly steadyMs?: number | ((subject: Subject) => number);
   /** Aborts a run that is no longer due. Otherwise it finishes, since its own steps may have ended the need. */
