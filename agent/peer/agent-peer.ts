@@ -50,6 +50,7 @@ import { madeBefore } from '../one-offs/took-one-offs.ts';
 import { startOnFirst, stopOneOffService, type RemoteRequest } from '../one-offs/remote-one-offs.ts';
 import type { Commands } from './commands.ts';
 import { formatInvite, hashSecret } from '../../src/peer/invite-token.ts';
+import { onceStored } from './once-stored.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import { examineAll, type Examine } from './examination-calls.ts';
 import { collectAt, drainAt } from './upkeep-calls.ts';
@@ -152,7 +153,7 @@ export class AgentPeer implements LocalPeer {
     // A retried request asks for the op that created its app, whose position is known.
     const { loop, store } = this.#parts;
     const at = loop.state.fold.state.apps.values().find(({ created }) => created?.id === id)?.created;
-    for await (const bytes of at ? store.range(at.author, at.epoch, at.seq, at.seq) : []) {
+    for await (const bytes of at ? onceStored(loop, store).range(at.author, at.epoch, at.seq, at.seq) : []) {
       const stored = decodeOp(bytes);
       if (stored.id === id) return stored.op;
     }

@@ -8,6 +8,7 @@ import { inBatches } from '../lib/archives/op-packs.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { offerOps, takeOffers, type CatchUpParts } from '../sync/catch-up.ts';
 import { serveOps } from '../sync/op-stream.ts';
+import { onceStored } from './once-stored.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import { encodeMessage } from './wire.ts';
 
@@ -32,7 +33,7 @@ export function registerSendOps(loop: PeerLoop, parts: Parts): void {
 
 /** Serves streams of ops, and feeds the loop with those that other peers offer. */
 export function streamOps(loop: PeerLoop, parts: Parts & Pick<CatchUpParts, 'closing' | 'log'>): void {
-  serveOps(parts.mesh, parts.store, () => holdingsOf(loop.state.logs));
+  serveOps(parts.mesh, onceStored(loop, parts.store), () => holdingsOf(loop.state.logs));
   takeOffers({
     ...parts,
     held: () => vectorOf(loop.state.logs),

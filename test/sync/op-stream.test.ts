@@ -5,6 +5,7 @@ import { pino } from 'pino';
 import { afterAll, expect, test } from 'vitest';
 import { readPacks, writePacks } from '../../agent/lib/archives/op-packs.ts';
 import { Tasks } from '../../agent/lib/waiting/tasks.ts';
+import { onceStored } from '../../agent/peer/once-stored.ts';
 import { openStore } from '../../agent/store/store.ts';
 import { offerOps, takeOffers } from '../../agent/sync/catch-up.ts';
 import { copyFromMember, copyLedger, type CopyParts } from '../../agent/sync/copy-ledger.ts';
@@ -120,4 +121,12 @@ test('reads packs that arrive byte by byte, and rejects truncated or oversized o
   expect(await read(bytes)).toEqual(batches);
   await expect(read(bytes.slice(0, -1))).rejects.toThrow('ended inside');
   await expect(read([1, 0, 0, 0])).rejects.toThrow('exceeds');
+});
+
+test('waits for ops that are still on their way to the store', async () => {
+  await using disk = await openStore(join(root.path, 'slow'), log);
+  const { op, bytes } = all[0]!;
+  const drained = disk.putRecord('earlier', 1).then(() => disk.append(all.slice(0, 1)));
+  const ops = onceStored({ drained }, disk).range(op.author, op.epoch, op.seq, op.seq);
+  expect(await Array.fromAsync(ops)).toEqual([bytes]);
 });
