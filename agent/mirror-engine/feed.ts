@@ -37,6 +37,8 @@ const CONNECT_MS = 10_000;
 const LOOK_MS = 1_000;
 /** A look's part of a shared turn. */
 const GLANCE_MS = 5;
+/** A dirty page that becomes writable again takes writes without new times. After this long, Linux has cleaned it. */
+const DIRTY_MS = 60_000;
 const REFUSALS_PER_WALK = 5;
 /** A step of a verifier gives up after this many broken connections or failed rounds. */
 const STEP_ATTEMPTS = 5;
@@ -60,6 +62,8 @@ export class Feed implements MirrorFeed {
   #canVerify = false;
   /** A file may have been written that the last list of opened files lacks. */
   #mayHaveOpened = true;
+  /** When to list the mapped files once more, although no times have changed. Monotonic. */
+  #inspectAt = Infinity;
 
   constructor(options: FeedOptions) {
     this.#options = options;
@@ -154,11 +158,13 @@ export class Feed implements MirrorFeed {
       );
     const isUnchanged = async (): Promise<boolean> => {
       const first = await Promise.all(this.#sources.map((source) => glance(source, null)));
-      const mapped = first.includes('unsure') ? await freezer.mapped(folders) : null;
+      const [isUnsure, isDue] = [first.includes('unsure'), performance.now() >= this.#inspectAt];
+      const mapped = isUnsure || isDue ? await freezer.mapped(folders) : null;
+      if (mapped !== null) this.#inspectAt = isUnsure ? performance.now() + DIRTY_MS : Infinity;
       this.#mayHaveOpened ||= mapped !== null;
       for (const [at, source] of this.#sources.entries()) {
         let found = first[at];
-        if (found === 'unsure') found = await glance(source, mapped);
+        if (mapped !== null && (found === 'unsure' || found === 'same')) found = await glance(source, mapped);
         if (found === 'working') found = await link.inTurn(() => source.files.call('look', null, LOOK_MS));
         if (found !== 'same') return false;
       }

@@ -42,7 +42,7 @@ const MIB = 1024 ** 2;
 /** A round waits in the journal for this long at most. The limits keep the work before a failover short. */
 const APPLY_AFTER_MS = 300_000;
 const GIVE_UP_EVERY_MS = 3_600_000;
-/** An idle mirror closes its index after this long. The file thread ends with the last index. */
+/** An idle mirror closes its index after this long. The file thread may end with the last index. */
 const CLOSE_AFTER_MS = 60_000;
 const WAITING_NODES_MAX = 1000;
 /** A longer backlog stays in the journal when the agent stops. */

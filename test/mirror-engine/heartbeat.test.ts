@@ -5,7 +5,9 @@ import { Worker } from 'node:worker_threads';
 import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { FileThread } from '../../agent/mirror-engine/file-thread.ts';
 import { timesMappings } from '../../agent/mirror-engine/files/compare-node.ts';
+import { readMapped } from '../../agent/runtimes/freezing/mapped-files.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { Hosts, signal, treeOf } from './hosts.ts';
@@ -183,4 +185,47 @@ test('a verification joins another one only if it is nearly due', async () => {
     return verifier.hasWork;
   });
   expect(joins).toEqual([false, true]);
+});
+
+test('a write that sets no times arrives within a minute', { tags: ['python'] }, async ({ skip }) => {
+  const copies = await idleCopies(1);
+  const { hosts, volumes, beat } = copies;
+  skip(!timesMappings(hosts.dir), 'This file system hides writes through mappings');
+  vi.useRealTimers();
+  const folder = hosts.folder('a', volumes[0]);
+  writeFileSync(join(folder, 'table'), 'some rows');
+  const script = `import ctypes, mmap, os, sys
+memory = mmap.mmap(os.open('table', os.O_RDWR), 0)
+protect = lambda mode: ctypes.CDLL(None).mprotect(ctypes.byref(ctypes.c_char.from_buffer(memory)), 1, mode)
+for line in sys.stdin:
+  protect(3)
+  memory[7] += 1
+  protect(int(line))
+  print(flush=True)`;
+  const app = spawn('python3', ['-c', script], { cwd: folder });
+  onTestFinished(() => void app.kill());
+  const writeAndProtect = async (mode: number) => {
+    app.stdin.write(`${mode}\n`);
+    await once(app.stdout, 'data');
+    hosts.mapped = new Set(readMapped([app.pid!]));
+  };
+  await writeAndProtect(1);
+  await untilUninspected(copies);
+  await writeAndProtect(3);
+  const realNow = performance.now.bind(performance);
+  using _ = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + 60_000);
+  await beat();
+  expect(await hosts.mirrored('b', volumes[0])).toEqual(treeOf(folder));
+  await untilUninspected(copies);
+});
+
+test('a file thread that is needed again and again stays, because each start leaks memory', async () => {
+  const [thread, { path }] = [new FileThread(2), await tempDir()];
+  using ended = vi.spyOn(Worker.prototype, 'terminate');
+  for (let use = 0; use < 4; use += 1) {
+    const files = thread.open('mirror', path);
+    await files.call('facts');
+    await files.close();
+  }
+  expect(ended).toHaveBeenCalledTimes(2);
 });

@@ -9,6 +9,7 @@ const NODES_MAX = 32;
 /**
  * Spares a volume with few files the inspection of its dynos. The first write through a new mapping or descriptor sets
  * the file's times. So while all times stay, the last lists of mapped and opened files lack none that was written.
+ * A mapping that was read-only at the time of the list is the exception: see `DIRTY_MS` in ../feed.ts.
  */
 export class FewFiles {
   /** Null if there are too many, or if the file system does not set the times. */
