@@ -1,6 +1,6 @@
 import { dequal } from 'dequal';
 import type { VolumeId } from '../../src/ids.ts';
-import type { HeldMirror, MirrorEngine } from '../../src/interfaces/mirrors.ts';
+import type { HeldMirror, MirrorEngine, MirrorVerifier } from '../../src/interfaces/mirrors.ts';
 import { holdersOf, mirrorOf } from '../../src/ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
 import { heldFact, needOf, seedOf, volumesById } from '../../src/mirrors/held-mirrors.ts';
@@ -71,13 +71,23 @@ export class MirrorUpkeep {
       retry: AGAIN,
       withinMs: UNTIL_STUCK,
     });
+    // Every round that arrives causes a look, so the steps keep their own pace.
+    const steps = chores.keepEach({
+      name: 'verify live copies',
+      due: () => (this.#verifiers().some(isAtWork) ? ['verify live copies'] : []),
+      workOf: (name) => name,
+      run: () => this.#verify(),
+      everyMs: BUSY_LOOK_MS,
+      withinMs: UNTIL_STUCK,
+    });
     this.#looks = chores.keep({
       name: 'report on live copies',
       watch: () => [localPeer.view().apps, heldChanges()],
       run: () => {
         this.#keepers.start();
         this.#report();
-        this.#verify();
+        this.#joinWalks();
+        steps.wake();
         drops.wake();
       },
       everyMs: () => this.#lookMs(),
@@ -164,18 +174,26 @@ export class MirrorUpkeep {
       .map((slot) => slotOn(slot, process.arch));
   }
 
-  /** The volumes take turns, so that the budget holds for all of them together. A verifier reports its own failures. */
-  #verify(): void {
-    const { localPeer, engine, tasks } = this.#parts;
-    const all = mirroredIn(localPeer.view().apps).flatMap(
+  #verifiers(): readonly MirrorVerifier[] {
+    const { localPeer, engine } = this.#parts;
+    return mirroredIn(localPeer.view().apps).flatMap(
       ({ volume }) => (volume.hold === null && engine.verifierOf(mirrorOf(volume)?.copy ?? '')) || [],
     );
-    const isVerifying = all.some(({ hasWork, fact }) => hasWork || fact.isRunning);
+  }
+
+  #joinWalks(): void {
+    const all = this.#verifiers();
+    const isVerifying = all.some(isAtWork);
     if (isVerifying && !this.#wasVerifying) for (const each of all) each.joinIn();
     this.#wasVerifying = isVerifying;
-    const waiting = all.filter(({ hasWork }) => hasWork);
+  }
+
+  /** The volumes take turns, so that the budget holds for all of them together. A verifier reports its own failures. */
+  #verify(): void {
+    this.#joinWalks();
+    const waiting = this.#verifiers().filter(({ hasWork }) => hasWork);
     const next = waiting[(this.#steps += 1) % waiting.length];
-    if (next !== undefined) tasks.run('verify a mirror', () => next.step());
+    if (next !== undefined) this.#parts.tasks.run('verify a mirror', () => next.step());
   }
 
   #spare(): readonly HeldMirror[] {
@@ -210,6 +228,10 @@ export class MirrorUpkeep {
       this.#awaited.add(slot.slug);
     }
   }
+}
+
+function isAtWork({ hasWork, fact }: MirrorVerifier): boolean {
+  return hasWork || fact.isRunning;
 }
 
 /** Whether the fact is unlikely to change soon. */

@@ -9,6 +9,7 @@ import { Lineages } from '../../agent/mirrors/lineages.ts';
 import { LostFolders } from '../../agent/mirrors/lost-folders.ts';
 import { MirrorKeepers } from '../../agent/mirrors/mirror-keepers.ts';
 import { mirrorService } from '../../agent/mirrors/mirror-service.ts';
+import { MirrorUpkeep } from '../../agent/mirrors/mirror-upkeep.ts';
 import { AgentMirrors } from '../../agent/mirrors/mirrors.ts';
 import { RollbackGuard } from '../../agent/mirrors/rollback-guard.ts';
 import { PlatformError } from '../../src/errors.ts';
@@ -440,4 +441,19 @@ test("voters trust neither the age of another copy's files, nor an age by the wa
     true,
     true,
   ]);
+});
+
+test('verification takes one step a second, however many rounds arrive for other volumes', async () => {
+  const { parts, wait } = await holder(A, () => []);
+  const step = vi.fn(async () => {});
+  const verifier = { hasWork: true, fact: { isRunning: true }, step, joinIn() {} };
+  parts.engine.verifierOf = () => verifier as never;
+  const upkeep = new MirrorUpkeep(parts as never, { find() {} } as never, { start() {} } as never);
+  await wait(0);
+  upkeep.start();
+  for (let round = 0; round < 40; round += 1) {
+    upkeep.wake();
+    await wait(0.25);
+  }
+  expect(step).toHaveBeenCalledTimes(11);
 });
