@@ -7,7 +7,6 @@
  * A writer that has lost its folder shows 0. The count is the position that voters confirm (src/roles/confirmed.ts).
  * Once the files have moved, their lineage carries the counts (src/mirrors/lineage.ts).
  */
-import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { dequal } from 'dequal';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
@@ -17,7 +16,7 @@ import { hasCode } from '../lib/volume-files/system-calls.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { Lineages, type LineagesParts } from './lineages.ts';
 import type { FedFolder } from './lost-folders.ts';
-import { readSmall, writeSmall } from './small-files.ts';
+import { overwriteSmall, readSmall, writeSmall } from './small-files.ts';
 
 export type FeedCount = {
   readonly volume: VolumeId;
@@ -102,6 +101,8 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
         const others = shown.map(({ lineage }) => lineage.filter((each) => each.to !== to));
         const hasNews = hasChanged || !wasConfirmed || !dequal(others, told);
         const isDue = hasNews && !folders.some(this.#parts.isFrozen);
+        // The holder learns of these right here, so they need no further round.
+        const ownRaises = isDue && hasChanged ? folders.length : 0;
         if (isDue || options.isStopped === true) {
           const counts = await this.#tell(to, shown, Number(hasChanged), options.signal, false);
           for (const [at, { copy }] of parts.entries()) this.#confirmed.set(copy, counts[at] ?? 0);
@@ -110,7 +111,7 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
         isConfirmed = wasConfirmed || isDue;
         // The round may have sent a folder's first files.
         await Promise.allSettled(folders.map((folder) => this.#parts.lostFolders.isLost(folder)));
-        if (isDue || !hasNews) settledAt = raises;
+        if (isDue || !hasNews) settledAt = raises + ownRaises;
         return result;
       },
       [Symbol.asyncDispose]: () => feed[Symbol.asyncDispose](),
@@ -226,11 +227,9 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
       let count = change(known);
       try {
         const [path, text] = [join(dir, name), String(count)];
-        // Overwriting one sector is atomic, and wears an SD card less than a new file.
         const fits = known > 0 && text.length === String(known).length;
         const replace = (): Promise<void> => writeSmall(path, text);
-        if (count !== known)
-          await (fits ? writeFile(path, text, { flag: 'r+', flush: true }).catch(replace) : replace());
+        if (count !== known) await (fits ? overwriteSmall(path, text).catch(replace) : replace());
       } catch (err) {
         log.debug({ name, err }, 'failed to store the count of a feed');
         count = known;

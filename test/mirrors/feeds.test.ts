@@ -114,7 +114,7 @@ test('an idle feed sends no counts, and shows its count again before it sends a 
   writeFileSync(join(folder, 'file'), 'text');
   expect(await round()).toEqual(['2 before', '3 after']);
   expect(await hosts.mirrored()).toEqual(treeOf(folder));
-  await round();
+  expect(await round()).toEqual([]);
   rmSync(folder, { recursive: true });
   hosts.folder('a');
   for (let attempt = 0; attempt < 2; attempt += 1)
