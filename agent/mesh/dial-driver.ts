@@ -148,7 +148,7 @@ export class DialDriver {
     for await (const target of answering(targets, patienceMs, signal)) {
       this.step({ tag: 'open', peer });
       try {
-        return await this.#shakeHands(target, patienceMs, signal);
+        return await this.#shakeHands(target, targets.length === 1, patienceMs, signal);
       } catch (error) {
         failure = error;
         if (signal.aborted) break;
@@ -158,8 +158,17 @@ export class DialDriver {
     throw failure;
   }
 
-  /** Gives up early only on silence. An agent that has answered is merely busy, and a new handshake would add to that. */
-  async #shakeHands(target: Multiaddr, patienceMs: number, signal: AbortSignal): Promise<void> {
+  /**
+   * Gives up early only on silence. An agent that has answered slowly is merely busy, and a new handshake would add to
+   * that. Silence after a prompt answer suggests a path that loses large packets, so another address gets its turn.
+   */
+  async #shakeHands(
+    target: Multiaddr,
+    isOnly: boolean,
+    patienceMs: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const slowAt = performance.now() + SLOW_DIAL_MS;
     const silence = new AbortController();
     const giveUp = (): void => silence.abort(new DOMException('The handshake timed out', 'TimeoutError'));
     using timer = afterSilence(patienceMs, giveUp);
@@ -169,7 +178,7 @@ export class DialDriver {
       // We only dial when no existing connection is a direct link.
       force: true,
       onProgress: ({ type }: { readonly type: string }) => {
-        if (type === TLS_AGREED) timer[Symbol.dispose]();
+        if (type === TLS_AGREED && (isOnly || performance.now() >= slowAt)) timer[Symbol.dispose]();
       },
     });
   }

@@ -44,6 +44,8 @@ type Target = {
   readonly path: 'unknown' | 'open' | 'broken';
   /** Consecutive failed dials. */
   readonly failures: number;
+  /** Consecutive dials whose handshake timed out. A path may accept connections, but lose large packets. */
+  readonly stalls: number;
   /** When the link was lost, in monotonic ms. */
   readonly lostAt: number;
   /** When to dial next, in monotonic ms. Only applies in the `down` state. */
@@ -196,6 +198,7 @@ function setMembers(
         hasNews: false,
         path: 'unknown',
         failures: 0,
+        stalls: 0,
         lostAt: now,
         dialAt,
       });
@@ -225,7 +228,7 @@ function onUp(
   if (target === undefined) return { state, effects: [] };
   const isNews = target.failures > 0 && now - state.newsAt >= NEWS_EVERY_MS;
   const targets = new Map(state.targets);
-  targets.set(peer, { ...target, state: 'up', isRelayed: false, failures: 0 });
+  targets.set(peer, { ...target, state: 'up', isRelayed: false, failures: 0, stalls: 0 });
   const width = Math.min(DIALS_MAX, state.width + 1);
   const next = isNews
     ? dialAnew({ ...state, targets, width }, now, random)
@@ -286,9 +289,10 @@ function onFailed(
   // A timeout in the first few attempts suggests overload, so dial fewer peers at once. A later one suggests a dead
   // host.
   const width = isLate && target.failures < LATE_TRIES ? Math.ceil(state.width / 2) : state.width;
-  const path = isInconclusive ? 'unknown' : target.path;
+  const stalls = isLate ? target.stalls + 1 : 0;
+  const path = isInconclusive && stalls < LATE_TRIES ? 'unknown' : target.path;
   return onBroken(
-    change({ ...state, width }, peer, () => retry({ ...target, path }, now, random)),
+    change({ ...state, width }, peer, () => retry({ ...target, path, stalls }, now, random)),
     peer,
     now,
   );
@@ -338,8 +342,11 @@ function retry(target: Target, now: number, random: () => number): Target {
   return { ...target, state: 'down', failures: Math.min(target.failures + 1, 16), dialAt };
 }
 
-export function addrsOf({ addrs, learned }: Target): readonly string[] {
-  return [...new Set([...addrs, ...learned])].slice(0, ADDRS_MAX);
+/** Stalled handshakes can use up a dial's time, so the next dial begins with another address. */
+export function addrsOf({ addrs, learned, stalls }: Target): readonly string[] {
+  const all = [...new Set([...addrs, ...learned])].slice(0, ADDRS_MAX);
+  const first = stalls % Math.max(1, all.length);
+  return [...all.slice(first), ...all.slice(0, first)];
 }
 
 function countDialing(targets: ReadonlyMap<PeerId, Target>): number {

@@ -253,3 +253,18 @@ test('keeps a handshake with a host that booted late when other hosts return', (
   );
   expect(effects).toEqual([]);
 });
+
+test('after handshakes that stall, other addresses come first, and even an overloaded agent turns to relays', () => {
+  let { state } = play([[0, { tag: 'members', members: [{ peer: later, addrs: ['a', 'b', 'c'] }] }]]);
+  const seen: string[] = [];
+  const step = (now: number, event: DialerEvent) => {
+    const next = stepDialer(state, event, now, () => 0);
+    state = next.state;
+    seen.push(...next.effects.map((effect) => (effect.tag === 'dial' ? effect.addrs.join('') : effect.tag)));
+  };
+  for (const now of [0, 20_000, 40_000]) {
+    step(now, { tag: 'open', peer: later });
+    step(now + 16_000, { tag: 'failed', peer: later, isLate: true, isInconclusive: true });
+  }
+  expect(seen).toEqual(['bca', 'cab', 'detour']);
+});

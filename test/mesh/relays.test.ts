@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { connect, createServer } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { openMesh } from '../../agent/mesh/mesh.ts';
@@ -72,6 +73,30 @@ test('links through a relay if another peer has the same private address', async
   for (const { mesh } of hidden) mesh.setMembers(members);
   await eventually(() => left.mesh.relayed()[right.mesh.self] === relay.mesh.self, { withinMs: LINKED_MS });
 });
+
+test('links through a third address if two paths lose large packets', async () => {
+  const [left, right] = [await startHidden(), await startHidden()];
+  await using held = new AsyncDisposableStack();
+  const addrs = [...right.member.addrs];
+  const target = Number(addrs[0]?.split('/').at(-1));
+  for (const port of [await freePort(), await freePort()]) {
+    const path = createServer((near) => {
+      const far = connect(target, '127.0.0.1');
+      for (const socket of [near, far]) socket.on('error', () => {});
+      near.on('data', (data) => data.length < 200 && far.write(data)).on('close', () => far.destroy());
+      far.pipe(near);
+    });
+    held.use(path.listen(port, '127.0.0.1'));
+    addrs.unshift(`/ip4/127.0.0.1/tcp/${port}`);
+  }
+  for (const { mesh } of [left, right]) {
+    held.use(mesh).setMembers([
+      { ...left.member, addrs: [] },
+      { ...right.member, addrs },
+    ]);
+  }
+  await eventually(() => left.mesh.send(right.mesh.self, Buffer.from('linked')), { withinMs: 90_000 });
+}, 100_000);
 
 type Hidden = Awaited<ReturnType<typeof startHidden>>;
 
