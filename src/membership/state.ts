@@ -2,6 +2,7 @@ import type { ChunkedMap } from '../collections/chunked-map.ts';
 import type { PeerId } from '../ids.ts';
 import type { Verdict } from '../facts.ts';
 import { nextRandom } from '../prng.ts';
+import { CONFIRMATIONS } from './timing.ts';
 import type { Evidence, MembershipEffect, Rumour } from './types.ts';
 
 /** What we know and believe of one other peer. Times are mono ms. */
@@ -265,8 +266,15 @@ export function clusterSize(state: { readonly members: ReadonlyMap<PeerId, Membe
   return state.members.size + 1;
 }
 
-export function wasNeverLinked({ connected, lostAt }: Member): boolean {
-  return !connected && lostAt === -Infinity;
+/** Whether we never had a link to the member, and enough other peers are alive to suspect it and confirm that. */
+export function isLeftToOthers(draft: Draft, { peer, connected, lostAt }: Member): boolean {
+  if (connected || lostAt !== -Infinity) return false;
+  let others = 0;
+  for (const other of draft.members.values()) {
+    if (other.peer !== peer && other.status === 'alive') others += 1;
+    if (others > CONFIRMATIONS) return true;
+  }
+  return false;
 }
 
 /**
@@ -274,5 +282,5 @@ export function wasNeverLinked({ connected, lostAt }: Member): boolean {
  * power cut our helpers lack links too, so a probe would fail, and the rumours would take the time that handshakes need.
  */
 export function isLinking(draft: Draft, member: Member): boolean {
-  return wasNeverLinked(member) && draft.now < (member.linkingUntil ?? -Infinity);
+  return isLeftToOthers(draft, member) && draft.now < (member.linkingUntil ?? -Infinity);
 }

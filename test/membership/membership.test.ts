@@ -52,7 +52,7 @@ test('peers that link slowly after a power cut do not accuse each other', () => 
 });
 
 test('a frozen agent whose port is open becomes down for a peer that never had a link to it', () => {
-  const net = healthyNet(3);
+  const net = healthyNet(5);
   const [restarted, frozen] = [net.peer(0), net.peer(1)];
   net.kill(frozen, { agent: 'open', router: 'open' });
   net.run(20_000);
@@ -61,6 +61,28 @@ test('a frozen agent whose port is open becomes down for a peer that never had a
   net.runUntil(() => net.verdict(frozen, restarted) === 'down', 25_000);
   expect(net.verdict(net.peer(2), restarted)).toBe('alive');
 });
+
+test.for([
+  [2, 2, 3_000],
+  [3, 3, 3_000],
+  [4, 4, 3_000],
+  [5, 5, 3_000],
+  [3, 6, 6_000],
+] as const)(
+  'with %i of %i peers on, one that has just restarted helps to find a frozen agent',
+  ([on, size, ms]) => {
+    const net = healthyNet(size);
+    for (const peer of net.ids.slice(on)) net.kill(peer, REFUSED);
+    net.run(10_000);
+    const [restarted, frozen] = [net.peer(0), net.peer(1)];
+    net.kill(frozen, { agent: 'open', router: 'open' });
+    net.kill(restarted, RESTARTING);
+    net.run(50);
+    net.restart(restarted);
+    net.event(restarted, { tag: 'hearsay', peer: frozen, incarnation: 1 });
+    expect(net.runUntil(() => net.verdict(frozen, restarted) === 'down', 25_000)).toBeLessThanOrEqual(ms);
+  },
+);
 
 test('two peers stop gossiping while the third stays off', () => {
   const net = healthyNet(3);
