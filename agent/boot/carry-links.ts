@@ -16,7 +16,6 @@ export async function carryLinks(agent: AllServices): Promise<void> {
     name: 'start the links to sites',
     watch: () => [hasLinks()],
     isDue: () => hasLinks() && !isStarted,
-    withinMs: 60_000,
     run: async () => {
       await startCarrier(agent);
       isStarted = true;

@@ -11,7 +11,6 @@ import type { KeptChore } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 
 const RETRY_MS = 3_000;
-const LINK_MS_MAX = 300_000;
 const ADMIT_MS_MAX = 30_000;
 const ADMIT_EVERY_MS = 10;
 
@@ -38,7 +37,6 @@ export class GroupKeeper implements GroupWatcher {
       // The previous agent's links stay until both are known.
       isDue: () => this.#table !== null && this.#listeners !== null,
       retry: { firstMs: RETRY_MS, maxMs: RETRY_MS },
-      withinMs: LINK_MS_MAX,
       run: () => this.#link(),
     });
   }

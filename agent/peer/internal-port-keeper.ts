@@ -7,7 +7,6 @@ import type { KeptChore } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 
 const RETRY_MS = 3_000;
-const ALLOW_MS_MAX = 300_000;
 
 type Wanted = { readonly numbers: readonly number[]; readonly router: readonly RouterPort[] };
 
@@ -36,7 +35,6 @@ export class InternalPortKeeper {
       name: 'give dynos access to internal ports',
       isDue: () => this.#listening !== null,
       retry: { firstMs: RETRY_MS, maxMs: RETRY_MS },
-      withinMs: ALLOW_MS_MAX,
       run: () => this.#allow(),
     });
   }

@@ -8,7 +8,6 @@ import type { Chores } from '../lib/chores/chores.ts';
 import type { PeerLoop } from './peer-loop.ts';
 
 const LOOK_EVERY_MS = 2_000;
-const LOOK_MS_MAX = 120_000;
 const AVAILABLE_MIB_MIN = 64;
 /** One low reading may pass by itself. */
 const LOW_LOOKS = 2;
@@ -44,8 +43,6 @@ export class MemoryGuard {
       due: () => (this.#parts.usage.hasUnsized() ? [name] : []),
       workOf: () => name,
       everyMs: LOOK_EVERY_MS,
-      retry: { firstMs: LOOK_EVERY_MS, maxMs: LOOK_EVERY_MS },
-      withinMs: LOOK_MS_MAX,
       run: () => this.look(),
     });
   }

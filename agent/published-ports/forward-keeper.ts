@@ -10,7 +10,7 @@ import { hostNetworks } from '../lib/network-helper/host-networks.ts';
 import { DOCKER_DROPS_FORWARDS, LEASE_SECONDS } from '../lib/network-helper/requests.ts';
 import { boundSockets } from '../lib/processes/bound-sockets.ts';
 import { pause } from '../lib/waiting/pause.ts';
-import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
+import type { KeptChore } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 
 /** A third of the rules' lease. Each renewal also restores rules that were flushed. */
@@ -67,7 +67,6 @@ export class ForwardKeeper implements Disposable {
       isDue: () =>
         this.#tried !== null || this.#hasRules === true || this.#hasPublished() || this.#stale().length > 0,
       everyMs: () => (this.#stale().length > 0 ? RECHECK_MS : this.#restMs),
-      withinMs: UNTIL_STUCK,
       run: () => this.#renew(),
     });
     parts.router.onPublished(() => this.#soon(RENEW_MS));

@@ -1,8 +1,10 @@
+import { readFile } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { connectEngine } from '../../agent/lib/docker/engine.ts';
+import { connectEngine, isAway } from '../../agent/lib/docker/engine.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 /** Returns the request path sent to an Engine that supports this range of API versions. */
@@ -29,4 +31,11 @@ test('negotiates an API version with old and new Engines', async () => {
   expect(await askedPath('1.41', '1.12')).toBe('/v1.41/info');
   expect(await askedPath('1.52', '1.44')).toBe('/v1.44/info');
   expect(await askedPath('1.60', '1.48')).toBe('/v1.48/info');
+});
+
+test('takes a missing socket for an absent Engine, but not a missing file', async () => {
+  await using dir = await tempDir();
+  const path = `${dir.path}/missing`;
+  expect((await once(connect(path), 'error')).map(isAway)).toEqual([true]);
+  expect(await readFile(path).catch(isAway)).toBe(false);
 });

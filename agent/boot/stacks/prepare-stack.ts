@@ -20,7 +20,6 @@ import type { HostStacks } from './host-stacks.ts';
 /** A shorter import is not worth a second start. */
 const PATIENCE_MS = 3_000;
 const LOOK_MS = 2_000;
-const LOOK_MS_MAX = 120_000;
 
 /** The data directories whose agent has restarted after an import. */
 const restarted = new Set<string>();
@@ -36,8 +35,6 @@ export async function prepareStack(context: AgentContext, stacks: HostStacks): P
     name: 'look for the first stack image',
     isDue: () => !isPresent,
     everyMs: LOOK_MS,
-    retry: { firstMs: LOOK_MS, maxMs: LOOK_MS },
-    withinMs: LOOK_MS_MAX,
     async run() {
       isPresent = (await stacks.baseIn(view()).status()).present;
       if (isPresent) context.startOver('stay');

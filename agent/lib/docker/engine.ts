@@ -100,10 +100,11 @@ export function reasonOf(error: unknown): string {
 
 /** Whether the connection to the Engine failed, as opposed to the Engine rejecting the request. */
 export function isAway(error: unknown): boolean {
-  const { code, message } = error as { code?: string; message?: string };
+  const { code, message, path } = error as Partial<NodeJS.ErrnoException>;
   return (
     code === 'ECONNREFUSED' ||
-    code === 'ENOENT' ||
+    // Only the error for a missing file has a path.
+    (code === 'ENOENT' && path === undefined) ||
     code === 'ECONNRESET' ||
     code === 'EPIPE' ||
     message === 'socket hang up'

@@ -124,6 +124,7 @@ function exceptOutages(setbacks: Setbacks | undefined): Setbacks {
   return {
     failed: (work, cause, isFinal) => (isOutage(cause) ? undefined : setbacks?.failed(work, cause, isFinal)),
     succeeded: (work) => setbacks?.succeeded(work),
+    resumed: (work) => setbacks?.resumed?.(work) ?? null,
   };
 }
 

@@ -35,7 +35,6 @@ export function openEntrances(parts: EntranceParts): Disposable {
     watch: () => [localPeer.view().sites, localPeer.view().https],
     isDue: () => !isRouted(),
     retry: { firstMs: RETRY_MS, maxMs: RETRY_MS },
-    withinMs: 60_000,
     run: async (signal) => {
       const view = localPeer.view();
       await parts.setSiteRoutes({ ...home.follow(view), ...(await outer.follow(view)) });

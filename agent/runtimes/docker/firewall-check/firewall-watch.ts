@@ -15,7 +15,7 @@ import { RulesetReader } from './ruleset-reader.ts';
 import { missingRules, type ExpectedRule, type Ruleset } from './ruleset.ts';
 import type { Problem } from '../../../../src/problems/problem-types.ts';
 import { problem } from '../../../../src/problems/problem.ts';
-import { UNTIL_STUCK, type KeptChore } from '../../../lib/chores/chore-types.ts';
+import type { KeptChore } from '../../../lib/chores/chore-types.ts';
 import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
 
 const CHECK_EVERY_MS = 60_000;
@@ -64,7 +64,6 @@ export class FirewallWatch {
       name: 'check the firewall',
       firstMs: CHECK_EVERY_MS,
       everyMs: CHECK_EVERY_MS,
-      withinMs: UNTIL_STUCK,
       run: () => this.#checkSoon(),
     });
     this.#bridgeWatch = chores.keep({
@@ -72,7 +71,6 @@ export class FirewallWatch {
       isDue: () => sideEffects.bridges.length > 0,
       firstMs: BRIDGES_EVERY_MS,
       everyMs: BRIDGES_EVERY_MS,
-      withinMs: UNTIL_STUCK,
       // The usual check reports failures.
       run: () => this.#inTurn(() => this.#lookAtBridges()).catch(() => undefined),
     });

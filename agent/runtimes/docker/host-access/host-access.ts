@@ -29,7 +29,6 @@ import type { Chores } from '../../../lib/chores/chores.ts';
 const SCRIPT = readScript(import.meta.dirname, 'host-rules.sh');
 const LOOK_EVERY_MS = 3_000;
 const RETRY = { firstMs: LOOK_EVERY_MS, maxMs: 15_000 };
-const UPDATE_MS_MAX = 300_000;
 
 type Rules = readonly { readonly family: ExpectedRule['family']; readonly matches: readonly string[] }[];
 
@@ -63,7 +62,6 @@ export class HostAccess {
       isDue: () => this.#state === 'open',
       everyMs: () => (this.#onHost.size > 0 ? LOOK_EVERY_MS : Infinity),
       retry: RETRY,
-      withinMs: UPDATE_MS_MAX,
       run: () => this.#update(),
     });
   }

@@ -67,7 +67,6 @@ export class NetworkHolders {
       firstMs: REFILL_AFTER_MS,
       everyMs: 0,
       retry: RETRY,
-      withinMs: 2 * MADE_MS_MAX,
       run: () => this.#addSpare(),
     });
   }

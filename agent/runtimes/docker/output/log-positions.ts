@@ -4,7 +4,6 @@ import type { DockerParts } from '../parts.ts';
 
 /** Longer than the agent takes to record the lines it received, so a saved position never skips unsaved lines. */
 const SAVE_EVERY_MS = 3_000;
-const SAVE_MS_MAX = 300_000;
 
 /** Saves how far each log has been read, so that the next agent can resume there. Rests while no dyno writes. */
 export class LogPositions {
@@ -21,7 +20,6 @@ export class LogPositions {
       isDue: () => this.#isBehind,
       firstMs: SAVE_EVERY_MS,
       everyMs: SAVE_EVERY_MS,
-      withinMs: SAVE_MS_MAX,
       run: () => this.save(),
     });
   }

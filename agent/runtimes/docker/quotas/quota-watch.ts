@@ -6,7 +6,6 @@ import { pause } from '../../../lib/waiting/pause.ts';
 import { unlessAborted } from '../../../lib/waiting/unless-aborted.ts';
 
 const CHECK_EVERY_MS = 2_000;
-const CHECK_MS_MAX = 60_000;
 /** Most rescans finish within this time and are not worth reporting. */
 const QUIET_MS = 10_000;
 const RETRY: BackOff = { firstMs: 5_000, maxMs: 3_600_000 };
@@ -61,7 +60,6 @@ export function watchQuotas(options: Options): void {
     name: 'check disk quotas',
     firstMs: CHECK_EVERY_MS,
     everyMs: CHECK_EVERY_MS,
-    withinMs: CHECK_MS_MAX,
     async run() {
       const before = lostAt;
       lostAt = (await options.hasLostCount()) ? (before ?? performance.now()) : null;
