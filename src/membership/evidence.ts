@@ -1,6 +1,6 @@
 import type { PeerId } from '../ids.ts';
 import { silenceEvidence, spreadEvidence } from './gossip.ts';
-import { change, clusterSize, isLeftToOthers, watchedMembers, type Draft, type Member } from './state.ts';
+import { change, clusterSize, watchedMembers, type Draft, type Member } from './state.ts';
 import { bury } from './suspicion.ts';
 import { LINKING_MS, RESTART_MS, openPortRestMs, portsBackOffMs } from './timing.ts';
 import type { Evidence, MembershipEvent } from './types.ts';
@@ -13,7 +13,7 @@ export function onPorts(draft: Draft, event: Extract<MembershipEvent, { tag: 'po
   const member = draft.members.get(event.peer);
   if (member === undefined || member.connected || draft.now < draft.doubtUntil) return;
   if (event.agent === 'open') {
-    if (member.linkingUntil === null && isLeftToOthers(draft, member))
+    if (member.linkingUntil === null && member.lostAt === -Infinity)
       change(draft, member.peer, { linkingUntil: draft.now + LINKING_MS * clusterSize(draft) });
     // An agent accepts one connection per turn of its event loop, so checks delay the dials to a busy one.
     if (member.portsDueAt !== null)

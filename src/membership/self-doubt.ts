@@ -3,6 +3,8 @@ import { HEALTH_MAX, HELPERS, STALL_MS, suspicionMsMin } from './timing.ts';
 
 const SEVERE_LAG_MS = 1_000;
 const RECENT_MS = 5_000;
+/** How long the backlog from a cluster's start may outlast the time for first links. */
+const BACKLOG_MS = 120_000;
 
 /**
  * Handles a stall of our own event loop, which makes other peers look silent. Cancels probes in flight and lengthens
@@ -17,10 +19,13 @@ export function onLag(draft: Draft, ms: number): void {
 
 /**
  * Treats it as a stall if most near peers answer late. An agent with a backlog of messages keeps all its deadlines, so
- * it notices no stall. But its probes fail, and each failure adds more messages to every backlog.
+ * it notices no stall. But its probes fail, and each failure adds more messages to every backlog. This holds
+ * only while a cluster starts. Later it would delay each failover in a slow network.
  */
 export function onSlowAck(draft: Draft): void {
-  const recent = [...draft.members.values()].filter(
+  const members = [...draft.members.values()];
+  if (members.every(({ linkingUntil }) => draft.now >= (linkingUntil ?? -Infinity) + BACKLOG_MS)) return;
+  const recent = members.filter(
     ({ distanceMs, heardAt }) => distanceMs === 0 && draft.now - heardAt < RECENT_MS,
   );
   const slow = recent.filter(({ roundTripsMs }) => (roundTripsMs.at(-1) ?? 0) >= STALL_MS).length;

@@ -271,7 +271,8 @@ export function isLeftToOthers(draft: Draft, { peer, connected, lostAt }: Member
   if (connected || lostAt !== -Infinity) return false;
   let others = 0;
   for (const other of draft.members.values()) {
-    if (other.peer !== peer && other.status === 'alive') others += 1;
+    const isRunning = other.connected || (other.linkingUntil ?? -Infinity) > -Infinity;
+    if (other.peer !== peer && other.status === 'alive' && isRunning) others += 1;
     if (others > CONFIRMATIONS) return true;
   }
   return false;

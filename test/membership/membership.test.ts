@@ -67,7 +67,8 @@ test.for([
   [3, 3, 3_000],
   [4, 4, 3_000],
   [5, 5, 3_000],
-  [3, 6, 6_000],
+  [3, 6, 3_000],
+  [3, 10, 3_000],
 ] as const)(
   'with %i of %i peers on, one that has just restarted helps to find a frozen agent',
   ([on, size, ms]) => {
@@ -93,8 +94,9 @@ test('two peers stop gossiping while the third stays off', () => {
   expect(net.sent - before).toBeLessThanOrEqual(44);
 });
 
-test('peers that all answer late cause no flood of probes, and still find a dead host afterwards', () => {
-  const net = healthyNet(10);
+test('peers that all answer late after a power cut cause no flood of probes, and still find a dead host', () => {
+  const net = new MembershipNet(10, 1, 5_000);
+  net.run(6_000);
   for (const by of net.ids) for (const peer of others(net, by)) net.event(by, { tag: 'onLan', peer });
   net.latencyMs = 700;
   net.run(30_000);
