@@ -7,6 +7,7 @@
  * A writer that has lost its folder shows 0. The count is the position that voters confirm (src/roles/confirmed.ts).
  * Once the files have moved, their lineage carries the counts (src/mirrors/lineage.ts).
  */
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { dequal } from 'dequal';
 import type { PeerId, VolumeId } from '../../src/ids.ts';
@@ -16,7 +17,7 @@ import { hasCode } from '../lib/volume-files/system-calls.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { Lineages, type LineagesParts } from './lineages.ts';
 import type { FedFolder } from './lost-folders.ts';
-import { overwriteSmall, readSmall, writeSmall } from './small-files.ts';
+import { readSmall, writeSmall } from './small-files.ts';
 
 export type FeedCount = {
   readonly volume: VolumeId;
@@ -227,9 +228,11 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
       let count = change(known);
       try {
         const [path, text] = [join(dir, name), String(count)];
+        // Overwriting one sector is atomic, and wears an SD card less than a new file.
         const fits = known > 0 && text.length === String(known).length;
         const replace = (): Promise<void> => writeSmall(path, text);
-        if (count !== known) await (fits ? overwriteSmall(path, text).catch(replace) : replace());
+        if (count !== known)
+          await (fits ? writeFile(path, text, { flag: 'r+', flush: true }).catch(replace) : replace());
       } catch (err) {
         log.debug({ name, err }, 'failed to store the count of a feed');
         count = known;
