@@ -8,6 +8,8 @@ import { onGrid } from '../lib/waiting/timers.ts';
 
 /** A lost follower shows in these answers, and clients wait until it does. */
 const STEADY_MS = 500;
+/** For a follower, whose answers decide nothing while its primary is open. */
+const RESTING_MS = 1_000;
 /** Clients may be waiting for the result of a new order, so look more often for a while. */
 const EAGER_MS = 50;
 const EAGER_FOR_MS = 3_000;
@@ -20,6 +22,7 @@ export type DriveParts = {
   readonly open: () => ReplicaDriver | null;
   readonly order: () => Order | null;
   readonly isOver: () => boolean;
+  readonly followsOpenPrimary: () => boolean;
   readonly when: When;
   readonly dispatch: (event: RolesEvent) => void;
   readonly log: Logger;
@@ -31,6 +34,7 @@ export async function drive({
   open,
   order: current,
   isOver,
+  followsOpenPrimary,
   when,
   dispatch,
   log,
@@ -48,6 +52,7 @@ export async function drive({
       return { tag: 'unknown' };
     }
   };
+  const mayRest = (): boolean => followsOpenPrimary() && driver?.mayRest?.() === true;
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(async () => await driver?.[Symbol.asyncDispose]());
   while (!isOver()) {
@@ -57,7 +62,10 @@ export async function drive({
     const late = setTimeout(() => report({ tag: 'unknown' }), STEP_MS);
     report(await step(order));
     clearTimeout(late);
-    const withinMs = performance.now() - changedAt < EAGER_FOR_MS ? EAGER_MS : onGrid(STEADY_MS);
-    if (await when(() => isOver() || current() !== order, { withinMs })) changedAt = performance.now();
+    const rests = mayRest();
+    const isEager = performance.now() - changedAt < EAGER_FOR_MS;
+    const withinMs = isEager ? EAGER_MS : onGrid(rests ? RESTING_MS : STEADY_MS);
+    await when(() => isOver() || current() !== order || (rests && !mayRest()), { withinMs });
+    if (current() !== order) changedAt = performance.now();
   }
 }

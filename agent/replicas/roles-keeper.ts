@@ -34,15 +34,17 @@ export type RolesKeeperParts = {
 export class RolesKeeper extends VotesKeeper<RolesState, RolesEvent, RolesWorld, RolesEffect> {
   readonly #parts: RolesKeeperParts;
   #driven: DynoId | null = null;
+  #followsOpenPrimary = false;
 
   constructor(parts: RolesKeeperParts) {
     super({
       ...parts,
       restore: restoreRoles,
       step: stepRoles,
-      follow: (before, state, { self }) => {
+      follow: (before, state, world) => {
+        this.#followsOpenPrimary = followsOpenPrimary(state, world);
         this.#follow(before, state);
-        return state.fact !== null && seatAt(state.votes.roles, self) !== undefined ? TICK_MS : IDLE_MS;
+        return state.fact !== null && seatAt(state.votes.roles, world.self) !== undefined ? TICK_MS : IDLE_MS;
       },
     });
     this.#parts = parts;
@@ -72,12 +74,20 @@ export class RolesKeeper extends VotesKeeper<RolesState, RolesEvent, RolesWorld,
         open: () => openDriver(dyno),
         order: () => this.state?.server.order ?? null,
         isOver: () => drivenDyno(this.state) !== dyno || !hasDyno(dyno),
+        followsOpenPrimary: () => this.#followsOpenPrimary,
         when: this.when,
         dispatch: (event) => this.dispatch(event),
         log,
       }),
     );
   }
+}
+
+function followsOpenPrimary({ fact, votes }: RolesState, world: RolesWorld): boolean {
+  const { primary, isInSync } = votes.roles;
+  if (!isInSync || fact?.state !== 'streaming' || world.verdictOf(primary.peer) !== 'alive') return false;
+  const theirs = world.dynoOf(primary)?.replica;
+  return theirs?.state === 'leading' && theirs.isOpen && theirs.isSwitching !== true;
 }
 
 function drivenDyno(state: RolesState | null): DynoId | null {

@@ -29,6 +29,8 @@ export interface ReplicaDriver extends AsyncDisposable {
    * @throws if the server does not answer, which counts as `unknown`
    */
   step(order: Order | null): Promise<Observation>;
+  /** Whether steps may be rarer while this server streams from an open primary. */
+  mayRest?(): boolean;
   /** Looks for lost files and pages now. Resolves to true if this copy is damaged, which later steps also report. */
   checkFiles?(withinMs: number): Promise<boolean>;
 }

@@ -77,7 +77,7 @@ export type VoterTurn<State = VoterState, World = VoterWorld, Effect = { readonl
 };
 
 /** These spans last as long as all is well. */
-const STEADY_SPAN = /^(tell|(retell|settled) \d+|linked|in sync|fit)$/;
+const STEADY_SPAN = /^(tell|(retell|settled) \d+|linked|lag|in sync|fit)$/;
 /** These also count while a voter rests. They say nothing about the silence of others. */
 const RESTING_SPAN = /^((retell|settled) \d+|in sync)$/;
 

@@ -26,7 +26,7 @@ import {
 } from '../../src/roles/roles-state.ts';
 import { stepRoles } from '../../src/roles/step-roles.ts';
 import { BOOT_MS } from '../../src/roles/timing.ts';
-import { beginTurn } from '../../src/roles/voting.ts';
+import { beginTurn, isCalm } from '../../src/roles/voting.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { Bench } from '../peer/builders.ts';
 import { A, AT_A, AT_B, B, C, IN_SYNC, REF, twoMeshes, volumeStage } from '../volumes/volume-stage.ts';
@@ -85,6 +85,13 @@ function after(seconds: number, { state, world }: Turn, event: RolesEvent = { ta
 }
 
 describe('a primary', () => {
+  test('is calm only while it hears its follower', () => {
+    const turns = [LINK, null].map((link) =>
+      turnOf(A, IN_SYNC, { server: { stage: 'leading', seen: { ...LEADING, link } } }),
+    );
+    expect(turns.map((each) => isCalm(after(1, each)))).toEqual([true, false]);
+  });
+
   test('that is cut off keeps waiting for its follower, and then stops', () => {
     const cutOff = turnOf(A, IN_SYNC, { server: { stage: 'leading', seen: { ...LEADING, link: null } } });
     expect([5, 30].map((seconds) => after(seconds, cutOff).server.order)).toMatchObject([
@@ -269,11 +276,31 @@ test('an observation is reported with the order under which it was made', async 
     open: () => ({ step, [Symbol.asyncDispose]: async () => {} }),
     order: () => order,
     isOver: () => events.length >= 2,
+    followsOpenPrimary: () => false,
     when: async () => true,
     dispatch: (event) => void events.push(event),
     log: volumeStage().parts.log,
   });
   expect(events).toMatchObject([{ order: null }, { order: { tag: 'idle' } }]);
+});
+
+test("a follower's driver ends its rest once the primary is in doubt", async () => {
+  let isOpen = true;
+  const wakes: boolean[] = [];
+  await drive({
+    dyno: DYNO,
+    open: () => ({ step: async () => IDLE, mayRest: () => true, [Symbol.asyncDispose]: async () => {} }),
+    order: () => null,
+    isOver: () => wakes.length >= 2,
+    followsOpenPrimary: () => isOpen,
+    async when(condition) {
+      for (isOpen of [true, false]) wakes.push(condition());
+      return true;
+    },
+    dispatch: () => {},
+    log: volumeStage().parts.log,
+  });
+  expect(wakes).toEqual([false, true]);
 });
 
 const store = { getRecord: async () => undefined, putRecord: async () => {} };

@@ -21,6 +21,8 @@ const WRITE_AFTER_BYTES = 1_000 * BLOCK_BYTES;
 const RESERVE_BYTES = 1024 ** 2;
 /** Some drivers count a request as in flight for ever. */
 const DOUBT_EVERY_MS = 60_000;
+/** A host with many dynos has hundreds of mounts. In between, opening the probe's file shows a read-only disk. */
+const MOUNT_EVERY_LOOKS = 20;
 /** libuv has no name for EUCLEAN and EBADMSG, which file systems return for damage, nor for ESTALE and EDQUOT. */
 const FAILING_ERRNOS = [-117, -74, -116];
 const EDQUOT = -122;
@@ -31,7 +33,6 @@ export class DiskProbe {
   readonly #dir: string;
   #mount: Mount | undefined;
   #isReadOnly = false;
-  #parsed = '';
   #counters: DeviceCounters | null = null;
   #wroteAtBytes: number | null = null;
   #doubtedAt = -Infinity;
@@ -88,14 +89,15 @@ export class DiskProbe {
     return true;
   }
 
-  async #probe(writes: boolean): Promise<DiskSight> {
+  async #findMount(): Promise<void> {
     const [path, mounts] = await Promise.all([realpath(this.#dir), readFile('/proc/self/mountinfo', 'utf8')]);
-    // A host with many dynos has hundreds of mounts, which rarely change.
-    if (`${path} ${mounts}` !== this.#parsed) {
-      this.#mount = mountOf(parseMounts(mounts), path);
-      this.#isReadOnly = isReadOnlyIn(mounts, path);
-      this.#parsed = `${path} ${mounts}`;
-    }
+    this.#mount = mountOf(parseMounts(mounts), path);
+    this.#isReadOnly = isReadOnlyIn(mounts, path);
+  }
+
+  async #probe(writes: boolean): Promise<DiskSight> {
+    const { last, times } = this.health;
+    if (writes || last !== 'sound' || times % MOUNT_EVERY_LOOKS === 0) await this.#findMount();
     await this.measure();
     if (this.#isReadOnly) return { tag: 'refused', trouble: 'read-only' };
     await unlessMissing(rmdir(join(this.#dir, '.absent')));

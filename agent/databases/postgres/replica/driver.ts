@@ -69,6 +69,10 @@ class PostgresReplica implements ReplicaDriver {
     return { ...seen, ...found, problem: [found.problem, seen.problem ?? []].flat().join('. ') };
   }
 
+  mayRest(): boolean {
+    return this.#steady !== null && !this.#probe.needsSteps;
+  }
+
   async checkFiles(withinMs: number): Promise<boolean> {
     // Older scripts lack the file, and so find nothing.
     const command = `exec bash watch-now ${Math.ceil(withinMs / 1_000)}`;

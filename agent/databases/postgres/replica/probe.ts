@@ -49,6 +49,10 @@ export class Probe {
     return this.#fault ?? this.#damage;
   }
 
+  get needsSteps(): boolean {
+    return this.#isLooking || this.#failures > 0;
+  }
+
   notePhase(phase: ScriptState['phase']): void {
     if (phase === this.#phase) return;
     [this.#phase, this.#failures, this.#dueAt] = [phase, 0, 0];

@@ -82,11 +82,11 @@ export async function sendUsersToFollower(admin: RedisAdmin): Promise<void> {
 /** Compares and swaps, because the driver and the providers of several peers may do this at once. */
 export async function recordUsers(admin: RedisAdmin, when: 'always' | 'if-changed'): Promise<void> {
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
-    const [version, recorded] = (await admin.send('HMGET', RECORDS, 'users-version', 'users')) as readonly (
-      | string
-      | null
-    )[];
-    const rules = await allRules(admin);
+    const [records, rules] = await Promise.all([
+      admin.send('HMGET', RECORDS, 'users-version', 'users'),
+      allRules(admin),
+    ]);
+    const [version, recorded] = records as readonly (string | null)[];
     const users = shared(rules).join('\n');
     if (when === 'if-changed' && users === recorded) return seal(admin, rules);
     if ((await admin.send('EVAL', SWAP_USERS, '1', RECORDS, version ?? '', randomUUID(), users)) === 1)
