@@ -136,8 +136,8 @@ function backupWording(view: View, id: string, action: string): WorkText | undef
 function volumeWording(view: View, id: VolumeId, verb: string): WorkText {
   const app = liveApps(view).find(({ volumes }) => volumes.has(id));
   if (app === undefined) return { action: 'delete the files of a destroyed volume' };
-  return {
-    action: `${verb} the volume "${app.volumes.get(id)?.name}" of "${app.name}"`,
-    hint: `See \`kith volumes -a ${app.name}\``,
-  };
+  const volume = `the volume "${app.volumes.get(id)?.name}" of "${app.name}"`;
+  // The list of volumes does not show a copy that a move has left behind.
+  if (verb === 'maintain') return { action: `set up or remove its copy of ${volume}` };
+  return { action: `${verb} ${volume}`, hint: `See \`kith volumes -a ${app.name}\`` };
 }
