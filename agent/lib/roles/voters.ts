@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { messageOf } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
@@ -31,6 +32,8 @@ export class Voters<Keeper extends Runnable> {
   readonly #running = new Map<string, Keeper>();
   readonly #writing = new Set<string>();
   #isLooking = false;
+  /** Why the last command failed. A full disk refuses every repeat, and may also hold the log. */
+  #failure: string | null = null;
 
   constructor(parts: VotersParts) {
     this.#parts = parts;
@@ -80,8 +83,11 @@ export class Voters<Keeper extends Runnable> {
     tasks.run('write roles', async () => {
       try {
         await localPeer.command(command, SELF);
+        this.#failure = null;
       } catch (err) {
-        log.warn({ command: command.type, err }, 'failed to write roles');
+        if (this.#failure !== messageOf(err))
+          log.warn({ command: command.type, err }, 'failed to write roles');
+        this.#failure = messageOf(err);
         await pause(AGAIN_MS, closing);
       }
       this.#writing.delete(key);
