@@ -51,7 +51,7 @@ export async function receiveFeed(reception: Reception): Promise<void> {
       isAdmitted: () => parts.every((part) => reception.admits(part)),
       check: () => Promise.all(fed.map(({ mirror }) => mirror.rest())),
     });
-    await wire.send({ tag: 'ok', canVerify: true, canRepeat: true, feed });
+    await wire.send({ tag: 'ok', canVerify: true, canRepeat: true, canInflate: true, feed });
     await receiveRounds(reception, fed);
   } catch (error) {
     wire.refuse(error);

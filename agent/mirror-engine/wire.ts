@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { z } from 'zod';
 import { messageOf, PlatformError } from '../../src/errors.ts';
 import { isNoSpace } from '../lib/files/no-space.ts';
@@ -13,6 +14,8 @@ const FRAME_BYTES_MAX = 64 * 1024 ** 2;
 const QUEUED_MAX = 4;
 /** Each write may become a packet, so short data joins its head. */
 const JOINED_BYTES_MAX = 16 * 1024;
+/** A small change is mostly the empty space of a few pages. Bulk data is seldom worth the CPU time. */
+const DEFLATED_BYTES = { min: 1024, max: 64 * 1024 };
 const NO_DATA = new Uint8Array();
 
 function messageShape() {
@@ -28,6 +31,8 @@ function messageShape() {
     // `keepsReserve` replaces that of `hello`. A holder before format 17 ignores both.
     z.object({ tag: z.literal('mark'), keepsReserve: z.boolean().optional() }),
     z.object({ tag: z.literal('data'), part }),
+    // Stands for `data`. Only to a holder whose first `ok` had `canInflate`.
+    z.object({ tag: z.literal('deflated'), part }),
     z.object({ tag: z.literal('store'), part, token: name, newNodes: z.int().min(0) }),
     z.object({ tag: z.literal('confirm'), isInstant: z.boolean() }),
     // Only to a holder whose first `ok` had `canVerify`. The data of `verify`, and of its `ok`, is JSON.
@@ -43,6 +48,7 @@ function messageShape() {
       tag: z.literal('ok'),
       canVerify: z.boolean().optional(),
       canRepeat: z.boolean().optional(),
+      canInflate: z.boolean().optional(),
       feed: name.optional(),
     }),
     z.object({ tag: z.literal('error'), isFull: z.boolean(), message: z.string() }),
@@ -69,6 +75,7 @@ export class Wire {
   /** Of the frame that is arriving, once its head is complete. */
   #lengths: { readonly text: number; readonly data: number } | null = null;
   #silentTicks = 0;
+  #mayDeflate = false;
   #changed = Promise.withResolvers<void>();
 
   /** @param host the other side's name */
@@ -94,7 +101,9 @@ export class Wire {
   async send(message: Message, data: Uint8Array = NO_DATA): Promise<void> {
     while (this.#channel.writableNeedDrain && !this.signal.aborted) await this.#changed.promise;
     this.signal.throwIfAborted();
-    this.#write(message, data);
+    const isSmall = data.length >= DEFLATED_BYTES.min && data.length <= DEFLATED_BYTES.max;
+    if (message.tag !== 'data' || !isSmall || !this.#mayDeflate) this.#write(message, data);
+    else this.#write({ ...message, tag: 'deflated' }, deflateRawSync(data, { level: 1 }));
   }
 
   async receive(): Promise<Frame> {
@@ -178,6 +187,7 @@ export class Wire {
       if (message.tag === 'error')
         throw new PlatformError(message.isFull ? 'disk_full' : 'unavailable', message.message);
       if (message.tag === 'tick') continue;
+      if (message.tag === 'ok' && message.canInflate === true) this.#mayDeflate = true;
       this.#frames.push(frame);
       if (this.#frames.length >= QUEUED_MAX) this.#channel.pause();
       this.#wake();
@@ -195,7 +205,10 @@ export class Wire {
     if (this.#bytes < text + data) return null;
     this.#lengths = null;
     const message = (shape ??= messageShape()).parse(JSON.parse(Buffer.concat(this.#shift(text)).toString()));
-    return { message, pieces: this.#shift(data) };
+    const pieces = this.#shift(data);
+    if (message.tag !== 'deflated') return { message, pieces };
+    const plain = inflateRawSync(Buffer.concat(pieces), { maxOutputLength: DEFLATED_BYTES.max });
+    return { message: { ...message, tag: 'data' }, pieces: [plain] };
   }
 
   /** Removes this many bytes from the start of what has arrived. */
