@@ -31,7 +31,7 @@ export class RingStore implements AsyncDisposable {
   readonly boot: number;
   readonly #options: RingStoreOptions;
   readonly #apps = new Map<AppId, Kept>();
-  /** Apps whose last disk operation failed. */
+  /** Apps whose last write failed. */
   readonly #failing = new Set<AppId>();
   #timer: NodeJS.Timeout | null = null;
   #turn = 0;
@@ -77,14 +77,14 @@ export class RingStore implements AsyncDisposable {
     (this.#apps.get(app) ?? this.#create(app))?.ring.skip(count);
   }
 
+  /** The lines are out of reach at once. If their files cannot be deleted, it throws, and a repeat tries again. */
   async remove(app: AppId): Promise<void> {
-    const kept = this.#apps.get(app);
-    if (kept === undefined) return;
+    if (!isAppId(app)) return;
     this.#apps.delete(app);
-    this.#writing = this.#writing.then(() =>
-      this.#attempt(() => kept.file.remove(), app, 'cannot remove log lines'),
-    );
-    await this.#writing;
+    const removal = this.#writing.then(() => new RingFile(join(this.#options.dir, app)).remove());
+    this.#writing = removal.catch(() => undefined);
+    await removal;
+    this.#failing.delete(app);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -117,7 +117,7 @@ export class RingStore implements AsyncDisposable {
     this.#writing = this.#writing.then(async () => {
       for (const [app, { ring, file }] of this.#apps) {
         if (!includesFloods && file.hasRouterFlood) this.#writeSoon();
-        else if (file.isDirty) await this.#attempt(() => file.flush(ring), app, 'cannot write log lines');
+        else if (file.isDirty) await this.#write(app, { ring, file });
       }
     });
   }
@@ -126,12 +126,12 @@ export class RingStore implements AsyncDisposable {
    * Logs are best effort: a full disk only means that lines are missing after a restart. Warns once per series of
    * failures, because writes are attempted several times a second.
    */
-  async #attempt(work: () => Promise<void>, app: AppId, phrase: string): Promise<void> {
+  async #write(app: AppId, { ring, file }: Kept): Promise<void> {
     try {
-      await work();
+      await file.flush(ring);
       this.#failing.delete(app);
     } catch (err) {
-      if (!this.#failing.has(app)) this.#options.log.warn({ app, err }, phrase);
+      if (!this.#failing.has(app)) this.#options.log.warn({ app, err }, 'cannot write log lines');
       this.#failing.add(app);
     }
   }

@@ -115,7 +115,8 @@ export async function destroyApp(request: ApiRequest): Promise<Reply<AppResource
   mustServeNobody(request, app);
   const resource = presentApp(request, app);
   await request.command({ type: 'app.destroy', app: app.id });
-  await request.api.logs.remove(app.id);
+  // The app is destroyed either way. `forgetDestroyed` retries and reports a failure.
+  await request.api.logs.remove(app.id).catch(() => undefined);
   return ok(resource);
 }
 

@@ -143,7 +143,8 @@ async function destroy(request: ApiRequest): Promise<Reply<ReviewAppResource>> {
   mustBeAllowed(request.view(), request.caller, 'manage', app);
   if (!app.destroyed) {
     await request.command({ type: 'app.destroy', app: app.id });
-    await request.api.logs.remove(app.id);
+    // The app is destroyed either way. `forgetDestroyed` retries and reports a failure.
+    await request.api.logs.remove(app.id).catch(() => undefined);
   }
   const after = request.view().apps.get(app.id);
   return accepted((after && reviewAppResource({ app: after, setup })) ?? resource);
