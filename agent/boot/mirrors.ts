@@ -47,6 +47,7 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
     },
     log,
   });
+  agent.chores.keep(engine.cleanUp);
   const folderOf = folders.path.bind(folders);
   const lostFolders = new LostFolders({
     dir: join(dir.path, 'volumes', '.mirrors', 'folders'),

@@ -15,6 +15,8 @@ export class Holder implements AsyncDisposable {
   readonly #parts: MirrorParts;
   readonly #mirrors = new Map<VolumeId, Mirror>();
   readonly #busy = new Map<VolumeId, Promise<unknown>>();
+  /** Why the folder or the record of a former mirror is still there. */
+  readonly #untidy = new Map<VolumeId, unknown>();
 
   constructor(dir: string, parts: MirrorParts) {
     this.#dir = dir;
@@ -123,6 +125,22 @@ export class Holder implements AsyncDisposable {
     return this.#alone(volume, () => this.#drop(volume));
   }
 
+  get hasLeftovers(): boolean {
+    return this.#untidy.size > 0 || this.#parts.bin.hasLeftovers;
+  }
+
+  /** Repeats the deletions that have failed, and throws if one fails again. */
+  async deleteLeftovers(): Promise<void> {
+    for (const volume of this.#untidy.keys())
+      await this.#alone(volume, async () => {
+        // A new mirror has replaced both the folder and the record.
+        if (this.#mirrors.has(volume)) this.#untidy.delete(volume);
+        else await this.#tidy(volume);
+      });
+    await this.#parts.bin.retry();
+    if (this.#untidy.size > 0) throw this.#untidy.values().next().value;
+  }
+
   async holdStill<T>(
     volume: VolumeId,
     work: (folder: string, signal: AbortSignal) => Promise<T>,
@@ -212,10 +230,13 @@ export class Holder implements AsyncDisposable {
 
   /** Either step alone ends the mirror, and a full or read-only disk may refuse them. */
   async #tidy(volume: VolumeId): Promise<void> {
-    await Promise.allSettled([
+    const steps = await Promise.allSettled([
       this.#parts.bin.add(join(this.#dir, volume)),
       this.#parts.records.update([[volume, null]]),
     ]);
+    const failed = steps.find((step) => step.status === 'rejected');
+    if (failed === undefined) this.#untidy.delete(volume);
+    else this.#untidy.set(volume, failed.reason);
   }
 
   #alone<T>(volume: VolumeId, work: () => Promise<T>): Promise<T> {

@@ -20,6 +20,7 @@ import type { Freezer } from '../../src/interfaces/freezer.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { AskingMesh } from '../lib/peer-service/ask.ts';
 import type { MirrorEngine, MirrorPart } from '../../src/interfaces/mirrors.ts';
+import { type Chore, UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
 import { Bin, namesOf, unlessMissing } from '../lib/volume-files/disk.ts';
 import { Feed } from './feed.ts';
@@ -54,13 +55,13 @@ const TAKEN_KEPT_MS = 24 * 3_600_000;
 
 export async function openMirrorEngine(
   options: MirrorEngineOptions,
-): Promise<MirrorEngine & { serve(): void }> {
+): Promise<MirrorEngine & { serve(): void; readonly cleanUp: Chore }> {
   const { mesh, freezer, admits, onChange, log } = options;
   const disposing = new AbortController();
   const closing = AbortSignal.any([options.closing, disposing.signal]);
   const dir = join(options.dir, '.mirrors');
   const indexes = join(dir, 'sources');
-  const bin = new Bin(dir, closing, log);
+  const bin = new Bin(dir, closing);
   const records = new HeldRecords(join(dir, 'held.json'));
   // The holder has a separate thread, so that its syncs never lengthen a freeze.
   const holder = new Holder(join(dir, 'held'), {
@@ -97,6 +98,13 @@ export async function openMirrorEngine(
   };
 
   return {
+    cleanUp: {
+      name: 'delete the files of former live copies',
+      isDue: () => holder.hasLeftovers,
+      untilNotDue: true,
+      withinMs: UNTIL_STUCK,
+      run: () => holder.deleteLeftovers(),
+    },
     held: () => holder.held(),
     take: (volume, folder) => holder.take(volume, folder, takenIndex(volume)).catch(explain),
     setAside: (volume, folder) => holder.setAside(volume, folder).catch(explain),

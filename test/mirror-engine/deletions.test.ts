@@ -1,6 +1,6 @@
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test, vi } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { ROOT } from '../../agent/mirror-engine/files/changes.ts';
 import { openMirrorEngine } from '../../agent/mirror-engine/mirror-engine.ts';
 import { Inspector } from '../../agent/mirror-engine/verification/inspector.ts';
@@ -96,4 +96,39 @@ test('a repair writes only bytes that fit, in time, to an unchanged file whose o
   side.isRecorded.mockReturnValueOnce(false);
   expect([write(zeros), write(other), write(zeros, 0), write(zeros)]).toEqual([false, false, false, true]);
   expect(side.rewrite).toHaveBeenCalledOnce();
+});
+
+const { cleanUp } = hosts.b as Awaited<ReturnType<typeof openMirrorEngine>>;
+const mirrors = join(hosts.dir, 'b', '.mirrors');
+
+test('files that cannot be deleted stay due until they are gone', async () => {
+  await using copy = mirrored('stubborn');
+  await copy.send('first');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv('PATH', mirrors);
+  await hosts.b.drop(copy.volume);
+  await expect(cleanUp.run(signal)).rejects.toThrow('rm failed');
+  expect(cleanUp.isDue?.()).toBe(true);
+  vi.unstubAllEnvs();
+  await cleanUp.run(signal);
+  expect(cleanUp.isDue?.()).toBe(false);
+  expect(readdirSync(mirrors).join()).not.toContain('deleted-');
+});
+
+test.for(['gone', 'renewed'])('a failed drop is repeated, but spares a new copy: %s', async (name) => {
+  await using copy = mirrored(name);
+  await copy.send('first');
+  const [held, away] = [join(mirrors, 'held'), join(mirrors, 'away')];
+  await hosts.b.holdStill(copy.volume, async () => {});
+  renameSync(held, away);
+  writeFileSync(held, '');
+  await hosts.b.drop(copy.volume);
+  await expect(cleanUp.run(signal)).rejects.toThrow('ENOTDIR');
+  expect(cleanUp.isDue?.()).toBe(true);
+  rmSync(held);
+  renameSync(away, held);
+  if (name === 'renewed') await copy.send('second');
+  await cleanUp.run(signal);
+  expect(cleanUp.isDue?.()).toBe(false);
+  expect(readdirSync(held).includes(name)).toBe(name === 'renewed');
 });

@@ -49,7 +49,7 @@ function partsOn(disk: WatchedDisk) {
     };
     return { call, hand: call, close, isClosed: () => isClosed };
   };
-  const bin = new Bin(disk.at('.mirrors'), signal, log);
+  const bin = new Bin(disk.at('.mirrors'), signal);
   onTestFinished(() => bin.emptied());
   return {
     records: new HeldRecords(disk.at('.mirrors/held.json')),

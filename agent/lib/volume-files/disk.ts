@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { chmod, mkdir, readdir, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Logger } from 'pino';
 import { run } from '../../../outside/run.ts';
 import { mayChangeOwners } from '../processes/capabilities.ts';
 import { hasCode } from './system-calls.ts';
@@ -36,13 +35,13 @@ const DELETED = 'deleted-';
 export class Bin {
   readonly #dir: string;
   readonly #closing: AbortSignal;
-  readonly #log: Logger;
+  /** By path. */
+  readonly #failures = new Map<string, unknown>();
   #emptied: Promise<void> = Promise.resolve();
 
-  constructor(dir: string, closing: AbortSignal, log: Logger) {
+  constructor(dir: string, closing: AbortSignal) {
     this.#dir = dir;
     this.#closing = closing;
-    this.#log = log;
   }
 
   async resume(): Promise<void> {
@@ -59,6 +58,17 @@ export class Bin {
     return this.#emptied;
   }
 
+  get hasLeftovers(): boolean {
+    return this.#failures.size > 0;
+  }
+
+  /** Repeats the deletions that have failed, and throws if one fails again. */
+  async retry(): Promise<void> {
+    for (const path of this.#failures.keys()) this.#delete(path);
+    await this.#emptied;
+    if (this.hasLeftovers) throw this.#failures.values().next().value;
+  }
+
   /** Node's `rm` fails at deep paths and read-only folders. */
   #delete(path: string): void {
     const apply = async (program: string, ...flags: string[]): Promise<void> => {
@@ -70,8 +80,9 @@ export class Bin {
         await Promise.allSettled([apply('chmod', '-Rf', 'u+rwX')]);
         await apply('rm', '-rf');
       })
-      .catch((err: unknown) => {
-        if (!this.#closing.aborted) this.#log.warn({ err, path }, 'cannot delete the files of a live copy');
-      });
+      .then(
+        () => void this.#failures.delete(path),
+        (error: unknown) => void this.#failures.set(path, error),
+      );
   }
 }
