@@ -44,6 +44,8 @@ const REASON_CHARS = 500;
 const LAST_OUTPUT_MS = 1_000;
 /** A process that waits for a dead disk outlasts even SIGKILL. */
 const KILL_MS = 5_000;
+const SYSTEM_ERROR =
+  /Operation not permitted|Permission denied|Read-only file system|No space left on device|Disk quota exceeded|Input\/output error|Structure needs cleaning|Device or resource busy|Directory not empty|No such file or directory|Stale file handle|Too many open files|Cannot allocate memory/;
 
 type Failure = 'missing' | 'not-executable' | 'not-started' | 'failed' | 'timeout' | 'too-much-output';
 
@@ -65,6 +67,13 @@ export class RunError extends Error {
     this.reason = reason;
     this.status = status;
     this.#stderr = stderr;
+  }
+
+  /** The cause in fixed phrases, for readers who must not see the program's output. */
+  get summary(): string {
+    if (this.tag !== 'failed') return this.message;
+    const end = this.status === null ? 'it was killed' : `exit status ${this.status}`;
+    return `${basename(this.program)} failed: ${SYSTEM_ERROR.exec(this.#stderr)?.[0] ?? end}`;
   }
 
   /** A getter, so that it is not logged with the error. */

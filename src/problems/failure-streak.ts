@@ -78,6 +78,8 @@ function causeText(cause: unknown): string {
   if (cause instanceof AggregateError) return causeText(cause.errors[0]);
   if (cause instanceof PlatformError) return [cause.message, cause.hint ?? []].flat().join('. ');
   if (cause instanceof Error && ('syscall' in cause || cause.name === 'TimeoutError')) return cause.message;
+  if (cause instanceof Error && cause.name === 'RunError' && 'summary' in cause)
+    return `${String(cause.summary)}. The agent's log has the details`;
   return "An unexpected error, which is in the agent's log";
 }
 

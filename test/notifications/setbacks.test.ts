@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { HostSetbacks } from '../../agent/notifications/host-setbacks.ts';
 import { examineAll, serveExaminations } from '../../agent/peer/examination-calls.ts';
+import { NO_DEADLINE, run } from '../../outside/run.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
@@ -85,4 +86,19 @@ test('keeps the hint of an alarm whose cause is too long', () => {
   const text = withHint('x'.repeat(2 * TOLD_CHARS_MAX), 'See `kith backups`');
   expect(text).toHaveLength(TOLD_CHARS_MAX);
   expect(text).toMatch(/x\. See `kith backups`$/);
+});
+
+test.for([
+  ['LC_ALL=C rm hunter2', 'No such file or directory'],
+  ['echo hunter2 >&2; exit 3', 'exit status 3'],
+  ['echo hunter2 >&2; kill $$', 'it was killed'],
+] as const)('names why `%s` failed, without its output', async ([script, cause]) => {
+  await using dir = await tempDir();
+  const setbacks = new HostSetbacks(join(dir.path, 'file'), log);
+  await run('sh', ['-c', script], { ...NO_DEADLINE, cwd: dir.path }).catch((error: unknown) =>
+    setbacks.failed(STACK, error, true),
+  );
+  expect(messages(setbacks)).toEqual([
+    `Host "ash" cannot install the stack: sh failed: ${cause}. The agent's log has the details`,
+  ]);
 });
