@@ -216,3 +216,16 @@ test('keeps only those failures of the previous agent whose work still awaits it
   await pass(HOUR);
   expect(doctor()).toEqual([]);
 });
+
+test('logs a failure once for each cause, although its message has the time', async () => {
+  await host();
+  const lines: string[] = [];
+  const log = pino({ level: 'warn' }, { write: (line: string) => void lines.push(line) });
+  let code = 'EPERM';
+  testChores({ log }).keep({
+    ...SWEEP,
+    run: () => Promise.reject(new Error(`${code}: .trash/${Date.now()}-photos`)),
+  });
+  for (code of ['EPERM', 'EROFS']) await pass(HOUR);
+  expect(lines).toEqual([expect.stringContaining('EPERM'), expect.stringContaining('EROFS')]);
+});

@@ -199,7 +199,8 @@ export class ChoreRuns<Subject> {
   #report(slot: Slot<Subject>, err: unknown, isFinal: boolean): void {
     if (this.#isStopped) return;
     const { kind, key } = slot.work;
-    if (slot.failure !== messageOf(err)) this.#log.warn({ kind, work: key, err }, 'work failed');
+    if (slot.failure === null || gistOf(slot.failure) !== gistOf(messageOf(err)))
+      this.#log.warn({ kind, work: key, err }, 'work failed');
     slot.failure = messageOf(err);
     this.#setbacks.failed(slot.work, err, isFinal);
   }
@@ -209,6 +210,11 @@ export class ChoreRuns<Subject> {
     slot.failure = null;
     this.#setbacks.succeeded(slot.work);
   }
+}
+
+/** Leaves out ids and times, such as those in the names of drafts, which differ at each attempt. */
+function gistOf(message: string): string {
+  return message.replaceAll(/[\da-f:.-]{8,}/g, '');
 }
 
 function startOf({ isStale, notBefore, nextAt, heldUntil }: Slot<unknown>): number {
