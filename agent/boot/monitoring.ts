@@ -52,7 +52,7 @@ export function startMonitoring(
     everyMs: ERROR_LOOK_MS,
     run: () => agent.errorWatch.look(performance.now()),
   });
-  const lostWrites = new LostWrites(agent.localPeer, agent.dir.path);
+  const lostWrites = new LostWrites(agent.localPeer, agent.dir.path, agent.setbacks);
   agent.chores.keep({
     name: 'measure lost writes',
     watch: () => [agent.view().timeline.failover, agent.loop.state.own],

@@ -1,5 +1,6 @@
 import { lstat, readdir } from 'node:fs/promises';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 import { peerRef } from '../../src/api/peer-names.ts';
 import { KITH_USER } from '../../src/ledger/events/actor.ts';
 import { lostMsOf, measuredSpanText } from '../../src/ledger/events/lost-writes.ts';
@@ -15,10 +16,12 @@ type Ledger = Pick<LocalPeer, 'self' | 'view' | 'command'>;
 export class LostWrites {
   readonly #ledger: Ledger;
   readonly #dataDir: string;
+  readonly #setbacks: Setbacks;
   /** A walk visits every file, so each agent tries a folder once. */
   readonly #tried = new Set<string>();
 
-  constructor(ledger: Ledger, dataDir: string) {
+  constructor(ledger: Ledger, dataDir: string, setbacks: Setbacks) {
+    this.#setbacks = setbacks;
     this.#ledger = ledger;
     this.#dataDir = dataDir;
   }
@@ -45,15 +48,25 @@ export class LostWrites {
       if (Date.now() < hlc.ms) continue;
       this.#tried.add(copy);
       const signal = AbortSignal.any([closing, AbortSignal.timeout(WALK_MS)]);
-      const ms = Math.max(
-        0,
-        Math.ceil((await lastChange(Buffer.from(folder.path), Date.now(), signal)) - loss.asOf),
-      );
-      const text = `${peerRef(view, self).name} has set aside its files from before the takeover. The volume lacks ${measuredSpanText(ms)}`;
-      await this.#ledger.command(
-        { type: 'event.note', about: app, text, lost: { copy, ms } },
-        { user: KITH_USER, request: null },
-      );
+      try {
+        const ms = Math.max(
+          0,
+          Math.ceil((await lastChange(Buffer.from(folder.path), Date.now(), signal)) - loss.asOf),
+        );
+        const text = `${peerRef(view, self).name} has set aside its files from before the takeover. The volume lacks ${measuredSpanText(ms)}`;
+        await this.#ledger.command(
+          { type: 'event.note', about: app, text, lost: { copy, ms } },
+          { user: KITH_USER, request: null },
+        );
+      } catch (error) {
+        // The work is no longer due, so the runner forgets its failure.
+        if (!closing.aborted)
+          this.#setbacks.failed(
+            { kind: 'reaction', key: `measure the lost writes of ${app ?? 'an app'}` },
+            error,
+          );
+        throw error;
+      }
     }
   }
 }

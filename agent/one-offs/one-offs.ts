@@ -102,7 +102,7 @@ export class OneOffs implements Disposable {
     this.#removals = parts.chores.keepEach({
       name: 'remove one-off dynos',
       due: () => this.#removing.values(),
-      workOf: ({ dyno }) => `remove dyno ${dyno}`,
+      workOf: ({ dyno, name, app }) => `remove dyno ${name} of ${app} (${dyno})`,
       withinMs: UNTIL_STUCK,
       run: (fact) => this.#remove(fact),
     });

@@ -96,7 +96,10 @@ export class DynoManager {
     this.#removals = parts.chores.keepEach({
       name: 'remove dynos',
       due: () => (this.#isRuntimeAway ? [] : this.#leftovers),
-      workOf: ([dyno]) => `remove dyno ${dyno}`,
+      workOf: ([dyno]) => {
+        const slot = this.#slots.get(dyno);
+        return `remove dyno ${slot === undefined ? dyno : `${slot.type}.${slot.index} of ${slot.app} (${dyno})`}`;
+      },
       withinMs: UNTIL_STUCK,
       run: ([dyno, { mayRun }]) => this.#removeLeftover(dyno, mayRun),
     });

@@ -43,7 +43,7 @@ export function observeLoneServers(parts: LoneServersParts, everyMs: number = LO
         if (!observers.has(life.dyno)) observers.set(life.dyno, { life, driver: null, silences: 0 });
       return observers.values();
     },
-    workOf: ({ life }) => `observe the database server ${life.dyno}`,
+    workOf: ({ life }) => `observe the database server ${life.slot.app} (${life.dyno})`,
     inputsOf: (observer) => [isOver(observer)],
     async run(observer) {
       if (!isOver(observer)) return await observe(parts, observer);

@@ -1,11 +1,13 @@
 import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { LostWrites } from '../../agent/events/lost-writes.ts';
 import { keptCopies } from '../../agent/peer/kept-copies.ts';
 import { describeEntry } from '../../src/api/events/describe-entry.ts';
 import type { OpId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
+import type { Work } from '../../src/interfaces/setbacks.ts';
+import { workProblem } from '../../src/problems/checks/failing-work.ts';
 import { preciseDuration } from '../../src/text/duration.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { ATTEMPTS_MAX } from '../../src/notifications/step-notifier.ts';
@@ -271,9 +273,26 @@ test('states a limit for lost writes, and their real span once the former host h
     utimesSync(join(folder, name), 0, ms / 1_000);
   }
   const command = async (note: Command) => stage.do(holder, note) as OpId[];
-  await new LostWrites({ self: writer.peer, view, command }, dir.path).look(new AbortController().signal);
+  const setbacks = { failed: vi.fn(), succeeded: vi.fn() };
+  const measure = (store: typeof command) =>
+    new LostWrites({ self: writer.peer, view, command: store }, dir.path, setbacks).look(
+      new AbortController().signal,
+    );
+  await expect(measure(() => Promise.reject(new Error('full')))).rejects.toThrow('full');
+  expect(workProblem(view(), 'pc', setbacks.failed.mock.lastCall![0] as Work, 'Full')?.message).toContain(
+    `"measure the lost writes of ${view().apps.get(entry.app!)!.name}"`,
+  );
+  await measure(command);
+  expect(setbacks.failed).toHaveBeenCalledOnce();
   expect(describeEntry(view(), entry).message).toMatch(/It lacks 24s of writes$/);
   expect((await keptCopies(dir.path, 'pc', view()))[0]?.message).toContain('has 24s of writes');
+});
+
+test('names the hosts in a failing task, and keeps ids that it does not know', () => {
+  const { pc } = house();
+  const { view } = pc.state.fold;
+  const found = workProblem(view, 'pc', { kind: 'task', key: `ask ${pc.peer} for 4cf1928b` }, 'Full');
+  expect(found?.message).toContain(`"ask ${view.members.get(pc.peer)!.name} for 4cf1928b"`);
 });
 
 test('tells of two hosts that fail and return together as one event', () => {

@@ -40,7 +40,10 @@ export type ChoreForEach<Subject> = Timing<Subject> & {
   readonly name: string;
   /** Asked after a change of `watch`, a `wake`, each run, and every minute. */
   readonly due: () => Iterable<Subject>;
-  /** Identifies the subject. A text is a task's name, such as `mend the copy of "photos"`. */
+  /**
+   * Identifies the subject. A text is a task's name, such as `mend the copy of "photos"`. The doctor shows the id of an
+   * app, a host or a site as its name.
+   */
   readonly workOf: (subject: Subject) => Work | string;
   /** The parts of the peer's state that `due` reads. Asked after each event, so keep it cheap. */
   readonly watch?: () => readonly unknown[];

@@ -1,6 +1,6 @@
 import { liveApps } from '../../api/app.ts';
 import { channelName } from '../../api/monitoring/channel.ts';
-import type { AddonId, AppId, LogDrainId, VolumeId } from '../../ids.ts';
+import type { AddonId, AppId, LogDrainId, PeerId, VolumeId } from '../../ids.ts';
 import type { Work } from '../../interfaces/setbacks.ts';
 import { findAddonById } from '../../ledger/addons/attachments.ts';
 import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
@@ -92,11 +92,20 @@ export function workProblem(view: View, host: string, { kind, key }: Work, why: 
         'site-upgrade': 'fetch the version of Kith that its office ordered',
         review: `destroy the stale review app "${app}"`,
         setup: `set up "${app}"`,
-        task: `finish the task "${key}"`,
+        task: `finish the task "${withNames(view, key)}"`,
       };
       return failing({ action: actions[kind] });
     }
   }
+}
+
+/** A task's key has ids, so that it stays the same work after a rename. Users know the names. */
+function withNames({ apps, members, sites }: View, key: string): string {
+  return key.replaceAll(
+    /\S+/g,
+    (word) =>
+      (apps.get(word as AppId) ?? members.get(word as PeerId) ?? sites?.links.get(word))?.name ?? word,
+  );
 }
 
 function addonProblem(

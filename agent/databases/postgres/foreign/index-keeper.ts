@@ -64,7 +64,7 @@ export class IndexKeeper {
       name: 'check the indexes in volumes',
       watch: () => [dynos()],
       due: () => this.#due(dynos()),
-      workOf: ({ life }) => `check the indexes of the dyno ${life.dyno}`,
+      workOf: ({ life }) => `check the indexes of ${life.slot.app} (${life.dyno})`,
       run: (watch, signal) => this.#look(watch, signal),
       everyMs: ({ restMs }) => restMs,
       cancels: true,
