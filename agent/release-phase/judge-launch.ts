@@ -3,6 +3,7 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { releaseOfDuty } from '../../src/ledger/releases/outcomes/launch-duties.ts';
+import { outcomeOf } from '../../src/ledger/releases/outcomes/outcome-of.ts';
 import { awaitsVisitors, type Question, type Reply } from '../../src/peer/outcomes/step-answers.ts';
 import {
   beginWatch,
@@ -18,7 +19,7 @@ import type { VisitorWatch } from './visitor-watch.ts';
 const LOOKS = { earlyMs: 100, lateMs: 2_000, liveMs: 15_000, lateAfterMs: 60_000 } as const;
 
 type Parts = {
-  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'unplaced' | 'command'>;
+  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'unplaced' | 'command' | 'when'>;
   readonly config: { readonly steadyMs: number };
   readonly logs: Pick<Logs, 'recent'>;
   readonly askFrontPage: (peer: PeerId, dyno: DynoId) => Promise<number | null>;
@@ -55,9 +56,31 @@ export async function judgeLaunch(parts: Parts, duty: Duty, signal: AbortSignal)
     const mayRest = waitMs === LOOKS.liveMs && effects.length === 0 && reads !== readsAtRest;
     if (mayRest && keepsWatching(watch, sight) && awaitsVisitors(watch.answers, sight)) {
       readsAtRest = reads;
-      await parts.visitors.untilNews(found.app, closing);
-    } else await pause(waitMs, closing);
+      await restWhileLive(parts, duty, (over) => parts.visitors.untilNews(found.app, over));
+    } else if (signal.aborted) await restWhileLive(parts, duty, (over) => pause(waitMs, over));
+    else await pause(waitMs, closing);
   }
+}
+
+/** A release that fails has a duty again, whose worker cannot start until this one has returned. */
+async function restWhileLive(
+  { localPeer, closing }: Parts,
+  duty: Duty,
+  rest: (over: AbortSignal) => Promise<void>,
+): Promise<void> {
+  const over = new AbortController();
+  const signal = AbortSignal.any([closing, over.signal]);
+  let seen: unknown;
+  const hasEnded = (): boolean => {
+    const view = localPeer.view();
+    if (view === seen) return false;
+    seen = view;
+    const found = releaseOfDuty(view, duty);
+    return found === null || outcomeOf(found.app, found.release)?.state !== 'live';
+  };
+  await Promise.race([rest(signal), localPeer.when(hasEnded, { withinMs: Infinity, signal })]).finally(() =>
+    over.abort(),
+  );
 }
 
 function pauseMs({ beganAt, launchingAt, lookedAt }: LaunchWatch, isLive: boolean): number {
