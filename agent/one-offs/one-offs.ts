@@ -12,6 +12,8 @@ import type { When } from '../../src/interfaces/when.ts';
 import { withInternalHost } from '../../src/names/internal-host.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Release, SlugRef } from '../../src/ledger/releases/release-types.ts';
+import { RELEASE_TYPE } from '../../src/ledger/releases/release-status.ts';
+import type { View } from '../../src/ledger/view.ts';
 import type { SlotVolume } from '../../src/placement/types.ts';
 import { slugForCommand } from '../../src/ledger/releases/type-images.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
@@ -37,6 +39,7 @@ import { startLine } from '../../src/text/shown-command.ts';
 
 /** A one-off dyno runs for at most a day. */
 const LIFE_MS = 24 * 3_600_000;
+const DESTROYED = 'its app was destroyed';
 const NAME_NUMBERS = 10_000;
 /** The default process type of one-off dynos. */
 export const ONE_OFF_TYPE = 'run';
@@ -44,6 +47,7 @@ export const ONE_OFF_TYPE = 'run';
 type Running = {
   readonly fact: OneOffFact;
   readonly attach: AttachStream | null;
+  readonly restoredAt: number;
   readonly limit: NodeJS.Timeout;
   /** Aborts when the dyno exits. */
   readonly over: AbortController;
@@ -58,6 +62,7 @@ export type OneOffWatcher = {
 
 export type OneOffsParts = {
   readonly self: PeerId;
+  readonly view: () => Pick<View, 'apps'>;
   readonly runtime: Runtime;
   readonly blobs: Blobs;
   readonly container: (app: App, type: string, slug: SlugRef) => Pick<DynoSpec, 'container' | 'lender'>;
@@ -90,6 +95,7 @@ export class OneOffs implements Disposable {
   readonly #mounted = new Map<DynoId, { readonly fact: OneOffFact; readonly volumes: ReadonlySet<string> }>();
   readonly #removing = new Map<DynoId, OneOffFact>();
   readonly #removals: KeptChore;
+  readonly #orphanStops: KeptChore;
   readonly #took = new TookOneOffs();
   /** Dynos that are starting. An early exit event is held here, so that the client still gets the output and status. */
   readonly #starting = new Map<DynoId, DynoRuntimeEvent | null>();
@@ -105,6 +111,14 @@ export class OneOffs implements Disposable {
       workOf: ({ dyno, name, app }) => `remove dyno ${name} of ${app} (${dyno})`,
       withinMs: UNTIL_STUCK,
       run: (fact) => this.#remove(fact),
+    });
+    this.#orphanStops = parts.chores.keepEach({
+      name: 'stop the one-off dynos of destroyed apps',
+      watch: () => [this.#running.size > 0 && parts.view().apps],
+      // A dyno that is still starting would miss the signal.
+      due: () => this.#orphans().filter(({ phase }) => phase === 'up'),
+      workOf: ({ dyno }) => `stop dyno ${dyno}`,
+      run: ({ dyno }) => this.stop(dyno, DESTROYED),
     });
   }
 
@@ -164,6 +178,7 @@ export class OneOffs implements Disposable {
     const command = commandOf(request.command, slug.processTypes);
     const files = await fetchSlug(this.#parts, slugBlobs(slug));
     await runtime.prepare(files);
+    if (type === RELEASE_TYPE) await this.#outwaitOrphans(app.id);
     const fact: OneOffFact = {
       dyno,
       app: app.id,
@@ -182,12 +197,13 @@ export class OneOffs implements Disposable {
     this.#mounted.set(dyno, { fact, volumes: mounted });
     const endsAt = fact.since + (request.ttlMs ?? LIFE_MS);
     const isAttached = request.attach !== null;
-    const labels = oneOffLabels({ fact, endsAt, isAttached, mounts: volumes });
-    this.#add(fact, null, endsAt);
+    const restoredAt = app.fate?.at ?? 0;
+    const labels = oneOffLabels({ fact, endsAt, isAttached, restoredAt, mounts: volumes });
+    this.#add(fact, null, endsAt, restoredAt);
     this.#starting.set(dyno, null);
     try {
       const lease = await this.#parts.leases.enter(dyno, volumes, request.command);
-      const stopped = this.#stopReasons.get(dyno);
+      const stopped = this.#wasDestroyed(app.id, restoredAt) ? DESTROYED : this.#stopReasons.get(dyno);
       if (stopped !== undefined)
         throw new PlatformError('conflict', `Cannot run "${request.command}": ${stopped}`);
       this.#say(fact, startLine(command));
@@ -222,7 +238,7 @@ export class OneOffs implements Disposable {
         labels,
       });
       const attach = request.attach === null ? null : await this.#attach(dyno, request.attach);
-      this.#add({ ...fact, phase: 'up', since: Date.now() }, attach, endsAt);
+      this.#add({ ...fact, phase: 'up', since: Date.now() }, attach, endsAt, restoredAt);
       this.#say(fact, 'State changed from starting to up');
       this.#watcher?.onUp(fact);
       const ended = this.#starting.get(dyno) ?? null;
@@ -247,7 +263,7 @@ export class OneOffs implements Disposable {
     if (found.exited === null) this.#parts.leases.adopt(found.dyno, mounts);
     // A dyno that ended while the agent was away did not reach its time limit.
     const deadline = found.exited === null ? (endsAt ?? fact.since + LIFE_MS) : Infinity;
-    this.#add({ ...fact, phase: 'up' }, null, deadline);
+    this.#add({ ...fact, phase: 'up' }, null, deadline, memory.restoredAt);
     this.#watcher?.onUp(fact);
     // A dyno that has exited stays until its `exited` event, which follows its remaining output.
     if (isAttached && found.exited === null) this.#end(found.dyno, HANG_UP);
@@ -337,6 +353,26 @@ export class OneOffs implements Disposable {
     for (const { limit } of this.#running.values()) clearTimeout(limit);
   }
 
+  /** A later restore counts, because this host may learn of it together with the destruction. */
+  #wasDestroyed(id: AppId, restoredAt: number): boolean {
+    const app = this.#parts.view().apps.get(id);
+    return app !== undefined && (app.destroyed || (app.fate?.at ?? 0) > restoredAt);
+  }
+
+  /** The dynos whose app was destroyed after their start. */
+  #orphans(): readonly OneOffFact[] {
+    return [...this.#running.values()].flatMap(({ fact, restoredAt }) =>
+      this.#wasDestroyed(fact.app, restoredAt) ? [fact] : [],
+    );
+  }
+
+  /** A migration must not run beside an earlier one that is slow to exit. */
+  async #outwaitOrphans(id: AppId): Promise<void> {
+    const areGone = (): boolean => this.#orphans().every(({ app }) => app !== id);
+    if (!(await this.#parts.when(areGone, { withinMs: 2 * STOP.everyMs, signal: this.#closing.signal })))
+      throw new PlatformError('conflict', 'A command from before the app was destroyed is still running');
+  }
+
   /** Picks a name such as `run.1234` that no local one-off dyno or formation dyno uses. */
   #freeName(app: App, type: string): string {
     const entry = [...app.formation.values()].find((each) => each.type === type);
@@ -379,13 +415,15 @@ export class OneOffs implements Disposable {
     tasks.run('stop one-off', () => endDyno(parts, plan, over));
   }
 
-  #add(fact: OneOffFact, attach: AttachStream | null, endsAt: number): void {
+  #add(fact: OneOffFact, attach: AttachStream | null, endsAt: number, restoredAt: number): void {
     const before = this.#running.get(fact.dyno);
     clearTimeout(before?.limit);
     // If the clock went back by weeks, the delay would overflow, and the timer would fire at once.
     const leftMs = Math.min(Math.max(0, endsAt - Date.now()), LIFE_MS);
     const limit = setTimeout(() => this.#expire(fact), leftMs).unref();
-    this.#running.set(fact.dyno, { fact, attach, limit, over: before?.over ?? new AbortController() });
+    const over = before?.over ?? new AbortController();
+    this.#running.set(fact.dyno, { fact, attach, restoredAt, limit, over });
+    this.#orphanStops.wake();
     this.#publish();
   }
 

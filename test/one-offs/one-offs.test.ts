@@ -304,3 +304,44 @@ test('a one-off dyno on a leased volume starts only with the lease, and stops wh
   await vi.advanceTimersByTimeAsync(1);
   expect(signal).toHaveBeenCalledWith(dyno, 'SIGTERM');
 });
+
+const restored = (at: number): App => ({ ...app(), fate: { tag: 'restored', at } }) as App;
+
+test.each([
+  ['destroyed', app([], { destroyed: true })],
+  ['destroyed and restored at once', restored(1)],
+])('stops the one-offs of an app that was %s, and starts none that were on their way', async (_, later) => {
+  const { oneOffs, runtime, learn } = openStage();
+  await oneOffs.start(app(), release, DETACHED, 'Basic');
+  const onItsWay = oneOffs.start(app(), release, DETACHED, 'Basic');
+  learn(later);
+  await expect(onItsWay).rejects.toThrow('its app was destroyed');
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(runtime.signals).toEqual(['SIGTERM']);
+});
+
+test('a restarted agent stops only the one-offs from before a restore, whatever its clock says', async () => {
+  const [before, after] = [openStage(), openStage()];
+  const back = restored(Date.now() + 60_000);
+  await before.oneOffs.start(app(), release, DETACHED, 'Basic');
+  const kept = await before.oneOffs.start(back, release, DETACHED, 'Basic');
+  after.learn(back);
+  after.runtime.onSignal = (dyno) => after.runtime.exit(dyno, 0);
+  for (const { dyno, labels } of before.runtime.specs)
+    after.oneOffs.adopt({ dyno, labels, address: null, listening: false, exited: null });
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(after.published.at(-1)).toMatchObject([{ dyno: kept.dyno }]);
+});
+
+test("a restored app's release command waits until the interrupted one has exited", async () => {
+  const { oneOffs, runtime, learn } = openStage();
+  const request = { ...DETACHED, type: 'release' };
+  const { dyno } = await oneOffs.start(app(), release, request, 'Basic');
+  learn(restored(1));
+  void oneOffs.start(restored(1), release, request, 'Basic');
+  await vi.advanceTimersByTimeAsync(20_000);
+  expect(runtime.specs).toHaveLength(1);
+  runtime.exit(dyno, 0);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(runtime.specs).toHaveLength(2);
+});

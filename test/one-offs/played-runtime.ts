@@ -4,7 +4,8 @@ import { Changes } from '../../agent/lib/waiting/changes.ts';
 import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { OneOffs } from '../../agent/one-offs/one-offs.ts';
 import type { OneOffFact } from '../../src/facts.ts';
-import type { DynoId, PeerId } from '../../src/ids.ts';
+import type { AppId, DynoId, PeerId } from '../../src/ids.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Release } from '../../src/ledger/releases/release-types.ts';
 import type { SlotVolume } from '../../src/placement/types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
@@ -58,6 +59,8 @@ export type Stage = {
   readonly positions: ReadonlyMap<DynoId, number>;
   readonly runtime: PlayedRuntime;
   readonly oneOffs: OneOffs;
+  /** Puts the app in the host's view. */
+  readonly learn: (app: App) => void;
   readonly published: (readonly OneOffFact[])[];
   /** The volumes that one-off dynos mount. */
   volumes: readonly SlotVolume[];
@@ -72,7 +75,16 @@ export function openStage(mayRemove = async () => true): Stage {
   const lines: string[] = [];
   const positions = new Map<DynoId, number>();
   const stage = { runtime, positions, published, lines, volumes: [] as readonly SlotVolume[] };
+  const changes = new Changes();
+  const chores = testChores();
+  chores.follow(changes);
+  let apps = new Map<AppId, App>();
+  const learn = (app: App): void => {
+    apps = new Map([[app.id, app]]);
+    changes.announce();
+  };
   const oneOffs = new OneOffs({
+    view: () => ({ apps }),
     mayRemove,
     container: () => ({}),
     self: '12D3KooWa' as PeerId,
@@ -90,10 +102,10 @@ export function openStage(mayRemove = async () => true): Stage {
       },
       forget: (dyno) => positions.delete(dyno),
     },
-    chores: testChores(),
+    chores,
     tasks: new Tasks(log),
     log,
-    when: new Changes().when,
+    when: changes.when,
     leases: new OneOffLeases({
       dispatch() {},
       whyUnleased: () => ({ text: 'Too few peers', isNormal: false }),
@@ -104,8 +116,11 @@ export function openStage(mayRemove = async () => true): Stage {
     environment: () => ({}),
     volumesOf: () => stage.volumes,
     mountOf: ({ volume, copy, path }) => ({ source: `/volumes/${volume}.${copy}`, path }),
-    publish: (list) => published.push(list),
+    publish: (list) => {
+      published.push(list);
+      changes.announce();
+    },
   });
   runtime.onEvent = (event) => oneOffs.onRuntime(event);
-  return Object.assign(stage, { oneOffs });
+  return Object.assign(stage, { oneOffs, learn });
 }
