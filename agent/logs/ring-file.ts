@@ -1,9 +1,10 @@
-import { appendFile, mkdir, readFile, rename, rm } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LogLine } from '../../src/logs/line.ts';
 import { parseNumberedLine, toNumberedLine } from '../../src/logs/wire.ts';
 import type { AppId, PeerId } from '../../src/ids.ts';
 import { unlessMissing } from '../lib/volume-files/disk.ts';
+import { removeTree } from '../lib/files/remove-tree.ts';
 import { RING_BYTES_MAX, RING_LINES, type LogRing } from './ring.ts';
 
 /**
@@ -71,7 +72,7 @@ export class RingFile {
   }
 
   async remove(): Promise<void> {
-    await rm(this.#dir, { recursive: true, force: true });
+    await removeTree(this.#dir);
   }
 
   async #rotate(): Promise<void> {
