@@ -2,7 +2,6 @@ import type { CircuitRelayService } from '@libp2p/circuit-relay-v2';
 import type { Libp2p } from '@libp2p/interface';
 import type { GossipSub } from '@libp2p/gossipsub';
 import { identify, type Identify } from '@libp2p/identify';
-import { noise } from '@libp2p/noise';
 import { multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
 import { messageOf, PlatformError } from '../../src/errors.ts';
@@ -12,6 +11,7 @@ import type { Discovery } from './discovery.ts';
 import type { Gate } from './gate.ts';
 import { tunedGossipsub } from './gossip-tuning.ts';
 import type { Identity } from './identity.ts';
+import { lazyNoise } from './lazy-noise.ts';
 import { lazyYamux } from './lazy-windows.ts';
 import { STREAMS_MAX } from './protocols.ts';
 import { SILENT_LOGGER } from './silent-logger.ts';
@@ -67,7 +67,7 @@ export async function startLibp2pNode({
       ],
       connectionMonitor: { enabled: false },
       // TLS uses Node's OpenSSL. Noise is the fallback for peers built without it.
-      connectionEncrypters: [tls, noise()],
+      connectionEncrypters: [tls, lazyNoise],
       streamMuxers: [
         lazyYamux({
           enableKeepAlive: false,
