@@ -103,7 +103,7 @@ test('a new database server starts on a host with room to grow', () => {
 test("PostgreSQL's follower keeps the same reserve, if its order says so", () => {
   const jobs = `${import.meta.dirname}/../../services/postgresql/replication/jobs`;
   const kept = (totalMiB: number, word: string) => {
-    const script = `source "$0"; df() { echo " ${totalMiB}"; }; volume=. keeps_reserve=${word}; reserve_mib`;
+    const script = `source "$0"; disk_mib=${totalMiB} disk_free_mib=${totalMiB} keeps_reserve=${word}; had_room 0; echo $reserve_mib`;
     return Number(execFileSync('bash', ['-euc', script, jobs], { encoding: 'utf8' }));
   };
   const sizes = [900, 8_000, 20_000, 900_000];
