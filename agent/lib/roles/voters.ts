@@ -31,7 +31,8 @@ export class Voters<Keeper extends Runnable> {
   readonly #parts: VotersParts;
   readonly #running = new Map<string, Keeper>();
   readonly #writing = new Set<string>();
-  #isLooking = false;
+  /** Ends the timer that all keepers share. */
+  #looking = new AbortController();
   /** Why the last command failed. A full disk refuses every repeat, and may also hold the log. */
   #failure: string | null = null;
 
@@ -47,14 +48,17 @@ export class Voters<Keeper extends Runnable> {
     const keeper = create();
     this.#running.set(key, keeper);
     if (closing.aborted) return keeper;
-    if (!this.#isLooking) every(GAP_MS_MAX, closing, () => this.#running.forEach((each) => each.look()));
-    this.#isLooking = true;
+    if (this.#running.size === 1) {
+      this.#looking = new AbortController();
+      every(GAP_MS_MAX, this.#looking.signal, () => this.#running.forEach((each) => each.look()));
+    }
     tasks.run('keep roles', async () => {
       try {
         await keeper.run();
       } finally {
         await pause(AGAIN_MS, closing);
         this.#running.delete(key);
+        if (this.#running.size === 0 || closing.aborted) this.#looking.abort();
       }
     });
     return keeper;
