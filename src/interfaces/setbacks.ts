@@ -23,7 +23,7 @@ export type Work = { readonly kind: DutyKind | (typeof CHORE_KINDS)[number]; rea
 
 /**
  * Where workers report failures that the ledger does not record. Those that last reach the doctor and the channels.
- * A failure stands until `succeeded`, so call that also when the work is no longer needed.
+ * Only `succeeded` clears a failure, so call it for cancelled work too.
  */
 export type Setbacks = {
   /**

@@ -28,7 +28,7 @@ const PATIENCE_MS: MsByKind = {
 };
 /** These failures are events. No work remains that could succeed, so they are shown for a while. */
 const SHOWN_MS: MsByKind = { provision: DAY_MS, reaction: DAY_MS, router: 30 * MINUTE_MS };
-/** A new agent tries all work that is due within this time. What does not fail again is no longer due. */
+/** After a restart, a saved failure is dropped unless its work fails again within this time. */
 const CONFIRM_MS = 90 * MINUTE_MS;
 /** A new agent knows much sooner which tasks are due. */
 const RESUME_MS = 10 * MINUTE_MS;

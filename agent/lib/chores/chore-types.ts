@@ -1,7 +1,7 @@
 import type { BackOff } from '../../../src/back-off.ts';
 import type { Work } from '../../../src/interfaces/setbacks.ts';
 
-/** When work runs. It starts once it is due, and is retried until it succeeds or is no longer due. */
+/** The schedule of a chore. The runner starts work that is due, and retries a failure while it stays due. */
 type Timing<Subject> = {
   /** Delays the first run after the work has become due. */
   readonly firstMs?: number | ((subject: Subject) => number);
@@ -18,7 +18,7 @@ type Timing<Subject> = {
   readonly withinMs?: number;
   /** For work that never ends, such as holding a connection: a run that lasts this long ends earlier failures. */
   readonly steadyMs?: number | ((subject: Subject) => number);
-  /** Aborts a run that is no longer due. Otherwise it finishes, since its own steps may have ended the need. */
+  /** Aborts the run when the work stops being due. Leave it off if the run itself causes that, as a move does. */
   readonly cancels?: boolean;
 };
 
