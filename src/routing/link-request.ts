@@ -15,7 +15,7 @@ export type SentRequest = { readonly link: string; readonly count: number };
 /**
  * A request's status at the far router.
  * `passed`: the request arrived.
- * `missed`: it did not arrive and never will, because the far router has now closed the link.
+ * `missed`: it did not arrive and never will, because the far router now ignores the link.
  * `gone`: the link no longer exists, so no response will come, but the request may have arrived.
  */
 export type Fate = 'passed' | 'missed' | 'gone';

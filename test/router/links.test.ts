@@ -109,6 +109,17 @@ test('resends a non-idempotent request that the far router never received, and r
   expect(asked).toEqual(['GET /first', 'POST /order']);
 });
 
+test.for(['', 'x'.repeat(300_000)])('serves a POST once if an inquiry overtakes it (%#)', async (body) => {
+  await using wire = await wireTo(far.handle.proxyPort);
+  await route(farAt(wire.port));
+  const paths = ['/0', '/1', '/2', '/3', '/4'];
+  for (const path of paths) {
+    wire.delayOpen();
+    expect((await send(near.handle.httpPort, { path, method: 'POST', body })).status).toBe(200);
+  }
+  expect(asked).toEqual(paths.map((path) => `POST ${path}`));
+});
+
 test('runs a non-idempotent request at most once, wherever a link breaks', async () => {
   await using wire = await frailWireTo(far.handle.proxyPort);
   await route(farAt(wire.port));

@@ -146,6 +146,14 @@ export class Inbound implements Timed, Receiver {
     this.#advance();
   }
 
+  /** Takes no further request, and leaves it to the client to close the connection. */
+  ignoreInput(): void {
+    const { dropMs, dropBytesMax } = this.#context.settings;
+    this.#dropBytesLeft = dropBytesMax;
+    this.#enter('linger', eventTime() + dropMs);
+    this.#wire.resume();
+  }
+
   /** Aborts the connection so that the client can tell the response is incomplete. */
   destroy(): void {
     this.#responder = null;

@@ -26,14 +26,15 @@ export class FarLinks {
     if (links?.size === 0) this.#ofPeers.delete(peer);
   }
 
-  /** Reports whether a request arrived. If not, closes its link so that it can never be forwarded later. */
+  /** Reports whether a request arrived. If not, makes sure that it can never be forwarded later. */
   fateOf(peer: PeerId, { link, count }: SentRequest): Fate {
     for (const inbound of this.#ofPeers.get(peer) ?? []) {
       const { socket } = inbound;
       if (link === '' || !(socket instanceof TLSSocket) || linkId(socket.getPeerFinished()) !== link)
         continue;
       if (inbound.requests >= count) return 'passed';
-      inbound.destroy();
+      // The link may only be late. Its close would overtake this answer, and then the request might seem to have run.
+      inbound.ignoreInput();
       return 'missed';
     }
     // The other process may be serving the request, so the asking router must keep waiting.

@@ -10,6 +10,8 @@ export type Wire = AsyncDisposable & {
   cut(): void;
   /** Drops all traffic on existing connections only. */
   cutOpen(): void;
+  /** Delays what the dialling side sends on existing connections, as a lost packet does, until it closes them. */
+  delayOpen(): void;
   /** Lets new connections through. Cut connections stay dead. */
   mend(): void;
 };
@@ -44,6 +46,13 @@ export async function wireTo(port: number, host = '127.0.0.1'): Promise<Wire> {
       cutOpen();
     },
     cutOpen,
+    delayOpen() {
+      for (const [near, far] of pairs) {
+        const late: Buffer[] = [];
+        near.unpipe().on('data', (data: Buffer) => late.push(data));
+        near.once('close', () => far.end(Buffer.concat(late))).resume();
+      }
+    },
     mend: () => (isCut = false),
     async [Symbol.asyncDispose]() {
       server.close();
