@@ -175,7 +175,7 @@ export class MirrorKeepers {
       return this.#voters.send(effect.to, mirrorService, { do: 'vote', ...about, message: effect.message });
     if (effect.tag === 'publish')
       return this.#voters.write({ type: 'volume.mirror-roles', ...about, roles: effect.roles });
-    // Any reader first applies the journal.
+    // Any reader first applies the journal. That also starts an idle holder's file thread ahead of the takeover.
     if (effect.tag === 'apply')
       return this.#parts.tasks.run('apply the journal of a mirror', () =>
         engine

@@ -8,6 +8,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { FileThread } from '../../agent/mirror-engine/file-thread.ts';
 import { timesMappings } from '../../agent/mirror-engine/files/compare-node.ts';
 import { readMapped } from '../../agent/runtimes/freezing/mapped-files.ts';
+import { Mirror } from '../../agent/mirror-engine/mirror.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { Hosts, signal, treeOf } from './hosts.ts';
@@ -228,4 +229,25 @@ test('a file thread that is needed again and again stays, because each start lea
     await files.close();
   }
   expect(ended).toHaveBeenCalledTimes(2);
+});
+
+test('the read ahead of a failover reopens an idle copy, so the takeover waits for no thread', async () => {
+  const { hosts, volumes, beat } = await idleCopies(1);
+  vi.useRealTimers();
+  const [realNow, time] = [performance.now.bind(performance), { aheadMs: 0 }];
+  using _ = vi.spyOn(performance, 'now').mockImplementation(() => realNow() + time.aheadMs);
+  using ended = vi.spyOn(Worker.prototype, 'terminate');
+  using rests = vi.spyOn(Mirror.prototype, 'rest');
+  const beatLater = async () => {
+    time.aheadMs += 70_000;
+    await beat();
+    // A beat during the holder's check would cause a whole round, which opens the index too.
+    await rests.mock.results.at(-1)?.value;
+  };
+  await beatUntil(beatLater, () => ended.mock.calls.length > 0);
+  await hosts.b.holdStill(volumes[0]!, async () => undefined);
+  using posted = vi.spyOn(Worker.prototype, 'postMessage');
+  await hosts.b.take(volumes[0]!, join(hosts.dir, 'b/taken'));
+  const sent = posted.mock.calls.flatMap(([requests]) => requests);
+  expect(new Set(sent.map(({ create }) => create))).toEqual(new Set([null]));
 });
