@@ -21,20 +21,12 @@ export interface Remote<T> {
 
 type Running = { readonly worker: Worker; readonly waiting: PromiseWithResolvers<unknown>[] };
 
-/** koffi never frees a thread's stacks, so each end leaks about 100 KiB and three of the process's 65,530 mappings. */
-const ENDS_MAX = 30;
-
-/** Keeps blocking file work off the agent's event loop. The thread ends with its last object, but only `endsMax` times. */
+/** Keeps blocking file work off the agent's event loop. The thread ends with its last object. */
 export class FileThread {
   #running: Running | null = null;
   #lastObject = 0;
   #objects = 0;
   #bundle: Request[] | null = null;
-  #endsLeft: number;
-
-  constructor(endsMax: number = ENDS_MAX) {
-    this.#endsLeft = endsMax;
-  }
 
   /** Sends the calls in one message, and gets their results in one. None of them may use `hand`. */
   together<T>(calls: readonly (() => Promise<T>)[]): Promise<T>[] {
@@ -53,7 +45,6 @@ export class FileThread {
   ): Remote<InstanceType<Classes[Kind]>> {
     const object = (this.#lastObject += 1);
     this.#objects += 1;
-    this.#running?.worker.ref();
     let create: Request['create'] = { kind, argument };
     let closed: Promise<void> | null = null;
     const close = (): Promise<void> => (closed ??= this.#close(object));
@@ -84,8 +75,6 @@ export class FileThread {
     this.#objects -= 1;
     if (this.#objects > 0) return;
     const running = this.#running;
-    if (this.#endsLeft === 0) return running?.worker.unref();
-    this.#endsLeft -= 1;
     this.#running = null;
     await running?.worker.terminate();
   }

@@ -5,7 +5,6 @@ import { Worker } from 'node:worker_threads';
 import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { FileThread } from '../../agent/mirror-engine/file-thread.ts';
 import { timesMappings } from '../../agent/mirror-engine/files/compare-node.ts';
 import { readMapped } from '../../agent/runtimes/freezing/mapped-files.ts';
 import { Mirror } from '../../agent/mirror-engine/mirror.ts';
@@ -218,17 +217,6 @@ for line in sys.stdin:
   await beat();
   expect(await hosts.mirrored('b', volumes[0])).toEqual(treeOf(folder));
   await untilUninspected(copies);
-});
-
-test('a file thread that is needed again and again stays, because each start leaks memory', async () => {
-  const [thread, { path }] = [new FileThread(2), await tempDir()];
-  using ended = vi.spyOn(Worker.prototype, 'terminate');
-  for (let use = 0; use < 4; use += 1) {
-    const files = thread.open('mirror', path);
-    await files.call('facts');
-    await files.close();
-  }
-  expect(ended).toHaveBeenCalledTimes(2);
 });
 
 test('the read ahead of a failover reopens an idle copy, so the takeover waits for no thread', async () => {

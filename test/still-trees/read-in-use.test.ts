@@ -180,3 +180,21 @@ test('finds a full disk before any pause', { tags: ['root'] }, async () => {
   await expect(read(() => {})).rejects.toMatchObject({ code: 'disk_full' });
   expect(existsSync(dir)).toBe(false);
 });
+
+test('readings leave no memory mappings behind, of which a process may have only 65,530', async () => {
+  const { read } = await volumeWith('echo 1 >a');
+  const counts: number[] = [];
+  for (let reading = 0; reading < 11; reading += 1) {
+    await read(() => {});
+    counts.push(countGuardPages());
+  }
+  // koffi 3.3.6 kept the stack of each thread that had ended.
+  expect(Math.min(...counts.slice(-3)) - Math.max(...counts.slice(0, 3))).toBeLessThan(4);
+});
+
+/** Each stack has a guard page. The other mappings come and go with V8's heap. */
+function countGuardPages(): number {
+  const pageBytes = Number(sh('/', 'getconf PAGESIZE'));
+  const closed = readFileSync('/proc/self/maps', 'utf8').matchAll(/^(\w+)-(\w+) ---p/gm);
+  return [...closed].filter(([, from, to]) => Number(`0x${to}`) - Number(`0x${from}`) === pageBytes).length;
+}
