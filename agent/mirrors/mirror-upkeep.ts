@@ -72,10 +72,10 @@ export class MirrorUpkeep {
       withinMs: UNTIL_STUCK,
     });
     // Every round that arrives causes a look, so the steps keep their own pace.
-    const steps = chores.keepEach({
+    const steps = chores.keep({
       name: 'verify live copies',
-      due: () => (this.#verifiers().some(isAtWork) ? ['verify live copies'] : []),
-      workOf: (name) => name,
+      isDue: () => this.#verifiers().some(isAtWork),
+      keepsPace: true,
       run: () => this.#verify(),
       everyMs: BUSY_LOOK_MS,
       withinMs: UNTIL_STUCK,

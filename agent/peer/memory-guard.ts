@@ -35,13 +35,12 @@ export class MemoryGuard {
   }
 
   repeat(chores: Chores, loop: Pick<PeerLoop, 'state'>): void {
-    const name = 'guard memory';
-    // Unlike `keep`, this adds no look after a change. The looks are counted to measure time.
-    chores.keepEach({
-      name,
+    chores.keep({
+      name: 'guard memory',
       watch: () => [loop.state.dynos, loop.state.oneOffs],
-      due: () => (this.#parts.usage.hasUnsized() ? [name] : []),
-      workOf: () => name,
+      isDue: () => this.#parts.usage.hasUnsized(),
+      // The looks are counted to measure time.
+      keepsPace: true,
       everyMs: LOOK_EVERY_MS,
       run: () => this.look(),
     });

@@ -26,11 +26,10 @@ export class VisitorWatch {
   readonly #chore: KeptChore;
 
   constructor({ metrics, view, chores }: Parts) {
-    this.#chore = chores.keepEach({
-      name: 'look for visitors',
-      // With a subject, a further app starts no further run.
-      due: () => (this.#waiting.size > 0 ? ['look for visitors of new releases'] : []),
-      workOf: (name) => name,
+    this.#chore = chores.keep({
+      name: 'look for visitors of new releases',
+      isDue: () => this.#waiting.size > 0,
+      keepsPace: true,
       firstMs: LOOK_MS,
       everyMs: LOOK_MS,
       run: async () => {

@@ -30,17 +30,17 @@ import {
 } from '../../../src/sites/backups/office-schedule.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
-import { passingChore, type ChoreParts } from '../../lib/chores/passing-chore.ts';
+import type { Chores } from '../../lib/chores/chores.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
 import { AS_AGENT, type BackupParts } from '../parts.ts';
 import { progressOf } from './office-backups.ts';
 import { SiteClient } from './site-client.ts';
 
-type Parts = Pick<BackupParts, 'localPeer' | 'siteLinks' | 'log'> &
-  ChoreParts & {
-    readonly backups: Backups;
-  };
+type Parts = Pick<BackupParts, 'localPeer' | 'siteLinks' | 'log'> & {
+  readonly chores: Chores;
+  readonly backups: Backups;
+};
 
 const LOOK_MS = 5_000;
 /** Changes that come together share one backup. */
@@ -61,7 +61,7 @@ export async function keepBackedUp(
   const site = key.slice(key.indexOf('/') + 1);
   const [keeper, progress] = [new Keeper(parts, site), progressOf(siteLinks)];
   try {
-    await using _ = passingChore(parts, {
+    await using _ = parts.chores.keep({
       name: 'use the backups at the office',
       watch: () => [findLink(localPeer.view(), site)?.orderNumber, siteLinks.contact(site).isConnected],
       everyMs: LOOK_MS,

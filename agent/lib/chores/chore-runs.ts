@@ -2,6 +2,7 @@ import type { Logger } from 'pino';
 import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { Setbacks, Work } from '../../../src/interfaces/setbacks.ts';
+import { isMadeFrom } from '../../../src/peer/work.ts';
 import { onGrid } from '../waiting/timers.ts';
 import type { ChoreForEach } from './chore-types.ts';
 
@@ -57,7 +58,7 @@ export class ChoreRuns<Subject> {
   lookIfChanged(): void {
     const { watch } = this.#chore;
     try {
-      if (watch === undefined || areSame(watch(), this.#watched)) return;
+      if (watch === undefined || isMadeFrom(watch(), this.#watched)) return;
     } catch {
       // The look meets the same error, and reports it.
     }
@@ -106,7 +107,7 @@ export class ChoreRuns<Subject> {
       const id = `${work.kind} ${work.key}`;
       const slot = this.#slots.get(id) ?? this.#newSlot(work, subject);
       const inputs = inputsOf?.(subject) ?? [];
-      slot.isStale ||= !slot.isDue || !areSame(inputs, slot.inputs);
+      slot.isStale ||= !slot.isDue || !isMadeFrom(inputs, slot.inputs);
       this.#slots.set(id, Object.assign(slot, { subject, inputs, isDue: true }));
       gone.delete(id);
     }
@@ -199,6 +200,7 @@ export class ChoreRuns<Subject> {
   #report(slot: Slot<Subject>, err: unknown, isFinal: boolean): void {
     if (this.#isStopped) return;
     const { kind, key } = slot.work;
+    // The doctor refers to the log for unexpected errors, so each new cause must be there.
     if (slot.failure === null || gistOf(slot.failure) !== gistOf(messageOf(err)))
       this.#log.warn({ kind, work: key, err }, 'work failed');
     slot.failure = messageOf(err);
@@ -223,10 +225,6 @@ function startOf({ isStale, notBefore, nextAt, heldUntil }: Slot<unknown>): numb
 
 function msOf<Subject>(ms: number | ((subject: Subject) => number), subject: Subject): number {
   return typeof ms === 'number' ? ms : ms(subject);
-}
-
-function areSame(some: readonly unknown[], others: readonly unknown[]): boolean {
-  return some.length === others.length && some.every((each, index) => Object.is(each, others[index]));
 }
 
 function after(timers: DisposableStack, ms: number, act: () => void): void {

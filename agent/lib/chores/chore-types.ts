@@ -32,6 +32,8 @@ export type Chore = Timing<null> & {
   readonly isDue?: () => boolean;
   /** Parts of the peer's state. The work runs again when one is replaced. Asked after each event, so keep it cheap. */
   readonly watch?: () => readonly unknown[];
+  /** A change or a `wake` only asks `isDue`, and adds no run while the work stays due. */
+  readonly keepsPace?: boolean;
   readonly run: (signal: AbortSignal) => unknown;
 };
 

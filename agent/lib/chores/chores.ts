@@ -27,20 +27,23 @@ export class Chores {
     changes.listen(coalesce(() => this.#kept.forEach((each) => each.lookIfChanged())));
   }
 
-  keep({ work, isDue, run, ...chore }: Chore): KeptChore {
+  /** Dispose of a chore that belongs to a connection or a duty. Unlike `stop`, that also ends its failure. */
+  keep({ isDue, keepsPace, run, ...chore }: Chore): KeptChore & AsyncDisposable {
+    const work = chore.work ?? { kind: 'task', key: chore.name };
     let wakes = 0;
     const kept = this.keepEach<null>({
       ...chore,
       due: () => (isDue?.() === false ? [] : [null]),
-      workOf: () => work ?? chore.name,
-      inputsOf: () => [wakes, ...(chore.watch?.() ?? [])],
+      workOf: () => work,
+      inputsOf: () => (keepsPace === true ? [] : [wakes, ...(chore.watch?.() ?? [])]),
       run: (_, signal) => run(signal),
     });
     const wake = (): void => {
       wakes += 1;
       kept.wake();
     };
-    return { ...kept, wake };
+    const end = (): Promise<void> => kept.stop().then(() => this.#parts.setbacks.succeeded(work));
+    return { ...kept, wake, [Symbol.asyncDispose]: end };
   }
 
   /** Calls nothing of the chore before it returns, so a constructor may use it. */

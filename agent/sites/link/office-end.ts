@@ -12,7 +12,6 @@ import { planOrder } from '../../../src/sites/link/plan-order.ts';
 import { UNTIL_STUCK, type KeptChore } from '../../lib/chores/chore-types.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
-import { passingChore, type PassingChore } from '../../lib/chores/passing-chore.ts';
 import type { End, LinkParts, Session } from './link-parts.ts';
 import type { Notebook } from './notebook.ts';
 import { ORDER_BYTES_MAX, pack, REPORT_BYTES_MAX, unpack } from './packing.ts';
@@ -41,7 +40,7 @@ type Visitor = Session & {
   readonly hasTwin: () => boolean;
   /** From a round until `update` succeeds. Further rounds pass it by, and so do not shorten its back-off. */
   needsUpdate: boolean;
-  readonly update: PassingChore;
+  readonly update: KeptChore & AsyncDisposable;
 };
 
 /** Keeps the orders of the sites that are connected to this host up to date, and takes their reports. */
@@ -83,7 +82,7 @@ export class OfficeEnd {
       report: null,
       hasTwin: () => session.twin?.closed.aborted === false,
       needsUpdate: false,
-      update: passingChore(this.#parts, {
+      update: this.#parts.chores.keep({
         name: 'send an order',
         work: { kind: 'order', key: `order/${site}` },
         isDue: () => visitor.needsUpdate,

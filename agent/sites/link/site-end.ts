@@ -14,7 +14,6 @@ import {
 } from '../../../src/sites/link/messages.ts';
 import { BY_KITH } from '../../lib/link-keys.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
-import { passingChore } from '../../lib/chores/passing-chore.ts';
 import { within } from '../../lib/waiting/within.ts';
 import type { End, LinkParts, Session } from './link-parts.ts';
 import type { Notebook } from './notebook.ts';
@@ -117,7 +116,7 @@ export class SiteEnd {
     const parts: Record<string, unknown> = {};
     let sent: { readonly order?: Link['order']; readonly json?: string } = {};
     const { name } = mustFindLink(localPeer.view(), site);
-    const reporting = passingChore(this.#parts, {
+    const reporting = this.#parts.chores.keep({
       name: `send the report of "${name}" to its office`,
       everyMs: LOOK_MS,
       retry: { firstMs: LOOK_MS, maxMs: 300_000 },

@@ -8,7 +8,7 @@ import type { LogPosition } from '../../../src/logs/position.ts';
 import { BATCH_CHARS, BATCH_LINES, logsService } from '../../../src/sites/logs/log-service.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 import { pause } from '../../lib/waiting/pause.ts';
-import { passingChore, type ChoreParts } from '../../lib/chores/passing-chore.ts';
+import type { Chores } from '../../lib/chores/chores.ts';
 import { KeptLines, lossNotice } from './kept-lines.ts';
 
 /** The first lines after a new contact go soon. Later ones wait for more, because each batch costs extra bytes. */
@@ -24,7 +24,8 @@ export type WantedLog = {
   readonly dir: string;
 };
 
-export type SendParts = ChoreParts & {
+export type SendParts = {
+  readonly chores: Chores;
   readonly self: PeerId;
   readonly logs: Logs;
   readonly siteLinks: SiteLinks;
@@ -32,7 +33,7 @@ export type SendParts = ChoreParts & {
 
 /** Keeps this host's lines of one app on disk, and sends them to the office. Runs until `until` aborts. */
 export async function sendLog(parts: SendParts, wanted: WantedLog, until: AbortSignal): Promise<void> {
-  const { self, logs, siteLinks } = parts;
+  const { self, logs, siteLinks, chores } = parts;
   const kept = await KeptLines.open(wanted.dir);
   const over = new AbortController();
   const signal = AbortSignal.any([until, over.signal]);
@@ -43,7 +44,7 @@ export async function sendLog(parts: SendParts, wanted: WantedLog, until: AbortS
 
   const isConnected = (): boolean => siteLinks.contact(wanted.site).isConnected;
   const roundMs = (): number => backOffMs(ROUNDS, rounds, NO_JITTER);
-  await using sending = passingChore(parts, {
+  await using sending = chores.keep({
     name: `send the log lines of app ${wanted.app} to the office`,
     isDue: () => isConnected() && !kept.isEmpty,
     firstMs: roundMs,
@@ -67,7 +68,7 @@ export async function sendLog(parts: SendParts, wanted: WantedLog, until: AbortS
     await kept.add(lines.splice(0), position);
     if (wasEmpty) sending.wake();
   };
-  await using saving = passingChore(parts, {
+  await using saving = chores.keep({
     name: `save the log lines of app ${wanted.app}`,
     isDue: () => lines.length > 0,
     withinMs: UNTIL_STUCK,
