@@ -102,6 +102,26 @@ test('runs once more for all changes during a run, and not for others', async ()
   }
 });
 
+test('adds no run for a wake if the chore keeps its pace', async () => {
+  const { chores } = await host();
+  const run = vi.fn<() => void>();
+  const { wake } = chores.keep({ ...SWEEP, everyMs: HOUR, keepsPace: true, run });
+  await pass(MINUTE);
+  wake();
+  await pass(HOUR);
+  expect(run).toHaveBeenCalledTimes(2);
+});
+
+test('ends a failure when its chore is disposed of, but not when it stops', async () => {
+  const { chores, doctor } = await host();
+  const chore = chores.keep({ ...SWEEP, run: () => Promise.reject(FULL) });
+  await pass(HOUR);
+  await chore.stop();
+  expect(doctor()).toHaveLength(1);
+  await chore[Symbol.asyncDispose]();
+  expect(doctor()).toEqual([]);
+});
+
 test('does not retry failing work at each change', async () => {
   const { chores } = await host();
   const run = vi.fn<() => Promise<void>>().mockRejectedValue(FULL);
