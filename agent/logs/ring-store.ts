@@ -5,6 +5,7 @@ import type { AppId, PeerId } from '../../src/ids.ts';
 import type { LogLine } from '../../src/logs/line.ts';
 import type { LogPage, NewLine } from '../../src/logs/page.ts';
 import { isAppId } from './app-id.ts';
+import { oneAtATime } from '../lib/waiting/one-at-a-time.ts';
 import { RingFile } from './ring-file.ts';
 import { LogRing } from './ring.ts';
 
@@ -35,7 +36,7 @@ export class RingStore implements AsyncDisposable {
   readonly #failing = new Set<AppId>();
   #timer: NodeJS.Timeout | null = null;
   #turn = 0;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #inTurn = oneAtATime();
 
   private constructor(options: RingStoreOptions, boot: number) {
     this.#options = options;
@@ -81,16 +82,13 @@ export class RingStore implements AsyncDisposable {
   async remove(app: AppId): Promise<void> {
     if (!isAppId(app)) return;
     this.#apps.delete(app);
-    const removal = this.#writing.then(() => new RingFile(join(this.#options.dir, app)).remove());
-    this.#writing = removal.catch(() => undefined);
-    await removal;
+    await this.#inTurn(() => new RingFile(join(this.#options.dir, app)).remove());
     this.#failing.delete(app);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#writeAll(true);
-    await this.#writing;
+    await this.#writeAll(true);
   }
 
   #create(app: AppId): Kept | null {
@@ -109,12 +107,12 @@ export class RingStore implements AsyncDisposable {
   }
 
   #writeSoon(): void {
-    this.#timer ??= setTimeout(() => this.#writeAll(++this.#turn % FLOOD_TURNS === 0), WRITE_MS).unref();
+    this.#timer ??= setTimeout(() => void this.#writeAll(++this.#turn % FLOOD_TURNS === 0), WRITE_MS).unref();
   }
 
-  #writeAll(includesFloods: boolean): void {
+  #writeAll(includesFloods: boolean): Promise<void> {
     this.#timer = null;
-    this.#writing = this.#writing.then(async () => {
+    return this.#inTurn(async () => {
       for (const [app, { ring, file }] of this.#apps) {
         if (!includesFloods && file.hasRouterFlood) this.#writeSoon();
         else if (file.isDirty) await this.#write(app, { ring, file });

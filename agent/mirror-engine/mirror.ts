@@ -6,6 +6,7 @@ import { PlatformError } from '../../src/errors.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import type { BackupScope, HeldMirror } from '../../src/interfaces/mirrors.ts';
 import { hasCode } from '../lib/volume-files/system-calls.ts';
+import { oneAtATime } from '../lib/waiting/one-at-a-time.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { type Bin, makeFolder, namesOf } from '../lib/volume-files/disk.ts';
 import type { FileThread, Remote } from './file-thread.ts';
@@ -83,7 +84,7 @@ export class Mirror {
   #usedAt = 0;
   /** From when `rest` closed the index until the next probe: the stamps of the probed folders. */
   #stamps: ReadonlyMap<string, string | null> | null = null;
-  #applied: Promise<unknown> = Promise.resolve();
+  readonly #inOrder = oneAtATime();
 
   constructor(volume: VolumeId, dir: string, parts: MirrorParts) {
     this.volume = volume;
@@ -422,12 +423,6 @@ export class Mirror {
     const isDamaged = await this.files.call('hasDamage');
     if (isDamaged !== (this.record.isDamaged ?? false))
       await this.#parts.records.update([[this.volume, { isDamaged }]]);
-  }
-
-  #inOrder<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#applied.then(work);
-    this.#applied = result.catch(() => undefined);
-    return result;
   }
 
   async #applyAfterReaders(signal: AbortSignal): Promise<void> {

@@ -6,7 +6,7 @@ import { REST_MS, type FeedPlan } from '../../src/mirrors/plan-feeds.ts';
 import { PROBLEM_LENGTH_MAX } from '../../src/reports/replica.ts';
 import type { MirrorFact } from '../../src/reports/mirror.ts';
 import { Changes } from '../lib/waiting/changes.ts';
-import { Metronome } from '../lib/waiting/metronome.ts';
+import { onGrid } from '../lib/waiting/timers.ts';
 import { NEWER_COPY } from './feed-counts.ts';
 
 const AGAIN = { firstMs: 500, maxMs: 15_000 };
@@ -14,11 +14,13 @@ const AGAIN = { firstMs: 500, maxMs: 15_000 };
 const LONG_MS = 3_000;
 /** The first attempt often fails because the holder has not seen the latest op yet. */
 const FAILURES_QUIET = 2;
-/** Rounds share a heartbeat only if they begin together. */
-const IDLE_ROUNDS = new Metronome(REST_MS);
 const MEASURE_EVERY_MS = 10 * 60_000;
 
 type Request = PromiseWithResolvers<void> & { readonly isStopped: boolean };
+
+/** Wakes each loop that waits after an idle round. Rounds share a heartbeat only if they begin together. */
+const idleWakes = new Set<() => void>();
+let idleTimer: NodeJS.Timeout | null = null;
 
 /** Sends one feed's rounds: at the pace that the engine suggests, and at once on request. */
 export class FeedLoop {
@@ -95,10 +97,12 @@ export class FeedLoop {
         this.#changes.announce();
       };
       const isIdle = restMs === REST_MS && this.#sentBytes === 0 && this.#failures === 0;
-      using _ = isIdle ? IDLE_ROUNDS.next(wake) : null;
+      if (isIdle) idleWakes.add(wake);
+      idleTimer ??= planIdleRounds();
       await this.#changes.when(() => isDue || signal.aborted || this.#requests.length > 0, {
         withinMs: isIdle ? Infinity : restMs,
       });
+      idleWakes.delete(wake);
     }
   }
 
@@ -148,4 +152,12 @@ export class FeedLoop {
       this.#mayHaveGrown ||= this.#sentBytes > 0 || this.#failures > 0;
     }
   }
+}
+
+function planIdleRounds(): NodeJS.Timeout | null {
+  if (idleWakes.size === 0) return null;
+  return setTimeout(() => {
+    idleTimer = planIdleRounds();
+    for (const wake of idleWakes) wake();
+  }, onGrid(REST_MS)).unref();
 }
