@@ -108,6 +108,21 @@ test('peers that all answer late after a power cut cause no flood of probes, and
   net.runUntil(allSay(net, net.peer(1), 'down'), 30_000);
 });
 
+test.for([3, 6, 10])(
+  'in a LAN of %i peers with round trips of 1.4 s, a silent host is down within 7.5 s',
+  (size) => {
+    for (const seed of [1, 2, 3]) {
+      const net = new MembershipNet(size, seed);
+      for (const by of net.ids) for (const peer of others(net, by)) net.event(by, { tag: 'onLan', peer });
+      net.run(3_000);
+      net.latencyMs = 700;
+      net.run(20_000);
+      net.silence(net.peer(1));
+      expect(net.runUntil(allSay(net, net.peer(1), 'down'), 30_000)).toBeLessThanOrEqual(7_500);
+    }
+  },
+);
+
 test('a killed peer is unreachable at once, and gone when two peers find its ports closed', () => {
   for (const size of [3, 5, 20]) {
     const net = healthyNet(size);
