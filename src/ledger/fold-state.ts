@@ -36,6 +36,7 @@ import type { WebPorts } from './web-ports/web-port-types.ts';
 import { NO_SITES, toSites, type SitesState } from './sites/fold-sites.ts';
 import { toZones, type ZonesState } from './zones/fold-zones.ts';
 import { type HistoriesState, toHistories } from './history/fold-history.ts';
+import { type StepsState, toSteps } from './upgrades/fold-steps.ts';
 
 /**
  * The state derived from a set of ops, plus the bookkeeping needed to apply more. An op counts once all its ancestors
@@ -95,6 +96,7 @@ export type ClusterState = {
   readonly addresses: AddressesState;
   readonly folders: FoldersState;
   readonly https: HttpsState;
+  readonly steps: StepsState;
   readonly safeguards: SafeguardsState;
   readonly protection: Register<Policy>;
   readonly webPorts: Register<WebPorts | null>;
@@ -125,6 +127,7 @@ export function emptyState(): FoldState {
     backups: NO_BACKUPS,
     histories: new Map(),
     upgrade: { key: [], target: [], reports: new Map() },
+    steps: { choices: new Map(), ends: new Map() },
     rollouts: noRollouts(),
     projects: new Map(),
     stacks: new Map(),
@@ -211,6 +214,7 @@ export function toView(
     upgrade: previous?.state.upgrade === state.upgrade ? previous.view.upgrade : toUpgrade(state.upgrade),
     ...(state.rollouts.subjects.size > 0 && { rollouts: toRollouts(state.rollouts) }),
     ...(state.projects.size > 0 && { projects: state.projects }),
+    ...toSteps(state.steps),
     upgradeKey: state.upgrade.key[0]?.value ?? null,
     stacks: previous?.state.stacks === state.stacks ? previous.view.stacks : toStacks(state.stacks),
     stackOrder: state.stackOrder[0]?.value ?? null,

@@ -18,7 +18,7 @@ import type { InternalPortHolder } from './internal-ports/port-numbers.ts';
 import type { Https } from './https/https-types.ts';
 import type { KeptProjects } from './projects/project-types.ts';
 import type { Rollout, Subject } from './rollouts/rollout-types.ts';
-import type { Upgrade } from './upgrades/upgrade-types.ts';
+import type { StepRecord, Upgrade } from './upgrades/upgrade-types.ts';
 import type { Safeguard, ClusterStanding } from './safeguards/safeguard-types.ts';
 import type { WebPorts } from './web-ports/web-port-types.ts';
 import type { Sites } from './sites/site-types.ts';
@@ -85,6 +85,8 @@ export type View = {
   readonly zones: Zones;
   /** The latest `kith upgrade`. It stays when it is done, so that hosts that were off catch up. */
   readonly upgrade: Upgrade | null;
+  /** The upgrade steps that are ordered, failed or declined, by id. Absent if there are none. */
+  readonly steps?: ReadonlyMap<string, StepRecord>;
   /** The SSH public key that must have signed the package of an upgrade. */
   readonly upgradeKey: string | null;
   /** Absent until something is deployed to sites. */

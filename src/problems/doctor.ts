@@ -11,6 +11,7 @@ import type { OwnSight } from './sight.ts';
 import { hostRuntimes } from '../stack/host-runtimes.ts';
 import type { HostRuntime } from '../stack/runtime-types.ts';
 import { uplinkLosses } from '../api/survival/uplink-losses.ts';
+import type { UpgradeStepsResource } from '../api/hosts/upgrade-step.ts';
 
 export type DoctorResource = {
   readonly problems: readonly ProblemResource[];
@@ -30,6 +31,8 @@ export type DoctorResource = {
   readonly missing?: readonly MissingStep[];
   /** Which runtime each host uses, and why. Older agents leave it out. */
   readonly runtimes?: readonly HostRuntime[];
+  /** What is left until the cluster equals a new one. Absent if nothing is open. */
+  readonly upgrade_steps?: UpgradeStepsResource;
 };
 
 export function doctorResource(

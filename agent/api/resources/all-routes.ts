@@ -59,6 +59,7 @@ import { eventRoutes } from './events.ts';
 import { withNote } from './noted-actions.ts';
 import { metricsRoutes } from './metrics.ts';
 import { notificationRoutes } from './notifications.ts';
+import { upgradeStepRoutes } from './upgrade-steps.ts';
 import { upgradeRoutes } from './kith-upgrade.ts';
 import { stackArchiveRoutes } from './stack-archives.ts';
 import { teamRoutes } from './teams.ts';
@@ -146,6 +147,7 @@ const RESOURCES: readonly Route[] = [
   ...stackRoutes,
   ...stackArchiveRoutes,
   ...upgradeRoutes,
+  ...upgradeStepRoutes,
   ...rolloutRoutes,
   ...networkRoutes,
   ...siteRoutes,

@@ -26,6 +26,7 @@ import { doctorResource, type DoctorResource } from '../../../src/problems/docto
 import { ownSight } from '../../../src/problems/sight.ts';
 import { programSight } from './program-sight.ts';
 import { issuerOf } from '../sign-in/issuer-of.ts';
+import { openSteps } from './upgrade-steps.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
@@ -108,12 +109,13 @@ async function join(
 
 async function doctor(request: ApiRequest): Promise<Reply<DoctorResource>> {
   const { api } = request;
-  const [examinations, errorRates, networks, spread] = await Promise.all([
+  const [examinations, errorRates, networks, spread, steps] = await Promise.all([
     api.localPeer.examine(),
     api.metrics.errorRates(),
     api.targetLookups.networks(api.localPeer.view()),
     spreadOf(request),
+    openSteps(request),
   ]);
   const sight = { ...ownSight(api, errorRates, Date.now()), programs: programSight(api) };
-  return ok(doctorResource(sight, examinations, networks, spread));
+  return ok({ ...doctorResource(sight, examinations, networks, spread), ...steps });
 }

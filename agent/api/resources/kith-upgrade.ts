@@ -24,9 +24,12 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { bundleSignedPackages } from '../../lib/signed-package.ts';
 import { tokenOf } from '../auth.ts';
+import { openSteps } from './upgrade-steps.ts';
 
 export const upgradeRoutes = [
-  route(upgradeEndpoints.info, (request) => ok(resource(request))),
+  route(upgradeEndpoints.info, async (request) =>
+    ok({ ...resource(request), ...(await openSteps(request)) }),
+  ),
   route(upgradeEndpoints.upload, upload),
   route(upgradeEndpoints.uploadUnhashed, async (request) => created(await receive(request))),
   route(upgradeEndpoints.package, takePackage),

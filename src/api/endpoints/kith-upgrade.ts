@@ -1,6 +1,12 @@
 import { z } from 'zod';
 import { del, get, json, post, put } from '../endpoint.ts';
 import type { PackageResource, UpgradeResource, UploadResource } from '../hosts/upgrade.ts';
+import type { UpgradeStepsResource } from '../hosts/upgrade-step.ts';
+
+const chosenSteps = z.object({
+  steps: z.array(z.string().max(200)).max(1_000),
+  site: z.string().max(200).optional(),
+});
 
 export const upgradeEndpoints = {
   info: get('/kith/upgrade', {
@@ -72,6 +78,23 @@ export const upgradeEndpoints = {
     needs: 'admin',
     status: 201,
     result: json<UpgradeResource>(),
+  }),
+  steps: get('/kith/upgrade/steps', {
+    title: 'List the steps that would make this cluster equal a new one',
+    needs: 'admin',
+    result: json<UpgradeStepsResource>(),
+  }),
+  applySteps: post('/kith/upgrade/steps/actions/apply', {
+    title: 'Apply upgrade steps in the background',
+    needs: 'admin',
+    body: chosenSteps,
+    result: json<UpgradeStepsResource>(),
+  }),
+  declineSteps: post('/kith/upgrade/steps/actions/decline', {
+    title: 'Decline upgrade steps for good',
+    needs: 'admin',
+    body: chosenSteps,
+    result: json<UpgradeStepsResource>(),
   }),
   cancel: del('/kith/upgrade', {
     title: 'Cancel the upgrade',

@@ -6,6 +6,7 @@ import type { Upgrade, UpgradeStage, UpgradeTarget } from '../../ledger/upgrades
 import type { View } from '../../ledger/view.ts';
 import { keyFingerprint } from './package-signature.ts';
 import { peerRef } from '../peer-names.ts';
+import type { UpgradeStepsResource } from './upgrade-step.ts';
 
 export type UpgradeHostResource = {
   readonly id: string;
@@ -30,6 +31,8 @@ export type UpgradeResource = {
   readonly warnings?: readonly string[];
   /** The kinds of host at this cluster's sites. Absent if it has none. */
   readonly site_hosts?: readonly HostKind[];
+  /** What is left until the cluster equals a new one. Absent if nothing is open. */
+  readonly upgrade_steps?: UpgradeStepsResource;
 };
 
 export type UploadResource = { readonly id: BlobId; readonly bytes: number };

@@ -33,6 +33,10 @@ export const CLUSTER_TELLERS = {
       return forViewers(tell('update', 'error')`The upgrade of Kith failed on ${{ host }}`);
     return stage === 'done' ? forViewers(tell('update', 'good')`Upgraded Kith on ${{ host }}`) : null;
   },
+  'step.choose': ({ step, choice: { tag } }) =>
+    change`${{ ordered: 'Asked for', declined: 'Declined', open: 'Reopened' }[tag]} the upgrade step ${step}`,
+  'step.end': ({ step, failure }) =>
+    failure === null ? null : tell('update', 'warning')`The upgrade step ${step} failed`,
   'upgrade.key': ({ key }) => change`${setOrRemoved(key)} the key that must sign upgrades`,
   'stack.set': ({ name, arch }) => forViewers(tell('update')`Stored the stack ${name} for ${arch}`),
   'stack.order': null,

@@ -1,11 +1,29 @@
 import { anywhere, type Area } from '../area.ts';
 import { headsOf, writtenBy } from '../register.ts';
 import { upgradeBodies } from './upgrade-bodies.ts';
-import type { UpgradeBody, UpgradeCommand } from './upgrade-types.ts';
+import {
+  NOTE_LENGTH_MAX,
+  type StepChoice,
+  type StepRecord,
+  type UpgradeBody,
+  type UpgradeCommand,
+} from './upgrade-types.ts';
 
 export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
   bodies: upgradeBodies,
   folds: {
+    'step.choose': ({ steps }, op, { step, choice }) => ({
+      steps: {
+        ...steps,
+        choices: new Map(steps.choices).set(step, writtenBy(op, steps.choices.get(step), choice)),
+      },
+    }),
+    'step.end': ({ steps }, op, { order, failure }) => ({
+      steps: {
+        ...steps,
+        ends: new Map(steps.ends).set(order, writtenBy(op, steps.ends.get(order), failure)),
+      },
+    }),
     'upgrade.key': ({ upgrade }, op, { key }) => ({
       upgrade: { ...upgrade, key: writtenBy(op, upgrade.key, key) },
     }),
@@ -18,6 +36,28 @@ export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
     },
   },
   commands: {
+    'step.choose': {
+      home: anywhere,
+      decide: ({ state, view }, { choices }) =>
+        choices
+          .filter(({ step, choice }) => !isRecorded(choice, view.steps?.get(step)))
+          .map(({ step, choice }) => ({
+            parents: headsOf(state.steps.choices.get(step)),
+            body: { kind: 'step.choose', step, choice },
+          })),
+    },
+    'step.end': {
+      home: anywhere,
+      decide: ({ state }, { step, order, failure }) =>
+        state.steps.ends.has(order)
+          ? []
+          : [
+              {
+                parents: [order],
+                body: { kind: 'step.end', step, order, failure: failure?.slice(0, NOTE_LENGTH_MAX) ?? null },
+              },
+            ],
+    },
     'upgrade.key': {
       home: anywhere,
       decide: ({ state, view }, { key }) =>
@@ -40,3 +80,8 @@ export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
     },
   },
 };
+
+function isRecorded(choice: StepChoice, record: StepRecord | undefined): boolean {
+  if (choice.tag === 'ordered') return record?.tag === 'ordered' && record.target === choice.target;
+  return choice.tag === (record?.tag ?? 'open');
+}

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { blob, matching, peer, text, UUID, type BodySchemas } from '../body-fields.ts';
+import { blob, matching, opId, peer, text, UUID, type BodySchemas } from '../body-fields.ts';
 import { NOTE_LENGTH_MAX, SIGNATURE_LENGTH_MAX, UPGRADE_STAGES, type UpgradeBody } from './upgrade-types.ts';
 
 const id = matching<string>(UUID);
@@ -11,6 +11,15 @@ const signed = z
   .exactOptional();
 
 export const upgradeBodies: BodySchemas<UpgradeBody> = {
+  'step.choose': z.object({
+    step: text(200),
+    choice: z.discriminatedUnion('tag', [
+      z.object({ tag: z.literal('ordered'), target: text(500) }),
+      z.object({ tag: z.literal('declined') }),
+      z.object({ tag: z.literal('open') }),
+    ]),
+  }),
+  'step.end': z.object({ step: text(200), order: opId, failure: text(NOTE_LENGTH_MAX).nullable() }),
   'upgrade.key': z.object({ key: text(200).nullable() }),
   'upgrade.set': z.object({
     target: z

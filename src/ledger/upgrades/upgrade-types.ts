@@ -1,4 +1,5 @@
-import type { BlobId, PeerId } from '../../ids.ts';
+import type { BlobId, OpId, PeerId } from '../../ids.ts';
+import type { Hlc } from '../hlc.ts';
 
 /** The version of Kith that all hosts should run. Each attempt has a new id. */
 export type UpgradeTarget = {
@@ -24,6 +25,27 @@ export type UpgradeReport = { readonly upgrade: string; readonly stage: UpgradeS
 
 export type Upgrade = UpgradeTarget & { readonly reports: ReadonlyMap<PeerId, UpgradeReport> };
 
+/** An admin's word on a step of `src/upgrades/upgrade-steps.ts`. `open` takes a refusal back. */
+export type StepChoice =
+  | { readonly tag: 'ordered'; readonly target: string }
+  | { readonly tag: 'declined' }
+  | { readonly tag: 'open' };
+
+export type StepOrder = {
+  readonly tag: 'ordered';
+  readonly order: OpId;
+  readonly at: Hlc;
+  readonly target: string;
+};
+
+export type StepRecord =
+  | StepOrder
+  | { readonly tag: 'failed'; readonly target: string; readonly failure: string }
+  | { readonly tag: 'declined' };
+
+type ChoiceFields = { readonly step: string; readonly choice: StepChoice };
+/** Uses an order up. */
+type EndFields = { readonly step: string; readonly order: OpId; readonly failure: string | null };
 /** A null target cancels the upgrade. */
 type SetFields = { readonly target: UpgradeTarget | null };
 /** The SSH public key that must have signed a package. Null accepts every package. */
@@ -31,11 +53,15 @@ type KeyFields = { readonly key: string | null };
 type ReportFields = { readonly peer: PeerId; readonly report: UpgradeReport };
 
 export type UpgradeBody =
+  | ({ readonly kind: 'step.choose' } & ChoiceFields)
+  | ({ readonly kind: 'step.end' } & EndFields)
   | ({ readonly kind: 'upgrade.key' } & KeyFields)
   | ({ readonly kind: 'upgrade.set' } & SetFields)
   | ({ readonly kind: 'upgrade.report' } & ReportFields);
 
 export type UpgradeCommand =
+  | { readonly type: 'step.choose'; readonly choices: readonly ChoiceFields[] }
+  | ({ readonly type: 'step.end' } & EndFields)
   | ({ readonly type: 'upgrade.key' } & KeyFields)
   | ({ readonly type: 'upgrade.set' } & SetFields)
   | ({ readonly type: 'upgrade.report' } & ReportFields);

@@ -1,0 +1,14 @@
+import type { FoundStep, StepKind } from '../../../src/upgrades/upgrade-steps.ts';
+import type { SightParts } from '../../lib/step-sight.ts';
+
+/** The duty passes all of the agent's services. */
+export type PerformerParts = SightParts;
+
+/**
+ * Returns once the step is done, and throws if it has failed. It must bound its waits, finish what an interrupted run
+ * began, and be safe to run on two hosts at once.
+ */
+export type Performer = (parts: PerformerParts, step: FoundStep, signal: AbortSignal) => Promise<void>;
+
+/** For the steps that take more than a write to the ledger. */
+export const PERFORMERS: Readonly<Partial<Record<StepKind, Performer>>> = {};

@@ -1,0 +1,32 @@
+import { remembered } from '../../collections/remembered.ts';
+import type { OpId } from '../../ids.ts';
+import type { Register } from '../register.ts';
+import type { View } from '../view.ts';
+import type { StepChoice, StepRecord } from './upgrade-types.ts';
+
+export type StepsState = {
+  readonly choices: ReadonlyMap<string, Register<StepChoice>>;
+  /** By order: its failure, or null for success. Two hosts may both end an order. */
+  readonly ends: ReadonlyMap<OpId, Register<string | null>>;
+};
+
+export const toSteps = remembered(({ choices, ends }: StepsState): Pick<View, 'steps'> => {
+  const steps = new Map<string, StepRecord>();
+  for (const [step, writes] of choices) {
+    const record = recordOf(writes, ends);
+    if (record !== null) steps.set(step, record);
+  }
+  return steps.size === 0 ? {} : { steps };
+});
+
+/** After a split, a refusal beats an order, and a success beats a failure. */
+function recordOf(writes: Register<StepChoice>, ends: StepsState['ends']): StepRecord | null {
+  if (writes.some(({ value }) => value.tag === 'declined')) return { tag: 'declined' };
+  const [latest] = writes;
+  if (latest?.value.tag !== 'ordered') return null;
+  const { target } = latest.value;
+  const failures = (ends.get(latest.id) ?? []).map(({ value }) => value);
+  const [failure] = failures;
+  if (failure === undefined) return { tag: 'ordered', order: latest.id, at: latest.hlc, target };
+  return failure === null || failures.includes(null) ? null : { tag: 'failed', target, failure };
+}

@@ -1,0 +1,30 @@
+import { PlatformError } from '../errors.ts';
+import type { CommandOf } from '../ledger/command.ts';
+import type { StepChoice } from '../ledger/upgrades/upgrade-types.ts';
+import type { StepSight } from './step-types.ts';
+import { findSteps, type FoundStep, kindOf } from './upgrade-steps.ts';
+
+export type StepAction = 'apply' | 'decline';
+
+/** An id that is not found has been done meanwhile. */
+export function chooseSteps(
+  sight: StepSight,
+  action: StepAction,
+  ids: readonly string[],
+): CommandOf<'step.choose'> {
+  const unknown = ids.find((id) => kindOf(id) === undefined);
+  if (unknown !== undefined)
+    throw new PlatformError('invalid_params', `Unknown upgrade step "${unknown}"`, {
+      hint: 'See the steps with `kith upgrade:status`',
+    });
+  const choices = findSteps(sight)
+    .filter(({ id }) => ids.includes(id))
+    .map((found) => ({ step: found.id, choice: choiceFor(found, action) }));
+  return { type: 'step.choose', choices };
+}
+
+/** Kith cannot apply a manual step, so asking for one only takes its refusal back. */
+function choiceFor({ state, target = '' }: FoundStep, action: StepAction): StepChoice {
+  if (action === 'decline') return { tag: 'declined' };
+  return state === 'manual' ? { tag: 'open' } : { tag: 'ordered', target };
+}

@@ -1,0 +1,32 @@
+import type { UpgradeStepResource } from '../api/hosts/upgrade-step.ts';
+import type { StepRecord } from '../ledger/upgrades/upgrade-types.ts';
+import type { StepSight } from './step-types.ts';
+import { findSteps, type FoundStep, openOrders, STEP_KINDS, UPGRADE_STEPS } from './upgrade-steps.ts';
+
+/** A step stays listed until its order has ended, because its performer may still be checking the result. */
+export function listSteps(sight: StepSight): readonly UpgradeStepResource[] {
+  const [found, orders] = [findSteps(sight), openOrders(sight.view)];
+  const ending = orders
+    .filter((order) => found.every(({ id }) => id !== order.id))
+    .map(({ id, kind }): FoundStep => ({ id, kind, state: 'pending', note: null }));
+  return [...found, ...ending]
+    .toSorted((a, b) => STEP_KINDS.indexOf(a.kind) - STEP_KINDS.indexOf(b.kind))
+    .map((step) => {
+      const { id, kind, command = null } = step;
+      const { gain, cost, forScripts } = UPGRADE_STEPS[kind];
+      const progress = progressOf(step, sight.view.steps?.get(id), orders[0]?.id === id);
+      return { id, gain, cost, for_scripts: forScripts, ...progress, command };
+    });
+}
+
+function progressOf(
+  { state, note, target = '' }: FoundStep,
+  record: StepRecord | undefined,
+  isFirst: boolean,
+): Pick<UpgradeStepResource, 'state' | 'note'> {
+  if (record?.tag === 'declined') return { state: 'declined', note };
+  if (record?.tag === 'ordered')
+    return { state: isFirst && state !== 'blocked' ? 'applying' : 'queued', note };
+  const hasFailed = record?.tag === 'failed' && record.target === target && state === 'pending';
+  return hasFailed ? { state: 'failed', note: record.failure } : { state, note };
+}

@@ -1,0 +1,36 @@
+import type { UpgradeStepResource } from '../api/hosts/upgrade-step.ts';
+import type { WatchedServer } from '../api/servers/watched-servers.ts';
+import type { PeerStatus } from '../interfaces/local-peer.ts';
+import type { View } from '../ledger/view.ts';
+
+/** What the steps are found in. `agent/lib/step-sight.ts` collects it. */
+export type StepSight = {
+  readonly view: View;
+  readonly peers: readonly PeerStatus[];
+  readonly servers: readonly WatchedServer[];
+  /** Wall-clock ms. */
+  readonly now: number;
+};
+
+/** One way in which the cluster differs from a new one. */
+export type Difference = {
+  /** Follows the kind in the step's id, if the kind has several steps. */
+  readonly subject?: string;
+  /** What the step would install, such as a hash of scripts. An order covers only the target that it was given for. */
+  readonly target?: string;
+  /** `declined` is an admin's own choice, which Kith replaces only if the step is asked for by name. */
+  readonly state: 'pending' | 'manual' | 'blocked' | 'declined';
+  readonly note: string | null;
+  readonly command?: UpgradeStepResource['command'];
+};
+
+/** The texts are sentences without the last full stop. The manual's page on upgrades is generated from them. */
+export type UpgradeStep = {
+  readonly gain: string;
+  readonly cost: string;
+  readonly forScripts: string;
+  /** A page in `docs/`, with its anchor. */
+  readonly docs: string;
+  /** Must find a step until its work is complete, because an order ends once its step is not found. */
+  readonly find: (sight: StepSight) => readonly Difference[];
+};
