@@ -3,17 +3,17 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { spawn, type ChildProcess } from 'node:child_process';
-import { AgentProcess, KITH } from './lib/agent-process.ts';
+import { agentLauncher, AgentProcess } from './lib/agent-process.ts';
 import { appRequest } from './lib/app-request.ts';
-import { kith, must } from './lib/kith.ts';
+import { listenForCue } from './lib/cue.ts';
+import { kith as runKith, must, type Ran } from './lib/kith.ts';
 import { askApi } from './lib/peer-api.ts';
 import { checkOutSample, push } from './lib/sample-app.ts';
 
 /**
  * The demo behind `npm start`: starts three peers on this host, pushes an app to one, and serves it from all. With
  * --once it then kills every process of the peer that received the push, checks that the others keep serving, and
- * exits.
+ * exits. Otherwise it prints a link to the dashboard, and lets the user kill that peer.
  */
 const APP = 'hello';
 const PEERS = ['ash', 'birch', 'cedar'] as const;
@@ -23,12 +23,13 @@ const TAKEOVER_MS = 60_000;
 const once = process.argv.includes('--once');
 const dir = mkdtempSync(join(tmpdir(), 'kith-'));
 const agents: AgentProcess[] = [];
-let follower: ChildProcess | null = null;
+/** A stop waits for these, or it would leave their agents running. */
+const starts: Promise<unknown>[] = [];
 let stopping: Promise<void> | null = null;
 
-for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.on(signal, () => {
-    if (stopping !== null) process.exit(1);
+    if (stopping !== null && signal !== 'SIGHUP') process.exit(1);
     say('\nStopping (press Ctrl-C again to exit immediately)...');
     void stop().then(() => process.exit(0));
   });
@@ -42,6 +43,7 @@ try {
   say(`\nFailed: ${error instanceof Error ? error.message : String(error)}`);
   process.exitCode = 1;
   await stop({ keepFiles: true });
+  process.exit();
 }
 if (once && process.exitCode !== 1) {
   say('Stopping the remaining peers...');
@@ -50,7 +52,7 @@ if (once && process.exitCode !== 1) {
 
 async function main(): Promise<void> {
   await step('Build Kith if needed, and start three peers', async () => {
-    for (const [index, name] of PEERS.entries()) agents.push(await start(name, index));
+    await Promise.all(PEERS.map(start));
     const { runtime, isolation } = (agents[0] as AgentProcess).ready;
     return `runtime ${runtime}: ${isolation}`;
   });
@@ -63,7 +65,6 @@ async function main(): Promise<void> {
           .split('\n')
           .at(-1) ?? '';
       must(await kith(other.dir, ['join', '-'], { input: token }));
-      await until(async () => (await peerCount(other)) >= 2, 'the peer to join the cluster');
     }
     await until(
       async () => (await Promise.all(agents.map(peerCount))).every((count) => count === 3),
@@ -94,7 +95,7 @@ async function main(): Promise<void> {
   say('  Logs of all dynos on all peers:');
   say(indent(must(await kith(second.dir, ['logs', '-n', '8', '-a', APP])).stdout));
   if (once) await loseThePeer(first, [second, third]);
-  else keepRunning(second);
+  else await keepRunning(first, second);
 }
 
 /** Kills all processes of one peer without warning, and measures the failover under traffic. */
@@ -133,7 +134,7 @@ async function loseThePeer(lost: AgentProcess, left: readonly [AgentProcess, Age
   say(`\nFailover took ${(failoverMs / 1_000).toFixed(2)} s, and no request failed.`);
 }
 
-function keepRunning(agent: AgentProcess): void {
+async function keepRunning(lost: AgentProcess, agent: AgentProcess): Promise<void> {
   say('\nKith is running. Every peer serves every app:');
   for (const { name, ready } of agents)
     say(`  ${name.padEnd(6)} API ${ready.api}   apps ${ready.http.replace('127.0.0.1', `${APP}.localhost`)}`);
@@ -141,25 +142,48 @@ function keepRunning(agent: AgentProcess): void {
   say(`  export KITH_HOST=unix:${join(agent.dir, 'kith.sock')}`);
   for (const command of [
     'peers',
-    `ps -a ${APP}`,
+    `logs --tail -a ${APP}`,
     `config:set GREETING=Howdy -a ${APP}`,
     `ps:scale web=5 -a ${APP}`,
     `run bash -a ${APP}`,
-    `releases -a ${APP}`,
     `rollback -a ${APP}`,
   ]) {
     say(`  ./cli/kith ${command}`);
   }
-  say(`  curl ${agents[0]?.ready.http.replace('127.0.0.1', `${APP}.localhost`)}`);
-  say('\nStreaming logs from all peers. Press Ctrl-C to stop everything.\n');
-  follower = spawn(KITH, ['logs', '--tail', '-n', '0', '-a', APP], {
-    env: { ...process.env, KITH_HOST: `unix:${join(agent.dir, 'kith.sock')}` },
-    stdio: ['ignore', 'inherit', 'inherit'],
-    detached: true,
-  });
+  say(
+    '\nSign in to the dashboard. The link works once, within five minutes; `./cli/kith dashboard` makes another:',
+  );
+  say(indent(must(await kith(agent.dir, ['dashboard', '--print'])).stdout));
+  await switchOffAndOn(lost);
 }
 
-async function start(name: string, index: number): Promise<AgentProcess> {
+/** Lets the user kill a host and start it again, until the demo is stopped. */
+async function switchOffAndOn(first: AgentProcess): Promise<void> {
+  const cue = listenForCue();
+  const index = agents.indexOf(first);
+  for (let agent = first; ; agent = await start(first.name, index)) {
+    say(`\nTo kill the host ${agent.name}, ${cue.how}. Watch its dynos move on the dashboard's Hosts page.`);
+    say('Press Ctrl-C to stop everything.');
+    await cue.next();
+    await agent.killHost();
+    say(`Killed ${agent.name}: agent, router, keeper and dynos (SIGKILL). To start it again, ${cue.how}.`);
+    await cue.next();
+    if (stopping !== null) return;
+    say(`Starting ${agent.name}...`);
+  }
+}
+
+function kith(at: string, args: readonly string[], options: { readonly input?: string } = {}): Promise<Ran> {
+  return runKith(at, args, { ...options, program: agentLauncher() });
+}
+
+function start(name: string, index: number): Promise<AgentProcess> {
+  const started = startAgent(name, index).then((agent) => (agents[index] = agent));
+  starts[index] = started;
+  return started;
+}
+
+async function startAgent(name: string, index: number): Promise<AgentProcess> {
   const ports = await Promise.all([8_001, 5_001, 6_001].map((port) => freePort(port + index)));
   const args = ['--http', `${ports[0]}`, '--api', `${ports[1]}`, '--mesh', `${ports[2]}`];
   return AgentProcess.start({ dir: join(dir, name), name, args });
@@ -223,7 +247,7 @@ async function step(title: string, work: () => Promise<string>): Promise<void> {
 
 function stop({ keepFiles = false } = {}): Promise<void> {
   stopping ??= (async () => {
-    follower?.kill('SIGTERM');
+    await Promise.allSettled(starts);
     await Promise.allSettled(agents.map((agent) => agent.stop()));
     if (keepFiles) say(`The peers' data and logs are in ${dir}`);
     else rmSync(dir, { recursive: true, force: true, maxRetries: 5 });

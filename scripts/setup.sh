@@ -15,7 +15,9 @@ done
 echo "Installing dependencies (once)..." >&2
 omit=
 [ "$what" = all ] || omit=--omit=dev
-npm ci $omit --no-audit --no-fund --no-update-notifier --loglevel=error >&2
+# The dependencies' own scripts would only compile parts of ssh2, which Kith does not use.
+npm ci $omit --ignore-scripts --no-audit --no-fund --no-update-notifier --loglevel=error >&2
+npm run $omit --silent prepare >&2
 node_modules/.bin/node -e 'if (Number(process.versions.node.split(".")[0]) < 24) process.exit(1)' || {
   echo "Kith needs Node 24 but found $(node --version). Node 24 is installed automatically only on Linux x64 and arm64." >&2
   exit 1
