@@ -360,6 +360,7 @@ export const GROUPS: readonly CommandGroup[] = [
       'folders:remove': 'forget a host folder',
       upgrade: 'upgrade Kith on all hosts, one at a time',
       'upgrade:status': 'show the version and upgrade progress of each host',
+      'upgrade:finish': 'apply the steps that are left after an upgrade',
       'upgrade:retry': 'try the last upgrade again',
       'upgrade:set': 'pin the key that must have signed packages',
       'upgrade:unset': 'accept unsigned packages again',

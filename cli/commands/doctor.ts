@@ -11,11 +11,13 @@ import type { MissingStep } from '../../src/api/hosts/missing-steps.ts';
 import { describeSubject, QUESTIONS, VERDICTS } from '../../src/api/inventory/describe-data.ts';
 import type { DataResource, PlannedSwitch } from '../../src/api/inventory/inventory-types.ts';
 import { printRuntimes } from '../lib/host-runtimes.ts';
+import { printStepsInShort } from '../lib/upgrade/print-steps.ts';
 
 export default defineCommand({
   details:
     'Also shows, for each host, which apps would stop if it died now, and the newest copy of its data elsewhere. For each volume and database, it says whether that would survive a dead host, a deletion and a fire. In a cluster that spans places, it shows what would stop without each uplink. Exits with status 1 if it finds an error. Warnings do not change the status.',
-  async run({ api, screen }) {
+  async run(context) {
+    const { api, screen } = context;
     const { paint } = screen;
     const found = await api.get('/kith/doctor');
     const hasErrors = found.problems.some(({ severity }) => severity === 'error');
@@ -41,6 +43,7 @@ export default defineCommand({
     printData(screen, found.data ?? []);
     printSpread(screen, found.spread ?? []);
     printMissing(screen, found.missing ?? []);
+    printStepsInShort(context, found.upgrade_steps);
     return hasErrors ? 1 : 0;
   },
 });

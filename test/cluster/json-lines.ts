@@ -176,6 +176,7 @@ export const JSON_LINES: readonly string[] = [
   'peers:collect',
   'exposed',
   'upgrade:status',
+  'upgrade:finish --dry-run',
   'upgrade:cancel',
   'upgrade:unset key',
   'stack',

@@ -1,28 +1,34 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { REBUILDING } from '../../../src/api/hosts/rebuilding.ts';
 import type { UpgradeHostResource, UpgradeResource } from '../../../src/api/hosts/upgrade.ts';
+import { isOpen } from '../../../src/upgrades/finish/step-lists.ts';
 import { ApiError, CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
+import { printStepsInShort } from './print-steps.ts';
 
 export const NO_WAIT = { kind: 'boolean', summary: 'start the upgrade and return' } as const;
 const REBUILD_LINE_MS = 10_000;
 const STALLED_MS = 15 * 60_000;
 
-export function printUpgrade({ screen }: Context, upgrade: UpgradeResource): void {
+export function printUpgrade(context: Context, upgrade: UpgradeResource): void {
+  const { screen } = context;
   for (const warning of upgrade.warnings ?? []) screen.warn(warning);
   if (screen.isJson) return screen.json(upgrade);
   const { version, state, hosts } = upgrade;
   const done = hosts.filter((host) => host.state === 'done').length;
+  const isUnfinished = state === 'done' && upgrade.upgrade_steps?.steps.some(isOpen) === true;
+  const verdict = isUnfinished && screen.isForPerson ? 'installed, with steps left' : state;
   screen.heading(
     state === 'none'
       ? 'No upgrade is in progress'
-      : `Upgrade to ${version}: ${state} (${done} of ${hosts.length} hosts upgraded)`,
+      : `Upgrade to ${version}: ${verdict} (${done} of ${hosts.length} hosts upgraded)`,
   );
   screen.table(
     ['Host', 'Version', 'State', 'Note'],
     hosts.map((host) => [host.name, host.version ?? '', stateOf(host), host.note]),
   );
   if (upgrade.key != null) screen.line(`Packages must be signed by ${upgrade.key}`);
+  if (state !== 'rolling') printStepsInShort(context, upgrade.upgrade_steps);
 }
 
 /** Only watches. The agents carry out the upgrade. */

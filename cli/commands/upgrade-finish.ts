@@ -1,0 +1,186 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { UpgradeStepResource, UpgradeStepsResource } from '../../src/api/hosts/upgrade-step.ts';
+import { applyBatches, type StepsClient } from '../../src/upgrades/finish/apply-batches.ts';
+import {
+  batchesOf,
+  countSteps,
+  dueBatches,
+  isOpen,
+  isUnderWay,
+  kindOf,
+  someNames,
+  type Batch,
+} from '../../src/upgrades/finish/step-lists.ts';
+import { UPGRADE_STEPS } from '../../src/upgrades/upgrade-steps.ts';
+import { orAbsent } from '../lib/api/or-absent.ts';
+import { ApiError, CliError, UsageError } from '../lib/line/cli-error.ts';
+import { confirmFlag, defineCommand } from '../lib/line/command.ts';
+import { askYesOrNo, confirm } from '../lib/line/confirm.ts';
+import type { Context } from '../lib/line/context.ts';
+import { printSteps, printStepsInShort } from '../lib/upgrade/print-steps.ts';
+
+export default defineCommand({
+  args: { step: { is: 'rest', summary: 'only these steps, of this cluster or of --site' } },
+  flags: {
+    'dry-run': { kind: 'boolean', summary: 'only show the steps' },
+    decline: { kind: 'boolean', summary: 'stop offering the named steps' },
+    site: { value: 'SITE', summary: 'only the steps of this site' },
+    confirm: confirmFlag('WORD', 'the word "upgrade", to apply the steps without a question'),
+  },
+  details:
+    'An upgrade keeps the settings and database scripts that the cluster had. This shows how it differs from a new cluster, and applies the steps after one confirmation. Sites follow one after another. Exits with 1 if a confirmed step is not done; run it again to continue. To apply a declined step, name it.',
+  examples: [
+    'kith upgrade:finish',
+    'kith upgrade:finish --confirm upgrade',
+    'kith upgrade:finish strict-root --decline',
+  ],
+  async run(context) {
+    const { args, flags, screen, world } = context;
+    const [names, site] = [args.step, flags.site ?? null];
+    if (site === '') throw new UsageError('--site needs the name of a site', 'See `kith sites`');
+    if (flags.decline && names.length === 0)
+      throw new UsageError('Name the steps to decline', 'See `kith upgrade:finish --dry-run`');
+    screen.siteName = flags.site;
+    const list = await readSteps(context, site);
+    const shown = names.length === 0 ? narrow(list, isOpen) : onlyNamed(list, names, site);
+    const batches = names.length === 0 ? dueBatches(shown) : batchesOf(shown, () => true);
+    if (flags.decline && !flags['dry-run']) return decline(context, batches, list);
+    const willAsk = world.stdin.isTTY === true && flags.confirm === undefined && !flags['dry-run'];
+    if (!screen.isJson || willAsk) printSteps(context, shown);
+    if (flags['dry-run'] || batches.length === 0) return conclude(context, list);
+
+    mustBeApplicable(batches);
+    // Somebody has already confirmed the steps that are under way.
+    if (!batches.every(({ steps }) => steps.every(isUnderWay))) {
+      const what = countSteps(batches);
+      if (!willAsk) await confirm(world, 'upgrade', flags.confirm, `This applies ${what}`);
+      else if (!(await askYesOrNo(world, `Apply ${what}?`))) throw new CliError('Nothing was changed');
+    }
+    if (!screen.isJson) screen.note('If you stop this command, run it again to continue.');
+    let after = list;
+    const failure = await applyBatches(
+      stepsClient(context, (latest) => (after = onlyAt(latest, site))),
+      batches,
+    );
+    if (failure !== null) {
+      if (screen.isJson) screen.json(after);
+      throw new CliError(failure, { hint: 'To continue, run `kith upgrade:finish` again' });
+    }
+    if (screen.isJson || batchesOf(after, isOpen).length === 0) conclude(context, after);
+    else printStepsInShort(context, after);
+  },
+});
+
+function getSteps({ api }: Context, site: string | null): Promise<UpgradeStepsResource> {
+  return site === null
+    ? api.get('/kith/upgrade/steps')
+    : api.get(`/kith/upgrade/steps?site=${encodeURIComponent(site)}`);
+}
+
+async function readSteps(context: Context, site: string | null): Promise<UpgradeStepsResource> {
+  const list = await orAbsent(getSteps(context, null));
+  if (list === null)
+    throw new CliError("This peer's agent is older than Kith 0.10.0, so it has no steps to finish", {
+      hint: 'Upgrade the cluster first. See `kith help upgrade`',
+    });
+  if (site === null) return list;
+  const atSite = onlyAt(await getSteps(context, site), site);
+  mustReachSite(atSite);
+  return atSite;
+}
+
+function mustReachSite({ sites = [] }: UpgradeStepsResource): void {
+  for (const { name, note } of sites)
+    if (note !== null) throw new CliError(`${name}: ${note}`, { hint: 'See `kith sites`' });
+}
+
+function onlyAt(list: UpgradeStepsResource, site: string | null): UpgradeStepsResource {
+  return site === null ? list : { steps: [], sites: (list.sites ?? []).filter(({ name }) => name === site) };
+}
+
+function narrow(
+  { steps, sites = [] }: UpgradeStepsResource,
+  isKept: (step: UpgradeStepResource) => boolean,
+): UpgradeStepsResource {
+  return {
+    steps: steps.filter(isKept),
+    sites: sites.map((site) => ({ ...site, steps: site.steps.filter(isKept) })),
+  };
+}
+
+/** A kind stands for all its steps. A step that is done is no error, so that a script can repeat its command. */
+function onlyNamed(list: UpgradeStepsResource, names: readonly string[], site: string | null): UpgradeStepsResource {
+  const named = narrow(
+    site === null ? { steps: list.steps } : list,
+    (step) => names.includes(step.id) || names.includes(kindOf(step)),
+  );
+  const kinds = batchesOf(named, () => true).flatMap(({ steps }) => steps.map(kindOf));
+  const unknown = names.find((id) => ![...kinds, ...Object.keys(UPGRADE_STEPS)].includes(kindOf({ id })));
+  if (unknown === undefined) return named;
+  throw new UsageError(`Unknown step "${unknown}"`, 'See `kith upgrade:finish --dry-run`');
+}
+
+function mustBeApplicable(batches: readonly Batch[]): void {
+  for (const { id, state, note } of batches.flatMap(({ steps }) => steps)) {
+    if (state === 'manual') throw new CliError(`The step ${id} must be done by hand. Nothing was changed`);
+    if (state === 'blocked')
+      throw new CliError(`The step ${id} is blocked. Nothing was changed`, { hint: note ?? undefined });
+  }
+}
+
+async function decline(context: Context, [batch]: readonly Batch[], list: UpgradeStepsResource): Promise<void> {
+  const { api, screen } = context;
+  if (batch === undefined) {
+    screen.warn('The list has no such step. Nothing was changed.');
+    return conclude(context, list);
+  }
+  const { site } = batch;
+  const steps = batch.steps.map(({ id }) => id);
+  await screen.finalStep(`Declining ${steps.join(', ')}`, async () => {
+    const answer = await api.post('/kith/upgrade/steps/actions/decline', { steps, ...(site !== null && { site }) });
+    if (site !== null) mustReachSite(onlyAt(answer, site));
+    return onlyAt(answer, site);
+  });
+  if (!screen.isJson) screen.note(`To take that back, run \`kith upgrade:finish ${steps.join(' ')}\``);
+}
+
+function conclude({ screen }: Context, list: UpgradeStepsResource): void {
+  if (screen.isJson) return screen.json(list);
+  const declined = batchesOf(list, (step) => !isOpen(step));
+  const ids = new Set(declined.flatMap(({ steps }) => steps.map(({ id }) => id)));
+  if (ids.size > 0) screen.line(`Declined: ${countSteps(declined)} (${[...ids].join(', ')}). To apply one, name it.`);
+  const open = batchesOf(list, isOpen);
+  const unseen = (list.sites ?? []).filter(({ note }) => note !== null).map(({ name }) => name);
+  if (open.length > 0) screen.line(`Left to finish the upgrade: ${countSteps(open)}.`);
+  else if (unseen.length > 0) screen.line(`No step is left, except perhaps at ${someNames(unseen)}.`);
+  else screen.line(screen.paint.green('No step is left. The upgrade is finished.'));
+}
+
+function stepsClient(context: Context, onList: (list: UpgradeStepsResource) => void): StepsClient {
+  const { api, screen, world } = context;
+  const shown = new Map<string, string>();
+  const show = (subject: string, state: string): void => {
+    if (!screen.isJson && shown.get(subject) !== state) screen.line(`${subject}: ${state}`);
+    shown.set(subject, state);
+  };
+  return {
+    now: () => performance.now(),
+    apply: (body) => api.post('/kith/upgrade/steps/actions/apply', body),
+    async lookAgain(site) {
+      await sleep(world.pollMs);
+      return getSteps(context, site).catch((error: unknown) => {
+        if (error instanceof ApiError && error.status < 500) throw error;
+        show('Waiting', 'the agent does not answer');
+        return null;
+      });
+    },
+    onProgress({ site, steps }, left, list) {
+      onList(list);
+      if (site !== null) return show(site, left.length === 0 ? 'done' : `applying ${left[0]?.id}`);
+      for (const { id } of steps) {
+        const step = left.find((each) => each.id === id);
+        if (step?.state !== 'queued') show(id, step?.state ?? 'done');
+      }
+    },
+  };
+}
