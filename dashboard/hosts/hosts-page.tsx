@@ -13,6 +13,7 @@ import { HostActions } from './host-actions.tsx';
 import { Invite } from './invite.tsx';
 import { lastRemoval } from './remove.tsx';
 import { Upgrade } from './upgrade.tsx';
+import { UpgradeSteps } from './upgrade-steps.tsx';
 import { RemainingAccess } from '../people/issued.tsx';
 
 export function HostsPage({ overview }: PageProps): VNode {
@@ -51,6 +52,7 @@ export function HostsPage({ overview }: PageProps): VNode {
       </div>
       {overview.sees_cluster && apps.length > 0 && <Losses />}
       {mayAdminister() && <Upgrade />}
+      {mayAdminister() && <UpgradeSteps />}
     </>
   );
 }
