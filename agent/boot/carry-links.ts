@@ -26,6 +26,8 @@ export async function carryLinks(agent: AllServices): Promise<void> {
 async function startCarrier(agent: AllServices): Promise<void> {
   const { config, loop, localPeer, siteLinks } = agent;
   const { LinkCarrier } = await import('../sites/link/link-carrier.ts');
+  const { STEPS_PART } = await import('../../src/sites/upgrades/steps-part.ts');
+  const { stepsReporter } = await import('../sites/rollouts/report-steps.ts');
   const carrier = new LinkCarrier({
     ...agent,
     authorLogs: () => (whyOutdated(loop.state) === null ? loop.state.logs : null),
@@ -41,6 +43,7 @@ async function startCarrier(agent: AllServices): Promise<void> {
     BASE_PART,
     baseReporter(localPeer, () => ownSight(sources, agent.errorWatch.rates, Date.now())),
   );
+  siteLinks.reportWith(STEPS_PART, stepsReporter(agent));
   siteLinks.use(carrier);
   loop.changes.listen(() => carrier.follow(agent.view()));
   carrier.follow(agent.view());

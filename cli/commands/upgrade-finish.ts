@@ -9,6 +9,7 @@ import {
   isUnderWay,
   kindOf,
   someNames,
+  STATE_WORDS,
   type Batch,
 } from '../../src/upgrades/finish/step-lists.ts';
 import { UPGRADE_STEPS } from '../../src/upgrades/upgrade-steps.ts';
@@ -18,6 +19,9 @@ import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { askYesOrNo, confirm } from '../lib/line/confirm.ts';
 import type { Context } from '../lib/line/context.ts';
 import { printSteps, printStepsInShort } from '../lib/upgrade/print-steps.ts';
+
+/** A look may cross the site's uplink. */
+const SITE_POLL_MS = 2_000;
 
 export default defineCommand({
   args: { step: { is: 'rest', summary: 'only these steps, of this cluster or of --site' } },
@@ -109,11 +113,16 @@ function narrow(
 }
 
 /** A kind stands for all its steps. A step that is done is no error, so that a script can repeat its command. */
-function onlyNamed(list: UpgradeStepsResource, names: readonly string[], site: string | null): UpgradeStepsResource {
+function onlyNamed(
+  list: UpgradeStepsResource,
+  names: readonly string[],
+  site: string | null,
+): UpgradeStepsResource {
   const named = narrow(
     site === null ? { steps: list.steps } : list,
     (step) => names.includes(step.id) || names.includes(kindOf(step)),
   );
+  // The agent may be newer than this command.
   const kinds = batchesOf(named, () => true).flatMap(({ steps }) => steps.map(kindOf));
   const unknown = names.find((id) => ![...kinds, ...Object.keys(UPGRADE_STEPS)].includes(kindOf({ id })));
   if (unknown === undefined) return named;
@@ -128,7 +137,11 @@ function mustBeApplicable(batches: readonly Batch[]): void {
   }
 }
 
-async function decline(context: Context, [batch]: readonly Batch[], list: UpgradeStepsResource): Promise<void> {
+async function decline(
+  context: Context,
+  [batch]: readonly Batch[],
+  list: UpgradeStepsResource,
+): Promise<void> {
   const { api, screen } = context;
   if (batch === undefined) {
     screen.warn('The list has no such step. Nothing was changed.');
@@ -137,7 +150,10 @@ async function decline(context: Context, [batch]: readonly Batch[], list: Upgrad
   const { site } = batch;
   const steps = batch.steps.map(({ id }) => id);
   await screen.finalStep(`Declining ${steps.join(', ')}`, async () => {
-    const answer = await api.post('/kith/upgrade/steps/actions/decline', { steps, ...(site !== null && { site }) });
+    const answer = await api.post('/kith/upgrade/steps/actions/decline', {
+      steps,
+      ...(site !== null && { site }),
+    });
     if (site !== null) mustReachSite(onlyAt(answer, site));
     return onlyAt(answer, site);
   });
@@ -148,7 +164,8 @@ function conclude({ screen }: Context, list: UpgradeStepsResource): void {
   if (screen.isJson) return screen.json(list);
   const declined = batchesOf(list, (step) => !isOpen(step));
   const ids = new Set(declined.flatMap(({ steps }) => steps.map(({ id }) => id)));
-  if (ids.size > 0) screen.line(`Declined: ${countSteps(declined)} (${[...ids].join(', ')}). To apply one, name it.`);
+  if (ids.size > 0)
+    screen.line(`Declined: ${countSteps(declined)} (${[...ids].join(', ')}). To apply one, name it.`);
   const open = batchesOf(list, isOpen);
   const unseen = (list.sites ?? []).filter(({ note }) => note !== null).map(({ name }) => name);
   if (open.length > 0) screen.line(`Left to finish the upgrade: ${countSteps(open)}.`);
@@ -167,7 +184,7 @@ function stepsClient(context: Context, onList: (list: UpgradeStepsResource) => v
     now: () => performance.now(),
     apply: (body) => api.post('/kith/upgrade/steps/actions/apply', body),
     async lookAgain(site) {
-      await sleep(world.pollMs);
+      await sleep(site === null ? world.pollMs : SITE_POLL_MS);
       return getSteps(context, site).catch((error: unknown) => {
         if (error instanceof ApiError && error.status < 500) throw error;
         show('Waiting', 'the agent does not answer');
@@ -179,7 +196,8 @@ function stepsClient(context: Context, onList: (list: UpgradeStepsResource) => v
       if (site !== null) return show(site, left.length === 0 ? 'done' : `applying ${left[0]?.id}`);
       for (const { id } of steps) {
         const step = left.find((each) => each.id === id);
-        if (step?.state !== 'queued') show(id, step?.state ?? 'done');
+        if (step?.state !== 'queued') show(id, step === undefined ? 'done' : STATE_WORDS[step.state]);
+        else if (step === left[0] && step.note !== null) show(id, `queued. ${step.note}`);
       }
     },
   };

@@ -1,14 +1,17 @@
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { upgradeEndpoints } from '../../../src/api/endpoints/kith-upgrade.ts';
 import type { UpgradeStepsResource } from '../../../src/api/hosts/upgrade-step.ts';
-import { notFound } from '../../../src/errors.ts';
 import type { StepAction } from '../../../src/upgrades/choose-steps.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import type { Wish } from '../tunnel/steps-at-site.ts';
 
 export const upgradeStepRoutes = [
-  route(upgradeEndpoints.steps, async (request) => ok(await stepsResource(request))),
+  route(upgradeEndpoints.steps, async (request) => {
+    const site = new URL(request.message.url ?? '', 'http://peer').searchParams.get('site');
+    return ok(await (site === null ? stepsResource(request) : askSite(request, site, null)));
+  }),
   route(upgradeEndpoints.applySteps, (request, body) => choose(request, 'apply', body)),
   route(upgradeEndpoints.declineSteps, (request, body) => choose(request, 'decline', body)),
 ];
@@ -22,7 +25,15 @@ export async function openSteps(request: ApiRequest): Promise<{ upgrade_steps?: 
 
 async function stepsResource({ api }: ApiRequest): Promise<UpgradeStepsResource> {
   const { ownSteps } = await import('../../lib/own-steps.ts');
-  return { steps: await ownSteps(api) };
+  const { siteSteps } = await import('../../../src/sites/upgrades/site-steps.ts');
+  const steps = await ownSteps(api);
+  const sites = siteSteps(api.localPeer.view(), api.siteLinks, steps);
+  return { steps, ...(sites.length > 0 && { sites }) };
+}
+
+async function askSite(request: ApiRequest, site: string, wish: Wish | null): Promise<UpgradeStepsResource> {
+  const { stepsAtSite } = await import('../tunnel/steps-at-site.ts');
+  return stepsAtSite(request, await stepsResource(request), site, wish);
 }
 
 async function choose(
@@ -30,7 +41,7 @@ async function choose(
   action: StepAction,
   { steps, site }: BodyOf<typeof upgradeEndpoints.applySteps>,
 ): Promise<Reply<UpgradeStepsResource>> {
-  if (site !== undefined) throw notFound('site', `The site "${site}" has reported no upgrade steps`);
+  if (site !== undefined) return ok(await askSite(request, site, { action, steps }));
   const { chooseOwnSteps } = await import('../../lib/own-steps.ts');
   await chooseOwnSteps(request.api, action, steps, request.context);
   return ok(await stepsResource(request));

@@ -3,6 +3,8 @@ import { siteTunnelEndpoints, type TunnelResource } from '../../../src/api/endpo
 import { entryOf, type Entry } from '../../../src/api/people/grant.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { mustFindSite } from '../../../src/ledger/sites/links.ts';
+import type { Link } from '../../../src/ledger/sites/site-types.ts';
+import type { View } from '../../../src/ledger/view.ts';
 import { PERMISSIONS } from '../../../src/rights.ts';
 import { tunnelService, type OfficeUser } from '../../../src/sites/tunnel/tunnel-service.ts';
 import { created, type ApiRequest } from '../api.ts';
@@ -28,15 +30,7 @@ async function open(
   rights: Pick<OfficeUser, 'app' | 'appName' | 'permissions'>,
   grants: readonly Entry[],
 ): Promise<Reply<TunnelResource>> {
-  const site = mustFindSite(api.localPeer.view(), params.site ?? '');
-  if (site.purpose !== 'apps')
-    throw new PlatformError(
-      'forbidden',
-      `The site "${site.name}" takes no commands, because it is not linked for apps`,
-      {
-        hint: 'Run the command on its box',
-      },
-    );
+  const site = mustTakeCommands(api.localPeer.view(), params.site ?? '');
   const isAdmin = caller.role === 'admin';
   const held: readonly Entry[] = isAdmin
     ? [{ ...entryOf(api.localPeer.view(), caller), needsAdmin: true }]
@@ -54,4 +48,17 @@ async function open(
     url: `${baseUrl}/kith/attach/${secret}`,
     ...(isAdmin && reply.knowsAdmins !== true && { older_site: true }),
   });
+}
+
+export function mustTakeCommands(view: View, name: string): Link {
+  const site = mustFindSite(view, name);
+  if (site.purpose !== 'apps')
+    throw new PlatformError(
+      'forbidden',
+      `The site "${site.name}" takes no commands, because it is not linked for apps`,
+      {
+        hint: 'Run the command on its box',
+      },
+    );
+  return site;
 }

@@ -49,7 +49,7 @@ export function printSteps({ screen, world }: Context, list: UpgradeStepsResourc
     describe(step);
     fact('Sites', someNames(sites));
     const shown = sites.length === 1 ? notes : notes.slice(0, NOTES_MAX);
-    for (const note of shown) fact('Note', `From ${someNames(note.sites)}: ${note.text}`);
+    for (const note of shown) fact('Note', `${someNames(note.sites)}: ${note.text}`);
     if (notes.length > shown.length) fact('Note', 'For the other notes, add --site NAME');
     say('');
   }

@@ -79,6 +79,7 @@ export const upgradeEndpoints = {
     status: 201,
     result: json<UpgradeResource>(),
   }),
+  /** The query may name a `site`, which the office then asks instead of relying on its last report. */
   steps: get('/kith/upgrade/steps', {
     title: 'List the steps that would make this cluster equal a new one',
     needs: 'admin',

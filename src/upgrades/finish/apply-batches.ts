@@ -7,7 +7,7 @@ import type {
   UpgradeStepResource,
   UpgradeStepsResource,
 } from '../../api/hosts/upgrade-step.ts';
-import { isUnderWay, type Batch } from './step-lists.ts';
+import { isOpen, isUnderWay, type Batch } from './step-lists.ts';
 
 export type StepsClient = {
   apply(body: { steps: string[]; site?: string }): Promise<UpgradeStepsResource>;
@@ -37,7 +37,11 @@ export async function applyBatches(client: StepsClient, batches: readonly Batch[
   return skipped.length === 0 ? null : `Skipped the sites that are out of reach: ${skipped.join(', ')}`;
 }
 
-async function follow(client: StepsClient, batch: Batch, first: UpgradeStepsResource): Promise<string | null> {
+async function follow(
+  client: StepsClient,
+  batch: Batch,
+  first: UpgradeStepsResource,
+): Promise<string | null> {
   const { site } = batch;
   const at = site === null ? '' : ` at ${site}`;
   let heardAt = client.now();
@@ -51,7 +55,9 @@ async function follow(client: StepsClient, batch: Batch, first: UpgradeStepsReso
     const { steps } = partOf(list, site);
     const left = steps.filter((step) => batch.steps.some(({ id }) => id === step.id));
     client.onProgress(batch, left, list);
-    if (left[0] === undefined) return null;
+    // Asking for a manual step only takes its refusal back.
+    const isTakenBack = !batch.steps.some(isOpen) && left.every(({ state }) => state === 'manual');
+    if (left[0] === undefined || isTakenBack) return null;
     const failed = left.find(({ state }) => state === 'failed');
     if (failed !== undefined) return withNote(`The step ${failed.id} failed${at}`, failed);
     if (!left.some(isUnderWay)) return withNote(`The step ${left[0].id} was not applied${at}`, left[0]);
@@ -62,7 +68,10 @@ async function follow(client: StepsClient, batch: Batch, first: UpgradeStepsReso
   }
 }
 
-function partOf({ steps, sites }: UpgradeStepsResource, site: string | null): Omit<SiteStepsResource, 'name'> {
+function partOf(
+  { steps, sites }: UpgradeStepsResource,
+  site: string | null,
+): Omit<SiteStepsResource, 'name'> {
   if (site === null) return { steps, note: null };
   return sites?.find(({ name }) => name === site) ?? { steps: [], note: 'Not listed' };
 }

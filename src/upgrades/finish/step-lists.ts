@@ -30,8 +30,10 @@ export const STATE_WORDS = {
 
 const NAMES_MAX = 5;
 
-export const isUnderWay = ({ state }: UpgradeStepResource): boolean => state === 'queued' || state === 'applying';
-export const needsConsent = ({ state }: UpgradeStepResource): boolean => state === 'pending' || state === 'failed';
+export const isUnderWay = ({ state }: UpgradeStepResource): boolean =>
+  state === 'queued' || state === 'applying';
+export const needsConsent = ({ state }: UpgradeStepResource): boolean =>
+  state === 'pending' || state === 'failed';
 export const isOpen = ({ state }: UpgradeStepResource): boolean => state !== 'declined';
 export const kindOf = ({ id }: { readonly id: string }): string => id.split(':', 1)[0] ?? id;
 
