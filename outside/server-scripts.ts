@@ -16,7 +16,14 @@ export async function scriptsVersion(engine: Engine): Promise<string> {
   const files = entries
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name));
+  const contents = new Map<string, Uint8Array>();
+  for (const file of files) contents.set(file, await readFile(file));
+  return versionOfFiles(contents);
+}
+
+/** Never change this hash, because it also shows that an older server's scripts are unedited. */
+export function versionOfFiles(files: ReadonlyMap<string, Uint8Array>): string {
   const hash = createHash('sha256');
-  for (const file of files.sort()) hash.update(await readFile(file));
+  for (const [, content] of [...files].sort(([a], [b]) => (a < b ? -1 : 1))) hash.update(content);
   return hash.digest('hex').slice(0, 40);
 }

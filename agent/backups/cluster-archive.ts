@@ -24,7 +24,7 @@ import { createSigner } from '../../src/ledger/signing.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { inBatches, writePacks } from '../lib/archives/op-packs.ts';
 import { type BackupParts, type Chunks, isAnyHostOff, isPeerAlive, backupDeadline } from './parts.ts';
-import { type BackupEntry, packEntries } from './tar-entries.ts';
+import { type BackupEntry, packEntries } from '../lib/archives/tar-entries.ts';
 import { packedVolume, readBlob, type OnOnline, type TemporaryBlob } from './temporary-blob.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
 

@@ -19,6 +19,7 @@ import { PageFeed } from '../pages/page-feed.ts';
 import { UnattendedMoves } from '../volumes/unattended-moves.ts';
 import { endStaleSessions } from './end-stale-sessions.ts';
 import { followOrder } from './stacks/follow-order.ts';
+import { readScripts } from '../databases/setup/read-scripts.ts';
 import { rebuildServers } from '../databases/setup/rebuild-servers.ts';
 import { followVariants, type VariantParts } from '../builds/variants/follow-variants.ts';
 import { commitReader } from '../git/commit-reader.ts';
@@ -60,6 +61,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
     follow();
   }
   rebuildServers(agent);
+  readScripts(agent);
   agent.indexes.keep(() => loop.state.dynos);
 }
 

@@ -1,10 +1,19 @@
+import { scriptsVersion } from '../../outside/server-scripts.ts';
 import { watchedServers } from '../../src/api/servers/watched-servers.ts';
+import type { Servers } from '../../src/interfaces/servers.ts';
 import type { StepSight } from '../../src/upgrades/step-types.ts';
 import type { PlannerParts } from './policy-planner.ts';
 
-export type SightParts = PlannerParts;
+export type SightParts = PlannerParts & { readonly servers: Pick<Servers, 'scripts'> };
 
-export function stepSight({ localPeer, addons }: SightParts): Promise<StepSight> {
+export async function stepSight({ localPeer, addons, servers: { scripts } }: SightParts): Promise<StepSight> {
   const [view, peers] = [localPeer.view(), localPeer.peers()];
-  return Promise.resolve({ view, peers, servers: watchedServers(view, peers, addons), now: Date.now() });
+  const servers = await Promise.all(
+    watchedServers(view, peers, addons).map(async (server) => ({
+      ...server,
+      scripts: await scripts.read(server),
+      shipped: await scriptsVersion(server.engine),
+    })),
+  );
+  return { view, peers, servers, now: Date.now() };
 }

@@ -1,4 +1,6 @@
 import type { Readable } from 'node:stream';
+import type { Server } from '../api/servers/server-status.ts';
+import type { ScriptsVerdict } from '../databases/setup/judge-scripts.ts';
 import type { ServerKind } from '../databases/servers.ts';
 import type { ServerWish, SetupProgress, SetupStep } from '../databases/setup/setup-types.ts';
 import type { AppId, PeerId } from '../ids.ts';
@@ -8,8 +10,17 @@ import type { Engine } from '../ledger/volumes/roles-types.ts';
 import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import type { Arrival } from '../volumes/plan-arrival.ts';
 
+/** Compares each server's slug with this agent's scripts. */
+export interface ServerScripts {
+  /** Null if no reachable host has the slug. */
+  read(server: Server): Promise<ScriptsVerdict | null>;
+  /** Null until the slug has been read. */
+  known(server: Server): ScriptsVerdict | null;
+}
+
 /** Sets up the database servers that Kith runs. Any call may be repeated, or made on two peers at once. */
 export interface Servers {
+  readonly scripts: ServerScripts;
   /** Takes those of `steps` that remain. Does not wait for the server to start. */
   advance(
     kind: ServerKind,
@@ -19,6 +30,11 @@ export interface Servers {
   ): Promise<SetupProgress>;
   /** Deploys this agent's scripts unless they are current. Resolves once the primary runs them and is open. */
   update(app: AppId, user: UserEmail, signal: AbortSignal): Promise<void>;
+  /**
+   * Releases this agent's scripts in place of the slug that `server` shows, and does not wait for the restart.
+   * @throws PlatformError if another slug was released meanwhile, or the primary could not start again
+   */
+  replaceScripts(server: Server): Promise<void>;
   /** Completes `planArrival` for any volume, by asking the host whether its programs can read a server's data. */
   checkArrival(owned: OwnedVolume, to: PeerId): Promise<Arrival>;
   /** Whether this is an admin's new add-on, whose provider has neither a server nor other data. */

@@ -101,7 +101,7 @@ export function vitalProblems(sight: OwnSight): readonly Problem[] {
     ...absentHosts(sight),
     ...liveFacts(statuses).flatMap((facts) => [...diskProblems(view, facts), ...unsentProblems(view, facts)]),
     ...expiryProblems(view, now),
-    ...serverProblems(view, statuses, servers),
+    ...serverProblems(view, statuses, servers, sight.scripts),
     ...liveCopyProblems(view, statuses),
     ...backupProblems(view, statuses),
     ...liveApps(view).flatMap((app) => [...appOutages(sight, app), ...releaseProblems(app)]),

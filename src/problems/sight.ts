@@ -9,6 +9,7 @@ import type { Unplaced } from '../placement/types.ts';
 import type { AppUrls } from '../names/app-urls.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { SiteLinks } from '../interfaces/site-links.ts';
+import type { Servers, ServerScripts } from '../interfaces/servers.ts';
 
 /** What every peer knows without asking the others. */
 export type OwnSight = {
@@ -18,6 +19,7 @@ export type OwnSight = {
   readonly unplaced: readonly Unplaced[];
   readonly twins: Twins;
   readonly servers: readonly WatchedServer[];
+  readonly scripts?: Pick<ServerScripts, 'known'>;
   readonly runsOf: RunsOf;
   readonly hostDomain: string | null;
   /** The latest that this peer has collected. */
@@ -41,12 +43,13 @@ export type SightSources = {
   readonly localPeer: LocalPeer;
   readonly siteLinks?: OwnSight['siteLinks'];
   readonly addons: ServerApps;
+  readonly servers: Pick<Servers, 'scripts'>;
   readonly jobs: { readonly runsOf: RunsOf };
   readonly hostDomain: string | null;
 };
 
 export function ownSight(
-  { localPeer, addons, jobs: { runsOf }, hostDomain, siteLinks }: SightSources,
+  { localPeer, addons, servers: { scripts }, jobs: { runsOf }, hostDomain, siteLinks }: SightSources,
   errorRates: OwnSight['errorRates'],
   now: number,
 ): OwnSight {
@@ -60,6 +63,7 @@ export function ownSight(
     unplaced,
     twins,
     servers,
+    scripts,
     runsOf,
     hostDomain,
     siteLinks,

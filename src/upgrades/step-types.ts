@@ -1,13 +1,21 @@
 import type { UpgradeStepResource } from '../api/hosts/upgrade-step.ts';
 import type { WatchedServer } from '../api/servers/watched-servers.ts';
+import type { ScriptsVerdict } from '../databases/setup/judge-scripts.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { View } from '../ledger/view.ts';
+
+export type StepServer = WatchedServer & {
+  /** Null while no reachable host has the server's slug. */
+  readonly scripts: ScriptsVerdict | null;
+  /** The version of this agent's scripts. */
+  readonly shipped: string;
+};
 
 /** What the steps are found in. `agent/lib/step-sight.ts` collects it. */
 export type StepSight = {
   readonly view: View;
   readonly peers: readonly PeerStatus[];
-  readonly servers: readonly WatchedServer[];
+  readonly servers: readonly StepServer[];
   /** Wall-clock ms. */
   readonly now: number;
 };

@@ -5,11 +5,13 @@
 import type { StepOrder } from '../ledger/upgrades/upgrade-types.ts';
 import type { View } from '../ledger/view.ts';
 import { SAFEGUARD_STEPS } from './safeguard-steps.ts';
+import { SERVER_STEPS } from './server-steps.ts';
 import type { Difference, StepSight, UpgradeStep } from './step-types.ts';
 
 /** In the order in which Kith applies them: safeguards, database servers, the policy, and then the manual steps. */
 export const UPGRADE_STEPS = {
   ...SAFEGUARD_STEPS,
+  ...SERVER_STEPS,
 } satisfies Readonly<Record<string, UpgradeStep>>;
 
 export type StepKind = keyof typeof UPGRADE_STEPS;

@@ -139,6 +139,7 @@ export async function startApi(
     addons,
     servers: new AgentServers({
       versions: () => Promise.resolve({ installed: [], data: null }),
+      blobs,
       localPeer,
       addons,
       builds,

@@ -140,13 +140,13 @@ test.each<[string, Scene, string, RegExp]>([
 });
 
 test.each([
-  ['lose transactions', '4396964152295d30825233b4d9216a0939af8744', 'database_scripts_unsafe'],
-  ['offer no TLS', '6d5532abd5a62732324af5e25c70008c4d69a487', 'database_scripts_old'],
-])('doctor names a server whose scripts %s', (_, commit, id) => {
+  ['lose transactions', 'drops-transactions', 'database_scripts_unsafe'],
+  ['offer no TLS', 'no-tls', 'database_scripts_old'],
+] as const)('doctor names a server whose scripts %s', (_, flaw, id) => {
   const { view, peers, server } = build({});
-  const releases = new Map([['one', { slug: { commit } }]]);
-  const app = { ...server.app, current: 'one', releases } as never;
-  expect(serverProblems(view, peers, [{ ...server, app }])).toMatchObject([{ id }]);
+  expect(serverProblems(view, peers, [server], { known: () => ({ tag: 'other', flaw }) })).toMatchObject([
+    { id },
+  ]);
 });
 
 test.each<[Scene, string | null, RegExp]>([

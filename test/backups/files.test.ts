@@ -10,7 +10,7 @@ import { expect, test } from 'vitest';
 import { sealStream, unsealStream } from '../../agent/backups/age.ts';
 import { DirectoryStorage, unwritableHint } from '../../agent/backups/directory-storage.ts';
 import { S3_PART_BYTES, S3Storage } from '../../agent/backups/s3-storage.ts';
-import { packEntries } from '../../agent/backups/tar-entries.ts';
+import { packEntries } from '../../agent/lib/archives/tar-entries.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 const PASSPHRASE = 'zwölf grüne Äpfel';

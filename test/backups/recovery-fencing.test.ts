@@ -12,7 +12,7 @@ import { changeAndMirror } from '../../agent/backups/copies/restore-volume.ts';
 import { finishRecovery } from '../../agent/backups/finish-recovery.ts';
 import { AgentHistories } from '../../agent/backups/history/histories.ts';
 import { recoverFromBackup } from '../../agent/backups/recover-volume.ts';
-import { packEntries } from '../../agent/backups/tar-entries.ts';
+import { packEntries } from '../../agent/lib/archives/tar-entries.ts';
 import type { BackupId } from '../../src/ids.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import { emptyLedger, withStoredOps } from '../../src/ledger/ledger.ts';

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { mustBeOpenToAll } from '../../../src/builds/buildpack-choice.ts';
-import { engineOfOlderScripts } from '../../../src/databases/setup/older-scripts.ts';
+import { engineOfOlderUpload } from '../../../src/databases/setup/older-uploads.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -56,7 +56,7 @@ async function create(
   if (named !== null && request.caller.role !== 'admin') mustBeOpenToAll(named, app.buildpacks);
   const version = source_blob.version ?? null;
   // An older CLI's scripts would ignore a follower and ICU. The version stays, so that CLI does not deploy again.
-  const engine = engineOfOlderScripts(version);
+  const engine = engineOfOlderUpload(version);
   const source = await (engine === null
     ? api.sources.readUrl(source_blob.url, source_blob.checksum ?? null)
     : api.servers.source(engine));

@@ -12,7 +12,7 @@ import { notInBackup, plainTar } from '../../lib/archives/volume-tar.ts';
 import { readCopy, snapshotIn, VolumeAbsent } from '../copies/read-copy.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
 import { withRestic } from '../restic/restic.ts';
-import { unpackEntries } from '../tar-entries.ts';
+import { unpackEntries } from '../../lib/archives/tar-entries.ts';
 import type { OnFound } from './find-entries.ts';
 
 type Placed = RawEntry & { readonly parent: string };

@@ -13,7 +13,7 @@ import { unpackArchive } from '../../lib/archives/volume-tar.ts';
 import { idShape } from '../../lib/peer-service/shapes.ts';
 import { CLUSTER_ENTRY, LEDGER_FOLDER, SNAPSHOTS_ENTRY } from '../cluster-archive.ts';
 import type { BackupParts, Chunks, StagedLedger } from '../parts.ts';
-import { type BackupEntry, unpackEntries } from '../tar-entries.ts';
+import { type BackupEntry, unpackEntries } from '../../lib/archives/tar-entries.ts';
 import { spool } from '../temporary-blob.ts';
 
 export const hostsShape = z.array(z.object({ peer: idShape<PeerId>(), addrs: z.array(z.string()) }));

@@ -10,7 +10,7 @@ import { SNAPSHOTS_ENTRY, volumeEntry } from '../cluster-archive.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
 import { mustHaveRestic } from '../restic/restic.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
-import { type BackupEntry, packEntries, unpackEntries } from '../tar-entries.ts';
+import { type BackupEntry, packEntries, unpackEntries } from '../../lib/archives/tar-entries.ts';
 import { spool } from '../temporary-blob.ts';
 import { addDeletedFiles } from './deleted-files.ts';
 

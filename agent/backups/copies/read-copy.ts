@@ -14,7 +14,7 @@ import { backupService, mustReachPeer } from '../backup-service.ts';
 import { volumeEntry } from '../cluster-archive.ts';
 import { type BackupParts, type Chunks, backupDeadline, isPeerAlive, presentOf } from '../parts.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
-import { unpackEntries } from '../tar-entries.ts';
+import { unpackEntries } from '../../lib/archives/tar-entries.ts';
 import { readBlob } from '../temporary-blob.ts';
 import { copiesOf, isSaved } from '../../../src/ledger/backups/copies.ts';
 

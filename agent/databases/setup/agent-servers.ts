@@ -35,6 +35,8 @@ import type { UserEmail } from '../../../src/ledger/values.ts';
 import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 import { LedgerSite, type SiteParts } from './ledger-site.ts';
 import { packScripts } from './pack-scripts.ts';
+import { ScriptReader, type ReaderParts } from './script-reader.ts';
+import type { Server } from '../../../src/api/servers/server-status.ts';
 import type { HostSurvey } from './survey-hosts.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { awaitedStack } from '../../../src/stack/host-runtimes.ts';
@@ -53,14 +55,17 @@ import { areNear, placesOf } from '../../../src/nearness/places.ts';
 /** After this wait, the add-on's worker reports a setback. It tries again until the add-on is overdue. */
 const STACK_MS = 30 * 60_000;
 
-export type ServersParts = SiteParts & { readonly survey: HostSurvey; readonly versions: VersionSurvey };
+export type ServersParts = SiteParts &
+  ReaderParts & { readonly survey: HostSurvey; readonly versions: VersionSurvey };
 
 /** Keeps no state: the ledger shows how far a setup has come (`src/databases/setup/plan-setup.ts`). */
 export class AgentServers implements Servers {
+  readonly scripts: ScriptReader;
   readonly #parts: ServersParts;
 
   constructor(parts: ServersParts) {
     this.#parts = parts;
+    this.scripts = new ScriptReader(parts);
   }
 
   async advance(
@@ -89,6 +94,19 @@ export class AgentServers implements Servers {
     await this.untilUp(name, signal);
   }
 
+  async replaceScripts(server: Server): Promise<void> {
+    const { app, engine, volume } = server;
+    // A running server outlives the removal of its package.
+    const host = (await this.#parts.survey(engine)).find(({ facts }) => facts.peer === writerOf(volume));
+    const obstacle = host === undefined ? null : await this.#versionObstacle(server, engine, host);
+    if (obstacle !== null)
+      throw new PlatformError(
+        'setup_failed',
+        `"${app.name}" could not start again, because "${host?.facts.name}" ${obstacle}`,
+      );
+    await this.redeploy(app);
+  }
+
   async checkArrival(owned: OwnedVolume, to: PeerId): Promise<Arrival> {
     const { localPeer, survey } = this.#parts;
     const arrival = planArrival(localPeer.view(), localPeer.peers(), owned, to);
@@ -96,10 +114,7 @@ export class AgentServers implements Servers {
     if (kind === null) return arrival;
     const host = (await survey(kind.engine)).find(({ facts }) => facts.peer === to);
     if (host === undefined) return arrival;
-    const found =
-      host.hasPrograms === false
-        ? `lacks the package ${PACKAGES[kind.engine]}`
-        : await this.#versionObstacle(owned, kind.engine, host);
+    const found = await this.#versionObstacle(owned, kind.engine, host);
     const isOlder =
       kind.engine === 'postgresql' &&
       bundledScripts(owned.app)?.commit !== (await scriptsVersion(kind.engine));
@@ -110,8 +125,9 @@ export class AgentServers implements Servers {
   async #versionObstacle(
     { app, volume }: OwnedVolume,
     engine: Engine,
-    { facts }: ServerHost,
+    { facts, hasPrograms }: ServerHost,
   ): Promise<string | null> {
+    if (hasPrograms === false) return `lacks the package ${PACKAGES[engine]}`;
     const { localPeer, versions } = this.#parts;
     const from = localPeer.peers().find(({ peer }) => peer === writerOf(volume));
     if (from?.verdict !== 'alive') return null;
@@ -134,6 +150,7 @@ export class AgentServers implements Servers {
       kind,
       wish: { app: app.name, rebuild: true },
       user: 'kith',
+      replaces: app.recent.slugs[0]?.id,
       version,
       host: this.#parts.localPeer.self,
     };

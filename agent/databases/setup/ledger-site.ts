@@ -17,7 +17,7 @@ import { nextSetupStep } from '../../../src/databases/setup/plan-setup.ts';
 import type { ServerState, ServerWish } from '../../../src/databases/setup/setup-types.ts';
 import { unfinished, type SetupActions, type SetupSite } from '../../../src/databases/setup/take-steps.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import type { AppId, PeerId, VolumeId } from '../../../src/ids.ts';
+import type { AppId, BlobId, PeerId, VolumeId } from '../../../src/ids.ts';
 import type { Addons } from '../../../src/interfaces/addons.ts';
 import type { Builds } from '../../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
@@ -48,6 +48,8 @@ export type SetupJob = {
   readonly version: string;
   /** Gets a new volume if the wish names no peer. */
   readonly host: PeerId;
+  /** The deploy gives way if the app's latest slug is no longer this one. */
+  readonly replaces?: BlobId | undefined;
 };
 
 /** How long a new volume's peer may take to confirm it. */
@@ -167,12 +169,15 @@ export class LedgerSite implements SetupSite {
 
   async #deploy(): Promise<void> {
     const { localPeer, builds } = this.#parts;
-    const { kind, wish, user, version } = this.#job;
+    const { kind, wish, user, version, replaces } = this.#job;
     const { id: app, name } = this.#app;
     await this.#command({ type: 'buildpacks.set', app, buildpacks: [SERVER_BUILDPACK] });
-    // `pg:upgrade` has prepared only the copy on the wished peer.
     const refuse = (): string | null => {
-      const volume = serverVolume(localPeer.view().apps.get(app) ?? this.#app);
+      const now = localPeer.view().apps.get(app) ?? this.#app;
+      if (replaces !== undefined && now.recent.slugs[0]?.id !== replaces)
+        return 'other code was deployed meanwhile';
+      // `pg:upgrade` has prepared only the copy on the wished peer.
+      const volume = serverVolume(now);
       const holder = volume ? writerOf(volume) : undefined;
       const isPrepared = wish.rebuild === true && wish.peer !== undefined;
       return isPrepared && holder !== this.#host() ? 'the primary has moved to another host' : null;

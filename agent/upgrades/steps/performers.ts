@@ -1,8 +1,14 @@
 import type { FoundStep, StepKind } from '../../../src/upgrades/upgrade-steps.ts';
-import type { SightParts } from '../../lib/step-sight.ts';
+import {
+  addFollower,
+  separateRedis,
+  startHistory,
+  updateScripts,
+  type ServerParts,
+} from './server-performers.ts';
 
 /** The duty passes all of the agent's services. */
-export type PerformerParts = SightParts;
+export type PerformerParts = ServerParts;
 
 /**
  * Returns once the step is done, and throws if it has failed. It must bound its waits, finish what an interrupted run
@@ -11,4 +17,9 @@ export type PerformerParts = SightParts;
 export type Performer = (parts: PerformerParts, step: FoundStep, signal: AbortSignal) => Promise<void>;
 
 /** For the steps that take more than a write to the ledger. */
-export const PERFORMERS: Readonly<Partial<Record<StepKind, Performer>>> = {};
+export const PERFORMERS: Readonly<Partial<Record<StepKind, Performer>>> = {
+  'server-scripts': updateScripts,
+  'server-follower': addFollower,
+  'server-history': startHistory,
+  'separate-redis': separateRedis,
+};

@@ -5,7 +5,7 @@ import type { SlugRef } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { followCommand, SERVER_TYPE, serverVolume, takesOrders } from '../servers.ts';
 import { SERVER_COMMAND } from '../takes-orders.ts';
-import { engineOfOlderScripts } from './older-scripts.ts';
+import { engineOfOlderUpload } from './older-uploads.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 
 /** Rejects a slug that could damage a database server's data. Other apps may release any slug. */
@@ -18,7 +18,7 @@ export function mustSuitData(view: View, app: App, slug: SlugRef): void {
       hint: `Use Kith's current scripts, whose Procfile has "${SERVER_TYPE}: ${SERVER_COMMAND}", or first run: ${followCommand(volume.replication.engine, app)} --off`,
     });
   }
-  if (engineOfOlderScripts(slug.commit) === 'postgresql' && mayUseIcu(view, app)) {
+  if (engineOfOlderUpload(slug.commit) === 'postgresql' && mayUseIcu(view, app)) {
     throw new PlatformError('conflict', `${cannot}: it cannot maintain the indexes of newer databases`, {
       hint: `Choose a later release: see \`kith releases -a ${app.name}\``,
     });

@@ -4,7 +4,7 @@ import { mayReturnUnaided, planSwitch } from '../../api/servers/plan-switch.ts';
 import { isScaledToZero } from '../../api/servers/server-status.ts';
 import type { WatchedServer } from '../../api/servers/watched-servers.ts';
 import { hostCount } from '../../api/survival/live-copy.ts';
-import { lacksTls } from '../../databases/setup/older-scripts.ts';
+import type { ScriptsVerdict } from '../../databases/setup/judge-scripts.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { View } from '../../ledger/view.ts';
@@ -12,24 +12,19 @@ import type { Roles } from '../../ledger/volumes/roles-types.ts';
 import type { NamedServer, WayOut } from '../kinds/databases.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
-import { currentSlug } from '../../ledger/releases/current-release.ts';
-import { addonsOn } from '../../databases/redis/extra-servers.ts';
-import { haveUpgraded } from '../../upgraded.ts';
-import { FORMAT_WITH_SEPARATE_REDIS } from '../../ledger/format.ts';
-import { isKithServer } from '../../databases/servers.ts';
-
-/** The versions of `services/redis` (see `outside/server-scripts.ts`) that give Redis no right to replay transactions. */
-const LOSSY_SCRIPTS = /^(fe540eba|4819c98b|43969641|b29514df|04f7255f|fab18f09|d65437d8)/;
+import { sharingAddons } from '../../databases/redis/sharing-addons.ts';
+import type { ServerScripts } from '../../interfaces/servers.ts';
 
 /** Reports database servers that are down, or would not survive the loss of a host. */
 export function serverProblems(
   view: View,
   peers: readonly PeerStatus[],
   servers: readonly WatchedServer[],
+  scripts?: Pick<ServerScripts, 'known'>,
 ): readonly Problem[] {
   return servers.flatMap((server) => [
     ...flawsOf(server),
-    ...sharingOf(view, peers, server),
+    ...leftoversOf(view, peers, server, scripts?.known(server) ?? null),
     ...outageOf(server, peers),
     ...gapsOf(server, hostCount(view) <= 1),
   ]);
@@ -61,28 +56,20 @@ function* flawsOf(server: WatchedServer): Generator<Problem> {
     const copy = `${server.volume.place.copy}/${epoch}`;
     yield problem('database_damaged', { ...named(server), copy, why: primary.problem, whole });
   }
-  // An update restarts the server, so an admin chooses the time.
-  const scripts = currentSlug(server.app)?.commit ?? '';
-  if (lacksTls(scripts)) yield problem('database_scripts_old', named(server));
-  if (LOSSY_SCRIPTS.test(scripts)) yield problem('database_scripts_unsafe', named(server));
 }
 
-function* sharingOf(
+/** What the upgrade steps `server-scripts` and `separate-redis` would mend, under the ids that scripts know. */
+function* leftoversOf(
   view: View,
   peers: readonly PeerStatus[],
-  { engine, app, status }: WatchedServer,
+  server: WatchedServer,
+  scripts: ScriptsVerdict | null,
 ): Generator<Problem> {
-  if (
-    engine !== 'redis' ||
-    status.extra ||
-    !isKithServer(app) ||
-    !haveUpgraded(peers, FORMAT_WITH_SEPARATE_REDIS)
-  )
-    return;
-  const addons = addonsOn(view, ENGINE_NAMES.redis.provider, app.id)
-    .filter(({ state }) => state === 'provisioned')
-    .sort((a, b) => a.createdAt - b.createdAt);
-  if (addons.length > 1) yield problem('redis_shared', { app: app.name, addons: addons.map(({ id }) => id) });
+  const flaw = scripts?.tag === 'other' ? scripts.flaw : null;
+  if (flaw === 'no-tls') yield problem('database_scripts_old', named(server));
+  if (flaw === 'drops-transactions') yield problem('database_scripts_unsafe', named(server));
+  const addons = sharingAddons(view, peers, server).map(({ id }) => id);
+  if (addons.length > 0) yield problem('redis_shared', { app: server.app.name, addons });
 }
 
 /** A restart, a switch or a deliberate stop is not an error, because scripts rely on the exit status of `doctor`. */

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { Chunks } from './parts.ts';
+
+type Chunks = AsyncIterable<Uint8Array>;
 
 export type BackupEntry = { readonly name: string; readonly size: number; readonly chunks: Chunks };
 type EntryHeader = {

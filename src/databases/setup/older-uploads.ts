@@ -1,6 +1,9 @@
 import type { Engine } from '../../ledger/volumes/roles-types.ts';
 
-/** The versions that older CLIs give their uploads. The lists never grow, because newer CLIs ask the agent to deploy. */
+/**
+ * The first CLIs upload their own scripts under these versions, and the agent builds its scripts instead.
+ * The lists never grow, because later CLIs ask the agent to deploy.
+ */
 const POSTGRESQL: ReadonlySet<string | null> = new Set([
   '6d5532abd5a62732324af5e25c70008c4d69a487',
   '4e5576064203a89779f187999d3bd7bb2447daa7',
@@ -24,17 +27,9 @@ const REDIS: ReadonlySet<string | null> = new Set([
   '4396964152295d30825233b4d9216a0939af8744',
   'b29514df9bebcb1ea84b1a53fd79faa25e377499',
 ]);
-/** How the later versions of `services/postgresql` without TLS begin. */
-const WITHOUT_TLS = `aec713ac d82b8983 37a213e2 d53bc43d defe67a5 d768cb6a ee591539 2033dabd 6714d5f6
-  ecab53e0 eaee879c ffdda433 1d76220d 8c7a76cb 9aade6cd f999ec67 1ad903d7 cce51943 7c7cddbd`.split(/\s+/);
 
 /** Recognizes an older CLI's unchanged scripts by the version of their build, which is their hash. */
-export function engineOfOlderScripts(version: string | null): Engine | null {
+export function engineOfOlderUpload(version: string | null): Engine | null {
   if (POSTGRESQL.has(version)) return 'postgresql';
   return REDIS.has(version) ? 'redis' : null;
-}
-
-/** Whether these are PostgreSQL's scripts from before TLS. They also have too few connections for the plans. */
-export function lacksTls(version: string): boolean {
-  return POSTGRESQL.has(version) || WITHOUT_TLS.some((start) => version.startsWith(start));
 }

@@ -1,0 +1,120 @@
+import { watchedServers } from '../../../src/api/servers/watched-servers.ts';
+import { extraServers } from '../../../src/databases/redis/extra-servers.ts';
+import { sharingAddons } from '../../../src/databases/redis/sharing-addons.ts';
+import { primaryDyno } from '../../../src/databases/servers.ts';
+import { startHint } from '../../../src/databases/setup/take-steps.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { RedisServers } from '../../../src/interfaces/redis-servers.ts';
+import type { Replicas } from '../../../src/interfaces/replicas.ts';
+import type { Servers } from '../../../src/interfaces/servers.ts';
+import { findAddonById } from '../../../src/ledger/addons/attachments.ts';
+import { SERVER_OWNER } from '../../../src/ledger/events/actor.ts';
+import { DEFAULT_HISTORY } from '../../../src/ledger/history/history-types.ts';
+import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
+import { obstacleOf, stackObstacle, whyUnsettled } from '../../../src/upgrades/server-steps.ts';
+import type { StepServer } from '../../../src/upgrades/step-types.ts';
+import type { FoundStep } from '../../../src/upgrades/upgrade-steps.ts';
+import { stepSight, type SightParts } from '../../lib/step-sight.ts';
+
+export type ServerParts = SightParts & {
+  readonly servers: Pick<Servers, 'replaceScripts'>;
+  readonly replicas: Pick<Replicas, 'replicate'>;
+  readonly redisServers: Pick<RedisServers, 'separate' | 'describe'>;
+};
+
+/** A start may rebuild indexes, and a follower or a move copies all data. That work goes on after the limit. */
+const SETTLE_MS = 60 * 60_000;
+const BY_KITH = { user: SERVER_OWNER, request: null } as const;
+
+export async function updateScripts(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
+  const [server, sight] = [await mustServer(parts, step), await stepSight(parts)];
+  if (server.scripts?.tag !== 'current') {
+    // The list shows no obstacles for edited scripts, which an admin can replace by naming the step.
+    const obstacle = obstacleOf(server, sight) ?? stackObstacle(server, sight);
+    if (obstacle !== null) throw failure(`Cannot update "${server.app.name}". ${obstacle.note}`);
+    await parts.servers.replaceScripts(server);
+  }
+  await untilSettled(parts, server, signal);
+  if (currentSlug((await mustServer(parts, step)).app)?.commit !== server.shipped)
+    throw failure(
+      `"${server.app.name}" has gone back to other scripts. See \`kith releases -a ${server.app.name}\``,
+    );
+}
+
+export async function addFollower(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
+  const server = mustTakeOrders(await mustServer(parts, step));
+  const { app, volume, engine } = server;
+  if (volume.replication === undefined)
+    await parts.replicas.replicate(
+      { app: app.id, volume: volume.id },
+      { engine, isOn: true, peer: null },
+      BY_KITH,
+    );
+  await untilSettled(parts, server, signal);
+}
+
+export async function startHistory(parts: ServerParts, step: FoundStep): Promise<void> {
+  const { app } = mustTakeOrders(await mustServer(parts, step));
+  if (!parts.localPeer.view().histories.has(app.id))
+    await parts.localPeer.command({ type: 'history.set', app: app.id, wish: DEFAULT_HISTORY }, BY_KITH);
+}
+
+export async function separateRedis(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
+  const { localPeer, redisServers } = parts;
+  const server = await mustServer(parts, step);
+  await untilMoved(parts, signal);
+  for (const { id, name } of sharingAddons(localPeer.view(), localPeer.peers(), server).slice(1)) {
+    const before = findAddonById(localPeer.view(), id);
+    if (before?.state !== 'provisioned') continue;
+    await redisServers.separate(before, SERVER_OWNER);
+    await untilMoved(parts, signal);
+    const after = findAddonById(localPeer.view(), id);
+    if (after?.state === 'provisioned' && redisServers.describe(after).state === 'shared')
+      throw failure(
+        `"${name}" could not move, and stays on "${server.app.name}" with all its data. See \`kith doctor\``,
+      );
+  }
+}
+
+/** The add-on's worker carries out a move, so one that an interrupted run began goes on. */
+async function untilMoved({ localPeer }: ServerParts, signal: AbortSignal): Promise<void> {
+  const isStill = (): boolean => extraServers(localPeer.view()).every(({ addon }) => addon.rotation === null);
+  if (await localPeer.when(isStill, { withinMs: SETTLE_MS, signal })) return;
+  throw failure('An add-on has not moved after an hour. Kith continues in the background');
+}
+
+async function untilSettled(
+  { localPeer, addons }: ServerParts,
+  { app }: StepServer,
+  signal: AbortSignal,
+): Promise<void> {
+  const why = (): string | null => {
+    const server = watchedServers(localPeer.view(), localPeer.peers(), addons).find(
+      (each) => each.app.id === app.id,
+    );
+    return server === undefined ? null : whyUnsettled(server, localPeer.peers());
+  };
+  const crashes = (): number =>
+    primaryDyno(localPeer.view().apps.get(app.id) ?? app, localPeer.peers())?.crashes ?? 0;
+  // One crash may be chance.
+  const crashesMax = crashes() + 1;
+  await localPeer.when(() => why() === null || crashes() > crashesMax, { withinMs: SETTLE_MS, signal });
+  if (why() !== null) throw failure(`"${app.name}" is not ready. ${why()}. ${startHint(app.name)}`);
+}
+
+async function mustServer(parts: ServerParts, { subject }: FoundStep): Promise<StepServer> {
+  const server = (await stepSight(parts)).servers.find(({ app }) => app.name === subject);
+  if (server !== undefined) return server;
+  throw failure(`The server "${subject}" was destroyed or renamed`);
+}
+
+function mustTakeOrders(server: StepServer): StepServer {
+  if (!server.status.needs_update) return server;
+  throw failure(
+    `Its scripts are too old. First run \`kith upgrade:finish server-scripts:${server.app.name}\``,
+  );
+}
+
+function failure(message: string): PlatformError {
+  return new PlatformError('setup_failed', message);
+}
