@@ -3,6 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { findCommand } from '../cli/commands.ts';
 import { cliPage } from '../scripts/cli-doc.ts';
+import { upgradesPage } from '../scripts/upgrades-doc.ts';
 import { OP_BODIES } from '../src/ledger/areas.ts';
 
 const root = resolve(import.meta.dirname, '..');
@@ -35,6 +36,10 @@ function anchors(text: string): ReadonlySet<string> {
 
 test('docs/cli.md is what scripts/cli-doc.ts writes', async () => {
   expect(read('docs/cli.md')).toBe(await cliPage());
+});
+
+test('docs/upgrades.md has the steps that scripts/upgrades-doc.ts writes', async () => {
+  expect(read('docs/upgrades.md')).toBe(await upgradesPage());
 });
 
 test('every command that a page tells people to type exists', () => {
