@@ -50,6 +50,8 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
       replacePasswords({ ...agent, here: addressHere(agent.runtime.internalHost) }, duty, signal),
     rollout: (duty, signal) => leadRollout(loggingAs('rollouts'), duty, signal),
     'site-upgrade': (duty, signal) => takeUpgrades(agent, duty, signal),
+    'upgrade-steps': async (_, signal) =>
+      (await import('../upgrades/steps/apply-steps.ts')).applySteps(loggingAs('upgrades'), signal),
     protection: (duty, signal) => applyPolicy(agent, duty, signal),
     image: tagFollower(agent),
     launch: (duty, signal) => judgeLaunch({ ...agent, askFrontPage, visitors }, duty, signal),

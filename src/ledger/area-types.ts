@@ -111,6 +111,7 @@ export type DutyKind =
   | 'protection'
   | 'rollout'
   | 'site-upgrade'
+  | 'upgrade-steps'
   | 'setup'
   | 'review'
   | 'authority'

@@ -28,7 +28,7 @@ import { NO_THEFTS, type Thefts } from './thefts/theft-types.ts';
 import type { View } from './view.ts';
 import { NO_HTTPS, toHttps, type HttpsState } from './https/fold-https.ts';
 import { toUpgrade, type UpgradeState } from './upgrades/fold-upgrade.ts';
-import { toSafeguards, type SafeguardsState, toStanding } from './safeguards/fold-safeguards.ts';
+import { toLaterSafeguards, toSafeguards, type SafeguardsState, toStanding } from './safeguards/fold-safeguards.ts';
 import { toProtection } from './protection/policy.ts';
 import type { Policy } from './protection/protection-types.ts';
 import type { Register } from './register.ts';
@@ -170,6 +170,10 @@ export function toView(
   const { access } = state;
   const hasSameAccess = previous?.state.access === access;
   const hasSameMembers = previous?.membership === membership;
+  const hasSameSafeguards = hasSameMembers && previous.state.safeguards === state.safeguards;
+  const laterSafeguards = hasSameSafeguards
+    ? previous.view.laterSafeguards
+    : founding && toLaterSafeguards(state.safeguards, founding.body.safeguards);
   return {
     cluster: founding?.cluster ?? null,
     clusterName: founding?.body.name ?? '',
@@ -201,9 +205,10 @@ export function toView(
       previous?.state.providers === state.providers ? previous.view.providers : toProviders(state.providers),
     https: previous?.state.https === state.https ? previous.view.https : toHttps(state.https),
     safeguards:
-      hasSameMembers && previous.state.safeguards === state.safeguards
+hasSameSafeguards
         ? previous.view.safeguards
         : toSafeguards(state.safeguards, founding?.body.safeguards),
+    ...(laterSafeguards && { laterSafeguards }),
     ...toProtection(state.protection),
     ...toStanding(state.safeguards),
     ...(state.sites.keys.length + state.sites.links.size > 0 && { sites: toSites(state.sites) }),

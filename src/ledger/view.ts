@@ -73,6 +73,8 @@ export type View = {
   readonly https: Https;
   /** The safeguards that are on. */
   readonly safeguards: ReadonlySet<Safeguard>;
+  /** The safeguards that are newer than the cluster, and whether an admin has set them. Absent if there are none. */
+  readonly laterSafeguards?: ReadonlyMap<Safeguard, 'open' | 'chosen'>;
   /** Absent until the cluster has a policy. Read it with `policyOf`. */
   readonly protection?: Policy;
   /** Absent in a real cluster. */

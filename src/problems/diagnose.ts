@@ -46,6 +46,7 @@ import { hostRuntimes } from '../stack/host-runtimes.ts';
 import { variantProblems } from './checks/variants.ts';
 import { issuedProblems } from './checks/issued.ts';
 import { backupSiteProblems, officeBackupProblems } from './checks/backup-sites.ts';
+import { safeguardProblems } from './checks/upgrade-steps.ts';
 
 /** The cluster's problems as this peer sees them, each cause before its effects. */
 export function diagnose(sight: OwnSight, examinations: readonly Examination[]): readonly Problem[] {
@@ -79,12 +80,13 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...differingWebPorts(view, statuses),
     ...reservedNameProblems(view, statuses, hostDomain),
     ...toldUrlProblems(sight),
-    ...routingProblems(view, hostDomain),
+    ...routingProblems(view),
     ...bypassProblems(view, statuses),
     ...folderProblems(view, statuses),
     ...unattendedProblems(view, now),
     ...privilegeProblems(view),
     ...linkProblems(view),
+    ...safeguardProblems(view, hostDomain),
     ...issuedProblems(view, now),
     ...ledgerProblems(view),
     ...channelProblems(view),

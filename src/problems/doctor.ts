@@ -12,6 +12,7 @@ import { hostRuntimes } from '../stack/host-runtimes.ts';
 import type { HostRuntime } from '../stack/runtime-types.ts';
 import { uplinkLosses } from '../api/survival/uplink-losses.ts';
 import type { UpgradeStepsResource } from '../api/hosts/upgrade-step.ts';
+import { unfinishedUpgrade } from './checks/upgrade-steps.ts';
 
 export type DoctorResource = {
   readonly problems: readonly ProblemResource[];
@@ -40,6 +41,7 @@ export function doctorResource(
   examinations: readonly Examination[],
   networks: Networks = new Map(),
   spread: readonly PlannedSwitch[] = [],
+  steps?: UpgradeStepsResource,
 ): DoctorResource {
   const { self, view, statuses, servers, now } = sight;
   const isRemoved = view.members.get(self)?.state === 'removed';
@@ -48,7 +50,7 @@ export function doctorResource(
   const uplinks = uplinkLosses(scene);
   const data = isRemoved ? [] : inventoryOf({ ...scene, networks, showsTargets: true });
   return {
-    problems: diagnose(sight, examinations).map(problemResource),
+    problems: [...diagnose(sight, examinations), ...unfinishedUpgrade(steps)].map(problemResource),
     quarantined: isRemoved ? [] : [...view.quarantined].map(([op, reason]) => ({ op, reason })),
     waiting: isRemoved ? 0 : view.waiting,
     ...(runtimes.length > 0 && { runtimes }),
@@ -57,5 +59,6 @@ export function doctorResource(
     ...(data.length > 0 && { data }),
     ...(spread.length > 0 && { spread }),
     missing: missingSteps(scene),
+    ...(steps && { upgrade_steps: steps }),
   };
 }

@@ -2,7 +2,7 @@ import { PlatformError } from '../errors.ts';
 import type { CommandOf } from '../ledger/command.ts';
 import type { StepChoice } from '../ledger/upgrades/upgrade-types.ts';
 import type { StepSight } from './step-types.ts';
-import { findSteps, type FoundStep, kindOf } from './upgrade-steps.ts';
+import { findSteps, type FoundStep, kindOf, openOrders, UPGRADE_STEPS } from './upgrade-steps.ts';
 
 export type StepAction = 'apply' | 'decline';
 
@@ -17,9 +17,14 @@ export function chooseSteps(
     throw new PlatformError('invalid_params', `Unknown upgrade step "${unknown}"`, {
       hint: 'See the steps with `kith upgrade:status`',
     });
-  const choices = findSteps(sight)
-    .filter(({ id }) => ids.includes(id))
-    .map((found) => ({ step: found.id, choice: choiceFor(found, action) }));
+  const found = findSteps(sight).filter(({ id }) => ids.includes(id));
+  const [first] = openOrders(sight.view);
+  const begun = found.find(({ id, state }) => id === first?.id && state !== 'blocked');
+  if (action === 'decline' && begun !== undefined && !('write' in UPGRADE_STEPS[begun.kind]))
+    throw new PlatformError('conflict', `Cannot decline "${begun.id}": Kith is applying it`, {
+      hint: 'Follow it with `kith upgrade:status`',
+    });
+  const choices = found.map((each) => ({ step: each.id, choice: choiceFor(each, action) }));
   return { type: 'step.choose', choices };
 }
 

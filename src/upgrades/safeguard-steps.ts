@@ -1,19 +1,36 @@
+import { liveApps } from '../api/app.ts';
+import { allVolumes } from '../backups/obstacles.ts';
+import type { PeerFacts } from '../facts.ts';
+import type { App } from '../ledger/apps/app-types.ts';
+import { activeBackupSchedules } from '../ledger/backups/backup-duties.ts';
+import { appSites } from '../ledger/rollouts/rollouts.ts';
+import { formatForSafeguard } from '../ledger/safeguards/safeguard-formats.ts';
 import type { Safeguard } from '../ledger/safeguards/safeguard-types.ts';
-import type { UpgradeStep } from './step-types.ts';
+import { holdersOf, writerOf } from '../ledger/volumes/holders.ts';
+import { lockOf, rootApps } from '../ledger/ways/root-apps.ts';
+import { backupRoomMiB, keepsReserve } from '../limits/disk-reserve.ts';
+import { wantsWeb } from '../metrics/serving.ts';
+import { naming, pendingUnless, whyTooOld } from './step-notes.ts';
+import type { StepSight, UpgradeStep } from './step-types.ts';
 
-type Texts = Omit<UpgradeStep, 'find'>;
+type Texts = Omit<UpgradeStep, 'find' | 'write'> & {
+  readonly note?: (sight: StepSight) => string | null;
+  /** Why the safeguard would do harm now. */
+  readonly obstacle?: (sight: StepSight) => string | null;
+};
 
 const TEXTS: Readonly<Record<Safeguard, Texts>> = {
   'keep-reserve': {
     gain: 'Live copies, followers and backups cannot fill a disk that apps need',
     cost: 'They stop while their disk is down to its reserve',
-    forScripts: 'A backup to a nearly full host fails sooner',
+    forScripts: 'A scheduled backup to a nearly full host fails sooner',
     docs: 'storage.md#the-disks-reserve',
+    obstacle: (sight) => naming('It would stop copies or backups now. First free some space on', hostsInReserve(sight)),
   },
   'restic-backups': {
     gain: 'New backup schedules of volumes and the cluster use restic, which stores only what has changed',
     cost: 'None. Existing schedules keep their engine',
-    forScripts: 'A new schedule writes a restic repository instead of archives, unless it names an engine',
+    forScripts: '`backups:schedule` without `--engine` writes a restic repository instead of archives',
     docs: 'restic.md#choose-the-engine',
   },
   'end-links': {
@@ -21,18 +38,21 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     cost: 'Their app then loses that database, volume or group',
     forScripts: '`access:remove`, `access:update` and `members:remove` also end links',
     docs: 'access.md#links-between-apps',
+    note: nonAdminsNote,
   },
   'reserve-names': {
-    gain: "Members cannot take names that belong to the cluster or to other people's apps",
+    gain: "Members cannot take the dashboard's name, or names in the DNS hook's zones",
     cost: 'An admin must add such a name for them, or delegate it',
     forScripts: "A member's request for a reserved name is refused",
     docs: 'routing.md#reserved-names',
+    note: nonAdminsNote,
   },
   'private-names': {
     gain: "Apps' default names answer only to the home network",
     cost: 'Visitors from the internet need a custom domain',
-    forScripts: 'A request for a default name from outside the home network is refused',
+    forScripts: 'A request for a default name from outside the home network gets status 403',
     docs: 'rules.md#private-names',
+    note: ({ view }) => naming('Custom domains stay public. Makes private the default names of', liveApps(view).filter(wantsWeb)),
   },
   'local-names': {
     gain: 'Apps answer at `APP.local`, without a DNS server',
@@ -43,14 +63,16 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
   'hide-server-logs': {
     gain: "A database server's output, which can quote data, needs the permission `deploy` or `operate`",
     cost: 'Users with only `view` no longer see it',
-    forScripts: "Their `kith logs` leaves out the server's own lines",
+    forScripts: "Their `kith logs` shows a notice in place of each of the server's lines",
     docs: 'access.md#permissions',
+    note: nonAdminsNote,
   },
   'strict-root': {
     gain: 'Only admins can change an app that equals root through a device or shared files',
     cost: 'Other users can no longer deploy or configure such an app',
     forScripts: "A member's changes to such an app are refused",
     docs: 'privileges.md#apps-that-equal-root',
+    note: ({ view }) => naming('Locks', liveApps(view).filter((app) => rootApps(view).has(app.id) && lockOf(view, app) === null)),
   },
   'strict-joins': {
     gain: 'The cluster refuses a new host whose agent may ignore a feature in use',
@@ -63,11 +85,12 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     cost: 'They do not start while the tunnel is down',
     forScripts: 'Sidecars come up later',
     docs: 'network-modes.md#sidecars-of-a-vpn',
+    note: ({ view }) => naming('May apply to', liveApps(view).filter(hasSidecar)),
   },
   'merge-events': {
     gain: 'Webhooks get one message for a silent host and its effects',
     cost: 'None',
-    forScripts: 'A webhook no longer gets a separate message for each effect',
+    forScripts: 'A webhook no longer gets a separate message for each effect, and finds them in `covers`',
     docs: 'monitoring.md#one-message-for-one-event',
   },
   'newest-stack': {
@@ -77,8 +100,8 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     docs: 'builds.md#newer-languages',
   },
   'heroku-push': {
-    gain: 'An app from Heroku builds as it did there: with a Procfile, it uses buildpacks even if it has a Dockerfile',
-    cost: "A push no longer applies Heroku's fields of app.json",
+    gain: 'A new app builds as on Heroku: with a Procfile, it uses buildpacks even if it has a Dockerfile',
+    cost: "Its pushes skip Heroku's fields of app.json. Apps that are already deployed build as before",
     forScripts: "A new app's first push may use another builder, and creates no add-ons from app.json",
     docs: 'builds.md#dockerfile-or-buildpacks',
   },
@@ -91,8 +114,9 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
   'check-releases': {
     gain: 'Kith notices a new release that answers with errors',
     cost: 'Each new release gets `GET /` from Kith',
-    forScripts: 'A deploy can fail that used to succeed, if its release answers with errors',
+    forScripts: 'Such a release gets the outcome `failed`. `repo:deploy` and `pipelines:promote` wait for the answer',
     docs: 'deploying.md#a-release-that-answers-with-errors',
+    note: ({ view }) => naming("Also covers the office's apps at", appSites(view)),
   },
   'save-before-updates': {
     gain: 'Automatic updates that you turn on from now on save a restore point first',
@@ -106,9 +130,37 @@ export const SAFEGUARD_STEPS = Object.fromEntries(
   Object.entries(TEXTS).map(([name, texts]) => [name, stepFor(name as Safeguard, texts)]),
 ) as Readonly<Record<Safeguard, UpgradeStep>>;
 
-function stepFor(name: Safeguard, texts: Texts): UpgradeStep {
+/** A safeguard that an admin has turned off has no step. */
+function stepFor(name: Safeguard, { note, obstacle, ...texts }: Texts): UpgradeStep {
+  const [format] = formatForSafeguard(name);
   return {
     ...texts,
-    find: ({ view }) => (view.safeguards.has(name) ? [] : [{ state: 'pending', note: null }]),
+    find: (sight) =>
+      sight.view.laterSafeguards?.get(name) === 'open'
+        ? [pendingUnless(whyTooOld(sight, format) ?? obstacle?.(sight) ?? null, note?.(sight) ?? null)]
+        : [],
+    write: () => ({ type: 'safeguard.set', changes: { [name]: true }, isStep: true }),
   };
+}
+
+function hostsInReserve({ view, peers }: StepSight): readonly PeerFacts[] {
+  const holders = allVolumes(view).flatMap(({ volume }) =>
+    holdersOf(volume).flatMap(({ peer }) => (peer === writerOf(volume) ? [] : peer)),
+  );
+  const targets = activeBackupSchedules(view).flatMap(({ target }) => (target.type === 'peer' ? target.peer : []));
+  return peers
+    .flatMap(({ facts }) => facts ?? [])
+    .filter(
+      ({ peer, disk }) =>
+        disk !== undefined &&
+        ((holders.includes(peer) && !keepsReserve(disk)) || (targets.includes(peer) && backupRoomMiB(disk) < 0)),
+    );
+}
+
+function nonAdminsNote({ view }: StepSight): string | null {
+  return naming('Applies to', view.users.entries().flatMap(([name, { role }]) => (role === 'admin' ? [] : [{ name }])));
+}
+
+function hasSidecar({ containers }: App): boolean {
+  return containers.values().some(({ privileges = [] }) => privileges.some(({ kind }) => kind === 'network_of'));
 }

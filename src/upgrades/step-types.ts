@@ -3,6 +3,9 @@ import type { WatchedServer } from '../api/servers/watched-servers.ts';
 import type { ScriptsVerdict } from '../databases/setup/judge-scripts.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { View } from '../ledger/view.ts';
+import type { VolumeId } from '../ids.ts';
+import type { Command } from '../ledger/command.ts';
+import type { Sealed } from '../ledger/values.ts';
 
 export type StepServer = WatchedServer & {
   /** Null while no reachable host has the server's slug. */
@@ -16,6 +19,9 @@ export type StepSight = {
   readonly view: View;
   readonly peers: readonly PeerStatus[];
   readonly servers: readonly StepServer[];
+  /** The volumes that this host has measured. */
+  readonly volumeBytes?: ReadonlyMap<VolumeId, number> | undefined;
+  readonly isSamePassphrase?: (a: Sealed, b: Sealed) => boolean;
   /** Wall-clock ms. */
   readonly now: number;
 };
@@ -41,4 +47,6 @@ export type UpgradeStep = {
   readonly docs: string;
   /** Must find a step until its work is complete, because an order ends once its step is not found. */
   readonly find: (sight: StepSight) => readonly Difference[];
+  /** For a step that is one write to the ledger, and so needs no performer. `zone` is the host's time zone. */
+  readonly write?: (view: View, zone: string) => Command;
 };

@@ -68,6 +68,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   clock_wrong: { host, offMs: 90_000 },
   version_old: { host, runs: 'Kith 0.1.0, others run 0.2.0', canUpgrade: true },
   placement_rules_ignored: { host, rules: 'health checks', harm: 'own-dynos' },
+  upgrade_unfinished: { count: 3, renewal: null },
   upgrade_failed: { host, peer, id, version: '0.2.0', why },
   disk_hung: { host, peer, trouble: 'is hung', isVolumesOnly: false },
   disk_failing: { host, peer, trouble: 'is failing', isVolumesOnly: true },

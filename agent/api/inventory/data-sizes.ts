@@ -6,6 +6,8 @@ import type { Volumes } from '../../../src/interfaces/volumes.ts';
 import { snapshotsOf } from '../../../src/ledger/backups/snapshots.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { RecentResults } from './recent-results.ts';
+import type { VolumeId } from '../../../src/ids.ts';
+import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 
 type Parts = {
   readonly volumes: Pick<Volumes, 'status'>;
@@ -14,12 +16,17 @@ type Parts = {
 };
 
 const KEEP_MS = 60_000;
+/** Measuring reads a volume's whole tree, and clients poll the list that shows these sizes. */
+const KEEP_VOLUMES_MS = 10 * 60_000;
 const QUERY_MS = 3_000;
 /** No measurement begins after this time, so that the response is in time. A repeated request continues. */
 const START_WITHIN_MS = 4_000;
 
 /** Measures data on request, one item at a time on each host. */
 export class DataSizes {
+  /** What `measureVolumes` has found so far. */
+  readonly volumeBytes: Map<VolumeId, number> = new Map();
+  readonly #volumes = new RecentResults<void>(KEEP_VOLUMES_MS);
   readonly #parts: Parts;
   readonly #recent = new RecentResults<number | null>(KEEP_MS);
 
@@ -44,6 +51,18 @@ export class DataSizes {
       }),
     );
     return sizes;
+  }
+
+  async measureVolumes(all: readonly OwnedVolume[]): Promise<void> {
+    const measure = async ({ app, volume: { id } }: OwnedVolume): Promise<void> => {
+      const status = await this.#parts.volumes.status({ app: app.id, volume: id }).catch(() => null);
+      if (status?.bytes != null) this.volumeBytes.set(id, status.bytes);
+    };
+    await Promise.all(
+      Map.groupBy(all, ({ volume }) => writerOf(volume)).values().map(async (own) => {
+        for (const owned of own) await this.#volumes.get(owned.volume.id, () => measure(owned));
+      }),
+    );
   }
 
   async #measure({ id, type, addon, store }: Holding): Promise<number | null> {

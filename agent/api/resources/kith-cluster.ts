@@ -11,14 +11,8 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { spreadOf } from './inventory.ts';
 import {
-  FORMAT_WITH_CHECKED_JOINS,
-  FORMAT_WITH_HEROKU_PUSH,
-  FORMAT_WITH_HIDDEN_LOGS,
-  FORMAT_WITH_OUTCOMES,
-  FORMAT_WITH_SAFEGUARDS,
   FORMAT_WITH_VERIFIED_COPIES,
   FORMAT_WITH_WAYS_IN,
-  FORMAT_WITH_STRICT_ROOT,
 } from '../../../src/ledger/format.ts';
 import { lossesOf } from './live-copies.ts';
 import { mustBeFreeOfKith } from '../../../src/local-names/agent-ports.ts';
@@ -27,6 +21,8 @@ import { ownSight } from '../../../src/problems/sight.ts';
 import { programSight } from './program-sight.ts';
 import { issuerOf } from '../sign-in/issuer-of.ts';
 import { openSteps } from './upgrade-steps.ts';
+import { formatForSafeguard } from '../../../src/ledger/safeguards/safeguard-formats.ts';
+import { SAFEGUARDS } from '../../../src/ledger/safeguards/safeguard-types.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
@@ -47,20 +43,11 @@ async function update(
   { safeguards, rehearsal, web_ports: ports }: BodyOf<typeof clusterEndpoints.update>,
 ): Promise<Reply<ClusterResource>> {
   const peers = request.api.localPeer.peers();
-  if (Object.values(safeguards).includes(true)) mustHaveUpgraded(peers, FORMAT_WITH_SAFEGUARDS, 'safeguards');
-  if (safeguards['local-names'] === true) mustHaveUpgraded(peers, FORMAT_WITH_WAYS_IN, 'local names');
+  for (const name of SAFEGUARDS) if (safeguards[name] === true) mustHaveUpgraded(peers, ...formatForSafeguard(name));
   if (ports != null) {
     mustHaveUpgraded(peers, FORMAT_WITH_WAYS_IN, "the cluster's ports for apps");
     mustBeFreeOfKith(ports, request.api.localPeer.peers());
   }
-  if (safeguards['private-names'] === true) mustHaveUpgraded(peers, FORMAT_WITH_WAYS_IN, 'private names');
-  if (safeguards['wait-for-tunnels'] === true)
-    mustHaveUpgraded(peers, FORMAT_WITH_OUTCOMES, 'the wait for tunnels');
-  if (safeguards['strict-joins'] === true) mustHaveUpgraded(peers, FORMAT_WITH_CHECKED_JOINS, 'strict joins');
-  if (safeguards['hide-server-logs'] === true)
-    mustHaveUpgraded(peers, FORMAT_WITH_HIDDEN_LOGS, 'that safeguard');
-  if (safeguards['strict-root'] === true) mustHaveUpgraded(peers, FORMAT_WITH_STRICT_ROOT, 'that safeguard');
-  if (safeguards['heroku-push'] === true) mustHaveUpgraded(peers, FORMAT_WITH_HEROKU_PUSH, 'that safeguard');
   if (rehearsal === true) mustHaveUpgraded(peers, FORMAT_WITH_VERIFIED_COPIES, 'rehearsals');
   // The ports come first, because only they can be refused.
   if (ports !== undefined) await request.command({ type: 'web.ports', ports });
@@ -117,5 +104,5 @@ async function doctor(request: ApiRequest): Promise<Reply<DoctorResource>> {
     openSteps(request),
   ]);
   const sight = { ...ownSight(api, errorRates, Date.now()), programs: programSight(api) };
-  return ok({ ...doctorResource(sight, examinations, networks, spread), ...steps });
+  return ok(doctorResource(sight, examinations, networks, spread, steps.upgrade_steps));
 }

@@ -25,6 +25,7 @@ import { route } from '../router.ts';
 import { bundleSignedPackages } from '../../lib/signed-package.ts';
 import { tokenOf } from '../auth.ts';
 import { openSteps } from './upgrade-steps.ts';
+import { unfinishedUpgrade } from '../../../src/problems/checks/upgrade-steps.ts';
 
 export const upgradeRoutes = [
   route(upgradeEndpoints.info, async (request) =>
@@ -42,6 +43,14 @@ export const upgradeRoutes = [
 ];
 
 const BYTES_MAX = 1024 ** 3;
+
+/** An older command drives the upgrade. It knows no steps, but prints warnings. */
+async function show(request: ApiRequest): Promise<Reply<UpgradeResource>> {
+  const upgrade = { ...resource(request), ...(await openSteps(request)) };
+  const left = upgrade.state === 'rolling' ? [] : unfinishedUpgrade(upgrade.upgrade_steps);
+  const warnings = [...(upgrade.warnings ?? []), ...left.map(({ message, hint }) => `${message}. ${hint}`)];
+  return ok({ ...upgrade, ...(warnings.length > 0 && { warnings }) });
+}
 
 /** Garbage collection removes a bundle that no upgrade uses. */
 async function receive(request: ApiRequest): Promise<UploadResource> {

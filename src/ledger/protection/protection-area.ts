@@ -2,9 +2,10 @@ import { dequal } from 'dequal';
 import { z } from 'zod';
 import { anywhere, type Area } from '../area.ts';
 import { bytes, count, name } from '../body-fields.ts';
-import { headsOf, writtenBy } from '../register.ts';
+import { headsOf } from '../register.ts';
 import type { ProtectionBody, ProtectionCommand } from './protection-types.ts';
 import { FORMAT_WITH_PROTECTION } from '../format.ts';
+import { markStep, settingWrittenBy } from '../upgrades/step-write.ts';
 
 const policyShape = z.object({
   hasCopies: z.boolean(),
@@ -29,9 +30,9 @@ const policyShape = z.object({
 });
 
 export const protectionArea: Area<ProtectionBody, ProtectionCommand> = {
-  bodies: { 'protection.set': z.object({ policy: policyShape }) },
+  bodies: { 'protection.set': z.object({ policy: policyShape, stepAfter: count.exactOptional() }) },
   folds: {
-    'protection.set': ({ protection }, op, { policy }) => ({ protection: writtenBy(op, protection, policy) }),
+    'protection.set': ({ protection }, op, { policy, ...mark }) => ({ protection: settingWrittenBy(op, mark, protection, policy) }),
   },
   duties: ({ protection }) =>
     protection === undefined
@@ -40,10 +41,10 @@ export const protectionArea: Area<ProtectionBody, ProtectionCommand> = {
   commands: {
     'protection.set': {
       home: anywhere,
-      decide: ({ view, state }, { policy }) =>
+      decide: ({ view, state }, { policy, isStep }) =>
         dequal(view.protection, policy)
           ? []
-          : [{ parents: headsOf(state.protection), body: { kind: 'protection.set', policy } }],
+          : [{ parents: headsOf(state.protection), body: { kind: 'protection.set', policy, ...markStep(isStep, state.protection) } }],
     },
   },
 };

@@ -1,4 +1,5 @@
 import type { Sealed } from '../values.ts';
+import type { StepMark } from '../upgrades/step-write.ts';
 
 /** What every volume and database gets unless it opts out. `src/protection/plan-protection.ts` applies it. */
 export type Policy = {
@@ -32,5 +33,5 @@ export type SitesPolicy = {
   readonly budgetMiB: number | null;
 };
 
-export type ProtectionBody = { readonly kind: 'protection.set'; readonly policy: Policy };
-export type ProtectionCommand = { readonly type: 'protection.set'; readonly policy: Policy };
+export type ProtectionBody = { readonly kind: 'protection.set'; readonly policy: Policy } & StepMark;
+export type ProtectionCommand = { readonly type: 'protection.set'; readonly policy: Policy; readonly isStep?: true };

@@ -20,3 +20,13 @@ export function toStanding(state: SafeguardsState): Pick<View, 'standing'> {
   const standing = RESTORED_STANDINGS.find((name) => state.get(name)?.[0]?.value === true);
   return standing === undefined ? {} : { standing };
 }
+
+export function toLaterSafeguards(state: SafeguardsState, founded: readonly string[] = []): View['laterSafeguards'] {
+  const later = SAFEGUARDS.filter((name) => !founded.includes(name));
+  return later.length === 0 ? undefined : new Map(later.map((name) => [name, state.has(name) ? 'chosen' : 'open']));
+}
+
+/** Whether the cluster is older than the safeguard. The founding op has no other sign of its version. */
+export function predates({ laterSafeguards }: Pick<View, 'laterSafeguards'>, name: Safeguard): boolean {
+  return laterSafeguards?.has(name) === true;
+}

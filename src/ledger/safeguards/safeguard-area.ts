@@ -1,22 +1,23 @@
 import { z } from 'zod';
 import { anywhere, type Area } from '../area.ts';
-import { name as text } from '../body-fields.ts';
+import { count, name as text } from '../body-fields.ts';
 import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
-import { headsOf, writtenBy } from '../register.ts';
+import { headsOf } from '../register.ts';
 import {
   SAFEGUARDS,
   type SafeguardBody,
   type SafeguardCommand,
   RESTORED_STANDINGS,
 } from './safeguard-types.ts';
+import { markStep, settingWrittenBy } from '../upgrades/step-write.ts';
 
 export const safeguardArea: Area<SafeguardBody, SafeguardCommand> = {
-  bodies: { 'safeguard.set': z.object({ name: text, isOn: z.boolean() }) },
+  bodies: { 'safeguard.set': z.object({ name: text, isOn: z.boolean(), stepAfter: count.exactOptional() }) },
   folds: {
-    'safeguard.set': ({ safeguards }, op, { name, isOn }) => ({
-      safeguards: new Map(safeguards).set(name, writtenBy(op, safeguards.get(name), isOn)),
+    'safeguard.set': ({ safeguards }, op, { name, isOn, ...mark }) => ({
+      safeguards: new Map(safeguards).set(name, settingWrittenBy(op, mark, safeguards.get(name), isOn)),
     }),
   },
   commands: {
@@ -25,11 +26,14 @@ export const safeguardArea: Area<SafeguardBody, SafeguardCommand> = {
   },
 };
 
-function setSafeguards({ view, state }: Fold, { changes }: CommandOf<'safeguard.set'>): readonly OpDraft[] {
+function setSafeguards({ view, state }: Fold, { changes, isStep }: CommandOf<'safeguard.set'>): readonly OpDraft[] {
   return SAFEGUARDS.flatMap((name): OpDraft[] => {
     const isOn = changes[name];
-    if (isOn === undefined || isOn === view.safeguards.has(name)) return [];
-    return [{ parents: headsOf(state.safeguards.get(name)), body: { kind: 'safeguard.set', name, isOn } }];
+    // The first choice is recorded even if it changes nothing, because it ends the safeguard's upgrade step.
+    const isOpen = view.laterSafeguards?.get(name) === 'open';
+    if (isOn === undefined || (!isOpen && (isStep === true || isOn === view.safeguards.has(name)))) return [];
+    const register = state.safeguards.get(name);
+    return [{ parents: headsOf(register), body: { kind: 'safeguard.set', name, isOn, ...markStep(isStep, register) } }];
   });
 }
 

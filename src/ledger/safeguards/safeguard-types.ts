@@ -1,9 +1,11 @@
 /*
  * A safeguard is a safer rule that would break an existing cluster. The founding op lists the safeguards that its agent
- * knew, so each is on in clusters created after it, and off in older ones until an admin runs `kith cluster:set`.
+ * knew, so each is on in clusters created after it, and off in older ones until an admin applies its step.
  *
- * To add one, name it here, describe it in `docs/access.md`, and check `view.safeguards.has(NAME)`.
+ * To add one, name it here, describe it in `docs/access.md` and `src/upgrades/safeguard-steps.ts`, and check
+ * `view.safeguards.has(NAME)`.
  */
+import type { StepMark } from '../upgrades/step-write.ts';
 
 export const SAFEGUARDS = [
   'end-links',
@@ -30,8 +32,8 @@ export const RESTORED_STANDINGS = ['rehearsal', 'provisional'] as const;
 export type ClusterStanding = (typeof RESTORED_STANDINGS)[number] | 'real';
 
 /** `name` is any text, because newer agents know more safeguards. */
-export type SafeguardBody = { readonly kind: 'safeguard.set'; readonly name: string; readonly isOn: boolean };
+export type SafeguardBody = { readonly kind: 'safeguard.set'; readonly name: string; readonly isOn: boolean } & StepMark;
 
 export type SafeguardCommand =
-  | { readonly type: 'safeguard.set'; readonly changes: Readonly<Partial<Record<Safeguard, boolean>>> }
+  | { readonly type: 'safeguard.set'; readonly changes: Readonly<Partial<Record<Safeguard, boolean>>>; readonly isStep?: true }
   | { readonly type: 'cluster.standing'; readonly standing: ClusterStanding };

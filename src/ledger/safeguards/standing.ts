@@ -49,6 +49,7 @@ export const RUNS_IN_REHEARSAL: Readonly<Record<DutyKind, boolean>> = {
   setup: true,
   theft: true,
   trial: true,
+  'upgrade-steps': true,
   wildcard: false,
 };
 

@@ -27,6 +27,6 @@ function recordOf(writes: Register<StepChoice>, ends: StepsState['ends']): StepR
   const { target } = latest.value;
   const failures = (ends.get(latest.id) ?? []).map(({ value }) => value);
   const [failure] = failures;
-  if (failure === undefined) return { tag: 'ordered', order: latest.id, at: latest.hlc, target };
+  if (failure === undefined) return { tag: 'ordered', order: latest.id, target };
   return failure === null || failures.includes(null) ? null : { tag: 'failed', target, failure };
 }

@@ -8,6 +8,7 @@ import {
   type UpgradeBody,
   type UpgradeCommand,
 } from './upgrade-types.ts';
+import { FORMAT_WITH_UPGRADE_STEPS } from '../format.ts';
 
 export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
   bodies: upgradeBodies,
@@ -35,6 +36,10 @@ export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
       return { upgrade: { ...upgrade, reports: new Map(upgrade.reports).set(peer, register) } };
     },
   },
+  duties: ({ steps }) =>
+    steps?.values().some(({ tag }) => tag === 'ordered') === true
+      ? [{ kind: 'upgrade-steps', key: 'upgrade-steps', format: FORMAT_WITH_UPGRADE_STEPS, needsDisk: true }]
+      : [],
   commands: {
     'step.choose': {
       home: anywhere,

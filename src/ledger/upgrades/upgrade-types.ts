@@ -1,5 +1,4 @@
 import type { BlobId, OpId, PeerId } from '../../ids.ts';
-import type { Hlc } from '../hlc.ts';
 
 /** The version of Kith that all hosts should run. Each attempt has a new id. */
 export type UpgradeTarget = {
@@ -34,7 +33,6 @@ export type StepChoice =
 export type StepOrder = {
   readonly tag: 'ordered';
   readonly order: OpId;
-  readonly at: Hlc;
   readonly target: string;
 };
 

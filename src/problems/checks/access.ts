@@ -18,8 +18,7 @@ export function linkProblems(view: View): readonly Problem[] {
     const found = { ...describe(link), app: guest.name, owner: guest.owner, needs, other: host.name };
     byCommand.set(found.command, problem('link_without_right', found));
   }
-  if (byCommand.size === 0 || view.safeguards.has('end-links')) return [...byCommand.values()];
-  return [...byCommand.values(), problem('links_not_ended', {})];
+  return [...byCommand.values()];
 }
 
 function describe(link: Link): Given<'use' | 'command', { remedy: Remedy }> {

@@ -90,6 +90,7 @@ export function workProblem(view: View, host: string, { kind, key }: Work, why: 
         repository: `follow the repository of "${app}"`,
         rollout: `roll "${app}" out to its sites`,
         'site-upgrade': 'fetch the version of Kith that its office ordered',
+        'upgrade-steps': 'apply the steps that finish the upgrade',
         review: `destroy the stale review app "${app}"`,
         setup: `set up "${app}"`,
         task: `finish the task "${withNames(view, key)}"`,

@@ -4,15 +4,13 @@ import { obstacleHint } from '../../floating/obstacles.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
-import { privateSuffixes } from '../../ledger/https/private-names.ts';
 import { portClaims } from '../../ledger/published-ports/port-claims.ts';
 import { rangeText } from '../../ledger/published-ports/port-range.ts';
 import { isRehearsal } from '../../ledger/safeguards/standing.ts';
-import { appOfRule, isGuarded } from '../../ledger/traffic/routing-rules.ts';
+import { appOfRule } from '../../ledger/traffic/routing-rules.ts';
 import { STOPPED_REUSE } from '../../ledger/traffic/stopped-reuse.ts';
 import type { View } from '../../ledger/view.ts';
 import { listPorts } from '../../ledger/web-ports/web-port-types.ts';
-import { wantsWeb } from '../../metrics/serving.ts';
 import { parsePlace } from '../../place.ts';
 import { olderHosts } from './older-agents.ts';
 import type { Problem } from '../problem-types.ts';
@@ -79,13 +77,8 @@ export function publishedPortProblems(view: View): readonly Problem[] {
   );
 }
 
-/** Apps that more visitors can reach than their owners may expect, and rules that cannot work. */
-export function* routingProblems(view: View, hostDomain: string | null): Generator<Problem> {
-  const exposed = liveApps(view).filter((app) => wantsWeb(app) && !isGuarded(app.routing));
-  if (exposed.length > 0 && !view.safeguards.has('private-names')) {
-    const suffixes = privateSuffixes(view, hostDomain).filter((suffix) => suffix !== 'local');
-    yield problem('names_not_private', { apps: exposed.map(({ name }) => name).sort(), suffixes });
-  }
+/** Rules that cannot work. */
+export function* routingProblems(view: View): Generator<Problem> {
   for (const app of liveApps(view)) yield* brokenRules(view, app);
 }
 

@@ -1,0 +1,55 @@
+import { messageOf, PlatformError } from '../../../src/errors.ts';
+import { localZone } from '../../../src/schedule/local-zone.ts';
+import { endOrder, nextMove } from '../../../src/upgrades/next-move.ts';
+import type { FoundStep } from '../../../src/upgrades/upgrade-steps.ts';
+import { stepSight } from '../../lib/step-sight.ts';
+import { pause } from '../../lib/waiting/pause.ts';
+import { type PerformerParts, PERFORMERS } from './performers.ts';
+
+type Parts = PerformerParts & { readonly reconnected: Promise<void>; readonly closing: AbortSignal };
+
+const AS_AGENT = { user: 'kith', request: null } as const;
+const LOOK_MS = 2_000;
+
+/** Applies the ordered steps, one at a time. */
+export async function applySteps(parts: Parts, signal: AbortSignal): Promise<void> {
+  const { localPeer } = parts;
+  // A host that was off may hold orders that the others have ended.
+  await parts.reconnected;
+  for (let appliedAt = performance.now(); ; ) {
+    const sight = await stepSight(parts);
+    signal.throwIfAborted();
+    const move = nextMove({ ...sight, view: localPeer.view() }, performance.now() - appliedAt, localZone());
+    switch (move.tag) {
+      case 'rest':
+        return;
+      case 'wait':
+        await pause(LOOK_MS, signal);
+        continue;
+      case 'end':
+        await localPeer.command(endOrder(move.order, move.failure), AS_AGENT);
+        continue;
+      case 'write':
+        await localPeer.command(move.command, AS_AGENT);
+        await localPeer.command(endOrder(move.order, null), AS_AGENT);
+        break;
+      case 'perform':
+        await localPeer.command(endOrder(move.order, await perform(parts, move.step, signal)), AS_AGENT);
+    }
+    appliedAt = performance.now();
+  }
+}
+
+/** Returns why the step has failed, or null. An interruption is not a failure: the duty's next host continues. */
+async function perform(parts: Parts, step: FoundStep, signal: AbortSignal): Promise<string | null> {
+  const performer = PERFORMERS[step.kind];
+  if (performer === undefined) return 'Kith cannot apply this step by itself';
+  try {
+    await performer(parts, step, signal);
+    return null;
+  } catch (error) {
+    if (signal.aborted || parts.closing.aborted) throw error;
+    const hint = error instanceof PlatformError ? error.hint : undefined;
+    return hint === undefined ? messageOf(error) : `${messageOf(error)}. ${hint}`;
+  }
+}

@@ -1,0 +1,37 @@
+/*
+ * The duty that applies ordered steps decides each move from the ledger, so any host can continue after a kill. Every
+ * order ends: with success once its step is not found, or with a failure that an admin can answer with a new order.
+ */
+import type { Command, CommandOf } from '../ledger/command.ts';
+import type { StepSight, UpgradeStep } from './step-types.ts';
+import { findSteps, type FoundStep, type OpenOrder, openOrders, UPGRADE_STEPS } from './upgrade-steps.ts';
+
+export type Move =
+  | { readonly tag: 'rest' | 'wait' }
+  | { readonly tag: 'end'; readonly order: OpenOrder; readonly failure: string | null }
+  | { readonly tag: 'write'; readonly order: OpenOrder; readonly command: Command }
+  | { readonly tag: 'perform'; readonly order: OpenOrder; readonly step: FoundStep };
+
+/** Enough for a follower to catch up after the step before, or for an agent to restart. */
+export const BLOCKED_MS_MAX = 2 * 60_000;
+
+/**
+ * @param idleMs the time since this host took the duty or applied a step
+ * @param zone this host's time zone
+ */
+export function nextMove(sight: StepSight, idleMs: number, zone: string): Move {
+  const [order] = openOrders(sight.view);
+  if (order === undefined) return { tag: 'rest' };
+  const step = findSteps(sight).find(({ id }) => id === order.id);
+  if (step === undefined) return { tag: 'end', order, failure: null };
+  if (step.state === 'blocked')
+    return idleMs < BLOCKED_MS_MAX ? { tag: 'wait' } : { tag: 'end', order, failure: step.note ?? 'It was blocked' };
+  if (step.state === 'manual' || (step.target ?? '') !== order.target)
+    return { tag: 'end', order, failure: 'The step has changed since it was confirmed' };
+  const { write }: UpgradeStep = UPGRADE_STEPS[step.kind];
+  return write === undefined ? { tag: 'perform', order, step } : { tag: 'write', order, command: write(sight.view, zone) };
+}
+
+export function endOrder({ id, order }: OpenOrder, failure: string | null): CommandOf<'step.end'> {
+  return { type: 'step.end', step: id, order, failure };
+}

@@ -1,0 +1,109 @@
+import { allVolumes, volumesOfSchedule } from '../backups/obstacles.ts';
+import { FORMAT_WITH_PLEDGES } from '../ledger/format.ts';
+import { backupTargetText } from '../ledger/backups/describe-backup.ts';
+import { failoverChoice } from '../ledger/protection/opt-outs.ts';
+import { POLICY_OFF, policyOf } from '../ledger/protection/policy.ts';
+import type { Policy } from '../ledger/protection/protection-types.ts';
+import { predates } from '../ledger/safeguards/fold-safeguards.ts';
+import { isSameSealed } from '../ledger/same-sealed.ts';
+import type { View } from '../ledger/view.ts';
+import { failsOver } from '../ledger/volumes/holders.ts';
+import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
+import { tiedUsers } from '../mirrors/mirror-hosts.ts';
+import { changedPolicy } from '../protection/changed-policy.ts';
+import { planProtection } from '../protection/plan-protection.ts';
+import { largeSize } from '../text/large-size.ts';
+import { naming, pendingUnless, whyTooOld } from './step-notes.ts';
+import type { Difference, StepSight, UpgradeStep } from './step-types.ts';
+
+export const POLICY_STEPS = {
+  protection: {
+    gain: 'All data gets nightly backups and test restores. Volumes get a live copy with two hosts, and failover with three',
+    cost: 'Copies and backups take disk space, and are made in the background. Without restic, an app stops during its backup. With failover, a takeover loses the last seconds of writes, and an app stops if its host is cut off for four minutes',
+    forScripts: 'Lists of backups and volumes show new schedules and copies. Your own stay as they are',
+    docs: 'protection.md',
+    find: findMissingPolicy,
+    write: (view, zone) => ({ type: 'protection.set', policy: turnedOn(view, zone), isStep: true }),
+  },
+  'patient-failover': {
+    gain: "A reboot or a short power cut no longer costs a volume's last writes",
+    cost: 'When a host dies, its apps with volumes return after five minutes instead of 30 seconds',
+    forScripts: 'A test of failover must wait longer, or run `kith peers:recover`',
+    docs: 'protection.md#which-setting',
+    find: findMissingPace,
+    write: (view) => ({
+      type: 'protection.set',
+      policy: changedPolicy(policyOf(view), { pace: 'patient' }),
+      isStep: true,
+    }),
+  },
+} satisfies Readonly<Record<string, UpgradeStep>>;
+
+/** One write also sets the pace, so that no volume gets the short lease in between. */
+function turnedOn({ protection }: View, zone: string): Policy {
+  return changedPolicy(protection ?? { ...POLICY_OFF, zone }, { enabled: true, pace: 'patient' });
+}
+
+/** `merge-events` is the first safeguard after the policy. A later cluster without one had `--protection off`. */
+function findMissingPolicy(sight: StepSight): readonly Difference[] {
+  const { view } = sight;
+  const { hasCopies, hasBackups, hasFailover, pace } = policyOf(view);
+  if (!predates(view, 'merge-events') || hasCopies || hasBackups || hasFailover || pace !== undefined) return [];
+  const isSet = view.protection !== undefined;
+  const notes = [
+    isSet ? 'An admin has set the policy, and left it off' : null,
+    ...effectsOf(sight),
+    // Kith 0.4 and 0.5 did not record that flag, so their clusters look like those of 0.3.
+    isSet || predates(view, 'strict-root') ? null : 'If you chose `--protection off`, decline this step',
+  ];
+  const note = notes.filter((each) => each !== null).join('. ') || null;
+  const found = pendingUnless(whyTooOld(sight, FORMAT_WITH_PLEDGES), note);
+  if (!isSet) return [found];
+  return found.state === 'blocked' ? [] : [{ state: 'declined', target: 'instead of off', note }];
+}
+
+function findMissingPace(sight: StepSight): readonly Difference[] {
+  const { hasFailover, pace } = policyOf(sight.view);
+  if (!hasFailover || pace !== undefined) return [];
+  const apps = allVolumes(sight.view).flatMap(({ app, volume }) =>
+    failsOver(volume) && failoverChoice(volume) === 'policy' ? app : [],
+  );
+  return [pendingUnless(whyTooOld(sight, FORMAT_WITH_PLEDGES), naming('Applies to', apps))];
+}
+
+/** Data of unknown size is taken to fit, so that the note names all that the policy may touch. */
+function effectsOf(sight: StepSight): readonly (string | null)[] {
+  const { view, volumeBytes } = sight;
+  const commands = planProtection({
+    ...sight,
+    view: { ...view, protection: turnedOn(view, 'UTC') },
+    settleMs: null,
+    bytesOf: ({ volume }) => volumeBytes?.get(volume.id) ?? 0,
+    isSamePassphrase: sight.isSamePassphrase ?? isSameSealed,
+  }).flatMap((finding) => (finding.tag === 'write' ? finding.command : []));
+  if (commands.length === 0) return [];
+  const schedules = commands.flatMap((each) => (each.type === 'backup.schedule' ? each.schedule : []));
+  const wishes = new Map(commands.flatMap((each) => (each.type === 'volume.mirror' ? [[each.volume, each.wish]] : [])));
+  const copied = allVolumes(view).filter(({ volume }) => wishes.get(volume.id)?.isOn === true);
+  const leased = copied.filter(({ volume }) => wishes.get(volume.id)?.failover === 'auto');
+  const hasDatabases = schedules.some(({ subject }) => subject.type === 'database');
+  const saved = [
+    ...schedules.flatMap((schedule) => volumesOfSchedule(view, schedule)),
+    ...sight.servers.filter(({ engine }) => hasDatabases && engine === 'postgresql'),
+  ];
+  const outside = schedules.flatMap(({ target }) => (target.type === 'peer' ? [] : { name: backupTargetText(view, target) }));
+  return [
+    naming(`Backs up ${amount(sight, saved)}`, saved.map(({ app }) => app)),
+    naming('Also sends those backups to', outside),
+    naming(`Copies ${amount(sight, copied)}`, copied.map(({ app }) => app)),
+    naming('Will stop if cut off from the other hosts', leased.flatMap((owned) => tiedUsers(view, owned).map(({ app }) => app))),
+    'For details, run `kith protection:set on --dry-run`',
+  ];
+}
+
+function amount({ volumeBytes }: StepSight, volumes: readonly OwnedVolume[]): string {
+  const ids = [...new Set(volumes.map(({ volume }) => volume.id))];
+  const sizes = ids.flatMap((id) => volumeBytes?.get(id) ?? []);
+  if (sizes.length < ids.length) return 'the data of';
+  return `${largeSize(sizes.reduce((sum, bytes) => sum + bytes, 0))} from`;
+}
