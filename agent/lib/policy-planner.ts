@@ -53,7 +53,6 @@ export class PolicyPlanner {
   #planNow({ policy, ...options }: Options, bytesOf: Sight['bytesOf']): readonly Finding[] {
     const { localPeer, addons } = this.#parts;
     const [view, peers] = [localPeer.view(), localPeer.peers()];
-    const open = (sealed: Sealed): string => localPeer.open('cluster', BACKUP_SECRETS.passphrase, sealed);
     return planProtection({
       ...options,
       view: policy === undefined ? view : { ...view, protection: policy },
@@ -61,7 +60,7 @@ export class PolicyPlanner {
       servers: watchedServers(view, peers, addons),
       now: Date.now(),
       bytesOf,
-      isSamePassphrase: (a, b) => open(a) === open(b),
+      isSamePassphrase: passphraseComparer(localPeer),
     });
   }
 
@@ -70,4 +69,9 @@ export class PolicyPlanner {
     const status = await this.#parts.volumes.status({ app: app.id, volume: volume.id }).catch(() => null);
     this.#sizes.set(volume.id, { bytes: status?.bytes ?? null, at: performance.now() });
   }
+}
+
+export function passphraseComparer(localPeer: LocalPeer): Sight['isSamePassphrase'] {
+  const open = (sealed: Sealed): string => localPeer.open('cluster', BACKUP_SECRETS.passphrase, sealed);
+  return (a, b) => open(a) === open(b);
 }

@@ -2,11 +2,19 @@ import { scriptsVersion } from '../../outside/server-scripts.ts';
 import { watchedServers } from '../../src/api/servers/watched-servers.ts';
 import type { Servers } from '../../src/interfaces/servers.ts';
 import type { StepSight } from '../../src/upgrades/step-types.ts';
-import type { PlannerParts } from './policy-planner.ts';
+import { passphraseComparer, type PlannerParts } from './policy-planner.ts';
 
-export type SightParts = PlannerParts & { readonly servers: Pick<Servers, 'scripts'> };
+export type SightParts = PlannerParts & {
+  readonly servers: Pick<Servers, 'scripts'>;
+  readonly dataSizes?: Pick<StepSight, 'volumeBytes'>;
+};
 
-export async function stepSight({ localPeer, addons, servers: { scripts } }: SightParts): Promise<StepSight> {
+export async function stepSight({
+  localPeer,
+  addons,
+  dataSizes,
+  servers: { scripts },
+}: SightParts): Promise<StepSight> {
   const [view, peers] = [localPeer.view(), localPeer.peers()];
   const servers = await Promise.all(
     watchedServers(view, peers, addons).map(async (server) => ({
@@ -15,5 +23,12 @@ export async function stepSight({ localPeer, addons, servers: { scripts } }: Sig
       shipped: await scriptsVersion(server.engine),
     })),
   );
-  return { view, peers, servers, now: Date.now() };
+  return {
+    view,
+    peers,
+    servers,
+    volumeBytes: dataSizes?.volumeBytes,
+    isSamePassphrase: passphraseComparer(localPeer),
+    now: Date.now(),
+  };
 }

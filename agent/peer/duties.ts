@@ -11,7 +11,14 @@ export type DutyWorker = (duty: Duty, signal: AbortSignal) => Promise<void>;
 export type DutyWorkers = { readonly [Kind in DutyKind]: DutyWorker };
 
 /** These workers return when they succeed. The others wait for their next turn, so a steady run is their success. */
-const RETURNING: ReadonlySet<DutyKind> = new Set(['addon', 'passwords', 'point', 'promotion', 'setup', 'upgrade-steps']);
+const RETURNING: ReadonlySet<DutyKind> = new Set([
+  'addon',
+  'passwords',
+  'point',
+  'promotion',
+  'setup',
+  'upgrade-steps',
+]);
 const STEADY_MS = 30 * 60_000;
 
 /** Runs one worker for each of this peer's duties. A duty only ends when the ledger stops listing it. */

@@ -28,7 +28,12 @@ import { NO_THEFTS, type Thefts } from './thefts/theft-types.ts';
 import type { View } from './view.ts';
 import { NO_HTTPS, toHttps, type HttpsState } from './https/fold-https.ts';
 import { toUpgrade, type UpgradeState } from './upgrades/fold-upgrade.ts';
-import { toLaterSafeguards, toSafeguards, type SafeguardsState, toStanding } from './safeguards/fold-safeguards.ts';
+import {
+  toLaterSafeguards,
+  toSafeguards,
+  type SafeguardsState,
+  toStanding,
+} from './safeguards/fold-safeguards.ts';
 import { toProtection } from './protection/policy.ts';
 import type { Policy } from './protection/protection-types.ts';
 import type { Register } from './register.ts';
@@ -204,10 +209,9 @@ export function toView(
     providers:
       previous?.state.providers === state.providers ? previous.view.providers : toProviders(state.providers),
     https: previous?.state.https === state.https ? previous.view.https : toHttps(state.https),
-    safeguards:
-hasSameSafeguards
-        ? previous.view.safeguards
-        : toSafeguards(state.safeguards, founding?.body.safeguards),
+    safeguards: hasSameSafeguards
+      ? previous.view.safeguards
+      : toSafeguards(state.safeguards, founding?.body.safeguards),
     ...(laterSafeguards && { laterSafeguards }),
     ...toProtection(state.protection),
     ...toStanding(state.safeguards),

@@ -18,7 +18,9 @@ export const MANUAL_STEPS = {
     forScripts: "Apps' URLs lose their port. The former URLs keep working",
     docs: 'local-names.md',
     find: ({ view }) =>
-      predates(view, 'local-names') && view.webPorts === null ? byHand('kith cluster:set web-ports=80,443', null) : [],
+      predates(view, 'local-names') && view.webPorts === null
+        ? byHand('kith cluster:set web-ports=80,443', null)
+        : [],
   },
   'stack-image': {
     gain: `The cluster gets the stack \`${NEWEST_STACK.name}\`, without which \`newest-stack\` has no effect`,

@@ -25,11 +25,15 @@ export function nextMove(sight: StepSight, idleMs: number, zone: string): Move {
   const step = findSteps(sight).find(({ id }) => id === order.id);
   if (step === undefined) return { tag: 'end', order, failure: null };
   if (step.state === 'blocked')
-    return idleMs < BLOCKED_MS_MAX ? { tag: 'wait' } : { tag: 'end', order, failure: step.note ?? 'It was blocked' };
+    return idleMs < BLOCKED_MS_MAX
+      ? { tag: 'wait' }
+      : { tag: 'end', order, failure: step.note ?? 'It was blocked' };
   if (step.state === 'manual' || (step.target ?? '') !== order.target)
     return { tag: 'end', order, failure: 'The step has changed since it was confirmed' };
   const { write }: UpgradeStep = UPGRADE_STEPS[step.kind];
-  return write === undefined ? { tag: 'perform', order, step } : { tag: 'write', order, command: write(sight.view, zone) };
+  return write === undefined
+    ? { tag: 'perform', order, step }
+    : { tag: 'write', order, command: write(sight.view, zone) };
 }
 
 export function endOrder({ id, order }: OpenOrder, failure: string | null): CommandOf<'step.end'> {

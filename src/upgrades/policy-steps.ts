@@ -48,7 +48,8 @@ function turnedOn({ protection }: View, zone: string): Policy {
 function findMissingPolicy(sight: StepSight): readonly Difference[] {
   const { view } = sight;
   const { hasCopies, hasBackups, hasFailover, pace } = policyOf(view);
-  if (!predates(view, 'merge-events') || hasCopies || hasBackups || hasFailover || pace !== undefined) return [];
+  if (!predates(view, 'merge-events') || hasCopies || hasBackups || hasFailover || pace !== undefined)
+    return [];
   const isSet = view.protection !== undefined;
   const notes = [
     isSet ? 'An admin has set the policy, and left it off' : null,
@@ -83,7 +84,9 @@ function effectsOf(sight: StepSight): readonly (string | null)[] {
   }).flatMap((finding) => (finding.tag === 'write' ? finding.command : []));
   if (commands.length === 0) return [];
   const schedules = commands.flatMap((each) => (each.type === 'backup.schedule' ? each.schedule : []));
-  const wishes = new Map(commands.flatMap((each) => (each.type === 'volume.mirror' ? [[each.volume, each.wish]] : [])));
+  const wishes = new Map(
+    commands.flatMap((each) => (each.type === 'volume.mirror' ? [[each.volume, each.wish]] : [])),
+  );
   const copied = allVolumes(view).filter(({ volume }) => wishes.get(volume.id)?.isOn === true);
   const leased = copied.filter(({ volume }) => wishes.get(volume.id)?.failover === 'auto');
   const hasDatabases = schedules.some(({ subject }) => subject.type === 'database');
@@ -91,12 +94,23 @@ function effectsOf(sight: StepSight): readonly (string | null)[] {
     ...schedules.flatMap((schedule) => volumesOfSchedule(view, schedule)),
     ...sight.servers.filter(({ engine }) => hasDatabases && engine === 'postgresql'),
   ];
-  const outside = schedules.flatMap(({ target }) => (target.type === 'peer' ? [] : { name: backupTargetText(view, target) }));
+  const outside = schedules.flatMap(({ target }) =>
+    target.type === 'peer' ? [] : { name: backupTargetText(view, target) },
+  );
   return [
-    naming(`Backs up ${amount(sight, saved)}`, saved.map(({ app }) => app)),
+    naming(
+      `Backs up ${amount(sight, saved)}`,
+      saved.map(({ app }) => app),
+    ),
     naming('Also sends those backups to', outside),
-    naming(`Copies ${amount(sight, copied)}`, copied.map(({ app }) => app)),
-    naming('Will stop if cut off from the other hosts', leased.flatMap((owned) => tiedUsers(view, owned).map(({ app }) => app))),
+    naming(
+      `Copies ${amount(sight, copied)}`,
+      copied.map(({ app }) => app),
+    ),
+    naming(
+      'Will stop if cut off from the other hosts',
+      leased.flatMap((owned) => tiedUsers(view, owned).map(({ app }) => app)),
+    ),
     'For details, run `kith protection:set on --dry-run`',
   ];
 }

@@ -25,7 +25,8 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     cost: 'They stop while their disk is down to its reserve',
     forScripts: 'A scheduled backup to a nearly full host fails sooner',
     docs: 'storage.md#the-disks-reserve',
-    obstacle: (sight) => naming('It would stop copies or backups now. First free some space on', hostsInReserve(sight)),
+    obstacle: (sight) =>
+      naming('It would stop copies or backups now. First free some space on', hostsInReserve(sight)),
   },
   'restic-backups': {
     gain: 'New backup schedules of volumes and the cluster use restic, which stores only what has changed',
@@ -52,7 +53,11 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     cost: 'Visitors from the internet need a custom domain',
     forScripts: 'A request for a default name from outside the home network gets status 403',
     docs: 'rules.md#private-names',
-    note: ({ view }) => naming('Custom domains stay public. Makes private the default names of', liveApps(view).filter(wantsWeb)),
+    note: ({ view }) =>
+      naming(
+        'Custom domains stay public. Makes private the default names of',
+        liveApps(view).filter(wantsWeb),
+      ),
   },
   'local-names': {
     gain: 'Apps answer at `APP.local`, without a DNS server',
@@ -72,7 +77,11 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     cost: 'Other users can no longer deploy or configure such an app',
     forScripts: "A member's changes to such an app are refused",
     docs: 'privileges.md#apps-that-equal-root',
-    note: ({ view }) => naming('Locks', liveApps(view).filter((app) => rootApps(view).has(app.id) && lockOf(view, app) === null)),
+    note: ({ view }) =>
+      naming(
+        'Locks',
+        liveApps(view).filter((app) => rootApps(view).has(app.id) && lockOf(view, app) === null),
+      ),
   },
   'strict-joins': {
     gain: 'The cluster refuses a new host whose agent may ignore a feature in use',
@@ -114,7 +123,8 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
   'check-releases': {
     gain: 'Kith notices a new release that answers with errors',
     cost: 'Each new release gets `GET /` from Kith',
-    forScripts: 'Such a release gets the outcome `failed`. `repo:deploy` and `pipelines:promote` wait for the answer',
+    forScripts:
+      'Such a release gets the outcome `failed`. `repo:deploy` and `pipelines:promote` wait for the answer',
     docs: 'deploying.md#a-release-that-answers-with-errors',
     note: ({ view }) => naming("Also covers the office's apps at", appSites(view)),
   },
@@ -147,20 +157,28 @@ function hostsInReserve({ view, peers }: StepSight): readonly PeerFacts[] {
   const holders = allVolumes(view).flatMap(({ volume }) =>
     holdersOf(volume).flatMap(({ peer }) => (peer === writerOf(volume) ? [] : peer)),
   );
-  const targets = activeBackupSchedules(view).flatMap(({ target }) => (target.type === 'peer' ? target.peer : []));
+  const targets = activeBackupSchedules(view).flatMap(({ target }) =>
+    target.type === 'peer' ? target.peer : [],
+  );
   return peers
     .flatMap(({ facts }) => facts ?? [])
     .filter(
       ({ peer, disk }) =>
         disk !== undefined &&
-        ((holders.includes(peer) && !keepsReserve(disk)) || (targets.includes(peer) && backupRoomMiB(disk) < 0)),
+        ((holders.includes(peer) && !keepsReserve(disk)) ||
+          (targets.includes(peer) && backupRoomMiB(disk) < 0)),
     );
 }
 
 function nonAdminsNote({ view }: StepSight): string | null {
-  return naming('Applies to', view.users.entries().flatMap(([name, { role }]) => (role === 'admin' ? [] : [{ name }])));
+  return naming(
+    'Applies to',
+    view.users.entries().flatMap(([name, { role }]) => (role === 'admin' ? [] : [{ name }])),
+  );
 }
 
 function hasSidecar({ containers }: App): boolean {
-  return containers.values().some(({ privileges = [] }) => privileges.some(({ kind }) => kind === 'network_of'));
+  return containers
+    .values()
+    .some(({ privileges = [] }) => privileges.some(({ kind }) => kind === 'network_of'));
 }

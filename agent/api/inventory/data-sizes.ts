@@ -59,9 +59,11 @@ export class DataSizes {
       if (status?.bytes != null) this.volumeBytes.set(id, status.bytes);
     };
     await Promise.all(
-      Map.groupBy(all, ({ volume }) => writerOf(volume)).values().map(async (own) => {
-        for (const owned of own) await this.#volumes.get(owned.volume.id, () => measure(owned));
-      }),
+      Map.groupBy(all, ({ volume }) => writerOf(volume))
+        .values()
+        .map(async (own) => {
+          for (const owned of own) await this.#volumes.get(owned.volume.id, () => measure(owned));
+        }),
     );
   }
 

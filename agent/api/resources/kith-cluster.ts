@@ -10,10 +10,7 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { spreadOf } from './inventory.ts';
-import {
-  FORMAT_WITH_VERIFIED_COPIES,
-  FORMAT_WITH_WAYS_IN,
-} from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_VERIFIED_COPIES, FORMAT_WITH_WAYS_IN } from '../../../src/ledger/format.ts';
 import { lossesOf } from './live-copies.ts';
 import { mustBeFreeOfKith } from '../../../src/local-names/agent-ports.ts';
 import { doctorResource, type DoctorResource } from '../../../src/problems/doctor.ts';
@@ -43,7 +40,8 @@ async function update(
   { safeguards, rehearsal, web_ports: ports }: BodyOf<typeof clusterEndpoints.update>,
 ): Promise<Reply<ClusterResource>> {
   const peers = request.api.localPeer.peers();
-  for (const name of SAFEGUARDS) if (safeguards[name] === true) mustHaveUpgraded(peers, ...formatForSafeguard(name));
+  for (const name of SAFEGUARDS)
+    if (safeguards[name] === true) mustHaveUpgraded(peers, ...formatForSafeguard(name));
   if (ports != null) {
     mustHaveUpgraded(peers, FORMAT_WITH_WAYS_IN, "the cluster's ports for apps");
     mustBeFreeOfKith(ports, request.api.localPeer.peers());

@@ -28,9 +28,7 @@ import { openSteps } from './upgrade-steps.ts';
 import { unfinishedUpgrade } from '../../../src/problems/checks/upgrade-steps.ts';
 
 export const upgradeRoutes = [
-  route(upgradeEndpoints.info, async (request) =>
-    ok({ ...resource(request), ...(await openSteps(request)) }),
-  ),
+  route(upgradeEndpoints.info, show),
   route(upgradeEndpoints.upload, upload),
   route(upgradeEndpoints.uploadUnhashed, async (request) => created(await receive(request))),
   route(upgradeEndpoints.package, takePackage),

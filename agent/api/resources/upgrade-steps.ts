@@ -6,10 +6,16 @@ import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import type { Wish } from '../tunnel/steps-at-site.ts';
+import { allVolumes } from '../../../src/backups/obstacles.ts';
+import { predates } from '../../../src/ledger/safeguards/fold-safeguards.ts';
+import { unlessLate } from '../../lib/waiting/unless-late.ts';
+
+const MEASURE_MS = 3_000;
 
 export const upgradeStepRoutes = [
   route(upgradeEndpoints.steps, async (request) => {
     const site = new URL(request.message.url ?? '', 'http://peer').searchParams.get('site');
+    if (site === null) await measureForPolicy(request);
     return ok(await (site === null ? stepsResource(request) : askSite(request, site, null)));
   }),
   route(upgradeEndpoints.applySteps, (request, body) => choose(request, 'apply', body)),
@@ -18,9 +24,18 @@ export const upgradeStepRoutes = [
 
 /** The field `upgrade_steps` of other resources. */
 export async function openSteps(request: ApiRequest): Promise<{ upgrade_steps?: UpgradeStepsResource }> {
+  if (request.caller.role !== 'admin') return {};
   const resource = await stepsResource(request);
   const all = [resource, ...(resource.sites ?? [])].flatMap(({ steps }) => steps);
   return all.some(({ state }) => state !== 'declined') ? { upgrade_steps: resource } : {};
+}
+
+/** Only the list that an admin confirms is worth waking the disks. Late sizes appear in later lists. */
+async function measureForPolicy({ api }: ApiRequest): Promise<void> {
+  const view = api.localPeer.view();
+  if (view.protection !== undefined || !predates(view, 'merge-events') || view.steps?.has('protection'))
+    return;
+  await unlessLate(api.dataSizes.measureVolumes(allVolumes(view)), MEASURE_MS);
 }
 
 async function stepsResource({ api }: ApiRequest): Promise<UpgradeStepsResource> {

@@ -16,10 +16,13 @@ export async function applySteps(parts: Parts, signal: AbortSignal): Promise<voi
   const { localPeer } = parts;
   // A host that was off may hold orders that the others have ended.
   await parts.reconnected;
-  for (let appliedAt = performance.now(); ; ) {
+  for (let appliedAt = performance.now(); ;) {
     const sight = await stepSight(parts);
     signal.throwIfAborted();
-    const move = nextMove({ ...sight, view: localPeer.view() }, performance.now() - appliedAt, localZone());
+    const { steps, protection } = localPeer.view();
+    // Reading a server's scripts takes time, in which an admin may have chosen otherwise.
+    if (steps !== sight.view.steps || protection !== sight.view.protection) continue;
+    const move = nextMove(sight, performance.now() - appliedAt, localZone());
     switch (move.tag) {
       case 'rest':
         return;

@@ -32,7 +32,9 @@ const policyShape = z.object({
 export const protectionArea: Area<ProtectionBody, ProtectionCommand> = {
   bodies: { 'protection.set': z.object({ policy: policyShape, stepAfter: count.exactOptional() }) },
   folds: {
-    'protection.set': ({ protection }, op, { policy, ...mark }) => ({ protection: settingWrittenBy(op, mark, protection, policy) }),
+    'protection.set': ({ protection }, op, { policy, ...mark }) => ({
+      protection: settingWrittenBy(op, mark, protection, policy),
+    }),
   },
   duties: ({ protection }) =>
     protection === undefined
@@ -44,7 +46,12 @@ export const protectionArea: Area<ProtectionBody, ProtectionCommand> = {
       decide: ({ view, state }, { policy, isStep }) =>
         dequal(view.protection, policy)
           ? []
-          : [{ parents: headsOf(state.protection), body: { kind: 'protection.set', policy, ...markStep(isStep, state.protection) } }],
+          : [
+              {
+                parents: headsOf(state.protection),
+                body: { kind: 'protection.set', policy, ...markStep(isStep, state.protection) },
+              },
+            ],
     },
   },
 };

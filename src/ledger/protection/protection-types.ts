@@ -34,4 +34,8 @@ export type SitesPolicy = {
 };
 
 export type ProtectionBody = { readonly kind: 'protection.set'; readonly policy: Policy } & StepMark;
-export type ProtectionCommand = { readonly type: 'protection.set'; readonly policy: Policy; readonly isStep?: true };
+export type ProtectionCommand = {
+  readonly type: 'protection.set';
+  readonly policy: Policy;
+  readonly isStep?: true;
+};

@@ -21,9 +21,14 @@ export function toStanding(state: SafeguardsState): Pick<View, 'standing'> {
   return standing === undefined ? {} : { standing };
 }
 
-export function toLaterSafeguards(state: SafeguardsState, founded: readonly string[] = []): View['laterSafeguards'] {
+export function toLaterSafeguards(
+  state: SafeguardsState,
+  founded: readonly string[] = [],
+): View['laterSafeguards'] {
   const later = SAFEGUARDS.filter((name) => !founded.includes(name));
-  return later.length === 0 ? undefined : new Map(later.map((name) => [name, state.has(name) ? 'chosen' : 'open']));
+  return later.length === 0
+    ? undefined
+    : new Map(later.map((name) => [name, state.has(name) ? 'chosen' : 'open']));
 }
 
 /** Whether the cluster is older than the safeguard. The founding op has no other sign of its version. */

@@ -26,14 +26,22 @@ export const safeguardArea: Area<SafeguardBody, SafeguardCommand> = {
   },
 };
 
-function setSafeguards({ view, state }: Fold, { changes, isStep }: CommandOf<'safeguard.set'>): readonly OpDraft[] {
+function setSafeguards(
+  { view, state }: Fold,
+  { changes, isStep }: CommandOf<'safeguard.set'>,
+): readonly OpDraft[] {
   return SAFEGUARDS.flatMap((name): OpDraft[] => {
     const isOn = changes[name];
     // The first choice is recorded even if it changes nothing, because it ends the safeguard's upgrade step.
     const isOpen = view.laterSafeguards?.get(name) === 'open';
     if (isOn === undefined || (!isOpen && (isStep === true || isOn === view.safeguards.has(name)))) return [];
     const register = state.safeguards.get(name);
-    return [{ parents: headsOf(register), body: { kind: 'safeguard.set', name, isOn, ...markStep(isStep, register) } }];
+    return [
+      {
+        parents: headsOf(register),
+        body: { kind: 'safeguard.set', name, isOn, ...markStep(isStep, register) },
+      },
+    ];
   });
 }
 

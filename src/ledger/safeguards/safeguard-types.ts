@@ -32,8 +32,16 @@ export const RESTORED_STANDINGS = ['rehearsal', 'provisional'] as const;
 export type ClusterStanding = (typeof RESTORED_STANDINGS)[number] | 'real';
 
 /** `name` is any text, because newer agents know more safeguards. */
-export type SafeguardBody = { readonly kind: 'safeguard.set'; readonly name: string; readonly isOn: boolean } & StepMark;
+export type SafeguardBody = {
+  readonly kind: 'safeguard.set';
+  readonly name: string;
+  readonly isOn: boolean;
+} & StepMark;
 
 export type SafeguardCommand =
-  | { readonly type: 'safeguard.set'; readonly changes: Readonly<Partial<Record<Safeguard, boolean>>>; readonly isStep?: true }
+  | {
+      readonly type: 'safeguard.set';
+      readonly changes: Readonly<Partial<Record<Safeguard, boolean>>>;
+      readonly isStep?: true;
+    }
   | { readonly type: 'cluster.standing'; readonly standing: ClusterStanding };

@@ -12,7 +12,12 @@ export function markStep(isStep: true | undefined, register: Register<unknown> |
  * A host that is cut off may repeat a step after an admin has changed its setting. So a step's write counts as made just
  * after the one that it replaces, and loses to each later choice that its host had not seen.
  */
-export function settingWrittenBy<T>(op: FoldOp, { stepAfter }: StepMark, register: Register<T> | undefined, value: T): Register<T> {
+export function settingWrittenBy<T>(
+  op: FoldOp,
+  { stepAfter }: StepMark,
+  register: Register<T> | undefined,
+  value: T,
+): Register<T> {
   const hlc = stepAfter === undefined ? op.hlc : { ms: stepAfter + 1, n: 0 };
   return writtenBy({ id: op.id, parents: op.parents, hlc }, register, value);
 }

@@ -72,7 +72,8 @@ export function* reservedNameProblems(
     });
   }
   if (view.users.values().every(({ role }) => role === 'admin')) return;
-  if (view.safeguards.has('reserve-names')) yield* olderAgents(view, statuses, 'reserved names', FORMAT_WITH_SAFEGUARDS, 'minor');
+  if (view.safeguards.has('reserve-names'))
+    yield* olderAgents(view, statuses, 'reserved names', FORMAT_WITH_SAFEGUARDS, 'minor');
 }
 
 /** The names that other devices have. Every peer on a network knows them, so only the first reports them. */

@@ -21,7 +21,8 @@ export function unfinishedUpgrade(list: UpgradeStepsResource | undefined): reado
 
 /** Scripts know three steps by the ids of these problems. Declining the step ends its problem. */
 export function* safeguardProblems(view: View, hostDomain: string | null): Generator<Problem> {
-  const lacks = (name: Safeguard): boolean => !view.safeguards.has(name) && view.steps?.get(name)?.tag !== 'declined';
+  const lacks = (name: Safeguard): boolean =>
+    !view.safeguards.has(name) && view.steps?.get(name)?.tag !== 'declined';
   const hasMembers = view.users.values().some(({ role }) => role !== 'admin');
   if (lacks('reserve-names') && hasMembers && new ReservedNames(view, hostDomain).zones().length > 0)
     yield problem('names_not_reserved', {});
