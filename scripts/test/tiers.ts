@@ -54,7 +54,7 @@ const CI = [
   'router/{activity,buffering,ciphers,closing,codes,endings,entrance,http2,large-bodies,limits,links,make-way,near}',
   'router/{ports,process,published,replacements,reuse,service-dns,shortcut,streaming,stress,succession,tls,wire}',
   'sim/{backups,belonging,canaries,error-watch,failover,groups,health,journals,leased-volumes,lived-in,older-home,pledges}',
-  'sim/{long-starts,policy,published-ports,registry,seeds,sim,slug-waits,stalls,upgrades}',
+  'sim/{long-starts,policy,published-ports,registry,seeds,sim,slug-waits,stalls,upgrade-steps,upgrades}',
   'sites/apps/follow-orders',
   'snapshots/snapshots',
   'still-trees/{contract,read-in-use}',

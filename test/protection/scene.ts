@@ -14,6 +14,7 @@ import { planWishes, type WishChange } from '../../src/api/survival/plan-wishes.
 import { mustFindVolume } from '../../src/api/data/volume.ts';
 import { appId, blobId, clusterWithApp, NOON, slugOf, type TestPeer } from '../ledger/builders.ts';
 import { peerFacts } from '../placement/builders.ts';
+import type { Policy } from '../../src/ledger/protection/protection-types.ts';
 
 export const app = appId(1);
 const COPY = 'a'.repeat(16);
@@ -27,10 +28,10 @@ export class Scene {
   now = NOON + 3_600_000;
   bytes: number | null = 1024 ** 3;
 
-  constructor(count: number, volumes: readonly string[] = ['data']) {
+  constructor(count: number, volumes: readonly string[] = ['data'], policy: Policy | null = DEFAULT_POLICY) {
     this.hosts = clusterWithApp(count);
     this.ledger = this.hosts[0] as TestPeer;
-    this.ledger.run({ type: 'protection.set', policy: DEFAULT_POLICY });
+    if (policy !== null) this.ledger.run({ type: 'protection.set', policy });
     this.ledger.run({
       type: 'release.deploy',
       app,

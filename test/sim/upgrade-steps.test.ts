@@ -1,0 +1,114 @@
+import { expect, test } from 'vitest';
+import type { Command } from '../../src/ledger/command.ts';
+import { DEFAULT_POLICY, policyOf } from '../../src/ledger/protection/policy.ts';
+import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
+import type { View } from '../../src/ledger/view.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
+import { changedPolicy } from '../../src/protection/changed-policy.ts';
+import { chooseSteps } from '../../src/upgrades/choose-steps.ts';
+import { listSteps } from '../../src/upgrades/list-steps.ts';
+import { endOrder, nextMove } from '../../src/upgrades/next-move.ts';
+import type { StepSight } from '../../src/upgrades/step-types.ts';
+import { openOrders } from '../../src/upgrades/upgrade-steps.ts';
+import { LedgerStage, STAGE_SEEDS, type StageHost } from './ledger-stage.ts';
+import { Stage } from './stage.ts';
+
+const IDS = [...SAFEGUARDS, 'protection'] as const;
+type Id = (typeof IDS)[number];
+
+const sightOf = (view: View): StepSight => ({ view, peers: [], servers: [], now: 0 });
+const isOn = (view: View, id: Id) =>
+  id === 'protection' ? policyOf(view).hasBackups : view.safeguards.has(id);
+
+/** Follows agent/upgrades/steps/apply-steps.ts, as if it were killed after each write. */
+function nextCommand(sight: StepSight): Command | null {
+  const move = nextMove(sight, 0, 'UTC');
+  if (move.tag === 'end') return endOrder(move.order, move.failure);
+  return move.tag === 'write' ? move.command : null;
+}
+
+function turnOff(view: View, id: Id): Command {
+  return id === 'protection'
+    ? { type: 'protection.set', policy: changedPolicy(policyOf(view), { enabled: false }) }
+    : { type: 'safeguard.set', changes: { [id]: false } };
+}
+
+test.each(STAGE_SEEDS)(
+  'nothing unasked, declined or turned off is applied, and each order ends (seed %i)',
+  (seed) => {
+    const stage = new LedgerStage(seed, () => undefined);
+    const { random } = stage;
+    const [asked, declined, turnedOff] = [new Set<Id>(), new Set<Id>(), new Set<Id>()];
+    const refusals = new Map<string, Id>();
+    const administer = ({ peer }: StageHost): void => {
+      const sight = sightOf(peer.view);
+      const pending = listSteps(sight).flatMap(({ id, state }) => (state === 'pending' ? id : []));
+      for (const id of IDS) {
+        if (pending.includes(id) && random.chance(0.06)) {
+          peer.run(chooseSteps(sight, 'apply', [id]));
+          asked.add(id);
+        } else if (random.chance(0.01)) {
+          for (const op of peer.run(chooseSteps(sight, 'decline', [id]))) refusals.set(op.id, id);
+          declined.add(id);
+        } else if (random.chance(isOn(peer.view, id) ? 0.05 : 0.005)) {
+          peer.run(turnOff(peer.view, id));
+          turnedOff.add(id);
+        }
+      }
+    };
+    // Every host acts, which is the worst that a duty allows.
+    const work = ({ peer }: StageHost): void => {
+      const before = peer.view;
+      const command = nextCommand(sightOf(before));
+      if (command !== null) peer.run(command);
+      for (const id of IDS.filter((each) => isOn(peer.view, each) && !isOn(before, each))) {
+        expect(asked).toContain(id);
+        expect(peer.ops.map((op) => refusals.get(op.id))).not.toContain(id);
+      }
+    };
+    stage.play(random.int(5, 25), 1_000, (host) => {
+      administer(host);
+      work(host);
+    });
+    stage.heal();
+    stage.play(2 * IDS.length + 2, 1_000, work);
+
+    for (const { peer } of stage.hosts) {
+      expect(openOrders(peer.view)).toEqual([]);
+      for (const id of IDS.filter((each) => turnedOff.has(each) || !declined.has(each)))
+        expect(isOn(peer.view, id), id).toBe(asked.has(id) && !turnedOff.has(id));
+    }
+  },
+);
+
+test.each(['dies', 'is cut off'])(
+  'the other hosts finish the orders if the host with the duty %s',
+  (fault) => {
+    const stage = new Stage(3);
+    const workers = () =>
+      stage.peers.filter(
+        (peer) => peer.isRunning() && peer.duties.some(({ kind }) => kind === 'upgrade-steps'),
+      );
+    stage.do(stage.peer(0), chooseSteps(sightOf(stage.peer(0).state.fold.view), 'apply', IDS));
+    stage.until('one host has the duty', () => workers().length === 1, 30_000);
+    const [first = stage.peer(0)] = workers();
+    for (let second = 0; second < 120; second += 1) {
+      if (second === 5 && fault === 'dies') first.crash('agent-down');
+      else if (second === 5) stage.split([first]);
+      for (const peer of workers()) {
+        const command = nextCommand({ ...sightOf(peer.state.fold.view), peers: peerStatusesIn(peer.state) });
+        if (command !== null) stage.do(peer, command);
+      }
+      stage.run(1_000);
+    }
+    if (fault === 'dies') first.start();
+    stage.heal();
+    stage.until(
+      'all orders have ended',
+      () => stage.peers.every(({ state }) => state.fold.view.steps === undefined),
+      60_000,
+    );
+    for (const { state } of stage.peers)
+      expect(state.fold.view).toMatchObject({ safeguards: new Set(SAFEGUARDS), protection: DEFAULT_POLICY });
+  },
+);

@@ -1,0 +1,160 @@
+import { expect, test } from 'vitest';
+import { DEFAULT_POLICY, POLICY_OFF } from '../../src/ledger/protection/policy.ts';
+import type { Policy } from '../../src/ledger/protection/protection-types.ts';
+import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
+import { safeguardProblems } from '../../src/problems/checks/upgrade-steps.ts';
+import { chooseSteps, type StepAction } from '../../src/upgrades/choose-steps.ts';
+import { listSteps } from '../../src/upgrades/list-steps.ts';
+import { BLOCKED_MS_MAX, endOrder, nextMove } from '../../src/upgrades/next-move.ts';
+import type { StepSight } from '../../src/upgrades/step-types.ts';
+import { appId, sealed, sync, TestPeer } from '../ledger/builders.ts';
+import { Scene } from '../protection/scene.ts';
+
+/** As Kith 0.4.0 wrote it. Never update this: a new field or default needs a step instead. */
+const FIRST_POLICY: Policy = {
+  hasCopies: true,
+  hasFailover: true,
+  hasBackups: true,
+  usesOutside: true,
+  cron: '0 3 * * *',
+  zone: 'UTC',
+  keep: 7,
+  proofDays: 7,
+  proofBudgetMiB: 10_240,
+};
+
+/** Three hosts, founded before the first safeguard. */
+class OldCluster extends Scene {
+  constructor(policy: Policy | null = null) {
+    super(3, ['data'], policy);
+    sync(...this.hosts);
+  }
+
+  seenBy({ view } = this.ledger): StepSight {
+    return { ...this.sight, view, servers: [], volumeBytes: new Map([[this.volume().id, 3 * 1024 ** 3]]) };
+  }
+
+  step(id: string) {
+    return listSteps(this.seenBy()).find((step) => step.id === id);
+  }
+
+  choose(action: StepAction, ids: readonly string[], at = this.ledger) {
+    return at.run(chooseSteps(this.seenBy(at), action, ids));
+  }
+
+  work(at = this.ledger, idleMs = 0): void {
+    const move = nextMove(this.seenBy(at), idleMs, 'UTC');
+    if (move.tag !== 'end' && move.tag !== 'write') return;
+    at.run(move.tag === 'end' ? endOrder(move.order, move.failure) : move.command);
+    this.work(at, idleMs);
+  }
+}
+
+test.each([{ policy: DEFAULT_POLICY }, {}])(
+  'a new cluster has no steps, even without a policy (%#)',
+  (given) => {
+    const peer = new TestPeer(0);
+    const founding = { name: 'home', peer: peer.id, caCert: 'cert', caKey: sealed('key'), key: 'k1' };
+    peer.run({ type: 'cluster.found', ...founding, safeguards: SAFEGUARDS, ...given });
+    peer.run({ type: 'safeguard.set', changes: { 'end-links': false } });
+    expect(listSteps({ view: peer.view, peers: [], servers: [], now: 0 })).toEqual([]);
+  },
+);
+
+test.each([null, FIRST_POLICY])(
+  "the pending steps lead to a new cluster's safeguards and policy (%#)",
+  (policy) => {
+    const old = new OldCluster(policy);
+    old.choose(
+      'apply',
+      listSteps(old.seenBy()).flatMap(({ id, state }) => (state === 'pending' ? id : [])),
+    );
+    old.work();
+    expect(old.ledger.view.safeguards).toEqual(new Set(SAFEGUARDS));
+    expect(old.ledger.view.protection).toEqual(DEFAULT_POLICY);
+    expect(listSteps(old.seenBy()).filter(({ state }) => state !== 'manual')).toEqual([]);
+  },
+);
+
+test('notes name the apps and the amount of data', () => {
+  const old = new OldCluster();
+  expect(old.step('private-names')?.note).toContain('blog');
+  expect(old.step('protection')?.note).toMatch(/Backs up 3\S* G.*blog.*Copies 3\S* G.*blog.*cut off.*blog/);
+});
+
+test("an admin's own choice is not pending", () => {
+  expect(new OldCluster({ ...FIRST_POLICY, pace: 'fast' }).step('patient-failover')).toBeUndefined();
+  expect(new OldCluster(POLICY_OFF).step('protection')?.state).toBe('declined');
+});
+
+test.each(['before', 'after'])(
+  'a host that applies an order %s it hears of "off" turns nothing on',
+  (when) => {
+    const old = new OldCluster();
+    const late = old.hosts[1] as TestPeer;
+    old.choose('apply', ['end-links', 'protection']);
+    sync(...old.hosts);
+    old.ledger.run({ type: 'safeguard.set', changes: { 'end-links': false } });
+    old.ledger.run({ type: 'protection.set', policy: POLICY_OFF });
+    if (when === 'after') sync(...old.hosts);
+    late.wall += 10_000;
+    old.work(late);
+    sync(...old.hosts);
+    for (const { view } of old.hosts)
+      expect([view.safeguards.size, view.protection]).toEqual([0, POLICY_OFF]);
+  },
+);
+
+test('a refusal beats a concurrent order and ends its problem, until the step is asked for again', () => {
+  const old = new OldCluster();
+  const other = old.hosts[1] as TestPeer;
+  expect([...safeguardProblems(old.ledger.view, null)]).toMatchObject([{ id: 'names_not_private' }]);
+  old.choose('decline', ['private-names']);
+  other.wall += 10_000;
+  old.choose('apply', ['private-names'], other);
+  sync(...old.hosts);
+  old.work();
+  expect(old.step('private-names')?.state).toBe('declined');
+  expect([...safeguardProblems(old.ledger.view, null)]).toEqual([]);
+  old.choose('apply', ['private-names']);
+  expect(old.choose('apply', ['private-names'])).toEqual([]);
+  old.work();
+  expect([...old.ledger.view.safeguards]).toEqual(['private-names']);
+});
+
+test('an order that an older host blocks fails in time, and is used up', () => {
+  const old = new OldCluster();
+  old.facts[2] = { format: 13 };
+  old.off.add(2);
+  old.choose('apply', ['strict-root', 'merge-events']);
+  old.work();
+  expect(old.step('merge-events')?.state).toBe('queued');
+  old.work(old.ledger, BLOCKED_MS_MAX);
+  expect(old.step('strict-root')?.state).toBe('blocked');
+  old.facts[2] = {};
+  old.work();
+  expect(old.step('strict-root')?.state).toBe('failed');
+  expect([...old.ledger.view.safeguards]).toEqual(['merge-events']);
+});
+
+test('steps wait while the hosts upgrade', () => {
+  const old = new OldCluster();
+  old.ledger.run({
+    type: 'upgrade.set',
+    target: { id: appId(9), version: '2.0.0', bundles: {}, mayDowngrade: false },
+  });
+  expect(old.step('end-links')?.state).toBe('blocked');
+});
+
+test('keep-reserve is blocked while it would stop a copy', () => {
+  const old = new OldCluster(FIRST_POLICY).settle();
+  expect(old.step('keep-reserve')?.state).toBe('pending');
+  old.facts[1] = old.facts[2] = { disk: { freeMiB: 600, totalMiB: 200_000 } };
+  expect(old.step('keep-reserve')?.state).toBe('blocked');
+});
+
+test('an unknown step is refused, and a done or manual one is not ordered', () => {
+  const old = new OldCluster();
+  expect(() => old.choose('apply', ['end-links', 'end-lynx'])).toThrow('Unknown upgrade step "end-lynx"');
+  expect(old.choose('apply', ['patient-failover', 'web-ports'])).toEqual([]);
+});
