@@ -112,6 +112,8 @@ export type PeerFacts = {
   readonly version: string;
   /** Data format version, which determines the op kinds that the peer knows (see `docs/formats.md`). Defaults to 1. */
   readonly format?: number;
+  /** An `OldInstallation`, if the installed Kith is older than the agent. Newer peers may report other values. */
+  readonly oldInstallation?: string;
   readonly arch: string;
   /** e.g. `process` and `bubblewrap: own files, processes and IPC; shared network`. */
   readonly runtime: string;

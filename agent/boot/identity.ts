@@ -5,14 +5,17 @@ import type { PeerIdentity } from '../../src/peer/state.ts';
 import { isOwnStack, STACKS } from '../../src/stacks.ts';
 import { BUILD } from '../lib/own-build.ts';
 import { countGpus } from '../runtimes/docker/gpus.ts';
+import { findOldInstallation } from '../upgrades/old-installation.ts';
 
 /** The identity of a peer that has no runtime and no open ports yet. `startLoop` adds both before others hear of it. */
 export function describePeer(
   known: Pick<PeerIdentity, 'signer' | 'cluster' | 'name' | 'incarnation'>,
 ): PeerIdentity {
+  const oldInstallation = findOldInstallation();
   return {
     ...known,
     version: BUILD,
+    ...(oldInstallation !== null && { oldInstallation }),
     arch: process.arch,
     labels: {},
     run: randomUUID(),

@@ -2,6 +2,7 @@ import { scriptsVersion } from '../../outside/server-scripts.ts';
 import { watchedServers } from '../../src/api/servers/watched-servers.ts';
 import type { Servers } from '../../src/interfaces/servers.ts';
 import type { StepSight } from '../../src/upgrades/step-types.ts';
+import { BUILD } from './own-build.ts';
 import { passphraseComparer, type PlannerParts } from './policy-planner.ts';
 
 export type SightParts = PlannerParts & {
@@ -29,6 +30,7 @@ export async function stepSight({
     servers,
     volumeBytes: dataSizes?.volumeBytes,
     isSamePassphrase: passphraseComparer(localPeer),
+    build: BUILD,
     now: Date.now(),
   };
 }

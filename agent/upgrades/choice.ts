@@ -56,7 +56,9 @@ export function chooseVersion(
     valid(stored.version) !== null &&
     !isOlderBuild(stored.version, installed) &&
     existsSync(programOf(dir, stored).entry);
-  const chosen = [trial?.isStarted === false ? trial : null, current].find(isUsable) ?? null;
+  // Once the same build is installed, the host needs no supervisor.
+  const kept = current?.version === installed ? null : current;
+  const chosen = [trial?.isStarted === false ? trial : null, kept].find(isUsable) ?? null;
   return chosen !== null && isPrivate(dir) ? chosen : null;
 }
 

@@ -1,4 +1,4 @@
-import { CliError } from '../lib/line/cli-error.ts';
+import { UnknownCommandError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { overview, topicHelp, topicsScreen } from '../lib/line/help.ts';
 import { wayBackFor } from '../lib/line/ways-back.ts';
@@ -13,10 +13,10 @@ export default defineCommand({
     }
     const text = (await commands.helpOf(args.command)) ?? topicHelp(args.command, commands);
     if (text === null)
-      throw new CliError(`${args.command} is not a kith command`, {
-        hint: wayBackFor(args.command) ?? 'See `kith help` for all topics',
-        exit: 127,
-      });
+      throw new UnknownCommandError(
+        args.command,
+        wayBackFor(args.command) ?? 'See `kith help` for all topics',
+      );
     world.stdout.write(text);
   },
 });

@@ -7,14 +7,12 @@ import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { shellQuote } from '../lib/print/quote.ts';
 import { packInstallation } from '../lib/service/pack-installation.ts';
+import { UPLOAD } from '../lib/service/paths.ts';
 import type { Arch } from '../lib/service/production-modules.ts';
 import { runProgram } from '../lib/service/program.ts';
 import { EXAMINE_HOST, parseRemoteHost, type RemoteHost } from '../lib/service/remote-host.ts';
 import { parsePort, parseSettings, SETTING_FLAGS, type Settings } from '../lib/service/settings.ts';
 import { inShell, parseDestination, Ssh } from '../lib/service/ssh.ts';
-
-/** In the remote user's home, because /tmp may be small or forbid programs. The next attempt removes leftovers. */
-const UPLOAD = '.kith-upload';
 
 export default defineCommand({
   args: { destination: { is: 'required', summary: 'USER@HOST, or a host from ~/.ssh/config' } },
@@ -24,7 +22,7 @@ export default defineCommand({
     ...SETTING_FLAGS,
   },
   details:
-    'Copies this Kith to the host and runs `kith service:install --join` there, as root or with sudo. The host needs systemd, but neither Node nor internet access. For a host of another architecture, this computer downloads Node with npm.',
+    'Copies this Kith to the host and runs `kith service:install --join` there, as root or with sudo. The host needs systemd, but neither Node nor internet access. For a host of another architecture, this computer downloads Node with npm. On a host that is already a member, it renews the installation and keeps the settings.',
   examples: ['kith peers:add pi@attic', 'kith peers:add root@10.0.0.3 --port 2222 --name cellar --http 80'],
   async run({ api, screen, args, flags, world }) {
     const destination = parseDestination(args.destination);

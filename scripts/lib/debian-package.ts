@@ -5,14 +5,8 @@ import { join } from 'node:path';
 import { readScript } from '../../outside/read-script.ts';
 import { COMMAND_LIST } from '../../cli/commands.ts';
 import { packInstallation } from '../../cli/lib/service/pack-installation.ts';
-import {
-  DATA_DIR,
-  LAUNCHER,
-  PACKAGE_MARK,
-  PROGRAM_DIR,
-  SERVICE_USER,
-  UNIT_FILE,
-} from '../../cli/lib/service/paths.ts';
+import { PACKAGE_MARK, PROGRAM_DIR } from '../../src/settings/installation.ts';
+import { DATA_DIR, LAUNCHER, SERVICE_USER, UNIT_FILE } from '../../cli/lib/service/paths.ts';
 import { addCommands } from '../../cli/lib/service/program-files.ts';
 import { runProgram } from '../../cli/lib/service/program.ts';
 import { putFile } from '../../cli/lib/service/put-file.ts';

@@ -45,6 +45,7 @@ export type PeerIdentity = {
     | 'name'
     | 'version'
     | 'format'
+    | 'oldInstallation'
     | 'arch'
     | 'runtime'
     | 'isolation'

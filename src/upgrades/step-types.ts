@@ -22,6 +22,8 @@ export type StepSight = {
   /** The volumes that this host has measured. */
   readonly volumeBytes?: ReadonlyMap<VolumeId, number> | undefined;
   readonly isSamePassphrase?: (a: Sealed, b: Sealed) => boolean;
+  /** This agent's own build. */
+  readonly build?: string;
   /** Wall-clock ms. */
   readonly now: number;
 };

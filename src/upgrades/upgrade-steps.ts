@@ -5,6 +5,7 @@
  */
 import type { StepOrder } from '../ledger/upgrades/upgrade-types.ts';
 import type { View } from '../ledger/view.ts';
+import { INSTALLATION_STEPS } from './installation-steps.ts';
 import { SAFEGUARD_STEPS } from './safeguard-steps.ts';
 import { SERVER_STEPS } from './server-steps.ts';
 import type { Difference, StepSight, UpgradeStep } from './step-types.ts';
@@ -18,6 +19,7 @@ export const UPGRADE_STEPS = {
   ...SERVER_STEPS,
   ...POLICY_STEPS,
   ...MANUAL_STEPS,
+  ...INSTALLATION_STEPS,
 } satisfies Readonly<Record<string, UpgradeStep>>;
 
 export type StepKind = keyof typeof UPGRADE_STEPS;

@@ -938,6 +938,22 @@ test('an unknown command exits with status 127 and a suggestion', async () => {
   expect(early).toMatchObject({ status: 127, stderr: expect.stringContaining('flags after the command') });
 });
 
+test.each(['tomorrow:set on', 'apps --tomorrow', 'help tomorrow', 'doctor', 'doctor --json'])(
+  '`kith %s` says only on stderr that the cluster is newer',
+  async (line) => {
+    const against = async (version: string): Promise<Ran> => {
+      await using api = await StubApi.start();
+      api.on('GET /kith/peers/~', peerOf({ version }));
+      api.on('GET /kith/doctor', { problems: [], quarantined: [] });
+      return await kith(api, line);
+    };
+    const usual = await against('0.1.0');
+    expect(usual.stderr).not.toContain('older');
+    const stderr = expect.stringContaining('is older than its cluster (99.0.0)');
+    expect(await against('99.0.0')).toEqual({ ...usual, stderr });
+  },
+);
+
 test.each(['help', 'help files', 'files', 'find', 'restore', 'undelete'])(
   '`kith %s` leads to the search for a file',
   async (line) => {

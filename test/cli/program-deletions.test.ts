@@ -2,7 +2,8 @@
 import type * as Files from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, test, vi } from 'vitest';
-import { LAUNCHER, PROGRAM_DIR } from '../../cli/lib/service/paths.ts';
+import { PROGRAM_DIR } from '../../src/settings/installation.ts';
+import { LAUNCHER } from '../../cli/lib/service/paths.ts';
 import { installProgram, removeProgram } from '../../cli/lib/service/program-files.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 

@@ -39,6 +39,10 @@ test('a newer installed package wins over a stored version', () => {
   expect(chooseVersion(dir, '99.10.0')).toBeNull();
 });
 
+test('the installed package wins over a stored copy of the same build', () => {
+  expect(chooseVersion(dir, current.version)).toBeNull();
+});
+
 test('the later of two builds of one version wins', () => {
   const stored = { ...current, version: '99.9.0+20200102000000.aa' };
   updateChoice(dir, { current: stored });

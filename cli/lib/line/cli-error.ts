@@ -20,6 +20,14 @@ export class UsageError extends CliError {
   }
 }
 
+export class UnknownFlagError extends UsageError {}
+
+export class UnknownCommandError extends CliError {
+  constructor(name: string, hint: string) {
+    super(`${name} is not a kith command`, { hint, exit: 127 });
+  }
+}
+
 /** The peer could not be reached. Another peer may still work. */
 export class UnreachableError extends CliError {}
 

@@ -1,5 +1,5 @@
 import { whyNotAtSites } from '../../../src/text/name-site.ts';
-import { UsageError } from './cli-error.ts';
+import { UnknownFlagError, UsageError } from './cli-error.ts';
 import type { Command } from './command.ts';
 import {
   APP_FLAGS,
@@ -127,7 +127,10 @@ function unknownFlag(flag: string, specs: FlagSpecs, hint: string): UsageError {
     flag,
     Object.keys(specs).map((name) => `--${name}`),
   );
-  return new UsageError(`Unknown flag "${flag}"`, meant === null ? hint : `Did you mean ${meant}? ${hint}`);
+  return new UnknownFlagError(
+    `Unknown flag "${flag}"`,
+    meant === null ? hint : `Did you mean ${meant}? ${hint}`,
+  );
 }
 
 function filledArgs(specs: FlagSpecs, flags: Parsed['flags']): Parsed['args'] {

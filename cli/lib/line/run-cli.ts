@@ -1,5 +1,5 @@
 import { COMMAND_LIST, findCommand, namesInHelp } from '../../commands.ts';
-import { CliError, UsageError } from './cli-error.ts';
+import { CliError, UnknownCommandError, UnknownFlagError, UsageError } from './cli-error.ts';
 import type { Command, CommandContext } from './command.ts';
 import { keepClusterKnown } from '../api/learn-cluster.ts';
 import { Context } from './context.ts';
@@ -12,6 +12,16 @@ import type { World } from './world.ts';
 import { wayBackFor } from './ways-back.ts';
 import { hintAtTrash } from './trash-hint.ts';
 import { tellSiteChanges } from '../sites/tell-site-changes.ts';
+
+/** The commands that end with a warning if they are older than their cluster. */
+const COMPARING = new Set([
+  'doctor',
+  'upgrade',
+  'upgrade:status',
+  'upgrade:retry',
+  'upgrade:finish',
+  'peers:add',
+]);
 
 /** Runs one command line and returns its exit status. Never throws. */
 export async function runCli(words: readonly string[], world: World): Promise<number> {
@@ -32,8 +42,18 @@ export async function runCli(words: readonly string[], world: World): Promise<nu
       );
     return await runCommand(entry.name, await entry.load(), [...entry.implied, ...rest], world);
   } catch (error) {
-    return printError(error, world);
+    const status = printError(error, world);
+    const isUnknown = error instanceof UnknownCommandError || error instanceof UnknownFlagError;
+    // In a line that Kith cannot parse, `--host` may belong to another program, whose server must not get the token.
+    if (isUnknown && !words.some((word) => /^--(?:host|data)(?:=|$)/.test(word)))
+      await compareBuilds(new Context(world, {}));
+    return status;
   }
+}
+
+async function compareBuilds(context: Context): Promise<void> {
+  const { warnIfOlder } = await import('./older-command.ts');
+  await warnIfOlder(context);
 }
 
 async function runCommand(
@@ -72,11 +92,13 @@ async function runCommand(
       context.goToSite(site, await appAtSite(context, name, command));
     const status = (await command.run?.(context)) ?? 0;
     if (context.site === null) await keepClusterKnown(context, name);
+    if (COMPARING.has(name)) await compareBuilds(context);
     return status;
   } catch (error) {
     const explained = context.site?.explain(error) ?? error;
     const status = printError(explained, world, context.screen.appName, context.screen.siteName);
     await hintAtTrash(context, error);
+    if (error instanceof UnknownCommandError) await compareBuilds(context);
     return status;
   } finally {
     await tellSiteChanges(context);
@@ -113,7 +135,7 @@ function unknownCommand(name: string): CliError {
     return new CliError(`Expected a command, got "${name}"`, { hint, exit: 127 });
   }
   const instead = insteadOfHeroku(name) ?? wayBackFor(name);
-  if (instead !== null) return new CliError(`${name} is not a kith command`, { hint: instead, exit: 127 });
+  if (instead !== null) return new UnknownCommandError(name, instead);
   const [topic] = name.split(':');
   const hasTopic = namesInHelp().some((each) => each.startsWith(`${topic}:`));
   const meant = hasTopic && topic === name ? null : suggest(name, namesInHelp());
@@ -121,5 +143,5 @@ function unknownCommand(name: string): CliError {
     ? `See \`kith help ${topic}\` for the commands of this topic`
     : 'See `kith help` for all topics';
   const hint = meant === null ? help : `Did you mean \`kith ${meant}\`?`;
-  return new CliError(`${name} is not a kith command`, { hint, exit: 127 });
+  return new UnknownCommandError(name, hint);
 }

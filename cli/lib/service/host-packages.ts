@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Screen } from '../print/screen.ts';
-import { PACKAGE_MARK } from './paths.ts';
+import { PACKAGE_MARK } from '../../../src/settings/installation.ts';
 import { hasProgram, succeeds } from './program.ts';
 
 const NEEDED = [

@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { existsSync, globSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { NETWORK_SOCKET_UNIT, networkUnitText } from './network-unit.ts';
-import { NETWORK_SOCKET_FILE, NETWORK_UNIT_FILE, PROGRAM_DIR, SYSTEMD_MARK } from './paths.ts';
+import { PROGRAM_DIR } from '../../../src/settings/installation.ts';
+import { NETWORK_SOCKET_FILE, NETWORK_UNIT_FILE, SYSTEMD_MARK } from './paths.ts';
 import { runProgram } from './program.ts';
 import { putFile } from './put-file.ts';
 

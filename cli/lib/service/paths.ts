@@ -1,10 +1,11 @@
+import { PROGRAM_DIR } from '../../../src/settings/installation.ts';
+
 export const SERVICE_USER = 'kith';
 export const DATA_DIR = '/var/lib/kith';
-export const PROGRAM_DIR = '/opt/kith';
 export const LAUNCHER = `${PROGRAM_DIR}/cli/kith`;
 export const COMMANDS: readonly string[] = ['kith', 'git-remote-kith'];
-/** Exists if the Debian package owns `PROGRAM_DIR`, the commands and their completions. */
-export const PACKAGE_MARK = `${PROGRAM_DIR}/.debian`;
+/** Where `peers:add` puts its copy: in the remote user's home, because /tmp may be small or forbid programs. */
+export const UPLOAD = '.kith-upload';
 /** Exists from a first install until the installer has decided about ports 80 and 443. */
 export const PORTS_MARK = `${DATA_DIR}/web-ports-pending`;
 export const UNIT_FILE = '/etc/systemd/system/kith.service';

@@ -5,13 +5,12 @@ import { CliError } from '../line/cli-error.ts';
 import type { CommandList } from '../line/command-list.ts';
 import { completionScript } from '../line/completion-script.ts';
 import { ownRoot, packInstallation } from './pack-installation.ts';
-import { COMMANDS, LAUNCHER, PROGRAM_DIR } from './paths.ts';
+import { COPY_MARK, PROGRAM_DIR, type CopySource } from '../../../src/settings/installation.ts';
+import { COMMANDS, LAUNCHER, UPLOAD } from './paths.ts';
 import { runProgram } from './program.ts';
 import { putFile } from './put-file.ts';
 
 const PREFIX = '/usr/local';
-/** Tells our copy from a checkout or other files that someone keeps in `PROGRAM_DIR`. */
-const COPY_MARK = '.installed';
 const COMPLETIONS = {
   bash: 'share/bash-completion/completions/kith',
   zsh: 'share/zsh/site-functions/_kith',
@@ -58,10 +57,15 @@ async function replaceCopy(warn: (text: string) => void): Promise<void> {
   await runProgram('rm', ['-rf', next]);
   try {
     await packInstallation(next, { warn });
-    putFile(join(next, COPY_MARK), '');
+    putFile(join(next, COPY_MARK), sourceOf(ownRoot()));
     await runProgram('chown', ['-hR', '0:0', next]);
     await replaceFolder(PROGRAM_DIR, next);
   } finally {
     await runProgram('rm', ['-rf', next]);
   }
+}
+
+function sourceOf(root: string): CopySource {
+  if (root.endsWith(`/${UPLOAD}/kith`)) return 'pushed';
+  return existsSync(join(root, 'package-lock.json')) ? 'checkout' : 'npm';
 }

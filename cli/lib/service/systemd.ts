@@ -1,6 +1,8 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { buildOf } from '../../../outside/build.ts';
 import type { ClusterResource } from '../../../src/api/hosts/cluster.ts';
 import { JOINING } from '../../../src/api/hosts/joining.ts';
+import { PROGRAM_DIR, UNITS_MARK } from '../../../src/settings/installation.ts';
 import type { Client } from '../api/client.ts';
 import { poll } from '../api/poll.ts';
 import { ApiError, CliError, UsageError } from '../line/cli-error.ts';
@@ -54,6 +56,7 @@ export async function installUnit(): Promise<boolean> {
   await runProgram('systemctl', ['enable', 'kith']);
   await installNetworkHelper();
   await installBridgesUnit();
+  putFile(UNITS_MARK, buildOf(existsSync(`${PROGRAM_DIR}/dist`) ? `${PROGRAM_DIR}/dist` : PROGRAM_DIR));
   return isChanged;
 }
 
@@ -63,7 +66,7 @@ export async function removeUnit(): Promise<void> {
   await runProgram('systemctl', ['disable', ...(isBooted ? ['--now'] : []), 'kith']);
   await removeNetworkHelper();
   await removeBridgesUnit();
-  for (const path of [UNIT_FILE, SUPERVISOR_FILE]) rmSync(path, { force: true });
+  for (const path of [UNIT_FILE, SUPERVISOR_FILE, UNITS_MARK]) rmSync(path, { force: true });
   if (isBooted) await runProgram('systemctl', ['daemon-reload']);
 }
 

@@ -13,6 +13,7 @@ export function firstFacts(identity: PeerIdentity): PeerFacts {
     runtime,
     isolation,
     ...(stacks === undefined ? {} : { stacks }),
+    ...(identity.oldInstallation === undefined ? {} : { oldInstallation: identity.oldInstallation }),
     ...(identity.gpus === undefined ? {} : { gpus: identity.gpus }),
     ...(identity.docker === undefined ? {} : { docker: identity.docker }),
     labels,

@@ -125,6 +125,7 @@ const facts = z.looseObject({
       since: z.number().exactOptional(),
     })
     .exactOptional(),
+  oldInstallation: z.string().max(64).exactOptional(),
   gpus: z.number().int().min(0).exactOptional(),
   runtimeDown: z.string().max(512).exactOptional(),
   dynosLost: z.literal(true).exactOptional(),
