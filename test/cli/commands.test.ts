@@ -651,11 +651,13 @@ const CASES: readonly {
   },
   {
     line: 'doctor',
+    asks: ['GET /kith/doctor', 'GET /kith/peers/~'],
     api: { 'GET /kith/doctor': { problems: [], quarantined: [], waiting: 0 } },
     shows: 'No problems found.\n',
   },
   {
     line: 'doctor',
+    asks: ['GET /kith/doctor', 'GET /kith/peers/~'],
     api: {
       'GET /kith/doctor': {
         problems: [{ id: 'x', severity: 'error', message: 'pi-2 is down', hint: 'Start its agent' }],
