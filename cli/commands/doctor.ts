@@ -25,9 +25,11 @@ export default defineCommand({
       screen.json(found);
       return hasErrors ? 1 : 0;
     }
-    if (found.problems.length === 0) screen.line(paint.green('No problems found.'));
+    // The list at the end replaces this one.
+    const problems = found.problems.filter(({ id }) => id !== 'upgrade_unfinished');
+    if (problems.length === 0) screen.line(paint.green('No problems found.'));
     const mark = { error: paint.red('✘'), warning: paint.yellow('!'), info: paint.cyan('i') };
-    for (const { severity, message, hint } of found.problems) {
+    for (const { severity, message, hint } of problems) {
       screen.line(`${mark[severity]} ${message}`);
       screen.line(`  ${paint.dim(screen.completed(hint))}`);
     }

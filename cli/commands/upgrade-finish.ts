@@ -41,7 +41,6 @@ export default defineCommand({
   async run(context) {
     const { args, flags, screen, world } = context;
     const [names, site] = [args.step, flags.site ?? null];
-    if (site === '') throw new UsageError('--site needs the name of a site', 'See `kith sites`');
     if (flags.decline && names.length === 0)
       throw new UsageError('Name the steps to decline', 'See `kith upgrade:finish --dry-run`');
     screen.siteName = flags.site;
@@ -61,19 +60,38 @@ export default defineCommand({
       else if (!(await askYesOrNo(world, `Apply ${what}?`))) throw new CliError('Nothing was changed');
     }
     if (!screen.isJson) screen.note('If you stop this command, run it again to continue.');
-    let after = list;
-    const failure = await applyBatches(
-      stepsClient(context, (latest) => (after = onlyAt(latest, site))),
-      batches,
-    );
-    if (failure !== null) {
-      if (screen.isJson) screen.json(after);
-      throw new CliError(failure, { hint: 'To continue, run `kith upgrade:finish` again' });
-    }
-    if (screen.isJson || batchesOf(after, isOpen).length === 0) conclude(context, after);
-    else printStepsInShort(context, after);
+    await apply(context, batches, list);
   },
 });
+
+async function apply(
+  context: Context,
+  batches: readonly Batch[],
+  before: UpgradeStepsResource,
+): Promise<void> {
+  const { screen } = context;
+  let after = before;
+  // An answer is current only for the cluster that was asked. The others' reports lag.
+  const client = stepsClient(context, (site, latest) => {
+    const [answered] = onlyAt(latest, site).sites ?? [];
+    after =
+      site === null
+        ? latest
+        : {
+            ...after,
+            sites: (after.sites ?? []).map((each) => (each.name === answered?.name ? answered : each)),
+          };
+  });
+  const failure = await applyBatches(client, batches).catch((cause: unknown) => {
+    throw cause instanceof ApiError ? new CliError(cause.message, { hint: cause.hint, cause }) : cause;
+  });
+  if (failure !== null) {
+    if (screen.isJson) screen.json(after);
+    throw new CliError(failure, { hint: 'To continue, run this command again' });
+  }
+  if (screen.isJson || batchesOf(after, isOpen).length === 0) conclude(context, after);
+  else printStepsInShort(context, after);
+}
 
 function getSteps({ api }: Context, site: string | null): Promise<UpgradeStepsResource> {
   return site === null
@@ -89,6 +107,7 @@ async function readSteps(context: Context, site: string | null): Promise<Upgrade
     });
   if (site === null) return list;
   const atSite = onlyAt(await getSteps(context, site), site);
+  if (atSite.sites?.length === 0) throw new UsageError('--site needs the name of a site', 'See `kith sites`');
   mustReachSite(atSite);
   return atSite;
 }
@@ -155,6 +174,10 @@ async function decline(
       ...(site !== null && { site }),
     });
     if (site !== null) mustReachSite(onlyAt(answer, site));
+    if (
+      batchesOf(answer, (step) => isOpen(step) && steps.includes(step.id)).some((each) => each.site === site)
+    )
+      throw new CliError('The step is still offered', { hint: 'See `kith upgrade:finish --dry-run`' });
     return onlyAt(answer, site);
   });
   if (!screen.isJson) screen.note(`To take that back, run \`kith upgrade:finish ${steps.join(' ')}\``);
@@ -170,10 +193,13 @@ function conclude({ screen }: Context, list: UpgradeStepsResource): void {
   const unseen = (list.sites ?? []).filter(({ note }) => note !== null).map(({ name }) => name);
   if (open.length > 0) screen.line(`Left to finish the upgrade: ${countSteps(open)}.`);
   else if (unseen.length > 0) screen.line(`No step is left, except perhaps at ${someNames(unseen)}.`);
-  else screen.line(screen.paint.green('No step is left. The upgrade is finished.'));
+  else screen.line(screen.paint.green('No step is left.'));
 }
 
-function stepsClient(context: Context, onList: (list: UpgradeStepsResource) => void): StepsClient {
+function stepsClient(
+  context: Context,
+  onList: (site: string | null, list: UpgradeStepsResource) => void,
+): StepsClient {
   const { api, screen, world } = context;
   const shown = new Map<string, string>();
   const show = (subject: string, state: string): void => {
@@ -192,8 +218,9 @@ function stepsClient(context: Context, onList: (list: UpgradeStepsResource) => v
       });
     },
     onProgress({ site, steps }, left, list) {
-      onList(list);
-      if (site !== null) return show(site, left.length === 0 ? 'done' : `applying ${left[0]?.id}`);
+      onList(site, list);
+      if (site !== null)
+        return show(site, left[0] === undefined ? 'done' : `${left[0].id} (${STATE_WORDS[left[0].state]})`);
       for (const { id } of steps) {
         const step = left.find((each) => each.id === id);
         if (step?.state !== 'queued') show(id, step === undefined ? 'done' : STATE_WORDS[step.state]);

@@ -11,8 +11,9 @@ import { lazy } from '../parts/lazy.tsx';
 import { useSteady } from '../lib/steady.ts';
 import { missing } from './first-steps.tsx';
 import { shownFindings, type Focus } from '../lib/shown-findings.ts';
-import { useRoute, type Route } from '../lib/route.ts';
+import { STEPS_LINK, useRoute, type Route } from '../lib/route.ts';
 import type { ProblemResource } from '../../src/problems/problem-types.ts';
+import { batchesOf, countSteps, isOpen } from '../../src/upgrades/finish/step-lists.ts';
 
 const RemedyButton = lazy(async () => (await import('../remedies/remedy-button.tsx')).RemedyButton);
 
@@ -34,7 +35,8 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
   const { data, error } = useSteady(doctor);
   useEffect(() => missing.set(doctor.data?.missing ?? []), [doctor.data]);
   if (!overview.sees_cluster) return null;
-  const problems = data?.problems ?? [];
+  const problems = (data?.problems ?? []).filter(({ id }) => id !== 'upgrade_unfinished');
+  const steps = focus.tag === 'home' && mayAdminister() ? data?.upgrade_steps : undefined;
   const shown = shownFindings(problems, focus);
   const folded = problems.filter((problem) => !shown.includes(problem));
   if (!mayAdminister() && focus.tag !== 'cluster' && shown.length === 0) return null;
@@ -60,8 +62,17 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
     <section class="findings" aria-label="Findings">
       {error && <Notice tone="warning" message="Cannot check for problems" hint={error.message} />}
       {!error && data === null && <Notice tone="info" message="Checking for problems…" />}
-      {!error && data?.problems.length === 0 && <Notice tone="good" message="No problems found" />}
+      {!error && data !== null && problems.length === 0 && <Notice tone="good" message="No problems found" />}
       {shown.map(notice)}
+      {steps && (
+        <Notice tone="info" message={`Left to finish the upgrade: ${countSteps(batchesOf(steps, isOpen))}`}>
+          <div class="remedy">
+            <a class="button" href={STEPS_LINK}>
+              Show the steps
+            </a>
+          </div>
+        </Notice>
+      )}
       {folded.length > 0 && (
         <details>
           <summary>

@@ -123,6 +123,7 @@ function Step({ step, batches, sites, notes }: SharedStep): VNode {
         {command && <Secret label={`Command to run on ${command.host}`} text={command.text} />}
       </div>
       <div class="row">
+        {needsConsent(step) && <Apply label="Apply" title={`Apply ${name}`} batches={batches} />}
         {state === 'declined' && (
           <Apply label="Take back" title={`Apply ${name} after all`} batches={batches} />
         )}

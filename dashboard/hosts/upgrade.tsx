@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import type { UpgradeResource } from '../../src/api/hosts/upgrade.ts';
+import { warningsBesideSteps } from '../../src/upgrades/finish/step-lists.ts';
 import { api } from '../lib/api.ts';
 import { counted, UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
@@ -22,7 +23,8 @@ export function Upgrade(): VNode {
   );
 }
 
-function Progress({ upgrade: { version, state, hosts, warnings = [] } }: Props): VNode {
+function Progress({ upgrade }: Props): VNode {
+  const { version, state, hosts } = upgrade;
   const done = hosts.filter((host) => host.state === 'done').length;
   return (
     <>
@@ -32,7 +34,7 @@ function Progress({ upgrade: { version, state, hosts, warnings = [] } }: Props):
           {state === 'failed' && ', then it failed'}
         </p>
       )}
-      {warnings.map((warning) => (
+      {warningsBesideSteps(upgrade).map((warning) => (
         <Notice tone="warning" message={warning} />
       ))}
       <Table

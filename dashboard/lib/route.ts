@@ -16,5 +16,8 @@ export const appLink = (name: string, tab = ''): string => `#/apps/${name}${tab 
 /** Uses the id, because two hosts can have the same name. */
 export const hostLink = ({ id }: { readonly id: string }): string => `#/hosts/${id}`;
 
+/** The page Hosts, scrolled to the steps that finish an upgrade. */
+export const STEPS_LINK = '#/hosts//upgrade';
+
 export const projectLink = (name: string, tab = ''): string =>
   `#/projects/${name}${tab === '' ? '' : `/${tab}`}`;

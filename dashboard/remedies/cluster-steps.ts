@@ -23,7 +23,9 @@ const SAFEGUARDS = {
 } as const;
 
 /** Null for a remedy of a newer agent. */
-export function clusterStep(remedy: ClusterRemedy): Step | null {
+export function clusterStep(
+  remedy: Exclude<ClusterRemedy, { type: 'update_server' | 'separate_redis' }>,
+): Step | null {
   switch (remedy.type) {
     case 'set_safeguard':
       return {
@@ -72,28 +74,6 @@ export function clusterStep(remedy: ClusterRemedy): Step | null {
         label: 'End the schedule',
         effect: 'This schedule stops. Add one with another target on the page Data.',
         run: () => api.delete(`/kith/backup-schedules/${remedy.schedule}`),
-      };
-    case 'update_server':
-      return {
-        label: 'Update the server',
-        outcome: STARTED,
-        effect: 'The server restarts with its data. Open connections break, so apps must reconnect.',
-        run: () =>
-          api.post(
-            `/kith/providers/${remedy.service}/actions/set-up`,
-            { app: remedy.server, steps: ['deploy'] },
-            WHILE_COPYING,
-          ),
-      };
-    case 'separate_redis':
-      return {
-        label: 'Separate them',
-        outcome: STARTED,
-        effect:
-          'Apps cannot use Redis while their keys are copied, and then restart with a new URL. No write is lost.',
-        run: async () => {
-          for (const id of remedy.addons) await api.post(`/kith/addons/${id}/actions/separate`);
-        },
       };
     case 'revoke_token':
       return {

@@ -8,6 +8,7 @@ import { EndDrain } from '../hosts/drain.tsx';
 import { FreeSpace } from '../hosts/free-space.tsx';
 import { Invite } from '../hosts/invite.tsx';
 import { mayAdminister } from '../lib/rights.ts';
+import { STEPS_LINK } from '../lib/route.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Field, textOf } from '../parts/fields.tsx';
 import { appStep } from './app-steps.ts';
@@ -60,6 +61,12 @@ export function RemedyButton({ remedy, overview: { peers, apps } }: Props): VNod
     return (
       <a class="button" href="#/hosts">
         Show the upgrade
+      </a>
+    );
+  if (remedy.type === 'update_server' || remedy.type === 'separate_redis')
+    return (
+      <a class="button" href={STEPS_LINK}>
+        Show the step
       </a>
     );
   return stepButton(clusterStep(remedy));

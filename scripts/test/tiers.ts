@@ -125,7 +125,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'sim/notifications',
   ],
   sites: [
-    'browser/sites',
+    'browser/{sites,upgrade-steps}',
     'cluster/{backup-site,entrance,site-*}',
     'docker/site-files',
     'sites/files/transfer',

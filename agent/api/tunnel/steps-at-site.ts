@@ -7,7 +7,7 @@ import type { UpgradeStepsResource } from '../../../src/api/hosts/upgrade-step.t
 import { foreignText } from '../../../src/api/sites/base-part.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { tunnelService } from '../../../src/sites/tunnel/tunnel-service.ts';
-import { AWAY, explainSteps, UNREPORTED } from '../../../src/sites/upgrades/site-steps.ts';
+import { AWAY, explainSteps, refusedSettings, UNREPORTED } from '../../../src/sites/upgrades/site-steps.ts';
 import { reportedStep, reportSteps } from '../../../src/sites/upgrades/steps-part.ts';
 import type { StepAction } from '../../../src/upgrades/choose-steps.ts';
 import { isUnderWay } from '../../../src/upgrades/finish/step-lists.ts';
@@ -48,14 +48,21 @@ export async function stepsAtSite(
     return list;
 
   const user = { app: null, permissions: [], isAdmin: true, user: caller.user, scopes: caller.scopes };
-  const { channel } = await api.siteLinks.open(site.id, tunnelService, user, AbortSignal.timeout(ASK_MS));
-  const { status, answer } = await ask(channel, wish).catch((cause: unknown) => {
+  const tunnel = await api.siteLinks
+    .open(site.id, tunnelService, user, AbortSignal.timeout(ASK_MS))
+    .catch((error: unknown) => {
+      if (error instanceof PlatformError && error.code !== 'unavailable') throw error;
+      return null;
+    });
+  if (tunnel === null) return listWith(reported, AWAY);
+  const { status, answer } = await ask(tunnel.channel, wish).catch((cause: unknown) => {
     throw new PlatformError('unavailable', `The site "${site.name}" gave no valid answer`, {
       hint: 'See `kith sites`, and try again',
       cause,
     });
   });
-  if ('steps' in answer) return listWith(explainSteps(reportSteps(answer.steps), list.steps), null);
+  const refused = refusedSettings(api.localPeer.view(), list.steps);
+  if ('steps' in answer) return listWith(explainSteps(reportSteps(answer.steps), refused), null);
   if (status === 404 && reported.length === 0) return listWith([], UNREPORTED);
   throw new PlatformError(
     status < 500 ? 'conflict' : 'unavailable',

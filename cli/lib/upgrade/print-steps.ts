@@ -21,17 +21,20 @@ export function printSteps({ screen, world }: Context, list: UpgradeStepsResourc
   const { bold, dim, red } = screen.paint;
   const width = screen.isForPerson ? Math.min(world.stdout.columns || 80, WIDTH_MAX) : Infinity;
   const say = (line: string): void => (screen.isJson ? screen.note(line) : screen.line(line));
-  const fact = (label: string, text: string | null, columns: number = width - INDENT): void => {
-    for (const [at, line] of (text === null ? [] : wrap(text, columns)).entries())
+  const fact = (label: string, text: string | null): void => {
+    for (const [at, line] of (text === null ? [] : wrap(text, width - INDENT)).entries())
       say(dim((at === 0 ? `  ${label}:` : '').padEnd(INDENT)) + line);
   };
   const explained = new Set<string>();
-  const describe = (step: UpgradeStepResource): void => {
-    const state = `(${STATE_WORDS[step.state]})`;
-    say(`${bold(step.id)} ${step.state === 'failed' ? red(state) : state}`);
+  const describe = (step: UpgradeStepResource, place: string): void => {
+    const state = `(${STATE_WORDS[step.state]}${place})`;
+    const title = `${bold(step.id)} ${step.state === 'failed' ? red(state) : state}`;
     const texts = [kindOf(step), step.gain, step.cost, step.for_scripts].join('\n');
-    fact('Gain', explained.has(texts) ? 'As above, at the same cost' : step.gain);
-    if (!explained.has(texts)) {
+    if (explained.has(texts)) say(`${title}: as above`);
+    else {
+      if (explained.size > 0) say('');
+      say(title);
+      fact('Gain', step.gain);
       fact('Cost', step.cost);
       fact('Scripts', step.for_scripts);
     }
@@ -39,20 +42,17 @@ export function printSteps({ screen, world }: Context, list: UpgradeStepsResourc
     fact('Note', step.note);
     if (step.command !== null) say(`  Run on ${step.command.host}: ${step.command.text}`);
   };
-  for (const step of list.steps) {
-    describe(step);
-    say('');
-  }
+  for (const step of list.steps) describe(step, '');
   const shared = sharedSteps(list);
-  if (shared.length > 0) say(bold('=== At the sites'));
+  if (shared.length > 0 && list.steps.length > 0)
+    for (const line of ['', bold('=== At the sites')]) say(line);
   for (const { step, sites, notes } of shared) {
-    describe(step);
-    fact('Sites', someNames(sites));
+    describe(step, ` at ${someNames(sites)}`);
     const shown = sites.length === 1 ? notes : notes.slice(0, NOTES_MAX);
     for (const note of shown) fact('Note', `${someNames(note.sites)}: ${note.text}`);
     if (notes.length > shown.length) fact('Note', 'For the other notes, add --site NAME');
-    say('');
   }
+  if (explained.size > 0) say('');
   for (const line of siteNotes(list)) say(line);
 }
 
@@ -63,16 +63,21 @@ export function printStepsInShort({ screen, site }: Context, list: UpgradeStepsR
   if (open.length === 0) return;
   const say = (line: string): void => (screen.isForPerson ? screen.line(line) : screen.note(line));
   const own = list.steps.filter(isOpen);
-  const rows = [
-    ...own.map((step) => [step.id, STATE_WORDS[step.state], step.gain]),
+  const places = [
+    ...own.map((step) => ({ step, place: 'here' })),
     ...sharedSteps(list)
       .filter(({ step }) => isOpen(step))
-      .map(({ step, sites }) => [
-        step.id,
-        `${STATE_WORDS[step.state]} at ${sites.length === 1 ? sites[0] : `${sites.length} sites`}`,
-        step.gain,
-      ]),
+      .map(({ step, sites }) => ({
+        step,
+        place: `at ${sites.length === 1 ? sites[0] : `${sites.length} sites`}`,
+      })),
   ];
+  const rows = [...Map.groupBy(places, ({ step }) => `${step.id} ${step.state}`).values()].flatMap(
+    (group) => {
+      const where = places.length === own.length ? '' : ` ${group.map(({ place }) => place).join(' and ')}`;
+      return group.slice(0, 1).map(({ step }) => [step.id, STATE_WORDS[step.state] + where, step.gain]);
+    },
+  );
   say('');
   say(screen.paint.bold(`=== Left to finish the upgrade: ${countSteps(open)}`));
   if (screen.isForPerson) screen.table(['Step', 'State', 'Gain'], rows);

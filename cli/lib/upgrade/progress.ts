@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { REBUILDING } from '../../../src/api/hosts/rebuilding.ts';
 import type { UpgradeHostResource, UpgradeResource } from '../../../src/api/hosts/upgrade.ts';
-import { isOpen } from '../../../src/upgrades/finish/step-lists.ts';
+import { isOpen, warningsBesideSteps } from '../../../src/upgrades/finish/step-lists.ts';
 import { ApiError, CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { printStepsInShort } from './print-steps.ts';
@@ -12,7 +12,7 @@ const STALLED_MS = 15 * 60_000;
 
 export function printUpgrade(context: Context, upgrade: UpgradeResource): void {
   const { screen } = context;
-  for (const warning of upgrade.warnings ?? []) screen.warn(warning);
+  for (const warning of warningsBesideSteps(upgrade)) screen.warn(warning);
   if (screen.isJson) return screen.json(upgrade);
   const { version, state, hosts } = upgrade;
   const done = hosts.filter((host) => host.state === 'done').length;

@@ -1,5 +1,6 @@
 import type { SiteStepsResource, UpgradeStepResource } from '../../api/hosts/upgrade-step.ts';
 import type { SiteLinks } from '../../interfaces/site-links.ts';
+import { SAFEGUARDS } from '../../ledger/safeguards/safeguard-types.ts';
 import { linksOf } from '../../ledger/sites/links.ts';
 import type { View } from '../../ledger/view.ts';
 import { isOpen } from '../../upgrades/finish/step-lists.ts';
@@ -22,20 +23,32 @@ export function siteSteps(
   links: Pick<SiteLinks, 'contact' | 'reportOf'>,
   own: readonly UpgradeStepResource[],
 ): readonly SiteStepsResource[] {
+  const refused = refusedSettings(view, own);
   return linksOf(view).flatMap(({ id, name, side, purpose }) => {
     const { isConnected, lastAt } = links.contact(id);
     if (side !== 'office' || purpose !== 'apps' || lastAt === null) return [];
     const report = links.reportOf(id, STEPS_PART);
     if (report === null) return { name, steps: [], note: UNREPORTED };
-    const steps = explainSteps(report, own);
+    const steps = explainSteps(report, refused);
     return { name, steps, note: !isConnected && steps.some(isOpen) ? AWAY : null };
   });
+}
+
+/** A site runs the office's apps, so what the office has declined or turned off must not reach them by default. */
+export function refusedSettings(
+  { safeguards }: Pick<View, 'safeguards'>,
+  own: readonly UpgradeStepResource[],
+): readonly string[] {
+  return [
+    ...own.filter((step) => !isOpen(step)).map(({ id }) => id),
+    ...SAFEGUARDS.filter((name) => !safeguards.has(name) && own.every(({ id }) => id !== name)),
+  ];
 }
 
 /** Adds the office's texts. Of the site's words, only ids and notes remain. */
 export function explainSteps(
   reported: readonly ReportedStep[],
-  own: readonly UpgradeStepResource[],
+  refused: readonly string[],
 ): readonly UpgradeStepResource[] {
   return reported.map(({ id, state, note }) => {
     const kind = kindOf(id);
@@ -44,9 +57,8 @@ export function explainSteps(
     const step = { id, gain, cost, for_scripts: forScripts, state, command: null };
     if (state === 'manual')
       return { ...step, note: 'Log in at the site, where upgrade:finish shows the command to run' };
-    // A site runs the office's apps, so a setting that the office has refused must not reach them by default.
-    if (state === 'pending' && id === kind && own.some((each) => each.id === id && !isOpen(each)))
-      return { ...step, state: 'declined', note: 'The office has declined it' };
+    if (state === 'pending' && refused.includes(kind))
+      return { ...step, state: 'declined', note: 'The office has chosen against it' };
     // Backticks would make a text look like one of Kith's commands.
     return { ...step, note: note == null ? null : `The site says: "${note.replace(/[`"]/g, "'")}"` };
   });

@@ -3,12 +3,13 @@ import { foreignText } from '../../api/sites/base-part.ts';
 import type { LinkPart } from '../../interfaces/site-links.ts';
 
 const STEPS_MAX = 100;
-/** These limits keep the part to a third of what a report may hold. */
-const NOTES_MAX = 30;
-const NOTE_LENGTH_MAX = 300;
+/** These limits keep the part well within what a report may hold. */
+const NOTES_MAX = 20;
+const NOTE_LENGTH_MAX = 600;
 
 export const reportedStep = z.object({
-  id: z.string().regex(/^[a-z][\w-]{0,39}(?::[\w.:/@+-]{1,160})?$/),
+  // An id can hold a host's name, and hints put it into commands.
+  id: foreignText(200).transform((id) => id.replace(/[^\p{L}\w.:-]/gu, '_')),
   // A newer site may know more states.
   state: z
     .enum(['pending', 'manual', 'blocked', 'queued', 'applying', 'failed', 'declined'])
@@ -27,8 +28,10 @@ export const STEPS_PART: LinkPart<null, readonly ReportedStep[]> = {
 };
 
 export function reportSteps(steps: readonly ReportedStep[]): readonly ReportedStep[] {
-  return steps.slice(0, STEPS_MAX).map(({ id, state, note }, at) => {
-    if (note == null || at >= NOTES_MAX || state === 'manual' || state === 'declined') return { id, state };
+  const noted = steps.filter(({ state, note }) => note != null && state !== 'manual').slice(0, NOTES_MAX);
+  return steps.slice(0, STEPS_MAX).map((step) => {
+    const { id, state, note } = step;
+    if (note == null || !noted.includes(step)) return { id, state };
     return {
       id,
       state,

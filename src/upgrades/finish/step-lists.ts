@@ -4,6 +4,7 @@ import type {
   UpgradeStepsResource,
   UpgradeStepState,
 } from '../../api/hosts/upgrade-step.ts';
+import type { UpgradeResource } from '../../api/hosts/upgrade.ts';
 
 /** Steps of one cluster: the user's own, or one of its sites. */
 export type Batch = { readonly site: string | null; readonly steps: readonly UpgradeStepResource[] };
@@ -92,4 +93,9 @@ export function groupNotes(
 export function someNames(names: readonly string[]): string {
   const shown = names.slice(0, NAMES_MAX).join(', ');
   return names.length > NAMES_MAX ? `${shown} and ${names.length - NAMES_MAX} more` : shown;
+}
+
+/** Leaves out the warning that sends users of older commands to the list. */
+export function warningsBesideSteps({ warnings = [] }: UpgradeResource): readonly string[] {
+  return warnings.filter((warning) => !warning.includes('`kith upgrade:finish`'));
 }

@@ -1,0 +1,115 @@
+// @module-tag chromium
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { UpgradeStepsResource } from '../../src/api/hosts/upgrade-step.ts';
+import { Cluster, WAIT_MS } from '../cluster/cluster.ts';
+import { unpackAgent } from '../cluster/old-agents.ts';
+import type { Peer } from '../cluster/peer.ts';
+import { eventually } from '../helpers/eventually.ts';
+import { linkSite, siteWhen } from '../helpers/sites.ts';
+import { useDashboard } from './dashboard.ts';
+
+const cluster = new Cluster(1);
+const office = cluster.peer('ash');
+const [leeds, york] = [cluster.stranger('leeds'), cluster.stranger('york')];
+
+const finish = (line: string) => office.tryKith(['upgrade:finish', ...line.split(' ').filter(Boolean)]);
+const listOf = (peer: Peer) => peer.call<UpgradeStepsResource>('/kith/upgrade/steps');
+const leftAt = async (peer: Peer) => (await listOf(peer)).steps.map(({ id, state }) => `${id} ${state}`);
+let onOlderAgent = '';
+
+beforeAll(async () => {
+  const program = join(await unpackAgent(17, join(cluster.dir, 'older')), 'cli', 'kith');
+  await Promise.all([office, leeds, york].map((peer) => peer.start({ program })));
+  onOlderAgent = (await finish('')).stderr;
+  await Promise.all([leeds, york].map((box) => linkSite(office, box, box.name)));
+  for (const peer of [office, leeds, york]) {
+    await peer.stop();
+    await peer.start();
+  }
+  const haveReported = async () =>
+    (await listOf(office)).sites?.filter(({ note }) => note === null).length === 2;
+  await eventually(haveReported, { withinMs: WAIT_MS, everyMs: 250 });
+});
+const ui = useDashboard(cluster);
+afterAll(() => cluster[Symbol.dispose]());
+
+test('the command says when the agent is too old for it', () => {
+  expect(onOlderAgent).toContain('older than Kith 0.10.0');
+});
+
+test('without a terminal, the command shows the steps and changes nothing', async () => {
+  const before = await leftAt(office);
+  const { stdout, stderr } = await finish('');
+  expect(stdout).toMatch(/Gain:.*Cost:.*Scripts:.*heroku-push \(ready at leeds, york\)/s);
+  expect(stderr).toContain('Add --confirm upgrade');
+  expect(await leftAt(office)).toEqual(before);
+  for (const command of ['doctor', 'upgrade:status'])
+    expect((await office.tryKith([command])).stderr).toContain('heroku-push (ready here and at 2 sites)');
+});
+
+test('--site applies or declines a step at that site only', async () => {
+  await office.kith(['upgrade:finish', 'check-releases', '--site', 'york', '--confirm', 'upgrade']);
+  await office.kith(['upgrade:finish', 'heroku-redis', '--site', 'york', '--decline']);
+  expect((await leftAt(york)).join()).not.toContain('check-releases');
+  expect(await leftAt(york)).toContain('heroku-redis declined');
+  for (const peer of [office, leeds]) expect(await leftAt(peer)).toContain('check-releases pending');
+});
+
+test('one confirmation in the dashboard covers the office and the sites that are in reach', async () => {
+  await leeds.stop();
+  await siteWhen(office, 'leeds', ({ state }) => state === 'away');
+  await ui.page.getByRole('link', { name: 'Show the steps' }).first().click();
+  await ui.act('Decline heroku-push', {}, 'Decline');
+  await ui.sees('3 declined steps');
+  await ui.audit('upgrade-steps');
+  await ui.act('Apply all steps', {}, 'Apply');
+  await ui.sees('Skipped the sites that are out of reach: leeds');
+  expect(await leftAt(office)).toEqual(['heroku-push declined', 'site-backups manual']);
+  expect(await leftAt(york)).toEqual(['heroku-push pending', 'heroku-redis declined']);
+});
+
+test('a declined step can be taken back', async () => {
+  await ui.page.getByText('3 declined steps').click();
+  await ui.act('Apply heroku-push after all', {}, 'Apply');
+  await ui.sees('no longer declined');
+  expect(await leftAt(office)).toEqual(['site-backups manual']);
+});
+
+test('a manual step has a command to copy, which ends the step', async () => {
+  await office.kith(['upgrade:finish', 'site-backups', '--decline']);
+  await office.kith(['upgrade:finish', 'site-backups', '--confirm', 'upgrade']);
+  await ui.button('Copy Command to run on your computer').click();
+  await office.kith((await ui.page.locator('textarea').inputValue()).split(' ').slice(1));
+  expect(await leftAt(office)).toEqual([]);
+});
+
+test('a repeat finishes the site that was away', async () => {
+  expect(await finish('--confirm upgrade')).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('out of reach: leeds'),
+  });
+  await leeds.start();
+  await siteWhen(office, 'leeds');
+  expect(await office.json(['upgrade:finish', '--confirm', 'upgrade'])).toMatchObject({
+    steps: [],
+    sites: [{ steps: [] }, { steps: [{ id: 'heroku-redis', state: 'declined' }] }],
+  });
+  expect(await leftAt(leeds)).toEqual([]);
+  await ui.sees('No step is left');
+});
+
+test('shows a step of 50 sites once', async () => {
+  const texts = { gain: 'Gain', cost: 'Cost', for_scripts: 'Nothing', note: null, command: null };
+  const json: UpgradeStepsResource = {
+    steps: [],
+    sites: Array.from({ length: 50 }, (_, at) => ({
+      name: `shop${at}`,
+      steps: [{ ...texts, id: 'protection', state: 'failed', note: `Disk ${at} is full` }],
+      note: null,
+    })),
+  };
+  await ui.page.route('**/kith/upgrade/steps', (route) => route.fulfill({ json }));
+  await ui.sees(/shop4 and 45 more.*50 notes/s);
+  await ui.audit('upgrade-steps-of-many');
+});
