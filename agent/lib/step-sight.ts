@@ -7,12 +7,14 @@ import { passphraseComparer, type PlannerParts } from './policy-planner.ts';
 
 export type SightParts = PlannerParts & {
   readonly servers: Pick<Servers, 'scripts'>;
+  readonly config?: Pick<StepSight, 'foundsWithPolicy'>;
   readonly dataSizes?: Pick<StepSight, 'volumeBytes'>;
 };
 
 export async function stepSight({
   localPeer,
   addons,
+  config,
   dataSizes,
   servers: { scripts },
 }: SightParts): Promise<StepSight> {
@@ -31,6 +33,7 @@ export async function stepSight({
     volumeBytes: dataSizes?.volumeBytes,
     isSamePassphrase: passphraseComparer(localPeer),
     build: BUILD,
+    foundsWithPolicy: config?.foundsWithPolicy,
     now: Date.now(),
   };
 }

@@ -7,11 +7,12 @@ import type { Policy } from '../ledger/protection/protection-types.ts';
 import { predates } from '../ledger/safeguards/fold-safeguards.ts';
 import { isSameSealed } from '../ledger/same-sealed.ts';
 import type { View } from '../ledger/view.ts';
-import { failsOver } from '../ledger/volumes/holders.ts';
+import { failsOver, writerOf } from '../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import { tiedUsers } from '../mirrors/mirror-hosts.ts';
 import { changedPolicy } from '../protection/changed-policy.ts';
 import { planProtection } from '../protection/plan-protection.ts';
+import { liveHost } from '../protection/sight.ts';
 import { largeSize } from '../text/large-size.ts';
 import { naming, pendingUnless, whyTooOld } from './step-notes.ts';
 import type { Difference, StepSight, UpgradeStep } from './step-types.ts';
@@ -50,17 +51,32 @@ function findMissingPolicy(sight: StepSight): readonly Difference[] {
   const { hasCopies, hasBackups, hasFailover, pace } = policyOf(view);
   if (!predates(view, 'merge-events') || hasCopies || hasBackups || hasFailover || pace !== undefined)
     return [];
-  const isSet = view.protection !== undefined;
+  const choice = choiceAgainstPolicy(sight);
+  const doubt = predates(view, 'strict-root') ? null : 'If you chose `--protection off`, decline this step';
+  const unseen = allVolumes(view).flatMap(({ app, volume }) =>
+    liveHost(sight, writerOf(volume)) === null ? app : [],
+  );
   const notes = [
-    isSet ? 'An admin has set the policy, and left it off' : null,
+    choice ?? doubt,
+    naming('Also covers, once their hosts are back', unseen),
     ...effectsOf(sight),
-    // Kith 0.4 and 0.5 did not record that flag, so their clusters look like those of 0.3.
-    isSet || predates(view, 'strict-root') ? null : 'If you chose `--protection off`, decline this step',
   ];
   const note = notes.filter((each) => each !== null).join('. ') || null;
-  const found = pendingUnless(whyTooOld(sight, FORMAT_WITH_PLEDGES), note);
-  if (!isSet) return [found];
-  return found.state === 'blocked' ? [] : [{ state: 'declined', target: 'instead of off', note }];
+  const obstacle = whyTooOld(sight, FORMAT_WITH_PLEDGES);
+  const target = view.protection === undefined ? '' : 'instead of off';
+  return [
+    choice !== null && obstacle === null
+      ? { state: 'declined', note, target }
+      : { ...pendingUnless(obstacle, note), target },
+  ];
+}
+
+function choiceAgainstPolicy({ view, foundsWithPolicy }: StepSight): string | null {
+  if (view.protection !== undefined) return 'An admin has set the policy, and left it off';
+  // Kith 0.4 and 0.5 did not record the flag, so their ledgers look like those of 0.3.
+  return foundsWithPolicy === false && !predates(view, 'strict-root')
+    ? 'This host runs with `--protection off`'
+    : null;
 }
 
 function findMissingPace(sight: StepSight): readonly Difference[] {
@@ -99,12 +115,12 @@ function effectsOf(sight: StepSight): readonly (string | null)[] {
   );
   return [
     naming(
-      `Backs up ${amount(sight, saved)}`,
+      `Backs up ${amount(sight, saved)} of these apps`,
       saved.map(({ app }) => app),
     ),
     naming('Also sends those backups to', outside),
     naming(
-      `Copies ${amount(sight, copied)}`,
+      `Copies ${amount(sight, copied)} of these apps`,
       copied.map(({ app }) => app),
     ),
     naming(
@@ -118,6 +134,6 @@ function effectsOf(sight: StepSight): readonly (string | null)[] {
 function amount({ volumeBytes }: StepSight, volumes: readonly OwnedVolume[]): string {
   const ids = [...new Set(volumes.map(({ volume }) => volume.id))];
   const sizes = ids.flatMap((id) => volumeBytes?.get(id) ?? []);
-  if (sizes.length < ids.length) return 'the data of';
-  return `${largeSize(sizes.reduce((sum, bytes) => sum + bytes, 0))} from`;
+  if (sizes.length < ids.length) return 'the data';
+  return largeSize(sizes.reduce((sum, bytes) => sum + bytes, 0));
 }

@@ -24,6 +24,8 @@ export type StepSight = {
   readonly isSamePassphrase?: (a: Sealed, b: Sealed) => boolean;
   /** This agent's own build. */
   readonly build?: string;
+  /** This host's setting `--protection`. */
+  readonly foundsWithPolicy?: boolean | undefined;
   /** Wall-clock ms. */
   readonly now: number;
 };

@@ -80,6 +80,8 @@ test('notes name the apps and the amount of data', () => {
   const old = new OldCluster();
   expect(old.step('private-names')?.note).toContain('blog');
   expect(old.step('protection')?.note).toMatch(/Backs up 3\S* G.*blog.*Copies 3\S* G.*blog.*cut off.*blog/);
+  old.off.add(0);
+  expect(old.step('protection')?.note).toContain('once their hosts are back: blog');
 });
 
 test("an admin's own choice is not pending", () => {
