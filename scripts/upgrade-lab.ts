@@ -1,6 +1,7 @@
 /*
  * Upgrades three agents under constant requests. `npm run upgrade-lab -- STEP...` runs only some steps:
  *
+ * - 9e231cb, 67229edd, 66c8d609: a furnished cluster of that commit takes all upgrade steps, and must equal a new one
  * - old: from the real package of `OLD_COMMIT`, with its CLI, and on to another build of today's version
  * - good: the real package from a registry
  * - broken: three broken packages
@@ -22,35 +23,51 @@ import { agentLauncher, KITH, ROOT } from './lib/agent-process.ts';
 import { hostProcesses } from './lib/host-processes.ts';
 import { must, run } from './lib/kith.ts';
 import { installOldPackage, packKith } from './lib/old-package.ts';
+import { upgradeFurnished } from './lib/upgrade-furnished.ts';
 import { siteInvite, siteWhen } from '../test/helpers/sites.ts';
 import type { RolloutResource } from '../src/api/sites/rollout.ts';
 
 const APP = 'steady';
 const VERSION = '99.0.0';
 const OLD_COMMIT = '67229edd';
+const FIRST_COMMIT = '9e231cb';
+const FURNISHED = [FIRST_COMMIT, OLD_COMMIT, '66c8d609'];
+const ENV = { KITH_RUNTIME: process.env['KITH_RUNTIME'] ?? 'process' };
 const LONG = { withinMs: 1_800_000 };
 
-using cluster = new Cluster(3, { KITH_RUNTIME: process.env['KITH_RUNTIME'] ?? 'process' });
+using cluster = new Cluster(3, ENV);
 const ash = cluster.peer('ash');
 const STEPS: Readonly<Record<string, () => Promise<void>>> = { old, good, broken, power, sites };
-const steps = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(STEPS);
+const steps = process.argv.length > 2 ? process.argv.slice(2) : [...FURNISHED, ...Object.keys(STEPS)];
 const installed = steps.includes('old')
   ? await installOldPackage(OLD_COMMIT, join(cluster.dir, 'old'))
   : agentLauncher();
-try {
-  await ash.start({ program: installed });
-  for (const peer of cluster.peers.slice(1))
-    await peer.start({ program: installed, args: ['--join', await inviteOf(ash)] });
-  await cluster.allAlive();
-  await deploy(ash, APP, writeApp(join(cluster.dir, APP)));
-  await ash.kith(['ps:scale', 'web=3', '-a', APP]);
-  await formationMet(ash, APP, 3);
-  for (const name of steps) await STEPS[name]?.();
-} catch (error) {
-  cluster.reportFailure('the upgrade');
-  throw error;
-} finally {
-  await Promise.allSettled(cluster.peers.map((peer) => peer.stop()));
+for (const commit of FURNISHED.filter((each) => steps.includes(each))) {
+  const program = await installOldPackage(commit, join(cluster.dir, commit));
+  console.log(`From ${commit}:`);
+  await upgradeFurnished(
+    { program, file: commit === FIRST_COMMIT ? null : await packKith(ROOT, cluster.dir) },
+    ENV,
+  );
+}
+if (steps.some((name) => name in STEPS)) await onBareCluster();
+
+async function onBareCluster(): Promise<void> {
+  try {
+    await ash.start({ program: installed });
+    for (const peer of cluster.peers.slice(1))
+      await peer.start({ program: installed, args: ['--join', await inviteOf(ash)] });
+    await cluster.allAlive();
+    await deploy(ash, APP, writeApp(join(cluster.dir, APP)));
+    await ash.kith(['ps:scale', 'web=3', '-a', APP]);
+    await formationMet(ash, APP, 3);
+    for (const name of steps) await STEPS[name]?.();
+  } catch (error) {
+    cluster.reportFailure('the upgrade');
+    throw error;
+  } finally {
+    await Promise.allSettled(cluster.peers.map((peer) => peer.stop()));
+  }
 }
 
 async function old(): Promise<void> {

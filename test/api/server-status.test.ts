@@ -14,6 +14,8 @@ import { peerFacts } from '../placement/builders.ts';
 import { pastSubjects } from '../../src/problems/alarms.ts';
 import { serverProblems } from '../../src/problems/checks/databases.ts';
 import { ignoredFeatures } from '../../src/problems/checks/older-agents.ts';
+import { SERVER_STEPS } from '../../src/upgrades/server-steps.ts';
+import type { StepServer } from '../../src/upgrades/step-types.ts';
 import { alarmsAbout, sightOf } from '../problems/sights.ts';
 
 /** Differences from a healthy server: primary on ash, follower on birch, witness on pi. */
@@ -224,4 +226,81 @@ test('a short outage does not delay the message that a server is unprotected', (
 test('a new channel is not told about an earlier failover', () => {
   const scene = { roles: { cause: 'failover' } } as const;
   expect(pastSubjects(build(scene).view)).toEqual([serverAlarms(scene).at(-1)?.subject]);
+});
+
+/** Differences from a server with unedited, older scripts. */
+type Upgraded = Scene & {
+  readonly scripts?: StepServer['scripts'];
+  readonly slug?: object;
+  readonly app?: object;
+  readonly view?: object;
+  readonly newer?: string;
+};
+
+function stepOf(kind: keyof typeof SERVER_STEPS, scene: Upgraded) {
+  const { view, peers, server } = build(scene);
+  const slug = { id: 'old', stack: 'heroku-24', processTypes: { server: './start' }, ...scene.slug };
+  const app = {
+    ...server.app,
+    stack: null,
+    config: new Map(['KITH_PROVIDER', 'ADMIN_PASSWORD'].map((key) => [key, {}])),
+    ports: new Map([['server', {}]]),
+    current: 'one',
+    releases: new Map([['one', { slug }]]),
+    recent: { slugs: [{ slug }] },
+    ...scene.app,
+  };
+  const { scripts = { tag: 'other', flaw: null } } = scene;
+  return SERVER_STEPS[kind].find({
+    view: { ...view, ...scene.view },
+    peers: peers.map((each) => ({
+      ...each,
+      facts: { ...each.facts, version: each.peer === scene.newer ? '2.0.0' : '1.0.0' },
+    })),
+    servers: [{ ...server, app, scripts, shipped: 'new' }],
+  } as never)[0];
+}
+
+const ORDERED = { steps: new Map([['server-scripts:kith-redis', { tag: 'ordered', target: 'new' }]]) };
+
+test.each<[string, Upgraded, string | undefined]>([
+  ['has older scripts', {}, 'pending'],
+  ['is scaled to 0', { quantity: 0 }, 'pending'],
+  ['has current scripts', { scripts: { tag: 'current' }, ash: WAITING }, undefined],
+  [
+    'does not serve yet after the update',
+    { scripts: { tag: 'current' }, ash: WAITING, view: ORDERED },
+    'pending',
+  ],
+  ['has edited scripts', { scripts: { tag: 'edited' } }, 'declined'],
+  [
+    'was rolled back',
+    { app: { recent: { slugs: [{ slug: {} }, { slug: { commit: 'new' } }] } } },
+    'declined',
+  ],
+  ['is in a downgraded cluster', { view: { upgrade: { mayDowngrade: true } } }, 'declined'],
+  ['has scripts that cannot be read', { scripts: null }, 'blocked'],
+  ['is down', { off: ['ash'] }, 'blocked'],
+  ['cannot reach its follower', { off: ['birch'] }, 'blocked'],
+  ['may have the scripts of a newer host', { newer: 'pi', off: ['pi'] }, 'blocked'],
+  ['would get another stack', { app: { stack: 'debian-13' } }, 'blocked'],
+  [
+    'has a stack that some hosts lack',
+    { app: { stack: 'debian-13' }, slug: { stack: 'debian-13' } },
+    'manual',
+  ],
+])('the upgrade step for the scripts of a server that %s', (_, scene, state) => {
+  expect(stepOf('server-scripts', scene)?.state).toBe(state);
+});
+
+test('an order to update scripts does not cover code that is deployed later', () => {
+  expect(stepOf('server-scripts', { slug: { id: 'mine' } })?.target).not.toBe(
+    stepOf('server-scripts', {})?.target,
+  );
+});
+
+test('an upgrade offers a follower only to a server that never had the choice', () => {
+  expect(stepOf('server-follower', { roles: null })?.state).toBe('pending');
+  const slug = { processTypes: { server: './start --takes-orders' } };
+  expect(stepOf('server-follower', { roles: null, slug })).toBeUndefined();
 });

@@ -1,11 +1,17 @@
 // @module-tag python
-import { existsSync, globSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, globSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { VERSION } from '../../../agent/lib/version.ts';
+import { scriptsFolder } from '../../../outside/server-scripts.ts';
 import type { UpgradeResource } from '../../../src/api/hosts/upgrade.ts';
+import type { UpgradeStepsResource } from '../../../src/api/hosts/upgrade-step.ts';
 import { eventually } from '../../helpers/eventually.ts';
 import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../../upgrades/packages.ts';
+import { clusterProfile } from '../../upgrades/cluster-profile.ts';
+import { addStores, furnish } from '../../upgrades/furnish.ts';
+import { Writer } from '../../upgrades/writer.ts';
+import { unpackAgent } from '../old-agents.ts';
 import { deploy, writeApp } from '../apps.ts';
 import { WAIT_MS } from '../cluster.ts';
 import { Traffic } from '../traffic.ts';
@@ -16,6 +22,7 @@ const LONG = { timeout: 480_000 };
 const cluster = useJourney(2);
 const ash = cluster.peer('ash');
 const birch = cluster.peer('birch');
+const elder = cluster.stranger('elder');
 const npm = { env: { npm_config_cache: join(cluster.dir, 'npm'), npm_config_fetch_retries: '0' } };
 const from = ({ url }: { readonly url: string }): string[] => [
   'upgrade',
@@ -91,4 +98,61 @@ test('reports a host that fell back from a damaged version', LONG, async () => {
   for (const entry of globSync(join(birch.dir, 'versions/*/dist/agent/main.js'))) writeFileSync(entry, '\0');
   await birch.start();
   await statesAre(['done', 'reverted']);
+});
+
+describe('a furnished cluster of an old version', { tags: ['postgresql', 'redis', 'zstd'] }, () => {
+  const FINISH = ['upgrade:finish', '--confirm', 'upgrade'];
+  const old = join(cluster.dir, 'old');
+  const steps = async () => (await elder.call<UpgradeStepsResource>('/kith/upgrade/steps')).steps;
+
+  test(
+    'equals a new one after all steps, with no write lost, although its host was killed',
+    LONG,
+    async () => {
+      cluster.killAll();
+      const program = join(await unpackAgent(8, old), 'cli', 'kith');
+      await elder.start({ program });
+      await furnish((args) => elder.kith(args, { program }));
+      {
+        await using writer = new Writer((app, path) => elder.request(app, path));
+        await writer.more();
+        await elder.stop();
+        await elder.start();
+        await writer.more();
+        const { stdout } = await elder.tryKith(['doctor', '--json']);
+        for (const id of ['database_scripts_old', 'database_scripts_unsafe', 'redis_shared'])
+          expect(stdout).toContain(id);
+
+        const releases = async () => (await elder.call<unknown[]>('/apps/kith-postgresql/releases')).length;
+        const before = await releases();
+        const body = JSON.stringify({ steps: (await steps()).map(({ id }) => id) });
+        await elder.call('/kith/upgrade/steps/actions/apply', { method: 'POST', body });
+        await eventually(async () => (await releases()) > before, { withinMs: WAIT_MS });
+        elder.kill();
+        await elder.start();
+        await elder.kith(FINISH);
+        expect(await releases()).toBe(before + 1);
+        expect(await writer.lost()).toEqual([]);
+      }
+      const fresh = cluster.stranger('fresh');
+      await fresh.start();
+      await addStores((args) => fresh.kith(args));
+      expect(await clusterProfile(elder)).toEqual(await clusterProfile(fresh));
+      expect(await steps()).toEqual([]);
+      fresh.kill();
+    },
+  );
+
+  test('keeps edited scripts until an admin names their step', LONG, async () => {
+    const [source, id] = [join(cluster.dir, 'edited'), 'server-scripts:kith-redis'];
+    cpSync(scriptsFolder('redis'), source, { recursive: true });
+    appendFileSync(join(source, 'start'), '# My own\n');
+    // A folder in git gets its commit as the version, which looks like a hash of scripts.
+    await elder.kith(['builds:create', '--source', source, '--version', 'a'.repeat(40), '-a', 'kith-redis']);
+    await elder.kith(['ps:wait', '-a', 'kith-redis']);
+    await elder.kith(FINISH);
+    expect(await steps()).toMatchObject([{ id, state: 'declined', note: expect.stringContaining('edited') }]);
+    await elder.kith([...FINISH, id]);
+    expect(await steps()).toEqual([]);
+  });
 });
