@@ -52,7 +52,7 @@ export const SERVER_STEPS = {
     cost: 'An app whose add-on moves has no Redis while its keys are copied, and then restarts',
     forScripts:
       'Its `REDIS_URL` changes, so copies made by hand stop working. A published port stays with the old server',
-    docs: 'storage.md#separate-older-add-ons',
+    docs: 'storage.md#separate-shared-add-ons',
     find: forEachServer('separate-redis', findSharing),
   },
 } as const satisfies Readonly<Record<string, UpgradeStep>>;
