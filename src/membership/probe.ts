@@ -20,7 +20,13 @@ const RELAYS_MAX = 128;
 export function probeNext(draft: Draft): void {
   if (draft.left || draft.nextProbeAt === null || draft.now < draft.nextProbeAt) return;
   draft.nextProbeAt = draft.now + periodMs(clusterSize(draft)) * (1 + draft.health);
-  for (const next of draw(draft, stalest(draft), 1)) startProbe(draft, next);
+  // A peer that is still linking gets no probe, so its turn goes to the next.
+  for (let left = draft.members.size; left > 0; left -= 1) {
+    const [member] = draw(draft, stalest(draft), 1).map((peer) => draft.members.get(peer));
+    if (member === undefined) return;
+    startProbe(draft, member.peer);
+    if (!isLinking(draft, member)) return;
+  }
 }
 
 /** Probes a peer now, unless a probe is in progress. A disconnected peer is probed through helpers straight away. */

@@ -3,7 +3,7 @@ import { nextRandom, seedOf } from '../prng.ts';
 import { spreadRumour } from './gossip.ts';
 import { startProbe } from './probe.ts';
 import { adjustHealth } from './self-doubt.ts';
-import { clusterSize, isLeftToOthers, type Draft } from './state.ts';
+import { clusterSize, type Draft } from './state.ts';
 import { bury, revive, suspect } from './suspicion.ts';
 import { JURORS, periodMs } from './timing.ts';
 import type { Rumour } from './types.ts';
@@ -36,9 +36,7 @@ function doubleCheck(draft: Draft, rumour: Rumour): void {
   const isChecked =
     member.askedAt >= (member.suspicion?.since ?? Infinity) &&
     draft.now - member.askedAt < periodMs(clusterSize(draft)) * (1 + draft.health);
-  // Other peers have heard from it, so they can judge it better.
-  const isHearsay = member.incarnation > 0 && isLeftToOthers(draft, member);
-  if (isWitness || isChecked || isHearsay || !isJuror(draft, rumour)) return;
+  if (isWitness || isChecked || !isJuror(draft, rumour)) return;
   if (member.connected || member.status === 'suspect') startProbe(draft, rumour.peer);
 }
 

@@ -267,7 +267,7 @@ export function clusterSize(state: { readonly members: ReadonlyMap<PeerId, Membe
 }
 
 /** Whether we never had a link to the member, and enough other peers are alive to suspect it and confirm that. */
-export function isLeftToOthers(draft: Draft, { peer, connected, lostAt }: Member): boolean {
+function isLeftToOthers(draft: Draft, { peer, connected, lostAt }: Member): boolean {
   if (connected || lostAt !== -Infinity) return false;
   let others = 0;
   for (const other of draft.members.values()) {
@@ -279,9 +279,10 @@ export function isLeftToOthers(draft: Draft, { peer, connected, lostAt }: Member
 }
 
 /**
- * Whether our first link to a running agent is still to come. Until then we leave it to the peers that have one. After a
- * power cut our helpers lack links too, so a probe would fail, and the rumours would take the time that handshakes need.
+ * Whether our first link to a running agent is still to come. Until then we only confirm what other peers suspect. After
+ * a power cut our helpers lack links too, so a probe would fail, and the rumours would take the time that handshakes need.
  */
 export function isLinking(draft: Draft, member: Member): boolean {
-  return isLeftToOthers(draft, member) && draft.now < (member.linkingUntil ?? -Infinity);
+  const isExpected = member.status === 'alive' && draft.now < (member.linkingUntil ?? -Infinity);
+  return isExpected && isLeftToOthers(draft, member);
 }

@@ -7,9 +7,9 @@ import { CONFIRMATIONS, HELPERS, suspicionMs, travelMs } from './timing.ts';
 /** Suspects a peer after our probe failed. Does nothing just after a local stall, when a failure proves nothing. */
 export function accuse(draft: Draft, member: Member): void {
   if (draft.now < draft.doubtUntil || isLinking(draft, member)) return;
-  // While a large cluster starts, handshakes delay the acks, and helpers without a link send their nacks at once.
-  if (member.connected && watchedMembers(draft).filter((each) => isLinking(draft, each)).length > HELPERS)
-    return;
+  // While a large cluster starts, handshakes delay the first ack, and helpers without a link send their nacks at once.
+  const isNew = member.connected && member.roundTripsMs.length === 0 && member.status === 'alive';
+  if (isNew && watchedMembers(draft).filter((each) => isLinking(draft, each)).length > HELPERS) return;
   change(draft, member.peer, { reachable: false });
   if (member.status === 'alive' || member.status === 'suspect') {
     suspect(draft, member.peer, member.incarnation, draft.self);
@@ -54,6 +54,9 @@ export function bury(
 export function revive(draft: Draft, peer: PeerId, incarnation: number): void {
   const member = draft.members.get(peer);
   if (member === undefined || incarnation <= member.incarnation) return;
+  // A probe from before the first word of it would accuse it while we still check its port.
+  if (member.incarnation === 0 && !member.connected)
+    draft.probes = draft.probes.filter(({ target }) => target !== peer);
   beginIncarnation(draft, peer, incarnation);
   spreadRumour(draft, { peer, incarnation, state: 'alive', by: peer });
 }

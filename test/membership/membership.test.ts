@@ -51,6 +51,24 @@ test('peers that link slowly after a power cut do not accuse each other', () => 
   expect(net.ids.filter((peer) => net.state(peer).incarnation > 1)).toEqual([]);
 });
 
+test.for([
+  { size: 6, linkingMs: 2_000, atMs: 1_000, withinMs: 4_000 },
+  { size: 10, linkingMs: 10_000, atMs: 3_000, withinMs: 3_500 },
+  { size: 20, linkingMs: 10_000, atMs: 3_000, withinMs: 4_500 },
+])(
+  'while $size peers make their first links, a silent or frozen one is down within $withinMs ms',
+  ({ size, linkingMs, atMs, withinMs }) => {
+    for (const port of ['timeout', 'open'] as const)
+      for (const seed of [1, 2]) {
+        const net = new MembershipNet(size, seed, linkingMs);
+        net.run(atMs);
+        net.silence(net.peer(1));
+        net.setPorts(net.peer(1), { agent: port, router: port });
+        expect(net.runUntil(allSay(net, net.peer(1), 'down'), 30_000)).toBeLessThanOrEqual(withinMs);
+      }
+  },
+);
+
 test('a frozen agent whose port is open becomes down for a peer that never had a link to it', () => {
   const net = healthyNet(5);
   const [restarted, frozen] = [net.peer(0), net.peer(1)];
