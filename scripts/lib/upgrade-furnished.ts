@@ -3,7 +3,7 @@ import type { UpgradeStepsResource } from '../../src/api/hosts/upgrade-step.ts';
 import type { ServerStatus } from '../../src/api/servers/status-types.ts';
 import { Cluster, inviteOf, startCluster } from '../../test/cluster/cluster.ts';
 import { eventually } from '../../test/helpers/eventually.ts';
-import { clusterProfile } from '../../test/upgrades/cluster-profile.ts';
+import { clusterProfile, WEB_PORTS } from '../../test/upgrades/cluster-profile.ts';
 import { addCopyAndSchedules, addStores, furnish, type Kith } from '../../test/upgrades/furnish.ts';
 import { Writer } from '../../test/upgrades/writer.ts';
 
@@ -71,7 +71,14 @@ async function upgrade(cluster: Cluster, { program, file }: OldVersion): Promise
   else console.log(await oldKith(['upgrade', file]));
   await check('During the upgrade');
 
+  await ash.kith(['upgrade:finish', WEB_PORTS, '--decline']);
   console.log(await ash.kith(['upgrade:finish', '--confirm', 'upgrade'], LONG));
+  await check('During the steps');
+  const { steps } = await ash.call<UpgradeStepsResource>('/kith/upgrade/steps');
+  if (steps.some(({ state }) => state === 'manual')) {
+    await reinstall();
+    await check('While each host stops for its new installation');
+  }
   for (const app of ['shop', 'notes'])
     await eventually(
       async () =>
@@ -80,11 +87,5 @@ async function upgrade(cluster: Cluster, { program, file }: OldVersion): Promise
         ),
       { withinMs: 180_000, everyMs: 500 },
     );
-  await check('During the steps');
-  const { steps } = await ash.call<UpgradeStepsResource>('/kith/upgrade/steps');
-  if (steps.some(({ state }) => state === 'manual')) {
-    await reinstall();
-    await check('While each host stops for its new installation');
-  }
   console.log((await ash.tryKith(['doctor'])).stdout);
 }

@@ -106,6 +106,14 @@ function otherScripts(server: StepServer, sight: StepSight): Difference {
       state: 'declined',
       note: "It has had this version's scripts, and a later release replaced them",
     };
+  const broken = sight.servers.find(
+    (other) =>
+      other.engine === server.engine &&
+      other.scripts?.tag === 'current' &&
+      !other.status.accepts_writes &&
+      sight.view.steps?.get(`server-scripts:${other.app.name}`)?.tag === 'failed',
+  );
+  if (broken !== undefined) return blocked(`"${broken.app.name}" must first run with the same scripts`);
   const flaw = scripts?.tag === 'other' ? scripts.flaw : null;
   return {
     state: 'pending',

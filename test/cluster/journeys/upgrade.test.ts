@@ -8,7 +8,7 @@ import type { UpgradeResource } from '../../../src/api/hosts/upgrade.ts';
 import type { UpgradeStepsResource } from '../../../src/api/hosts/upgrade-step.ts';
 import { eventually } from '../../helpers/eventually.ts';
 import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../../upgrades/packages.ts';
-import { clusterProfile } from '../../upgrades/cluster-profile.ts';
+import { clusterProfile, WEB_PORTS } from '../../upgrades/cluster-profile.ts';
 import { addStores, furnish } from '../../upgrades/furnish.ts';
 import { Writer } from '../../upgrades/writer.ts';
 import { unpackAgent } from '../old-agents.ts';
@@ -103,7 +103,10 @@ test('reports a host that fell back from a damaged version', LONG, async () => {
 describe('a furnished cluster of an old version', { tags: ['postgresql', 'redis', 'zstd'] }, () => {
   const FINISH = ['upgrade:finish', '--confirm', 'upgrade'];
   const old = join(cluster.dir, 'old');
-  const steps = async () => (await elder.call<UpgradeStepsResource>('/kith/upgrade/steps')).steps;
+  const steps = async () =>
+    (await elder.call<UpgradeStepsResource>('/kith/upgrade/steps')).steps.filter(
+      ({ id }) => id !== WEB_PORTS,
+    );
 
   test(
     'equals a new one after all steps, with no write lost, although its host was killed',
@@ -131,6 +134,7 @@ describe('a furnished cluster of an old version', { tags: ['postgresql', 'redis'
         elder.kill();
         await elder.start();
         await elder.kith(FINISH);
+        await elder.kith(['upgrade:finish', WEB_PORTS, '--decline']);
         expect(await releases()).toBe(before + 1);
         expect(await writer.lost()).toEqual([]);
       }
