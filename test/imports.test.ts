@@ -148,7 +148,7 @@ test('the router process loads nothing from its agent side', () => {
   expect(wrong).toEqual([]);
 });
 
-test('within the core, only src/peer, src/problems, src/protection and src/sites may import all sibling folders', () => {
+test('within the core, only src/peer, src/problems, src/protection, src/sites and src/upgrades may import all sibling folders', () => {
   const shared = [
     'collections',
     'databases',
@@ -161,7 +161,14 @@ test('within the core, only src/peer, src/problems, src/protection and src/sites
     'text',
   ];
   const isShared = (folder: string): boolean => shared.includes(folder.slice('src/'.length));
-  const wiring = new Set(['src/peer', 'src/interfaces', 'src/problems', 'src/protection', 'src/sites']);
+  const wiring = new Set([
+    'src/peer',
+    'src/interfaces',
+    'src/problems',
+    'src/protection',
+    'src/sites',
+    'src/upgrades',
+  ]);
   const open = new Set([
     'src/problems',
     'src/ledger',

@@ -29,7 +29,7 @@ export const POLICY_STEPS = {
   'patient-failover': {
     gain: "A reboot or a short power cut no longer costs a volume's last writes",
     cost: 'When a host dies, its apps with volumes return after five minutes instead of 30 seconds',
-    forScripts: 'A test of failover must wait longer, or run `kith peers:recover`',
+    forScripts: 'A test of failover must wait longer, or run `kith peers:recover HOST`',
     docs: 'protection.md#which-setting',
     find: findMissingPace,
     write: (view) => ({

@@ -68,7 +68,7 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
   'hide-server-logs': {
     gain: "A database server's output, which can quote data, needs the permission `deploy` or `operate`",
     cost: 'Users with only `view` no longer see it',
-    forScripts: "Their `kith logs` shows a notice in place of each of the server's lines",
+    forScripts: "For them, `logs` shows a notice in place of each of the server's lines",
     docs: 'access.md#permissions',
     note: nonAdminsNote,
   },

@@ -138,6 +138,9 @@ test('joining returns the cluster', async () => {
 test('doctor reports no problems for a healthy cluster', async () => {
   await using api = await startApi();
   api.localPeer.announce();
+  // The harness founds a cluster without safeguards, as the first version did.
+  const { steps } = (await api.call('GET', '/kith/upgrade/steps')).body as { steps: { id: string }[] };
+  await api.call('POST', '/kith/upgrade/steps/actions/decline', { steps: steps.map(({ id }) => id) });
   expect((await api.call('GET', '/kith/doctor')).body).toMatchObject({
     problems: [],
     quarantined: [],
@@ -150,6 +153,9 @@ test('doctor names a live host that does not answer its self-check', async () =>
   api.localPeer.announce({ format: 11 });
   api.localPeer.silent = [api.localPeer.self];
   expect((await api.call('GET', '/kith/doctor')).body).toMatchObject({
-    problems: [{ id: 'check_failed', message: expect.stringContaining('did not answer') }],
+    problems: [
+      { id: 'check_failed', message: expect.stringContaining('did not answer') },
+      { id: 'upgrade_unfinished' },
+    ],
   });
 });

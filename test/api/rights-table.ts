@@ -401,6 +401,9 @@ viewer         read            GET    /kith/upgrade/rollout
 admin          global          PATCH  /kith/upgrade/rollout
 admin          global          POST   /kith/upgrade/rollout/retries
 admin          global          PUT    /kith/upgrade/signed
+admin          global          GET    /kith/upgrade/steps
+admin          global          POST   /kith/upgrade/steps/actions/apply
+admin          global          POST   /kith/upgrade/steps/actions/decline
 user           read            GET    /kith/trash/apps
 user           write           POST   /kith/trash/apps
 admin          global          DELETE /kith/trash/apps/:id

@@ -1,5 +1,5 @@
 import type { Sealed } from '../values.ts';
-import type { StepMark } from '../upgrades/step-write.ts';
+import type { StepMark } from '../upgrades/upgrade-types.ts';
 
 /** What every volume and database gets unless it opts out. `src/protection/plan-protection.ts` applies it. */
 export type Policy = {

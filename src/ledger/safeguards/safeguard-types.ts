@@ -5,7 +5,7 @@
  * To add one, name it here, describe it in `src/upgrades/safeguard-steps.ts`, and check
  * `view.safeguards.has(NAME)`.
  */
-import type { StepMark } from '../upgrades/step-write.ts';
+import type { StepMark } from '../upgrades/upgrade-types.ts';
 
 export const SAFEGUARDS = [
   'end-links',

@@ -1,8 +1,6 @@
 import type { FoldOp } from '../fold-op.ts';
 import { type Register, writtenBy } from '../register.ts';
-
-/** In the op of an upgrade step: the time of the write that it replaces, or 0. */
-export type StepMark = { readonly stepAfter?: number };
+import type { StepMark } from './upgrade-types.ts';
 
 export function markStep(isStep: true | undefined, register: Register<unknown> | undefined): StepMark {
   return isStep ? { stepAfter: register?.[0]?.hlc.ms ?? 0 } : {};

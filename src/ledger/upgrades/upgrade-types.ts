@@ -41,6 +41,9 @@ export type StepRecord =
   | { readonly tag: 'failed'; readonly target: string; readonly failure: string }
   | { readonly tag: 'declined' };
 
+/** In the op of an upgrade step: the time of the write that it replaces, or 0. */
+export type StepMark = { readonly stepAfter?: number };
+
 type ChoiceFields = { readonly step: string; readonly choice: StepChoice };
 /** Uses an order up. */
 type EndFields = { readonly step: string; readonly order: OpId; readonly failure: string | null };
