@@ -131,7 +131,10 @@ function narrow(
   };
 }
 
-/** A kind stands for all its steps. A step that is done is no error, so that a script can repeat its command. */
+/**
+ * A kind stands for its steps, except declined ones, which may replace edited scripts. A step that is done is no error,
+ * so that a script can repeat its command.
+ */
 function onlyNamed(
   list: UpgradeStepsResource,
   names: readonly string[],
@@ -139,7 +142,7 @@ function onlyNamed(
 ): UpgradeStepsResource {
   const named = narrow(
     site === null ? { steps: list.steps } : list,
-    (step) => names.includes(step.id) || names.includes(kindOf(step)),
+    (step) => names.includes(step.id) || (isOpen(step) && names.includes(kindOf(step))),
   );
   // The agent may be newer than this command.
   const kinds = batchesOf(named, () => true).flatMap(({ steps }) => steps.map(kindOf));

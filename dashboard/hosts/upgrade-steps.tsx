@@ -42,6 +42,8 @@ export function UpgradeSteps(): VNode | null {
     ...sharedSteps(list),
   ];
   if (all.length === 0 && run === null) return null;
+  const own = all.filter(({ step, sites }) => isOpen(step) && sites.length === 0);
+  const atSites = all.filter(({ step, sites }) => isOpen(step) && sites.length > 0);
   const declined = all.filter(({ step }) => !isOpen(step));
   const canApply = batchesOf(list, needsConsent).length > 0;
   return (
@@ -56,7 +58,13 @@ export function UpgradeSteps(): VNode | null {
           {groupNotes(list.sites).map(({ sites, text }) => (
             <Notice tone="info" message={sites.join(', ')} hint={text} />
           ))}
-          <Steps all={all.filter(({ step }) => isOpen(step))} />
+          {own.length > 0 && <Steps all={own} />}
+          {atSites.length > 0 && (
+            <>
+              <h3>At the sites</h3>
+              <Steps all={atSites} />
+            </>
+          )}
           {declined.length > 0 && (
             <details>
               <summary>{counted(declined.length, 'declined step')}</summary>

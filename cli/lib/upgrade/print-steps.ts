@@ -83,8 +83,11 @@ export function printStepsInShort({ screen, site }: Context, list: UpgradeStepsR
   if (screen.isForPerson) screen.table(['Step', 'State', 'Gain'], rows);
   else for (const [id, state, gain] of rows) say(`${id} (${state}): ${gain}`);
   // A site may be stolen, so it must not tell anybody what to run as root.
-  const commands = site === null ? own.flatMap(({ command }) => command ?? []) : [];
-  for (const line of new Set(commands.map(({ host, text }) => `Run on ${host}: ${text}`))) say(line);
+  for (const { id, command, note } of site === null ? own : []) {
+    if (command === null) continue;
+    say(`For ${id}, run on ${command.host}: ${command.text}`);
+    if (note !== null) say(`  ${note}`);
+  }
   for (const line of siteNotes(list)) say(line);
   say('For the details, run `kith upgrade:finish`. It asks before it changes anything.');
 }
