@@ -54,8 +54,9 @@ test('HTTP requests that leave the cluster go through send()', () => {
   const found = globSync('{agent,cli}/**/*.ts', { cwd: root }).filter((file) =>
     client.test(readFileSync(join(root, file), 'utf8')),
   );
-  // These reach only dynos and peers. The linter forbids `fetch`.
+  // These reach only dynos, peers and the open link to a site. The linter forbids `fetch`.
   expect(found.toSorted()).toEqual([
+    'agent/api/tunnel/steps-at-site.ts',
     'agent/health/probe-http.ts',
     'agent/router/http2/dyno-bridge.ts',
     'cli/lib/api/open-request.ts',
