@@ -212,6 +212,10 @@ export type DockerFact = {
   readonly since?: number;
   /** How far the host is with installing the finished stack. */
   readonly installing?: string;
+  /** The host runs containers on its helper image, and has no stack yet. */
+  readonly lacksStack?: boolean;
+  /** The id of a `StackOrder` for which it could not make that image. */
+  readonly helpersFailedFor?: string;
 };
 
 /** A peer's advertised addresses: the facts that change when its host gets a new address. */

@@ -18,6 +18,7 @@ import { followUpgrades } from '../upgrades/follow-upgrades.ts';
 import { PageFeed } from '../pages/page-feed.ts';
 import { UnattendedMoves } from '../volumes/unattended-moves.ts';
 import { endStaleSessions } from './end-stale-sessions.ts';
+import { followHelpers } from './stacks/follow-helpers.ts';
 import { followOrder } from './stacks/follow-order.ts';
 import { readScripts } from '../databases/setup/read-scripts.ts';
 import { rebuildServers } from '../databases/setup/rebuild-servers.ts';
@@ -43,6 +44,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   shareStack(agent);
   followStack({ ...agent, choice: agent.config.runtime, startOver: () => agent.startOver('stay') });
   startVariants(agent);
+  followHelpers(agent);
   followOrder(agent);
   endStaleSessions(agent);
   agent.backups.resumeRestore(agent.chores);

@@ -62,7 +62,7 @@ export async function openHostServices(
     }),
   );
   const stacks = await openHostStacks(parts, context, blobs);
-  const hostFolders = await openFolders(parts, context, stacks.base.image);
+  const hostFolders = await openFolders(parts, context, stacks.image);
   const whyWaiting = await prepareStack(context, stacks);
   const runtimeLog = log.child({ component: 'runtime' });
   let dockerFailure: unknown = null;
@@ -73,9 +73,11 @@ export async function openHostServices(
           dir: dir.path,
           log: runtimeLog,
           setbacks: context.setbacks,
-          stackImage: stacks.base.image,
+          stackImage: stacks.image,
           slugImage: stackImage,
           dynoDiskMiB,
+          // `openHostStacks` has waited.
+          engineWaitMs: 0,
           folders: hostFolders.watch,
           onFallback: (cause) => {
             dockerFailure = cause;

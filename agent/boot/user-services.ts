@@ -43,6 +43,7 @@ import { addressHere } from '../databases/address-here.ts';
 import { AgentSiteLinks } from '../sites/link/site-links.ts';
 import { livePeersNear } from '../../src/peer/places-in.ts';
 import { intentsOf, siteChanges } from '../../src/sites/rollouts/site-changes.ts';
+import { awaitedByBuild } from '../../src/stack/host-runtimes.ts';
 
 /** The parts that users talk to: API, git and builds. */
 export type UserServices = Monitoring & {
@@ -60,7 +61,7 @@ export type UserServices = Monitoring & {
   readonly histories: AgentHistories;
   readonly keptData: AgentKeptData;
   readonly fileBrowser: AgentFileBrowser;
-  readonly builds: Builds & VariantBuilder;
+  readonly builds: Builds & VariantBuilder & { readonly isBusy: boolean };
   readonly clusterBuilds: ClusterBuilds;
   readonly releases: Releases;
   readonly repositories: Repositories;
@@ -108,7 +109,8 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       peersForReplication: (app) => livePeersNear(agent.loop.state, app),
       onLog: (app, text) => logs.append({ app, source: 'app', process: 'api', text }),
       buildpacksDir: join(import.meta.dirname, '..', '..', 'buildpacks'),
-      containerImage: runtime.kind === 'docker' ? agent.stacks.base.image : null,
+      containerImage: runtime.kind === 'docker' ? agent.stacks.image : null,
+      awaited: () => awaitedByBuild(localPeer.view(), localPeer.peers(), localPeer.self),
       slugImage: config.stackImage,
     }),
   );

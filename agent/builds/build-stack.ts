@@ -79,7 +79,7 @@ async function defaultSandbox({ sandbox, slugImage }: BuildStackParts): Promise<
   if ((await new StackEngine(sandbox.engine.docker).image(image)) !== null)
     return containerSandbox({ ...sandbox.engine, image });
   throw new PlatformError('build_failed', "this host's Docker lacks the stack image", {
-    hint: 'See `kith stack --wait`, then try again',
+    hint: 'See why with `kith stack --wait`, then try again',
   });
 }
 

@@ -29,6 +29,8 @@ export type BuilderOptions = {
   readonly webUrl: (app: App) => string;
   readonly localUrl?: (app: App) => string | null;
   readonly bestUrl?: (app: App) => string;
+  /** The progress of a stack that builds must wait for, or null. */
+  readonly awaited?: () => string | null;
   readonly deadlineMs?: number;
   /** Detected if omitted. */
   readonly sandbox?: Sandbox;

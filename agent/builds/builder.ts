@@ -40,6 +40,8 @@ import type { VariantBuilder, VariantJob } from '../../src/interfaces/variants.t
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import { buildVariant } from './variants/build-variant.ts';
 import { removeTree } from '../lib/files/remove-tree.ts';
+import { unlessAborted } from '../lib/waiting/unless-aborted.ts';
+import { awaitStack } from './await-stack.ts';
 
 const CACHE_KEPT_MS = 30 * 24 * 3_600_000;
 const WAITING_MAX = 20;
@@ -78,6 +80,9 @@ export class Builder implements Builds, VariantBuilder {
     this.#running.set(request.build, running);
     this.#outputs.keep(request.build, running.output, (build) => this.#running.has(build));
     try {
+      const waiting = source === null ? undefined : this.#awaitStack(running, print);
+      // `runBuild` reports a failure.
+      if (waiting !== undefined) await waiting.catch(() => undefined);
       return await (source === null ? this.#pulls : this.#queue).run(
         () => runBuild(this.#site, running, print),
         (ahead) =>
@@ -90,6 +95,33 @@ export class Builder implements Builds, VariantBuilder {
       running.output.end();
       this.#running.delete(request.build);
     }
+  }
+
+  /** Builds wait outside the queue, which their database's server must pass. Those of one app keep their order. */
+  #awaitStack(running: Running, print: (line: string) => void): Promise<void> | undefined {
+    const { app } = running.request;
+    const others = [...this.#running.values()].filter(({ waiting }) => waiting !== undefined);
+    const earlier = others.flatMap(({ request, waiting }) => (request.app === app ? (waiting ?? []) : []));
+    if (earlier.length === 0 && this.#site.awaited?.() == null) return undefined;
+    if (others.length >= WAITING_MAX)
+      throw new PlatformError(
+        'unavailable',
+        `Cannot build: ${WAITING_MAX} builds already wait for the stack`,
+        {
+          hint: 'Try again after `kith stack --wait`',
+        },
+      );
+    const signal = AbortSignal.any([this.#stop.signal, running.stop.signal]);
+    running.waiting = awaitStack(this.#site, app, print, signal).then(async () => {
+      await unlessAborted(Promise.allSettled(earlier), signal);
+      running.waiting = undefined;
+    });
+    return running.waiting;
+  }
+
+  /** A build that waits for the stack does not count, because it would hold up the switch to containers for ever. */
+  get isBusy(): boolean {
+    return this.#running.values().some(({ waiting }) => waiting === undefined);
   }
 
   buildVariant(job: VariantJob, open: () => Readable): Promise<SlugRef> {

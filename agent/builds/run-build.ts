@@ -16,7 +16,6 @@ import { mustSpareData } from '../lib/spare-data.ts';
 import { mustHaveRoom } from './must-have-room.ts';
 import { recordBuild } from './record-build.ts';
 import { releaseSlug } from './release-slug.ts';
-import { awaitedStack } from '../../src/stack/host-runtimes.ts';
 import { matchesSum, recordSum } from '../lib/files/folder-sum.ts';
 import type { BuilderOptions } from './builder-options.ts';
 import { makeSlugWithRecipe } from './variants/with-recipe.ts';
@@ -39,6 +38,8 @@ export type Running = {
   readonly output: OutputLog;
   /** The abort reason is the user who cancelled the build. */
   readonly stop: AbortController;
+  /** Its wait for the stack, which comes before the queue. It stays set if it has failed. */
+  waiting?: Promise<void> | undefined;
 };
 
 // Enough for 5 GB at 1 Mbit/s.
@@ -70,7 +71,7 @@ export async function runBuild(
   let outcome: BuildOutcome;
   try {
     signal.throwIfAborted();
-    if (!isImage) warnOfAwaitedStack(site, print);
+    await running.waiting;
     await mustHaveRoom(site.root, site.hostName);
     hasCompiled = !isImage;
     const slug = isImage
@@ -109,15 +110,6 @@ export async function runBuild(
     }),
   );
   return outcome;
-}
-
-function warnOfAwaitedStack(site: BuildSite, print: (line: string) => void): void {
-  const { localPeer } = site;
-  const awaited = site.parts.engine === null ? awaitedStack(localPeer.view(), localPeer.peers()) : null;
-  if (awaited === null) return;
-  print(` !     ${awaited.message}`);
-  print(' !     After this deploy, dynos run as processes until you run `kith stack:build`.');
-  print(' !     To avoid that, cancel it and run `kith stack --wait` first.');
 }
 
 function noteAwaitedVariant(

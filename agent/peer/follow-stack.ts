@@ -1,6 +1,5 @@
 import type { Logger } from 'pino';
 import type { View } from '../../src/ledger/view.ts';
-import type { Builds } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
@@ -24,7 +23,7 @@ export type FollowStackParts = {
   readonly runtime: Runtime;
   readonly localPeer: LocalPeer;
   readonly loop: PeerLoop;
-  readonly builds: Builds;
+  readonly builds: { readonly isBusy: boolean };
   readonly tasks: Tasks;
   readonly chores: Chores;
   readonly log: Logger;
@@ -71,7 +70,7 @@ export function followStack(parts: FollowStackParts): void {
 /** Only for a host without dynos. */
 export function restartWithContainers(parts: Omit<FollowStackParts, 'stacks' | 'choice'>): void {
   const { runtime, loop, tasks, log, startOver } = parts;
-  log.info('stack image received; restarting to run dynos in containers');
+  log.info('restarting to run dynos in containers');
   loop.dispatch({ tag: 'runtime', on: false, reason: 'it is switching to containers' });
   tasks.run('restart with containers', async () => {
     await runtime.shutdown();
@@ -80,11 +79,6 @@ export function restartWithContainers(parts: Omit<FollowStackParts, 'stacks' | '
 }
 
 /** Whether a restart would end a build or a one-off dyno. */
-export function isWorking({
-  loop,
-  localPeer,
-  builds,
-}: Pick<FollowStackParts, 'loop' | 'localPeer' | 'builds'>): boolean {
-  const isBuilding = [...localPeer.view().names.values()].some((app) => builds.pending(app).length > 0);
-  return loop.state.oneOffs.length > 0 || isBuilding;
+export function isWorking({ loop, builds }: Pick<FollowStackParts, 'loop' | 'builds'>): boolean {
+  return loop.state.oneOffs.length > 0 || builds.isBusy;
 }

@@ -78,7 +78,7 @@ async function openProcesses(reason: string, options: RuntimeOptions): Promise<R
 }
 
 /** The previous agent's dynos are still in the Engine. Without waiting, this peer would run each of them twice. */
-async function awaitEngine(log: Logger, waitMs: number): Promise<void> {
+export async function awaitEngine(log: Logger, waitMs: number = ENGINE_WAIT_MS): Promise<void> {
   const deadline = performance.now() + waitMs;
   if ((await findEngine()) !== null) return;
   log.info({ waitMs }, "waiting for the Docker Engine that last ran this peer's dynos");

@@ -7,8 +7,9 @@ import type { Container, ContainerInspectInfo } from 'dockerode';
 import { buildFailure, buildProgress, packProgress } from '../../src/stack/build-output.ts';
 import { nullIfNotFound, reasonOf, unlessGone, within, type Engine } from '../lib/docker/engine.ts';
 import { imageFolderOf, storeFactsOf } from '../lib/docker/image-folder.ts';
-import { StackEngine } from '../lib/docker/stack-engine.ts';
+import { HELPER_LABEL, HELPER_REPOSITORY, StackEngine } from '../lib/docker/stack-engine.ts';
 import { freeBytesOf } from '../lib/files/keep-room.ts';
+import { followAnswer } from '../lib/docker/docker.ts';
 
 const SCRIPT = join(import.meta.dirname, '..', '..', 'scripts', 'stack');
 const LABEL = 'kith.stack-build';
@@ -51,7 +52,7 @@ export class BuildContainer {
       await this.remove();
       await this.#mustHaveRoom();
       report("fetching Debian's base image");
-      await this.#create(job, signal);
+      await this.#create(job, '--in-container', signal);
     }
     report('reading package lists');
     await this.#finish(report, signal);
@@ -71,6 +72,19 @@ export class BuildContainer {
     }) as Readable;
   }
 
+  async makeHelperImage(job: BuildJob, tag: string, signal: AbortSignal): Promise<void> {
+    await this.remove();
+    await this.#mustHaveRoom();
+    await this.#create(job, '--helpers', signal);
+    await this.#finish(() => {}, signal);
+    // A commit would keep the container's command, and proxy settings that may hold a password.
+    const files = await this.#container.export({ abortSignal: signal });
+    const changes = [`LABEL ${HELPER_LABEL}=yes`, 'CMD ["bash"]'];
+    await followAnswer(
+      await this.#engine.importImage(files, { repo: HELPER_REPOSITORY, tag, changes, abortSignal: signal }),
+    );
+  }
+
   async remove(): Promise<void> {
     await ask(unlessGone(this.#container.remove({ force: true, v: true })));
   }
@@ -83,7 +97,7 @@ export class BuildContainer {
       throw new Error(`it needs ${ROOM_GB} GB in "${dir}", which has ${freeGB.toFixed(1)} GB free`);
   }
 
-  async #create(job: BuildJob, signal: AbortSignal): Promise<void> {
+  async #create(job: BuildJob, mode: '--in-container' | '--helpers', signal: AbortSignal): Promise<void> {
     const image = `${job.base}:${job.suite}`;
     const images = new StackEngine(this.#engine);
     // An old base image will do, because the script upgrades its packages.
@@ -97,7 +111,7 @@ export class BuildContainer {
       this.#engine.createContainer({
         name: this.#name,
         Image: image,
-        Cmd: ['nice', 'sh', '-c', script, 'stack', '--in-container', '--suite', job.suite],
+        Cmd: ['nice', 'sh', '-c', script, 'stack', mode, '--suite', job.suite],
         // apt reads only the lower-case names.
         Env: Object.entries(process.env).flatMap(([key, value = '']) =>
           PROXY_KEY.test(key) ? `${key.toLowerCase()}=${value}` : [],

@@ -3,6 +3,7 @@ import { missingServer, extraServerOf } from '../lib/databases/missing-server.ts
 import { CliError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { warnWithoutFollower } from '../lib/databases/warn-without-follower.ts';
+import { awaitFirstStack } from '../lib/host-runtimes.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -24,6 +25,7 @@ export default defineCommand({
     const { api, screen, args, flags, world } = context;
     const path = await context.appPath('/addons');
     const server = await missingServer(api, args.plan);
+    if (server !== null) await awaitFirstStack(api, screen);
     const first = server === null ? 'Creating' : `Starting the server ${screen.app(server)}, and creating`;
     const made = await screen.progress(
       `${first} ${screen.paintErr.cyan(args.plan)} on ${screen.app(await context.app())}`,

@@ -64,7 +64,7 @@ export default defineCommand({
       : { cluster: null, arePortsTaken: false };
     const welcome =
       cluster &&
-      (await prepareWelcome(localClient(world), cluster).catch((error: Error) => {
+      (await prepareWelcome(localClient(world), cluster, screen).catch((error: Error) => {
         screen.warn(`${error.message}\nRun \`kith stack\` and \`kith dashboard\``);
         return null;
       }));

@@ -1,4 +1,4 @@
-import { printRuntimes } from '../lib/host-runtimes.ts';
+import { afterRestarts, printRuntimes } from '../lib/host-runtimes.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
@@ -26,10 +26,11 @@ export default defineCommand({
         `Dynos will restart in containers on ${stack}, which is Debian 12 with PostgreSQL 15 and Redis 7.0. If the hosts run another system, push your apps again afterwards. A database server of another version will not start, so download its backups first`,
       );
     }
-    const found = await api.post('/kith/stacks/order', {
+    const ordered = await api.post('/kith/stacks/order', {
       stack: args.stack,
       base: flags.base,
     });
+    const found = await afterRestarts(api, screen, ordered);
     if (screen.isJson) return screen.json(found);
     printRuntimes(screen, found.hosts);
   },

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { StacksResource } from '../../src/api/hosts/kith-stack.ts';
 import type { HostRuntime } from '../../src/stack/runtime-types.ts';
 import { mergeRuntimes } from '../../src/stack/merge-runtimes.ts';
@@ -6,6 +7,7 @@ import { poll } from './api/poll.ts';
 import { ApiError } from './line/cli-error.ts';
 import type { Screen } from './print/screen.ts';
 
+const LOOK_MS = 1_000;
 const WAIT_HOURS = 6;
 /** An agent restarts when it switches to containers. */
 const SILENCE_MS = 5 * 60_000;
@@ -14,6 +16,45 @@ export function printRuntimes(screen: Screen, hosts: readonly HostRuntime[] = []
   for (const { message } of mergeRuntimes(hosts)) screen.line(message);
   for (const hint of new Set(hosts.flatMap((host) => host.hint ?? [])))
     screen.line(`  ${screen.paint.dim(hint)}`);
+}
+
+/**
+ * Waits for hosts that are about to restart their agents, which would end a sign-in link, an install or a push.
+ * After a few minutes it returns anyway, and the hosts' messages tell what is still going on.
+ */
+export async function afterRestarts(
+  api: Client,
+  screen: Pick<Screen, 'progress'>,
+  first: StacksResource,
+): Promise<StacksResource> {
+  const names = (first.hosts ?? []).filter(({ restarts }) => restarts).map(({ name }) => name);
+  if (names.length === 0) return first;
+  // A host is not listed while it restarts.
+  const isOver = ({ hosts = [] }: StacksResource): boolean =>
+    names.every((name) => hosts.some((host) => host.name === name && !host.restarts));
+  const wait = async (): Promise<StacksResource> => {
+    const deadline = performance.now() + SILENCE_MS;
+    let found = first;
+    while (!isOver(found) && performance.now() < deadline) {
+      await sleep(LOOK_MS);
+      found = (await api.get('/kith/stacks').catch(() => null)) ?? found;
+    }
+    return found;
+  };
+  const outcome = (found: StacksResource): string => {
+    const hosts = (found.hosts ?? []).filter(({ name }) => names.includes(name));
+    return isOver(found)
+      ? [...new Set(hosts.map(({ runtime }) => runtime))].join(', ')
+      : 'continues in the background';
+  };
+  return await screen.progress('Preparing the runtime for dynos', wait, outcome);
+}
+
+/** Shows the progress of a new cluster's stack, until database servers can start. */
+export async function awaitFirstStack(api: Client, screen: Screen): Promise<void> {
+  // The command itself reports a caller or an agent that cannot ask.
+  const found = await api.get('/kith/stacks').catch(() => null);
+  if (found?.awaited != null) await awaitStacks(api, screen);
 }
 
 /** Shows the progress until no host waits for a stack. */
@@ -40,7 +81,7 @@ export function awaitStacks(api: Client, screen: Screen): Promise<StacksResource
     return null;
   };
   return poll(look, {
-    everyMs: 1_000,
+    everyMs: LOOK_MS,
     withinMs: WAIT_HOURS * 3_600_000,
     lateMessage: `The stack is not ready after ${WAIT_HOURS} hours`,
     hint: 'See `kith doctor`',

@@ -36,7 +36,7 @@ export function NewPage({ overview, route }: PageProps): VNode {
         <Notice
           tone="warning"
           message="No host runs containers yet, and images need them"
-          hint="If the page Apps shows a stack being built or installed, wait for it. Otherwise, source code from git or a folder can run without Docker."
+          hint="If the page Apps shows that a host is getting ready for them, wait for it. Otherwise, source code from git or a folder can run without Docker."
         />
       )}
       {overview.may.install ? (

@@ -7,7 +7,18 @@ const POLLS_MAX = 3_600;
 
 /** Resolves once the database is ready. The agent starts its server if there is none. */
 export async function createDatabase(app: string, plan: string, prefix?: string): Promise<AddonResource> {
-  return provisioned(await api.post(`/apps/${app}/addons`, { plan, attachment: { name: prefix } }));
+  return provisioned(await order(app, plan, prefix));
+}
+
+/** Like `createDatabase`, but does not wait for a new cluster's stack. The page shows that progress. */
+export async function addDatabase(app: string, plan: string, prefix?: string): Promise<AddonResource> {
+  const addon = await order(app, plan, prefix);
+  const stacks = addon.state === 'provisioning' ? await api.get('/kith/stacks').catch(() => null) : null;
+  return stacks?.awaited == null ? provisioned(addon) : addon;
+}
+
+function order(app: string, plan: string, prefix?: string): Promise<AddonResource> {
+  return api.post(`/apps/${app}/addons`, { plan, attachment: { name: prefix } });
 }
 
 export async function provisioned(created: AddonResource): Promise<AddonResource> {

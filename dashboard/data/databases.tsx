@@ -11,7 +11,7 @@ import { DialogButton } from '../parts/dialog.tsx';
 import { Field, More, Select, optionalOf, textOf } from '../parts/fields.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import { Card } from './card.tsx';
-import { createDatabase } from './create-database.ts';
+import { addDatabase } from './create-database.ts';
 import { Download, today } from './download.tsx';
 import { RollBack } from './roll-back.tsx';
 import { Schedule } from './schedule.tsx';
@@ -84,7 +84,7 @@ function AddonCard({ app, addon, server }: Props & { readonly server: ServerStat
 
 function Add({ app }: AppProps): VNode {
   const run = (form: FormData): Promise<AddonResource> =>
-    createDatabase(app.id, textOf(form, 'plan'), optionalOf(form, 'prefix'));
+    addDatabase(app.id, textOf(form, 'plan'), optionalOf(form, 'prefix'));
   return (
     <DialogButton label="Add" title="Add a database" action={{ name: 'Add', run }}>
       <Select

@@ -29,8 +29,8 @@ export function shownFindings(
 
 function concerns(problem: ProblemResource, focus: Focus): boolean {
   const { app, severity } = problem;
-  if (focus.tag === 'home')
-    return severity === 'error' || bringsDataBack(problem) || problem.id === 'stack_pending';
+  if (problem.id === 'stack_pending') return true;
+  if (focus.tag === 'home') return severity === 'error' || bringsDataBack(problem);
   if (severity === 'info') return false;
   if (focus.tag !== 'apps') return app === undefined || bringsDataBack(problem);
   if (app === undefined) return severity === 'error';

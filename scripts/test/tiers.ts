@@ -88,7 +88,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'dokku/source',
     'git/{broken-chain,large-history}',
     'heroku-cli/{apps,pipelines}',
-    'sim/{outcomes,rollouts,updates,variants}',
+    'sim/{first-stack,outcomes,rollouts,updates,variants}',
   ],
   dynos: [
     'browser/running',

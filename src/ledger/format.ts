@@ -111,5 +111,7 @@ export const FORMAT_WITH_WAYS_BACK = 20;
 export const FORMAT_WITH_SITE_REPAIRS = 20;
 /** The first version that needs no messages for each idle volume. */
 export const FORMAT_WITH_QUIET_REST = 21;
+/** The first version that runs images before it has a stack. */
+export const FORMAT_WITH_HELPER_IMAGE = 21;
 /** The first version that applies the steps that finish an upgrade. */
 export const FORMAT_WITH_UPGRADE_STEPS = 21;

@@ -9,6 +9,8 @@ import {
   builderOf,
   canUseDocker,
   hasGivenUp,
+  hasStack,
+  runsOnlyImages,
   missingStack,
   NO_STACK,
   ordersContainers,
@@ -16,7 +18,9 @@ import {
   type OrderHost,
   type OrderPeer,
 } from './stack-order.ts';
+import { restartsSoon } from './plan-helpers.ts';
 
+const EARLY = 'runs ready-made images now, and your code and databases';
 const WAIT_HINT = 'This takes some minutes. Follow it with `kith stack --wait`';
 
 export function hostRuntimes(view: View, peers: readonly OrderPeer[]): readonly HostRuntime[] {
@@ -30,32 +34,43 @@ function liveHosts(peers: readonly OrderPeer[]): readonly OrderHost[] {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/**
- * Why a new cluster has no containers yet, or null. An app built now depends on its host's languages and database
- * versions, and keeps the cluster on processes.
- */
+/** The hosts that will get their first stack. Where apps run as processes already, builds go on meanwhile. */
+function waitingHosts(view: View, peers: readonly OrderPeer[]): readonly OrderHost[] {
+  const isNew = ordersContainers(view) && !needsDefault(view);
+  return liveHosts(peers).filter(
+    (host) =>
+      (runsOnlyImages(host) || (isNew && !runsContainers(host))) &&
+      hostRuntime(view, peers, host).state === 'pending',
+  );
+}
+
+/** Why a new database server must wait, or null. It gets the stack's version, and any host may have to follow it. */
 export function awaitedStack(view: View, peers: readonly OrderPeer[]): PlatformError | null {
-  if (!ordersContainers(view) || needsDefault(view)) return null;
-  const waiting = liveHosts(peers)
-    .filter((host) => !runsContainers(host))
-    .map((host) => hostRuntime(view, peers, host))
-    .find(({ state }) => state === 'pending');
+  const [waiting] = waitingHosts(view, peers);
   if (waiting === undefined) return null;
-  return new PlatformError('conflict', `Containers are not ready yet. ${waiting.message}`, {
+  const lacking = runsContainers(waiting) ? 'The stack is' : 'Containers are';
+  const { message } = hostRuntime(view, peers, waiting);
+  return new PlatformError('conflict', `${lacking} not ready yet. ${message}`, {
     hint: 'Try again after `kith stack --wait`',
   });
 }
 
-/**
- * Refuses an install that would fail for lack of containers, or keep the cluster on processes.
- * @param builder the peer that would build it, or null if any might
- */
-export function mustNotAwaitStack(view: View, peers: readonly OrderPeer[], builder: PeerId | null): void {
-  if (peers.some(({ facts }) => facts?.peer === builder && runsContainers(facts))) return;
-  const awaited = awaitedStack(view, peers);
+/** What a build on this peer waits for, or null. One that ran as a process would keep waiting hosts on processes. */
+export function awaitedByBuild(view: View, peers: readonly OrderPeer[], self: PeerId): string | null {
+  const waiting = waitingHosts(view, peers);
+  const isDocker = peers.some(({ facts }) => facts?.peer === self && runsContainers(facts));
+  const host =
+    waiting.find(({ peer }) => peer === self) ?? waiting.find((each) => !isDocker && !runsContainers(each));
+  return host === undefined ? null : hostRuntime(view, peers, host).message;
+}
+
+/** Refuses an install on a peer that would lose it in a restart, or that may find no host with containers. */
+export function mustNotAwaitContainers(view: View, peers: readonly OrderPeer[], self: PeerId): void {
+  if (peers.some(({ facts }) => facts?.peer === self && runsContainers(facts))) return;
+  const awaited = awaitedByBuild(view, peers, self);
   if (awaited === null) return;
-  throw new PlatformError('conflict', awaited.message, {
-    hint: 'Nothing was changed. This takes some minutes. Try again when the first page no longer shows its progress',
+  throw new PlatformError('conflict', `Containers are not ready yet. ${awaited}`, {
+    hint: 'Nothing was changed. Try again when the page Hosts shows "Docker" for that host',
   });
 }
 
@@ -69,8 +84,9 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
     ...((state === 'pending' || state === 'unused') && { predicate: text }),
     hint,
   });
-  const isDocker = runsContainers(host);
-  const without = runtime === 'docker' ? 'runs no dynos' : 'runs dynos as processes';
+  const [isDocker, isEarly] = [hasStack(host), runsOnlyImages(host)];
+  const inDocker = isEarly ? 'runs only ready-made images' : 'runs no dynos';
+  const without = runtime === 'docker' ? inDocker : 'runs dynos as processes';
   const runs = isDocker ? 'runs dynos in containers' : without;
   if (docker?.state === 'broken')
     return says(
@@ -85,8 +101,14 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
       'For containers and the catalogue, install Docker and run `sudo kith service:install` there',
     );
   if (!canUseDocker(host)) return says('settled', `${runs}, because its settings say so`);
+  if (restartsSoon(view, peers, host)) {
+    const text = isEarly
+      ? 'gets no stack, so it restarts its agent without containers'
+      : 'is preparing Docker, and then restarts its agent to use containers';
+    return { ...says('pending', text, WAIT_HINT), restarts: true };
+  }
   const isOrdered = view.stackOrder !== null;
-  if (host.runtimeDown === NO_STACK && !isOrdered && !STACKS.some((each) => hasImage(view, arch, each)))
+  if (runtime === 'docker' && !isDocker && !isOrdered && !STACKS.some((each) => hasImage(view, arch, each)))
     return says(
       'unused',
       `${runs}, because ${NO_STACK}`,
@@ -105,7 +127,9 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
       ? says('settled', `${runs}, because it has Docker and the stack`)
       : says(
           'pending',
-          `is installing the stack${progress}, and then restarts its agent to use containers`,
+          isEarly
+            ? `${EARLY} once it has installed the stack${progress}`
+            : `is installing the stack${progress}, and then restarts its agent to use containers`,
           WAIT_HINT,
         );
   }
@@ -118,6 +142,7 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
     );
   const step = builder?.docker?.state === 'building' ? builder.docker.detail : 'starting';
   const who = peers.length === 1 ? 'it has' : `"${builder?.name}" has`;
-  const then = isDocker ? `${runs}, and gets a new image` : 'will run dynos in containers';
+  const first = isEarly ? EARLY : 'will run dynos in containers';
+  const then = isDocker ? `${runs}, and gets a new image` : first;
   return says('pending', `${then} once ${who} built the stack ${stack.name}: ${step}`, WAIT_HINT);
 }

@@ -6,6 +6,7 @@
  *    not a duty, because only some hosts can do it, and it must not move when a host joins.
  * 3. The builder tries a few times (agent/stack/stack-builder.ts). If it gives up, the next host takes over.
  * 4. The image spreads like an imported one, and the hosts switch to containers (agent/boot/stacks/follow-order.ts).
+ *    Those of a new cluster have usually switched already (plan-helpers.ts).
  */
 import type { PeerFacts, Verdict } from '../facts.ts';
 import type { View } from '../ledger/view.ts';
@@ -14,7 +15,7 @@ import { needsDefault } from './host-stack.ts';
 
 export type OrderHost = Pick<
   PeerFacts,
-  'peer' | 'name' | 'arch' | 'runtime' | 'runtimeDown' | 'capacity' | 'docker'
+  'peer' | 'name' | 'arch' | 'runtime' | 'runtimeDown' | 'capacity' | 'docker' | 'format'
 >;
 export type OrderPeer = { readonly verdict: Verdict; readonly facts: OrderHost | null };
 
@@ -24,8 +25,20 @@ export type OrderPeer = { readonly verdict: Verdict; readonly facts: OrderHost |
  */
 export const NO_STACK = 'Docker has no stack image yet';
 
+/** The repository of Debian's base image. */
+export const DEFAULT_BASE = 'debian';
+
 export function runsContainers({ runtime, runtimeDown }: OrderHost): boolean {
   return runtime === 'docker' && runtimeDown !== NO_STACK;
+}
+
+/** Whether the host runs containers, but has no stack yet. */
+export function runsOnlyImages({ docker }: Pick<OrderHost, 'docker'>): boolean {
+  return docker?.lacksStack === true;
+}
+
+export function hasStack(host: OrderHost): boolean {
+  return runsContainers(host) && !runsOnlyImages(host);
 }
 
 /** The stack that lets hosts switch from processes to containers; see `hostStack`. */

@@ -27,6 +27,7 @@ import { hasImage, hasOnlyNewest } from '../stack/default-stack.ts';
 import { DEFAULT_STACK, findStack, isOwnStack, runsStack } from '../stacks.ts';
 import { olderMembers } from '../upgraded.ts';
 import { ONE_ARCHITECTURE } from '../settings/one-architecture.ts';
+import { runsOnlyImages } from '../stack/stack-order.ts';
 
 /** The pause before each attempt. Together they outlast a day without internet. */
 export const PAUSES_MS = [0, 10, 60, 600, 3_600, 6 * 3_600, 24 * 3_600].map((seconds) => seconds * 1_000);
@@ -141,7 +142,9 @@ function obstacleAt(view: View, host: PeerFacts, { format, stack, origin }: Slug
   if (host.draining) return it('is draining', 'See `kith peers`');
   if (trouble !== null) return it(`has a disk that ${trouble}`, 'Free or repair that disk');
   if (host.runtimeDown !== undefined) return it('cannot start dynos', 'See why with `kith stack`');
-  if (host.docker?.state === 'building' || host.docker?.state === 'switching')
+  const isBusy = host.docker?.state === 'building' || host.docker?.state === 'switching';
+  // Pulling an image needs no stack.
+  if (runsOnlyImages(host) ? origin === undefined : isBusy)
     return it('is still getting its stack', 'Follow it with `kith stack --wait`');
   if ((format === 'image' && host.runtime !== 'docker') || !runsStack(host, stack))
     return it('does not run containers', 'See why with `kith stack`');

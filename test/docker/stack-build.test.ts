@@ -1,4 +1,5 @@
 // @module-tag docker
+import { spawn } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -22,7 +23,8 @@ import { resolveEndpoint } from '../../cli/lib/api/endpoint.ts';
 import type { World } from '../../cli/lib/line/world.ts';
 
 // The tests follow one host without internet access from its first start to its removal.
-const STAND_IN = 'echo pmstatus:bash:42.0:Unpacking; until [ -e /tmp/go ]; do sleep 0.1; done';
+const STAND_IN =
+  '[ $5 != --helpers ] || exit 0; echo pmstatus:bash:42.0:Unpacking; until [ -e /tmp/go ]; do sleep 0.1; done';
 const SOON = { withinMs: 120_000, everyMs: 300 };
 let dir: string;
 let engine: OwnEngine;
@@ -33,6 +35,7 @@ vi.setConfig({ hookTimeout: 300_000, testTimeout: 300_000 });
 const start = (): Promise<void> => ash.start({ program: join(dir, 'kith') });
 const builds = async (): Promise<string> =>
   (await engine.docker('ps', '-aq', '--filter=name=kith-stack')).trim();
+const dynos = (): Promise<string> => engine.docker('ps', '-q', '--filter=label=kith.role=dyno');
 
 async function onHost(script: string, ...args: string[]): Promise<string> {
   const shell = ['env', `DOCKER_HOST=${engine.host}`, 'sh', '-c', script, 'sh', ...args];
@@ -81,29 +84,64 @@ test('builds nothing unasked, and says that Docker is unused', async () => {
 
 test('the installer orders the stack, which fails on a small disk', async () => {
   const api = new Client(resolveEndpoint({ host: undefined, data: ash.dir }, {}), { env: {} } as World);
-  expect(await prepareWelcome(api, await api.get('/kith/cluster'))).toMatchObject({
-    runtime: { state: 'pending' },
+  expect(
+    await prepareWelcome(api, await api.get('/kith/cluster'), { progress: (_, work) => work(() => {}) }),
+  ).toMatchObject({
+    runtime: { state: 'pending', runtime: 'process' },
     sign_in: expect.stringContaining(`${ash.api}/#/sign-in/`),
   });
   await eventually(async () => (await ash.kith(['stack'])).includes('needs 4 GB'), SOON);
   expect(await ash.kith(['stack:cancel'])).toContain('although it has Docker');
 });
 
-test('a build survives a killed agent, holds up deploys, and ends in containers', async () => {
+test('a host runs containers before it has the stack, and returns to processes if none will come', async () => {
   await engine.resizeDisk(8_000);
+  expect(await ash.kith(['stack:build'])).toContain('runs ready-made images now');
+  expect(await onHost('iptables-save')).toContain('-A KITH-IN-kith0 -j DROP');
+  expect(await ash.kith(['stack:cancel'])).toContain('runs dynos as processes, although it has Docker');
+  expect(await engine.docker('images', '-q', 'kith/helpers')).toBe('');
+});
+
+test('an image runs without the stack, and keeps its host on containers', async () => {
+  const image = '127.0.0.1:5000/notes:1';
+  const settings = { version: '0.1', storage: { inmemory: {} }, http: { addr: '127.0.0.1:5000' } };
+  await writeFile(join(dir, 'registry.yml'), JSON.stringify(settings));
+  const serve = [...engine.namespace(), 'docker-registry', 'serve', join(dir, 'registry.yml')];
+  const registry = spawn('nsenter', serve, { stdio: 'ignore' });
+  onTestFinished(() => void registry.kill());
+  await engine.docker('commit', '--change=CMD ["sleep","1000"]', 'base', image);
+  await eventually(() => engine.docker('push', image), SOON);
+  await ash.kith(['stack:build']);
+  await ash.kith(['networks:allow', '127.0.0.1']);
+  await ash.kith(['registries:add', '127.0.0.1:5000', '--plain-http', '--shared']);
+  await ash.kith(['apps:create', 'notes', '--no-remote']);
+  await ash.kith(['deploy', image, '-a', 'notes']);
+  await eventually(async () => (await dynos()) !== '', SOON);
+  expect(await ash.kith(['stack:cancel'])).toContain('runs only ready-made images');
+  await eventually(async () => (await builds()) === '', SOON);
+});
+
+test('a build survives a killed agent, holds up a deploy, and restarts nothing', async () => {
   await ash.kith(['stack:build']);
   await eventually(async () => (await ash.kith(['doctor'])).includes('installing packages, 40%'), SOON);
-  const container = await builds();
+  const [container, running] = [await builds(), await dynos()];
   ash.kill();
   await start();
-  await ash.kith(['apps:create', 'blog']);
-  const { stdout, stderr } = await ash.tryKith(['deploy', '127.0.0.1:1/blog:1', '-a', 'blog']);
-  expect(stdout + stderr).toContain('Containers are not ready yet');
+  const source = join(dir, 'blog');
+  await mkdir(source);
+  await writeFile(join(source, 'Procfile'), 'clock: sleep 1000\n');
+  await ash.kith(['apps:create', 'blog', '--no-remote', '--buildpack', 'procfile']);
+  const deploying = ash.tryKith(['builds:create', '--source', source, '-a', 'blog']);
+  await eventually(async () => (await ash.kith(['builds', '-a', 'blog'])).includes('pending'), SOON);
   await engine.docker('exec', '--detach', container, 'mkdir', '/tmp/go');
-  const shown = await eventually(() => ash.kith(['stack', '--wait']), SOON);
+  const shown = await ash.kith(['stack', '--wait']);
   expect(shown).toContain('runs dynos in containers, because');
   expect(shown).toContain('New apps get the stack debian-13');
-  expect(await builds()).toBe('');
+  const { stdout, stderr } = await deploying;
+  expect(stdout + stderr).toMatch(
+    /Waiting for the stack[^]*packages, 40%[^]*Using the stack debian-13[^]*Released/,
+  );
+  expect([await builds(), await dynos()]).toEqual(['', running]);
 });
 
 test('removes network, bridge and chains only when no other agent uses them', async () => {

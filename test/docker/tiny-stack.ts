@@ -4,7 +4,7 @@
  */
 export const TINY_STACK = `
 cd /
-programs=$(for name in bash dash perl sh sleep cat true seq stty base64 mkdir wc timeout env; do echo usr/bin/$name; done; echo usr/sbin/chroot)
+programs=$(for name in bash dash perl sh sleep cat true seq stty base64 mkdir wc timeout env dirname grep sed; do echo usr/bin/$name; done; echo usr/sbin/chroot)
 libraries=$(ldd $programs | grep -o '/lib[^ ]*' | sed 's:^:/usr:' | sort -u)
 files=$(for file in $libraries; do echo $file; readlink -f $file; done | sed 's:^/::' | sort -u)
 files="$programs $files etc/passwd etc/group"

@@ -3,7 +3,12 @@ import type { DockerFact, Verdict } from '../../src/facts.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { buildFailure, buildProgress, packProgress } from '../../src/stack/build-output.ts';
-import { awaitedStack, hostRuntimes, mustNotAwaitStack } from '../../src/stack/host-runtimes.ts';
+import {
+  awaitedByBuild,
+  awaitedStack,
+  hostRuntimes,
+  mustNotAwaitContainers,
+} from '../../src/stack/host-runtimes.ts';
 import {
   builderOf,
   missingStack,
@@ -12,6 +17,8 @@ import {
   type OrderPeer,
 } from '../../src/stack/stack-order.ts';
 import { runtimeProblems } from '../../src/problems/checks/hosts.ts';
+import { FORMAT } from '../../src/ledger/format.ts';
+import { planHelpers } from '../../src/stack/plan-helpers.ts';
 
 const BLOB = 'b' as BlobId;
 const ORDER = { id: 'first', stacks: ['debian-13'], replaces: [], base: 'debian' };
@@ -76,10 +83,9 @@ test('takes deploys again when every host has given up', () => {
 test('refuses an install while its builder may still run processes', () => {
   const [a, b] = ['a' as PeerId, 'b' as PeerId];
   const peers = [host(a), { verdict: 'alive', facts: { ...host(b).facts, runtime: 'docker' } } as OrderPeer];
-  expect(() => mustNotAwaitStack(cluster(), peers, a)).toThrow('Containers are not ready yet');
-  expect(() => mustNotAwaitStack(cluster(), peers, null)).toThrow('Containers are not ready yet');
-  expect(() => mustNotAwaitStack(cluster(), peers, b)).not.toThrow();
-  expect(() => mustNotAwaitStack(cluster({ stackOrder: null }), peers, a)).not.toThrow();
+  expect(() => mustNotAwaitContainers(cluster(), peers, a)).toThrow('Containers are not ready yet');
+  expect(() => mustNotAwaitContainers(cluster(), peers, b)).not.toThrow();
+  expect(() => mustNotAwaitContainers(cluster({ stackOrder: null }), peers, a)).not.toThrow();
 });
 
 test('apps that were deployed as processes move only on a new order', () => {
@@ -122,5 +128,50 @@ test('a host that requires Docker waits for its first stack', () => {
     } as OrderPeer,
   ];
   expect(hostRuntimes(cluster({ stackOrder: null }), peers)).toMatchObject([{ state: 'unused' }]);
-  expect(() => mustNotAwaitStack(cluster(), peers, 'a' as PeerId)).toThrow('Containers are not ready yet');
+  expect(() => mustNotAwaitContainers(cluster(), peers, 'a' as PeerId)).toThrow(
+    'Containers are not ready yet',
+  );
+});
+
+function current(name: string, docker: Partial<DockerFact> = {}): OrderPeer {
+  const runtime = docker.lacksStack === true ? 'docker' : 'process';
+  return { verdict: 'alive', facts: { ...host(name, docker).facts!, format: FORMAT, runtime } };
+}
+
+const ONLY = { lacksStack: true };
+const withApp = (slug: object) => ({ apps: new Map([['app', { recent: { slugs: [{ slug }] } }]]) });
+const IMAGE_APP = withApp({ format: 'image', stack: 'container' });
+
+test.each([
+  ['a new host', {}, [current('a')], 'enter'],
+  ['a host without an order', { stackOrder: null }, [current('a')], 'none'],
+  ['a host without Docker', {}, [current('a', { state: 'absent' }), current('b')], 'none'],
+  ['a host beside an older agent', {}, [current('a'), host('b')], 'none'],
+  ['an older cluster', { safeguards: new Set() }, [current('a')], 'none'],
+  ['apps that are processes', withApp({ stack: 'heroku-24' }), [current('a')], 'none'],
+  [
+    'a site',
+    { sites: { links: new Map([['s', { side: 'site', purpose: 'apps' }]]) } },
+    [current('a')],
+    'none',
+  ],
+  ['a failure while another host tries', {}, [current('a', { ...FAILED, ...ONLY }), current('b')], 'stay'],
+  ['the last failure', {}, [current('a', { ...FAILED, ...ONLY })], 'leave'],
+  ['a host that has left', {}, [current('a', FAILED)], 'none'],
+  ['the last failure with an image app', IMAGE_APP, [current('a', { ...FAILED, ...ONLY })], 'stay'],
+])('plans the helper image for %s', (_, changes, peers, plan) => {
+  expect(planHelpers(cluster(changes), peers, peers[0]!.facts!)).toBe(plan);
+});
+
+test('a host that keeps its images after a failed build says so, and holds up no push', () => {
+  const [view, peers] = [cluster(IMAGE_APP), [current('a', { ...FAILED, ...ONLY })]];
+  expect(hostRuntimes(view, peers)[0]?.message).toContain('runs only ready-made images, and cannot build');
+  expect(awaitedByBuild(view, peers, 'a' as PeerId)).toBeNull();
+});
+
+test('a push to a host without Docker waits only until the others run containers', () => {
+  const awaited = (other: OrderPeer) =>
+    awaitedByBuild(cluster(), [current('a', { state: 'absent' }), other], 'a' as PeerId);
+  expect(awaited(current('b'))).toContain('"b" is preparing Docker');
+  expect(awaited(current('b', ONLY))).toBeNull();
 });

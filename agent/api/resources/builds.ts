@@ -1,3 +1,4 @@
+import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { mustBeOpenToAll } from '../../../src/builds/buildpack-choice.ts';
 import { engineOfOlderUpload } from '../../../src/databases/setup/older-uploads.ts';
@@ -21,6 +22,7 @@ import { reasonOf } from '../open-streams.ts';
 import { outputSecret, readOutputSecret } from '../output-secret.ts';
 import { streamOutput } from '../output-stream.ts';
 import { route } from '../router.ts';
+import { awaitedByBuild } from '../../../src/stack/host-runtimes.ts';
 
 export const buildRoutes = [
   route(buildEndpoints.list, list),
@@ -58,7 +60,7 @@ async function create(
   // An older CLI's scripts would ignore a follower and ICU. The version stays, so that CLI does not deploy again.
   const engine = engineOfOlderUpload(version);
   const source = await (engine === null
-    ? api.sources.readUrl(source_blob.url, source_blob.checksum ?? null)
+    ? readSource(api, source_blob.url, source_blob.checksum ?? null)
     : api.servers.source(engine));
   const { user } = context;
   return startBuild(request, {
@@ -73,6 +75,17 @@ async function create(
     ...(ignore_layout === true && { ignoresLayout: true }),
     ...(named === null ? {} : { buildpacks: named }),
   });
+}
+
+/** A download would time out while its build waits for the stack. */
+async function readSource(
+  { sources, blobs, localPeer }: Api,
+  url: string,
+  checksum: string | null,
+): Promise<Readable> {
+  return awaitedByBuild(localPeer.view(), localPeer.peers(), localPeer.self) === null
+    ? await sources.readUrl(url, checksum)
+    : createReadStream(blobs.path(await sources.keep(url, checksum)));
 }
 
 /** Runs a build in the background, and responds with it. */

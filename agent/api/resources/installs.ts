@@ -3,7 +3,7 @@ import { installEndpoints, type InstallBody } from '../../../src/api/endpoints/i
 import { entryOf } from '../../../src/api/people/grant.ts';
 import type { InstallResource } from '../../../src/api/install.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
-import { mustNotAwaitStack } from '../../../src/stack/host-runtimes.ts';
+import { mustNotAwaitContainers } from '../../../src/stack/host-runtimes.ts';
 import { accepted, ok, type ApiRequest } from '../api.ts';
 import { tokenOf } from '../auth.ts';
 import { readCatalogue } from '../installs/catalogue.ts';
@@ -33,7 +33,7 @@ function create(request: ApiRequest, body: InstallBody): InstallResource {
       hint: "Send the request to the API's port",
     });
   const { localPeer } = api;
-  mustNotAwaitStack(request.view(), localPeer.peers(), body.source.type === 'git' ? null : localPeer.self);
+  mustNotAwaitContainers(request.view(), localPeer.peers(), localPeer.self);
   return api.installs.start({ user: caller.user, token, entry: entryOf(request.view(), caller) }, body)
     .resource;
 }

@@ -23,9 +23,9 @@ import { readUpload } from '../read-upload.ts';
 import { route } from '../router.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import type { StackOrder } from '../../../src/ledger/cluster/cluster-types.ts';
-import { hostRuntimes } from '../../../src/stack/host-runtimes.ts';
+import { awaitedStack, hostRuntimes } from '../../../src/stack/host-runtimes.ts';
 import { needsDefault } from '../../../src/stack/host-stack.ts';
-import { canUseDocker, hasGivenUp, neededStack } from '../../../src/stack/stack-order.ts';
+import { canUseDocker, DEFAULT_BASE, hasGivenUp, neededStack } from '../../../src/stack/stack-order.ts';
 import { others } from './slugs.ts';
 
 export const stackRoutes = [
@@ -83,7 +83,7 @@ function newOrder(
   const replaces = [...view.stacks.values()]
     .filter(({ name, blob }) => name === named?.image || last?.replaces.includes(blob) === true)
     .map(({ blob }) => blob);
-  const order = { stacks, replaces, base: asked.base ?? last?.base ?? 'debian' };
+  const order = { stacks, replaces, base: asked.base ?? last?.base ?? DEFAULT_BASE };
   // Asking twice must not discard a build that is under way.
   const isRepeat =
     last !== null &&
@@ -115,6 +115,7 @@ async function resource({ api: { localPeer, stack } }: ApiRequest): Promise<Stac
   return {
     ...stacksResource(view, peers, await stack.status()),
     hosts,
+    awaited: awaitedStack(view, peers)?.message ?? null,
     is_new: view.stacks.size === 0 && neededStack(view) === NEWEST_STACK,
     moves_to: movesApps ? DEFAULT_STACK.name : null,
     default: defaultStack(view, peers).name,

@@ -8,6 +8,7 @@ import { isWorking, restartWithContainers } from '../../peer/follow-stack.ts';
 import { publishStack } from '../../peer/share-stack.ts';
 import type { AllServices } from '../user-services.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
+import { restartsSoon } from '../../../src/stack/plan-helpers.ts';
 
 const LOOK_MS = 1_000;
 const AFTER_ERROR_MS = 60_000;
@@ -30,7 +31,7 @@ export function followOrder(agent: AllServices): void {
     withinMs: UNTIL_STUCK,
     async run() {
       const [order, stack] = [view().stackOrder, ownStack(agent)];
-      if (order !== null && stack !== undefined) await build(agent, order, stack);
+      if (order !== null && stack !== undefined && !makesHelpers(agent)) await build(agent, order, stack);
       if (closing.aborted) return;
       // A failure stays on record, so that the next host takes over.
       if (!isMissing() || hostDocker.fact().state !== 'failed') await hostDocker.builder.clear();
@@ -44,6 +45,13 @@ export function followOrder(agent: AllServices): void {
 function ownStack({ localPeer, view }: AllServices): StackSpec | undefined {
   const isBuilder = builderOf(view(), localPeer.peers(), process.arch)?.peer === localPeer.self;
   return isBuilder ? missingStack(view(), process.arch) : undefined;
+}
+
+/** The helper image goes first, because the installer waits for it. */
+function makesHelpers({ localPeer, view }: AllServices): boolean {
+  const peers = localPeer.peers();
+  const builder = builderOf(view(), peers, process.arch);
+  return builder?.docker?.state === 'usable' && restartsSoon(view(), peers, builder);
 }
 
 async function build(agent: AllServices, { id, base }: StackOrder, stack: StackSpec): Promise<void> {

@@ -14,11 +14,14 @@ import { StackBuilder } from '../../stack/stack-builder.ts';
 import type { AgentContext } from '../context.ts';
 import type { HostStacks } from './host-stacks.ts';
 
+type HelperState = Pick<DockerFact, 'lacksStack' | 'helpersFailedFor'>;
+
 export type HostDocker = {
   readonly builder: StackBuilder;
   readonly fact: () => DockerFact;
   /** Tells the other peers if the fact has changed. */
   readonly publish: () => void;
+  readonly noteHelpers: (state: HelperState) => void;
 };
 
 const DETAIL_CHARS_MAX = 400;
@@ -32,10 +35,16 @@ export async function openHostDocker(
 ): Promise<HostDocker> {
   const { dir, loop, log } = context;
   const atStart = await examine(context, runtime, failure);
+  let helpers: HelperState = runtime === 'docker' && stacks.opensWithHelpers ? { lacksStack: true } : {};
   const fact = (): DockerFact => {
     if (atStart.state !== 'usable') return atStart;
-    const step = runtime === 'process' ? stacks.baseIn(context.view()).step : null;
-    return { ...(builder.fact ?? atStart), ...(step !== null && { installing: step }) };
+    const step =
+      runtime === 'process' || helpers.lacksStack === true ? stacks.baseIn(context.view()).step : null;
+    return {
+      ...(builder.fact ?? atStart),
+      ...(step !== null && { installing: step }),
+      ...helpers,
+    };
   };
   const publish = (): void => {
     if (!dequal(fact(), loop.state.identity.docker)) loop.dispatch({ tag: 'docker', fact: fact() });
@@ -46,7 +55,11 @@ export async function openHostDocker(
     onChange: publish,
     log: log.child({ component: 'stack' }),
   });
-  return { builder, fact, publish };
+  const noteHelpers: HostDocker['noteHelpers'] = (state) => {
+    helpers = state;
+    publish();
+  };
+  return { builder, fact, publish, noteHelpers };
 }
 
 async function examine(

@@ -26,6 +26,7 @@ const restarted = new Set<string>();
 
 /** @returns why the agent must run without dynos, or null. It restarts when that reason ends. */
 export async function prepareStack(context: AgentContext, stacks: HostStacks): Promise<string | null> {
+  if (stacks.opensWithHelpers) return null;
   if ((await install(context, stacks.base)) === 'importing') return 'Docker is importing the stack image';
   if (!(await mustAwaitStack(context, stacks.base))) return null;
   const { view, chores, log } = context;

@@ -14,6 +14,11 @@ export type EngineImage = { readonly blob: string | null };
 /** The label that records which blob a stack image was imported from. */
 export const STACK_LABEL = 'kith.stack';
 
+/** Each peer has its own tag here; see agent/stack/helper-image.ts. */
+export const HELPER_REPOSITORY = 'kith/helpers';
+/** Marks an image that is not a whole stack. */
+export const HELPER_LABEL = 'kith.helpers';
+
 const ASK_MS_MAX = 60_000;
 
 /** Docker operations on stack images. */
@@ -35,9 +40,18 @@ export class StackEngine {
   async restoreName(name: string, container: string): Promise<void> {
     const inspecting = this.#docker.getContainer(container).inspect();
     const { Config, Image } = await within(ASK_MS_MAX, 'a request to inspect a container', inspecting);
-    if (Config.Image !== name) return;
+    if (Config.Image === name) await this.tag(Image, name);
+  }
+
+  /** Containers keep an image that they use. */
+  async untag(name: string): Promise<void> {
+    const removing = this.#docker.getImage(name).remove({ force: true }).catch(nullIfNotFound);
+    await within(ASK_MS_MAX, 'a request to remove an image', removing);
+  }
+
+  async tag(image: string, name: string): Promise<void> {
     const [repo, tag] = splitName(name);
-    await within(ASK_MS_MAX, 'a request to tag an image', this.#docker.getImage(Image).tag({ repo, tag }));
+    await within(ASK_MS_MAX, 'a request to tag an image', this.#docker.getImage(image).tag({ repo, tag }));
   }
 
   /** Creates an image from a `.tar.zst` of a root file system. */

@@ -25,7 +25,7 @@ export type DockerRuntimeOptions = {
   readonly dir: string;
   readonly log: Logger;
   readonly setbacks?: Setbacks;
-  /** Base image for containers. */
+  /** Base image for containers. On a new host, it may suit only helpers at first (src/stack/plan-helpers.ts). */
   readonly stackImage: string;
   /** The image for slugs that include no stack, if the Engine has it. Otherwise they run on `stackImage`. */
   readonly slugImage?: string;

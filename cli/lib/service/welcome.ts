@@ -3,7 +3,7 @@ import type { StacksResource } from '../../../src/api/hosts/kith-stack.ts';
 import type { HostRuntime } from '../../../src/stack/runtime-types.ts';
 import type { Client } from '../api/client.ts';
 import { shortToken } from '../api/short-token.ts';
-import { printRuntimes } from '../host-runtimes.ts';
+import { afterRestarts, printRuntimes } from '../host-runtimes.ts';
 import { secureLink, warningLines, type SecureLink } from '../network/secure-link.ts';
 import type { Screen } from '../print/screen.ts';
 
@@ -17,13 +17,18 @@ export type Welcome = {
 };
 
 /** In a cluster without apps, also orders the stack and creates a sign-in link. Upgrades often end up in logs. */
-export async function prepareWelcome(api: Client, { self, members }: ClusterResource): Promise<Welcome> {
+export async function prepareWelcome(
+  api: Client,
+  { self, members }: ClusterResource,
+  screen: Pick<Screen, 'progress'>,
+): Promise<Welcome> {
   const ownIn = ({ hosts }: StacksResource): HostRuntime | null =>
     hosts?.find(({ name }) => name === self.name) ?? null;
   const isEmpty = (await api.get('/apps')).length === 0;
   let stacks = await api.get('/kith/stacks');
   if (isEmpty && stacks.is_new === true && ownIn(stacks)?.state === 'unused')
     stacks = await api.post('/kith/stacks/order', {});
+  stacks = await afterRestarts(api, screen, stacks);
   const base = `http://${(await api.get('/kith/peers/~')).addresses.api}`;
   const token = isEmpty && members.length === 1 ? await shortToken(api, null) : null;
   const link = token === null ? null : await api.post('/kith/sign-ins', { token });

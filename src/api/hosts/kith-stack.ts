@@ -27,6 +27,8 @@ export type StacksResource = {
   readonly is_new?: boolean;
   /** The stack to which an order would move apps that run as processes. */
   readonly moves_to?: string | null;
+  /** The progress of the first stack, while new database servers wait for it. Older agents omit it. */
+  readonly awaited?: string | null;
   readonly engine: {
     readonly answers: boolean;
     readonly image: string;

@@ -120,6 +120,8 @@ const facts = z.looseObject({
     .looseObject({
       state: z.string().max(64),
       detail: z.string().max(1_000),
+      lacksStack: z.boolean().exactOptional(),
+      helpersFailedFor: z.string().max(64).exactOptional(),
       installing: z.string().max(200).exactOptional(),
       order: z.string().max(64).exactOptional(),
       since: z.number().exactOptional(),

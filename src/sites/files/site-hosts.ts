@@ -3,7 +3,7 @@ import type { PeerFacts } from '../../facts.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { LinkPart } from '../../interfaces/site-links.ts';
 import type { View } from '../../ledger/view.ts';
-import { canUseDocker, neededStack, ordersContainers, runsContainers } from '../../stack/stack-order.ts';
+import { canUseDocker, hasStack, neededStack, ordersContainers } from '../../stack/stack-order.ts';
 import { archOfKey } from '../../stacks.ts';
 import type { Shipment } from './shipment.ts';
 
@@ -73,7 +73,7 @@ export function isBuildNeedless(
 }
 
 function dockerOf(view: View, host: PeerFacts): HostKind['docker'] {
-  if (host.runtime === 'docker') return runsContainers(host) ? 'running' : 'waiting';
+  if (host.runtime === 'docker') return hasStack(host) ? 'running' : 'waiting';
   // A host that runs processes gives them up only when its admin has asked for containers.
   return canUseDocker(host) && (host.dynos.length === 0 || ordersContainers(view)) ? 'ready' : 'none';
 }

@@ -6,7 +6,7 @@ import { PlatformError } from '../../../../src/errors.ts';
 import type { SlugFile, SlugFiles } from '../../../../src/interfaces/slug-files.ts';
 import { STACKS } from '../../../../src/stacks.ts';
 import { followAnswer } from '../../../lib/docker/docker.ts';
-import { STACK_LABEL } from '../../../lib/docker/stack-engine.ts';
+import { HELPER_LABEL, STACK_LABEL } from '../../../lib/docker/stack-engine.ts';
 import { appTar, folderTar } from '../../../../src/containers/app-tar.ts';
 import {
   engineError,
@@ -162,8 +162,10 @@ export class SlugImages {
   /** A slug's base image: the root file system shipped with the slug, or else this host's stack image. */
   async #baseOf({ root }: SlugFiles): Promise<string> {
     if (root !== undefined) return await this.#import(root);
-    const base = (await this.#idOf(this.#slugImage)) ?? (await this.#idOf(this.#stackImage));
-    if (base !== null) return base;
+    const base = (await this.#inspect(this.#slugImage)) ?? (await this.#inspect(this.#stackImage));
+    if (base?.Config.Labels?.[HELPER_LABEL] !== undefined)
+      throw new PlatformError('unavailable', 'this host has no stack yet', { hint: 'See `kith stack`' });
+    if (base !== null) return base.Id;
     throw new PlatformError(
       'not_found',
       `the stack image "${this.#stackImage}" is missing from the Docker Engine`,

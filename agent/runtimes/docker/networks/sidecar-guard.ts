@@ -4,6 +4,7 @@ import type { TunnelRule } from '../../../../src/containers/tunnel-rule.ts';
 import { STACKS } from '../../../../src/stacks.ts';
 import { LABEL } from '../labels.ts';
 import { guestHolder } from './holder-shapes.ts';
+import { HELPER_REPOSITORY } from '../../../lib/docker/stack-engine.ts';
 
 /** The running container whose network a sidecar joins. */
 export type Lending = {
@@ -36,7 +37,9 @@ export function sidecarGuard(holder: ContainerCreateOptions, lending: Lending): 
   const guest = guestHolder(holder, `container:${container}`, address);
   const script = `"$@" >/dev/null & exec perl -e "$0" ${pid} ${address} ${tunnel}`;
   // A custom stack may lack `ip`. The guard then runs the host's.
-  const isCustom = !STACKS.some(({ image }) => image === holder.Image);
+  const isCustom =
+    !STACKS.some(({ image }) => image === holder.Image) &&
+    holder.Image?.startsWith(`${HELPER_REPOSITORY}:`) !== true;
   return {
     ...guest,
     Entrypoint: ['/bin/sh', '-c', script, WATCH, ...[holder.Entrypoint ?? []].flat()],

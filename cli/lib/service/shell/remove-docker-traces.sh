@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Removes a stopped peer's containers and BuildKit caches, then the network, its bridge and its chains, as agent/runtimes/docker/ names
+# Removes a stopped peer's containers, helper image and BuildKit caches, then the network, its bridge and its chains, as agent/runtimes/docker/ names
 # them. A running agent always has spare containers on the network. The chains go last, so that no dyno is ever
 # unguarded. Argument: the data directory. Prints the outcome.
 . ./remove-chains.sh
@@ -10,6 +10,7 @@ for filter in "label=kith.peer=$peer" "name=kith-stack-$peer"; do
   # shellcheck disable=SC2086 # A list of ids.
   [ -z "$own" ] || dock rm -fv $own >/dev/null
 done
+[ -z "$(dock images -q "kith/helpers:$peer")" ] || dock rmi -f "kith/helpers:$peer" >/dev/null
 for cache in $(dock volume ls -q --filter "name=kith-buildkit-$peer-" --filter dangling=true); do
   dock volume rm "$cache" >/dev/null
 done

@@ -1,0 +1,57 @@
+import { PlatformError } from '../../src/errors.ts';
+import type { AppId } from '../../src/ids.ts';
+import { pause } from '../lib/waiting/pause.ts';
+import type { BuilderOptions } from './builder-options.ts';
+
+const STACK_HOURS = 6;
+const ADDONS_MS = 15 * 60_000;
+const LOOK_MS = 1_000;
+/** Proxies close a silent connection. */
+const REMIND_MS = 30_000;
+
+/** Holds a build until its host has the stack, or none will come. */
+export async function awaitStack(
+  { awaited, localPeer }: Pick<BuilderOptions, 'awaited' | 'localPeer'>,
+  app: AppId,
+  print: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  if (awaited === undefined || awaited() === null) return;
+  print('-----> Waiting for the stack, the base image for builds. A new cluster builds it once');
+  if (!(await follow(awaited, STACK_HOURS * 3_600_000, print, signal)))
+    throw new PlatformError('build_failed', `the stack is not ready after ${STACK_HOURS} hours`, {
+      hint: 'See `kith stack`',
+    });
+  // A database has waited for the stack too. Without its URL, the release command or the first dyno would fail.
+  const addon = (): string | null => {
+    const found = localPeer
+      .view()
+      .apps.get(app)
+      ?.addons.values()
+      .find(({ state }) => state === 'provisioning');
+    return found === undefined ? null : `Waiting for the add-on ${found.name}`;
+  };
+  await follow(addon, ADDONS_MS, print, signal);
+}
+
+/** Prints each step until there is none. @returns false if that takes too long */
+async function follow(
+  progress: () => string | null,
+  withinMs: number,
+  print: (line: string) => void,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const deadline = performance.now() + withinMs;
+  let shown = { step: '', at: 0 };
+  for (let step = progress(); step !== null; step = progress()) {
+    const at = performance.now();
+    if (at > deadline) return false;
+    if (step !== shown.step || at - shown.at > REMIND_MS) {
+      print(`       ${step}`);
+      shown = { step, at };
+    }
+    await pause(LOOK_MS, signal);
+    signal.throwIfAborted();
+  }
+  return true;
+}
