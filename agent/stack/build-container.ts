@@ -9,7 +9,7 @@ import { nullIfNotFound, reasonOf, unlessGone, within, type Engine } from '../li
 import { imageFolderOf, storeFactsOf } from '../lib/docker/image-folder.ts';
 import { HELPER_LABEL, HELPER_REPOSITORY, StackEngine } from '../lib/docker/stack-engine.ts';
 import { freeBytesOf } from '../lib/files/keep-room.ts';
-import { followAnswer } from '../lib/docker/docker.ts';
+import { LARGE_CHUNKS } from '../lib/archives/zstd-files.ts';
 
 const SCRIPT = join(import.meta.dirname, '..', '..', 'scripts', 'stack');
 const LABEL = 'kith.stack-build';
@@ -67,7 +67,7 @@ export class BuildContainer {
       }
       report('checking the image');
     }
-    return (files.compose(counted, { signal }) as Readable).compose(createZstdCompress(), {
+    return (files.compose(counted, { signal }) as Readable).compose(createZstdCompress(LARGE_CHUNKS), {
       signal,
     }) as Readable;
   }
@@ -77,12 +77,9 @@ export class BuildContainer {
     await this.#mustHaveRoom();
     await this.#create(job, '--helpers', signal);
     await this.#finish(() => {}, signal);
-    // A commit would keep the container's command, and proxy settings that may hold a password.
-    const files = await this.#container.export({ abortSignal: signal });
-    const changes = [`LABEL ${HELPER_LABEL}=yes`, 'CMD ["bash"]'];
-    await followAnswer(
-      await this.#engine.importImage(files, { repo: HELPER_REPOSITORY, tag, changes, abortSignal: signal }),
-    );
+    // A proxy's address may hold a password.
+    const changes = [`LABEL ${HELPER_LABEL}=yes`, 'CMD ["bash"]', 'ENV http_proxy="" https_proxy=""'];
+    await ask(this.#container.commit({ repo: HELPER_REPOSITORY, tag, changes }));
   }
 
   async remove(): Promise<void> {

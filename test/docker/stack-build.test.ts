@@ -97,6 +97,7 @@ test('the installer orders the stack, which fails on a small disk', async () => 
 test('a host runs containers before it has the stack, and returns to processes if none will come', async () => {
   await engine.resizeDisk(8_000);
   expect(await ash.kith(['stack:build'])).toContain('runs ready-made images now');
+  expect(await engine.docker('images', '--filter=label=kith.helpers')).toContain('kith/helpers');
   expect(await onHost('iptables-save')).toContain('-A KITH-IN-kith0 -j DROP');
   expect(await ash.kith(['stack:cancel'])).toContain('runs dynos as processes, although it has Docker');
   expect(await engine.docker('images', '-q', 'kith/helpers')).toBe('');
