@@ -42,6 +42,16 @@ test('docs/upgrades.md has the steps that scripts/upgrades-doc.ts writes', async
   expect(read('docs/upgrades.md')).toBe(await upgradesPage());
 });
 
+test("only reference pages name Kith's versions and formats", () => {
+  const reference = /^docs\/(?:upgrades|formats|releasing|tested)\.md$/;
+  // Another program's version follows its name, as in "restic 0.12".
+  const version = /\b(?:kith|versions?|before|since|until)\s0\.\d+|\s0\.\d+\.\d+\b(?!\.\d)|\bformats?\s\d/gi;
+  const found = pages
+    .filter((page) => page.startsWith('docs/') && !reference.test(page))
+    .flatMap((page) => [...prose(read(page)).matchAll(version)].map(([text]) => `${page}: ${text}`));
+  expect(found, 'Move these to docs/upgrades.md, or to "Older agents" in docs/formats.md').toEqual([]);
+});
+
 test('every command that a page tells people to type exists', () => {
   const wrong = pages.flatMap((page) =>
     [...read(page).matchAll(/(?:^ {4}|^\$ |`|\| )kith ([a-z][a-z:-]*)/gm)]
