@@ -3,7 +3,8 @@ import { missingServer, extraServerOf } from '../lib/databases/missing-server.ts
 import { CliError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { warnWithoutFollower } from '../lib/databases/warn-without-follower.ts';
-import { awaitFirstStack } from '../lib/host-runtimes.ts';
+import { awaitStacks, isStackAwaited } from '../lib/host-runtimes.ts';
+import type { AddonResource } from '../../src/api/addons/addon.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -25,18 +26,24 @@ export default defineCommand({
     const { api, screen, args, flags, world } = context;
     const path = await context.appPath('/addons');
     const server = await missingServer(api, args.plan);
-    if (server !== null) await awaitFirstStack(api, screen);
+    const order = (): Promise<AddonResource> =>
+      api.post(path, {
+        plan: { name: args.plan },
+        config: parseOptions(args.options),
+        ...(flags.as === undefined ? {} : { attachment: { name: flags.as } }),
+        name: flags.name,
+        confirm: flags.confirm,
+      });
+    const isEarly = server !== null && (await isStackAwaited(api));
+    const early = isEarly
+      ? await screen.progress(`Ordering ${screen.paintErr.cyan(args.plan)}`, order)
+      : null;
+    if (early?.state === 'provisioning') await awaitStacks(api, screen);
     const first = server === null ? 'Creating' : `Starting the server ${screen.app(server)}, and creating`;
     const made = await screen.progress(
       `${first} ${screen.paintErr.cyan(args.plan)} on ${screen.app(await context.app())}`,
       async () => {
-        const addon = await api.post(path, {
-          plan: { name: args.plan },
-          config: parseOptions(args.options),
-          ...(flags.as === undefined ? {} : { attachment: { name: flags.as } }),
-          name: flags.name,
-          confirm: flags.confirm,
-        });
+        const addon = early ?? (await order());
         const waits =
           flags.wait ||
           server !== null ||

@@ -3,7 +3,7 @@ import { INTERNAL_HOST } from '../../src/names/internal-host.ts';
 import { findProvider, mustServerKind, ServerApp } from '../lib/databases/server-app.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { warnWithoutFollower } from '../lib/databases/warn-without-follower.ts';
-import { awaitFirstStack } from '../lib/host-runtimes.ts';
+import { awaitStacks, isStackAwaited } from '../lib/host-runtimes.ts';
 
 export default defineCommand({
   args: { provider: { is: 'required', summary: 'kith-postgresql or kith-redis' } },
@@ -33,8 +33,8 @@ export default defineCommand({
     const { app: name = kind.provider, peer, size, stack } = flags;
     const wish = { app: name, peer, size, stack, follower: !flags['no-follower'] };
     const app = new ServerApp(context, kind, await findProvider(api, kind), wish);
-    await awaitFirstStack(api, screen);
     await app.show('Creating', ['create', 'claim']);
+    if (await isStackAwaited(api)) await awaitStacks(api, screen);
     await app.show(`Creating the volume ${SERVER_VOLUME.name} on`, ['volume'], (made) => `on ${made.peer}`);
     await app.show(`Mounting it at ${SERVER_TYPE}:${SERVER_VOLUME.path} on`, ['mount']);
     if (stack !== undefined) await app.show(`Setting the stack to ${stack} on`, ['stack']);

@@ -50,11 +50,11 @@ export async function afterRestarts(
   return await screen.progress('Preparing the runtime for dynos', wait, outcome);
 }
 
-/** Shows the progress of a new cluster's stack, until database servers can start. */
-export async function awaitFirstStack(api: Client, screen: Screen): Promise<void> {
+/** Whether a new database server must wait for the cluster's first stack. */
+export async function isStackAwaited(api: Client): Promise<boolean> {
   // The command itself reports a caller or an agent that cannot ask.
   const found = await api.get('/kith/stacks').catch(() => null);
-  if (found?.awaited != null) await awaitStacks(api, screen);
+  return found?.awaited != null;
 }
 
 /** Shows the progress until no host waits for a stack. */
