@@ -10,6 +10,7 @@ import type { AgentContext } from './context.ts';
 import type { DynoServices } from './dyno-services.ts';
 import type { HostServices } from './host-services.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
+import type { Servers } from '../../src/interfaces/servers.ts';
 import { ERROR_LOOK_MS, ErrorWatch } from '../metrics/error-watch.ts';
 import { ownSight } from '../../src/problems/sight.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
@@ -43,7 +44,7 @@ export function createMonitoring(agent: AgentContext & HostServices & DynoServic
 /** Call this after the loop has started. The notifier then closes first, and can still record its last message. */
 export function startMonitoring(
   parts: AsyncDisposableStack,
-  agent: AgentContext & DynoServices & Monitoring & { readonly addons: Addons },
+  agent: AgentContext & DynoServices & Monitoring & { readonly addons: Addons; readonly servers: Servers },
 ): void {
   agent.tasks.run('record metrics', () => agent.recorder.run(agent.closing));
   agent.chores.keep({

@@ -36,7 +36,7 @@ export const SERVER_STEPS = {
   'server-follower': {
     gain: 'A second host keeps a copy of the database server, and can take over',
     cost: 'The copy takes as much disk and memory as the server',
-    forScripts: '`kith ps` lists a second dyno, and writes can wait for the second host',
+    forScripts: 'The server has a second dyno, and writes can wait for the second host',
     docs: 'failover.md',
     find: forEachServer('server-follower', findFollower),
   },
@@ -99,7 +99,7 @@ function otherScripts(server: StepServer, sight: StepSight): Difference {
   if (sight.view.upgrade?.mayDowngrade === true)
     return {
       state: 'declined',
-      note: "After `kith upgrade --downgrade`, its scripts may be newer than this version's",
+      note: "After a downgrade, its scripts may be newer than this version's",
     };
   if (app.recent.slugs.slice(1).some(({ slug }) => slug.commit === shipped))
     return {

@@ -66,7 +66,7 @@ export class Writer implements AsyncDisposable {
       const expected = [...lane.acknowledged];
       const stored = await eventually(async () => {
         const { status, body } = await this.#ask(lane.app, `/${lane.store}`);
-        return status === 200 && new Set(body.split('\n').map(Number));
+        return status === 200 ? new Set(body.split('\n').map(Number)) : null;
       }, SOON);
       lost.push(
         ...expected.filter((number) => !stored.has(number)).map((number) => `${nameOf(lane)}: ${number}`),
