@@ -1,7 +1,7 @@
 /* This cluster's upgrade steps, for the API and for a site's office. Import it on demand. */
 import type { UpgradeStepResource } from '../../src/api/hosts/upgrade-step.ts';
 import type { CommandContext } from '../../src/ledger/command.ts';
-import { chooseSteps, type StepAction } from '../../src/upgrades/choose-steps.ts';
+import { chooseSteps, type StepWish } from '../../src/upgrades/choose-steps.ts';
 import { listSteps } from '../../src/upgrades/list-steps.ts';
 import { type SightParts, stepSight } from './step-sight.ts';
 
@@ -12,9 +12,8 @@ export async function ownSteps(parts: SightParts): Promise<readonly UpgradeStepR
 /** Records the choice, and does not wait for the steps. */
 export async function chooseOwnSteps(
   parts: SightParts,
-  action: StepAction,
-  ids: readonly string[],
+  { action, steps, declined }: StepWish,
   by: CommandContext,
 ): Promise<void> {
-  await parts.localPeer.command(chooseSteps(await stepSight(parts), action, ids), by);
+  await parts.localPeer.command(chooseSteps(await stepSight(parts), action, steps, declined), by);
 }

@@ -46,7 +46,7 @@ import { hostRuntimes } from '../stack/host-runtimes.ts';
 import { variantProblems } from './checks/variants.ts';
 import { issuedProblems } from './checks/issued.ts';
 import { backupSiteProblems, officeBackupProblems } from './checks/backup-sites.ts';
-import { safeguardProblems } from './checks/upgrade-steps.ts';
+import { safeguardProblems } from '../upgrades/safeguard-steps.ts';
 
 /** The cluster's problems as this peer sees them, each cause before its effects. */
 export function diagnose(sight: OwnSight, examinations: readonly Examination[]): readonly Problem[] {

@@ -27,6 +27,11 @@ function progressOf(
   if (record?.tag === 'declined') return { state: 'declined', note };
   if (record?.tag === 'ordered')
     return { state: isFirst && state !== 'blocked' ? 'applying' : 'queued', note };
-  const hasFailed = record?.tag === 'failed' && record.target === target && state === 'pending';
-  return hasFailed ? { state: 'failed', note: record.failure } : { state, note };
+  if (record?.tag !== 'failed' || record.target !== target || state === 'blocked' || state === 'manual')
+    return { state, note };
+  const { failure } = record;
+  return {
+    state: state === 'pending' ? 'failed' : state,
+    note: note === null || failure.includes(note) ? failure : `${failure}. ${note}`,
+  };
 }

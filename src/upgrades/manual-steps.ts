@@ -8,6 +8,7 @@ import { predates } from '../ledger/safeguards/fold-safeguards.ts';
 import { hasImage } from '../stack/default-stack.ts';
 import { runsContainers } from '../stack/stack-order.ts';
 import { NEWEST_STACK } from '../stacks.ts';
+import { POLICY_STEPS } from './policy-steps.ts';
 import { naming } from './step-notes.ts';
 import type { Difference, StepSight, UpgradeStep } from './step-types.ts';
 
@@ -34,10 +35,15 @@ export const MANUAL_STEPS = {
     cost: "Each site sends its data over its uplink, and may take 20 GB of the office's disk",
     forScripts: 'Each site lists one more backup schedule',
     docs: 'site-backups.md',
-    find: ({ view }) => {
+    find: (sight) => {
+      const { view } = sight;
       const note = naming('Backs up', appSites(view));
       const isOpen = predates(view, 'check-releases') && view.protection?.sites === undefined;
-      return isOpen && note !== null ? byHand('kith protection:set sites=on', note) : [];
+      if (!isOpen || note === null) return [];
+      // The command would store a policy that is off, which counts as a choice against it.
+      if (offersPolicy(sight))
+        return [{ state: 'blocked', note: 'First apply or decline the step `protection`' }];
+      return byHand('kith protection:set sites=on', note);
     },
   },
   'file-times': {
@@ -56,6 +62,11 @@ export const MANUAL_STEPS = {
 
 function byHand(text: string, note: string | null): readonly Difference[] {
   return [{ state: 'manual', note, command: { text, host: 'your computer' } }];
+}
+
+function offersPolicy(sight: StepSight): boolean {
+  if (sight.view.steps?.get('protection')?.tag === 'declined') return false;
+  return POLICY_STEPS.protection.find(sight).some(({ state }) => state !== 'declined');
 }
 
 /** `kith doctor` already tells hosts that run processes how to get containers. */

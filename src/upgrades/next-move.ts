@@ -22,13 +22,15 @@ export const BLOCKED_MS_MAX = 2 * 60_000;
 export function nextMove(sight: StepSight, idleMs: number, zone: string): Move {
   const [order] = openOrders(sight.view);
   if (order === undefined) return { tag: 'rest' };
-  const step = findSteps(sight).find(({ id }) => id === order.id);
+  // The order may come from a host with other settings.
+  const step = findSteps({ ...sight, foundsWithPolicy: undefined }).find(({ id }) => id === order.id);
   if (step === undefined) return { tag: 'end', order, failure: null };
   if (step.state === 'blocked')
     return idleMs < BLOCKED_MS_MAX
       ? { tag: 'wait' }
       : { tag: 'end', order, failure: step.note ?? 'It was blocked' };
-  if (step.state === 'manual' || (step.target ?? '') !== order.target)
+  const undoesChoice = step.state === 'declined' && order.overrules !== true;
+  if (undoesChoice || step.state === 'manual' || (step.target ?? '') !== order.target)
     return { tag: 'end', order, failure: 'The step has changed since it was confirmed' };
   const { write }: UpgradeStep = UPGRADE_STEPS[step.kind];
   return write === undefined

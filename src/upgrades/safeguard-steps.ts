@@ -3,13 +3,20 @@ import { allVolumes } from '../backups/obstacles.ts';
 import type { PeerFacts } from '../facts.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import { activeBackupSchedules } from '../ledger/backups/backup-duties.ts';
+import { privateSuffixes, publicDomain } from '../ledger/https/private-names.ts';
 import { appSites } from '../ledger/rollouts/rollouts.ts';
 import { formatForSafeguard } from '../ledger/safeguards/safeguard-formats.ts';
-import type { Safeguard } from '../ledger/safeguards/safeguard-types.ts';
+import { SAFEGUARDS, type Safeguard } from '../ledger/safeguards/safeguard-types.ts';
+import { isGuarded } from '../ledger/traffic/routing-rules.ts';
+import type { View } from '../ledger/view.ts';
 import { holdersOf, writerOf } from '../ledger/volumes/holders.ts';
 import { lockOf, rootApps } from '../ledger/ways/root-apps.ts';
+import { ReservedNames } from '../ledger/zones/reserved-names.ts';
 import { backupRoomMiB, keepsReserve } from '../limits/disk-reserve.ts';
 import { wantsWeb } from '../metrics/serving.ts';
+import { linkProblems } from '../problems/checks/access.ts';
+import type { Problem } from '../problems/problem-types.ts';
+import { problem } from '../problems/problem.ts';
 import { naming, pendingUnless, whyTooOld } from './step-notes.ts';
 import type { StepSight, UpgradeStep } from './step-types.ts';
 
@@ -17,6 +24,8 @@ type Texts = Omit<UpgradeStep, 'find' | 'write'> & {
   readonly note?: (sight: StepSight) => string | null;
   /** Why the safeguard would do harm now. */
   readonly obstacle?: (sight: StepSight) => string | null;
+  /** What `kith doctor` reports while the safeguard is advised, if its lack matters in this cluster. */
+  readonly risk?: (view: View, hostDomain: string | null) => Problem | null;
 };
 
 const TEXTS: Readonly<Record<Safeguard, Texts>> = {
@@ -40,6 +49,7 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     forScripts: '`access:remove`, `access:update` and `members:remove` also end links',
     docs: 'access.md#links-between-apps',
     note: nonAdminsNote,
+    risk: (view) => (linkProblems(view).length > 0 ? problem('links_not_ended', {}) : null),
   },
   'reserve-names': {
     gain: "Members cannot take the dashboard's name, or names in the DNS hook's zones",
@@ -47,17 +57,22 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     forScripts: "A member's request for a reserved name is refused",
     docs: 'routing.md#reserved-names',
     note: nonAdminsNote,
+    risk: (view, hostDomain) =>
+      nonAdminsNote({ view }) !== null && new ReservedNames(view, hostDomain).zones().length > 0
+        ? problem('names_not_reserved', {})
+        : null,
   },
   'private-names': {
-    gain: "Apps' default names answer only to the home network",
+    gain: "Apps' default names answer only to the home network, except under a public domain",
     cost: 'Visitors from the internet need a custom domain',
     forScripts: 'A request for a default name from outside the home network gets status 403',
     docs: 'rules.md#private-names',
-    note: ({ view }) =>
-      naming(
-        'Custom domains stay public. Makes private the default names of',
-        liveApps(view).filter(wantsWeb),
-      ),
+    note: ({ view }) => {
+      const domain = publicDomain(view);
+      const open = domain === null ? 'Custom domains' : `Custom domains and APP.${domain}`;
+      return naming(`${open} stay public. Applies to`, liveApps(view).filter(wantsWeb));
+    },
+    risk: exposedNames,
   },
   'local-names': {
     gain: 'Apps answer at `APP.local`, without a DNS server',
@@ -140,17 +155,39 @@ export const SAFEGUARD_STEPS = Object.fromEntries(
   Object.entries(TEXTS).map(([name, texts]) => [name, stepFor(name as Safeguard, texts)]),
 ) as Readonly<Record<Safeguard, UpgradeStep>>;
 
+/** Whether `kith doctor` advises the safeguard. It does so for one that an admin has turned off, which has no step. */
+export function isAdvised({ safeguards, steps }: View, name: Safeguard): boolean {
+  return !safeguards.has(name) && steps?.get(name)?.tag !== 'declined';
+}
+
+/** Scripts know some steps by the ids of these problems. */
+export function safeguardProblems(view: View, hostDomain: string | null): readonly Problem[] {
+  return SAFEGUARDS.filter((name) => isAdvised(view, name)).flatMap(
+    (name) => TEXTS[name].risk?.(view, hostDomain) ?? [],
+  );
+}
+
 /** A safeguard that an admin has turned off has no step. */
-function stepFor(name: Safeguard, { note, obstacle, ...texts }: Texts): UpgradeStep {
+function stepFor(name: Safeguard, { note, obstacle, gain, cost, forScripts, docs }: Texts): UpgradeStep {
   const [format] = formatForSafeguard(name);
   return {
-    ...texts,
+    gain,
+    cost,
+    forScripts,
+    docs,
     find: (sight) =>
       sight.view.laterSafeguards?.get(name) === 'open'
         ? [pendingUnless(whyTooOld(sight, format) ?? obstacle?.(sight) ?? null, note?.(sight) ?? null)]
         : [],
     write: () => ({ type: 'safeguard.set', changes: { [name]: true }, isStep: true }),
   };
+}
+
+function exposedNames(view: View, hostDomain: string | null): Problem | null {
+  const exposed = liveApps(view).filter((app) => wantsWeb(app) && !isGuarded(app.routing));
+  if (exposed.length === 0) return null;
+  const suffixes = privateSuffixes(view, hostDomain).filter((suffix) => suffix !== 'local');
+  return problem('names_not_private', { apps: exposed.map(({ name }) => name).sort(), suffixes });
 }
 
 function hostsInReserve({ view, peers }: StepSight): readonly PeerFacts[] {
@@ -170,7 +207,7 @@ function hostsInReserve({ view, peers }: StepSight): readonly PeerFacts[] {
     );
 }
 
-function nonAdminsNote({ view }: StepSight): string | null {
+function nonAdminsNote({ view }: Pick<StepSight, 'view'>): string | null {
   return naming(
     'Applies to',
     view.users.entries().flatMap(([name, { role }]) => (role === 'admin' ? [] : [{ name }])),

@@ -216,8 +216,12 @@ test('a disk locks an app only with strict-root, and the doctor names it', async
     warnings: [expect.stringContaining('strict-root=on')],
   });
   expect(privilegeProblems(api.localPeer.view())).toMatchObject([
-    { id: 'device_equals_root', severity: 'warning' },
+    { id: 'device_equals_root', severity: 'warning', remedy: { safeguard: 'strict-root' } },
   ]);
+  await api.call('POST', '/kith/upgrade/steps/actions/decline', { steps: ['strict-root'] });
+  const [declined] = privilegeProblems(api.localPeer.view());
+  expect(declined?.severity).toBe('warning');
+  expect(JSON.stringify(declined)).not.toContain('strict-root');
   expect(await change()).toBe(200);
   await api.call('PATCH', '/kith/cluster', STRICT);
   expect(await change()).toBe(403);

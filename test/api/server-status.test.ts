@@ -15,7 +15,10 @@ import { pastSubjects } from '../../src/problems/alarms.ts';
 import { serverProblems } from '../../src/problems/checks/databases.ts';
 import { ignoredFeatures } from '../../src/problems/checks/older-agents.ts';
 import { SERVER_STEPS } from '../../src/upgrades/server-steps.ts';
-import type { StepServer } from '../../src/upgrades/step-types.ts';
+import { chooseSteps } from '../../src/upgrades/choose-steps.ts';
+import { nextMove } from '../../src/upgrades/next-move.ts';
+import { sealed, TestPeer } from '../ledger/builders.ts';
+import type { StepServer, StepSight } from '../../src/upgrades/step-types.ts';
 import { alarmsAbout, sightOf } from '../problems/sights.ts';
 
 /** Differences from a healthy server: primary on ash, follower on birch, witness on pi. */
@@ -237,7 +240,7 @@ type Upgraded = Scene & {
   readonly newer?: string;
 };
 
-function stepOf(kind: keyof typeof SERVER_STEPS, scene: Upgraded) {
+function upgraded(scene: Upgraded): StepSight {
   const { view, peers, server } = build(scene);
   const slug = { id: 'old', stack: 'heroku-24', processTypes: { server: './start' }, ...scene.slug };
   const app = {
@@ -251,15 +254,18 @@ function stepOf(kind: keyof typeof SERVER_STEPS, scene: Upgraded) {
     ...scene.app,
   };
   const { scripts = { tag: 'other', flaw: null } } = scene;
-  return SERVER_STEPS[kind].find({
+  return {
     view: { ...view, ...scene.view },
     peers: peers.map((each) => ({
       ...each,
       facts: { ...each.facts, version: each.peer === scene.newer ? '2.0.0' : '1.0.0' },
     })),
     servers: [{ ...server, app, scripts, shipped: 'new' }],
-  } as never)[0];
+  } as never;
 }
+
+const stepOf = (kind: keyof typeof SERVER_STEPS, scene: Upgraded) =>
+  SERVER_STEPS[kind].find(upgraded(scene))[0];
 
 const ORDERED = { steps: new Map([['server-scripts:kith-redis', { tag: 'ordered', target: 'new' }]]) };
 
@@ -297,6 +303,34 @@ test('an order to update scripts does not cover code that is deployed later', ()
   expect(stepOf('server-scripts', { slug: { id: 'mine' } })?.target).not.toBe(
     stepOf('server-scripts', {})?.target,
   );
+});
+
+const EDITED: Upgraded = { scripts: { tag: 'edited' } };
+
+test.each<[string, Upgraded, Upgraded, string]>([
+  ['covers the edited scripts that it was given for', EDITED, EDITED, 'perform'],
+  ['spares scripts that turn out to be edited', { scripts: null }, EDITED, 'end'],
+  ['spares a later edit', {}, { ...EDITED, slug: { id: 'mine' } }, 'end'],
+  [
+    'spares a rollback',
+    {},
+    { app: { recent: { slugs: [{ slug: {} }, { slug: { commit: 'new' } }] } } },
+    'end',
+  ],
+])('an order, even if it is repeated, %s', (_, before, after, move) => {
+  const peer = new TestPeer(0);
+  peer.run({
+    type: 'cluster.found',
+    name: 'home',
+    peer: peer.id,
+    caCert: 'cert',
+    caKey: sealed('key'),
+    key: 'k1',
+  });
+  const sight = (scene: Upgraded): StepSight => ({ ...upgraded(scene), view: peer.view });
+  for (const scene of [before, after])
+    peer.run(chooseSteps(sight(scene), 'apply', ['server-scripts:kith-redis']));
+  expect(nextMove(sight(after), 0, 'UTC').tag).toBe(move);
 });
 
 test('an upgrade offers a follower only to a server that never had the choice', () => {

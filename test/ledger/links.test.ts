@@ -7,7 +7,7 @@ import type { Permission } from '../../src/rights.ts';
 import { attach, createAddon, settleAddon } from './addon-builders.ts';
 import { appId, clusterWithApp, createApp, deploy, sealed, sync, TestPeer } from './builders.ts';
 import { linkProblems } from '../../src/problems/checks/access.ts';
-import { safeguardProblems } from '../../src/problems/checks/upgrade-steps.ts';
+import { safeguardProblems } from '../../src/upgrades/safeguard-steps.ts';
 
 const [ADA, BOB] = ['ada@example.com', 'bob@example.com'];
 const PIPELINE = appId(50) as string as PipelineId;
@@ -81,7 +81,7 @@ test('add-ons are detached in one release that needs no release command', () => 
 test('an upgraded cluster keeps the links and lists them, even after the switch', () => {
   const peer = linked(false);
   peer.run(access(1, BOB, null));
-  expect([...safeguardProblems(peer.view, null)].at(-1)?.hint).toContain('end-links=on');
+  expect(safeguardProblems(peer.view, null)[0]?.hint).toContain('end-links=on');
   peer.run(END_LINKS);
   peer.run(access(1, 'eve@example.com', ['view']));
   expect(linksOf(peer)).toEqual(ALL);

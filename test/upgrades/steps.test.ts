@@ -2,11 +2,12 @@ import { expect, test } from 'vitest';
 import { DEFAULT_POLICY, POLICY_OFF } from '../../src/ledger/protection/policy.ts';
 import type { Policy } from '../../src/ledger/protection/protection-types.ts';
 import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
-import { safeguardProblems } from '../../src/problems/checks/upgrade-steps.ts';
+import { safeguardProblems } from '../../src/upgrades/safeguard-steps.ts';
 import { chooseSteps, type StepAction } from '../../src/upgrades/choose-steps.ts';
 import { listSteps } from '../../src/upgrades/list-steps.ts';
 import { BLOCKED_MS_MAX, endOrder, nextMove } from '../../src/upgrades/next-move.ts';
 import type { StepSight } from '../../src/upgrades/step-types.ts';
+import { openOrders, UPGRADE_STEPS } from '../../src/upgrades/upgrade-steps.ts';
 import { appId, sealed, sync, TestPeer } from '../ledger/builders.ts';
 import { Scene } from '../protection/scene.ts';
 
@@ -110,14 +111,14 @@ test.each(['before', 'after'])(
 test('a refusal beats a concurrent order and ends its problem, until the step is asked for again', () => {
   const old = new OldCluster();
   const other = old.hosts[1] as TestPeer;
-  expect([...safeguardProblems(old.ledger.view, null)]).toMatchObject([{ id: 'names_not_private' }]);
+  expect(safeguardProblems(old.ledger.view, null)).toMatchObject([{ id: 'names_not_private' }]);
   old.choose('decline', ['private-names']);
   other.wall += 10_000;
   old.choose('apply', ['private-names'], other);
   sync(...old.hosts);
   old.work();
   expect(old.step('private-names')?.state).toBe('declined');
-  expect([...safeguardProblems(old.ledger.view, null)]).toEqual([]);
+  expect(safeguardProblems(old.ledger.view, null)).toEqual([]);
   old.choose('apply', ['private-names']);
   expect(old.choose('apply', ['private-names'])).toEqual([]);
   old.work();
@@ -137,6 +138,49 @@ test('an order that an older host blocks fails in time, and is used up', () => {
   old.work();
   expect(old.step('strict-root')?.state).toBe('failed');
   expect([...old.ledger.view.safeguards]).toEqual(['merge-events']);
+});
+
+test('a confirmation does not cover a step that was declined after the user saw it', () => {
+  const old = new OldCluster(POLICY_OFF);
+  old.choose('decline', ['private-names', 'strict-root']);
+  const ids = ['end-links', 'private-names', 'strict-root', 'protection'];
+  old.ledger.run(chooseSteps(old.seenBy(), 'apply', ids, ['strict-root']));
+  old.work();
+  expect([...old.ledger.view.safeguards]).toEqual(['end-links', 'strict-root']);
+  expect(old.ledger.view.protection).toEqual(POLICY_OFF);
+});
+
+test.each([
+  [null, 'failed'],
+  [POLICY_OFF, 'declined'],
+])('a step that has failed shows the cause, and still names what it affects (%#)', (policy, state) => {
+  const old = new OldCluster(policy);
+  old.choose('apply', ['protection']);
+  for (const order of openOrders(old.ledger.view)) old.ledger.run(endOrder(order, 'No luck'));
+  expect(old.step('protection')).toMatchObject({ state, note: expect.stringMatching(/^No luck\..*blog/) });
+});
+
+test('private-names does not promise to hide a public domain', () => {
+  const sight = new OldCluster().seenBy();
+  const https = {
+    ...sight.view.https,
+    domain: { name: 'example.com', isOn: true, authority: null } as never,
+  };
+  const [step] = UPGRADE_STEPS['private-names'].find({ ...sight, view: { ...sight.view, https } });
+  expect(step?.note).toContain('APP.example.com stay public');
+});
+
+test.each(['apply', 'decline'] as const)('site-backups waits until you %s the policy', (action) => {
+  const old = new OldCluster();
+  const sites = {
+    links: new Map([['leeds', { name: 'leeds', side: 'office', purpose: 'apps', state: 'linked' }]]),
+  } as never;
+  const state = () =>
+    UPGRADE_STEPS['site-backups'].find({ ...old.seenBy(), view: { ...old.ledger.view, sites } })[0]?.state;
+  expect(state()).toBe('blocked');
+  old.choose(action, ['protection']);
+  old.work();
+  expect(state()).toBe('manual');
 });
 
 test('steps wait while the hosts upgrade', () => {

@@ -17,7 +17,7 @@ type Parts = {
 
 const KEEP_MS = 60_000;
 /** Measuring reads a volume's whole tree, and clients poll the list that shows these sizes. */
-const KEEP_VOLUMES_MS = 10 * 60_000;
+const KEEP_VOLUMES_MS = 24 * 3_600_000;
 const QUERY_MS = 3_000;
 /** No measurement begins after this time, so that the response is in time. A repeated request continues. */
 const START_WITHIN_MS = 4_000;

@@ -1,11 +1,10 @@
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { upgradeEndpoints } from '../../../src/api/endpoints/kith-upgrade.ts';
 import type { UpgradeStepsResource } from '../../../src/api/hosts/upgrade-step.ts';
-import type { StepAction } from '../../../src/upgrades/choose-steps.ts';
+import type { StepAction, StepWish } from '../../../src/upgrades/choose-steps.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import type { Wish } from '../tunnel/steps-at-site.ts';
 import { allVolumes } from '../../../src/backups/obstacles.ts';
 import { predates } from '../../../src/ledger/safeguards/fold-safeguards.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
@@ -46,7 +45,11 @@ async function stepsResource({ api }: ApiRequest): Promise<UpgradeStepsResource>
   return { steps, ...(sites.length > 0 && { sites }) };
 }
 
-async function askSite(request: ApiRequest, site: string, wish: Wish | null): Promise<UpgradeStepsResource> {
+async function askSite(
+  request: ApiRequest,
+  site: string,
+  wish: StepWish | null,
+): Promise<UpgradeStepsResource> {
   const { stepsAtSite } = await import('../tunnel/steps-at-site.ts');
   return stepsAtSite(request, await stepsResource(request), site, wish);
 }
@@ -54,10 +57,10 @@ async function askSite(request: ApiRequest, site: string, wish: Wish | null): Pr
 async function choose(
   request: ApiRequest,
   action: StepAction,
-  { steps, site }: BodyOf<typeof upgradeEndpoints.applySteps>,
+  { site, ...chosen }: BodyOf<typeof upgradeEndpoints.applySteps>,
 ): Promise<Reply<UpgradeStepsResource>> {
-  if (site !== undefined) return ok(await askSite(request, site, { action, steps }));
+  if (site !== undefined) return ok(await askSite(request, site, { action, ...chosen }));
   const { chooseOwnSteps } = await import('../../lib/own-steps.ts');
-  await chooseOwnSteps(request.api, action, steps, request.context);
+  await chooseOwnSteps(request.api, { action, ...chosen }, request.context);
   return ok(await stepsResource(request));
 }

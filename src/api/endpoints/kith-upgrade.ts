@@ -3,8 +3,9 @@ import { del, get, json, post, put } from '../endpoint.ts';
 import type { PackageResource, UpgradeResource, UploadResource } from '../hosts/upgrade.ts';
 import type { UpgradeStepsResource } from '../hosts/upgrade-step.ts';
 
+const stepIds = z.array(z.string().max(200)).max(1_000);
 const chosenSteps = z.object({
-  steps: z.array(z.string().max(200)).max(1_000),
+  steps: stepIds,
   site: z.string().max(200).optional(),
 });
 
@@ -85,10 +86,11 @@ export const upgradeEndpoints = {
     needs: 'admin',
     result: json<UpgradeStepsResource>(),
   }),
+  /** With `declined`, a step that is declined by now is applied only if that list names it too. */
   applySteps: post('/kith/upgrade/steps/actions/apply', {
     title: 'Apply upgrade steps in the background',
     needs: 'admin',
-    body: chosenSteps,
+    body: chosenSteps.extend({ declined: stepIds.optional() }),
     result: json<UpgradeStepsResource>(),
   }),
   declineSteps: post('/kith/upgrade/steps/actions/decline', {

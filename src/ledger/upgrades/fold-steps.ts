@@ -27,6 +27,6 @@ function recordOf(writes: Register<StepChoice>, ends: StepsState['ends']): StepR
   const { target } = latest.value;
   const failures = (ends.get(latest.id) ?? []).map(({ value }) => value);
   const [failure] = failures;
-  if (failure === undefined) return { tag: 'ordered', order: latest.id, target };
+  if (failure === undefined) return { ...latest.value, order: latest.id };
   return failure === null || failures.includes(null) ? null : { tag: 'failed', target, failure };
 }

@@ -86,7 +86,7 @@ export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
   },
 };
 
+/** An open order stays as it is, because clients repeat it without a new confirmation. */
 function isRecorded(choice: StepChoice, record: StepRecord | undefined): boolean {
-  if (choice.tag === 'ordered') return record?.tag === 'ordered' && record.target === choice.target;
   return choice.tag === (record?.tag ?? 'open');
 }

@@ -14,7 +14,7 @@ export const upgradeBodies: BodySchemas<UpgradeBody> = {
   'step.choose': z.object({
     step: text(200),
     choice: z.discriminatedUnion('tag', [
-      z.object({ tag: z.literal('ordered'), target: text(500) }),
+      z.object({ tag: z.literal('ordered'), target: text(500), overrules: z.literal(true).exactOptional() }),
       z.object({ tag: z.literal('declined') }),
       z.object({ tag: z.literal('open') }),
     ]),

@@ -24,17 +24,13 @@ export type UpgradeReport = { readonly upgrade: string; readonly stage: UpgradeS
 
 export type Upgrade = UpgradeTarget & { readonly reports: ReadonlyMap<PeerId, UpgradeReport> };
 
-/** An admin's word on a step of `src/upgrades/upgrade-steps.ts`. `open` takes a refusal back. */
-export type StepChoice =
-  | { readonly tag: 'ordered'; readonly target: string }
-  | { readonly tag: 'declined' }
-  | { readonly tag: 'open' };
+/** What an order covers. With `overrules`, it may undo an admin's own choice, such as edited scripts. */
+type Ordered = { readonly tag: 'ordered'; readonly target: string; readonly overrules?: true };
 
-export type StepOrder = {
-  readonly tag: 'ordered';
-  readonly order: OpId;
-  readonly target: string;
-};
+/** An admin's word on a step of `src/upgrades/upgrade-steps.ts`. `open` takes a refusal back. */
+export type StepChoice = Ordered | { readonly tag: 'declined' } | { readonly tag: 'open' };
+
+export type StepOrder = Ordered & { readonly order: OpId };
 
 export type StepRecord =
   | StepOrder

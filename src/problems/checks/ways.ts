@@ -9,6 +9,7 @@ import { hostWays } from '../../ledger/ways/host-ways.ts';
 import { isSurprising, networkWays, type NetworkWay } from '../../api/ways/network-ways.ts';
 import { lockOf, rootApps } from '../../ledger/ways/root-apps.ts';
 import { assertNever } from '../../step.ts';
+import { isAdvised } from '../../upgrades/safeguard-steps.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 import { changersOf } from '../../api/ways/changers-of.ts';
@@ -98,6 +99,7 @@ function deviceProblems(view: View, app: App): readonly Problem[] {
       app: app.name,
       devices: [...new Set(paths)].join(', '),
       isLocked: lockOf(view, app) !== null,
+      advisesLock: isAdvised(view, 'strict-root'),
     }),
   ];
 }
@@ -106,7 +108,13 @@ function writerProblems(view: View, app: App): readonly Problem[] {
   const ways = new Map(fileWays(view, app).map((way) => [`${way.tag} ${way.writer.id}`, way]));
   return [...ways.values()].flatMap(({ tag: kind, writer }) =>
     changersOf(view, writer).map((user) =>
-      problem(`privileged_${kind}_shared`, { app: app.name, user, kind, other: writer.name }),
+      problem(`privileged_${kind}_shared`, {
+        app: app.name,
+        user,
+        kind,
+        other: writer.name,
+        advisesLock: isAdvised(view, 'strict-root'),
+      }),
     ),
   );
 }

@@ -19,6 +19,8 @@ type DynoCrashing = Given<
 >;
 type DynoSlowStart = Given<'app' | 'dyno' | 'host', { isFetching: boolean; seconds: number }>;
 type LackedArch = Given<'app' | 'release' | 'arch' | 'why' | 'hint', { hasFailed: boolean }>;
+type RootDevice = Given<'app' | 'devices', { isLocked: boolean; advisesLock: boolean }>;
+type RootShare = Given<'app' | 'user' | 'kind' | 'other', { advisesLock: boolean }>;
 type LinkWithoutRight = Given<'app' | 'use' | 'owner' | 'needs' | 'other' | 'command', { remedy: Remedy }>;
 
 const DYNO_CAUSES = [
@@ -28,9 +30,6 @@ const DYNO_CAUSES = [
   'database_no_follower',
   'database_follower_behind',
 ] as const;
-
-const STRICT_ROOT = { type: 'set_safeguard', safeguard: 'strict-root' } as const;
-const STRICT_ROOT_HINT = 'To let only admins change such apps, run `kith cluster:set strict-root=on`';
 
 export const APP_KINDS = {
   app_down: {
@@ -221,22 +220,32 @@ export const APP_KINDS = {
   device_equals_root: {
     subject: 'app',
     severity: 'warning',
-    describe: ({ app, devices, isLocked }: Given<'app' | 'devices', { isLocked: boolean }>) => ({
+    describe: ({ app, devices, isLocked, advisesLock }: RootDevice) => ({
       what: `"${app}" can use ${devices}, which may equal root on its host`,
       severity: isLocked ? 'info' : 'warning',
-      hint: `If it does not need that, remove the device from its Compose file or pin. For a serial adapter, use its path in /dev/serial/by-id. ${isLocked ? 'Only admins can change the app' : STRICT_ROOT_HINT}`,
-      ...(!isLocked && { remedy: STRICT_ROOT }),
+      ...lockAdvice(
+        `If it does not need that, remove the device from its Compose file or pin. For a serial adapter, use its path in /dev/serial/by-id${isLocked ? '. Only admins can change the app' : ''}`,
+        advisesLock && !isLocked,
+      ),
     }),
   },
   privileged_volume_shared: { subject: 'app', severity: 'warning', describe: sharedText },
   privileged_folder_shared: { subject: 'app', severity: 'warning', describe: sharedText },
 } as const satisfies Kinds;
 
-function sharedText({ app, user, kind, other }: Given<'app' | 'user' | 'kind' | 'other'>): Description {
+function sharedText({ app, user, kind, other, advisesLock }: RootShare): Description {
   return {
     what: `"${app}" equals root on its host, and ${user} can write to one of its ${kind}s through "${other}"`,
-    hint: `End the share, or that user's access: see \`kith access -a ${other}\`. ${STRICT_ROOT_HINT}`,
-    remedy: STRICT_ROOT,
+    ...lockAdvice(`End the share, or that user's access: see \`kith access -a ${other}\``, advisesLock),
+  };
+}
+
+/** The way to root stays a problem if an admin declines `strict-root`. Only this advice ends. */
+function lockAdvice(hint: string, isAdvised: boolean): Omit<Description, 'what'> {
+  if (!isAdvised) return { hint };
+  return {
+    hint: `${hint}. To let only admins change such apps, run \`kith cluster:set strict-root=on\``,
+    remedy: { type: 'set_safeguard', safeguard: 'strict-root' },
   };
 }
 
