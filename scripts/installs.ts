@@ -7,7 +7,8 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { readScript } from '../outside/read-script.ts';
-import { SCENARIOS, type Lab } from './installs/scenarios.ts';
+import type { Lab } from './installs/lab-types.ts';
+import { SCENARIOS } from './installs/scenarios.ts';
 import { buildHostImage, docker, hasImage, SystemdHost } from './installs/systemd-host.ts';
 import { must, run } from './lib/kith.ts';
 

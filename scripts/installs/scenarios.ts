@@ -5,15 +5,11 @@ import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { buildDebianPackage } from '../lib/debian-package.ts';
 import { inNamespaces, underQemu } from './debian-13/scenario.ts';
 import { DEPLOY_HELLO, getHello, inDyno, MOUNT_VOLUME } from './hello.ts';
-import { docker, type SystemdHost } from './systemd-host.ts';
+import type { Lab } from './lab-types.ts';
+import { docker } from './systemd-host.ts';
 import { theft } from './theft.ts';
+import { upgrade } from './upgrade/scenario.ts';
 
-export type Lab = {
-  /** Hosts see this folder as /files. */
-  readonly dir: string;
-  /** @param extra one more Debian package */
-  readonly boot: (name: string, extra?: string) => Promise<SystemdHost>;
-};
 
 const ADD_WITH_PASSWORD = readScript(import.meta.dirname, 'add-with-password.sh');
 
@@ -23,6 +19,7 @@ export const SCENARIOS: Readonly<Record<string, (lab: Lab) => Promise<void>>> = 
   takeover,
   containers,
   theft,
+  upgrade,
   'debian-13': inNamespaces,
   qemu: underQemu,
 };

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Lab } from './scenarios.ts';
+import type { Lab } from './lab-types.ts';
 import type { SystemdHost } from './systemd-host.ts';
 
 const INSTALL = 'sudo /checkout/cli/kith service:install --runtime process';

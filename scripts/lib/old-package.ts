@@ -16,6 +16,20 @@ export async function packKith(source: string, to: string): Promise<string> {
  * @returns the path of its `kith`
  */
 export async function installOldPackage(commit: string, dir: string): Promise<string> {
+  const source = await checkOut(commit, dir);
+  must(await run('tar', ['-xzf', await packKith(source, dir), '-C', dir]));
+  renameSync(join(source, 'node_modules'), join(dir, 'package', 'node_modules'));
+  return join(dir, 'package', 'cli', 'kith');
+}
+
+/** Builds the Debian package of a commit in `dir`. @returns its path */
+export async function buildOldDebianPackage(commit: string, dir: string): Promise<string> {
+  const options = { ...LONG, cwd: await checkOut(commit, dir) };
+  must(await run(process.execPath, ['scripts/build.ts'], options));
+  return must(await run(process.execPath, ['scripts/deb.ts'], options)).stdout.trim();
+}
+
+async function checkOut(commit: string, dir: string): Promise<string> {
   const source = join(dir, 'source');
   mkdirSync(source, { recursive: true });
   const archived = await run('git', ['archive', '--output', `${source}.tar`, commit]);
@@ -26,7 +40,5 @@ export async function installOldPackage(commit: string, dir: string): Promise<st
   must(await run('tar', ['-xf', `${source}.tar`, '-C', source]));
   const flags = ['--omit=dev', '--ignore-scripts', '--prefer-offline', '--no-audit'];
   must(await run('npm', ['ci', ...flags], { ...LONG, cwd: source }));
-  must(await run('tar', ['-xzf', await packKith(source, dir), '-C', dir]));
-  renameSync(join(source, 'node_modules'), join(dir, 'package', 'node_modules'));
-  return join(dir, 'package', 'cli', 'kith');
+  return source;
 }
