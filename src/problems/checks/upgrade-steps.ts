@@ -6,6 +6,7 @@ import { problem } from '../problem.ts';
 export function unfinishedUpgrade(list: UpgradeStepsResource | undefined): readonly Problem[] {
   const open = list?.steps.filter(({ state }) => state !== 'declined') ?? [];
   if (open.length === 0) return [];
-  const renewal = open.find(({ id }) => id.startsWith('installation:'))?.command ?? null;
+  const step = open.find(({ id }) => id.startsWith('installation:'));
+  const renewal = step?.command == null ? null : { ...step.command, note: step.note ?? '' };
   return [problem('upgrade_unfinished', { count: open.length, renewal })];
 }
