@@ -10,7 +10,6 @@ import { docker } from './systemd-host.ts';
 import { theft } from './theft.ts';
 import { upgrade } from './upgrade/scenario.ts';
 
-
 const ADD_WITH_PASSWORD = readScript(import.meta.dirname, 'add-with-password.sh');
 
 export const SCENARIOS: Readonly<Record<string, (lab: Lab) => Promise<void>>> = {

@@ -20,7 +20,9 @@ export async function installOldCluster(lab: Lab): Promise<Hosts> {
   const key = await attic.sh("ssh-keygen -qt ed25519 -N '' -f ~/.ssh/id_ed25519; cat ~/.ssh/id_ed25519.pub");
   for (const [name, host] of Object.entries({ cellar, garage })) {
     await host.sh(`mkdir .ssh; echo '${key}' >.ssh/authorized_keys`);
-    await attic.sh(`ssh-keyscan ${name} >>.ssh/known_hosts; kith peers:add ada@${name} --domain ${name}.test`);
+    await attic.sh(
+      `ssh-keyscan ${name} >>.ssh/known_hosts; kith peers:add ada@${name} --domain ${name}.test`,
+    );
   }
   return { attic, cellar, garage };
 }

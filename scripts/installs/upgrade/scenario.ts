@@ -34,7 +34,10 @@ export async function upgrade(lab: Lab): Promise<void> {
 }
 
 async function buildNewPackage({ dir }: Lab): Promise<string> {
-  const [arch, version] = [process.arch === 'arm64' ? 'arm64' : 'amd64', buildOf(join(ROOT, 'dist'))] as const;
+  const [arch, version] = [
+    process.arch === 'arm64' ? 'arm64' : 'amd64',
+    buildOf(join(ROOT, 'dist')),
+  ] as const;
   const file = `kith_${parseBuild(version).version}_${arch}.deb`;
   await buildDebianPackage(join(dir, file), { arch, version, compression: 'none' });
   return file;
@@ -80,7 +83,10 @@ async function runManualSteps(host: LabHost, prefix: string): Promise<void> {
     if (command === null || !id.startsWith(prefix)) continue;
     // These apps have no repository to push from.
     if (id === 'file-times')
-      await show(host, 'for app in shop notes; do kith builds:create --source writer -a $app; kith ps:wait -a $app; done');
+      await show(
+        host,
+        'for app in shop notes; do kith builds:create --source writer -a $app; kith ps:wait -a $app; done',
+      );
     else await show(host, command.text.replace('USER@HOST', `ada@${id.split(':')[1]}`));
   }
 }
@@ -97,7 +103,9 @@ async function whenReplicated(host: LabHost): Promise<void> {
 
 async function installNewHost({ boot }: Lab, file: string): Promise<LabHost> {
   const host = await boot('shed', 'docker.io');
-  await host.sh(`sudo docker load -i /files/stack.tar; sudo apt-get install -y --no-install-recommends /files/${file}`);
+  await host.sh(
+    `sudo docker load -i /files/stack.tar; sudo apt-get install -y --no-install-recommends /files/${file}`,
+  );
   await addStores(hostApi(host).kith);
   return host;
 }

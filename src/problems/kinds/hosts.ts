@@ -192,7 +192,10 @@ export const HOST_KINDS = {
   upgrade_unfinished: {
     subject: 'cluster',
     severity: 'info',
-    describe: ({ count, renewal }: Readonly<{ count: number; renewal: Given<'text' | 'host' | 'note'> | null }>) => ({
+    describe: ({
+      count,
+      renewal,
+    }: Readonly<{ count: number; renewal: Given<'text' | 'host' | 'note'> | null }>) => ({
       what: `${count} upgrade ${count === 1 ? 'step is' : 'steps are'} left until this cluster equals a new one`,
       hint: `Review and apply upgrade steps in the dashboard, or with \`kith upgrade:finish\`. If your kith lacks that command, ${renewal === null ? "install the cluster's version on this computer" : `first run \`${renewal.text}\` on ${renewal.host}. ${renewal.note}`}`,
     }),
