@@ -89,6 +89,11 @@ export class SystemdHost extends LabHost implements AsyncDisposable {
     });
   }
 
+  /** Its address in the lab's network. */
+  address(): Promise<string> {
+    return docker('inspect', '--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}', this.id);
+  }
+
   /** Shuts systemd down in order, and boots it again. */
   async reboot(): Promise<void> {
     await docker('restart', '-t', '200', this.id);

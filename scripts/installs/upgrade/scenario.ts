@@ -47,7 +47,7 @@ async function upgradeUnderTraffic(hosts: Hosts, file: string): Promise<void> {
   const { attic, cellar } = hosts;
   const onEach = (script: string): Promise<string[]> =>
     Promise.all(Object.values(hosts).map((host) => host.sh(script)));
-  const [address] = (await cellar.sh('hostname -I')).split(' ');
+  const address = await cellar.address();
   await using writer = new Writer((app, path) => appRequest(`http://${address}:8001`, app, path));
   const check = async (phase: string): Promise<void> => {
     await whenReplicated(attic);
