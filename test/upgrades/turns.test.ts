@@ -104,6 +104,13 @@ test('shows a host that fell back after its upgrade as reverted', () => {
   expect(['1.9.0', '2.0.0', '2.1.0'].map(stateOn)).toEqual(['reverted', 'done', 'done']);
 });
 
+test('does not call a host reverted on the last facts of its former agent', () => {
+  const [self] = upgrading();
+  report(self, 'done');
+  const facts = { version: '1.9.0', closing: 'restart' } as PeerFacts;
+  expect(upgradeResource(self.view, [{ ...hostOf(self), facts }]).hosts[0]?.state).toBe('done');
+});
+
 test('names the package that an upgrade lacks, and only the hosts that need it', () => {
   const hosts = [
     { name: 'ash', arch: 'x64', version: '1.0.0' },

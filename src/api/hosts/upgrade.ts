@@ -112,7 +112,9 @@ function progressOf(
   const report = upgrade?.reports.get(peer);
   const isOff = verdict === 'down' || verdict === 'gone';
   if (report?.stage === 'switching' && isOff) return { state: 'switching', note: LOST };
-  if (report?.stage === 'done' && verdict === 'alive' && isOlderBuild(facts?.version, upgrade?.version))
+  // The new agent's report can arrive before its facts replace those of the agent that closed.
+  const isCurrent = verdict === 'alive' && facts?.closing === undefined;
+  if (report?.stage === 'done' && isCurrent && isOlderBuild(facts?.version, upgrade?.version))
     return { state: 'reverted', note: REVERTED };
   if (report !== undefined && report.stage !== 'ready') return { state: report.stage, note: report.note };
   if (facts !== null && (facts.format ?? 1) < UPGRADE_FORMAT) return { state: 'too_old', note: TOO_OLD };
