@@ -56,6 +56,12 @@ test('--site applies or declines a step at that site only', async () => {
   for (const peer of [office, leeds]) expect(await leftAt(peer)).toContain('check-releases pending');
 });
 
+test("a confirmation of an older list leaves a site's refusal alone", async () => {
+  const body = JSON.stringify({ steps: ['heroku-redis'], declined: [], site: 'york' });
+  await office.call('/kith/upgrade/steps/actions/apply', { method: 'POST', body });
+  expect(await leftAt(york)).toContain('heroku-redis declined');
+});
+
 test('one confirmation in the dashboard covers the office and the sites that are in reach', async () => {
   await leeds.stop();
   await siteWhen(office, 'leeds', ({ state }) => state === 'away');

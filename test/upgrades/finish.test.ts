@@ -33,6 +33,7 @@ async function run(answers: Record<string, Answer[]>) {
     {
       now: () => now,
       apply(body) {
+        expect(body.declined).toEqual([]);
         asked.push(body.site!);
         return Promise.resolve(next(body.site!)!);
       },
@@ -99,6 +100,7 @@ test('leaves a safeguard out at the sites if the office has declined it or turne
     explainSteps([{ id, state: 'pending' }], refusedSettings({ safeguards: new Set(on) }, own))[0]?.state;
   expect([stateWith(steps('declined')), stateWith([])]).toEqual(['declined', 'declined']);
   expect([stateWith(steps('pending')), stateWith([], id)]).toEqual(['pending', 'pending']);
+  expect(explainSteps([{ id, state: 'failed' }], [id])[0]?.state).toBe('declined');
 });
 
 test('prints a step of 50 sites once, and keeps the short list out of piped results', () => {

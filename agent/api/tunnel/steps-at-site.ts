@@ -9,12 +9,10 @@ import { PlatformError } from '../../../src/errors.ts';
 import { tunnelService } from '../../../src/sites/tunnel/tunnel-service.ts';
 import { AWAY, explainSteps, refusedSettings, UNREPORTED } from '../../../src/sites/upgrades/site-steps.ts';
 import { reportedStep, reportSteps } from '../../../src/sites/upgrades/steps-part.ts';
-import type { StepAction } from '../../../src/upgrades/choose-steps.ts';
+import type { StepWish } from '../../../src/upgrades/choose-steps.ts';
 import { isUnderWay } from '../../../src/upgrades/finish/step-lists.ts';
 import type { ApiRequest } from '../api.ts';
 import { mustTakeCommands } from './at-office.ts';
-
-export type Wish = { readonly action: StepAction; readonly steps: readonly string[] };
 
 const ASK_MS = 45_000;
 const ANSWER_BYTES_MAX = 512 * 1024;
@@ -32,7 +30,7 @@ export async function stepsAtSite(
   { api, caller }: Pick<ApiRequest, 'api' | 'caller'>,
   list: UpgradeStepsResource,
   name: string,
-  wish: Wish | null,
+  wish: StepWish | null,
 ): Promise<UpgradeStepsResource> {
   const site = mustTakeCommands(api.localPeer.view(), name);
   const { sites = [] } = list;
@@ -72,7 +70,7 @@ export async function stepsAtSite(
 
 async function ask(
   channel: Duplex,
-  wish: Wish | null,
+  wish: StepWish | null,
 ): Promise<{ readonly status: number; readonly answer: z.infer<typeof answerShape> }> {
   try {
     const sent = request({
@@ -83,7 +81,7 @@ async function ask(
     });
     // After the head, an error reaches the reader of the body instead.
     sent.on('error', () => channel.destroy()).once('socket', () => channel.resume());
-    sent.end(wish === null ? undefined : JSON.stringify({ steps: wish.steps }));
+    sent.end(wish === null ? undefined : JSON.stringify({ steps: wish.steps, declined: wish.declined }));
     const [response] = (await once(sent, 'response', { signal: AbortSignal.timeout(ASK_MS) })) as [
       IncomingMessage,
     ];

@@ -57,7 +57,7 @@ export function explainSteps(
     const step = { id, gain, cost, for_scripts: forScripts, state, command: null };
     if (state === 'manual')
       return { ...step, note: 'Log in at the site, where upgrade:finish shows the command to run' };
-    if (state === 'pending' && refused.includes(kind))
+    if ((state === 'pending' || state === 'failed') && refused.includes(kind))
       return { ...step, state: 'declined', note: 'The office has chosen against it' };
     // Backticks would make a text look like one of Kith's commands.
     return { ...step, note: note == null ? null : `The site says: "${note.replace(/[`"]/g, "'")}"` };

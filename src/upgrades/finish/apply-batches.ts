@@ -10,7 +10,7 @@ import type {
 import { isOpen, isUnderWay, type Batch } from './step-lists.ts';
 
 export type StepsClient = {
-  apply(body: { steps: string[]; site?: string }): Promise<UpgradeStepsResource>;
+  apply(body: { steps: string[]; declined: string[]; site?: string }): Promise<UpgradeStepsResource>;
   /** Pauses, and reads the list again. Null while the agent does not answer. */
   lookAgain(site: string | null): Promise<UpgradeStepsResource | null>;
   /** `left` are the steps of `batch` that are not done. */
@@ -26,7 +26,13 @@ export async function applyBatches(client: StepsClient, batches: readonly Batch[
   const skipped: string[] = [];
   for (const batch of batches) {
     const { site, steps } = batch;
-    const list = await client.apply({ steps: steps.map(({ id }) => id), ...(site !== null && { site }) });
+    // The list may be hours old when a site's turn comes.
+    const declined = steps.filter((step) => !isOpen(step)).map(({ id }) => id);
+    const list = await client.apply({
+      steps: steps.map(({ id }) => id),
+      declined,
+      ...(site !== null && { site }),
+    });
     if (site !== null && partOf(list, site).note !== null) {
       skipped.push(site);
       continue;
@@ -59,7 +65,8 @@ async function follow(
     const isTakenBack = !batch.steps.some(isOpen) && left.every(({ state }) => state === 'manual');
     if (left[0] === undefined || isTakenBack) return null;
     const failed = left.find(({ state }) => state === 'failed');
-    if (failed !== undefined) return withNote(`The step ${failed.id} failed${at}`, failed);
+    const others = left.some(isUnderWay) ? `. The other confirmed steps${at} continue` : '';
+    if (failed !== undefined) return withNote(`The step ${failed.id} failed${at}`, failed) + others;
     if (!left.some(isUnderWay)) return withNote(`The step ${left[0].id} was not applied${at}`, left[0]);
     const text = JSON.stringify(left);
     if (text !== last.text) last = { text, at: heardAt };
