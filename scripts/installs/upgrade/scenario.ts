@@ -81,13 +81,7 @@ async function runManualSteps(host: LabHost, prefix: string): Promise<void> {
   const { steps } = await hostApi(host).call<UpgradeStepsResource>('/kith/upgrade/steps');
   for (const { id, command } of steps) {
     if (command === null || !id.startsWith(prefix)) continue;
-    // These apps have no repository to push from.
-    if (id === 'file-times')
-      await show(
-        host,
-        'for app in shop notes; do kith builds:create --source writer -a $app; kith ps:wait -a $app; done',
-      );
-    else await show(host, command.text.replace('USER@HOST', `ada@${id.split(':')[1]}`));
+    await show(host, command.text.replace('USER@HOST', `ada@${id.split(':')[1]}`));
   }
 }
 
