@@ -154,6 +154,17 @@ test.each([
   ]);
 });
 
+test.each([
+  ['drops-transactions', 1],
+  ['no-tls', 0],
+] as const)('after a refusal of new scripts, doctor warns only of lost data: %s', (flaw, count) => {
+  const { view, peers, server } = build({});
+  const steps = new Map([[`server-scripts:${server.app.name}`, { tag: 'declined' } as const]]);
+  expect(
+    serverProblems({ ...view, steps }, peers, [server], { known: () => ({ tag: 'other', flaw }) }),
+  ).toHaveLength(count);
+});
+
 test.each<[Scene, string | null, RegExp]>([
   [{}, null, /switch.*birch/],
   [{}, 'pi', /switch.*pi/],

@@ -66,10 +66,14 @@ function* leftoversOf(
   scripts: ScriptsVerdict | null,
 ): Generator<Problem> {
   const flaw = scripts?.tag === 'other' ? scripts.flaw : null;
-  if (flaw === 'no-tls') yield problem('database_scripts_old', named(server));
+  const isOffered = (kind: string): boolean =>
+    view.steps?.get(`${kind}:${server.app.name}`)?.tag !== 'declined';
+  if (flaw === 'no-tls' && isOffered('server-scripts')) yield problem('database_scripts_old', named(server));
+  // A refusal does not silence this one, because it loses data.
   if (flaw === 'drops-transactions') yield problem('database_scripts_unsafe', named(server));
   const addons = sharingAddons(view, peers, server).map(({ id }) => id);
-  if (addons.length > 0) yield problem('redis_shared', { app: server.app.name, addons });
+  if (addons.length > 0 && isOffered('separate-redis'))
+    yield problem('redis_shared', { app: server.app.name, addons });
 }
 
 /** A restart, a switch or a deliberate stop is not an error, because scripts rely on the exit status of `doctor`. */
