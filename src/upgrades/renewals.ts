@@ -17,14 +17,14 @@ export function renewals(build: string): Readonly<Record<RenewalKind, Renewal>> 
   return {
     units: { command: 'sudo kith service:install', note: 'The program is current, but its units are not' },
     deb: { command: `sudo apt install ./kith_${version}_$(dpkg --print-architecture).deb`, note: WITH_FILE },
-    checkout: { command: 'npm ci --omit=dev && sudo cli/kith service:install', note: IN_CHECKOUT },
+    checkout: { command: 'npm run setup && sudo cli/kith service:install', note: IN_CHECKOUT },
     npm: {
       // The `kith` on the PATH is the service's old copy, and npm replaces that link only by force.
       command: `sudo npm install --global --force ./kith-${version}.tgz && sudo "$(sudo npm root --global)/kith/cli/kith" service:install`,
       note: WITH_FILE,
     },
     'bare-checkout': {
-      command: 'npm ci --omit=dev',
+      command: 'npm run setup',
       note: `Bring the agent's checkout to the commit that you upgraded to, and run the command there. ${RESTART}`,
     },
     'bare-npm': {

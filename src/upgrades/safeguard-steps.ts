@@ -39,7 +39,7 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
   },
   'restic-backups': {
     gain: 'New backup schedules of volumes and the cluster use restic, which stores only what has changed',
-    cost: 'None. Existing schedules keep their engine',
+    cost: 'Hosts need restic. Existing schedules keep their engine',
     forScripts: '`backups:schedule` without `--engine` writes a restic repository instead of archives',
     docs: 'restic.md#choose-the-engine',
   },
@@ -126,7 +126,8 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
   'heroku-push': {
     gain: 'A new app builds as on Heroku: with a Procfile, it uses buildpacks even if it has a Dockerfile',
     cost: "Its pushes skip Heroku's fields of app.json. Apps that are already deployed build as before",
-    forScripts: "A new app's first push may use another builder, and creates no add-ons from app.json",
+    forScripts:
+      "A new app's first push may use another builder, and ignores `env`, `buildpacks`, `formation` and `postdeploy` in app.json",
     docs: 'builds.md#dockerfile-or-buildpacks',
   },
   'heroku-redis': {

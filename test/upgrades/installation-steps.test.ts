@@ -8,7 +8,7 @@ const { view } = hosts[0] as TestPeer;
 const [ash, birch] = hosts.map(({ id }) => view.members.get(id)?.name);
 
 const DEB = 'sudo apt install ./kith_2.0.0_$(dpkg --print-architecture).deb';
-const CHECKOUT = 'npm ci --omit=dev && sudo cli/kith service:install';
+const CHECKOUT = 'npm run setup && sudo cli/kith service:install';
 const PUSH = 'kith peers:add USER@HOST';
 
 /** Each step as its subject, where its command runs, and that command. */
