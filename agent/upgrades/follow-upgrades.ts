@@ -18,6 +18,8 @@ import {
   type UpgradeHost,
 } from '../../src/ledger/upgrades/plan-upgrade.ts';
 import { NOTE_LENGTH_MAX, type Upgrade } from '../../src/ledger/upgrades/upgrade-types.ts';
+import { type ServerApps, watchedServers } from '../../src/api/servers/watched-servers.ts';
+import { holdsNextTurn } from '../../src/upgrades/holds-next-turn.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
@@ -39,14 +41,22 @@ const turnService: PeerService<{ readonly upgrade: string }, boolean> = {
   reply: z.boolean(),
 };
 
-export function followUpgrades(parts: UpgradeParts): void {
+export function followUpgrades(parts: UpgradeParts & { readonly addons: ServerApps }): void {
   const { config, localPeer, chores } = parts;
+  const startedAt = performance.now();
+  const isHolding = ({ reports }: Upgrade): boolean =>
+    reports.get(localPeer.self)?.stage === 'done' &&
+    holdsNextTurn(
+      watchedServers(localPeer.view(), localPeer.peers(), parts.addons),
+      performance.now() - startedAt,
+    );
   serve(parts.mesh, turnService, (asked, from) => {
     const { upgrade } = localPeer.view();
     return (
       upgrade?.id === asked.upgrade &&
       readChoice(config.dir).trial === null &&
-      agreesToTurn(upgrade, from, hostsOf(parts))
+      agreesToTurn(upgrade, from, hostsOf(parts)) &&
+      !isHolding(upgrade)
     );
   });
   const takeStep = stepper(parts);

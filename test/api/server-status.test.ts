@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { holdsNextTurn } from '../../src/upgrades/holds-next-turn.ts';
 import { planSwitch } from '../../src/api/servers/plan-switch.ts';
 import { serverStatus } from '../../src/api/servers/server-status.ts';
 import type { WatchedServer } from '../../src/api/servers/watched-servers.ts';
@@ -163,6 +164,13 @@ test.each([
   expect(
     serverProblems({ ...view, steps }, peers, [server], { known: () => ({ tag: 'other', flaw }) }),
   ).toHaveLength(count);
+});
+
+test("an upgrade's next turn waits for a server that is down, but not for ever", () => {
+  const [up, down] = [build({}).server, build({ off: ['ash'] }).server];
+  expect(holdsNextTurn([up], 0)).toBe(false);
+  expect(holdsNextTurn([up, down], 60_000)).toBe(true);
+  expect(holdsNextTurn([up, down], 180_000)).toBe(false);
 });
 
 test.each<[Scene, string | null, RegExp]>([

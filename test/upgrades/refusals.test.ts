@@ -99,7 +99,7 @@ async function setUp() {
     localPeer.write({ type: 'upgrade.report', peer, report: { upgrade: TARGET.id, stage, note: '' } }, BY);
   /** Resolves once the host has taken one step. */
   const follow = (change: Partial<UpgradeParts> = {}) => {
-    followUpgrades({ ...parts, ...change });
+    followUpgrades({ ...parts, ...change, addons: { serverApp: () => null } });
     return chores.settled();
   };
   return { dir, parts, localPeer, reached, report, follow, other: network.add(OTHER) };
