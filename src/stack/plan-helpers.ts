@@ -15,6 +15,7 @@ import type { View } from '../ledger/view.ts';
 import { NEWEST_STACK, STACKS } from '../stacks.ts';
 import { haveUpgraded } from '../upgraded.ts';
 import { hasImage } from './default-stack.ts';
+import { hostStack, type StackHost } from './host-stack.ts';
 import {
   builderOf,
   canUseDocker,
@@ -37,8 +38,24 @@ export function planHelpers(view: View, peers: readonly OrderPeer[], host: Order
   return haveUpgraded(peers, FORMAT_WITH_HELPER_IMAGE) && isUseful() ? 'enter' : 'none';
 }
 
+/** Whether a starting agent uses its helper image. After `enter`, it must find that or a stack, or it would restart for ever. */
+export function planOpening(
+  view: View,
+  hasHelpers: boolean,
+  found: StackHost,
+): { readonly host: StackHost; readonly opensWithHelpers: boolean } {
+  if (!hasHelpers || !(found.usesDocker || allowsHelpers(view)))
+    return { host: found, opensWithHelpers: false };
+  // An earlier installation may have left the newest stack in the Engine, but builds need it as a blob.
+  const present = found.present.filter(
+    (stack) => stack !== NEWEST_STACK || hasImage(view, found.arch, stack),
+  );
+  const host = { ...found, present, usesDocker: true };
+  return { host, opensWithHelpers: !present.includes(hostStack(view, host)) };
+}
+
 /** Apps that run as processes need the whole stack to move. A site may get such apps, or a stack, from its office. */
-export function allowsHelpers(view: View): boolean {
+function allowsHelpers(view: View): boolean {
   if (!ordersContainers(view) || neededStack(view) !== NEWEST_STACK) return false;
   return (
     view.sites?.links.values().some(({ side, purpose }) => side === 'site' && purpose === 'apps') !== true

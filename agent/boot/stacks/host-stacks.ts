@@ -1,12 +1,12 @@
 import { realpath } from 'node:fs/promises';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import type { View } from '../../../src/ledger/view.ts';
-import { hostStack, type StackHost } from '../../../src/stack/host-stack.ts';
+import { hostStack } from '../../../src/stack/host-stack.ts';
 import { DEFAULT_STACK, NEWEST_STACK, STACKS } from '../../../src/stacks.ts';
 import { lastRuntime } from '../../runtimes/last-runtime.ts';
 import { StackKeeper } from '../../stack/stack-keeper.ts';
 import type { AgentContext } from '../context.ts';
-import { allowsHelpers } from '../../../src/stack/plan-helpers.ts';
+import { planOpening } from '../../../src/stack/plan-helpers.ts';
 import { awaitEngine } from '../../runtimes/choose.ts';
 import { peerHash } from '../../runtimes/docker/labels.ts';
 import { HelperImage } from '../../stack/helper-image.ts';
@@ -53,14 +53,15 @@ export async function openHostStacks(
   const usedDocker = config.runtime === 'docker' || (await lastRuntime(dir.path)) === 'docker';
   // `openRuntime` reports an Engine that does not answer.
   const found = await Promise.all([stack, newest].map((keeper) => keeper.status().catch(() => null)));
-  const present = STACKS.filter(({ image }) => found.some((each) => each?.image === image && each.present));
   const hasHelpers = await helpers.isPresent().catch(() => false);
-  const opensWithHelpers =
-    hasHelpers && present.length === 0 && (usedDocker || allowsHelpers(context.view()));
+  const { host, opensWithHelpers } = planOpening(context.view(), hasHelpers, {
+    arch: process.arch,
+    present: STACKS.filter(({ image }) => found.some((each) => each?.image === image && each.present)),
+    usesDocker: usedDocker,
+  });
   // The name would keep an outdated stack on the disk.
   if (hasHelpers && !opensWithHelpers)
     await helpers.remove().catch((err: unknown) => log.info({ err }, 'cannot remove the helper image'));
-  const host: StackHost = { arch: process.arch, present, usesDocker: usedDocker || opensWithHelpers };
   const baseIn = (view: View): StackKeeper => (hostStack(view, host) === NEWEST_STACK ? newest : stack);
   const base = baseIn(context.view());
   return {
