@@ -61,7 +61,11 @@ export function isOwnStack(name: string): boolean {
 }
 
 /** Whether a peer can run, and build, slugs of a stack. */
-export function runsStack({ stacks }: Pick<PeerFacts, 'stacks'>, name: string | undefined): boolean {
+export function runsStack(
+  { stacks, docker }: Pick<PeerFacts, 'stacks' | 'docker'>,
+  name: string | undefined,
+): boolean {
+  if (name === DEFAULT_STACK.name) return docker?.lacksStack !== true;
   return name === undefined || !isOwnStack(name) || stacks?.includes(name) === true;
 }
 

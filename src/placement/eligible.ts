@@ -1,5 +1,5 @@
 import { dataDiskTrouble } from '../limits/disk-need.ts';
-import { runsStack } from '../stacks.ts';
+import { CONTAINER_STACK, DEFAULT_STACK, runsStack } from '../stacks.ts';
 import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { unmetNeed } from './host-needs.ts';
 import { neededMiB, roomMiB } from './room.ts';
@@ -48,12 +48,16 @@ export function misfitOf({ facts }: Pick<PlacementPeer, 'facts'>, slot: WantedSl
   if (slot.volumes.some(({ peer }) => peer !== facts.peer)) return 'volume';
   if (slot.arch !== 'any' && slotOn(slot, facts.arch).arch !== facts.arch) return 'arch';
   if (facts.runtime !== 'docker' && dockerNeed(slot) !== null) return 'format';
-  if (!runsStack(facts, slot.stack)) return 'stack';
+  if (!runsStack(facts, stackOf(slot))) return 'stack';
   if (unmetNeed(facts, slot.container) !== null) return 'need';
   if (sidecarsOf(slot).some((sidecar) => misfitOf({ facts }, sidecar) !== null)) return 'sidecar';
   if (hasLostFolder(facts, slot.container)) return 'folder';
   // Disk trouble affects dynos too. A dyno with a volume or pin stays, because it cannot run anywhere else.
   return boundTo(slot) === undefined && dataDiskTrouble(facts.disk) !== null ? 'disk' : null;
+}
+
+function stackOf({ stack, format }: WantedSlot): string {
+  return stack ?? (format === 'image' ? CONTAINER_STACK : DEFAULT_STACK.name);
 }
 
 /** The first of a slot's volumes whose dynos must not run now. */
@@ -111,7 +115,7 @@ function explainHost(
     case 'format':
       return `${waits}, which needs Docker to ${dockerNeed(slot)}`;
     case 'stack':
-      return `${waits}, which cannot run the stack ${slot.stack}`;
+      return `${waits}, which cannot run the stack ${stackOf(slot)}`;
     case 'ports':
     case 'sidecar':
       return `${waits}, which ${NETWORK_OBSTACLES[obstacle]}`;
@@ -163,7 +167,7 @@ export function explainUnplaced(snapshot: ClusterSnapshot, slot: WantedSlot): st
   const withoutEngine = by.get('format')?.length ?? 0;
   if (withoutEngine > 0) parts.push(`${withoutEngine} cannot ${dockerNeed(slot)} without Docker`);
   const withoutStack = by.get('stack')?.length ?? 0;
-  if (withoutStack > 0) parts.push(`${withoutStack} cannot run the stack ${slot.stack}`);
+  if (withoutStack > 0) parts.push(`${withoutStack} cannot run the stack ${stackOf(slot)}`);
   for (const obstacle of ['ports', 'sidecar'] as const)
     for (const { facts } of by.get(obstacle) ?? [])
       parts.push(`"${facts.name}" ${NETWORK_OBSTACLES[obstacle]}`);

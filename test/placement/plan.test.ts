@@ -453,6 +453,15 @@ test('places a release only on peers that support its stack', () => {
   expect(unplaced[0]?.reason).toBe('No peer can run it: 2 cannot run the stack debian-13');
 });
 
+test('gives a host without a stack only images', () => {
+  const early = peerAt('a', { runtime: 'docker', docker: { state: 'usable', detail: '', lacksStack: true } });
+  const { unplaced } = planFor('a', [wantedSlot('blog/web.1')], [early]);
+  expect(unplaced[0]?.reason).toBe('No peer can run it: 1 cannot run the stack heroku-24');
+  expect(summary(planFor('a', [wantedSlot('blog/web.1', { format: 'image' })], [early]))).toEqual([
+    'start web.1',
+  ]);
+});
+
 test('skips a peer without disk space for the slug, unless it already has the slug', () => {
   const slot = wantedSlot('blog/web.1', { diskMiB: 700 });
   const small = peerAt('a', { disk: { freeMiB: 600, totalMiB: 8_000 }, blobs: [] });
