@@ -105,6 +105,7 @@ export async function openAgent(
     hosts: [...agent.view().members.values()].filter(({ state }) => state === 'member').length,
     rejoin,
     async close(how) {
+      await agent.builds.endWaits();
       agent.releaseRunner.close();
       agent.loop.dispatch({ tag: 'closing', why: how === 'leave' ? 'shutdown' : 'restart' });
       await (how === 'leave' ? leave(agent) : untilExcused(agent.localPeer, agent.loop));

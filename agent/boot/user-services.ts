@@ -61,7 +61,7 @@ export type UserServices = Monitoring & {
   readonly histories: AgentHistories;
   readonly keptData: AgentKeptData;
   readonly fileBrowser: AgentFileBrowser;
-  readonly builds: Builds & VariantBuilder & { readonly isBusy: boolean };
+  readonly builds: Builds & VariantBuilder & { readonly isBusy: boolean; endWaits(): Promise<void> };
   readonly clusterBuilds: ClusterBuilds;
   readonly releases: Releases;
   readonly repositories: Repositories;

@@ -40,11 +40,14 @@ import type { VariantBuilder, VariantJob } from '../../src/interfaces/variants.t
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import { buildVariant } from './variants/build-variant.ts';
 import { removeTree } from '../lib/files/remove-tree.ts';
+import { pause } from '../lib/waiting/pause.ts';
 import { unlessAborted } from '../lib/waiting/unless-aborted.ts';
 import { awaitStack } from './await-stack.ts';
 
 const CACHE_KEPT_MS = 30 * 24 * 3_600_000;
 const WAITING_MAX = 20;
+/** Clients ask for a build's result after its output ends. */
+const FAREWELL_MS = 3_000;
 
 /** Queues builds, which agent/builds/run-build.ts performs. */
 export class Builder implements Builds, VariantBuilder {
@@ -55,6 +58,7 @@ export class Builder implements Builds, VariantBuilder {
   readonly #running = new Map<string, Running>();
   readonly #outputs: BuildOutputs;
   readonly #stop = new AbortController();
+  readonly #stopWaits = new AbortController();
 
   constructor(options: BuilderOptions, root: string, parts: SlugParts) {
     const tasks = new Tasks(options.log);
@@ -111,12 +115,27 @@ export class Builder implements Builds, VariantBuilder {
           hint: 'Try again after `kith stack --wait`',
         },
       );
-    const signal = AbortSignal.any([this.#stop.signal, running.stop.signal]);
+    const signal = AbortSignal.any([this.#stop.signal, this.#stopWaits.signal, running.stop.signal]);
     running.waiting = awaitStack(this.#site, app, print, signal).then(async () => {
       await unlessAborted(Promise.allSettled(earlier), signal);
       running.waiting = undefined;
     });
     return running.waiting;
+  }
+
+  /** Fails the builds that wait for the stack, while the API can still tell their users and the ledger can record them. */
+  async endWaits(): Promise<void> {
+    const hasWaiting = this.#running.values().some(({ waiting }) => waiting !== undefined);
+    this.#stopWaits.abort(
+      new PlatformError(
+        'unavailable',
+        "this host's agent has to stop or restart before the build can begin",
+        {
+          hint: 'Nothing was deployed. Run `kith stack --wait`, then deploy again',
+        },
+      ),
+    );
+    if (hasWaiting) await pause(FAREWELL_MS, this.#stop.signal);
   }
 
   /** A build that waits for the stack does not count, because it would hold up the switch to containers for ever. */

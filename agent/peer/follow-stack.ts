@@ -71,7 +71,9 @@ export function followStack(parts: FollowStackParts): void {
 export function restartWithContainers(parts: Omit<FollowStackParts, 'stacks' | 'choice'>): void {
   const { runtime, loop, tasks, log, startOver } = parts;
   log.info('restarting to run dynos in containers');
-  loop.dispatch({ tag: 'runtime', on: false, reason: 'it is switching to containers' });
+  // Another reason would tell waiting builds that the stack has come.
+  if (loop.state.runtimeDown === null)
+    loop.dispatch({ tag: 'runtime', on: false, reason: 'it is switching to containers' });
   tasks.run('restart with containers', async () => {
     await runtime.shutdown();
     startOver();

@@ -14,6 +14,8 @@ import { LARGE_CHUNKS } from '../lib/archives/zstd-files.ts';
 const SCRIPT = join(import.meta.dirname, '..', '..', 'scripts', 'stack');
 const LABEL = 'kith.stack-build';
 const LOOK_MS = 1_000;
+/** The installer waits for the helper image. */
+const HELPERS_LOOK_MS = 250;
 /** Removing the container deletes 50,000 files, perhaps on an SD card. */
 const ASK_MS = 5 * 60_000;
 /** The files (1.5 GB), the tar that the Engine keeps while it imports them, and the blob. */
@@ -55,7 +57,7 @@ export class BuildContainer {
       await this.#create(job, '--in-container', signal);
     }
     report('reading package lists');
-    await this.#finish(report, signal);
+    await this.#finish(report, LOOK_MS, signal);
     report(packProgress(0));
     const files = (await this.#container.export({ abortSignal: signal })) as Readable;
     async function* counted(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
@@ -76,7 +78,7 @@ export class BuildContainer {
     await this.remove();
     await this.#mustHaveRoom();
     await this.#create(job, '--helpers', signal);
-    await this.#finish(() => {}, signal);
+    await this.#finish(() => {}, HELPERS_LOOK_MS, signal);
     // A proxy's address may hold a password.
     const changes = [`LABEL ${HELPER_LABEL}=yes`, 'CMD ["bash"]', 'ENV http_proxy="" https_proxy=""'];
     await ask(this.#container.commit({ repo: HELPER_REPOSITORY, tag, changes }));
@@ -121,7 +123,7 @@ export class BuildContainer {
     );
   }
 
-  async #finish(report: (step: string) => void, signal: AbortSignal): Promise<void> {
+  async #finish(report: (step: string) => void, everyMs: number, signal: AbortSignal): Promise<void> {
     for (;;) {
       const state = (await this.#inspect())?.State;
       if (state === undefined) throw new Error('its container was removed');
@@ -134,7 +136,7 @@ export class BuildContainer {
         );
       const step = buildProgress(output);
       if (step !== null) report(step);
-      await sleep(LOOK_MS, undefined, { signal });
+      await sleep(everyMs, undefined, { signal });
     }
   }
 

@@ -38,7 +38,7 @@ export default defineCommand({
     const early = isEarly
       ? await screen.progress(`Ordering ${screen.paintErr.cyan(args.plan)}`, order)
       : null;
-    if (early?.state === 'provisioning') await awaitStacks(api, screen);
+    if (early?.state === 'provisioning') await awaitStacks(api, screen, 'first');
     const first = server === null ? 'Creating' : `Starting the server ${screen.app(server)}, and creating`;
     const made = await screen.progress(
       `${first} ${screen.paintErr.cyan(args.plan)} on ${screen.app(await context.app())}`,

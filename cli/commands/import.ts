@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { findStack, NEWEST_STACK, STACK_NAMES, type StackSpec } from '../../src/stacks.ts';
 import { OWNER_FLAGS } from '../lib/foreign-apps.ts';
+import { awaitStacks, isStackAwaited } from '../lib/host-runtimes.ts';
 import { chooseSource } from '../lib/import/choose-source.ts';
 import { ImportRun } from '../lib/import/import-apps.ts';
 import { type ImportOptions } from '../lib/import/move.ts';
@@ -67,8 +68,17 @@ export default defineCommand({
     if ((await orAbsent(api.get('/kith/imports'))) === null)
       throw new CliError('This peer is too old to import apps', { hint: 'Run `kith upgrade PACKAGE`' });
 
+    const apps = all ? await source.listApps(team) : [...new Set(names)];
+    // The plan chooses each app's stack, and checks the database servers' versions.
+    if (apps.length > 0 && !flags.abort && (await isStackAwaited(api))) {
+      if (flags['dry-run'])
+        screen.warn(
+          'The stack is not ready yet. An import waits for it, so its plan may differ from this one',
+        );
+      else await awaitStacks(api, screen);
+    }
     const run = new ImportRun(context, source, options);
-    await run.plan(all ? await source.listApps(team) : [...new Set(names)]);
+    await run.plan(apps);
     if (run.reports.length === 0) screen.note(`No apps found at ${source.label}`);
     if (!flags['dry-run']) {
       const which = names.length === 1 ? String(names[0]) : 'all';

@@ -1,5 +1,6 @@
 import { SERVER_TYPE, SERVER_VOLUME } from '../../src/databases/servers.ts';
 import { INTERNAL_HOST } from '../../src/names/internal-host.ts';
+import { NEWEST_STACK } from '../../src/stacks.ts';
 import { findProvider, mustServerKind, ServerApp } from '../lib/databases/server-app.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { warnWithoutFollower } from '../lib/databases/warn-without-follower.ts';
@@ -33,8 +34,10 @@ export default defineCommand({
     const { app: name = kind.provider, peer, size, stack } = flags;
     const wish = { app: name, peer, size, stack, follower: !flags['no-follower'] };
     const app = new ServerApp(context, kind, await findProvider(api, kind), wish);
+    // The agent refuses a stack whose image it lacks.
+    if (stack === NEWEST_STACK.name && (await isStackAwaited(api))) await awaitStacks(api, screen);
     await app.show('Creating', ['create', 'claim']);
-    if (await isStackAwaited(api)) await awaitStacks(api, screen);
+    if (await isStackAwaited(api)) await awaitStacks(api, screen, 'first');
     await app.show(`Creating the volume ${SERVER_VOLUME.name} on`, ['volume'], (made) => `on ${made.peer}`);
     await app.show(`Mounting it at ${SERVER_TYPE}:${SERVER_VOLUME.path} on`, ['mount']);
     if (stack !== undefined) await app.show(`Setting the stack to ${stack} on`, ['stack']);

@@ -1,6 +1,8 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import type { StacksResource } from '../../src/api/hosts/kith-stack.ts';
+import { afterRestarts } from '../lib/host-runtimes.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -28,10 +30,11 @@ export default defineCommand({
     if (arch === undefined)
       throw new CliError(`Unknown architecture "${flags.arch}"`, { hint: 'Use amd64 or arm64' });
     const bytes = await sizeOf(path);
-    await screen.progress(`Sending ${Math.ceil(bytes / 1024 ** 2)} MB`, () =>
+    const answer = await screen.progress(`Sending ${Math.ceil(bytes / 1024 ** 2)} MB`, () =>
       api.upload(`/kith/stacks/${arch}`, { source: () => createReadStream(path), bytes }),
     );
-    if (screen.isJson) return screen.json(await api.get('/kith/stacks'));
+    const found = await afterRestarts(api, screen, JSON.parse(answer) as StacksResource);
+    if (screen.isJson) return screen.json(found);
     screen.note(
       'Peers with Docker and a matching architecture are now fetching the image. See `kith stack`.',
     );

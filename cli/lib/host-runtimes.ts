@@ -8,6 +8,7 @@ import { ApiError } from './line/cli-error.ts';
 import type { Screen } from './print/screen.ts';
 
 const LOOK_MS = 1_000;
+const RESTART_LOOK_MS = 250;
 const WAIT_HOURS = 6;
 /** An agent restarts when it switches to containers. */
 const SILENCE_MS = 5 * 60_000;
@@ -21,13 +22,17 @@ export function printRuntimes(screen: Screen, hosts: readonly HostRuntime[] = []
 /**
  * Waits for hosts that are about to restart their agents, which would end a sign-in link, an install or a push.
  * After a few minutes it returns anyway, and the hosts' messages tell what is still going on.
+ * @param only the one host to wait for
  */
 export async function afterRestarts(
   api: Client,
   screen: Pick<Screen, 'progress'>,
   first: StacksResource,
+  only?: string,
 ): Promise<StacksResource> {
-  const names = (first.hosts ?? []).filter(({ restarts }) => restarts).map(({ name }) => name);
+  const names = (first.hosts ?? [])
+    .filter(({ name, restarts }) => restarts && name === (only ?? name))
+    .map(({ name }) => name);
   if (names.length === 0) return first;
   // A host is not listed while it restarts.
   const isOver = ({ hosts = [] }: StacksResource): boolean =>
@@ -36,7 +41,7 @@ export async function afterRestarts(
     const deadline = performance.now() + SILENCE_MS;
     let found = first;
     while (!isOver(found) && performance.now() < deadline) {
-      await sleep(LOOK_MS);
+      await sleep(RESTART_LOOK_MS);
       found = (await api.get('/kith/stacks').catch(() => null)) ?? found;
     }
     return found;
@@ -50,16 +55,23 @@ export async function afterRestarts(
   return await screen.progress('Preparing the runtime for dynos', wait, outcome);
 }
 
-/** Whether a new database server must wait for the cluster's first stack. */
+/** Whether builds and new database servers must wait for the cluster's first stack. */
 export async function isStackAwaited(api: Client): Promise<boolean> {
   // The command itself reports a caller or an agent that cannot ask.
   const found = await api.get('/kith/stacks').catch(() => null);
   return found?.awaited != null;
 }
 
-/** Shows the progress until no host waits for a stack. */
-export function awaitStacks(api: Client, screen: Screen): Promise<StacksResource> {
-  let answeredAt = -Infinity;
+/**
+ * Shows the progress until no host waits for a stack.
+ * @param which `first` follows `isStackAwaited`, and leaves out further stacks
+ */
+export function awaitStacks(
+  api: Client,
+  screen: Screen,
+  which: 'first' | 'all' = 'all',
+): Promise<StacksResource> {
+  let answeredAt = which === 'first' ? performance.now() : -Infinity;
   let shown = '';
   /** A host is not listed while it restarts. */
   const pendingAt = new Map<string, number>();
@@ -71,10 +83,11 @@ export function awaitStacks(api: Client, screen: Screen): Promise<StacksResource
     });
     if (found === null) return null;
     answeredAt = performance.now();
+    const isOver = which === 'first' && found.awaited == null;
     for (const { name, state } of found.hosts ?? [])
-      pendingAt.set(name, state === 'pending' ? answeredAt : -Infinity);
+      pendingAt.set(name, state === 'pending' && !isOver ? answeredAt : -Infinity);
     const pending = mergeRuntimes(found.hosts ?? []).find(({ state }) => state === 'pending');
-    if (pending === undefined)
+    if (pending === undefined || isOver)
       return pendingAt.values().some((at) => answeredAt - at < SILENCE_MS) ? null : found;
     if (pending.message !== shown) screen.note(pending.message);
     shown = pending.message;

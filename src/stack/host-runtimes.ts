@@ -34,9 +34,13 @@ function liveHosts(peers: readonly OrderPeer[]): readonly OrderHost[] {
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
+function hasOnlyContainers(view: View): boolean {
+  return ordersContainers(view) && !needsDefault(view);
+}
+
 /** The hosts that will get their first stack. Where apps run as processes already, builds go on meanwhile. */
 function waitingHosts(view: View, peers: readonly OrderPeer[]): readonly OrderHost[] {
-  const isNew = ordersContainers(view) && !needsDefault(view);
+  const isNew = hasOnlyContainers(view);
   return liveHosts(peers).filter(
     (host) =>
       (runsOnlyImages(host) || (isNew && !runsContainers(host))) &&
@@ -108,7 +112,8 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
     return { ...says('pending', text, WAIT_HINT), restarts: true };
   }
   const isOrdered = view.stackOrder !== null;
-  if (runtime === 'docker' && !isDocker && !isOrdered && !STACKS.some((each) => hasImage(view, arch, each)))
+  const isStored = STACKS.some((each) => hasImage(view, arch, each));
+  if (runtime === 'docker' && !isDocker && !isOrdered && !isStored)
     return says(
       'unused',
       `${runs}, because ${NO_STACK}`,
@@ -121,17 +126,14 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
       'To move dynos into containers, run `kith stack:build`',
     );
   const stack = missingStack(view, arch);
-  if (stack === undefined) {
+  // An imported stack will do as the first one, whatever becomes of the ordered one.
+  const getsFirst = !isDocker && isStored && (isEarly || hasOnlyContainers(view));
+  if (stack === undefined || getsFirst) {
+    if (isDocker) return says('settled', `${runs}, because it has Docker and the stack`);
     const progress = docker?.installing === undefined ? '' : ` (${docker.installing})`;
-    return isDocker
-      ? says('settled', `${runs}, because it has Docker and the stack`)
-      : says(
-          'pending',
-          isEarly
-            ? `${EARLY} once it has installed the stack${progress}`
-            : `is installing the stack${progress}, and then restarts its agent to use containers`,
-          WAIT_HINT,
-        );
+    if (isEarly) return says('pending', `${EARLY} once it has installed the stack${progress}`, WAIT_HINT);
+    const text = `is installing the stack${progress}, and then restarts its agent to use containers`;
+    return { ...says('pending', text, WAIT_HINT), ...(getsFirst && { restarts: true }) };
   }
   const builder = builderOf(view, peers, arch);
   if (builder === undefined && hasGivenUp(view, host))

@@ -22,7 +22,7 @@ test.for([
   },
   {
     args: ['stack:import', import.meta.filename],
-    api: { 'PUT /kith/stacks/auto': {}, 'GET /kith/stacks': { stacks: [] } },
+    api: { 'PUT /kith/stacks/auto': { stacks: [] } },
     prints: { stacks: [] },
   },
 ])('$args.0 --json prints only JSON', async ({ args, api, prints }) => {

@@ -1,6 +1,8 @@
 // @module-tag docker
 import { spawn } from 'node:child_process';
 import { hash } from 'node:crypto';
+import { globSync } from 'node:fs';
+import { DatabaseSync } from 'node:sqlite';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pino } from 'pino';
@@ -11,6 +13,7 @@ import { StackBuilder } from '../../agent/stack/stack-builder.ts';
 import { REMOVE_DOCKER_TRACES, REMOVE_PORT_RULES } from '../../cli/lib/service/network-traces.ts';
 import { agentLauncher } from '../../scripts/lib/agent-process.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
+import { writeSmallStack } from '../../scripts/lib/small-stack.ts';
 import { deploy } from '../cluster/apps.ts';
 import { Peer } from '../cluster/peer.ts';
 import { eventually } from '../helpers/eventually.ts';
@@ -25,6 +28,8 @@ import type { World } from '../../cli/lib/line/world.ts';
 // The tests follow one host without internet access from its first start to its removal.
 const STAND_IN =
   '[ $5 != --helpers ] || exit 0; echo pmstatus:bash:42.0:Unpacking; until [ -e /tmp/go ]; do sleep 0.1; done';
+const PUSH =
+  'git init -q $1 && cd $1 && git -c user.name=a -c user.email=a@example.com commit -qm a --allow-empty && ! git push $2 HEAD:refs/heads/main 2>&1';
 const SOON = { withinMs: 120_000, everyMs: 300 };
 let dir: string;
 let engine: OwnEngine;
@@ -33,6 +38,8 @@ let ash: Peer;
 vi.setConfig({ hookTimeout: 300_000, testTimeout: 300_000 });
 
 const start = (): Promise<void> => ash.start({ program: join(dir, 'kith') });
+const clientOf = (peer: Peer): Client =>
+  new Client(resolveEndpoint({ host: undefined, data: peer.dir }, {}), { env: {} } as World);
 const builds = async (): Promise<string> =>
   (await engine.docker('ps', '-aq', '--filter=name=kith-stack')).trim();
 const dynos = (): Promise<string> => engine.docker('ps', '-q', '--filter=label=kith.role=dyno');
@@ -83,7 +90,7 @@ test('builds nothing unasked, and says that Docker is unused', async () => {
 });
 
 test('the installer orders the stack, which fails on a small disk', async () => {
-  const api = new Client(resolveEndpoint({ host: undefined, data: ash.dir }, {}), { env: {} } as World);
+  const api = clientOf(ash);
   expect(
     await prepareWelcome(api, await api.get('/kith/cluster'), { progress: (_, work) => work(() => {}) }),
   ).toMatchObject({
@@ -122,6 +129,26 @@ test('an image runs without the stack, and keeps its host on containers', async 
   await eventually(async () => (await builds()) === '', SOON);
 });
 
+test('a test restore without the stack calls an SQLite file neither sound nor damaged', async () => {
+  await ash.kith(['volumes:create', 'data', '--peer', 'ash', '-a', 'notes']);
+  const folders = (): string[] => globSync(join(ash.dir, 'volumes', '*'));
+  await eventually(() => folders().length > 0, SOON);
+  using database = new DatabaseSync(join(folders()[0]!, 'notes.db'));
+  database.exec("CREATE TABLE notes AS SELECT 'one'");
+  const [api, path] = [clientOf(ash), join(dir, 'backups')];
+  await mkdir(path);
+  const { id } = await api.post('/kith/backup-schedules', {
+    subject: { type: 'volume', app: 'notes', name: 'data' },
+    target: { type: 'directory', peer: 'ash', path },
+    passphrase: 'correct horse battery',
+    cron: '0 0 29 2 *',
+    keep: 1,
+  });
+  await ash.kith(['backups:run', id]);
+  const { stdout, stderr } = await ash.tryKith(['backups:run', id, '--verify']);
+  expect(stdout + stderr).toMatch(/could not[^]*this host has no stack yet/i);
+});
+
 test('a build survives a killed agent, holds up a deploy, and restarts nothing', async () => {
   await ash.kith(['stack:build']);
   await eventually(async () => (await ash.kith(['doctor'])).includes('installing packages, 40%'), SOON);
@@ -132,6 +159,13 @@ test('a build survives a killed agent, holds up a deploy, and restarts nothing',
   await mkdir(source);
   await writeFile(join(source, 'Procfile'), 'clock: sleep 1000\n');
   await ash.kith(['apps:create', 'blog', '--no-remote', '--buildpack', 'procfile']);
+  const old = new Peer(join(dir, 'old'), 'old', { KITH_RUNTIME: 'process' });
+  onTestFinished(() => old.stop());
+  await old.start();
+  await old.kith(['apps:create', 'wiki', '--no-remote']);
+  const [move, env] = [['import', 'wiki', '--from', old.api], { KITH_FROM_TOKEN: old.token }];
+  const importing = ash.tryKith([...move, '--stack', 'debian-13', '--code', 'none'], { env });
+  expect(must(await ash.tryKith([...move, '--dry-run'], { env })).stderr).toContain('not ready yet');
   const deploying = ash.tryKith(['builds:create', '--source', source, '-a', 'blog']);
   await eventually(async () => (await ash.kith(['builds', '-a', 'blog'])).includes('pending'), SOON);
   await engine.docker('exec', '--detach', container, 'mkdir', '/tmp/go');
@@ -142,6 +176,7 @@ test('a build survives a killed agent, holds up a deploy, and restarts nothing',
   expect(stdout + stderr).toMatch(
     /Waiting for the stack[^]*packages, 40%[^]*Using the stack debian-13[^]*Released/,
   );
+  must(await importing);
   expect([await builds(), await dynos()]).toEqual(['', running]);
 });
 
@@ -160,6 +195,34 @@ test('removes network, bridge and chains only when no other agent uses them', as
   expect(await traces()).not.toMatch(/kith/i);
   expect(await onHost(REMOVE_DOCKER_TRACES, ash.dir)).toBe('done\n');
 });
+
+test(
+  'an earlier installation leaves no usable stack, and a restart ends no wait in silence',
+  { tags: ['redis', 'postgresql'] },
+  async () => {
+    const elm = new Peer(join(dir, 'elm'), 'elm', { KITH_RUNTIME: 'auto', DOCKER_HOST: engine.host });
+    onTestFinished(() => elm.stop());
+    await engine.resizeDisk(8_000);
+    await engine.docker('commit', 'base', 'kith/stack:trixie');
+    await elm.start({ program: join(dir, 'kith') });
+    expect(await elm.kith(['stack:build'])).toContain('runs ready-made images now');
+
+    await elm.kith(['apps:create', 'shop', '--no-remote']);
+    const { git_url: url } = await clientOf(elm).get('/apps/shop');
+    const pushing = onHost(PUSH, join(dir, 'shop'), url.replace('//', `//git:${elm.token}@`));
+    const creating = elm.tryKith(['addons:create', 'kith-redis', '-a', 'shop']);
+    const running = elm.tryKith(['providers:run', 'kith-postgresql']);
+    await eventually(async () => (await elm.kith(['builds', '-a', 'shop'])).includes('pending'), SOON);
+    await eventually(async () => (await elm.kith(['addons', '-a', 'shop'])).includes('kith-redis'), SOON);
+    await eventually(async () => (await elm.kith(['apps'])).includes('kith-postgresql'), SOON);
+    await elm.kith(['stack:cancel']);
+
+    expect(await pushing).toMatch(/Waiting for the stack[^]*Nothing was deployed[^]*kith stack --wait/);
+    expect(await elm.kith(['builds', '-a', 'shop'])).toContain('failed');
+    expect(must(await creating).stdout).toContain('as REDIS_URL');
+    expect(must(await running).stdout).toContain('The server is ready');
+  },
+);
 
 test('dynos that ran as processes move into containers after a confirmation', async () => {
   const [oak, source] = [
@@ -180,4 +243,16 @@ test('dynos that ran as processes move into containers after a confirmation', as
     async () => (await engine.docker('ps', '-q', '--filter=label=kith.name=worker.1')) !== '',
     SOON,
   );
+});
+
+test('a host without internet access runs containers as soon as stack:import returns', async () => {
+  const fir = new Peer(join(dir, 'fir'), 'fir', { KITH_RUNTIME: 'auto', DOCKER_HOST: engine.host });
+  onTestFinished(() => fir.kill());
+  await engine.docker('rmi', '--force', 'kith/stack:bookworm');
+  await Promise.all([fir.start({ program: join(dir, 'kith') }), writeSmallStack(join(dir, 'stack'))]);
+  await fir.kith(['stack:build', '--base', '127.0.0.1:1/debian']);
+  expect(await fir.json(['stack:import', join(dir, 'stack')])).toMatchObject({
+    awaited: null,
+    hosts: [{ runtime: 'docker' }],
+  });
 });

@@ -18,7 +18,9 @@ import {
 } from '../../src/stack/stack-order.ts';
 import { runtimeProblems } from '../../src/problems/checks/hosts.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
-import { planHelpers } from '../../src/stack/plan-helpers.ts';
+import { planHelpers, planOpening } from '../../src/stack/plan-helpers.ts';
+import { hostStack } from '../../src/stack/host-stack.ts';
+import { DEFAULT_STACK, NEWEST_STACK } from '../../src/stacks.ts';
 
 const BLOB = 'b' as BlobId;
 const ORDER = { id: 'first', stacks: ['debian-13'], replaces: [], base: 'debian' };
@@ -174,4 +176,20 @@ test('a push to a host without Docker waits only until the others run containers
     awaitedByBuild(cluster(), [current('a', { state: 'absent' }), other], 'a' as PeerId);
   expect(awaited(current('b'))).toContain('"b" is preparing Docker');
   expect(awaited(current('b', ONLY))).toBeNull();
+});
+
+test('a host that restarts for its helper image opens Docker, whichever stacks its Engine and cluster have', () => {
+  for (const keys of [[], ['x64'], ['x64/trixie'], ['x64', 'x64/trixie']])
+    for (const present of [[], [DEFAULT_STACK], [NEWEST_STACK], [DEFAULT_STACK, NEWEST_STACK]]) {
+      const view = cluster({ stacks: new Map(keys.map((key) => [key, { blob: BLOB }])) });
+      const plan = planOpening(view, true, { arch: 'x64', present, usesDocker: false });
+      expect(plan.opensWithHelpers).toBe(!present.includes(hostStack(view, plan.host)));
+    }
+});
+
+test('a host that could not build its stack is awaited once another is imported', () => {
+  const view = cluster({ stacks: new Map([['x64', { blob: BLOB }]]) });
+  const offline = current('a', { ...FAILED, helpersFailedFor: 'first' });
+  expect(hostRuntimes(view, [offline])).toMatchObject([{ state: 'pending', restarts: true }]);
+  expect(awaitedByBuild(view, [current('a', { ...FAILED, ...ONLY })], 'a' as PeerId)).toContain('installed');
 });

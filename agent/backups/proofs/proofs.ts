@@ -21,6 +21,7 @@ import { standingOf } from '../../../src/ledger/backups/proofs.ts';
 import { storedBackups } from '../../../src/ledger/backups/stored-backups.ts';
 import { FORMAT_WITH_PROTECTION } from '../../../src/ledger/format.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { awaitedByBuild } from '../../../src/stack/host-runtimes.ts';
 import { olderMembers } from '../../../src/upgraded.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
@@ -86,12 +87,16 @@ export class Proofs {
     const [everyMs, stored] = [policyOf(view).proofDays * DAY_MS, storedBackups(view)];
     if (everyMs === 0) return [];
     // A test would download all of a site's data over its uplink.
-    return activeBackupSchedules(view)
-      .filter(({ target }) => !isOfficeTarget(target))
-      .flatMap((schedule) => proofTasks(view, schedule, Date.now(), stored))
-      .filter(({ backup, subject }) =>
-        isProofDue(backup, standingOf(view, backup.schedule.id, subject)?.latest, everyMs, Date.now()),
-      );
+    return (
+      activeBackupSchedules(view)
+        .filter(({ target }) => !isOfficeTarget(target))
+        .flatMap((schedule) => proofTasks(view, schedule, Date.now(), stored))
+        .filter(({ backup, subject }) =>
+          isProofDue(backup, standingOf(view, backup.schedule.id, subject)?.latest, everyMs, Date.now()),
+        )
+        // The stack has the programs that open SQLite files.
+        .filter((task) => awaitedByBuild(view, this.#parts.localPeer.peers(), this.#hostOf(task)) === null)
+    );
   }
 
   async #prove(task: ProofTask): Promise<Proof> {

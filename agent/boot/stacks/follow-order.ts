@@ -2,7 +2,8 @@
 import type { Readable } from 'node:stream';
 import type { StackOrder } from '../../../src/ledger/cluster/cluster-types.ts';
 import { builderOf, canUseDocker, missingStack, ordersContainers } from '../../../src/stack/stack-order.ts';
-import { stackKey, type StackSpec } from '../../../src/stacks.ts';
+import { needsDefault } from '../../../src/stack/host-stack.ts';
+import { DEFAULT_STACK, stackKey, type StackSpec } from '../../../src/stacks.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { isWorking, restartWithContainers } from '../../peer/follow-stack.ts';
 import { publishStack } from '../../peer/share-stack.ts';
@@ -31,7 +32,7 @@ export function followOrder(agent: AllServices): void {
     withinMs: UNTIL_STUCK,
     async run() {
       const [order, stack] = [view().stackOrder, ownStack(agent)];
-      if (order !== null && stack !== undefined && !makesHelpers(agent)) await build(agent, order, stack);
+      if (order !== null && stack !== undefined && !restartsFirst(agent)) await build(agent, order, stack);
       if (closing.aborted) return;
       // A failure stays on record, so that the next host takes over.
       if (!isMissing() || hostDocker.fact().state !== 'failed') await hostDocker.builder.clear();
@@ -47,8 +48,21 @@ function ownStack({ localPeer, view }: AllServices): StackSpec | undefined {
   return isBuilder ? missingStack(view(), process.arch) : undefined;
 }
 
-/** The helper image goes first, because the installer waits for it. */
-function makesHelpers({ localPeer, view }: AllServices): boolean {
+/** Whether a new host can switch to containers with a stack that was imported while it builds another. */
+function hasImport({ runtime, stacks, view }: AllServices): boolean {
+  const isRebuild = missingStack(view(), process.arch) === DEFAULT_STACK;
+  return (
+    runtime.kind === 'process' &&
+    !isRebuild &&
+    !needsDefault(view()) &&
+    stacks.stack.obtainable(view()) !== null
+  );
+}
+
+/** The switch to containers goes first, because commands wait for it. */
+function restartsFirst(agent: AllServices): boolean {
+  if (hasImport(agent)) return true;
+  const { localPeer, view } = agent;
   const peers = localPeer.peers();
   const builder = builderOf(view(), peers, process.arch);
   return builder?.docker?.state === 'usable' && restartsSoon(view(), peers, builder);
@@ -59,7 +73,9 @@ async function build(agent: AllServices, { id, base }: StackOrder, stack: StackS
   const over = new AbortController();
   const isWanted = (): boolean => view().stackOrder?.id === id && ownStack(agent) === stack;
   const end = (): void => over.abort();
-  agent.when(() => !isWanted(), { withinMs: Infinity, signal: over.signal }).then(end, end);
+  agent
+    .when(() => !isWanted() || hasImport(agent), { withinMs: Infinity, signal: over.signal })
+    .then(end, end);
   const store = async (packed: Readable): Promise<void> => {
     const { id: blob, bytes } = await blobs.write(packed);
     // A 64-bit agent may have a 32-bit Docker.

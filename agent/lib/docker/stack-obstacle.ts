@@ -24,6 +24,9 @@ export function stackObstacle(
   }
   if (view.stacks.values().some((known) => known.name === image)) return null;
   return new PlatformError('conflict', `${cannot}: the cluster has no image for that stack`, {
-    hint: `Build one with kith stack:build ${name}, or import one: kith stack:import FILE`,
+    hint:
+      view.stackOrder?.stacks.includes(name) === true
+        ? 'It is ordered. Try again after `kith stack --wait`'
+        : `Build one with kith stack:build ${name}, or import one: kith stack:import FILE`,
   });
 }

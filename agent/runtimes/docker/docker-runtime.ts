@@ -285,8 +285,8 @@ class DockerRuntime implements Runtime {
   }
 
   async runIsolated(spec: IsolatedSpec, signal: AbortSignal): Promise<string> {
-    const { engine, peer, stackImage } = this.#parts;
-    const image = spec.slug === null ? stackImage : await this.#images.prepare(spec.slug);
+    const { engine, peer } = this.#parts;
+    const image = spec.slug === null ? await this.#images.stackId() : await this.#images.prepare(spec.slug);
     return await runInIsolatedContainer({ engine, peer, image }, spec, signal);
   }
 

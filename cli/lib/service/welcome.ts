@@ -28,7 +28,7 @@ export async function prepareWelcome(
   let stacks = await api.get('/kith/stacks');
   if (isEmpty && stacks.is_new === true && ownIn(stacks)?.state === 'unused')
     stacks = await api.post('/kith/stacks/order', {});
-  stacks = await afterRestarts(api, screen, stacks);
+  stacks = await afterRestarts(api, screen, stacks, self.name);
   const base = `http://${(await api.get('/kith/peers/~')).addresses.api}`;
   const token = isEmpty && members.length === 1 ? await shortToken(api, null) : null;
   const link = token === null ? null : await api.post('/kith/sign-ins', { token });

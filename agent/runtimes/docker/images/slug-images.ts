@@ -162,7 +162,12 @@ export class SlugImages {
   /** A slug's base image: the root file system shipped with the slug, or else this host's stack image. */
   async #baseOf({ root }: SlugFiles): Promise<string> {
     if (root !== undefined) return await this.#import(root);
-    const base = (await this.#inspect(this.#slugImage)) ?? (await this.#inspect(this.#stackImage));
+    return await this.stackId(this.#slugImage);
+  }
+
+  /** @throws PlatformError if the Engine has no stack, or only the helper image */
+  async stackId(preferred: string = this.#stackImage): Promise<string> {
+    const base = (await this.#inspect(preferred)) ?? (await this.#inspect(this.#stackImage));
     if (base?.Config.Labels?.[HELPER_LABEL] !== undefined)
       throw new PlatformError('unavailable', 'this host has no stack yet', { hint: 'See `kith stack`' });
     if (base !== null) return base.Id;
