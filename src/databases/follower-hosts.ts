@@ -39,8 +39,11 @@ export function whyNoFollower(
   app: App,
   volume: Volume,
 ): string | null {
-  const unfit = whyUnfit(view, app, volume);
-  if (unfit !== null) return unfit;
+  return whyUnfit(view, app, volume) ?? whyNoHost(view, peers, app, volume);
+}
+
+/** Why none of the hosts can take the follower, in the form of `whyUnfit`. */
+export function whyNoHost(view: View, peers: readonly PeerStatus[], app: App, volume: Volume): string | null {
   const others = peers.filter(({ peer }) => peer !== writerOf(volume));
   const reasons = others.map(({ peer }) => whyNotOn(view, peers, { app, volume }, peer));
   if (reasons.includes(null)) return null;

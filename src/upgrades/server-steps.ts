@@ -1,19 +1,18 @@
 import { isScaledToZero } from '../api/servers/server-status.ts';
 import type { WatchedServer } from '../api/servers/watched-servers.ts';
-import { extraServers } from '../databases/redis/extra-servers.ts';
+import { whyNoFollower, whyNoHost } from '../databases/follower-hosts.ts';
 import { sharingAddons } from '../databases/redis/sharing-addons.ts';
-import { isKithServer, SERVER_KINDS, SERVER_TYPE, serverVolume, takesOrders } from '../databases/servers.ts';
-import { primaryState } from '../databases/setup/app-state.ts';
+import { isKithServer, SERVER_KINDS, serverVolume, takesOrders } from '../databases/servers.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { currentSlug } from '../ledger/releases/current-release.ts';
 import { isOlderBuild } from '../ledger/upgrades/older-build.ts';
-import { dynosByApp } from '../reports/dynos-by-app.ts';
 import { nextStack } from '../stack/default-stack.ts';
 import { DEFAULT_STACK, isOwnStack, runsStack } from '../stacks.ts';
+import { waitForFollower, waitForHistory, waitForMoves, waitForRelease, type Wait } from './server-waits.ts';
 import type { Difference, StepServer, StepSight, UpgradeStep } from './step-types.ts';
 
 /** An order for the step that is open or has failed. */
-type Given = { readonly target: string } | null;
+type Given = { readonly tag: 'ordered' | 'failed'; readonly target: string } | null;
 type Find = (server: StepServer, sight: StepSight, given: Given) => Difference | null;
 
 const FLAWS = {
@@ -57,22 +56,6 @@ export const SERVER_STEPS = {
   },
 } as const satisfies Readonly<Record<string, UpgradeStep>>;
 
-/** What keeps a server from serving on its newest release, with its follower in sync if it can have one. */
-export function whyUnsettled(server: WatchedServer, peers: readonly PeerStatus[]): string | null {
-  const { app, status } = server;
-  if (isScaledToZero(server)) return null;
-  if (!status.accepts_writes) return status.why_down;
-  const dynos = peers.flatMap(({ verdict, facts }) =>
-    verdict === 'alive' && facts ? (dynosByApp(facts).get(app.id) ?? []) : [],
-  );
-  if (
-    primaryState(app, peers) !== 'up' ||
-    dynos.some(({ type, release }) => type === SERVER_TYPE && release !== app.current)
-  )
-    return 'It is restarting';
-  return status.follows && status.obstacle === null && status.survives === 'no' ? status.reason : null;
-}
-
 function forEachServer(kind: string, find: Find): UpgradeStep['find'] {
   return (sight) =>
     sight.servers.flatMap((server) => {
@@ -85,7 +68,7 @@ function forEachServer(kind: string, find: Find): UpgradeStep['find'] {
 }
 
 function findScripts(server: StepServer, sight: StepSight, given: Given): Difference | null {
-  if (server.scripts?.tag === 'current') return unfinished(server, sight, given);
+  if (server.scripts?.tag === 'current') return unfinished(waitForRelease(server, sight), given);
   const found = otherScripts(server, sight);
   // An order must not cover an edit that was deployed after it.
   return { ...found, target: `${server.shipped.slice(0, 12)} for ${currentSlug(server.app)?.id.slice(-12)}` };
@@ -123,7 +106,7 @@ function otherScripts(server: StepServer, sight: StepSight): Difference {
 
 function findFollower(server: StepServer, sight: StepSight, given: Given): Difference | null {
   const { app, volume } = server;
-  if (volume.replication !== undefined) return unfinished(server, sight, given);
+  if (volume.replication !== undefined) return unfinished(waitForFollower(server, sight), given);
   const model =
     sight.servers.find(({ engine, status }) => engine === server.engine && !status.extra)?.app ?? app;
   // A server that could have had a follower from its start was made with `--no-follower`. Extra servers follow suit.
@@ -132,13 +115,20 @@ function findFollower(server: StepServer, sight: StepSight, given: Given): Diffe
     serverVolume(model)?.replication?.isOn === false
   )
     return null;
-  return onRunning(server, sight, null);
+  if (sight.peers.length === 1) return onRunning(server, sight, 'Kith builds it once a second host joins');
+  const found = onRunning(server, sight, null);
+  // The step before this one replaces old scripts.
+  const why = (server.status.needs_update ? whyNoHost : whyNoFollower)(sight.view, sight.peers, app, volume);
+  return found.state === 'pending' && why !== null
+    ? blocked(`It cannot have a follower, because ${why}`)
+    : found;
 }
 
-function findHistory(server: StepServer, sight: StepSight): Difference | null {
-  return server.engine === 'postgresql' && !sight.view.histories.has(server.app.id)
-    ? onRunning(server, sight, null)
-    : null;
+function findHistory(server: StepServer, sight: StepSight, given: Given): Difference | null {
+  if (server.engine !== 'postgresql') return null;
+  if (!sight.view.histories.has(server.app.id)) return onRunning(server, sight, null);
+  const wait = waitForHistory(server, sight);
+  return given?.tag === 'ordered' || wait?.isStuck === true ? unfinished(wait, given) : null;
 }
 
 function findSharing(server: StepServer, sight: StepSight, given: Given): Difference | null {
@@ -146,15 +136,16 @@ function findSharing(server: StepServer, sight: StepSight, given: Given): Differ
   const names = sharingAddons(view, peers, server)
     .slice(1)
     .map(({ name, app }) => `${name} of ${view.apps.get(app)?.name}`);
-  if (given !== null && extraServers(view).some(({ addon }) => addon.rotation !== null))
-    return { state: 'pending', note: 'An add-on is moving' };
+  const moving = unfinished(waitForMoves(server, sight), given);
+  if (moving !== null) return moving;
   return names.length === 0 ? null : onRunning(server, sight, `It moves ${names.join(', ')}`);
 }
 
-/** The ledger shows a change before the server has made it. */
-function unfinished(server: StepServer, { peers }: StepSight, given: Given): Difference | null {
-  const note = whyUnsettled(server, peers);
-  return given === null || note === null ? null : { state: 'pending', note, target: given.target };
+/** A repeat cannot help a step that is stuck, and its recorded failure may have had another cause. */
+function unfinished(wait: Wait | null, given: Given): Difference | null {
+  if (given === null || wait === null) return null;
+  const state = given.tag === 'failed' && wait.isStuck ? 'blocked' : 'pending';
+  return { state, note: wait.note, target: given.target };
 }
 
 function onRunning(server: StepServer, sight: StepSight, note: string | null): Difference {

@@ -253,6 +253,7 @@ test('a new channel is not told about an earlier failover', () => {
 /** Differences from a server with unedited, older scripts. */
 type Upgraded = Scene & {
   readonly scripts?: StepServer['scripts'];
+  readonly engine?: StepServer['engine'];
   readonly slug?: object;
   readonly app?: object;
   readonly view?: object;
@@ -272,14 +273,14 @@ function upgraded(scene: Upgraded): StepSight {
     recent: { slugs: [{ slug }] },
     ...scene.app,
   };
-  const { scripts = { tag: 'other', flaw: null } } = scene;
+  const { engine = 'redis', scripts = { tag: 'other', flaw: null } } = scene;
   return {
     view: { ...view, ...scene.view },
     peers: peers.map((each) => ({
       ...each,
       facts: { ...each.facts, version: each.peer === scene.newer ? '2.0.0' : '1.0.0' },
     })),
-    servers: [{ ...server, app, scripts, shipped: 'new' }],
+    servers: [{ ...server, app, engine, scripts, shipped: 'new' }],
   } as never;
 }
 
@@ -356,4 +357,42 @@ test('an upgrade offers a follower only to a server that never had the choice', 
   expect(stepOf('server-follower', { roles: null })?.state).toBe('pending');
   const slug = { processTypes: { server: './start --takes-orders' } };
   expect(stepOf('server-follower', { roles: null, slug })).toBeUndefined();
+});
+
+function recorded(kind: string, tag: string) {
+  return { steps: new Map([[`${kind}:kith-redis`, { tag, target: '' }]]) };
+}
+
+test('the step for a follower is neither ready nor done while no host can take one', () => {
+  const off = ['birch', 'pi'];
+  expect(stepOf('server-follower', { roles: null, off })).toMatchObject({
+    state: 'blocked',
+    note: expect.stringContaining('"birch" is not reachable'),
+  });
+  const view = recorded('server-follower', 'ordered');
+  expect(stepOf('server-follower', { roles: { follower: null }, off, view })?.note).toMatch(/no follower/);
+  expect(stepOf('server-follower', { quantity: 0, view })?.note).toMatch(/scaled to 0/);
+});
+
+test.each(['server-scripts', 'server-follower'] as const)(
+  'a failed %s names the host that it waits for',
+  (kind) => {
+    const scene = { scripts: { tag: 'current' }, view: recorded(kind, 'failed') } as const;
+    expect(stepOf(kind, { ...scene, off: ['ash'] })).toMatchObject({
+      state: 'blocked',
+      note: expect.stringMatching(/"ash" is not reachable.*continues by itself/),
+    });
+    expect(stepOf(kind, { ...scene, ash: WAITING })?.state).toBe('pending');
+  },
+);
+
+test.each([
+  ['ordered', null, 'pending'],
+  ['failed', 'No room', 'blocked'],
+  ['failed', null, undefined],
+  ['declined', 'No room', undefined],
+])('the step for a history that is %s, with the problem %s', (tag, problem, state) => {
+  const histories = new Map([[build({}).server.app.id, { isOn: true, problem }]]);
+  const view = { ...recorded('server-history', tag), histories };
+  expect(stepOf('server-history', { engine: 'postgresql', view })?.state).toBe(state);
 });

@@ -1,9 +1,9 @@
 import { watchedServers } from '../../../src/api/servers/watched-servers.ts';
-import { extraServers } from '../../../src/databases/redis/extra-servers.ts';
 import { sharingAddons } from '../../../src/databases/redis/sharing-addons.ts';
 import { primaryDyno } from '../../../src/databases/servers.ts';
 import { startHint } from '../../../src/databases/setup/take-steps.ts';
 import { PlatformError } from '../../../src/errors.ts';
+import type { Histories } from '../../../src/interfaces/history.ts';
 import type { RedisServers } from '../../../src/interfaces/redis-servers.ts';
 import type { Replicas } from '../../../src/interfaces/replicas.ts';
 import type { Servers } from '../../../src/interfaces/servers.ts';
@@ -11,19 +11,32 @@ import { findAddonById } from '../../../src/ledger/addons/attachments.ts';
 import { SERVER_OWNER } from '../../../src/ledger/events/actor.ts';
 import { DEFAULT_HISTORY } from '../../../src/ledger/history/history-types.ts';
 import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
-import { obstacleOf, stackObstacle, whyUnsettled } from '../../../src/upgrades/server-steps.ts';
+import { BLOCKED_MS_MAX } from '../../../src/upgrades/next-move.ts';
+import { obstacleOf, stackObstacle } from '../../../src/upgrades/server-steps.ts';
+import {
+  waitForFollower,
+  waitForHistory,
+  waitForMoves,
+  waitForRelease,
+  type FindWait,
+} from '../../../src/upgrades/server-waits.ts';
 import type { StepServer } from '../../../src/upgrades/step-types.ts';
 import type { FoundStep } from '../../../src/upgrades/upgrade-steps.ts';
 import { stepSight, type SightParts } from '../../lib/step-sight.ts';
+import { pause } from '../../lib/waiting/pause.ts';
 
 export type ServerParts = SightParts & {
   readonly servers: Pick<Servers, 'replaceScripts'>;
+  readonly histories: Pick<Histories, 'survey'>;
   readonly replicas: Pick<Replicas, 'replicate'>;
   readonly redisServers: Pick<RedisServers, 'separate' | 'describe'>;
 };
 
+type AskWait = (...seen: Parameters<FindWait>) => Promise<ReturnType<FindWait>>;
+
 /** A start may rebuild indexes, and a follower or a move copies all data. That work goes on after the limit. */
 const SETTLE_MS = 60 * 60_000;
+const LOOK_MS = 1_000;
 const BY_KITH = { user: SERVER_OWNER, request: null } as const;
 
 export async function updateScripts(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
@@ -34,7 +47,7 @@ export async function updateScripts(parts: ServerParts, step: FoundStep, signal:
     if (obstacle !== null) throw failure(`Cannot update "${server.app.name}". ${obstacle.note}`);
     await parts.servers.replaceScripts(server);
   }
-  await untilSettled(parts, server, signal);
+  await untilSettled(parts, server, waitForRelease, signal);
   if (currentSlug((await mustServer(parts, step)).app)?.commit !== server.shipped)
     throw failure(
       `"${server.app.name}" has gone back to other scripts. See \`kith releases -a ${server.app.name}\``,
@@ -50,24 +63,29 @@ export async function addFollower(parts: ServerParts, step: FoundStep, signal: A
       { engine, isOn: true, peer: null },
       BY_KITH,
     );
-  await untilSettled(parts, server, signal);
+  await untilSettled(parts, server, waitForFollower, signal);
 }
 
-export async function startHistory(parts: ServerParts, step: FoundStep): Promise<void> {
-  const { app } = mustTakeOrders(await mustServer(parts, step));
+export async function startHistory(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
+  const server = mustTakeOrders(await mustServer(parts, step));
+  const { app } = server;
   if (!parts.localPeer.view().histories.has(app.id))
     await parts.localPeer.command({ type: 'history.set', app: app.id, wish: DEFAULT_HISTORY }, BY_KITH);
+  const waitForCopy: AskWait = async (...seen) =>
+    (await parts.histories.survey(app.id, 0)).spans.length > 0 ? null : waitForHistory(...seen);
+  await untilSettled(parts, server, waitForCopy, signal);
 }
 
 export async function separateRedis(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
   const { localPeer, redisServers } = parts;
   const server = await mustServer(parts, step);
-  await untilMoved(parts, signal);
+  // The add-on's worker carries out a move, so one that an interrupted run began goes on.
+  await untilSettled(parts, server, waitForMoves, signal);
   for (const { id, name } of sharingAddons(localPeer.view(), localPeer.peers(), server).slice(1)) {
     const before = findAddonById(localPeer.view(), id);
     if (before?.state !== 'provisioned') continue;
     await redisServers.separate(before, SERVER_OWNER);
-    await untilMoved(parts, signal);
+    await untilSettled(parts, server, waitForMoves, signal);
     const after = findAddonById(localPeer.view(), id);
     if (after?.state === 'provisioned' && redisServers.describe(after).state === 'shared')
       throw failure(
@@ -76,30 +94,33 @@ export async function separateRedis(parts: ServerParts, step: FoundStep, signal:
   }
 }
 
-/** The add-on's worker carries out a move, so one that an interrupted run began goes on. */
-async function untilMoved({ localPeer }: ServerParts, signal: AbortSignal): Promise<void> {
-  const isStill = (): boolean => extraServers(localPeer.view()).every(({ addon }) => addon.rotation === null);
-  if (await localPeer.when(isStill, { withinMs: SETTLE_MS, signal })) return;
-  throw failure('An add-on has not moved after an hour. Kith continues in the background');
-}
-
+/** Gives up early if the wait is stuck, because all later steps queue behind this one. */
 async function untilSettled(
   { localPeer, addons }: ServerParts,
   { app }: StepServer,
+  findWait: FindWait | AskWait,
   signal: AbortSignal,
 ): Promise<void> {
-  const why = (): string | null => {
-    const server = watchedServers(localPeer.view(), localPeer.peers(), addons).find(
-      (each) => each.app.id === app.id,
-    );
-    return server === undefined ? null : whyUnsettled(server, localPeer.peers());
-  };
   const crashes = (): number =>
     primaryDyno(localPeer.view().apps.get(app.id) ?? app, localPeer.peers())?.crashes ?? 0;
   // One crash may be chance.
   const crashesMax = crashes() + 1;
-  await localPeer.when(() => why() === null || crashes() > crashesMax, { withinMs: SETTLE_MS, signal });
-  if (why() !== null) throw failure(`"${app.name}" is not ready. ${why()}. ${startHint(app.name)}`);
+  const beganAt = performance.now();
+  for (let freeAt = beganAt; ; await pause(LOOK_MS, signal)) {
+    signal.throwIfAborted();
+    const [view, peers] = [localPeer.view(), localPeer.peers()];
+    const servers = watchedServers(view, peers, addons);
+    const server = servers.find((each) => each.app.id === app.id);
+    const wait = server === undefined ? null : await findWait(server, { view, peers, servers });
+    if (wait === null) return;
+    const [now, cause] = [performance.now(), `"${app.name}" is not ready. ${wait.note}`];
+    // A host that is cut off must not hurry on to steps that an admin may have declined on the other side.
+    const isCutOff = 2 * peers.filter(({ verdict }) => verdict === 'alive').length < peers.length;
+    if (!wait.isStuck || isCutOff) freeAt = now;
+    if (now - freeAt > BLOCKED_MS_MAX) throw failure(cause);
+    if (crashes() > crashesMax || now - beganAt > SETTLE_MS)
+      throw failure(`${cause}. ${startHint(app.name)}`);
+  }
 }
 
 async function mustServer(parts: ServerParts, { subject }: FoundStep): Promise<StepServer> {
