@@ -51,7 +51,9 @@ function AddonCard({ app, addon, server }: Props & { readonly server: ServerStat
   const isOwn = addon.app.id === app.id;
   const hasDumps =
     isOwn && state === 'provisioned' && addon.addon_service.name === ENGINE_NAMES.postgresql.provider;
+  const progress = useProgress(addon);
   const facts = {
+    Progress: progress,
     Plan: plan.name,
     'Config vars': addon.config_vars.join(', ') || undefined,
     'Belongs to': isOwn ? undefined : addon.app.name,
@@ -80,6 +82,16 @@ function AddonCard({ app, addon, server }: Props & { readonly server: ServerStat
       {isOwn && app.may.operate && <Destroy app={app} addon={addon} />}
     </Card>
   );
+}
+
+/** What an add-on that is not ready waits for. */
+function useProgress(addon: AddonResource): string | undefined {
+  const isPending = addon.state === 'provisioning';
+  const needsStack = isPending && ENGINES.some(({ provider }) => provider === addon.addon_service.name);
+  const stacks = useResource(needsStack ? '/kith/stacks' : null).data;
+  if (!isPending) return undefined;
+  if (stacks?.awaited == null) return addon.provision_message ?? undefined;
+  return 'Starts by itself when the hosts have the stack, the base image for databases. You can leave this page.';
 }
 
 function Add({ app }: AppProps): VNode {

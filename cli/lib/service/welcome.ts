@@ -7,6 +7,8 @@ import { afterRestarts, printRuntimes } from '../host-runtimes.ts';
 import { secureLink, warningLines, type SecureLink } from '../network/secure-link.ts';
 import type { Screen } from '../print/screen.ts';
 
+const GO_ON = 'The stack is a base image. You need not wait for it: `kith stack` shows its progress';
+
 /** What the installer ends with. */
 export type Welcome = {
   readonly runtime: HostRuntime | null;
@@ -38,7 +40,9 @@ export async function prepareWelcome(
 }
 
 export function printWelcome(screen: Screen, { runtime, dashboard, sign_in: link, https }: Welcome): void {
-  if (runtime !== null) printRuntimes(screen, [runtime]);
+  // The usual hint says to wait for the stack, which takes longer than the sign-in link lasts.
+  const canGoOn = runtime?.state === 'pending' && runtime.runtime === 'docker' && !runtime.restarts;
+  if (runtime !== null) printRuntimes(screen, [canGoOn ? { ...runtime, hint: GO_ON } : runtime]);
   screen.line();
   screen.line(`Dashboard: ${new URL('/', https?.url ?? dashboard).href}`);
   if (link === null) screen.line('For a sign-in link, run: kith dashboard');
