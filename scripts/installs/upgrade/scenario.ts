@@ -58,7 +58,7 @@ async function upgradeUnderTraffic(hosts: Hosts, file: string): Promise<void> {
   await check('Before the upgrade');
   const settings = await onEach(SETTINGS);
 
-  await attic.sh(`cp /files/${file} .`);
+  await attic.sh(`sudo cat /files/${file} >${file}`);
   const said = await show(attic, `kith upgrade ${file}`);
   await check('During the upgrade');
 
