@@ -1,5 +1,7 @@
+import { serverKind } from '../../src/databases/servers.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { BuilderOptions } from './builder-options.ts';
 
@@ -9,29 +11,37 @@ const LOOK_MS = 1_000;
 /** Proxies close a silent connection. */
 const REMIND_MS = 30_000;
 
-/** Holds a build until its host has the stack, or none will come. */
+/** Whether an app's first deploy would come before its database, whose server starts only after the stack is ready. */
+export function awaitsDatabase(app: App | undefined): boolean {
+  if (app === undefined || app.recent.slugs.length > 0) return false;
+  return app.addons
+    .values()
+    .some(({ state, service }) => state === 'provisioning' && serverKind(service) !== null);
+}
+
+/** Holds a build until its host has the stack, or none will come, and then until the app has its add-ons. */
 export async function awaitStack(
-  { awaited, localPeer }: Pick<BuilderOptions, 'awaited' | 'localPeer'>,
+  { awaited = () => null, localPeer }: Pick<BuilderOptions, 'awaited' | 'localPeer'>,
   app: AppId,
   print: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  if (awaited === undefined || awaited() === null) return;
-  print('-----> Waiting for the stack, the base image for builds. A new cluster builds it once');
+  const lacksStack = awaited() !== null;
+  if (lacksStack)
+    print('-----> Waiting for the stack, the base image for builds. A new cluster builds it once');
   if (!(await follow(awaited, STACK_HOURS * 3_600_000, print, signal)))
     throw new PlatformError('build_failed', `the stack is not ready after ${STACK_HOURS} hours`, {
       hint: 'See `kith stack`',
     });
   // A database has waited for the stack too. Without its URL, the release command or the first dyno would fail.
   const addon = (): string | null => {
-    const found = localPeer
-      .view()
-      .apps.get(app)
-      ?.addons.values()
-      .find(({ state }) => state === 'provisioning');
+    const owner = localPeer.view().apps.get(app);
+    if (!lacksStack && !awaitsDatabase(owner)) return null;
+    const found = owner?.addons.values().find(({ state }) => state === 'provisioning');
     return found === undefined ? null : `Waiting for the add-on ${found.name}`;
   };
-  await follow(addon, ADDONS_MS, print, signal);
+  if (!(await follow(addon, ADDONS_MS, print, signal)))
+    print(' !     The add-on is still not ready. Building without it');
 }
 
 /** Prints each step until there is none. @returns false if that takes too long */

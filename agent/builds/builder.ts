@@ -42,7 +42,7 @@ import { buildVariant } from './variants/build-variant.ts';
 import { removeTree } from '../lib/files/remove-tree.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { unlessAborted } from '../lib/waiting/unless-aborted.ts';
-import { awaitStack } from './await-stack.ts';
+import { awaitsDatabase, awaitStack } from './await-stack.ts';
 
 const CACHE_KEPT_MS = 30 * 24 * 3_600_000;
 const WAITING_MAX = 20;
@@ -106,8 +106,9 @@ export class Builder implements Builds, VariantBuilder {
     const { app } = running.request;
     const others = [...this.#running.values()].filter(({ waiting }) => waiting !== undefined);
     const earlier = others.flatMap(({ request, waiting }) => (request.app === app ? (waiting ?? []) : []));
-    if (earlier.length === 0 && this.#site.awaited?.() == null) return undefined;
-    if (others.length >= WAITING_MAX)
+    const isHeld = earlier.length > 0 || this.#site.awaited?.() != null;
+    if (!isHeld && !awaitsDatabase(this.#site.localPeer.view().apps.get(app))) return undefined;
+    if (isHeld && others.length >= WAITING_MAX)
       throw new PlatformError(
         'unavailable',
         `Cannot build: ${WAITING_MAX} builds already wait for the stack`,

@@ -400,3 +400,20 @@ test('the buildpacks of one build share a writable /app', { tags: ['bubblewrap']
   expect(await turns()).toEqual(['turn 1', 'turn 2']);
   expect(await turns()).toEqual(['turn 1', 'turn 2']);
 });
+
+test('only the first build waits for a database when the stack is ready', async () => {
+  await using peer = await openBuildPeer();
+  const addon = { name: 'pg-1', service: 'kith-postgresql', state: 'provisioning' };
+  const addons = new Map([['id', addon]]);
+  const app = peer.localPeer.createApp('blog', { addons: addons as never });
+  const files = { Procfile: 'web: true' };
+  const request = { app: app.id, build: 'first', user: 'me', request: null, version: null, bundle: null };
+  let output = '';
+  await peer.builds.run({ ...request, source: await tarFiles(files) }, (line) => {
+    output += line;
+    if (line.includes('Waiting')) addons.clear();
+  });
+  expect(output).toMatch(/^ +Waiting for the add-on pg-1[^]*Released/);
+  addons.set('id', addon);
+  expect((await peer.build(app, files)).output).not.toContain('Waiting');
+});
