@@ -2,6 +2,7 @@ import { serverKind } from '../../src/databases/servers.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
+import type { HostRuntime } from '../../src/stack/runtime-types.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { BuilderOptions } from './builder-options.ts';
 
@@ -10,6 +11,8 @@ const ADDONS_MS = 15 * 60_000;
 const LOOK_MS = 1_000;
 /** Proxies close a silent connection. */
 const REMIND_MS = 30_000;
+
+type Step = Pick<HostRuntime, 'message' | 'progress'>;
 
 /** Whether an app's first deploy would come before its database, whose server starts only after the stack is ready. */
 export function awaitsDatabase(app: App | undefined): boolean {
@@ -34,31 +37,33 @@ export async function awaitStack(
       hint: 'See `kith stack`',
     });
   // A database has waited for the stack too. Without its URL, the release command or the first dyno would fail.
-  const addon = (): string | null => {
+  const addon = (): Step | null => {
     const owner = localPeer.view().apps.get(app);
     if (!lacksStack && !awaitsDatabase(owner)) return null;
     const found = owner?.addons.values().find(({ state }) => state === 'provisioning');
-    return found === undefined ? null : `Waiting for the add-on ${found.name}`;
+    return found === undefined ? null : { message: `Waiting for the add-on ${found.name}` };
   };
   if (!(await follow(addon, ADDONS_MS, print, signal)))
     print(' !     The add-on is still not ready. Building without it');
 }
 
-/** Prints each step until there is none. @returns false if that takes too long */
+/** Prints the first step in full and later ones in short, until there is none. @returns false if that takes too long */
 async function follow(
-  progress: () => string | null,
+  progress: () => Step | null,
   withinMs: number,
   print: (line: string) => void,
   signal: AbortSignal,
 ): Promise<boolean> {
   const deadline = performance.now() + withinMs;
-  let shown = { step: '', at: 0 };
+  let shown = { phase: '', at: 0 };
   for (let step = progress(); step !== null; step = progress()) {
     const at = performance.now();
     if (at > deadline) return false;
-    if (step !== shown.step || at - shown.at > REMIND_MS) {
-      print(`       ${step}`);
-      shown = { step, at };
+    // A new number alone waits for the next reminder.
+    const phase: string = step.progress?.replaceAll(/\d+/g, '#') ?? (shown.phase || step.message);
+    if (phase !== shown.phase || at - shown.at > REMIND_MS) {
+      print(`       ${shown.phase === '' ? step.message : (step.progress ?? 'still waiting')}`);
+      shown = { phase, at };
     }
     await pause(LOOK_MS, signal);
     signal.throwIfAborted();

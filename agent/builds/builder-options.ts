@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 import type { AppId, PeerId } from '../../src/ids.ts';
+import type { HostRuntime } from '../../src/stack/runtime-types.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
@@ -30,7 +31,7 @@ export type BuilderOptions = {
   readonly localUrl?: (app: App) => string | null;
   readonly bestUrl?: (app: App) => string;
   /** The progress of a stack that builds must wait for, or null. */
-  readonly awaited?: () => string | null;
+  readonly awaited?: () => Pick<HostRuntime, 'message' | 'progress'> | null;
   readonly deadlineMs?: number;
   /** Detected if omitted. */
   readonly sandbox?: Sandbox;

@@ -60,12 +60,12 @@ export function awaitedStack(view: View, peers: readonly OrderPeer[]): PlatformE
 }
 
 /** What a build on this peer waits for, or null. One that ran as a process would keep waiting hosts on processes. */
-export function awaitedByBuild(view: View, peers: readonly OrderPeer[], self: PeerId): string | null {
+export function awaitedByBuild(view: View, peers: readonly OrderPeer[], self: PeerId): HostRuntime | null {
   const waiting = waitingHosts(view, peers);
   const isDocker = peers.some(({ facts }) => facts?.peer === self && runsContainers(facts));
   const host =
     waiting.find(({ peer }) => peer === self) ?? waiting.find((each) => !isDocker && !runsContainers(each));
-  return host === undefined ? null : hostRuntime(view, peers, host).message;
+  return host === undefined ? null : hostRuntime(view, peers, host);
 }
 
 /** Refuses an install on a peer that would lose it in a restart, or that may find no host with containers. */
@@ -73,7 +73,7 @@ export function mustNotAwaitContainers(view: View, peers: readonly OrderPeer[], 
   if (peers.some(({ facts }) => facts?.peer === self && runsContainers(facts))) return;
   const awaited = awaitedByBuild(view, peers, self);
   if (awaited === null) return;
-  throw new PlatformError('conflict', `Containers are not ready yet. ${awaited}`, {
+  throw new PlatformError('conflict', `Containers are not ready yet. ${awaited.message}`, {
     hint: 'Nothing was changed. Try again when the page Hosts shows "Docker" for that host',
   });
 }
@@ -87,6 +87,10 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
     message: `Host "${name}" ${text}`,
     ...((state === 'pending' || state === 'unused') && { predicate: text }),
     hint,
+  });
+  const waits = (text: string, progress: string | undefined): HostRuntime => ({
+    ...says('pending', text, WAIT_HINT),
+    ...(progress !== undefined && { progress }),
   });
   const [isDocker, isEarly] = [hasStack(host), runsOnlyImages(host)];
   const inDocker = isEarly ? 'runs only ready-made images' : 'runs no dynos';
@@ -131,9 +135,9 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
   if (stack === undefined || getsFirst) {
     if (isDocker) return says('settled', `${runs}, because it has Docker and the stack`);
     const progress = docker?.installing === undefined ? '' : ` (${docker.installing})`;
-    if (isEarly) return says('pending', `${EARLY} once it has installed the stack${progress}`, WAIT_HINT);
+    if (isEarly) return waits(`${EARLY} once it has installed the stack${progress}`, docker?.installing);
     const text = `is installing the stack${progress}, and then restarts its agent to use containers`;
-    return { ...says('pending', text, WAIT_HINT), ...(getsFirst && { restarts: true }) };
+    return { ...waits(text, docker?.installing), ...(getsFirst && { restarts: true }) };
   }
   const builder = builderOf(view, peers, arch);
   if (builder === undefined && hasGivenUp(view, host))
@@ -146,5 +150,5 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
   const who = peers.length === 1 ? 'it has' : `"${builder?.name}" has`;
   const first = isEarly ? EARLY : 'will run dynos in containers';
   const then = isDocker ? `${runs}, and gets a new image` : first;
-  return says('pending', `${then} once ${who} built the stack ${stack.name}: ${step}`, WAIT_HINT);
+  return waits(`${then} once ${who} built the stack ${stack.name}: ${step}`, step);
 }

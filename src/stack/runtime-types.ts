@@ -7,6 +7,8 @@ export type HostRuntime = {
   readonly message: string;
   /** The message without its subject, if several hosts can share it. Older agents leave it out. */
   readonly predicate?: string;
+  /** The part of the message that says how far the stack is. */
+  readonly progress?: string;
   /** The agent is about to restart with another runtime, without waiting for a build of the stack. */
   readonly restarts?: true;
   readonly hint: string | null;

@@ -3,6 +3,7 @@ import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
+import { awaitStack } from '../../agent/builds/await-stack.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { Gate } from '../helpers/gate.ts';
@@ -416,4 +417,22 @@ test('only the first build waits for a database when the stack is ready', async 
   expect(output).toMatch(/^ +Waiting for the add-on pg-1[^]*Released/);
   addons.set('id', addon);
   expect((await peer.build(app, files)).output).not.toContain('Waiting');
+});
+
+test('a waiting build explains itself once, and then names only new phases', async () => {
+  await using peer = await openBuildPeer();
+  const { localPeer } = peer;
+  const steps = ['loading, 5%', 'loading, 5%', 'loading, 10%', 'packing'].map((progress) => ({
+    message: `Host waits: ${progress}`,
+    progress,
+  }));
+  const lines: string[] = [];
+  const parts = { localPeer, awaited: () => steps.shift() ?? null };
+  await awaitStack(
+    parts,
+    localPeer.createApp('blog').id,
+    (line) => lines.push(line.trim()),
+    new AbortController().signal,
+  );
+  expect(lines.slice(1)).toEqual(['Host waits: loading, 5%', 'packing']);
 });

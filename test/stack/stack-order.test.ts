@@ -174,7 +174,7 @@ test('a host that keeps its images after a failed build says so, and holds up no
 test('a push to a host without Docker waits only until the others run containers', () => {
   const awaited = (other: OrderPeer) =>
     awaitedByBuild(cluster(), [current('a', { state: 'absent' }), other], 'a' as PeerId);
-  expect(awaited(current('b'))).toContain('"b" is preparing Docker');
+  expect(awaited(current('b'))?.message).toContain('"b" is preparing Docker');
   expect(awaited(current('b', ONLY))).toBeNull();
 });
 
@@ -191,5 +191,16 @@ test('a host that could not build its stack is awaited once another is imported'
   const view = cluster({ stacks: new Map([['x64', { blob: BLOB }]]) });
   const offline = current('a', { ...FAILED, helpersFailedFor: 'first' });
   expect(hostRuntimes(view, [offline])).toMatchObject([{ state: 'pending', restarts: true }]);
-  expect(awaitedByBuild(view, [current('a', { ...FAILED, ...ONLY })], 'a' as PeerId)).toContain('installed');
+  expect(awaitedByBuild(view, [current('a', { ...FAILED, ...ONLY })], 'a' as PeerId)?.message).toContain(
+    'installed',
+  );
+});
+
+test('reports hosts that install the stack at different speeds once', () => {
+  const view = cluster({ stacks: new Map([['x64/trixie', { blob: BLOB }]]) });
+  const at = (name: string, percent: number) =>
+    current(name, { ...ONLY, installing: `unpacking it, ${percent}%` });
+  const found = runtimeProblems(view, hostRuntimes(view, [current('a', ONLY), at('b', 40), at('c', 60)]));
+  expect(found).toHaveLength(1);
+  expect(found[0]?.message).toMatch(/^Each of .* installed the stack \("b": unpacking it, 40%\)$/);
 });
