@@ -53,8 +53,10 @@ export class DirectoryStorage implements BackupStorage {
   /** Never creates the directory, because its absence may mean that a share is not mounted. */
   async prepare(): Promise<TargetState> {
     await writeFile(join(this.#path, MARKER_NAME), MARKER_TEXT, { flush: true }).catch((cause: unknown) => {
-      throw new PlatformError('invalid_params', `Cannot write to "${this.#path}": ${explain(cause)}`, {
-        hint: unwritableHint(this.#path, (cause as NodeJS.ErrnoException).code),
+      const { code } = cause as NodeJS.ErrnoException;
+      const reason = code === 'ENOENT' ? 'the directory does not exist' : explain(cause);
+      throw new PlatformError('invalid_params', `Cannot write to "${this.#path}": ${reason}`, {
+        hint: unwritableHint(this.#path, code),
         cause,
       });
     });

@@ -99,3 +99,10 @@ test('suggests a remedy that fits the reason why a directory is not writable', (
   expect(unwritableHint('/mnt/my nas', 'ENOENT')).toContain("'/mnt/my nas'");
   expect(unwritableHint('/opt/backups', 'EROFS')).toContain('only below /mnt');
 });
+
+test('says in plain words that a directory is missing', async () => {
+  await using dir = await tempDir();
+  await expect(new DirectoryStorage(`${dir.path}/nas`).prepare()).rejects.toThrow(
+    /nas": the directory does not exist$/,
+  );
+});
