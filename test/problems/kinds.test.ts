@@ -85,3 +85,15 @@ test.each([
   const problems = [problem('placement_rules_ignored', { host: 'ash', rules: 'routing rules', harm })];
   expect(alarmsOf([], [], { problems, silent: new Set() }, new Map())).toMatchObject([{ state }]);
 });
+
+test.each([
+  [null, 'may have writes'],
+  [0, 'lacks no writes, judging by the times of the files, which can miss a change'],
+  [5_000, 'has 5s of writes'],
+])('a kept copy with %s ms of later writes stays a warning', (lostMs, text) => {
+  const given = { host: 'ash', id: 'k', path: '/k', app: 'blog', database: null, lostMs };
+  expect(problem('volume_copy_kept', given)).toMatchObject({
+    severity: 'warning',
+    message: expect.stringContaining(text),
+  });
+});

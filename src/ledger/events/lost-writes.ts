@@ -21,6 +21,9 @@ export function lostSpanText(timeline: Timeline, { copy, asOf, at, isForced }: L
   return `up to ${preciseDuration(at - asOf)} of writes${isForced === true ? ', or more if that host kept running' : ''}`;
 }
 
+/** Zero proves nothing: a program can backdate a file, and clocks differ. */
 export function measuredSpanText(ms: number): string {
-  return ms === 0 ? 'no writes, judging by the times of the files' : `${preciseDuration(ms)} of writes`;
+  return ms === 0
+    ? 'no writes, judging by the times of the files, which can miss a change'
+    : `${preciseDuration(ms)} of writes`;
 }

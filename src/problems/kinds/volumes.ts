@@ -1,3 +1,4 @@
+import { measuredSpanText } from '../../ledger/events/lost-writes.ts';
 import type { Takeover } from '../../api/survival/takeover.ts';
 import { VERSIONS_HINT } from '../../ledger/backups/failed-backups.ts';
 import { lostVolumeText } from '../../ledger/volumes/lost-volume.ts';
@@ -399,6 +400,10 @@ function keptText(
 ): Description {
   const { host, app, id, database, lostMs } = given;
   const writes = lostMs ? `has ${preciseDuration(lostMs)} of writes` : 'may have writes';
+  const finding =
+    lostMs === 0
+      ? `The current copy lacks ${measuredSpanText(0)}. Check the earlier one before you delete it`
+      : `It ${writes} that the current copy lacks`;
   const howToRead =
     database === null
       ? `Browse it in the dashboard, or restore a file with \`kith backups:restore ${id} --path PATH\``
@@ -406,7 +411,7 @@ function keptText(
   return {
     about: app === undefined ? [host] : [host, app],
     what: `"${host}" keeps an earlier copy of the data of ${app === undefined ? 'a volume' : `"${app}"`}`,
-    detail: `It ${writes} that the current copy lacks: ${given.path}`,
+    detail: `${finding}: ${given.path}`,
     hint: `${howToRead}. To delete it: \`kith backups:destroy ${id}\``,
   };
 }
