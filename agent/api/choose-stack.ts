@@ -15,6 +15,7 @@ import {
 import { stackObstacle } from '../lib/docker/stack-obstacle.ts';
 import type { ApiRequest } from './api.ts';
 import { defaultStack } from '../../src/stack/default-stack.ts';
+import { awaitedByBuild } from '../../src/stack/host-runtimes.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { isExtraServer } from '../../src/databases/redis/extra-servers.ts';
@@ -67,7 +68,9 @@ export function firstStack(
   if (name === CONTAINER_STACK) return { stack: name };
   const chosen = findStack(name);
   if (chosen === undefined) return namedStack(name);
-  const obstacle = stackObstacle(api.localPeer, app, chosen);
+  const { localPeer } = api;
+  const buildsWait = awaitedByBuild(localPeer.view(), localPeer.peers(), localPeer.self) !== null;
+  const obstacle = stackObstacle(localPeer, app, chosen, buildsWait);
   if (obstacle !== null) throw obstacle;
   return { stack: chosen.name, ...namedStack(name) };
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { firstStack } from '../../agent/api/choose-stack.ts';
 import type { DockerFact, Verdict } from '../../src/facts.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
@@ -203,4 +204,15 @@ test('reports hosts that install the stack at different speeds once', () => {
   const found = runtimeProblems(view, hostRuntimes(view, [current('a', ONLY), at('b', 40), at('c', 60)]));
   expect(found).toHaveLength(1);
   expect(found[0]?.message).toMatch(/^Each of .* installed the stack \("b": unpacking it, 40%\)$/);
+});
+
+test('a new app may name the stack that its push will wait for', () => {
+  const create = (view: View, docker: Partial<DockerFact>) => {
+    const peers = [{ verdict: 'alive', facts: { ...current('a', docker).facts, stacks: [] } }];
+    const localPeer = { self: 'a', view: () => view, peers: () => peers };
+    return firstStack({ api: { localPeer } } as never, 'blog', 'debian-13');
+  };
+  expect(create(cluster(), ONLY).stack).toBe('debian-13');
+  expect(() => create(cluster({ stackOrder: null }), {})).toThrow('no image');
+  expect(() => create(cluster(), FAILED)).toThrow('no image');
 });
