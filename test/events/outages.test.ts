@@ -228,3 +228,23 @@ test('remembers across a restart since when a host is away, and reports it at it
   house.hosts.pop();
   expect(house.told()).toContain('peer-1 was down for 2h, and was then removed');
 });
+
+test.each([
+  ['the switch to containers', 0, true, [10], 0],
+  ['a second restart', 0, true, [10, 10], 1],
+  ['a long stop', 0, true, [300], 1],
+  ['a crash', 0, false, [10], 1],
+  ['a later restart', HOUR, true, [10], 1],
+])("leaves out only a new host's setup: %s", (_, after, isClean, stops, count) => {
+  const house = new House(3);
+  const order = { id: 'first', stacks: ['debian-13'], replaces: [], base: 'debian' };
+  house.last.peer.run({ type: 'stack.order', order });
+  house.pass(after);
+  for (const seconds of stops) {
+    house.end(house.last, isClean);
+    house.pass(seconds);
+    house.start(house.last);
+    house.pass(60);
+  }
+  expect(house.told()).toHaveLength(count);
+});

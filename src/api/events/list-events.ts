@@ -12,7 +12,7 @@ import { preciseDuration } from '../../text/duration.ts';
 import { describeAct, withSteps } from './describe-act.ts';
 import { groupEntries } from './group-entries.ts';
 import { describeEntry, messageOfEntry } from './describe-entry.ts';
-import { describeOutage, isPlanned, mergeReports, SLACK_MS, type Outage } from './tell-outages.ts';
+import { describeOutage, isPlanned, isSetup, mergeReports, SLACK_MS, type Outage } from './tell-outages.ts';
 import { heirId } from '../../ledger/apps/trash/heirs.ts';
 
 /** Several peers may record one failover, and one command may write the same op for each of its steps. */
@@ -110,6 +110,7 @@ function outagesOf(
     ...unrecorded.reports,
     ...view.timeline.outage.flatMap(({ report }) => report ?? []),
   ])
+    .filter((each, _, all) => !isSetup(view, each, all))
     .filter((each) => createdAt === undefined || (!isPlanned(each) && each.to >= createdAt))
     .map((each) => ({ ...each, event: outageEvent(view, each) }));
   const ongoing = unrecorded.away.map((each) => ({

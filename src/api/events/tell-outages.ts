@@ -10,6 +10,9 @@ import { addUp, BEAT_MS } from '../../ledger/events/absences.ts';
 export const SLACK_MS = 2 * BEAT_MS;
 /** A link that fails again within this time is flapping. */
 const FLAP_MS = 3_600_000;
+/** A new host has switched to containers within this time, unless its downloads are slow. */
+const SETUP_MS = 15 * 60_000;
+const SWITCH_MS_MAX = 60_000;
 const LIST = new Intl.ListFormat('en-GB');
 
 /** `isRough`: no other host saw it begin, so `from` is the time of the host's last note. */
@@ -39,6 +42,18 @@ export function mergeReports(reports: readonly Report[]): readonly Outage[] {
 
 export function isPlanned({ cause }: Pick<Outage, 'cause'>): boolean {
   return cause === 'restart' || cause === 'shutdown';
+}
+
+/** Whether new hosts restarted to use containers. Reports give no reason, so a short, early first restart counts as that. */
+export function isSetup(view: View, outage: Outage, all: readonly Outage[]): boolean {
+  const { hosts, cause, times, awayMs, from } = outage;
+  if (view.stackOrder === null || cause !== 'restart' || times > 1 || (awayMs ?? Infinity) > SWITCH_MS_MAX)
+    return false;
+  return hosts.every(
+    (host) =>
+      Math.abs(from - (view.members.get(host)?.since.ms ?? Infinity)) < SETUP_MS &&
+      !all.some((other) => other.cause === 'restart' && other.from < from && other.hosts.includes(host)),
+  );
 }
 
 export function describeOutage(view: View, outage: Outage): string {
