@@ -1,6 +1,7 @@
 import { PlatformError } from '../errors.ts';
 import type { CommandOf } from '../ledger/command.ts';
 import type { StepChoice } from '../ledger/upgrades/upgrade-types.ts';
+import { whyCutOff } from './step-notes.ts';
 import type { StepSight } from './step-types.ts';
 import { findSteps, type FoundStep, kindOf, openOrders, UPGRADE_STEPS } from './upgrade-steps.ts';
 
@@ -27,7 +28,7 @@ export function chooseSteps(
       hint: 'See the steps with `kith upgrade:status`',
     });
   const found = findSteps(sight).filter(({ id }) => ids.includes(id));
-  const [first] = openOrders(sight.view);
+  const [first] = whyCutOff(sight) === null ? openOrders(sight.view) : [];
   const begun = found.find(({ id, state }) => id === first?.id && state !== 'blocked');
   if (action === 'decline' && begun !== undefined && !('write' in UPGRADE_STEPS[begun.kind]))
     throw new PlatformError('conflict', `Cannot decline "${begun.id}": Kith is applying it`, {

@@ -3,11 +3,12 @@
  * order ends: with success once its step is not found, or with a failure that an admin can answer with a new order.
  */
 import type { Command, CommandOf } from '../ledger/command.ts';
+import { whyCutOff } from './step-notes.ts';
 import type { StepSight, UpgradeStep } from './step-types.ts';
 import { findSteps, type FoundStep, type OpenOrder, openOrders, UPGRADE_STEPS } from './upgrade-steps.ts';
 
 export type Move =
-  | { readonly tag: 'rest' | 'wait' }
+  | { readonly tag: 'rest' | 'wait' | 'cut-off' }
   | { readonly tag: 'end'; readonly order: OpenOrder; readonly failure: string | null }
   | { readonly tag: 'write'; readonly order: OpenOrder; readonly command: Command }
   | { readonly tag: 'perform'; readonly order: OpenOrder; readonly step: FoundStep };
@@ -16,12 +17,13 @@ export type Move =
 export const BLOCKED_MS_MAX = 2 * 60_000;
 
 /**
- * @param idleMs the time since this host took the duty or applied a step
+ * @param idleMs the time since this host took the duty, applied a step or was cut off
  * @param zone this host's time zone
  */
 export function nextMove(sight: StepSight, idleMs: number, zone: string): Move {
   const [order] = openOrders(sight.view);
   if (order === undefined) return { tag: 'rest' };
+  if (whyCutOff(sight) !== null) return { tag: 'cut-off' };
   // The order may come from a host with other settings.
   const step = findSteps({ ...sight, foundsWithPolicy: undefined }).find(({ id }) => id === order.id);
   if (step === undefined) return { tag: 'end', order, failure: null };

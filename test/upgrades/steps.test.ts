@@ -204,3 +204,16 @@ test('an unknown step is refused, and a done or manual one is not ordered', () =
   expect(() => old.choose('apply', ['end-links', 'end-lynx'])).toThrow('Unknown upgrade step "end-lynx"');
   expect(old.choose('apply', ['patient-failover', 'web-ports'])).toEqual([]);
 });
+
+test.each([2, 3])('one of %i hosts alone neither applies nor fails a step, and says why', (count) => {
+  const old = new OldCluster();
+  old.facts[1] = { format: 13 };
+  old.choose('apply', ['strict-root', 'merge-events']);
+  old.off.add(1).add(2);
+  const sight = { ...old.seenBy(), peers: old.seenBy().peers.slice(0, count) };
+  expect(nextMove(sight, BLOCKED_MS_MAX, 'UTC')).toEqual({ tag: 'cut-off' });
+  expect(listSteps(sight).find(({ id }) => id === 'merge-events')).toMatchObject({
+    state: 'queued',
+    note: expect.stringContaining('more than half of the hosts'),
+  });
+});

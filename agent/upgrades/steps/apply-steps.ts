@@ -4,9 +4,11 @@ import { endOrder, nextMove } from '../../../src/upgrades/next-move.ts';
 import type { FoundStep } from '../../../src/upgrades/upgrade-steps.ts';
 import { stepSight } from '../../lib/step-sight.ts';
 import { pause } from '../../lib/waiting/pause.ts';
+import { catchUp, CutOff, type MajorityParts, untilRejoined } from './majority.ts';
 import { type PerformerParts, PERFORMERS } from './performers.ts';
 
-type Parts = PerformerParts & { readonly reconnected: Promise<void>; readonly closing: AbortSignal };
+type Parts = PerformerParts &
+  MajorityParts & { readonly reconnected: Promise<void>; readonly closing: AbortSignal };
 
 const AS_AGENT = { user: 'kith', request: null } as const;
 const LOOK_MS = 2_000;
@@ -17,6 +19,11 @@ export async function applySteps(parts: Parts, signal: AbortSignal): Promise<voi
   // A host that was off may hold orders that the others have ended.
   await parts.reconnected;
   for (let appliedAt = performance.now(); ;) {
+    if (!(await catchUp(parts))) {
+      await untilRejoined(parts, signal);
+      appliedAt = performance.now();
+      continue;
+    }
     const sight = await stepSight(parts);
     signal.throwIfAborted();
     const { steps, protection } = localPeer.view();
@@ -29,6 +36,9 @@ export async function applySteps(parts: Parts, signal: AbortSignal): Promise<voi
       case 'wait':
         await pause(LOOK_MS, signal);
         continue;
+      case 'cut-off':
+        await untilRejoined(parts, signal);
+        break;
       case 'end':
         await localPeer.command(endOrder(move.order, move.failure), AS_AGENT);
         continue;
@@ -36,15 +46,18 @@ export async function applySteps(parts: Parts, signal: AbortSignal): Promise<voi
         await localPeer.command(move.command, AS_AGENT);
         await localPeer.command(endOrder(move.order, null), AS_AGENT);
         break;
-      case 'perform':
-        await localPeer.command(endOrder(move.order, await perform(parts, move.step, signal)), AS_AGENT);
+      case 'perform': {
+        const failure = await perform(parts, move.step, signal);
+        if (failure instanceof CutOff || !(await catchUp(parts))) await untilRejoined(parts, signal);
+        else await localPeer.command(endOrder(move.order, failure), AS_AGENT);
+      }
     }
     appliedAt = performance.now();
   }
 }
 
 /** Returns why the step has failed, or null. An interruption is not a failure: the duty's next host continues. */
-async function perform(parts: Parts, step: FoundStep, signal: AbortSignal): Promise<string | null> {
+async function perform(parts: Parts, step: FoundStep, signal: AbortSignal): Promise<string | CutOff | null> {
   const performer = PERFORMERS[step.kind];
   if (performer === undefined) return 'Kith cannot apply this step by itself';
   try {
@@ -52,6 +65,7 @@ async function perform(parts: Parts, step: FoundStep, signal: AbortSignal): Prom
     return null;
   } catch (error) {
     if (signal.aborted || parts.closing.aborted) throw error;
+    if (error instanceof CutOff) return error;
     const hint = error instanceof PlatformError ? error.hint : undefined;
     return hint === undefined ? messageOf(error) : `${messageOf(error)}. ${hint}`;
   }

@@ -11,6 +11,7 @@ import { findAddonById } from '../../../src/ledger/addons/attachments.ts';
 import { SERVER_OWNER } from '../../../src/ledger/events/actor.ts';
 import { DEFAULT_HISTORY } from '../../../src/ledger/history/history-types.ts';
 import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
+import { seesMajority } from '../../../src/notifications/senders.ts';
 import { BLOCKED_MS_MAX } from '../../../src/upgrades/next-move.ts';
 import { obstacleOf, stackObstacle } from '../../../src/upgrades/server-steps.ts';
 import {
@@ -24,6 +25,7 @@ import type { StepServer } from '../../../src/upgrades/step-types.ts';
 import type { FoundStep } from '../../../src/upgrades/upgrade-steps.ts';
 import { stepSight, type SightParts } from '../../lib/step-sight.ts';
 import { pause } from '../../lib/waiting/pause.ts';
+import { CutOff } from './majority.ts';
 
 export type ServerParts = SightParts & {
   readonly servers: Pick<Servers, 'replaceScripts'>;
@@ -109,14 +111,13 @@ async function untilSettled(
   for (let freeAt = beganAt; ; await pause(LOOK_MS, signal)) {
     signal.throwIfAborted();
     const [view, peers] = [localPeer.view(), localPeer.peers()];
+    if (!seesMajority(peers)) throw new CutOff();
     const servers = watchedServers(view, peers, addons);
     const server = servers.find((each) => each.app.id === app.id);
     const wait = server === undefined ? null : await findWait(server, { view, peers, servers });
     if (wait === null) return;
     const [now, cause] = [performance.now(), `"${app.name}" is not ready. ${wait.note}`];
-    // A host that is cut off must not hurry on to steps that an admin may have declined on the other side.
-    const isCutOff = 2 * peers.filter(({ verdict }) => verdict === 'alive').length < peers.length;
-    if (!wait.isStuck || isCutOff) freeAt = now;
+    if (!wait.isStuck) freeAt = now;
     if (now - freeAt > BLOCKED_MS_MAX) throw failure(cause);
     if (crashes() > crashesMax || now - beganAt > SETTLE_MS)
       throw failure(`${cause}. ${startHint(app.name)}`);
