@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { findLogDrain } from '../../src/ledger/log-drains/drain-duties.ts';
+import { FAILED_STEPS } from '../../src/ledger/upgrades/upgrade-types.ts';
 import { AddonWorker } from '../addons/addon-worker.ts';
 import { LastDumps } from '../addons/last-dumps.ts';
 import { AutoCertificates } from '../certificates/auto-certificates.ts';
@@ -50,8 +51,10 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
       replacePasswords({ ...agent, here: addressHere(agent.runtime.internalHost) }, duty, signal),
     rollout: (duty, signal) => leadRollout(loggingAs('rollouts'), duty, signal),
     'site-upgrade': (duty, signal) => takeUpgrades(agent, duty, signal),
-    'upgrade-steps': async (_, signal) =>
-      (await import('../upgrades/steps/apply-steps.ts')).applySteps(loggingAs('upgrades'), signal),
+    'upgrade-steps': async ({ key }, signal) =>
+      key === FAILED_STEPS
+        ? (await import('../upgrades/steps/watch-failures.ts')).watchFailures(agent, signal)
+        : (await import('../upgrades/steps/apply-steps.ts')).applySteps(loggingAs('upgrades'), signal),
     protection: (duty, signal) => applyPolicy(agent, duty, signal),
     image: tagFollower(agent),
     launch: (duty, signal) => judgeLaunch({ ...agent, askFrontPage, visitors }, duty, signal),

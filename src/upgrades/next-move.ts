@@ -3,6 +3,7 @@
  * order ends: with success once its step is not found, or with a failure that an admin can answer with a new order.
  */
 import type { Command, CommandOf } from '../ledger/command.ts';
+import { SERVER_STEPS } from './server-steps.ts';
 import { whyCutOff } from './step-notes.ts';
 import type { StepSight, UpgradeStep } from './step-types.ts';
 import { findSteps, type FoundStep, type OpenOrder, openOrders, UPGRADE_STEPS } from './upgrade-steps.ts';
@@ -40,6 +41,25 @@ export function nextMove(sight: StepSight, idleMs: number, zone: string): Move {
     : { tag: 'write', order, command: write(sight.view, zone) };
 }
 
-export function endOrder({ id, order }: OpenOrder, failure: string | null): CommandOf<'step.end'> {
+/**
+ * The failed orders whose servers have finished the work since.
+ * @param copied the ids of the steps whose history has its first copy, which the ledger does not show
+ */
+export function lateSuccesses(sight: StepSight, copied: readonly string[]): readonly CommandOf<'step.end'>[] {
+  if (whyCutOff(sight) !== null) return [];
+  return Object.entries(SERVER_STEPS).flatMap(([kind, { find }]) => {
+    const left = find(sight).map(({ subject }) => `${kind}:${subject}`);
+    return [...(sight.view.steps ?? [])].flatMap(([id, record]) =>
+      record.tag === 'failed' && id.startsWith(`${kind}:`) && (copied.includes(id) || !left.includes(id))
+        ? endOrder({ id, order: record.order }, null)
+        : [],
+    );
+  });
+}
+
+export function endOrder(
+  { id, order }: Pick<OpenOrder, 'id' | 'order'>,
+  failure: string | null,
+): CommandOf<'step.end'> {
   return { type: 'step.end', step: id, order, failure };
 }

@@ -127,8 +127,7 @@ function findFollower(server: StepServer, sight: StepSight, given: Given): Diffe
 function findHistory(server: StepServer, sight: StepSight, given: Given): Difference | null {
   if (server.engine !== 'postgresql') return null;
   if (!sight.view.histories.has(server.app.id)) return onRunning(server, sight, null);
-  const wait = waitForHistory(server, sight);
-  return given?.tag === 'ordered' || wait?.isStuck === true ? unfinished(wait, given) : null;
+  return unfinished(waitForHistory(server, sight), given);
 }
 
 function findSharing(server: StepServer, sight: StepSight, given: Given): Difference | null {

@@ -39,7 +39,7 @@ export function waitForFollower(server: WatchedServer, sight: WaitSight): Wait |
     : waitForRelease(server, sight);
 }
 
-/** Only the history's store knows when the first copy is complete, so the performer ends this wait. */
+/** Only the history's store knows when the first copy is complete, so the agent ends this wait. */
 export function waitForHistory(server: WatchedServer, { view }: WaitSight): Wait | null {
   const history = view.histories.get(server.app.id);
   if (history?.isOn !== true) return null;

@@ -17,7 +17,7 @@ import { serverProblems } from '../../src/problems/checks/databases.ts';
 import { ignoredFeatures } from '../../src/problems/checks/older-agents.ts';
 import { SERVER_STEPS } from '../../src/upgrades/server-steps.ts';
 import { chooseSteps } from '../../src/upgrades/choose-steps.ts';
-import { nextMove } from '../../src/upgrades/next-move.ts';
+import { lateSuccesses, nextMove } from '../../src/upgrades/next-move.ts';
 import { sealed, TestPeer } from '../ledger/builders.ts';
 import type { StepServer, StepSight } from '../../src/upgrades/step-types.ts';
 import { alarmsAbout, sightOf } from '../problems/sights.ts';
@@ -389,10 +389,23 @@ test.each(['server-scripts', 'server-follower'] as const)(
 test.each([
   ['ordered', null, 'pending'],
   ['failed', 'No room', 'blocked'],
-  ['failed', null, undefined],
+  ['failed', null, 'pending'],
   ['declined', 'No room', undefined],
 ])('the step for a history that is %s, with the problem %s', (tag, problem, state) => {
   const histories = new Map([[build({}).server.app.id, { isOn: true, problem }]]);
   const view = { ...recorded('server-history', tag), histories };
   expect(stepOf('server-history', { engine: 'postgresql', view })?.state).toBe(state);
+});
+
+test('a failure lasts until the server has finished the work', () => {
+  const scripts = { scripts: { tag: 'current' }, view: recorded('server-scripts', 'failed') } as const;
+  expect(lateSuccesses(upgraded({ ...scripts, ash: WAITING }), [])).toEqual([]);
+  expect(lateSuccesses(upgraded({ ...scripts, quantity: 0 }), [])).toMatchObject([{ failure: null }]);
+  const histories = new Map([[build({}).server.app.id, { isOn: true, problem: null }]]);
+  const sight = upgraded({
+    engine: 'postgresql',
+    view: { ...recorded('server-history', 'failed'), histories },
+  });
+  expect(lateSuccesses(sight, [])).toEqual([]);
+  expect(lateSuccesses(sight, ['server-history:kith-redis'])).toHaveLength(1);
 });

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
+import { dutiesIn } from '../../src/ledger/areas.ts';
 import { DEFAULT_POLICY, POLICY_OFF } from '../../src/ledger/protection/policy.ts';
 import type { Policy } from '../../src/ledger/protection/protection-types.ts';
 import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
 import { safeguardProblems } from '../../src/upgrades/safeguard-steps.ts';
 import { chooseSteps, type StepAction } from '../../src/upgrades/choose-steps.ts';
 import { listSteps } from '../../src/upgrades/list-steps.ts';
-import { BLOCKED_MS_MAX, endOrder, nextMove } from '../../src/upgrades/next-move.ts';
+import { BLOCKED_MS_MAX, endOrder, lateSuccesses, nextMove } from '../../src/upgrades/next-move.ts';
 import type { StepSight } from '../../src/upgrades/step-types.ts';
 import { openOrders, UPGRADE_STEPS } from '../../src/upgrades/upgrade-steps.ts';
 import { appId, sealed, sync, TestPeer } from '../ledger/builders.ts';
@@ -216,4 +217,18 @@ test.each([2, 3])('one of %i hosts alone neither applies nor fails a step, and s
     state: 'queued',
     note: expect.stringContaining('more than half of the hosts'),
   });
+});
+
+test("a duty watches a server's failed step until a late success removes the record", () => {
+  const old = new OldCluster();
+  const { ledger } = old;
+  const duties = () => dutiesIn(ledger.view).filter(({ kind }) => kind === 'upgrade-steps');
+  ledger.run({
+    type: 'step.choose',
+    choices: [{ step: 'server-scripts:db', choice: { tag: 'ordered', target: '' } }],
+  });
+  for (const order of openOrders(ledger.view)) ledger.run(endOrder(order, 'No luck'));
+  expect(duties()).toMatchObject([{ key: 'failed-steps' }]);
+  for (const end of lateSuccesses(old.seenBy(), [])) ledger.run(end);
+  expect([ledger.view.steps, duties()]).toEqual([undefined, []]);
 });

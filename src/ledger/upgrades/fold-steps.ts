@@ -28,5 +28,7 @@ function recordOf(writes: Register<StepChoice>, ends: StepsState['ends']): StepR
   const failures = (ends.get(latest.id) ?? []).map(({ value }) => value);
   const [failure] = failures;
   if (failure === undefined) return { ...latest.value, order: latest.id };
-  return failure === null || failures.includes(null) ? null : { tag: 'failed', target, failure };
+  return failure === null || failures.includes(null)
+    ? null
+    : { tag: 'failed', target, failure, order: latest.id };
 }

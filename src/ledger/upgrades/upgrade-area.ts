@@ -2,6 +2,7 @@ import { anywhere, type Area } from '../area.ts';
 import { headsOf, writtenBy } from '../register.ts';
 import { upgradeBodies } from './upgrade-bodies.ts';
 import {
+  FAILED_STEPS,
   NOTE_LENGTH_MAX,
   type StepChoice,
   type StepRecord,
@@ -9,6 +10,8 @@ import {
   type UpgradeCommand,
 } from './upgrade-types.ts';
 import { FORMAT_WITH_UPGRADE_STEPS } from '../format.ts';
+import type { Duty } from '../duty.ts';
+import type { View } from '../view.ts';
 
 export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
   bodies: upgradeBodies,
@@ -36,10 +39,7 @@ export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
       return { upgrade: { ...upgrade, reports: new Map(upgrade.reports).set(peer, register) } };
     },
   },
-  duties: ({ steps }) =>
-    steps?.values().some(({ tag }) => tag === 'ordered') === true
-      ? [{ kind: 'upgrade-steps', key: 'upgrade-steps', format: FORMAT_WITH_UPGRADE_STEPS, needsDisk: true }]
-      : [],
+  duties: stepDuties,
   commands: {
     'step.choose': {
       home: anywhere,
@@ -54,7 +54,7 @@ export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
     'step.end': {
       home: anywhere,
       decide: ({ state }, { step, order, failure }) =>
-        state.steps.ends.has(order)
+        state.steps.ends.get(order)?.some(({ value }) => value === null || failure !== null) === true
           ? []
           : [
               {
@@ -85,6 +85,17 @@ export const upgradeArea: Area<UpgradeBody, UpgradeCommand> = {
     },
   },
 };
+
+function stepDuties({ steps }: View): readonly Duty[] {
+  const duty = { kind: 'upgrade-steps', format: FORMAT_WITH_UPGRADE_STEPS, needsDisk: true } as const;
+  const records = [...(steps ?? [])];
+  const duties: Duty[] = [];
+  if (records.some(([, { tag }]) => tag === 'ordered')) duties.push({ ...duty, key: 'upgrade-steps' });
+  // Only a step with a subject, which is a server, goes on after its failure.
+  if (records.some(([id, { tag }]) => tag === 'failed' && id.includes(':')))
+    duties.push({ ...duty, key: FAILED_STEPS });
+  return duties;
+}
 
 /** An open order stays as it is, because clients repeat it without a new confirmation. */
 function isRecorded(choice: StepChoice, record: StepRecord | undefined): boolean {

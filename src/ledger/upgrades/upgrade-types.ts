@@ -32,9 +32,12 @@ export type StepChoice = Ordered | { readonly tag: 'declined' } | { readonly tag
 
 export type StepOrder = Ordered & { readonly order: OpId };
 
+/** The key of the duty that watches servers' failed steps. */
+export const FAILED_STEPS = 'failed-steps';
+
 export type StepRecord =
   | StepOrder
-  | { readonly tag: 'failed'; readonly target: string; readonly failure: string }
+  | { readonly tag: 'failed'; readonly target: string; readonly failure: string; readonly order: OpId }
   | { readonly tag: 'declined' };
 
 /** In the op of an upgrade step: the time of the write that it replaces, or 0. */
