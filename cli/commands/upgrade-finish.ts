@@ -9,7 +9,6 @@ import {
   isUnderWay,
   kindOf,
   someNames,
-  STATE_WORDS,
   type Batch,
 } from '../../src/upgrades/finish/step-lists.ts';
 import { UPGRADE_STEPS } from '../../src/upgrades/upgrade-steps.ts';
@@ -18,7 +17,8 @@ import { ApiError, CliError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { askYesOrNo, confirm } from '../lib/line/confirm.ts';
 import type { Context } from '../lib/line/context.ts';
-import { printSteps, printStepsInShort } from '../lib/upgrade/print-steps.ts';
+import { checkSubjects } from '../lib/upgrade/check-subjects.ts';
+import { printSteps, printStepsInShort, progressText } from '../lib/upgrade/print-steps.ts';
 
 /** A look may cross the site's uplink. */
 const SITE_POLL_MS = 2_000;
@@ -47,6 +47,12 @@ export default defineCommand({
     const list = await readSteps(context, site);
     const shown = names.length === 0 ? narrow(list, isOpen) : onlyNamed(list, names, site);
     const batches = names.length === 0 ? dueBatches(shown) : batchesOf(shown, () => true);
+    const listed = batches.flatMap(({ steps }) => steps.map(({ id }) => id));
+    await checkSubjects(
+      context,
+      names.filter((id) => !listed.includes(id)),
+      site,
+    );
     if (flags.decline && !flags['dry-run']) return decline(context, batches, list);
     const willAsk = world.stdin.isTTY === true && flags.confirm === undefined && !flags['dry-run'];
     if (!screen.isJson || willAsk) printSteps(context, shown);
@@ -223,11 +229,11 @@ function stepsClient(
     onProgress({ site, steps }, left, list) {
       onList(site, list);
       if (site !== null)
-        return show(site, left[0] === undefined ? 'done' : `${left[0].id} (${STATE_WORDS[left[0].state]})`);
+        return show(site, left[0] === undefined ? 'done' : `${left[0].id} (${progressText(left[0])})`);
       for (const { id } of steps) {
         const step = left.find((each) => each.id === id);
-        if (step?.state !== 'queued') show(id, step === undefined ? 'done' : STATE_WORDS[step.state]);
-        else if (step === left[0] && step.note !== null) show(id, `queued. ${step.note}`);
+        if (step?.state !== 'queued') show(id, progressText(step));
+        else if (step === left[0] && step.note !== null) show(id, progressText(step));
       }
     },
   };

@@ -48,6 +48,12 @@ test('without a terminal, the command shows the steps and changes nothing', asyn
     expect((await office.tryKith([command])).stderr).toContain('heroku-push (ready here and at 2 sites)');
 });
 
+test('a mistyped subject is an error, but a step that is done is not', async () => {
+  for (const line of ['server-scripts:kith-postgres', 'installation:nobody --decline', 'protection:on'])
+    expect((await finish(line)).stderr).toContain('Unknown step');
+  await office.kith(['upgrade:finish', `installation:${office.name}`, '--dry-run']);
+});
+
 test('--site applies or declines a step at that site only', async () => {
   await office.kith(['upgrade:finish', 'check-releases', '--site', 'york', '--confirm', 'upgrade']);
   await office.kith(['upgrade:finish', 'heroku-redis', '--site', 'york', '--decline']);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { printSteps, printStepsInShort } from '../../cli/lib/upgrade/print-steps.ts';
+import { printSteps, printStepsInShort, progressText } from '../../cli/lib/upgrade/print-steps.ts';
 import { Context } from '../../cli/lib/line/context.ts';
 import { processWorld } from '../../cli/lib/line/world.ts';
 import type { UpgradeStepsResource, UpgradeStepState } from '../../src/api/hosts/upgrade-step.ts';
@@ -115,4 +115,9 @@ test('prints a step of 50 sites once, and keeps the short list out of piped resu
     stdout: '',
     stderr: expect.stringContaining('strict-root (ready here and at 50 sites)'),
   });
+});
+
+test('shows the note of a step that is under way', () => {
+  expect(progressText(steps('applying', 'It is restarting')[0])).toMatch(/^applying\. .*It is restarting/);
+  expect(progressText(steps('applying')[0])).toBe('applying');
 });

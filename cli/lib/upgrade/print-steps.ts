@@ -4,6 +4,7 @@ import {
   countSteps,
   groupNotes,
   isOpen,
+  isUnderWay,
   kindOf,
   sharedSteps,
   someNames,
@@ -90,6 +91,12 @@ export function printStepsInShort({ screen, site }: Context, list: UpgradeStepsR
   }
   for (const line of siteNotes(list)) say(line);
   say('For the details, run `kith upgrade:finish`. It asks before it changes anything.');
+}
+
+/** A step that is done has left the list. */
+export function progressText(step: UpgradeStepResource | undefined): string {
+  if (step === undefined) return 'done';
+  return STATE_WORDS[step.state] + (isUnderWay(step) && step.note !== null ? `. ${step.note}` : '');
 }
 
 function siteNotes({ sites }: UpgradeStepsResource): readonly string[] {
