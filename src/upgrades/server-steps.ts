@@ -8,11 +8,10 @@ import { currentSlug } from '../ledger/releases/current-release.ts';
 import { isOlderBuild } from '../ledger/upgrades/older-build.ts';
 import { nextStack } from '../stack/default-stack.ts';
 import { DEFAULT_STACK, isOwnStack, runsStack } from '../stacks.ts';
+import { planMoves } from './redis-moves.ts';
 import { waitForFollower, waitForHistory, waitForMoves, waitForRelease, type Wait } from './server-waits.ts';
-import type { Difference, StepServer, StepSight, UpgradeStep } from './step-types.ts';
+import type { Difference, Given, StepServer, StepSight, UpgradeStep } from './step-types.ts';
 
-/** An order for the step that is open or has failed. */
-type Given = { readonly tag: 'ordered' | 'failed'; readonly target: string } | null;
 type Find = (server: StepServer, sight: StepSight, given: Given) => Difference | null;
 
 const FLAWS = {
@@ -132,12 +131,11 @@ function findHistory(server: StepServer, sight: StepSight, given: Given): Differ
 
 function findSharing(server: StepServer, sight: StepSight, given: Given): Difference | null {
   const { view, peers } = sight;
-  const names = sharingAddons(view, peers, server)
-    .slice(1)
-    .map(({ name, app }) => `${name} of ${view.apps.get(app)?.name}`);
+  const { moves, target } = planMoves(sharingAddons(view, peers, server).slice(1), given);
+  const names = moves.map(({ name, app }) => `${name} of ${view.apps.get(app)?.name}`);
   const moving = unfinished(waitForMoves(server, sight), given);
   if (moving !== null) return moving;
-  return names.length === 0 ? null : onRunning(server, sight, `It moves ${names.join(', ')}`);
+  return names.length === 0 ? null : { ...onRunning(server, sight, `It moves ${names.join(', ')}`), target };
 }
 
 /** A repeat cannot help a step that is stuck, and its recorded failure may have had another cause. */

@@ -54,3 +54,6 @@ export type UpgradeStep = {
   /** For a step that is one write to the ledger, and so needs no performer. `zone` is the host's time zone. */
   readonly write?: (view: View, zone: string) => Command;
 };
+
+/** An order for the step that is open or has failed. */
+export type Given = { readonly tag: 'ordered' | 'failed'; readonly target: string } | null;

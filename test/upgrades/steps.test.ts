@@ -7,6 +7,7 @@ import { safeguardProblems } from '../../src/upgrades/safeguard-steps.ts';
 import { chooseSteps, type StepAction } from '../../src/upgrades/choose-steps.ts';
 import { listSteps } from '../../src/upgrades/list-steps.ts';
 import { BLOCKED_MS_MAX, endOrder, lateSuccesses, nextMove } from '../../src/upgrades/next-move.ts';
+import { planMoves } from '../../src/upgrades/redis-moves.ts';
 import type { StepSight } from '../../src/upgrades/step-types.ts';
 import { openOrders, UPGRADE_STEPS } from '../../src/upgrades/upgrade-steps.ts';
 import { appId, sealed, sync, TestPeer } from '../ledger/builders.ts';
@@ -231,4 +232,13 @@ test("a duty watches a server's failed step until a late success removes the rec
   expect(duties()).toMatchObject([{ key: 'failed-steps' }]);
   for (const end of lateSuccesses(old.seenBy(), [])) ledger.run(end);
   expect([ledger.view.steps, duties()]).toEqual([undefined, []]);
+});
+
+test('an order to separate Redis covers what is left of its add-ons, and no later one', () => {
+  const addons = (...ids: string[]) => ids.map((id) => ({ id: id as never }));
+  const { target } = planMoves(addons('a', 'b'), null);
+  expect(planMoves(addons('b', 'c'), { tag: 'ordered', target })).toEqual({ moves: addons('b'), target });
+  expect(planMoves(addons('c'), { tag: 'ordered', target }).target).not.toBe(target);
+  expect(planMoves(addons('b'), { tag: 'failed', target }).target).toBe(target);
+  expect(planMoves(addons('b', 'c'), { tag: 'failed', target }).moves).toHaveLength(2);
 });

@@ -13,6 +13,7 @@ import { DEFAULT_HISTORY } from '../../../src/ledger/history/history-types.ts';
 import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
 import { seesMajority } from '../../../src/notifications/senders.ts';
 import { BLOCKED_MS_MAX } from '../../../src/upgrades/next-move.ts';
+import { coveredBy } from '../../../src/upgrades/redis-moves.ts';
 import { obstacleOf, stackObstacle } from '../../../src/upgrades/server-steps.ts';
 import {
   waitForFollower,
@@ -83,7 +84,8 @@ export async function separateRedis(parts: ServerParts, step: FoundStep, signal:
   const server = await mustServer(parts, step);
   // The add-on's worker carries out a move, so one that an interrupted run began goes on.
   await untilSettled(parts, server, waitForMoves, signal);
-  for (const { id, name } of sharingAddons(localPeer.view(), localPeer.peers(), server).slice(1)) {
+  const sharing = sharingAddons(localPeer.view(), localPeer.peers(), server).slice(1);
+  for (const { id, name } of coveredBy(step.target ?? '', sharing)) {
     const before = findAddonById(localPeer.view(), id);
     if (before?.state !== 'provisioned') continue;
     await redisServers.separate(before, SERVER_OWNER);
