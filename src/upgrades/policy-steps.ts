@@ -12,7 +12,7 @@ import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import { tiedUsers } from '../mirrors/mirror-hosts.ts';
 import { changedPolicy } from '../protection/changed-policy.ts';
 import { planProtection } from '../protection/plan-protection.ts';
-import { liveHost } from '../protection/sight.ts';
+import { type Finding, liveHost } from '../protection/sight.ts';
 import { largeSize } from '../text/large-size.ts';
 import { naming, pendingUnless, whyTooOld } from './step-notes.ts';
 import type { Difference, StepSight, UpgradeStep } from './step-types.ts';
@@ -59,6 +59,7 @@ function findMissingPolicy(sight: StepSight): readonly Difference[] {
   const notes = [
     choice ?? doubt,
     naming('Also covers, once their hosts are back', unseen),
+    lackingRoom(sight),
     ...effectsOf(sight),
   ];
   const note = notes.filter((each) => each !== null).join('. ') || null;
@@ -89,15 +90,33 @@ function findMissingPace(sight: StepSight): readonly Difference[] {
 }
 
 /** Data of unknown size is taken to fit, so that the note names all that the policy may touch. */
-function effectsOf(sight: StepSight): readonly (string | null)[] {
-  const { view, volumeBytes } = sight;
-  const commands = planProtection({
+function preview(sight: StepSight, protection: Policy): readonly Finding[] {
+  return planProtection({
     ...sight,
-    view: { ...view, protection: turnedOn(view, 'UTC') },
+    view: { ...sight.view, protection },
     settleMs: null,
-    bytesOf: ({ volume }) => volumeBytes?.get(volume.id) ?? 0,
+    bytesOf: ({ volume }) => sight.volumeBytes?.get(volume.id) ?? 0,
     isSamePassphrase: sight.isSamePassphrase ?? isSameSealed,
-  }).flatMap((finding) => (finding.tag === 'write' ? finding.command : []));
+  });
+}
+
+function lackingRoom(sight: StepSight): string | null {
+  const { view, servers } = sight;
+  const apps = preview(sight, { ...turnedOn(view, 'UTC'), hasCopies: false, hasFailover: false })
+    .filter(({ tag }) => tag === 'gap')
+    .flatMap(({ subject }) =>
+      subject.type === 'database'
+        ? servers.flatMap(({ engine, app }) => (engine === 'postgresql' ? app : []))
+        : (view.apps.get(subject.app) ?? []),
+    );
+  return naming('Backs up only once a host has room', apps);
+}
+
+function effectsOf(sight: StepSight): readonly (string | null)[] {
+  const { view } = sight;
+  const commands = preview(sight, turnedOn(view, 'UTC')).flatMap((finding) =>
+    finding.tag === 'write' ? finding.command : [],
+  );
   if (commands.length === 0) return [];
   const schedules = commands.flatMap((each) => (each.type === 'backup.schedule' ? each.schedule : []));
   const wishes = new Map(

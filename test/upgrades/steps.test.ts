@@ -242,3 +242,12 @@ test('an order to separate Redis covers what is left of its add-ons, and no late
   expect(planMoves(addons('b'), { tag: 'failed', target }).target).toBe(target);
   expect(planMoves(addons('b', 'c'), { tag: 'failed', target }).moves).toHaveLength(2);
 });
+
+test("on tight disks, the policy's note names what must wait, and the duty looks for room", () => {
+  const old = new OldCluster();
+  expect(old.step('protection')?.note).not.toContain('has room');
+  old.facts[0] = old.facts[1] = old.facts[2] = { disk: { freeMiB: 585, totalMiB: 200_000 } };
+  expect(old.step('protection')?.note).toContain('once a host has room: blog');
+  old.choose('apply', ['protection']);
+  expect(dutiesIn(old.ledger.view).find(({ key }) => key === 'upgrade-steps')?.storesBlobs).toBe(true);
+});

@@ -90,7 +90,8 @@ function stepDuties({ steps }: View): readonly Duty[] {
   const duty = { kind: 'upgrade-steps', format: FORMAT_WITH_UPGRADE_STEPS, needsDisk: true } as const;
   const records = [...(steps ?? [])];
   const duties: Duty[] = [];
-  if (records.some(([, { tag }]) => tag === 'ordered')) duties.push({ ...duty, key: 'upgrade-steps' });
+  if (records.some(([, { tag }]) => tag === 'ordered'))
+    duties.push({ ...duty, key: 'upgrade-steps', storesBlobs: true });
   // Only a step with a subject, which is a server, goes on after its failure.
   if (records.some(([id, { tag }]) => tag === 'failed' && id.includes(':')))
     duties.push({ ...duty, key: FAILED_STEPS });
