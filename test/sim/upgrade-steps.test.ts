@@ -112,3 +112,18 @@ test.each(['dies', 'is cut off'])(
       expect(state.fold.view).toMatchObject({ safeguards: new Set(SAFEGUARDS), protection: DEFAULT_POLICY });
   },
 );
+
+test('a host that is cut off does not apply a step that the other side declines', () => {
+  const stage = new Stage(3);
+  const [alone, other] = [stage.peer(0), stage.peer(1)];
+  const move = () =>
+    nextMove({ ...sightOf(alone.state.fold.view), peers: peerStatusesIn(alone.state) }, Infinity, 'UTC').tag;
+  stage.do(other, chooseSteps(sightOf(other.state.fold.view), 'apply', ['protection']));
+  stage.until('the order has arrived', () => move() === 'write', 30_000);
+  stage.split([alone]);
+  stage.do(other, chooseSteps(sightOf(other.state.fold.view), 'decline', ['protection']));
+  stage.run(145_000);
+  expect(move()).toBe('cut-off');
+  stage.heal();
+  stage.until('the refusal has arrived', () => move() === 'rest', 60_000);
+});
