@@ -1,4 +1,5 @@
 // @module-tag chromium
+// @module-tag zstd
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { UpgradeStepsResource } from '../../src/api/hosts/upgrade-step.ts';

@@ -11,7 +11,7 @@ async function afterNewStack() {
   const getImage = (name: string) => ({
     inspect: async () => {
       if (pruned.has(name)) throw Object.assign(new Error('No such image'), { statusCode: 404 });
-      return { Id: name === 'stack' ? stack : name };
+      return { Id: name === 'stack' ? stack : name, Config: {} };
     },
   });
   const images = new SlugImages({ engine: { getImage }, peer: 'self', stackImage: 'stack' } as never);
