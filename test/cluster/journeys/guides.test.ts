@@ -28,7 +28,6 @@ const NOT_RUN = {
   'sudo kith service:install': 'needs systemd',
   'sudo install': "needs the systemd service's user",
   'kith addresses:add': 'needs the network helper and a home network',
-  'kith stack --wait': 'needs Docker',
   'kith catalogue:install': 'needs Docker and the internet',
   'kith certs:issuer:set': "would let the agents call Let's Encrypt",
   'kith certs:auto:': "needs Let's Encrypt",
