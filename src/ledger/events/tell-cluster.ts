@@ -47,9 +47,12 @@ export const CLUSTER_TELLERS = {
   'token.create': ({ user, session }) => (session === undefined ? change`Created a token for ${user}` : null),
   'token.update': () => change`Changed a token`,
   'token.revoke': (_body, { actor }) => (actor === undefined ? null : change`Revoked a token`),
-  'credential.set': ({ user, verifier }) =>
-    change`${setOrRemoved(verifier)} a password, passkey or invitation of ${user}`,
-  'issued.end': () => change`Revoked the access that a user or host had issued`,
+  'credential.set': ({ user, id, verifier }) =>
+    id === 'invitation' && verifier === null
+      ? change`Used or withdrew the invitation of ${user}`
+      : change`${setOrRemoved(verifier)} a password, passkey or invitation of ${user}`,
+  // Choosing a first password writes this too, for the link that it has used.
+  'issued.end': () => change`Ended links or logins that were used up, replaced or revoked`,
 
   'network.allow': ({ network, isAllowed }) =>
     change`${isAllowed ? 'Allowed' : 'Refused'} URLs in the network ${network}`,
