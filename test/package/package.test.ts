@@ -58,6 +58,7 @@ test('the package contains exactly the files needed at run time', () => {
     'buildpacks',
     'cli',
     'dashboard',
+    'outside',
     'package.json',
     'scripts',
     'services',
