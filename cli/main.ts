@@ -1,7 +1,8 @@
 /*
  * Entry point of the `kith` CLI, started by the launcher cli/kith. Each command has one file in cli/commands/ and an entry
  * in cli/command-groups.ts. Shared code is in cli/lib/: line/ parses the command line, api/ connects to a peer, and print/
- * formats output. After changing a command, regenerate docs/cli.md with `node scripts/cli-doc.ts`.
+ * formats output. After changing a command, regenerate docs/reference/commands.md with
+ * `node scripts/cli-doc.ts`.
  */
 import { processWorld } from './lib/line/world.ts';
 import { runCli } from './lib/line/run-cli.ts';

@@ -4,14 +4,14 @@ import { GROUPS } from '../cli/command-groups.ts';
 import { ALIASES, loadCommand } from '../cli/commands.ts';
 import { flagUsage, usageOf } from '../cli/lib/line/help.ts';
 
-/** `node scripts/cli-doc.ts` regenerates `docs/cli.md`, which lists every command with its arguments and flags. */
-const PAGE = join(import.meta.dirname, '..', 'docs', 'cli.md');
+/** `node scripts/cli-doc.ts` regenerates `docs/reference/commands.md`, which lists every command with its arguments and flags. */
+const PAGE = join(import.meta.dirname, '..', 'docs', 'reference', 'commands.md');
 
 const INTRODUCTION = `# Commands
 
 \`kith help COMMAND\` explains a command and its flags, with examples. Every command also takes \`--host\`, \`--data\` and \`--json\`, and
-commands for one app take \`--app\` and \`--remote\`: see [CLI settings](cluster.md#cli-settings). With \`--json\` a command prints
-the resource that the API returns. Most commands can [run at a site](site-commands.md) with \`--site\`.
+commands for one app take \`--app\` and \`--remote\`: see [CLI settings](settings.md#cli-settings). With \`--json\` a command prints
+the resource that the API returns. Most commands can [run at a site](../sites/links.md#commands-and-logs-at-a-site) with \`--site\`.
 
 A host is \`--peer NAME\`. \`--off\` turns off what a command turned on, and \`:unset\` resets a setting. A step that loses data asks for the name of
 the thing, or takes \`--confirm NAME\`. Heroku's commands keep Heroku's form. Earlier names still work as [aliases](#aliases).
@@ -22,23 +22,26 @@ const SHARED: ReadonlySet<string> = new Set(['app', 'remote']);
 
 /** Links to related guides, keyed by group title. */
 const GUIDES: Readonly<Record<string, string>> = {
-  Deploy: '[deploying](deploying.md) and [builds](builds.md)',
-  Pipelines: '[pipelines](deploying.md#pipelines) and [review apps](deploying.md#review-apps)',
-  'Compose and the catalogue': '[Compose files](compose.md) and [the catalogue](catalogue.md)',
-  'Config and domains': '[config vars](deploying.md#config-vars) and [domains](routing.md#domains)',
-  Certificates: '[TLS](routing.md#tls)',
-  'Add-ons': '[add-ons](storage.md#add-ons)',
-  'Log drains': '[log drains](dynos.md#log-drains)',
+  Deploy: '[deploying](../deploys/releases.md) and [builds](../deploys/builds.md)',
+  Pipelines:
+    '[pipelines](../deploys/releases.md#pipelines) and [review apps](../deploys/releases.md#review-apps)',
+  'Compose and the catalogue':
+    '[Compose files](../deploys/compose.md) and [the catalogue](../deploys/catalogue.md)',
+  'Config and domains':
+    '[config vars](../deploys/releases.md#config-vars) and [domains](../network/names.md#domains)',
+  Certificates: '[TLS](../network/https.md#tls)',
+  'Add-ons': '[add-ons](../data/addons.md#add-ons)',
+  'Log drains': '[log drains](../monitoring/logs.md#log-drains)',
   Ports:
-    '[published ports](ports.md), [internal ports](routing.md#internal-ports) and [service names](routing.md#service-names)',
-  Volumes: '[volumes](storage.md#volumes)',
-  Hosts: '[running a cluster](cluster.md) and [networks](networks.md)',
-  Monitoring: '[monitoring](monitoring.md)',
-  Backups: '[backups](backups.md) and [exports](export.md)',
-  'Scheduled jobs': '[scheduled jobs](jobs.md)',
-  Dynos: '[dynos](dynos.md)',
-  Access: '[access](access.md)',
-  Other: "[Heroku's own clients](heroku-cli.md)",
+    '[published ports](../network/ports.md), [internal ports](../network/ports.md#internal-ports) and [service names](../network/ports.md#service-names)',
+  Volumes: '[volumes](../data/volumes.md)',
+  Hosts: '[running a cluster](../hosts/hosts.md) and [networks](../hosts/networks.md)',
+  Monitoring: '[monitoring](../monitoring/alerts.md)',
+  Backups: '[backups](../data/backups.md) and [exports](../deploys/export.md)',
+  'Scheduled jobs': '[scheduled jobs](../dynos/jobs.md)',
+  Dynos: '[dynos](../dynos/running.md)',
+  Access: '[access](../hosts/people.md)',
+  Other: "[Heroku's own clients](api.md#herokus-cli-and-api-clients)",
 };
 
 export async function cliPage(): Promise<string> {

@@ -10,7 +10,7 @@ import { appRequest } from './lib/app-request.ts';
 import { startChromium } from './lib/chromium.ts';
 import { kith, must } from './lib/kith.ts';
 
-/** `npm run screenshots` takes the pictures in `docs/dashboard.md`, after `--minutes` of requests to a real cluster. */
+/** `npm run screenshots` takes the pictures in `docs/start/dashboard.md`, after `--minutes` of requests to a real cluster. */
 const { values } = parseArgs({ options: { minutes: { type: 'string', default: '10' } } });
 
 const SERVER = readScript(import.meta.dirname, 'screenshots-app.py');

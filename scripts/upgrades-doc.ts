@@ -1,10 +1,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { SAFEGUARD_STEPS } from '../src/upgrades/safeguard-steps.ts';
 import { STEP_KINDS, type StepKind, UPGRADE_STEPS } from '../src/upgrades/upgrade-steps.ts';
 
-/** `node scripts/upgrades-doc.ts` regenerates the tables of steps in `docs/upgrades.md`, and keeps its other text. */
-const PAGE = join(import.meta.dirname, '..', 'docs', 'upgrades.md');
+/** `node scripts/upgrades-doc.ts` regenerates the tables of steps in `docs/hosts/upgrades.md`, and keeps its other text. */
+const PAGE = join(import.meta.dirname, '..', 'docs', 'hosts', 'upgrades.md');
 
 export async function upgradesPage(): Promise<string> {
   const safeguards = STEP_KINDS.filter((kind) => kind in SAFEGUARD_STEPS);
@@ -22,7 +22,7 @@ function withTable(page: string, title: string, kinds: readonly StepKind[]): str
 
 function row(kind: StepKind): string {
   const { docs, gain, cost, forScripts } = UPGRADE_STEPS[kind];
-  return `| [\`${kind}\`](${docs}) | ${gain} | ${cost} | ${forScripts} |\n`;
+  return `| [\`${kind}\`](${relative('hosts', docs).replace(/^upgrades\.md#/, '#')}) | ${gain} | ${cost} | ${forScripts} |\n`;
 }
 
 if (import.meta.main) await writeFile(PAGE, await upgradesPage());

@@ -110,7 +110,7 @@ export type PeerFacts = {
   readonly series?: string;
   readonly name: string;
   readonly version: string;
-  /** Data format version, which determines the op kinds that the peer knows (see `docs/formats.md`). Defaults to 1. */
+  /** Data format version, which determines the op kinds that the peer knows (see `docs/internals/formats.md`). Defaults to 1. */
   readonly format?: number;
   /** An `OldInstallation`, if the installed Kith is older than the agent. Newer peers may report other values. */
   readonly oldInstallation?: string;

@@ -1,4 +1,4 @@
-/* The one check for features that wait until all members have upgraded. See docs/formats.md. */
+/* The one check for features that wait until all members have upgraded. See docs/internals/formats.md. */
 import { PlatformError } from './errors.ts';
 import type { PeerFacts } from './facts.ts';
 

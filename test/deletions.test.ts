@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 const root = join(import.meta.dirname, '..');
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const files = (patterns: string[]): string[] => globSync(patterns, { cwd: root });
-const page = read('docs/deletions.md');
+const page = read('docs/internals/deletions.md');
 
 function filesWith(code: RegExp, patterns: string[], allowed: string[]): string[] {
   const known = new Set(files(allowed));
@@ -29,7 +29,7 @@ test('each deletion names code and a test that exist', () => {
   expect(wrong).toEqual([]);
 });
 
-test('docs/deletions.md lists each file that deletes data', () => {
+test('docs/internals/deletions.md lists each file that deletes data', () => {
   const found = filesWith(
     /\b(?:rm|unlink|removeTree|deleteCopy)(?:Sync)?\(|\brm -|bin\.add\(|(?:blobs|files)\.(?:remove|destroy)\(|'DELETE', storedPath|query\(`DROP DATABASE|dropDatabase\(|'FLUSH(?:DB|ALL)'/,
     [

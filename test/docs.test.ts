@@ -34,22 +34,33 @@ function anchors(text: string): ReadonlySet<string> {
   );
 }
 
-test('docs/cli.md is what scripts/cli-doc.ts writes', async () => {
-  expect(read('docs/cli.md')).toBe(await cliPage());
+test('docs/reference/commands.md is what scripts/cli-doc.ts writes', async () => {
+  expect(read('docs/reference/commands.md')).toBe(await cliPage());
 });
 
-test('docs/upgrades.md has the steps that scripts/upgrades-doc.ts writes', async () => {
-  expect(read('docs/upgrades.md')).toBe(await upgradesPage());
+test('docs/hosts/upgrades.md has the steps that scripts/upgrades-doc.ts writes', async () => {
+  expect(read('docs/hosts/upgrades.md')).toBe(await upgradesPage());
+});
+
+test('docs/README.md lists every page once', () => {
+  const listed = [...read('docs/README.md').matchAll(/^- \[.+?\]\((.+?)\)/gm)].map(
+    ([, page]) => `docs/${page}`,
+  );
+  const manual = pages.filter((page) => page.startsWith('docs/') && page !== 'docs/README.md');
+  expect(listed.toSorted()).toEqual(manual.toSorted());
 });
 
 test("only reference pages name Kith's versions and formats", () => {
-  const reference = /^docs\/(?:upgrades|formats|releasing|tested)\.md$/;
+  const reference = /^docs\/(?:hosts\/upgrades|internals\/[\w-]+|reference\/supported)\.md$/;
   // Another program's version follows its name, as in "restic 0.12".
   const version = /\b(?:kith|versions?|before|since|until)\s0\.\d+|\s0\.\d+\.\d+\b(?!\.\d)|\bformats?\s\d/gi;
   const found = pages
     .filter((page) => page.startsWith('docs/') && !reference.test(page))
     .flatMap((page) => [...prose(read(page)).matchAll(version)].map(([text]) => `${page}: ${text}`));
-  expect(found, 'Move these to docs/upgrades.md, or to "Older agents" in docs/formats.md').toEqual([]);
+  expect(
+    found,
+    'Move these to docs/hosts/upgrades.md, or to "Older agents" in docs/internals/formats.md',
+  ).toEqual([]);
 });
 
 test('every command that a page tells people to type exists', () => {
@@ -79,7 +90,7 @@ test('every relative link leads to a file, and to a heading in it', () => {
 
 test('every file and folder that a page or a comment names exists', () => {
   const sources = globSync(['{agent,cli,outside,scripts,src}/**/*.ts'], { cwd: root });
-  const named = ['ARCHITECTURE.md', 'docs/formats.md', ...sources].flatMap((file) =>
+  const named = ['ARCHITECTURE.md', 'docs/internals/formats.md', ...sources].flatMap((file) =>
     [
       ...read(file).matchAll(
         /[`( ]((?:agent|buildpacks|cli|docs|outside|samples|scripts|src|test)\/[\w/.-]*(?:\.ts|\.md|\/(?=`)))/g,
@@ -90,7 +101,7 @@ test('every file and folder that a page or a comment names exists', () => {
   expect(named.filter(({ path }) => !existsSync(join(root, path)))).toEqual([]);
 });
 
-test('docs/formats.md lists every kind of op', () => {
-  const page = read('docs/formats.md');
+test('docs/internals/formats.md lists every kind of op', () => {
+  const page = read('docs/internals/formats.md');
   expect(Object.keys(OP_BODIES).filter((kind) => !page.includes(`\`${kind}\``))).toEqual([]);
 });

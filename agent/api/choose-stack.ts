@@ -48,7 +48,7 @@ export function mustFitStack(
     if (!canUpgrade || !upgradesDatabase) {
       throw refusal(
         'that stack has a different database version, which may not read the existing data',
-        canUpgrade ? 'Run `kith pg:upgrade` instead' : 'See "Server versions" in docs/storage.md',
+        canUpgrade ? 'Run `kith pg:upgrade` instead' : 'See "Server versions" in docs/data/addons.md',
       );
     }
   }

@@ -9,7 +9,7 @@
  *
  * The holder keeps batches in a journal. Every few minutes, and before any use of the files, it applies them up to a
  * confirmed instant, and it can repeat that after a crash. A mirror without an instant has nothing to protect, so its
- * batches go straight into the files. docs/formats.md has the details.
+ * batches go straight into the files. docs/internals/formats.md has the details.
  */
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The first deploy of docs/getting-started.md.
+# The first deploy of docs/start/install.md.
 git config --global user.name Ada && git config --global user.email ada@example.com
 mkdir hello && cd hello || exit
 git init -b main

@@ -4,7 +4,7 @@ import type { SystemdHost } from './systemd-host.ts';
 
 const INSTALL = 'sudo /checkout/cli/kith service:install --runtime process';
 
-/** Follows docs/https.md from another host, and then docs/stolen.md with a Docker that trusts the old CA. */
+/** Follows docs/network/https.md from another host, and then docs/trouble/stolen.md with a Docker that trusts the old CA. */
 export async function theft({ boot }: Lab): Promise<void> {
   const [attic, cellar] = [await boot('attic'), await boot('cellar', 'docker.io')];
   const printed = await attic.sh(`${INSTALL} 2>&1`);

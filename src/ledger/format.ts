@@ -1,4 +1,4 @@
-/** The version of the data that this agent writes: see `docs/formats.md`. */
+/** The version of the data that this agent writes: see `docs/internals/formats.md`. */
 export const FORMAT = 21;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;

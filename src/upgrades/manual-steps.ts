@@ -17,7 +17,7 @@ export const MANUAL_STEPS = {
     gain: 'Apps also answer on ports 80 and 443, so their addresses need no port',
     cost: 'No other program on any host can use these ports',
     forScripts: "Apps' URLs lose their port. The former URLs keep working",
-    docs: 'local-names.md',
+    docs: 'network/names.md#local-names-and-ports-80-and-443',
     find: ({ view }) =>
       predates(view, 'local-names') && view.webPorts === null
         ? byHand('kith cluster:set web-ports=80,443', null)
@@ -27,14 +27,14 @@ export const MANUAL_STEPS = {
     gain: `The cluster gets the stack \`${NEWEST_STACK.name}\`, without which \`newest-stack\` has no effect`,
     cost: 'One host downloads about 500 MB, and each host stores 1.5 GB. Existing apps keep their stack',
     forScripts: 'Nothing',
-    docs: 'builds.md#newer-languages',
+    docs: 'deploys/builds.md#newer-languages',
     find: (sight) => (lacksNewestStack(sight) ? byHand(`kith stack:build ${NEWEST_STACK.name}`, null) : []),
   },
   'site-backups': {
     gain: 'The office backs up its sites, so a replacement box restores its site by itself',
     cost: "Each site sends its data over its uplink, and may take 20 GB of the office's disk",
     forScripts: 'Each site lists one more backup schedule',
-    docs: 'site-backups.md',
+    docs: 'sites/office-backups.md',
     find: (sight) => {
       const { view } = sight;
       const note = naming('Backs up', appSites(view));
@@ -50,7 +50,7 @@ export const MANUAL_STEPS = {
     gain: "An app's files get the time of their build, so that browsers do not keep an outdated page",
     cost: 'One more deploy of each app. Its next ordinary deploy does the same',
     forScripts: "`Last-Modified` and the ETag of the app's files change",
-    docs: 'builds.md#file-times',
+    docs: 'deploys/builds.md#file-times',
     find: ({ view }) => {
       const note = naming('Run it in the repository of each app', liveApps(view).filter(lacksFileTimes));
       return predates(view, 'heroku-push') && note !== null

@@ -22,7 +22,7 @@ export const POLICY_STEPS = {
     gain: 'All data gets nightly backups and test restores. Volumes get a live copy with two hosts, and failover with three',
     cost: 'Copies and backups take disk space, and are made in the background. Without restic, an app stops during its backup. With failover, a takeover loses the last seconds of writes, and an app stops if its host is cut off for four minutes',
     forScripts: 'Lists of backups and volumes show new schedules and copies. Your own stay as they are',
-    docs: 'protection.md',
+    docs: 'data/protection.md#the-protection-policy',
     find: findMissingPolicy,
     write: (view, zone) => ({ type: 'protection.set', policy: turnedOn(view, zone), isStep: true }),
   },
@@ -30,7 +30,7 @@ export const POLICY_STEPS = {
     gain: "A reboot or a short power cut no longer costs a volume's last writes",
     cost: 'When a host dies, its apps with volumes return after five minutes instead of 30 seconds',
     forScripts: 'A test of failover must wait longer, or run `kith peers:recover HOST`',
-    docs: 'protection.md#which-setting',
+    docs: 'data/protection.md#which-setting',
     find: findMissingPace,
     write: (view) => ({
       type: 'protection.set',

@@ -33,7 +33,7 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     gain: 'Live copies, followers and backups cannot fill a disk that apps need',
     cost: 'They stop while their disk is down to its reserve',
     forScripts: 'A scheduled backup to a nearly full host fails sooner',
-    docs: 'storage.md#the-disks-reserve',
+    docs: 'data/disks.md#the-disks-reserve',
     obstacle: (sight) =>
       naming('It would stop copies or backups now. First free some space on', hostsInReserve(sight)),
   },
@@ -41,13 +41,13 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     gain: 'New backup schedules of volumes and the cluster use restic, which stores only what has changed',
     cost: 'Hosts need restic. Existing schedules keep their engine',
     forScripts: '`backups:schedule` without `--engine` writes a restic repository instead of archives',
-    docs: 'restic.md#choose-the-engine',
+    docs: 'data/backups.md#choose-the-engine',
   },
   'end-links': {
     gain: "A user's links to your app, such as an attached database, end when they lose their permission",
     cost: 'Their app then loses that database, volume or group',
     forScripts: '`access:remove`, `access:update` and `members:remove` also end links',
-    docs: 'access.md#links-between-apps',
+    docs: 'hosts/people.md#links-between-apps',
     note: nonAdminsNote,
     risk: (view) => (linkProblems(view).length > 0 ? problem('links_not_ended', {}) : null),
   },
@@ -55,7 +55,7 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     gain: "Members cannot take the dashboard's name, or names in the DNS hook's zones",
     cost: 'An admin must add such a name for them, or delegate it',
     forScripts: "A member's request for a reserved name is refused",
-    docs: 'routing.md#reserved-names',
+    docs: 'network/names.md#reserved-names',
     note: nonAdminsNote,
     risk: (view, hostDomain) =>
       nonAdminsNote({ view }) !== null && new ReservedNames(view, hostDomain).zones().length > 0
@@ -66,7 +66,7 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     gain: "Apps' default names answer only to the home network, except under a public domain",
     cost: 'Visitors from the internet need a custom domain',
     forScripts: 'A request for a default name from outside the home network gets status 403',
-    docs: 'rules.md#private-names',
+    docs: 'network/who-may-visit.md#private-names',
     note: ({ view }) => {
       const domain = publicDomain(view);
       const open = domain === null ? 'Custom domains' : `Custom domains and APP.${domain}`;
@@ -78,20 +78,20 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     gain: 'Apps answer at `APP.local`, without a DNS server',
     cost: "Every device on the home network can look up the apps' names",
     forScripts: "Commands may print `APP.local` as an app's address",
-    docs: 'local-names.md',
+    docs: 'network/names.md#local-names-and-ports-80-and-443',
   },
   'hide-server-logs': {
     gain: "A database server's output, which can quote data, needs the permission `deploy` or `operate`",
     cost: 'Users with only `view` no longer see it',
     forScripts: "For them, `logs` shows a notice in place of each of the server's lines",
-    docs: 'access.md#permissions',
+    docs: 'hosts/people.md#permissions',
     note: nonAdminsNote,
   },
   'strict-root': {
     gain: 'Only admins can change an app that equals root through a device or shared files',
     cost: 'Other users can no longer deploy or configure such an app',
     forScripts: "A member's changes to such an app are refused",
-    docs: 'privileges.md#apps-that-equal-root',
+    docs: 'dynos/privileges.md#apps-that-equal-root',
     note: ({ view }) =>
       naming(
         'Locks',
@@ -102,53 +102,53 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     gain: 'The cluster refuses a new host whose agent may ignore a feature in use',
     cost: 'A host with Kith 0.1.0 needs a newer version before it joins',
     forScripts: 'Such a join fails, unless its invite was made with `--allow-older`',
-    docs: 'upgrades.md#add-a-host-with-an-older-version',
+    docs: 'hosts/upgrades.md#add-a-host-with-an-older-version',
   },
   'wait-for-tunnels': {
     gain: "A VPN's sidecars wait for its tunnel, so they send nothing around it",
     cost: 'They do not start while the tunnel is down',
     forScripts: 'Sidecars come up later',
-    docs: 'network-modes.md#sidecars-of-a-vpn',
+    docs: 'dynos/privileges.md#sidecars-of-a-vpn',
     note: ({ view }) => naming('May apply to', liveApps(view).filter(hasSidecar)),
   },
   'merge-events': {
     gain: 'Webhooks get one message for a silent host and its effects',
     cost: 'None',
     forScripts: 'A webhook no longer gets a separate message for each effect, and finds them in `covers`',
-    docs: 'monitoring.md#one-message-for-one-event',
+    docs: 'monitoring/alerts.md#one-message-for-one-event',
   },
   'newest-stack': {
     gain: 'New apps and database servers prefer `debian-13`, which has newer languages',
     cost: 'That stack needs disk space on each host that uses it. Existing apps keep their stack',
     forScripts: 'A new app may get newer versions of its language and database',
-    docs: 'builds.md#newer-languages',
+    docs: 'deploys/builds.md#newer-languages',
   },
   'heroku-push': {
     gain: 'A new app builds as on Heroku: with a Procfile, it uses buildpacks even if it has a Dockerfile',
     cost: "Its pushes skip Heroku's fields of app.json. Apps that are already deployed build as before",
     forScripts:
       "A new app's first push may use another builder, and ignores `env`, `buildpacks`, `formation` and `postdeploy` in app.json",
-    docs: 'builds.md#dockerfile-or-buildpacks',
+    docs: 'deploys/builds.md#dockerfile-or-buildpacks',
   },
   'heroku-redis': {
     gain: 'A new Redis add-on gets database 0, which many clients expect',
     cost: 'Each new add-on needs its own server. Existing add-ons stay as they are',
     forScripts: 'A new `REDIS_URL` names database 0',
-    docs: 'storage.md#database-numbers',
+    docs: 'data/redis.md#database-numbers',
   },
   'check-releases': {
     gain: 'Kith notices a new release that answers with errors',
     cost: 'Each new release gets `GET /` from Kith',
     forScripts:
       'Such a release gets the outcome `failed`. `repo:deploy` and `pipelines:promote` wait for the answer',
-    docs: 'deploying.md#a-release-that-answers-with-errors',
+    docs: 'deploys/releases.md#a-release-that-answers-with-errors',
     note: ({ view }) => naming("Also covers the office's apps at", appSites(view)),
   },
   'save-before-updates': {
     gain: 'Automatic updates that you turn on from now on save a restore point first',
     cost: 'The restore points take time and disk space',
     forScripts: 'Such an update takes longer',
-    docs: 'images.md#updates',
+    docs: 'deploys/updates.md#updates-of-images',
   },
 };
 

@@ -28,21 +28,21 @@ export const SERVER_STEPS = {
     gain: 'The database server gets the fixes of this version',
     cost: 'It restarts once, with the same major version. New connections wait for it',
     forScripts: 'Open connections break, and their transactions are aborted',
-    docs: 'storage.md#let-kith-run-the-server',
+    docs: 'data/addons.md#let-kith-run-the-server',
     find: forEachServer('server-scripts', findScripts),
   },
   'server-follower': {
     gain: 'A second host keeps a copy of the database server, and can take over',
     cost: 'The copy takes as much disk and memory as the server',
     forScripts: 'The server has a second dyno, and writes can wait for the second host',
-    docs: 'failover.md',
+    docs: 'data/failover.md#database-failover',
     find: forEachServer('server-follower', findFollower),
   },
   'server-history': {
     gain: 'PostgreSQL starts a history, so you can roll a database back by up to 7 days',
     cost: 'One host stores a copy of the server and its changes',
     forScripts: 'Nothing',
-    docs: 'rollback.md',
+    docs: 'trouble/lost-data.md#roll-a-database-back',
     find: forEachServer('server-history', findHistory),
   },
   'separate-redis': {
@@ -50,7 +50,7 @@ export const SERVER_STEPS = {
     cost: 'An app whose add-on moves has no Redis while its keys are copied, and then restarts',
     forScripts:
       'Its `REDIS_URL` changes, so copies made by hand stop working. A published port stays with the old server',
-    docs: 'storage.md#separate-shared-add-ons',
+    docs: 'hosts/upgrades.md#separate-shared-redis-add-ons',
     find: forEachServer('separate-redis', findSharing),
   },
 } as const satisfies Readonly<Record<string, UpgradeStep>>;

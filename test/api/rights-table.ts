@@ -1,6 +1,6 @@
 /**
  * The role or permission and the minimum scope for each endpoint. The table is independent of the code under test, so
- * any change to an endpoint's rights must also be made here and in `docs/access.md`.
+ * any change to an endpoint's rights must also be made here and in `docs/hosts/people.md`.
  */
 const TABLE = `
 user           global          PATCH  /account

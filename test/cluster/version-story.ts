@@ -16,7 +16,7 @@ import type { Installation } from './peer.ts';
 import { Repo } from './repo.ts';
 import { fixture, unpackAgent } from './old-agents.ts';
 
-/** See `docs/formats.md`. */
+/** See `docs/internals/formats.md`. */
 export const VERSIONS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21] as const;
 /** The address that URLs in the fixtures point to. See `test/fixtures/make-data.ts`. */
 const OUTSIDE = { host: '127.83.41.7', port: 16_514 } as const;
@@ -41,9 +41,9 @@ const REWORDED: ReadonlyMap<unknown, string> = new Map([
   ],
 ]);
 
-/** The op kinds that a version supports, according to the table in `docs/formats.md`. */
+/** The op kinds that a version supports, according to the table in `docs/internals/formats.md`. */
 function kindsOf(version: number): readonly string[] {
-  const rows = readFileSync(join(ROOT, 'docs', 'formats.md'), 'utf8').split('\n');
+  const rows = readFileSync(join(ROOT, 'docs', 'internals', 'formats.md'), 'utf8').split('\n');
   const known = rows.filter((row) => /^\| \d+ \|/.test(row) && Number(row.split('|')[1]) <= version);
   const kinds = known.map((row) => row.split('|')[4]).join();
   return [...kinds.matchAll(/`([^`]+)`/g)].map(([, kind = '']) => kind);

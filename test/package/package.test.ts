@@ -43,10 +43,10 @@ test('the package contains exactly the files needed at run time', () => {
     'cli/kith',
     'docs/grafana.json',
     'docs/guides/app.md',
-    'docs/guides/dead-host.md',
     'docs/guides/homelab.md',
     'docs/guides/leaving-heroku.md',
     'docs/guides/sites.md',
+    'docs/trouble/dead-host.md',
     'package.json',
   ]);
   const folders = new Set(

@@ -57,7 +57,9 @@ test('no kind explains itself, even through others', () => {
 });
 
 test("the manual's table has every kind that doctor lists, with its severity and event", () => {
-  const rows = read('docs/problems.md').matchAll(/^\| `(\w+)` \| (\w+) \|.+\| (?:`([\w.]+)` )?\|$/gm);
+  const rows = read('docs/reference/problems.md').matchAll(
+    /^\| `(\w+)` \| (\w+) \|.+\| (?:`([\w.]+)` )?\|$/gm,
+  );
   const expected = ALL.filter(({ isUnlisted }) => isUnlisted !== true).map(({ id }) =>
     [id, KINDS.get(id)?.severity, KINDS.get(id)?.alarm?.event].join(' '),
   );
@@ -65,7 +67,7 @@ test("the manual's table has every kind that doctor lists, with its severity and
 });
 
 test('the manual names every event', () => {
-  const manual = read('docs/monitoring.md');
+  const manual = read('docs/reference/problems.md');
   const events = Object.entries(RECOVERIES).flat();
   expect(events.filter((event) => event !== null && !manual.includes(`\`${event}\``))).toEqual([]);
 });

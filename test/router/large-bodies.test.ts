@@ -99,7 +99,7 @@ for (const router of [home, away]) {
 
 /**
  * A connection that goes on reading while a write waits. Node's HTTP/2 does not, so its client and the router would wait
- * for each other once the kernel's buffers are full in both directions. docs/routing.md lists this limit.
+ * for each other once the kernel's buffers are full in both directions. docs/reference/http.md lists this limit.
  */
 function readingAhead({ protocol, hostname, port }: URL): Duplex {
   const address = { host: hostname, port: Number(port) };

@@ -362,7 +362,7 @@ export class SimMirrorFiles {
     this.#loaded.set(host, host.run);
     for (const mirror of mirrors) {
       if (!mirror.journal.load(this.#sim.random)) continue;
-      // The only way to lose an acknowledged round: docs/live-copies.md#the-journal
+      // The only way to lose an acknowledged round: docs/internals/files.md#the-journal
       mirror.content = mirror.journal.content;
       this.hasGoneBack = true;
     }

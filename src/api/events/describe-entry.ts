@@ -10,7 +10,7 @@ import { releasesOfOps } from '../../ledger/releases/release-history.ts';
 import type { View } from '../../ledger/view.ts';
 import { lostSpanText } from '../../ledger/events/lost-writes.ts';
 
-/** See "What can be lost" in docs/failover.md. */
+/** See "What can be lost" in docs/data/failover.md. */
 const SERVER_LOSSES = {
   postgresql: 'Its follower was in sync, so it has every synchronous commit',
   redis: 'Up to 4 seconds of writes may be missing',

@@ -26,7 +26,7 @@ export type PeerResource = PeerMirrors & {
   /** Only a removed peer reports `removed`, about itself. It reports all others as `unknown`. */
   readonly state: Verdict | 'unknown' | 'removed';
   readonly version: string | null;
-  /** The version of its data and protocols: see docs/formats.md. Agents before format 6 omit it for all peers. */
+  /** The version of its data and protocols: see docs/internals/formats.md. Agents before format 6 omit it for all peers. */
   readonly format?: number | null;
   readonly arch: string | null;
   readonly runtime: string | null;

@@ -7,7 +7,7 @@ export const FILE_BYTES_MAX = 128 * 1024;
 export const FILES_BYTES_MAX = 512 * 1024;
 export const FILES_MAX = 50;
 
-/** How a process type runs its image. Absent fields have the defaults in docs/containers.md. */
+/** How a process type runs its image. Absent fields have the defaults in docs/dynos/containers.md. */
 export type ContainerSettings = {
   readonly port?: number;
   readonly user?: string;

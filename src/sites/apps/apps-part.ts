@@ -24,7 +24,7 @@ export type AppOrder = AppSettings & {
   readonly at: string | null;
 };
 
-/** See docs/site-apps.md. */
+/** See docs/sites/rollouts.md. */
 export const APP_STATES = [
   'preparing',
   'waiting',

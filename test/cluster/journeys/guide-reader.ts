@@ -2,11 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../../../scripts/lib/agent-process.ts';
 
-export const GUIDES = join(ROOT, 'docs', 'guides');
+export const DOCS = join(ROOT, 'docs');
 
-/** Every indented line of a guide is a command. */
+/** Every indented line of a guide is a command. Outside `guides/`, the guide ends with the numbered sections. */
 export function commandsOf(page: string): string[] {
-  const text = readFileSync(join(GUIDES, page), 'utf8');
+  const whole = readFileSync(join(DOCS, page), 'utf8');
+  const text = page.startsWith('guides/') ? whole : whole.replace(/^## \D[\s\S]*/m, '');
   if (text.includes('```')) throw new Error(`Indent the code in ${page}, so that its test runs it`);
   return [...text.matchAll(/^ {4,}(\S.*)$/gm)].map(([, line = '']) => line);
 }

@@ -2,7 +2,7 @@
 // @module-tag postgresql
 // @module-tag python
 /* Runs the commands of `docs/guides/`. Each guide continues with the cluster that the previous one left. */
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { split } from 'shlex';
 import { expect, test, vi } from 'vitest';
@@ -17,7 +17,7 @@ import { herokuDatabase } from '../../import/heroku-data.ts';
 import { PeerCli } from '../../import/peer-cli.ts';
 import { answers, writeApp } from '../apps.ts';
 import { WAIT_MS } from '../cluster.ts';
-import { commandsOf, GuideReader, GUIDES } from './guide-reader.ts';
+import { commandsOf, DOCS, GuideReader } from './guide-reader.ts';
 import { Repo } from '../repo.ts';
 import { writeVisitsApp } from '../visits-app.ts';
 import { USERS_HOST, useJourney } from './journey.ts';
@@ -127,8 +127,14 @@ async function visit(app: string): Promise<number> {
 }
 
 test('every guide has a test below, and the commands that cannot run here parse', async () => {
-  const pages = readdirSync(GUIDES).toSorted();
-  expect(pages).toEqual(['app.md', 'dead-host.md', 'homelab.md', 'leaving-heroku.md', 'sites.md']);
+  const guides = globSync('guides/*', { cwd: DOCS }).toSorted();
+  const pages = [...guides, 'trouble/dead-host.md'];
+  expect(guides).toEqual([
+    'guides/app.md',
+    'guides/homelab.md',
+    'guides/leaving-heroku.md',
+    'guides/sites.md',
+  ]);
   for (const start of Object.keys(NOT_RUN)) {
     const lines = pages.flatMap(commandsOf).filter((line) => line.startsWith(start));
     expect(lines, start).not.toEqual([]);
@@ -145,7 +151,7 @@ test('every guide has a test below, and the commands that cannot run here parse'
 
 test('the homelab guide ends with a backup, and a program that would fail over', async () => {
   mkdirSync(nas);
-  const guide = read('homelab.md');
+  const guide = read('guides/homelab.md');
   expect(await guide.through('kith catalogue')).toContain('memos');
   await guide.through('catalogue:install memos');
   await installProgram('memos', 'cedar');
@@ -161,7 +167,7 @@ test('the app guide ends with an app at its domain, and a backup that restores',
   await ash.kith(['providers:run', 'kith-postgresql', '--peer', 'birch']);
   await until(SERVER_STATUS, { survives: 'automatic' });
   const repo = await Repo.create(writeVisitsApp(join(cluster.dir, 'blog')), {});
-  const guide = read('app.md', repo.dir);
+  const guide = read('guides/app.md', repo.dir);
   expect(await guide.through('curl')).toMatch(/^\d+$/);
   await guide.through('backups:schedule');
   backupId = await firstBackup('blog');
@@ -191,7 +197,7 @@ test('the Heroku guide moves an app with the rows that came after its preview', 
     domains: [{ hostname: 'shop.example.com', kind: 'custom' }],
   });
 
-  const guide = read('leaving-heroku.md', repo.dir, heroku.env);
+  const guide = read('guides/leaving-heroku.md', repo.dir, heroku.env);
   expect(Number(await guide.through('curl'))).toBeGreaterThan(100);
   expect(heroku.writes).toEqual([]);
   await query(database, 'INSERT INTO visits SELECT now() FROM generate_series(1, 900)');
@@ -213,7 +219,7 @@ test('the guide for a dead host brings back its files and rows, and removes it',
   await until('/kith/peers/birch', { state: expect.stringMatching(/^(down|gone)$/) });
   expect(await visit('shop')).toBeGreaterThan(visits);
 
-  const guide = read('dead-host.md');
+  const guide = read('trouble/dead-host.md');
   expect(await guide.through('doctor')).toMatch(/kith (peers:recover birch|volumes:recover data -a wiki)/);
   await guide.finish();
   expect(await answers(ash, 'wiki', /^\d+/)).toBe(page);
@@ -225,7 +231,7 @@ test('the guide for sites runs an app in two shops, and a bad release reaches on
   const outcome = (site: string, wanted: string) =>
     until(`/kith/sites/${site}`, { releases: [{ outcome: wanted }] });
   const repo = await Repo.create(writeVisitsApp(join(cluster.dir, 'till')), {});
-  const guide = read('sites.md', repo.dir);
+  const guide = read('guides/sites.md', repo.dir);
   for (const box of [leeds, york])
     await box.start({ args: ['--join', (await guide.through('sites:add')).trim()] });
   await guide.through('sites:deploy');
