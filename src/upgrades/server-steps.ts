@@ -76,7 +76,11 @@ function findScripts(server: StepServer, sight: StepSight, given: Given): Differ
 function otherScripts(server: StepServer, sight: StepSight): Difference {
   const { app, scripts, shipped } = server;
   const obstacle = obstacleOf(server, sight) ?? stackObstacle(server, sight);
-  if (scripts?.tag === 'edited') return { ...EDITED, note: `${EDITED.note}, which this step would replace` };
+  if (scripts?.tag === 'edited')
+    return {
+      ...EDITED,
+      note: `${EDITED.note}, which this step would replace. \`kith rollback -a ${app.name}\` then brings them back`,
+    };
   if (obstacle !== null) return obstacle;
   if (sight.view.upgrade?.mayDowngrade === true)
     return {

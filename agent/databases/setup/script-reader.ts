@@ -59,7 +59,7 @@ export class ScriptReader implements ServerScripts {
     }
     const found = {
       version: versionOfFiles(files),
-      hasTls: files.has('tls'),
+      names: [...files.keys()],
       start: files.get('start')?.toString() ?? '',
     };
     return judgeScripts(engine, slug, found, shipped);

@@ -2,6 +2,7 @@ import type { SlugRef } from '../../ledger/releases/release-types.ts';
 import type { Engine } from '../../ledger/volumes/roles-types.ts';
 import { takesOrders } from '../servers.ts';
 import { engineOfOlderUpload } from './older-uploads.ts';
+import { wasShipped } from './was-shipped.ts';
 
 /** How a server's code relates to the scripts that this version ships. `other` is from another version of Kith. */
 export type ScriptsVerdict =
@@ -9,7 +10,11 @@ export type ScriptsVerdict =
   | { readonly tag: 'other'; readonly flaw: 'drops-transactions' | 'no-tls' | null };
 
 /** The files of a slug. `version` is their hash, as in `outside/server-scripts.ts`. */
-export type SlugScripts = { readonly version: string; readonly hasTls: boolean; readonly start: string };
+export type SlugScripts = {
+  readonly version: string;
+  readonly names: readonly string[];
+  readonly start: string;
+};
 
 /** Redis replays transactions as this user, so it drops them if the user has no rights. */
 const WITHOUT_RIGHTS = "'user default off'";
@@ -24,6 +29,8 @@ export function judgeScripts(
   if (found.version === shipped) return { tag: 'current' };
   const wasReplaced = engineOfOlderUpload(slug.commit) === engine && takesOrders(slug);
   if (found.version !== slug.commit && !wasReplaced) return { tag: 'edited' };
-  if (engine === 'postgresql') return { tag: 'other', flaw: found.hasTls ? null : 'no-tls' };
+  // An installation whose scripts were edited also names its build after their hash.
+  if (!wasShipped(found.version, found.names)) return { tag: 'edited' };
+  if (engine === 'postgresql') return { tag: 'other', flaw: found.names.includes('tls') ? null : 'no-tls' };
   return { tag: 'other', flaw: found.start.includes(WITHOUT_RIGHTS) ? 'drops-transactions' : null };
 }

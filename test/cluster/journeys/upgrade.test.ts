@@ -1,9 +1,17 @@
 // @module-tag python
-import { appendFileSync, cpSync, existsSync, globSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  globSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { VERSION } from '../../../agent/lib/version.ts';
-import { scriptsFolder } from '../../../outside/server-scripts.ts';
+import { scriptsFolder, versionOfFiles } from '../../../outside/server-scripts.ts';
 import type { UpgradeResource } from '../../../src/api/hosts/upgrade.ts';
 import type { UpgradeStepsResource } from '../../../src/api/hosts/upgrade-step.ts';
 import { eventually } from '../../helpers/eventually.ts';
@@ -151,12 +159,17 @@ describe('a furnished cluster of an old version', { tags: ['postgresql', 'redis'
     const [source, id] = [join(cluster.dir, 'edited'), 'server-scripts:kith-redis'];
     cpSync(scriptsFolder('redis'), source, { recursive: true });
     appendFileSync(join(source, 'start'), '# My own\n');
-    // A folder in git gets its commit as the version, which looks like a hash of scripts.
-    await elder.kith(['builds:create', '--source', source, '--version', 'a'.repeat(40), '-a', 'kith-redis']);
+    // An installation whose scripts were edited names its build like this.
+    const version = versionOfFiles(
+      new Map(readdirSync(source).map((name) => [name, readFileSync(join(source, name))])),
+    );
+    await elder.kith(['builds:create', '--source', source, '--version', version, '-a', 'kith-redis']);
     await elder.kith(['ps:wait', '-a', 'kith-redis']);
     await elder.kith(FINISH);
     expect(await steps()).toMatchObject([{ id, state: 'declined', note: expect.stringContaining('edited') }]);
     await elder.kith([...FINISH, id]);
     expect(await steps()).toEqual([]);
+    await elder.kith(['rollback', '-a', 'kith-redis']);
+    expect(await steps()).toMatchObject([{ id, state: 'declined', note: expect.stringContaining('edited') }]);
   });
 });
