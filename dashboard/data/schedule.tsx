@@ -29,6 +29,8 @@ const TARGETS = [
   { value: 's3', label: 'In an S3 bucket' },
   { value: 'site', label: 'At a backup site' },
 ] as const;
+const FOLDER_HINT =
+  'It must exist on that host. Mount its disk, then create it for the service: `sudo install -d -o kith /mnt/nas/kith`';
 
 export function Schedule(props: Props): VNode {
   const { subject } = props;
@@ -70,7 +72,9 @@ function Target({ subject, holder, target = 'peer' }: Props): VNode {
       <Select label="Keep them" name="target" options={offered} value={target} onChange={setType} />
       {type !== 's3' && type !== 'site' && <HostSelect holder={holder} />}
       {type === 'site' && <Field label="Name of the site" name="site" />}
-      {type === 'directory' && <Field label="Folder" name="path" placeholder="/mnt/nas/kith" />}
+      {type === 'directory' && (
+        <Field label="Folder" name="path" placeholder="/mnt/nas/kith" hint={FOLDER_HINT} />
+      )}
       {type === 's3' && (
         <>
           <Field label="Bucket URL" name="url" type="url" placeholder="https://HOST/BUCKET/PREFIX" />

@@ -11,6 +11,7 @@ import { planSpread, volumesToMeasure } from '../../src/protection/plan-spread.t
 import { sceneOf } from '../../src/api/survival/host-losses.ts';
 import { proofKey } from '../../src/ledger/backups/fold-proofs.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
+import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
 import { clusterWithApp, deploy, type TestPeer } from '../ledger/builders.ts';
 import { peerFacts } from '../placement/builders.ts';
 
@@ -32,6 +33,8 @@ const NOW = Date.UTC(2026, 0, 10, 12);
 const HOSTS = ['ash', 'birch', 'pi'];
 const ON_PI = { target: { type: 'peer', peer: 'pi' } };
 const COPIED = { copyOn: 'birch' };
+const NOT_RUN = { run: { schedule: 'other' } };
+const OF_CLUSTER = { subject: { type: 'cluster' } };
 const PROOF = { at: NOW, backupAt: NOW - DAY_MS, sampledFrom: null };
 const log = pino({ enabled: false });
 const [ledger] = clusterWithApp(1) as [TestPeer];
@@ -153,6 +156,28 @@ test.each<[string, Item, string, boolean]>([
 
 test('the checklist names the apps without a backup, except for silenced volumes', () => {
   expect(backupStep(ON_PI, {}, { volume: { isSilenced: true } })?.reason).toMatch(/yet: app1$/);
+});
+
+test.each<[string, Item, boolean]>([
+  ['is new', { volume: { createdAt: NOW } }, true],
+  ['got no schedule from the policy', {}, false],
+  ['waits for its first backup', { ...ON_PI, ...NOT_RUN }, true],
+  ["waits for the cluster's first backup", { ...ON_PI, ...NOT_RUN, schedule: OF_CLUSTER }, true],
+  [
+    "is left out of the cluster's backups",
+    { ...ON_PI, ...NOT_RUN, schedule: { ...OF_CLUSTER, without: [{ app: 'app0', name: 'data' }] } },
+    false,
+  ],
+  ['waits for a backup on its own host', { ...ON_PI, ...NOT_RUN, host: 'pi' }, false],
+  ['is new, and whose backup failed', { ...ON_PI, volume: { createdAt: NOW }, run: { file: null } }, false],
+])('the checklist tells whether Kith will back up a volume that %s', (_, item, isAwaited) => {
+  const reason = (...items: readonly Item[]) => {
+    const survey = surveyOf(items);
+    const steps = missingSteps({ ...survey, view: { ...survey.view, protection: DEFAULT_POLICY } });
+    return steps.find(({ id }) => id === 'backup_target')?.reason;
+  };
+  expect(reason(item)).toContain(isAwaited ? 'Kith will soon back up app0' : 'Not covered yet: app0');
+  expect(reason(item, inFolder('pi')) === undefined).toBe(isAwaited);
 });
 
 test('a test restore of an earlier volume with the same name does not count', () => {

@@ -59,7 +59,7 @@ test('an owner installs an app, backs it up and replaces its dead host, all in t
   await ui.go('');
   await page
     .getByRole('region', { name: 'Not set up yet' })
-    .filter({ hasNotText: /A second host|Not covered yet|A first app/ })
+    .filter({ hasNotText: /A second host|Not covered yet|will soon back up|A first app/ })
     .waitFor();
 
   await birch.killWithContainers();

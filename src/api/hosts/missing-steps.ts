@@ -4,7 +4,8 @@ import { pairInUse } from '../../ledger/https/cluster-domain.ts';
 import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { liveApps } from '../app.ts';
-import { uncoveredData } from '../inventory/uncovered.ts';
+import type { Holding } from '../inventory/holdings.ts';
+import { awaitsFirstBackup, uncoveredData } from '../inventory/uncovered.ts';
 import type { Scene } from '../survival/app-losses.ts';
 import { listNames } from '../survival/describe-loss.ts';
 import { hostCount } from '../survival/live-copy.ts';
@@ -62,7 +63,9 @@ const HELD_BACK: ReadonlySet<MissingStep['id']> = new Set(['address', 'https', '
 /** What a cluster still lacks, in a good order to add it. These are not problems: a cluster works without them. */
 export function missingSteps(scene: Scene): readonly MissingStep[] {
   const { view, servers } = scene;
-  const uncovered = [...new Set(uncoveredData(scene).map(({ app }) => app.name))];
+  const { awaited = [], uncovered = [] } = Object.groupBy(uncoveredData(scene), (holding) =>
+    awaitsFirstBackup(scene, holding) ? 'awaited' : 'uncovered',
+  );
   const apps = liveApps(view);
   const has: Readonly<Record<MissingStep['id'], boolean>> = {
     host: hostCount(view) > 1,
@@ -75,10 +78,18 @@ export function missingSteps(scene: Scene): readonly MissingStep[] {
     app: apps.some(({ id }) => servers.every(({ app }) => app.id !== id)),
   };
   return STEPS.filter(({ id }) => !has[id] && !(isRehearsal(view) && HELD_BACK.has(id))).map((step) =>
-    step.id === 'backup_target' && uncovered.length > 0
-      ? { ...step, reason: `${step.reason}. Not covered yet: ${listNames(uncovered)}` }
+    step.id === 'backup_target'
+      ? {
+          ...step,
+          reason:
+            step.reason + naming('Kith will soon back up', awaited) + naming('Not covered yet:', uncovered),
+        }
       : step,
   );
+}
+
+function naming(opening: string, data: readonly Holding[]): string {
+  return data.length === 0 ? '' : `. ${opening} ${listNames([...new Set(data.map(({ app }) => app.name))])}`;
 }
 
 /** A directory may be on a NAS or a USB disk. A peer keeps backups in its own data directory. */

@@ -1,10 +1,15 @@
 import { backupRunsOf } from '../../ledger/backups/backup-duties.ts';
+import type { BackupSubject } from '../../ledger/backups/backup-types.ts';
 import { backupChoice, schedulesOf } from '../../ledger/protection/opt-outs.ts';
+import { policyOf } from '../../ledger/protection/policy.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { Scene } from '../survival/app-losses.ts';
 import { flawOf, isBroken } from './copy-flaws.ts';
 import { holdingsOf, type Holding } from './holdings.ts';
+
+/** The policy schedules backups of new data once it is in use, or after ten minutes. */
+const NEW_MS = 11 * 60_000;
 
 /** The data for which no schedule has made a sound backup that may outlive its disk. */
 export function uncoveredData(scene: Scene): readonly Holding[] {
@@ -18,6 +23,24 @@ export function uncoveredData(scene: Scene): readonly Holding[] {
       return flaw !== 'unrenewed' && !isBroken(flaw);
     });
   });
+}
+
+/** Whether Kith is about to cover the data by itself. False once the first attempt has failed. */
+export function awaitsFirstBackup({ view, now }: Scene, { app, addon, store }: Holding): boolean {
+  if (store === null) return false;
+  const { volume } = store;
+  const subjects: BackupSubject[] = [{ type: 'volume', app: store.app.id, name: volume.name }];
+  if (addon !== null) subjects.push({ type: 'database', app: app.id, addon: addon.id });
+  const own = subjects.flatMap((subject) => schedulesOf(view, subject));
+  const isNew = Math.abs(now - (addon ?? volume).createdAt) < NEW_MS;
+  if (isNew && own.length === 0 && policyOf(view).hasBackups) return true;
+  return [...own, ...schedulesOf(view, { type: 'cluster' })].some(
+    ({ id, isEnded, target, without = [] }) =>
+      !isEnded &&
+      !(target.type === 'peer' && target.peer === writerOf(volume)) &&
+      !without.some((each) => each.app === store.app.id && each.name === volume.name) &&
+      backupRunsOf(view, id).length === 0,
+  );
 }
 
 /** A cache declines backups from the start. A schedule that ended later says less, because a restore ends them all. */
