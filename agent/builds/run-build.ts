@@ -13,6 +13,7 @@ import { BuildTimer } from './build-timer.ts';
 import type { SlugParts } from './make-slug.ts';
 import type { OutputLog } from '../lib/output-log.ts';
 import { mustSpareData } from '../lib/spare-data.ts';
+import { FLOOR_MIB } from '../../src/limits/disk-need.ts';
 import { mustHaveRoom } from './must-have-room.ts';
 import { recordBuild } from './record-build.ts';
 import { releaseSlug } from './release-slug.ts';
@@ -72,7 +73,9 @@ export async function runBuild(
   try {
     signal.throwIfAborted();
     await running.waiting;
-    await mustHaveRoom(site.root, site.hostName);
+    // A database server's scripts are tiny, so they need only the room that every blob needs.
+    const isTiny = !isImage && request.isUrgent === true;
+    await mustHaveRoom(site.root, site.hostName, isTiny ? FLOOR_MIB : undefined);
     hasCompiled = !isImage;
     const slug = isImage
       ? { ref: await request.make(report, signal), buildpacks, skipsPostdeploy: false }

@@ -23,7 +23,7 @@ export type BuildRequest = {
   readonly bundleBases?: readonly BlobId[];
   /** Treat the archive's root as the app's root, even if it contains only one folder. */
   readonly isFolder?: boolean;
-  /** Passes the waiting builds. For a database server, whose build only packs a few scripts. */
+  /** Passes the waiting builds, and needs little disk. For a database server, whose build only packs a few scripts. */
   readonly isUrgent?: boolean;
   /** The source is the app alone, even if the app has a folder in its repository. */
   readonly ignoresLayout?: boolean;

@@ -1,8 +1,8 @@
 import { randomInt } from 'node:crypto';
-import { readFile, readdir } from 'node:fs/promises';
+import { readFile, readdir, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { awaitStack } from '../../agent/builds/await-stack.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { eventually } from '../helpers/eventually.ts';
@@ -12,9 +12,20 @@ import { openBuildPeer, tarFiles, writeFiles } from './build-peer.ts';
 import { PROVIDER_VAR } from '../../src/databases/servers.ts';
 import { slugOf } from '../ledger/builders.ts';
 
+vi.mock('node:fs/promises', { spy: true });
+
 function recorded(commands: readonly Command[]) {
   return commands.filter((command) => command.type === 'build.record');
 }
+
+test("builds a database server's scripts on a disk that is too full for other builds", async () => {
+  await using peer = await openBuildPeer();
+  const [app, files] = [peer.localPeer.createApp('blog'), { Procfile: 'server: ./start' }];
+  vi.mocked(statfs).mockResolvedValue(Object.assign(await statfs('.'), { bavail: 768, bsize: 1024 ** 2 }));
+  onTestFinished(() => void vi.mocked(statfs).mockReset());
+  expect((await peer.build(app, files)).output).toContain('768 MiB free');
+  expect((await peer.build(app, files, { isUrgent: true })).outcome.status).toBe('succeeded');
+});
 
 test('converts Windows line endings in scripts only', async () => {
   await using peer = await openBuildPeer();
