@@ -138,8 +138,8 @@ function narrow(
 }
 
 /**
- * A kind stands for its steps, except declined ones, which may replace edited scripts. A step that is done is no error,
- * so that a script can repeat its command.
+ * A name such as `server-scripts` selects all open steps of that kind. A declined step needs its full id, because it may
+ * replace edited scripts. Naming a finished step is not an error, so a script can repeat its command.
  */
 function onlyNamed(
   list: UpgradeStepsResource,

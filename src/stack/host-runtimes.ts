@@ -130,7 +130,7 @@ function hostRuntime(view: View, peers: readonly OrderPeer[], host: OrderHost): 
       'To move dynos into containers, run `kith stack:build`',
     );
   const stack = missingStack(view, arch);
-  // An imported stack will do as the first one, whatever becomes of the ordered one.
+  // A host without a stack installs an imported one, even if the build of another is still running or has failed.
   const getsFirst = !isDocker && isStored && (isEarly || hasOnlyContainers(view));
   if (stack === undefined || getsFirst) {
     if (isDocker) return says('settled', `${runs}, because it has Docker and the stack`);

@@ -179,7 +179,7 @@ test('a push to a host without Docker waits only until the others run containers
   expect(awaited(current('b', ONLY))).toBeNull();
 });
 
-test('a host that restarts for its helper image opens Docker, whichever stacks its Engine and cluster have', () => {
+test('a host uses the helper image exactly when Docker lacks the stack that it needs', () => {
   for (const keys of [[], ['x64'], ['x64/trixie'], ['x64', 'x64/trixie']])
     for (const present of [[], [DEFAULT_STACK], [NEWEST_STACK], [DEFAULT_STACK, NEWEST_STACK]]) {
       const view = cluster({ stacks: new Map(keys.map((key) => [key, { blob: BLOB }])) });

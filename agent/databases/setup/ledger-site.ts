@@ -48,7 +48,7 @@ export type SetupJob = {
   readonly version: string;
   /** Gets a new volume if the wish names no peer. */
   readonly host: PeerId;
-  /** The deploy gives way if the app's latest slug is no longer this one. */
+  /** The slug to replace. If other code is deployed meanwhile, this deploy is cancelled. */
   readonly replaces?: BlobId | undefined;
 };
 
