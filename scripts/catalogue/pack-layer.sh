@@ -11,10 +11,18 @@ apt_get() {
     -o Dir::State="$cache/apt" -o Dir::State::Status="$cache/apt/status" -o Dir::Cache="$root.apt" -o Debug::NoLocking=true "$@"
 }
 
+# The Debian mirror that this host's apt uses.
+find_mirror() {
+  # shellcheck disable=SC2016 # apt expands this.
+  apt-get indextargets --format '$(SITE)' 'Origin: Debian' 'Label: Debian' | sed -n 1p
+}
+
 # Unpacks packages without running their scripts. Debian unstable is closest to the tag `latest`.
 debian() {
   mkdir -p "$cache/apt/lists/partial" "$root.apt/archives/partial"
-  echo 'deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian sid main' >"$cache/apt/sources.list"
+  mirror=$(find_mirror)
+  : "${mirror:?apt knows no Debian mirror. Add one to its sources, and run apt-get update}"
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror sid main" >"$cache/apt/sources.list"
   if [ "$name" = base ]; then : >"$cache/apt/status"; fi
   apt_get update
   apt_get install --download-only "$@"
