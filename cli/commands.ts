@@ -1,4 +1,4 @@
-import { GROUPS, REPLACED } from './command-groups.ts';
+import { GROUPS, HIDDEN } from './command-groups.ts';
 import { importCommand } from './import-command.ts';
 import type { CommandList } from './lib/line/command-list.ts';
 import type { Command } from './lib/line/command.ts';
@@ -90,10 +90,12 @@ export const ALIASES: Readonly<Record<string, string>> = {
   'services:update': 'catalogue:update',
 };
 
+const SECTIONS = Object.values(GROUPS).flat();
+
 /** Looks up a command by name or alias. */
 export function findCommand(name: string): CommandEntry | null {
   const [meant = name, ...implied] = Object.hasOwn(ALIASES, name) ? (ALIASES[name]?.split(' ') ?? []) : [];
-  for (const { commands } of [...GROUPS, { commands: REPLACED }]) {
+  for (const { commands } of [...SECTIONS, { commands: HIDDEN }]) {
     const summary = Object.hasOwn(commands, meant) ? commands[meant] : undefined;
     if (summary !== undefined) return { name: meant, summary, implied, load: () => loadCommand(meant) };
   }
@@ -111,11 +113,11 @@ function summaryOf(name: string): string {
 
 /** All command names, excluding aliases. */
 export function commandNames(): readonly string[] {
-  return [...namesInHelp(), ...Object.keys(REPLACED)];
+  return [...namesInHelp(), ...Object.keys(HIDDEN)];
 }
 
 export function namesInHelp(): readonly string[] {
-  return GROUPS.flatMap(({ commands }) => Object.keys(commands));
+  return SECTIONS.flatMap(({ commands }) => Object.keys(commands));
 }
 
 export const COMMAND_LIST: CommandList = { groups: GROUPS, names: namesInHelp, summaryOf, helpOf };

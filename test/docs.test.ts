@@ -2,7 +2,9 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { findCommand } from '../cli/commands.ts';
-import { cliPage } from '../scripts/cli-doc.ts';
+import { CLI_SETTINGS } from '../cli/lib/line/settings.ts';
+import { APP_FLAGS, AT_SITE_FLAGS, GLOBAL_FLAGS } from '../cli/lib/line/specs.ts';
+import { commandsPage, settingsPage } from '../scripts/cli-doc.ts';
 import { upgradesPage } from '../scripts/upgrades-doc.ts';
 import { OP_BODIES } from '../src/ledger/areas.ts';
 
@@ -35,7 +37,21 @@ function anchors(text: string): ReadonlySet<string> {
 }
 
 test('docs/reference/commands.md is what scripts/cli-doc.ts writes', async () => {
-  expect(read('docs/reference/commands.md')).toBe(await cliPage());
+  expect(read('docs/reference/commands.md')).toBe(await commandsPage());
+});
+
+test('docs/reference/settings.md has the tables that scripts/cli-doc.ts writes', async () => {
+  expect(read('docs/reference/settings.md')).toBe(await settingsPage());
+});
+
+test("the CLI's settings name every shared flag, and every variable of Kith's that it reads", () => {
+  const flags = Object.keys({ ...GLOBAL_FLAGS, ...APP_FLAGS, ...AT_SITE_FLAGS });
+  expect(new Set(['help', ...CLI_SETTINGS.flatMap(({ flag }) => flag ?? [])])).toEqual(new Set(flags));
+  const used = globSync('cli/**/*.ts', { cwd: root }).flatMap(
+    (file) => read(file).match(/(?<=env\[')KITH_\w+/g) ?? [],
+  );
+  const declared = CLI_SETTINGS.map(({ env }) => env).filter((env) => env?.startsWith('KITH_') === true);
+  expect(new Set(declared)).toEqual(new Set(used));
 });
 
 test('docs/hosts/upgrades.md has the steps that scripts/upgrades-doc.ts writes', async () => {

@@ -6,7 +6,7 @@ import { findCommand } from '../cli/commands.ts';
 import { parseArgs } from '../cli/lib/line/parse-args.ts';
 import { nameApp } from '../src/text/name-app.ts';
 import { nameSite } from '../src/text/name-site.ts';
-import { REPLACED } from '../cli/command-groups.ts';
+import { HIDDEN } from '../cli/command-groups.ts';
 
 type Node = {
   readonly type?: string;
@@ -33,7 +33,7 @@ function* textsIn(node: unknown): Generator<string> {
 async function faultOf(line: string, isQuoted: boolean): Promise<string | null> {
   if (line.includes('--confirm')) return 'skips the question that says what is lost';
   const [name = '', ...words] = line.replace(/(--[a-z-]+)§/, '$1').match(/"[^"]*"|'[^']*'|\S+/g) ?? [];
-  if (Object.hasOwn(REPLACED, name)) return 'has left the help';
+  if (Object.hasOwn(HIDDEN, name)) return 'has left the help';
   const command = await findCommand(name)?.load();
   if (command === undefined) return isQuoted && /^[a-z][^§]*$/.test(name) ? 'does not exist' : null;
   if (command.runRaw !== undefined) return null;

@@ -64,7 +64,7 @@ export type AgentConfig = {
   readonly logLevel: string;
 };
 
-/** Each key is both a flag and a config file key. `env` is the matching environment variable. */
+/** Each key is both a flag and a config file key. `env` is the matching environment variable. `help` ends with the default in brackets. */
 const SETTINGS = {
   data: { env: 'KITH_DATA', help: 'data directory [/var/lib/kith for root, otherwise ~/.local/share/kith]' },
   host: { env: 'KITH_HOST', help: 'address to listen on [::, all IPv4 and IPv6 addresses]' },
@@ -136,13 +136,22 @@ const SETTINGS = {
 
 type Setting = keyof typeof SETTINGS;
 
+/** What `kith agent --help` and the manual list. */
+export const AGENT_SETTINGS = [
+  ...Object.entries(SETTINGS).map(([flag, setting]) => ({ flag, ...setting })),
+  {
+    flag: 'config',
+    env: 'KITH_CONFIG',
+    help: 'JSON file with these settings as keys [kith.json in the data directory]',
+  },
+] as const;
+
 export const AGENT_USAGE = [
   'Usage: kith agent [--SETTING VALUE]...',
   '',
   'Defaults are in brackets, environment variables in parentheses. Port 0 picks a free port.',
   '',
-  ...Object.entries(SETTINGS).map(([flag, { env, help }]) => `  --${flag.padEnd(16)} ${help} (${env})`),
-  '  --config           JSON file with these settings as keys [kith.json in the data directory] (KITH_CONFIG)',
+  ...AGENT_SETTINGS.map(({ flag, env, help }) => `  --${flag.padEnd(16)} ${help} (${env})`),
 ].join('\n');
 
 /** Precedence: flags, environment, config file, defaults. Throws `bad_request` naming the invalid setting. */
@@ -216,9 +225,7 @@ export function defaultDataDir(): string {
 }
 
 function readFlags(argv: readonly string[]): Partial<Record<string, string>> {
-  const options = Object.fromEntries(
-    [...Object.keys(SETTINGS), 'config'].map((flag) => [flag, { type: 'string' as const }]),
-  );
+  const options = Object.fromEntries(AGENT_SETTINGS.map(({ flag }) => [flag, { type: 'string' as const }]));
   try {
     return parseArgs({ args: gatherAddresses(argv), options, allowPositionals: false }).values;
   } catch (cause) {

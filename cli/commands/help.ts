@@ -1,6 +1,6 @@
 import { UnknownCommandError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { overview, topicHelp, topicsScreen } from '../lib/line/help.ts';
+import { firstScreen, groupHelp, overview, topicHelp } from '../lib/line/help.ts';
 import { wayBackFor } from '../lib/line/ways-back.ts';
 
 export default defineCommand({
@@ -8,10 +8,13 @@ export default defineCommand({
   flags: { all: { kind: 'boolean', summary: 'list every command' } },
   async run({ args, commands, flags, world }) {
     if (args.command === undefined) {
-      world.stdout.write(flags.all ? overview(commands) : topicsScreen());
+      world.stdout.write(flags.all ? overview(commands) : firstScreen(commands));
       return;
     }
-    const text = (await commands.helpOf(args.command)) ?? topicHelp(args.command, commands);
+    const text =
+      (await commands.helpOf(args.command)) ??
+      topicHelp(args.command, commands) ??
+      groupHelp(args.command, commands);
     if (text === null)
       throw new UnknownCommandError(
         args.command,

@@ -970,8 +970,6 @@ test.each(['bash', 'zsh', 'fish'])('completion for %s names the commands', async
   expect(stdout).toContain(shell === 'zsh' ? String.raw`ps\:scale` : 'ps:scale');
 });
 
-test('without a command, lists ten and says how to see all', async () => {
-  const { stdout } = await runKith([]);
-  expect(stdout.match(/^ {2}[a-z:]+ +\w/gm)).toHaveLength(10);
-  expect(stdout).toContain('`kith help` for all topics');
+test('without a command, prints the help', async () => {
+  expect(await runKith([])).toEqual(await runKith(['help']));
 });

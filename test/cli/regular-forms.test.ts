@@ -1,11 +1,11 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
+import { GROUPS, HIDDEN } from '../../cli/command-groups.ts';
 import { ALIASES, namesInHelp, findCommand } from '../../cli/commands.ts';
 import type { Command } from '../../cli/lib/line/command.ts';
 import { confirm } from '../../cli/lib/line/confirm.ts';
 import { parseArgs } from '../../cli/lib/line/parse-args.ts';
-import { TOPICS } from '../../cli/lib/line/topics.ts';
 import { processWorld } from '../../cli/lib/line/world.ts';
 import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
 import { runKith } from './run-kith.ts';
@@ -51,9 +51,11 @@ test('our commands have the regular form', async () => {
   expect(faults).toEqual([]);
 });
 
-test('help lists every topic, and no topic is the plural of another', () => {
+test('help lists every topic once, and no topic is the plural of another', async () => {
   const topics = new Set(namesInHelp().map((name) => name.replace(/:.*/, '')));
-  expect(Object.values(TOPICS).flat().toSorted()).toEqual([...topics].toSorted());
+  const [, table = ''] = (await runKith(['help'])).stdout.split(/^GROUPS.*/m);
+  const listed = [...table.matchAll(/^ {2}\w* +(.+)/gm)].flatMap(([, words = '']) => words.split(' '));
+  expect(listed.toSorted()).toEqual([...topics].toSorted());
   expect([...topics].filter((topic) => topics.has(`${topic}s`))).toEqual([]);
 });
 
@@ -63,6 +65,28 @@ test('help fits one screen, and a topic lists its commands', async () => {
   expect((await runKith(['help', 'certs'])).stdout).toContain('  certs:issuer:set ');
   expect((await runKith(['commands'])).stdout).toContain('  ps:scale ');
   expect((await runKith(['help', 'peers:replace'])).stdout).not.toContain('--with');
+});
+
+test('both helps have the seven groups, and a group lists its commands in short sections', async () => {
+  const groups = ['hosts', 'deploys', 'dynos', 'network', 'data', 'monitoring', 'sites'];
+  expect((await runKith(['help'])).stdout.match(/(?<=^ {2})[a-z]+/gm)).toEqual(groups);
+  const headings = (await runKith(['help', '--all'])).stdout.match(/^[A-Z]+(?=:)/gm);
+  expect([...new Set(headings)]).toEqual(groups.map((group) => group.toUpperCase()));
+  for (const [group, sections] of Object.entries(GROUPS)) {
+    const { stdout } = await runKith(['help', group]);
+    for (const { page, commands } of sections) {
+      expect([group, 'trouble', 'reference']).toContain(page.split('/')[0]);
+      expect(Object.keys(commands).length).toBeLessThanOrEqual(12);
+      for (const name of Object.keys(commands)) expect(stdout).toContain(` ${name} `);
+    }
+  }
+  expect(await runKith(['help', 'sites'])).toEqual(await runKith(['sites', '--help']));
+  expect((await runKith(['hosts'])).stderr).toContain('`kith help hosts`');
+});
+
+test('no command is listed twice, or both listed and hidden', () => {
+  const names = [...namesInHelp(), ...Object.keys(HIDDEN)];
+  expect(names).toEqual([...new Set(names)]);
 });
 
 test('the help of cluster:set explains every safeguard', async () => {

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { AGENT_USAGE, readConfig, type AgentConfig } from '../../agent/config/config.ts';
+import { AGENT_SETTINGS, AGENT_USAGE, readConfig, type AgentConfig } from '../../agent/config/config.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 async function read(settings: object, ...flags: string[]): Promise<AgentConfig> {
@@ -14,6 +14,15 @@ test('null means "not set" for every setting', async () => {
   const keys = [...AGENT_USAGE.matchAll(/^ {2}--(?!config)(\S+)/gm)].map(([, key]) => key);
   expect(keys).toContain('name');
   expect(await read(Object.fromEntries(keys.map((key) => [key, null])))).toEqual(await read({}));
+});
+
+test('the defaults in the help are those that apply', async () => {
+  const stated = AGENT_SETTINGS.flatMap(({ flag, help }) => {
+    const value = /\[(\S+)\]$/.exec(help)?.[1];
+    return value === undefined ? [] : [`--${flag}=${value}`];
+  });
+  expect(stated).toContain('--http=8001');
+  expect(await read({}, ...stated)).toEqual(await read({}));
 });
 
 test('accepts numbers, lists of addresses, and false for what can be off', async () => {

@@ -1,8 +1,7 @@
-import type { CommandList } from './command-list.ts';
+import type { CommandGroups, CommandList, CommandSection } from './command-list.ts';
 import type { Command } from './command.ts';
 import type { ArgSpecs, FlagSpec } from './specs.ts';
 import { flagsOf } from './parse-args.ts';
-import { TOPICS } from './topics.ts';
 import { WAYS_BACK } from './ways-back.ts';
 import { wrap } from '../print/wrap.ts';
 
@@ -10,54 +9,76 @@ import { wrap } from '../print/wrap.ts';
 const WIDTH = 80;
 
 const INTRO = ['Run apps on your own hosts, the Heroku way.', '', 'USAGE', '  $ kith COMMAND [FLAGS]'];
-const FIRST_COMMANDS = [
-  'agent',
-  'invite',
-  'login',
-  'create',
-  'open',
-  'logs',
-  'ps',
-  'config:set',
-  'dashboard',
-  'doctor',
-];
 
-/** The commands that a new user needs first. */
-export function firstCommands({ summaryOf }: CommandList): string {
-  const rows = aligned(FIRST_COMMANDS.map((name) => [name, summaryOf(name)]));
-  const next = [
-    'Deploy with `git push kith main`.',
-    'Run `kith help` for all topics, or `kith help COMMAND` for one command.',
+/** The path through the README. */
+const FIRST_STEPS = [
+  ['Set up your hosts', 'sudo kith service:install, then kith peers:add HOST'],
+  ['Install a program', 'kith dashboard, or kith catalogue:install NAME'],
+  ['Deploy your own code', 'kith apps:create NAME, then git push kith main'],
+  ['Roll it out to sites', 'kith sites:add NAME, then kith sites:deploy -a APP'],
+] as const;
+
+/** What `kith` and `kith help` print. It fits a terminal of 24 lines. */
+export function firstScreen({ groups }: CommandList): string {
+  const tasks = aligned([...FIRST_STEPS, ...WAYS_BACK]);
+  const lines = [
+    'GET STARTED',
+    ...tasks.slice(0, FIRST_STEPS.length),
+    '',
+    'UNDO A MISTAKE',
+    ...tasks.slice(FIRST_STEPS.length),
+    '',
+    'GROUPS AND TOPICS (try `kith help data`, `kith help ps` or `kith help --all`)',
+    ...aligned(topicsByGroup(groups)),
   ];
-  return `${[...INTRO, '', 'COMMON COMMANDS', ...rows, '', ...next].join('\n')}\n`;
+  return `${lines.join('\n')}\n`;
 }
 
-export function topicsScreen(): string {
-  const rows = aligned(Object.entries(TOPICS).map(([title, words]) => [title, words.join(', ')]));
-  const next = 'Run `kith help TOPIC`, such as `kith help ps`, or `kith help --all`.';
-  return `${['TOPICS', ...rows, '', 'UNDO A MISTAKE', ...aligned(WAYS_BACK), '', next].join('\n')}\n`;
+/** A topic is the first word of commands. It appears once: `ps:wait` does not add `ps` to a second group. */
+function topicsByGroup(groups: CommandGroups): readonly (readonly [group: string, topics: string])[] {
+  const all = Object.values(groups).flatMap(namesIn);
+  return Object.entries(groups).map(([group, sections]) => {
+    const names = namesIn(sections);
+    const topics = [...new Set(names.map((name) => name.replace(/:.*/, '')))];
+    return [group, topics.filter((topic) => names.includes(topic) || !all.includes(topic)).join(' ')];
+  });
 }
 
-/** The commands that begin with `topic:`, or null if there are none. */
-export function topicHelp(topic: string, { names, summaryOf }: CommandList): string | null {
-  const found = names().filter((name) => name.startsWith(`${topic}:`));
+function namesIn(sections: readonly CommandSection[]): readonly string[] {
+  return sections.flatMap(({ commands }) => Object.keys(commands));
+}
+
+/** The commands that begin with `topic:`, or null if there are none. Those of the topic's own group come first. */
+export function topicHelp(topic: string, { groups, names, summaryOf }: CommandList): string | null {
+  const own =
+    Object.values(groups)
+      .map(namesIn)
+      .find((group) => group.includes(topic)) ?? [];
+  const found = [...new Set([...own, ...names()])].filter((name) => name.startsWith(`${topic}:`));
   if (found.length === 0) return null;
   return `COMMANDS\n${aligned(found.map((name) => [name, summaryOf(name)])).join('\n')}\n`;
 }
 
+/** The commands of one group, or null if no group has that name. */
+export function groupHelp(group: string, list: CommandList): string | null {
+  return Object.hasOwn(list.groups, group) ? listGroups([group], list) : null;
+}
+
 /** Lists all commands by group. */
-export function overview({ groups }: CommandList): string {
-  const lines = [...INTRO];
-  const width = Math.max(
-    ...groups.flatMap(({ commands }) => Object.keys(commands).map((name) => name.length)),
+export function overview(list: CommandList): string {
+  return [...INTRO, '', listGroups(Object.keys(list.groups), list)].join('\n');
+}
+
+function listGroups(chosen: readonly string[], { groups, names }: CommandList): string {
+  const width = Math.max(...names().map((name) => name.length));
+  const lines = chosen.flatMap((group) =>
+    (groups[group] ?? []).flatMap(({ title, commands }) => [
+      `${group.toUpperCase()}: ${title}`,
+      ...Object.entries(commands).map(([name, summary]) => `  ${name.padEnd(width)}  ${summary}`),
+      '',
+    ]),
   );
-  for (const { title, commands } of groups) {
-    lines.push('', title.toUpperCase());
-    for (const [name, summary] of Object.entries(commands)) lines.push(`  ${name.padEnd(width)}  ${summary}`);
-  }
-  lines.push('', 'Run `kith help COMMAND` for its flags and examples.');
-  return `${lines.join('\n')}\n`;
+  return `${lines.join('\n')}\nRun \`kith help COMMAND\` for its flags and examples.\n`;
 }
 
 /** Usage, flags and examples of one command. */

@@ -27,8 +27,8 @@ const COMPARING = new Set([
 export async function runCli(words: readonly string[], world: World): Promise<number> {
   try {
     if (words.length === 0) {
-      const { firstCommands } = await import('./help.ts');
-      world.stdout.write(firstCommands(COMMAND_LIST));
+      const { firstScreen } = await import('./help.ts');
+      world.stdout.write(firstScreen(COMMAND_LIST));
       return 0;
     }
     const [name, rest] = nameOf(words);
@@ -136,6 +136,8 @@ function unknownCommand(name: string): CliError {
   }
   const instead = insteadOfHeroku(name) ?? wayBackFor(name);
   if (instead !== null) return new UnknownCommandError(name, instead);
+  if (Object.hasOwn(COMMAND_LIST.groups, name))
+    return new UnknownCommandError(name, `See \`kith help ${name}\` for the commands of this group`);
   const [topic] = name.split(':');
   const hasTopic = namesInHelp().some((each) => each.startsWith(`${topic}:`));
   const meant = hasTopic && topic === name ? null : suggest(name, namesInHelp());
