@@ -14,7 +14,7 @@ import { servePeers } from './boot/serve-peers.ts';
 import { openSites } from './boot/sites.ts';
 import { startLoop } from './boot/start-loop.ts';
 import { openUserServices } from './boot/user-services.ts';
-import type { AgentConfig } from './config/config.ts';
+import type { AgentConfig } from './boot/config/config.ts';
 import { endSpawned } from './lib/processes/side-process.ts';
 import { handOver, untilExcused } from './peer/hand-over.ts';
 import { isRemoved } from '../src/peer/membership-part.ts';

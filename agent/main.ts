@@ -12,11 +12,17 @@ import { pino } from 'pino';
 import { messageOf, PlatformError } from '../src/errors.ts';
 import type { CloseMode } from './boot/context.ts';
 import { greeting, readableLog } from './boot/terminal.ts';
-import { explainDenied } from './lib/files/foreign-files.ts';
+import { explainDenied } from './deploys/lib/foreign-files.ts';
 import { explainNoSpace } from './lib/files/no-space.ts';
 import { keepReturningMemory } from './lib/processes/return-memory.ts';
-import { AGENT_USAGE, findDataDir, defaultDataDir, readConfig, type AgentConfig } from './config/config.ts';
-import { startChosenVersion, switchVersion } from './upgrades/launch.ts';
+import {
+  AGENT_USAGE,
+  findDataDir,
+  defaultDataDir,
+  readConfig,
+  type AgentConfig,
+} from './boot/config/config.ts';
+import { startChosenVersion, switchVersion } from './hosts/upgrades/launch.ts';
 
 const FLUSH_MS = 1_000;
 const SWITCH_MS = 15_000;

@@ -4,7 +4,7 @@
  * of `src/` that need nothing from Node.
  */
 import { options, render, type VNode } from 'preact';
-import { inWrittenOrder } from '../src/text/visible-text.ts';
+import { inWrittenOrder } from '../src/lib/text/visible-text.ts';
 import { useRoute } from './lib/route.ts';
 import { isAskingTabs, session, shareSession } from './lib/session.ts';
 import { revoke } from './lib/sign-out.ts';

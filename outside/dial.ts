@@ -5,8 +5,8 @@
 import { once } from 'node:events';
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { callbackify } from 'node:util';
-import { closedKind } from '../src/outside/address-kind.ts';
-import type { UrlRules } from '../src/outside/url-rules.ts';
+import { closedKind } from '../src/lib/outside/address-kind.ts';
+import type { UrlRules } from '../src/lib/outside/url-rules.ts';
 import { firstToOpen } from './first-to-open.ts';
 import { resolveOutside } from './resolve-outside.ts';
 

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { run } from './run.ts';
-import type { Env } from '../src/outside/proxy-for.ts';
+import type { Env } from '../src/lib/outside/proxy-for.ts';
 import { certificatesIn, trustedCas } from './trusted-context.ts';
 
 const CONFIG_MS = 10_000;

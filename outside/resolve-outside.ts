@@ -1,8 +1,8 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { bareHost } from '../src/outside/ip-address.ts';
-import { allowedAddresses, type UrlRules } from '../src/outside/url-rules.ts';
+import { bareHost } from '../src/lib/outside/ip-address.ts';
+import { allowedAddresses, type UrlRules } from '../src/lib/outside/url-rules.ts';
 
 /**
  * Resolves a hostname to its allowed addresses. Connect to these rather than to the hostname, which may resolve

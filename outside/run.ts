@@ -4,7 +4,7 @@ import { addAbortListener } from 'node:events';
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { PassThrough, Readable, type Writable } from 'node:stream';
-import { hideUrlSecrets } from '../src/names/secret-url.ts';
+import { hideUrlSecrets } from '../src/lib/names/secret-url.ts';
 import { whenStuck } from './when-stuck.ts';
 
 /** Each call names at least one limit. */

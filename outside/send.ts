@@ -1,13 +1,13 @@
 /*
  * Every HTTP request to a server outside the cluster goes through `send`, from the agent and from the CLI.
  *
- * 1. outside/resolve-outside.ts resolves the hostname and applies the address rules (src/outside/url-rules.ts), so that
+ * 1. outside/resolve-outside.ts resolves the hostname and applies the address rules (src/lib/outside/url-rules.ts), so that
  *    users cannot make the agent reach its own host or a private network.
- * 2. src/outside/plan-routes.ts chooses between a proxy and a direct connection.
+ * 2. src/lib/outside/plan-routes.ts chooses between a proxy and a direct connection.
  * 3. outside/open-link.ts connects, and checks the certificate against outside/trusted-context.ts.
  *
  * outside/get-url.ts adds redirects. Protocols other than HTTP use outside/dial.ts. For git, see
- * agent/lib/outside/git-address.ts.
+ * agent/deploys/lib/git-address.ts.
  */
 import { readFileSync } from 'node:fs';
 import { request, type IncomingMessage, type OutgoingHttpHeaders } from 'node:http';

@@ -41,6 +41,6 @@ writeFileSync(join(dist, 'LICENSES.txt'), licencesOf(modules));
 
 const version = buildOf(root);
 const { name, type, dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest;
-// An installation gets only these. See cli/lib/service/pack-installation.ts.
+// An installation gets only these. See cli/lib/hosts/service/pack-installation.ts.
 const needs = Object.keys(dependencies).filter((each) => ofCli.has(each) || NOT_BUNDLED.includes(each));
 writeFileSync(join(dist, 'package.json'), `${JSON.stringify({ name, version, type, needs }, null, 2)}\n`);

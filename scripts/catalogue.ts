@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { AS_INSTALLED, entryNames, planEntry, readEntry } from '../cli/lib/catalogue/entries.ts';
-import { exampleFor } from '../cli/lib/catalogue/questions.ts';
+import { AS_INSTALLED, entryNames, planEntry, readEntry } from '../cli/lib/deploys/catalogue/entries.ts';
+import { exampleFor } from '../cli/lib/deploys/catalogue/questions.ts';
 import type { BackupResource, BackupScheduleResource } from '../src/api/data/backup.ts';
-import { writeFiles } from '../test/compose/folder.ts';
-import { pushStandIns, shapeOf } from '../test/compose/stand-ins.ts';
+import { writeFiles } from '../test/deploys/compose/folder.ts';
+import { pushStandIns, shapeOf } from '../test/deploys/compose/stand-ins.ts';
 import { eventually } from '../test/helpers/eventually.ts';
 import { startRegistry, type TestRegistry } from '../test/helpers/images.ts';
 import { tempDir } from '../test/helpers/temp-dir.ts';

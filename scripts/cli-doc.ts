@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { AGENT_SETTINGS } from '../agent/config/config.ts';
+import { AGENT_SETTINGS } from '../agent/boot/config/config.ts';
 import { GROUPS } from '../cli/command-groups.ts';
 import { ALIASES, loadCommand } from '../cli/commands.ts';
 import type { CommandSection } from '../cli/lib/line/command-list.ts';

@@ -2,8 +2,8 @@ import { readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { findProject } from '../cli/lib/compose/file/project.ts';
-import { planFiles } from '../cli/lib/compose/plan/plan-project.ts';
+import { findProject } from '../cli/lib/deploys/compose/file/project.ts';
+import { planFiles } from '../cli/lib/deploys/compose/plan/plan-project.ts';
 import { CliError } from '../cli/lib/line/cli-error.ts';
 import { CLASSES, classOf, type Verdict } from './lib/compose-class.ts';
 

@@ -11,14 +11,20 @@
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readChoice } from '../agent/upgrades/choice.ts';
+import { readChoice } from '../agent/hosts/upgrades/choice.ts';
 import { buildOf, parseBuild } from '../outside/build.ts';
 import { answers, deploy, formationMet, writeApp } from '../test/cluster/apps.ts';
 import { Cluster, inviteOf } from '../test/cluster/cluster.ts';
 import type { Peer } from '../test/cluster/peer.ts';
 import { Traffic } from '../test/cluster/traffic.ts';
 import { eventually } from '../test/helpers/eventually.ts';
-import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../test/upgrades/packages.ts';
+import {
+  BROKEN,
+  packAgent,
+  packCheckout,
+  packFiles,
+  serveRegistry,
+} from '../test/hosts/upgrades/packages.ts';
 import { agentLauncher, KITH, ROOT } from './lib/agent-process.ts';
 import { hostProcesses } from './lib/host-processes.ts';
 import { must, run } from './lib/kith.ts';

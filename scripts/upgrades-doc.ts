@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { SAFEGUARD_STEPS } from '../src/upgrades/safeguard-steps.ts';
-import { STEP_KINDS, type StepKind, UPGRADE_STEPS } from '../src/upgrades/upgrade-steps.ts';
+import { SAFEGUARD_STEPS } from '../src/hosts/upgrades/safeguard-steps.ts';
+import { STEP_KINDS, type StepKind, UPGRADE_STEPS } from '../src/hosts/upgrades/upgrade-steps.ts';
 import { withTable } from './lib/with-table.ts';
 
 /** `node scripts/upgrades-doc.ts` regenerates the tables of steps in `docs/hosts/upgrades.md`, and keeps its other text. */

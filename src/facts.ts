@@ -1,8 +1,8 @@
 import type { AppId, BlobId, DynoId, PeerId, ProcessType, ReleaseId, SlotKey } from './ids.ts';
 import type { Hlc } from './ledger/hlc.ts';
-import type { NapFact } from './reports/nap.ts';
-import type { ReplicaFact, ServerTrouble } from './reports/replica.ts';
-import type { MirrorFact } from './reports/mirror.ts';
+import type { NapFact } from './lib/reports/nap.ts';
+import type { ReplicaFact, ServerTrouble } from './lib/reports/replica.ts';
+import type { MirrorFact } from './lib/reports/mirror.ts';
 
 /** What a dyno is doing, as peers, routers and `ps` see it. Only `up` is routed. */
 export type DynoPhase = 'fetching' | 'starting' | 'up' | 'draining' | 'stopping' | 'crashed';
@@ -33,7 +33,7 @@ export type DynoFact = {
   readonly crashes: number;
   /** The dyno has been up for a day and is being replaced by a new one of the same generation. */
   readonly cycling?: true;
-  /** Only an unsized dyno has these two; see `src/limits/memory-use.ts`. */
+  /** Only an unsized dyno has these two; see `src/lib/limits/memory-use.ts`. */
   readonly reservedMiB?: number;
   readonly usedMiB?: number;
   readonly replica?: ReplicaFact;
@@ -82,13 +82,13 @@ export type UnsentFact = {
 
 /** A peer's part in one floating address. With no field set, the peer is ready to take it. */
 export type FloatingFact = {
-  /** Present while the peer holds the address. Each takeover raises it; see `src/floating/holders.ts`. */
+  /** Present while the peer holds the address. Each takeover raises it; see `src/network/floating/holders.ts`. */
   readonly term?: number;
-  /** Why the peer cannot hold the address; see `src/floating/obstacles.ts`. Newer peers may report other values. */
+  /** Why the peer cannot hold the address; see `src/network/floating/obstacles.ts`. Newer peers may report other values. */
   readonly obstacle?: string;
   /** No live peer holds the address, but it answers: at a host whose agent is away, or at another device. */
   readonly isAnswered?: true;
-  /** The address was silent on this peer's network while a distant peer held it; see `src/floating/networks.ts`. */
+  /** The address was silent on this peer's network while a distant peer held it; see `src/network/floating/networks.ts`. */
   readonly isApart?: true;
   /** The MAC address of that network's gateway. */
   readonly gateway?: string;
@@ -171,11 +171,11 @@ export type PeerFacts = {
   readonly mirrors?: Readonly<Record<string, MirrorFact>>;
   /** The `FolderState` of each host folder, by name. Absent while the agent starts, or the cluster has none. */
   readonly folders?: Readonly<Record<string, string>>;
-  /** Identifies the members that this peer knows; see `src/leases/electorate.ts`. */
+  /** Identifies the members that this peer knows; see `src/dynos/leases/electorate.ts`. */
   readonly electorate?: string;
   /** Members that this peer can reach only through a relay, mapped to that relay. */
   readonly relayed?: Readonly<Record<PeerId, PeerId>>;
-  /** A few of the peers near this one. Absent unless it has a far link; see `src/nearness/places.ts`. */
+  /** A few of the peers near this one. Absent unless it has a far link; see `src/hosts/nearness/places.ts`. */
   readonly near?: readonly PeerId[];
   /** Generated at each agent start. Two concurrent runs with the same peer id indicate a cloned data directory. */
   readonly run?: string;

@@ -16,7 +16,7 @@ export type StackSpec = {
   readonly image: string;
 };
 
-/** The stack that needs no Docker. New apps may get another: see `src/stack/default-stack.ts`. */
+/** The stack that needs no Docker. New apps may get another: see `src/deploys/stack/default-stack.ts`. */
 export const DEFAULT_STACK: StackSpec = {
   name: 'heroku-24',
   suite: 'bookworm',

@@ -33,18 +33,19 @@ test('docs/internals/deletions.md lists each file that deletes data', () => {
   const found = filesWith(
     /\b(?:rm|unlink|removeTree|deleteCopy)(?:Sync)?\(|\brm -|bin\.add\(|(?:blobs|files)\.(?:remove|destroy)\(|'DELETE', storedPath|query\(`DROP DATABASE|dropDatabase\(|'FLUSH(?:DB|ALL)'/,
     [
-      'agent/{addons,backups,blobs,boot/joining,databases,git,logs,mirror-engine,mirrors,replicas,volumes}/**',
+      'agent/data/{addons,backups,databases,live-copies,live-copy-engine,replicas,volumes}/**',
+      'agent/{boot/joining,deploys/git,hosts/blobs,monitoring/logs}/**',
       'services/**',
     ],
     // These delete only their own drafts, markers and indexes, or act for restic.
     [
-      'agent/backups/{history/store-keeper,restic/{make-snapshot,rest-server,restic}}.ts',
-      'agent/{blobs/blob-store,logs/spool}.ts',
-      'agent/backups/{copies/{read,unpack}-copy,restic/{restore-snapshot,workspace},temporary-blob}.ts',
-      'agent/{git/{commit-reader,remote-repositories},volumes/{swap-record,volume-copying}}.ts',
-      'agent/databases/{server-dyno.sh,postgres/foreign/*}',
-      'agent/mirror-engine/{mirror-engine,seed-files,files/{index-database,source-files,spool}}.ts',
-      'agent/mirror-engine/verification/{former-index,keep-unclear}.ts',
+      'agent/data/backups/{wal-history/store-keeper,restic/{make-snapshot,rest-server,restic}}.ts',
+      'agent/{hosts/blobs/blob-store,monitoring/logs/spool}.ts',
+      'agent/data/backups/{copies/{read,unpack}-copy,restic/{restore-snapshot,workspace},temporary-blob}.ts',
+      'agent/{deploys/git/{commit-reader,remote-repositories},data/volumes/{swap-record,volume-copying}}.ts',
+      'agent/data/databases/{server-dyno.sh,postgres/foreign/*}',
+      'agent/data/live-copy-engine/{mirror-engine,seed-files,files/{index-database,source-files,spool}}.ts',
+      'agent/data/live-copy-engine/verification/{former-index,keep-unclear}.ts',
       'services/catalogue/qbittorrent.yaml',
       'services/{backups/{postgresql,redis,rollback},export/postgresql}',
       'services/postgresql/{architecture,prepare-upgrade,start,replication/{lead,standby}}',
@@ -56,27 +57,27 @@ test('docs/internals/deletions.md lists each file that deletes data', () => {
 /** The files that may rename without outside/replace.ts, by reason. */
 const RAW_RENAMES = {
   'arranges a work folder or a download, which is made again after a crash': [
-    'agent/backups/{cluster/deleted-files,copies/unpack-copy,restic/restore-snapshot}.ts',
-    'agent/builds/{app-tree,layout/place-app}.ts',
-    'agent/still-trees/{file-copier,new-files,private-tree}.ts',
-    'cli/lib/{deploy/unpack,upgrade/kith-package}.ts',
+    'agent/data/backups/{cluster/deleted-files,copies/unpack-copy,restic/restore-snapshot}.ts',
+    'agent/deploys/builds/{app-tree,layout/place-app}.ts',
+    'agent/data/volume-snapshots/{file-copier,new-files,private-tree}.ts',
+    'cli/lib/{deploys/push/unpack,hosts/upgrade/kith-package}.ts',
   ],
   'fills a cache with a checksum, where a sync would delay builds and starts': [
-    'agent/{builds/buildpacks/layer,runtimes/process/slug}-store.ts',
+    'agent/{deploys/builds/buildpacks/layer,dynos/runtimes/process/slug}-store.ts',
   ],
   'moves an index that can be rebuilt': [
-    'agent/mirror-engine/{holder,files/source-files,verification/former-index}.ts',
+    'agent/data/live-copy-engine/{holder,files/source-files,verification/former-index}.ts',
   ],
   'moves many entries, which share one sync': [
-    'agent/mirror-engine/{files/apply-batch,verification/keep-unclear}.ts',
-    'agent/{runtimes/docker/images/image-volumes,volumes/swap-entries}.ts',
+    'agent/data/live-copy-engine/{files/apply-batch,verification/keep-unclear}.ts',
+    'agent/{dynos/runtimes/docker/images/image-volumes,data/volumes/swap-entries}.ts',
   ],
-  'must note the move even if the sync after it fails': ['agent/lib/volume-files/disk.ts'],
+  'must note the move even if the sync after it fails': ['agent/lib/files/disk.ts'],
   'must rename in the same turn as its checks, and syncs afterwards': [
-    'agent/backups/browsing/{move-entry,write-file}.ts',
+    'agent/data/backups/browsing/{move-entry,write-file}.ts',
   ],
   'moves a socket or a log, which is never synced': [
-    'agent/{logs/ring-file,router/control/control-server}.ts',
+    'agent/{monitoring/logs/ring-file,network/router/control/control-server}.ts',
   ],
 };
 

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import { parseAst } from 'vitest/node';
 import { findCommand } from '../cli/commands.ts';
 import { parseArgs } from '../cli/lib/line/parse-args.ts';
-import { nameApp } from '../src/text/name-app.ts';
-import { nameSite } from '../src/text/name-site.ts';
+import { nameApp } from '../src/lib/text/name-app.ts';
+import { nameSite } from '../src/lib/text/name-site.ts';
 import { HIDDEN } from '../cli/command-groups.ts';
 
 type Node = {

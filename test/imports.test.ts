@@ -17,7 +17,9 @@ function ownImports(pattern: string): [string, string][] {
   });
 }
 
-const folderOf = (file: string): string => file.split('/').slice(0, 2).join('/');
+/** Such as `agent/boot` or `src/data/volumes`. The folders of `sites` count as one. */
+const folderOf = (file: string): string =>
+  /^\w+\/(?:(?:hosts|deploys|dynos|network|data|monitoring)\/)?[^/]+/.exec(file)?.[0] ?? file;
 
 test('the core does not import the agent or the CLI', () => {
   const wrong = ownImports('src/**/*.ts').filter(([, to]) => !to.startsWith('src/'));
@@ -57,8 +59,8 @@ test('HTTP requests that leave the cluster go through send()', () => {
   // These reach only dynos, peers and the open link to a site. The linter forbids `fetch`.
   expect(found.toSorted()).toEqual([
     'agent/api/tunnel/steps-at-site.ts',
-    'agent/health/probe-http.ts',
-    'agent/router/http2/dyno-bridge.ts',
+    'agent/dynos/health/probe-http.ts',
+    'agent/network/router/http2/dyno-bridge.ts',
     'cli/lib/api/open-request.ts',
   ]);
 });
@@ -66,15 +68,18 @@ test('HTTP requests that leave the cluster go through send()', () => {
 /** The files that start a process without outside/run.ts, by reason. */
 const DIRECT_SPAWNS = {
   'supervises a process of Kith over IPC': [
-    'agent/{api/installs/child,router/control/succession,router/workers/worker,upgrades/supervisor}.ts',
+    'agent/{api/installs/child,hosts/upgrades/supervisor}.ts',
+    'agent/network/router/{control/succession,workers/worker}.ts',
   ],
   'asks git synchronously, while modules load': ['outside/build.ts'],
-  'supervises a dyno': ['agent/runtimes/keeper/kept-dyno.ts'],
+  'supervises a dyno': ['agent/dynos/runtimes/keeper/kept-dyno.ts'],
   'starts a guard that must outlive its parent': [
-    'agent/runtimes/{freezing/thaw-guard,keeper/orphan-killer}.ts',
+    'agent/dynos/runtimes/{freezing/thaw-guard,keeper/orphan-killer}.ts',
   ],
-  'keeps one helper for all requests': ['agent/{folders/look-helper,network-helper/addresses/renewer}.ts'],
-  'connects git to a client, and to the push hook': ['agent/git/git-process.ts'],
+  'keeps one helper for all requests': [
+    'agent/{dynos/folders/look-helper,network/network-helper/addresses/renewer}.ts',
+  ],
+  'connects git to a client, and to the push hook': ['agent/deploys/git/git-process.ts'],
   'hands over the terminal and forwards signals': ['cli/lib/heroku/pass-through.ts'],
 };
 
@@ -92,36 +97,41 @@ const LOOP =
 /** The files of agent/ that keep a loop outside agent/lib/chores, by reason. */
 const OWN_LOOPS = {
   'runs in a process or thread that has no runner': [
-    '{network-helper/main,still-trees/{main,watch-main},mirror-engine/files/source-files}.ts',
+    'data/{volume-snapshots/{main,watch-main},live-copy-engine/files/source-files}.ts',
+    'network/network-helper/main.ts',
     'lib/processes/return-memory.ts',
   ],
   'times a lease, a vote or a failover': [
-    '{boot/keep-leases,one-offs/one-off-leases,lib/roles/voters,mirrors/feed-loop,peer/disks/disk-watch}.ts',
-    'runtimes/{docker/engine-watch,process/keeper-link}.ts',
+    '{boot/keep-leases,data/{lib/roles/voters,live-copies/feed-loop},peer/disks/disk-watch}.ts',
+    'dynos/{one-offs/one-off-leases,runtimes/{docker/engine-watch,process/keeper-link}}.ts',
   ],
   'serves open connections': [
     'api/{dashboard/terminal-socket,log-stream,open-streams,output-stream,tracked-server}.ts',
-    '{blobs/blob-offer,lib/{carry,close-when-reset},logs/{news-asker,tail-session},mirror-engine/wire}.ts',
-    '{runtimes/docker/docker-dyno,sites/{entrance/lane-pool,link/connection}}.ts',
+    '{hosts/blobs/blob-offer,lib/{carry,close-when-reset},data/live-copy-engine/wire}.ts',
+    'monitoring/logs/{news-asker,tail-session}.ts',
+    '{dynos/runtimes/docker/docker-dyno,sites/{entrance/lane-pool,link/connection}}.ts',
   ],
   'ends with one job': [
-    '{backups/{cluster/watching-hosts,proofs/within-budget},boot/joining/{join-status,refill-store}}.ts',
-    '{builds/release-slug,lib/waiting/unless-late,one-offs/end-dyno,peer/dyno-manager}.ts',
-    'release-phase/release-runner.ts',
+    'boot/joining/{join-status,refill-store}.ts',
+    'data/backups/{cluster/watching-hosts,test-restores/within-budget}.ts',
+    '{lib/waiting/unless-late,dynos/one-offs/end-dyno,peer/dyno-manager}.ts',
+    'deploys/{builds/release-slug,release-phase/release-runner}.ts',
   ],
   'works on a duty, which the runner starts, retries and reports': [
-    '{backups/{history/history-duty,proofs/proofs},images/follow-tag,protection/apply-policy}.ts',
-    '{log-drains/{log-drains,http-sender,syslog-sender},repositories/follow-{repository,requests}}.ts',
-    '{release-phase/judge-launch,updates/watch-update}.ts',
+    'data/{backups/{wal-history/history-duty,test-restores/proofs},protection/apply-policy}.ts',
+    'monitoring/log-drains/{log-drains,http-sender,syslog-sender}.ts',
+    'deploys/{images/follow-tag,repositories/follow-{repository,requests}}.ts',
+    'deploys/{release-phase/judge-launch,updates/watch-update}.ts',
     'sites/{apps/follow-orders,rollouts/{lead-rollout,take-upgrades}}.ts',
   ],
 };
 
 test('background work is a chore, and has no loop of its own', () => {
   const cwd = join(root, 'agent');
-  const found = globSync('**/*.ts', { cwd, exclude: ['router/**', 'mesh/**', 'lib/chores/**'] }).filter(
-    (file) => LOOP.test(readFileSync(join(cwd, file), 'utf8')),
-  );
+  const found = globSync('**/*.ts', {
+    cwd,
+    exclude: ['network/router/**', 'hosts/mesh/**', 'lib/chores/**'],
+  }).filter((file) => LOOP.test(readFileSync(join(cwd, file), 'utf8')));
   expect(found.toSorted()).toEqual(globSync(Object.values(OWN_LOOPS).flat(), { cwd }).toSorted());
 });
 
@@ -136,49 +146,40 @@ test('agent folders do not import each other, except for the wiring code', () =>
   const wiring = new Set(['agent/agent.ts', 'agent/main.ts', 'agent/boot', 'agent/peer']);
   const wrong = ownImports('agent/**/*.ts').filter(([from, to]) => {
     if (!to.startsWith('agent/') || wiring.has(folderOf(from))) return false;
-    return folderOf(from) !== folderOf(to) && folderOf(to) !== 'agent/lib';
+    return folderOf(from) !== folderOf(to) && !/^agent\/(?:\w+\/)?lib\//.test(to);
   });
   expect(wrong).toEqual([]);
 });
 
 test('the router process loads nothing from its agent side', () => {
-  const side = 'agent/router/agent-side/';
-  const wrong = ownImports('agent/router/**/*.ts').filter(
+  const side = 'agent/network/router/agent-side/';
+  const wrong = ownImports('agent/network/router/**/*.ts').filter(
     ([from, to]) => !from.startsWith(side) && to.startsWith(side),
   );
   expect(wrong).toEqual([]);
 });
 
-test('within the core, only src/peer, src/problems, src/protection, src/sites and src/upgrades may import all sibling folders', () => {
-  const shared = [
-    'collections',
-    'databases',
-    'limits',
-    'mirrors',
-    'names',
-    'nearness',
-    'reports',
-    'settings',
-    'text',
-  ];
+test('within the core, only the folders that combine the others may import them all', () => {
+  const shared = ['lib', 'data/databases', 'data/live-copies', 'hosts/nearness'];
   const isShared = (folder: string): boolean => shared.includes(folder.slice('src/'.length));
   const wiring = new Set([
     'src/peer',
     'src/interfaces',
-    'src/problems',
-    'src/protection',
+    'src/monitoring/problems',
+    'src/data/backup-sites',
+    'src/data/protection',
     'src/sites',
-    'src/upgrades',
+    'src/hosts/upgrades',
   ]);
   const open = new Set([
-    'src/problems',
+    'src/monitoring/problems',
     'src/ledger',
     'src/interfaces',
-    'src/schedule',
-    'src/floating',
+    'src/dynos/schedule',
+    'src/network/floating',
     'src/sites',
-    'src/stack',
-    'src/variants',
+    'src/deploys/stack',
+    'src/deploys/variants',
   ]);
   // An office stores these parts of its orders in ops.
   const stored = /^src\/sites\/(?:apps\/app-settings|files\/shipment|upgrades\/upgrade-part)\.ts$/;

@@ -4,32 +4,32 @@ import { GCProfiler } from 'node:v8';
 import { multiaddrConnectionPair } from '@libp2p/utils';
 import { yamux } from '@libp2p/yamux';
 import { expect, test, vi } from 'vitest';
-import { AcmeError, withAcme } from '../agent/lib/certificates/acme-transport.ts';
+import { AcmeError, withAcme } from '../agent/network/lib/certificates/acme-transport.ts';
 import { noteSpentBuffers } from '../agent/lib/processes/spent-buffers.ts';
-import { grantedBytesOf, lazyYamux } from '../agent/mesh/lazy-windows.ts';
-import { NARROW_WINDOW_BYTES, WIDE_WINDOW_BYTES } from '../agent/mesh/stream-window.ts';
+import { grantedBytesOf, lazyYamux } from '../agent/hosts/mesh/lazy-windows.ts';
+import { NARROW_WINDOW_BYTES, WIDE_WINDOW_BYTES } from '../agent/hosts/mesh/stream-window.ts';
 import { eventually } from './helpers/eventually.ts';
 
 test.for([
   [
     '@libp2p/yamux',
     '8.0.3',
-    'agent/mesh/lazy-windows.ts: `_newStream`, `sendWindowUpdate`, the window fields, `maxMessageSize`, and the numbers of `StreamState`',
+    'agent/hosts/mesh/lazy-windows.ts: `_newStream`, `sendWindowUpdate`, the window fields, `maxMessageSize`, and the numbers of `StreamState`',
   ],
   [
     '@libp2p/circuit-relay-v2',
     '4.2.13',
-    'agent/mesh/circuit.ts: `reservationStore.hasReservation`, and the fields of a reservation',
+    'agent/hosts/mesh/circuit.ts: `reservationStore.hasReservation`, and the fields of a reservation',
   ],
   [
     'libp2p',
     '3.3.11',
-    'agent/mesh/gate.ts: services register all their handlers through `components.registrar.handle`',
+    'agent/hosts/mesh/gate.ts: services register all their handlers through `components.registrar.handle`',
   ],
   [
     'acme-client',
     '5.4.0',
-    'agent/lib/certificates/acme-transport.ts: all requests use the exported axios instance, and its interceptors do not retry our errors',
+    'agent/network/lib/certificates/acme-transport.ts: all requests use the exported axios instance, and its interceptors do not retry our errors',
   ],
 ])('%s is the version whose internals were checked', ([name, version, checklist]) => {
   const { dependencies } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));

@@ -28,7 +28,7 @@ const UNCHECKED = [
   // Any edit of these gives the database servers a new version.
   'services/{postgresql,redis}/**',
   'test/apps/{gradle,maven,rails,ruby}/prepare.sh',
-  'test/dokku/bin/dokku',
+  'test/deploys/dokku/bin/dokku',
 ];
 
 /** Signs of shell, Perl, awk, JavaScript and Python. Queries, pages and settings may stay in strings. */
@@ -63,7 +63,7 @@ test('shell files pass ShellCheck', { tags: ['shellcheck'] }, () => {
     cwd: ROOT,
     exclude: (name) => name.endsWith('node_modules'),
   }).filter((file) => !unchecked.has(file) && isShell(file));
-  expect(files).toEqual(expect.arrayContaining(['.ci/run', 'agent/git/push-hook.sh']));
+  expect(files).toEqual(expect.arrayContaining(['.ci/run', 'agent/deploys/git/push-hook.sh']));
   const { stdout, stderr, status } = spawnSync('shellcheck', ['--format=gcc', ...files], {
     cwd: ROOT,
     encoding: 'utf8',

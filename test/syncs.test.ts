@@ -32,70 +32,72 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     [...read(file).matchAll(/from '(\..*)'/g)].map(([, path = '']) => join(dirname(file), path)),
   );
   // The layout of a build has a function of the same name, for its work folder.
-  const others = SOURCES.filter((file) => !tested.includes(file) && !file.startsWith('agent/builds/layout/'));
+  const others = SOURCES.filter(
+    (file) => !tested.includes(file) && !file.startsWith('agent/deploys/builds/layout/'),
+  );
   const calls =
     /((await|return|void) )?(\b(replaceFile(Sync)?|replaceFolder|\w+Durably|sync(Folder(Sync)?|FileSystem|Tree)|f(data)?syncSync|updateChoice|store\.(append|putRecord))|\w+\.(data)?sync|[\w.#]*orkspace\.note|[\w.]*draft\.commit)(?=\()|flush: true/g;
   expect(matchesIn(others, calls)).toEqual({
     'agent/api/sign-in/saved-attempts.ts': 'replaceFileSync',
-    'agent/backups/cluster/snapshot-cluster.ts': 'await this.#parts.resticWorkspace.note',
+    'agent/data/backups/cluster/snapshot-cluster.ts': 'await this.#parts.resticWorkspace.note',
     'agent/lib/files/disk-copies.ts': 'await moveDurably',
-    'agent/backups/restic/restic.ts': 'await workspace.note',
-    'agent/blobs/blob-download.ts': 'await blob.draft.commit',
+    'agent/data/backups/restic/restic.ts': 'await workspace.note',
+    'agent/hosts/blobs/blob-download.ts': 'await blob.draft.commit',
     'agent/boot/context.ts': 'store.putRecord',
     'agent/boot/joining/finish-join.ts': 'await store.append',
     'agent/boot/joining/fresh-start.ts': 'replaceFileSync; await syncFolder; await syncFolder',
     'agent/boot/keep-leases.ts': 'await store.putRecord',
     'agent/boot/start-loop.ts': 'await store.append',
-    'agent/builds/buildpacks/buildpack-store.ts': 'await replaceFolder',
-    'agent/builds/buildpacks/layer-store.ts': 'await replaceFile',
-    'agent/builds/images/with-cache-mounts.ts': 'await replaceFile; replaceFile',
-    'agent/events/outage-recorder.ts': 'await replaceFile',
-    'agent/lib/docker/image-layers.ts': 'await replaceFile',
+    'agent/deploys/builds/buildpacks/buildpack-store.ts': 'await replaceFolder',
+    'agent/deploys/builds/buildpacks/layer-store.ts': 'await replaceFile',
+    'agent/deploys/builds/images/with-cache-mounts.ts': 'await replaceFile; replaceFile',
+    'agent/monitoring/events/outage-recorder.ts': 'await replaceFile',
+    'agent/deploys/lib/image-layers.ts': 'await replaceFile',
     'agent/lib/files/folder-sum.ts': 'await replaceFile',
-    'agent/log-drains/drain-cursors.ts': 'replaceFileSync',
-    'agent/metrics/history-file.ts': 'await replaceFile',
-    'agent/mirror-engine/seed-files.ts': 'await syncFileSystem; await moveDurably',
-    'agent/network-helper/addresses/journal.ts': 'replaceFileSync',
-    'agent/notifications/host-setbacks.ts': 'replaceFileSync',
-    'agent/pages/page-cache.ts': 'replaceFileSync',
+    'agent/monitoring/log-drains/drain-cursors.ts': 'replaceFileSync',
+    'agent/monitoring/metrics/history-file.ts': 'await replaceFile',
+    'agent/data/live-copy-engine/seed-files.ts': 'await syncFileSystem; await moveDurably',
+    'agent/network/network-helper/addresses/journal.ts': 'replaceFileSync',
+    'agent/monitoring/notifications/host-setbacks.ts': 'replaceFileSync',
+    'agent/network/pages/page-cache.ts': 'replaceFileSync',
     'agent/peer/examine-host.ts': 'await file.sync',
     'agent/peer/output-positions.ts': 'await replaceFile',
-    'agent/router/agent-side/certificate.ts': 'await replaceFile',
-    'agent/runtimes/docker/launch-files.ts': 'await replaceFile',
+    'agent/network/router/agent-side/certificate.ts': 'await replaceFile',
+    'agent/dynos/runtimes/docker/launch-files.ts': 'await replaceFile',
     'agent/sites/files/file-cache.ts': 'return replaceFile',
     'agent/sites/files/pack.ts': 'await replaceFile',
     'agent/sites/link/notebook.ts': 'await replaceFile',
-    'agent/stack/stack-builder.ts': 'replaceFileSync',
-    'agent/upgrades/follow-upgrades.ts': 'updateChoice',
-    'agent/upgrades/supervisor.ts': 'updateChoice; updateChoice',
-    'agent/upgrades/trial.ts': 'updateChoice; updateChoice',
-    'agent/lib/files/folder-ages.ts': 'await replaceFile',
-    'cli/lib/service/program-files.ts': 'await replaceFolder',
-    'cli/lib/service/service-data.ts': 'await moveDurably; await syncFileSystem',
+    'agent/deploys/stack/stack-builder.ts': 'replaceFileSync',
+    'agent/hosts/upgrades/follow-upgrades.ts': 'updateChoice',
+    'agent/hosts/upgrades/supervisor.ts': 'updateChoice; updateChoice',
+    'agent/hosts/upgrades/trial.ts': 'updateChoice; updateChoice',
+    'agent/data/lib/folder-ages.ts': 'await replaceFile',
+    'cli/lib/hosts/service/program-files.ts': 'await replaceFolder',
+    'cli/lib/hosts/service/service-data.ts': 'await moveDurably; await syncFileSystem',
   });
 });
 
 test('only files that may be lost in a power cut skip their syncs', () => {
   expect(Object.keys(matchesIn(SOURCES, /isExpendable:/g))).toEqual([
-    'agent/builds/buildpacks/layer-store.ts',
+    'agent/deploys/builds/buildpacks/layer-store.ts',
+    'agent/dynos/runtimes/docker/launch-files.ts',
     'agent/lib/files/folder-sum.ts',
-    'agent/log-drains/drain-cursors.ts',
-    'agent/network-helper/addresses/journal.ts',
+    'agent/monitoring/log-drains/drain-cursors.ts',
+    'agent/network/network-helper/addresses/journal.ts',
     'agent/peer/output-positions.ts',
-    'agent/runtimes/docker/launch-files.ts',
   ]);
 });
 
 test('scripts sync what they move or mark', () => {
-  const scripts = files('services/{backups,export,postgresql,redis}/**', 'agent/databases/**/*.sh');
+  const scripts = files('services/{backups,export,postgresql,redis}/**', 'agent/data/databases/**/*.sh');
   expect(
     matchesIn(
       scripts,
       /(?<![-\w])(sync|mv|mark|unmark|appendfsync) [^\n&|;']*(&$)?|(fsync|synchronous_commit|full_page_writes) ?= ?\w+/gm,
     ),
   ).toEqual({
-    'agent/databases/postgres/foreign/rebuild-indexes.sh': 'mv $progress $mark',
-    'agent/databases/redis/replica/keep-data.sh':
+    'agent/data/databases/postgres/foreign/rebuild-indexes.sh': 'mv $progress $mark',
+    'agent/data/databases/redis/replica/keep-data.sh':
       'sync {} +; mv -T redis-keeping redis-kept-$(date -u +%Y%m%dT%H%M%S); sync .',
     'services/backups/postgresql': 'sync ${mark%/*}; fsync=off',
     'services/backups/rollback': 'fsync = off',

@@ -11,7 +11,7 @@ import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import { AsnConvert } from '@peculiar/asn1-schema';
 import * as asn from '@peculiar/asn1-x509';
-import { LOCAL_ROOT_DOMAINS, LOCAL_ROOT_NETWORKS } from '../../src/names/local-root-names.ts';
+import { LOCAL_ROOT_DOMAINS, LOCAL_ROOT_NETWORKS } from '../../src/lib/names/local-root-names.ts';
 import {
   leafIssuer,
   parseBody,

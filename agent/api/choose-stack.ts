@@ -12,13 +12,13 @@ import {
   stackKey,
   type StackSpec,
 } from '../../src/stacks.ts';
-import { stackObstacle } from '../lib/docker/stack-obstacle.ts';
+import { stackObstacle } from '../deploys/lib/stack-obstacle.ts';
 import type { ApiRequest } from './api.ts';
-import { defaultStack } from '../../src/stack/default-stack.ts';
-import { awaitedByBuild } from '../../src/stack/host-runtimes.ts';
+import { defaultStack } from '../../src/deploys/stack/default-stack.ts';
+import { awaitedByBuild } from '../../src/deploys/stack/host-runtimes.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import type { View } from '../../src/ledger/view.ts';
-import { isExtraServer } from '../../src/databases/redis/extra-servers.ts';
+import { isExtraServer } from '../../src/data/databases/redis/extra-servers.ts';
 
 /**
  * @param app only a name, if the app does not exist yet

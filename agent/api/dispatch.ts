@@ -36,7 +36,7 @@ import { Router } from './router.ts';
 import type { Match, Route } from './router.ts';
 import { UNDOING } from '../../src/peer/dynos/outdated-part.ts';
 import { mustBeOpenToOffice } from '../../src/sites/tunnel/office-caller.ts';
-import { nameApp } from '../../src/text/name-app.ts';
+import { nameApp } from '../../src/lib/text/name-app.ts';
 import { ACT_HEADER } from '../../src/api/events/act-header.ts';
 import { SITE_CHANGES_HEADER } from '../../src/api/sites/site-change.ts';
 import { appSites } from '../../src/ledger/rollouts/rollouts.ts';

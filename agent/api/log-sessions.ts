@@ -2,7 +2,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { Grant } from '../../src/api/people/grant.ts';
-import type { LogFilter } from '../../src/logs/line.ts';
+import type { LogFilter } from '../../src/monitoring/logs/line.ts';
 
 export type LogSession = {
   readonly id: string;

@@ -10,9 +10,9 @@ import {
   lineEvent,
   missingEvent,
   parseCursor,
-} from '../../src/logs/log-event.ts';
-import type { LogCursor } from '../../src/logs/log-event.ts';
-import { TailProgress } from '../../src/logs/tail-progress.ts';
+} from '../../src/monitoring/logs/log-event.ts';
+import type { LogCursor } from '../../src/monitoring/logs/log-event.ts';
+import { TailProgress } from '../../src/monitoring/logs/tail-progress.ts';
 import { LOG_LINES_MAX } from '../../src/api/endpoints/log-sessions.ts';
 import { withoutOutput } from './server-output.ts';
 import { closeSignal } from '../lib/waiting/close-signal.ts';

@@ -4,7 +4,7 @@ import { createSecureContext, TLSSocket } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import type { Logger } from 'pino';
 import { cipherOptions } from '../../outside/ciphers.ts';
-import { calledAddress } from '../../src/routing/choose-certificate.ts';
+import { calledAddress } from '../../src/network/routing/choose-certificate.ts';
 
 export type TlsPair = { readonly key: string; readonly cert: string };
 

@@ -1,8 +1,8 @@
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { needsNewKey } from '../../src/ledger/authorities/authority-duties.ts';
 import { CA_KEY_NAME } from '../../src/ledger/authorities/authority-types.ts';
-import { successorMark } from '../../src/names/successor-mark.ts';
-import { sealPair } from '../lib/certificates/seal-pair.ts';
+import { successorMark } from '../../src/lib/names/successor-mark.ts';
+import { sealPair } from '../network/lib/certificates/seal-pair.ts';
 import { createClusterCa, createDomainCa } from './ca.ts';
 
 type Peer = Pick<LocalPeer, 'view' | 'seal' | 'command'>;

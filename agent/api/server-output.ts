@@ -2,9 +2,9 @@
  * A database server's errors quote the rows, values and statements of every app. No setting of the server removes them
  * all, so only users who can reach all its databases anyway may read its output.
  */
-import { PROVIDER_VAR } from '../../src/databases/servers.ts';
+import { PROVIDER_VAR } from '../../src/lib/databases/servers.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
-import type { LogLine } from '../../src/logs/line.ts';
+import type { LogLine } from '../../src/monitoring/logs/line.ts';
 import type { Permission } from '../../src/rights.ts';
 import { isAllowed, type Caller } from '../../src/api/access.ts';
 import type { View } from '../../src/ledger/view.ts';

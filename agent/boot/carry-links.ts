@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { BASE_PART } from '../../src/api/sites/base-part.ts';
 import { whyOutdated } from '../../src/peer/dynos/outdated-part.ts';
-import { ownSight } from '../../src/problems/sight.ts';
+import { ownSight } from '../../src/monitoring/problems/sight.ts';
 import { createClusterCa } from '../api/ca.ts';
 import { baseReporter } from '../sites/link/base-report.ts';
 import { rejoinWith } from './joining/join.ts';

@@ -8,8 +8,8 @@ import type { View } from '../../src/ledger/view.ts';
 import { restorePeer } from '../../src/peer/create.ts';
 import { holdersIn } from '../../src/peer/holders.ts';
 import { livePeersIn } from '../../src/peer/peer-statuses.ts';
-import type { AgentConfig } from '../config/config.ts';
-import { DataKeys } from '../keys/data-keys.ts';
+import type { AgentConfig } from './config/config.ts';
+import { DataKeys } from '../hosts/keys/data-keys.ts';
 import { Chores } from '../lib/chores/chores.ts';
 import { Tasks } from '../lib/waiting/tasks.ts';
 import { now } from '../peer/clock.ts';
@@ -23,7 +23,7 @@ import { OwnAddresses } from './network/own-addresses.ts';
 import { listenable } from './network/ports.ts';
 import { openStoreAndMesh, type StoreAndMesh } from './store-and-mesh.ts';
 import { keepSnapshot } from './keep-snapshot.ts';
-import { HostSetbacks } from '../notifications/host-setbacks.ts';
+import { HostSetbacks } from '../monitoring/notifications/host-setbacks.ts';
 
 /**
  * `leave`: hand all dynos over to other peers, stop the rest, and say goodbye.

@@ -7,7 +7,7 @@ import { PlatformError } from '../../src/errors.ts';
 import type { Ledger } from '../../src/ledger/ledger.ts';
 import { createSigner } from '../../src/ledger/signing.ts';
 import { readSecretFile } from '../lib/files/secret-file.ts';
-import { keepSpare, readSpare, sparePath } from '../lib/files/spare-file.ts';
+import { keepSpare, readSpare, sparePath } from '../hosts/lib/spare-file.ts';
 import { noteKeyOrigin } from './joining/key-origin.ts';
 
 /** Paths in a peer's data directory. */

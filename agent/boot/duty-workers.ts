@@ -1,32 +1,32 @@
 import { join } from 'node:path';
 import { findLogDrain } from '../../src/ledger/log-drains/drain-duties.ts';
 import { FAILED_STEPS } from '../../src/ledger/upgrades/upgrade-types.ts';
-import { AddonWorker } from '../addons/addon-worker.ts';
-import { LastDumps } from '../addons/last-dumps.ts';
-import { AutoCertificates } from '../certificates/auto-certificates.ts';
+import { AddonWorker } from '../data/addons/addon-worker.ts';
+import { LastDumps } from '../data/addons/last-dumps.ts';
+import { AutoCertificates } from '../network/certificates/auto-certificates.ts';
 import { replaceAuthorities } from '../api/replace-ca.ts';
-import { replaceAccount } from '../certificates/replace-account.ts';
-import { keepWildcard } from '../certificates/wildcard-worker.ts';
-import { tagFollower } from '../images/follow-tag.ts';
-import { watchUpdate } from '../updates/watch-update.ts';
-import { prepareReplacing } from '../lib/after-theft.ts';
-import { LogDrains } from '../log-drains/log-drains.ts';
+import { replaceAccount } from '../network/certificates/replace-account.ts';
+import { keepWildcard } from '../network/certificates/wildcard-worker.ts';
+import { tagFollower } from '../deploys/images/follow-tag.ts';
+import { watchUpdate } from '../deploys/updates/watch-update.ts';
+import { prepareReplacing } from '../hosts/lib/after-theft.ts';
+import { LogDrains } from '../monitoring/log-drains/log-drains.ts';
 import { Duties, type DutyWorkers } from '../peer/duties.ts';
 import { leadRollout } from '../sites/rollouts/lead-rollout.ts';
 import { takeUpgrades } from '../sites/rollouts/take-upgrades.ts';
-import { pipelineWorkers } from '../pipelines/workers.ts';
-import { applyPolicy } from '../protection/apply-policy.ts';
-import { openFollower } from '../repositories/open-follower.ts';
+import { pipelineWorkers } from '../deploys/pipelines/workers.ts';
+import { applyPolicy } from '../data/protection/apply-policy.ts';
+import { openFollower } from '../deploys/repositories/open-follower.ts';
 import type { AllServices } from './user-services.ts';
-import { judgeLaunch } from '../release-phase/judge-launch.ts';
-import { addressHere } from '../databases/address-here.ts';
-import { replacePasswords } from '../databases/passwords/replace-passwords.ts';
-import { renewLinkKey } from '../lib/link-keys.ts';
-import { shareFrontPages, type FrontPage } from '../health/front-page.ts';
+import { judgeLaunch } from '../deploys/release-phase/judge-launch.ts';
+import { addressHere } from '../data/databases/address-here.ts';
+import { replacePasswords } from '../data/databases/passwords/replace-passwords.ts';
+import { renewLinkKey } from '../sites/lib/link-keys.ts';
+import { shareFrontPages, type FrontPage } from '../dynos/health/front-page.ts';
 import { isHttp2Slot } from '../peer/http2-dynos.ts';
 import { portsOfSlot } from '../../src/peer/routes/route-dyno-ports.ts';
 import type { DynoId } from '../../src/ids.ts';
-import { VisitorWatch } from '../release-phase/visitor-watch.ts';
+import { VisitorWatch } from '../deploys/release-phase/visitor-watch.ts';
 
 /** Gives each kind of duty its worker. A kind without one is a compile error. */
 export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServices): void {
@@ -53,13 +53,13 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     'site-upgrade': (duty, signal) => takeUpgrades(agent, duty, signal),
     'upgrade-steps': async ({ key }, signal) =>
       key === FAILED_STEPS
-        ? (await import('../upgrades/steps/watch-failures.ts')).watchFailures(agent, signal)
-        : (await import('../upgrades/steps/apply-steps.ts')).applySteps(loggingAs('upgrades'), signal),
+        ? (await import('../hosts/upgrades/steps/watch-failures.ts')).watchFailures(agent, signal)
+        : (await import('../hosts/upgrades/steps/apply-steps.ts')).applySteps(loggingAs('upgrades'), signal),
     protection: (duty, signal) => applyPolicy(agent, duty, signal),
     image: tagFollower(agent),
     launch: (duty, signal) => judgeLaunch({ ...agent, askFrontPage, visitors }, duty, signal),
     orders: async (duty, signal) =>
-      (await import('../backups/sites/keep-backed-up.ts')).keepBackedUp(
+      (await import('../data/backups/sites/keep-backed-up.ts')).keepBackedUp(
         loggingAs('sites'),
         duty,
         signal,
@@ -75,7 +75,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     theft: () => prepareReplacing(agent.localPeer),
     trial: (duty, signal) => watchUpdate(agent, duty, signal),
     point: async (duty, signal) =>
-      (await import('../updates/point-job.ts')).runPointJob(
+      (await import('../deploys/updates/point-job.ts')).runPointJob(
         { ...agent, dumps: new LastDumps(loggingAs('updates')) },
         duty,
         signal,

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import type { DynoEffect, DynoLife } from '../../src/dynos/types.ts';
-import { Prober } from '../health/prober.ts';
-import { UnprovenDynos } from '../health/unproven-dynos.ts';
+import type { DynoEffect, DynoLife } from '../../src/dynos/life/types.ts';
+import { Prober } from '../dynos/health/prober.ts';
+import { UnprovenDynos } from '../dynos/health/unproven-dynos.ts';
 import type { DynoManager } from '../peer/dyno-manager.ts';
 import { isHttp2Slot } from '../peer/http2-dynos.ts';
 import { lifeEnvironment } from '../peer/environment.ts';

@@ -6,14 +6,14 @@ import type { Token } from '../../src/ledger/access/access-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { createClusterCa } from '../api/ca.ts';
-import type { DataKeys } from '../keys/data-keys.ts';
+import type { DataKeys } from '../hosts/keys/data-keys.ts';
 import { readSecretFile } from '../lib/files/secret-file.ts';
 import { SAFEGUARDS, type Safeguard } from '../../src/ledger/safeguards/safeguard-types.ts';
 import { hostTokenNames } from '../../src/ledger/issued/fold-issued.ts';
 import { CA_KEY_NAME } from '../../src/ledger/authorities/authority-types.ts';
 import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
-import { localZone } from '../../src/schedule/local-zone.ts';
-import type { AgentConfig } from '../config/config.ts';
+import { localZone } from '../../src/dynos/schedule/local-zone.ts';
+import type { AgentConfig } from './config/config.ts';
 
 export type Founding = { readonly safeguards: readonly Safeguard[]; readonly hasPolicy: boolean };
 

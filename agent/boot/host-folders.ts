@@ -4,11 +4,11 @@ import type { FolderCheck, HostFolders } from '../../src/interfaces/host-folders
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { folderPlace } from '../../src/ledger/folders/folder-area.ts';
 import type { Folders } from '../../src/ledger/folders/folder-types.ts';
-import { isPlainPath } from '../../src/limits/mount-paths.ts';
-import { FolderWatch } from '../folders/folder-watch.ts';
-import { startLookHelper } from '../folders/look-helper.ts';
-import { LOOK_SECONDS_MAX } from '../folders/look-script.ts';
-import { Looker } from '../folders/looker.ts';
+import { isPlainPath } from '../../src/lib/limits/mount-paths.ts';
+import { FolderWatch } from '../dynos/folders/folder-watch.ts';
+import { startLookHelper } from '../dynos/folders/look-helper.ts';
+import { LOOK_SECONDS_MAX } from '../dynos/folders/look-script.ts';
+import { Looker } from '../dynos/folders/looker.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';

@@ -4,8 +4,8 @@ import type { Runtime } from '../../src/interfaces/runtime.ts';
 import type { PeerIdentity } from '../../src/peer/state.ts';
 import { isOwnStack, STACKS } from '../../src/stacks.ts';
 import { BUILD } from '../lib/own-build.ts';
-import { countGpus } from '../runtimes/docker/gpus.ts';
-import { findOldInstallation } from '../upgrades/old-installation.ts';
+import { countGpus } from '../dynos/runtimes/docker/gpus.ts';
+import { findOldInstallation } from '../hosts/upgrades/old-installation.ts';
 
 /** The identity of a peer that has no runtime and no open ports yet. `startLoop` adds both before others hear of it. */
 export function describePeer(

@@ -1,6 +1,6 @@
 /*
  * Keeps leased dynos alive during a slow start. An agent that closes leaves its electorate and its leases in the store.
- * If no loop has run since, the next agent knows what that one knew, and renews by the rules in `src/leases/lease.ts`.
+ * If no loop has run since, the next agent knows what that one knew, and renews by the rules in `src/dynos/leases/lease.ts`.
  * Other peers see a member that receives no new ops. After a crash there is no such record, so leases lapse.
  */
 import { randomInt } from 'node:crypto';
@@ -8,8 +8,8 @@ import type { Logger } from 'pino';
 import type { DynoId, PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { Store } from '../../src/interfaces/store.ts';
-import { electorateId } from '../../src/leases/electorate.ts';
-import { LEASE_MS, RENEW_MS, type Bid, type LeaseAsk, type LeaseVote } from '../../src/leases/lease.ts';
+import { electorateId } from '../../src/dynos/leases/electorate.ts';
+import { LEASE_MS, RENEW_MS, type Bid, type LeaseAsk, type LeaseVote } from '../../src/dynos/leases/lease.ts';
 import { isOut } from '../../src/peer/membership-part.ts';
 import { parsePeerMessage } from '../../src/peer/parsing/parse-message.ts';
 import type { PeerState } from '../../src/peer/state.ts';
@@ -18,7 +18,7 @@ import { now } from '../peer/clock.ts';
 import type { LeaseFiles } from '../peer/lease-files.ts';
 import { decodeMessage, encodeMessage } from '../peer/wire.ts';
 import { renewLeases } from './renew-leases.ts';
-import { bidderOf } from '../../src/leases/volume-lease.ts';
+import { bidderOf } from '../../src/dynos/leases/volume-lease.ts';
 import { localWriters } from '../../src/peer/leases/guards-part.ts';
 import { leaseEndOf } from '../../src/peer/leases/volume-terms.ts';
 

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { SAVE_EVERY_OPS, type Snapshots } from '../snapshots/snapshots.ts';
-import { forksOf } from '../snapshots/stored-ops.ts';
+import { SAVE_EVERY_OPS, type Snapshots } from '../hosts/snapshots/snapshots.ts';
+import { forksOf } from '../hosts/snapshots/stored-ops.ts';
 import type { PeerLoop } from '../peer/peer-loop.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';

@@ -1,18 +1,18 @@
 import { join } from 'node:path';
 import type { Metrics } from '../../src/interfaces/metrics.ts';
-import { LostWrites } from '../events/lost-writes.ts';
-import { OutageRecorder } from '../events/outage-recorder.ts';
-import { shareMetrics } from '../metrics/cluster-metrics.ts';
-import { Recorder } from '../metrics/recorder.ts';
-import { Courier } from '../notifications/courier.ts';
-import { Notifier } from '../notifications/notifier.ts';
+import { LostWrites } from '../monitoring/events/lost-writes.ts';
+import { OutageRecorder } from '../monitoring/events/outage-recorder.ts';
+import { shareMetrics } from '../monitoring/metrics/cluster-metrics.ts';
+import { Recorder } from '../monitoring/metrics/recorder.ts';
+import { Courier } from '../monitoring/notifications/courier.ts';
+import { Notifier } from '../monitoring/notifications/notifier.ts';
 import type { AgentContext } from './context.ts';
 import type { DynoServices } from './dyno-services.ts';
 import type { HostServices } from './host-services.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
 import type { Servers } from '../../src/interfaces/servers.ts';
-import { ERROR_LOOK_MS, ErrorWatch } from '../metrics/error-watch.ts';
-import { ownSight } from '../../src/problems/sight.ts';
+import { ERROR_LOOK_MS, ErrorWatch } from '../monitoring/metrics/error-watch.ts';
+import { ownSight } from '../../src/monitoring/problems/sight.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 
 export type Monitoring = {

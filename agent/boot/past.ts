@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { base32 } from 'multiformats/bases/base32';
 import type { ClusterId, Epoch, PeerId } from '../../src/ids.ts';
 import { type AddressBook, readAddressRecords } from '../../src/peer/address-book.ts';
-import type { TwinEnd } from '../../src/reports/twins.ts';
+import type { TwinEnd } from '../../src/lib/reports/twins.ts';
 import type { Store } from '../../src/interfaces/store.ts';
-import type { Fences } from '../../src/leases/voter.ts';
-import type { Naps } from '../../src/reports/nap.ts';
+import type { Fences } from '../../src/dynos/leases/voter.ts';
+import type { Naps } from '../../src/lib/reports/nap.ts';
 
 /** The ports in use. They are stored so that a port configured as 0 stays the same after a restart. */
 export type ListenPorts = {

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { REBUILDING } from '../../src/api/hosts/rebuilding.ts';
-import type { OnProgress } from '../snapshots/stored-ops.ts';
+import type { OnProgress } from '../hosts/snapshots/stored-ops.ts';
 import { refuseRequests } from './refuse-requests.ts';
 
 const HINT = 'Wait until it has finished, or use another peer';

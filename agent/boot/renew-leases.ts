@@ -1,9 +1,15 @@
 import type { PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { Store } from '../../src/interfaces/store.ts';
-import { electorateId } from '../../src/leases/electorate.ts';
-import type { LeaseAsk, LeaseVote } from '../../src/leases/lease.ts';
-import { castVote, createVoter, releasePromise, type Fences, type Voter } from '../../src/leases/voter.ts';
+import { electorateId } from '../../src/dynos/leases/electorate.ts';
+import type { LeaseAsk, LeaseVote } from '../../src/dynos/leases/lease.ts';
+import {
+  castVote,
+  createVoter,
+  releasePromise,
+  type Fences,
+  type Voter,
+} from '../../src/dynos/leases/voter.ts';
 import { parsePeerMessage } from '../../src/peer/parsing/parse-message.ts';
 import { uptimeOf } from '../../src/step.ts';
 import { now } from '../peer/clock.ts';

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { PROVIDER_VAR, serverKind, serverVolume } from '../../src/databases/servers.ts';
-import { REPLICATION_TYPE, SERVER_COMMAND } from '../../src/databases/takes-orders.ts';
-import type { DynoLife } from '../../src/dynos/types.ts';
+import { PROVIDER_VAR, serverKind, serverVolume } from '../../src/lib/databases/servers.ts';
+import { REPLICATION_TYPE, SERVER_COMMAND } from '../../src/lib/databases/takes-orders.ts';
+import type { DynoLife } from '../../src/dynos/life/types.ts';
 import type { DynoId, ProcessType } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { ReplicaDriver, ReplicaDyno } from '../../src/interfaces/replicas.ts';
@@ -11,12 +11,12 @@ import { seatAt } from '../../src/ledger/volumes/roles.ts';
 import type { Sealed } from '../../src/ledger/values.ts';
 import type { Replicated } from '../../src/peer/roles-world.ts';
 import { lifeEnvironment } from '../peer/environment.ts';
-import { AgentReplicas } from '../replicas/replicas.ts';
+import { AgentReplicas } from '../data/replicas/replicas.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
-import { postgresReplica } from '../databases/postgres/replica/driver.ts';
-import { savingKeptData } from '../databases/kept-data.ts';
-import { redisReplica } from '../databases/redis/replica/driver.ts';
+import { postgresReplica } from '../data/databases/postgres/replica/driver.ts';
+import { savingKeptData } from '../data/databases/kept-data.ts';
+import { redisReplica } from '../data/databases/redis/replica/driver.ts';
 import { keyIdOf } from '../../src/ledger/key-id.ts';
 
 const DRIVERS: Readonly<Record<Engine, (dyno: ReplicaDyno, folder: string) => ReplicaDriver>> = {

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { localHost } from '../config/addresses.ts';
+import { localHost } from './config/addresses.ts';
 import { serve } from '../lib/peer-service/serve.ts';
-import { openRelaySocket } from '../mesh/relay-socket.ts';
-import { serveInside } from '../one-offs/remote-inside.ts';
-import { serveOneOffs, stopOneOffService } from '../one-offs/remote-one-offs.ts';
+import { openRelaySocket } from '../hosts/mesh/relay-socket.ts';
+import { serveInside } from '../dynos/one-offs/remote-inside.ts';
+import { serveOneOffs, stopOneOffService } from '../dynos/one-offs/remote-one-offs.ts';
 import { serveExaminations } from '../peer/examination-calls.ts';
 import { standingHandler } from '../peer/standing.ts';
 import { serveUpkeep } from '../peer/upkeep-calls.ts';

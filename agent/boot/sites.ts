@@ -3,8 +3,8 @@ import { openSiteLogs } from '../sites/logs/site-logs.ts';
 import { openEntrances } from '../sites/entrance/open-entrances.ts';
 import type { AllServices } from './user-services.ts';
 import { openRollouts } from '../sites/rollouts/open-rollouts.ts';
-import { BackupSite } from '../backups/sites/backup-site.ts';
-import { openOfficeBackups } from '../backups/sites/office-backups.ts';
+import { BackupSite } from '../data/backups/sites/backup-site.ts';
+import { openOfficeBackups } from '../data/backups/sites/office-backups.ts';
 
 /** Registers each feature's services, orders and reports with `agent.siteLinks`. The loop has not started yet. */
 export function openSites(parts: AsyncDisposableStack, agent: AllServices): void {

@@ -1,5 +1,5 @@
 import { dequal } from 'dequal';
-import { PackedLine } from '../../src/logs/packed-lines.ts';
+import { PackedLine } from '../../src/monitoring/logs/packed-lines.ts';
 import { startPeer, type AdoptedDyno } from '../../src/peer/create.ts';
 import { now } from '../peer/clock.ts';
 import { adoptedFrom } from '../peer/dyno-labels.ts';
@@ -14,8 +14,8 @@ import type { ListenPorts } from './past.ts';
 import { openWebPorts, tallyHostPorts } from './network/web-ports.ts';
 import type { AllServices } from './user-services.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
-import { needsGuard } from '../../src/limits/needs-lease.ts';
-import { verdictOf } from '../../src/membership/membership.ts';
+import { needsGuard } from '../../src/lib/limits/needs-lease.ts';
+import { verdictOf } from '../../src/hosts/membership/membership.ts';
 
 /** Starts the loop with what the last agent left running, and connects the sources of its events. */
 export async function startLoop(parts: AsyncDisposableStack, agent: AllServices): Promise<void> {

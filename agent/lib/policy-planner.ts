@@ -6,8 +6,8 @@ import type { Volumes } from '../../src/interfaces/volumes.ts';
 import type { Policy } from '../../src/ledger/protection/protection-types.ts';
 import type { Sealed } from '../../src/ledger/values.ts';
 import type { OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
-import { planProtection } from '../../src/protection/plan-protection.ts';
-import type { Finding, Sight } from '../../src/protection/sight.ts';
+import { planProtection } from '../../src/data/protection/plan-protection.ts';
+import type { Finding, Sight } from '../../src/data/protection/sight.ts';
 
 export type PlannerParts = {
   readonly localPeer: LocalPeer;

@@ -1,4 +1,4 @@
-import { isFirstDeploy, namesDatabase, postdeployByHand } from '../../src/builds/postdeploy.ts';
+import { isFirstDeploy, namesDatabase, postdeployByHand } from '../../src/deploys/builds/postdeploy.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
 import type { Addon } from '../../src/ledger/addons/addon-types.ts';
 import { findAddonById, varsOf } from '../../src/ledger/addons/attachments.ts';
@@ -6,7 +6,7 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import { messageOf } from '../../src/errors.ts';
-import { visibleText } from '../../src/text/visible-text.ts';
+import { visibleText } from '../../src/lib/text/visible-text.ts';
 
 /** Covers a failover. An empty database is counted at once. */
 const COUNT_MS = 30_000;

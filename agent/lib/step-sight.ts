@@ -1,7 +1,7 @@
 import { scriptsVersion } from '../../outside/server-scripts.ts';
 import { watchedServers } from '../../src/api/servers/watched-servers.ts';
 import type { Servers } from '../../src/interfaces/servers.ts';
-import type { StepSight } from '../../src/upgrades/step-types.ts';
+import type { StepSight } from '../../src/hosts/upgrades/step-types.ts';
 import { BUILD } from './own-build.ts';
 import { passphraseComparer, type PlannerParts } from './policy-planner.ts';
 

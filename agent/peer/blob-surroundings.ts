@@ -1,9 +1,9 @@
 import type { When } from '../../src/interfaces/when.ts';
-import { verdictOf } from '../../src/membership/membership.ts';
+import { verdictOf } from '../../src/hosts/membership/membership.ts';
 import { holdersIn } from '../../src/peer/holders.ts';
 import { livePeersIn } from '../../src/peer/peer-statuses.ts';
 import { placesIn } from '../../src/peer/places-in.ts';
-import type { Surroundings } from '../blobs/shared-uplink.ts';
+import type { Surroundings } from '../hosts/blobs/shared-uplink.ts';
 import type { PeerLoop } from './peer-loop.ts';
 
 /** A host that has just started may reach a far peer before its neighbours. */

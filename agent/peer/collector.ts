@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises';
 import type { Logger } from 'pino';
-import { cautiousTime } from '../../src/blobs/cautious-clock.ts';
-import { UNKNOWN_KEPT_MS, blobsToRemove, type HeldBlob } from '../../src/blobs/collect.ts';
-import { blobsInReach, successorsOf } from '../../src/blobs/reach.ts';
+import { cautiousTime } from '../../src/hosts/blobs/cautious-clock.ts';
+import { UNKNOWN_KEPT_MS, blobsToRemove, type HeldBlob } from '../../src/hosts/blobs/collect.ts';
+import { blobsInReach, successorsOf } from '../../src/hosts/blobs/reach.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import { slugsInUse } from '../../src/peer/dynos/slugs-in-use.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
@@ -12,9 +12,9 @@ import type { PeerLoop } from './peer-loop.ts';
 import type { Setbacks } from '../../src/interfaces/setbacks.ts';
 import type { Now } from '../../src/step.ts';
 import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
-import { unlessMissing } from '../lib/volume-files/disk.ts';
+import { unlessMissing } from '../lib/files/disk.ts';
 import { trashDates, trashTime } from '../../src/ledger/apps/trash/trash-time.ts';
-import type { FolderAges } from '../lib/files/folder-ages.ts';
+import type { FolderAges } from '../data/lib/folder-ages.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 

@@ -4,8 +4,8 @@ import { containerFilesOf, containerRulesOf } from '../../src/ledger/containers/
 import { fileKey } from '../../src/ledger/containers/container-types.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import type { View } from '../../src/ledger/view.ts';
-import type { WantedSlot } from '../../src/placement/types.ts';
-import type { DataKeys } from '../keys/data-keys.ts';
+import type { WantedSlot } from '../../src/dynos/placement/types.ts';
+import type { DataKeys } from '../hosts/keys/data-keys.ts';
 import { otherPorts } from '../../src/ledger/traffic/web-ports-of.ts';
 
 type Part = Pick<DynoSpec, 'container' | 'otherPorts'>;

@@ -1,6 +1,6 @@
-import type { DynoLife } from '../../src/dynos/types.ts';
+import type { DynoLife } from '../../src/dynos/life/types.ts';
 import type { AdoptedDyno } from '../../src/peer/create.ts';
-import type { WantedSlot } from '../../src/placement/types.ts';
+import type { WantedSlot } from '../../src/dynos/placement/types.ts';
 import type { FoundDyno } from '../../src/interfaces/runtime.ts';
 
 type Later = 'layers' | 'format' | 'volumes' | 'listens';

@@ -1,12 +1,12 @@
 import type { Logger } from 'pino';
 import { sizeOf } from '../../src/dyno-sizes.ts';
 import { messageOf } from '../../src/errors.ts';
-import { FETCH_TIMEOUT_MS } from '../../src/dynos/timeouts.ts';
-import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/types.ts';
+import { FETCH_TIMEOUT_MS } from '../../src/dynos/life/timeouts.ts';
+import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/life/types.ts';
 import type { When } from '../../src/interfaces/when.ts';
-import { withInternalHost } from '../../src/names/internal-host.ts';
+import { withInternalHost } from '../../src/lib/names/internal-host.ts';
 import type { AppId, BlobId, DynoId, PeerId, SlotKey, VolumeId } from '../../src/ids.ts';
-import type { WantedSlot } from '../../src/placement/types.ts';
+import type { WantedSlot } from '../../src/dynos/placement/types.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { RouterHandle } from '../../src/interfaces/router.ts';
@@ -18,20 +18,20 @@ import type {
   RuntimeEvent,
   SlugDoubt,
 } from '../../src/interfaces/runtime.ts';
-import type { MountOf } from '../../src/volumes/mount-of.ts';
+import type { MountOf } from '../../src/data/volumes/mount-of.ts';
 import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
 import { fetchSlug, slugBlobs, slugFiles, type SlugBlobs } from '../lib/files/slug-files.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
-import type { ForwardKeeper } from '../published-ports/forward-keeper.ts';
+import type { ForwardKeeper } from '../network/published-ports/forward-keeper.ts';
 import { StartQueue, type Preparation } from './start-queue.ts';
 import { labelsOf } from './dyno-labels.ts';
 import type { OutputPositions } from './output-positions.ts';
 import { untilStarted } from './starting-file.ts';
 import type { LeaseFiles } from './lease-files.ts';
-import { nameApp } from '../../src/text/name-app.ts';
-import { needsGuard, needsLease } from '../../src/limits/needs-lease.ts';
+import { nameApp } from '../../src/lib/text/name-app.ts';
+import { needsGuard, needsLease } from '../../src/lib/limits/needs-lease.ts';
 
 /** Other routers may still send requests until they learn that a dyno is stopping. */
 const ROUTES_SPREAD_MS = 250;

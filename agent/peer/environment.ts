@@ -1,5 +1,5 @@
-import type { Args } from '../../src/settings/sealed-words.ts';
-import type { DynoLife } from '../../src/dynos/types.ts';
+import type { Args } from '../../src/lib/settings/sealed-words.ts';
+import type { DynoLife } from '../../src/dynos/life/types.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { settingReferences } from '../../src/ledger/containers/sealed-settings.ts';
@@ -7,10 +7,10 @@ import { newestReleases } from '../../src/ledger/releases/release-history.ts';
 import type { Release } from '../../src/ledger/releases/release-types.ts';
 import { addonChanges } from '../../src/ledger/traffic/addon-changes.ts';
 import type { View } from '../../src/ledger/view.ts';
-import type { ReleaseVar } from '../../src/settings/platform-vars.ts';
-import type { DataKeys } from '../keys/data-keys.ts';
-import { REPLICATED_VAR, SERVER_COMMAND } from '../../src/databases/takes-orders.ts';
-import { withRedisTls } from '../../src/databases/redis/tls.ts';
+import type { ReleaseVar } from '../../src/lib/settings/platform-vars.ts';
+import type { DataKeys } from '../hosts/keys/data-keys.ts';
+import { REPLICATED_VAR, SERVER_COMMAND } from '../../src/lib/databases/takes-orders.ts';
+import { withRedisTls } from '../../src/lib/databases/redis/tls.ts';
 import { replicatedFor } from '../../src/ledger/volumes/roles.ts';
 
 const RELEASES_SEARCHED = 100;

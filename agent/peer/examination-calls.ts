@@ -4,7 +4,7 @@ import type { Mesh } from '../../src/interfaces/mesh.ts';
 import { askPeer, type AskingMesh } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
-import type { Examination, Focus, Problem } from '../../src/problems/problem-types.ts';
+import type { Examination, Focus, Problem } from '../../src/monitoring/problems/problem-types.ts';
 
 /** Short because a user is waiting. Slower peers are omitted. */
 const ANSWER_MS = 3_000;

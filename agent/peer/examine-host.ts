@@ -4,10 +4,10 @@ import { delimiter, join } from 'node:path';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { connectEngine } from '../lib/docker/engine.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
-import { hasCode } from '../lib/volume-files/system-calls.ts';
-import { controllerProblems } from '../../src/problems/checks/hosts.ts';
-import type { Problem } from '../../src/problems/problem-types.ts';
-import { problem } from '../../src/problems/problem.ts';
+import { hasCode } from '../lib/files/system-calls.ts';
+import { controllerProblems } from '../../src/monitoring/problems/checks/hosts.ts';
+import type { Problem } from '../../src/monitoring/problems/problem-types.ts';
+import { problem } from '../../src/monitoring/problems/problem.ts';
 
 /** A healthy disk syncs a small file in milliseconds. A worn SD card takes seconds. */
 const SLOW_MS = 1_000;

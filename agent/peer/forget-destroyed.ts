@@ -2,9 +2,9 @@ import type { AppId } from '../../src/ids.ts';
 import type { Builds } from '../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
-import { fromValues } from '../../src/collections/from-values.ts';
+import { fromValues } from '../../src/lib/collections/from-values.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
-import { listChanges } from '../../src/collections/list-changes.ts';
+import { listChanges } from '../../src/lib/collections/list-changes.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 

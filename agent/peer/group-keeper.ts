@@ -3,10 +3,10 @@ import type { GroupNetwork, GroupWatcher, NetworkedDyno } from '../../src/interf
 import type { PortReport } from '../../src/interfaces/router.ts';
 import { groupLinks, localGroups } from '../../src/peer/routes/group-routes.ts';
 import type { PeerState } from '../../src/peer/state.ts';
-import type { RouteTable } from '../../src/routing/table.ts';
+import type { RouteTable } from '../../src/network/routing/table.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { AppId } from '../../src/ids.ts';
-import { OPEN_SOCKETS } from '../../src/routing/ports/open-services.ts';
+import { OPEN_SOCKETS } from '../../src/network/routing/ports/open-services.ts';
 import type { KeptChore } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 

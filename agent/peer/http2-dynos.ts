@@ -3,9 +3,9 @@ import type { DynoId } from '../../src/ids.ts';
 import type { Sealed } from '../../src/ledger/values.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { PeerState } from '../../src/peer/state.ts';
-import type { WantedSlot } from '../../src/placement/types.ts';
-import { HTTP2_SETTING, speaksHttp2 } from '../../src/routing/http2/setting.ts';
-import type { DataKeys } from '../keys/data-keys.ts';
+import type { WantedSlot } from '../../src/dynos/placement/types.ts';
+import { HTTP2_SETTING, speaksHttp2 } from '../../src/network/routing/http2/setting.ts';
+import type { DataKeys } from '../hosts/keys/data-keys.ts';
 
 /** The local dynos to which the router speaks HTTP/2. */
 export function http2Dynos({ dynos, fold }: PeerState, keys: DataKeys): readonly DynoId[] {

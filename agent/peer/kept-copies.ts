@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import type { View } from '../../src/ledger/view.ts';
 import { takeoverOf } from '../../src/api/survival/takeover.ts';
 import { ownedVolumes } from '../../src/api/data/volume.ts';
-import { serverKind, isMarkedExtra } from '../../src/databases/servers.ts';
+import { serverKind, isMarkedExtra } from '../../src/lib/databases/servers.ts';
 import { appOfKept, lostMsOfKept } from '../../src/api/data/kept-copy.ts';
 import { keptFolders, type LocalCopy } from '../lib/files/disk-copies.ts';
-import type { Given, Problem } from '../../src/problems/problem-types.ts';
-import { problem } from '../../src/problems/problem.ts';
-import { extraServerOf } from '../../src/databases/redis/extra-servers.ts';
+import type { Given, Problem } from '../../src/monitoring/problems/problem-types.ts';
+import { problem } from '../../src/monitoring/problems/problem.ts';
+import { extraServerOf } from '../../src/data/databases/redis/extra-servers.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 
 /** A peer may report 100 problems in all. */

@@ -14,7 +14,7 @@ import { rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { DynoId } from '../../src/ids.ts';
 import { textOrEmpty } from '../lib/files/text-or-empty.ts';
-import { LEASE_MS } from '../../src/leases/lease.ts';
+import { LEASE_MS } from '../../src/dynos/leases/lease.ts';
 import { uptimeOf } from '../../src/step.ts';
 import { now } from './clock.ts';
 

@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
-import { R15 } from '../../src/dynos/error-lines.ts';
+import { R15 } from '../../src/dynos/life/error-lines.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import { chooseVictim } from '../../src/limits/out-of-memory.ts';
+import { chooseVictim } from '../../src/lib/limits/out-of-memory.ts';
 import type { UsageWatch } from './usage-watch.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 import type { PeerLoop } from './peer-loop.ts';

@@ -14,7 +14,7 @@ import type { PeerEffect } from '../../src/peer/effects.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
 import type { GossipMessage, PeerMessage } from '../../src/peer/messages.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
-import type { PortState } from '../../src/membership/types.ts';
+import type { PortState } from '../../src/hosts/membership/types.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
 import { registerSendOps } from './op-transfer.ts';
@@ -22,7 +22,7 @@ import type { PeerLoop } from './peer-loop.ts';
 import { sendMessage } from './send-message.ts';
 import { decodeMessage, encodeMessage } from './wire.ts';
 import { peerRef } from '../../src/api/peer-names.ts';
-import { distanceMs } from '../../src/membership/round-trips.ts';
+import { distanceMs } from '../../src/hosts/membership/round-trips.ts';
 
 export const GOSSIP_TOPIC = 'kith/peer/1';
 /** Larger messages are not gossiped. Peers without a link get their contents through anti-entropy. */

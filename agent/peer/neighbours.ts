@@ -11,12 +11,12 @@
 import { z } from 'zod';
 import type { PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
-import { verdictOf } from '../../src/membership/membership.ts';
+import { verdictOf } from '../../src/hosts/membership/membership.ts';
 import { STANDING_WAIT_MS } from '../../src/peer/boot-part.ts';
 import { isBehind } from '../../src/peer/dynos/outdated-part.ts';
 import { hasMetAll, hasReached, mayAnswer, progressOf, type Progress } from '../../src/peer/progress.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
-import type { DataKeys } from '../keys/data-keys.ts';
+import type { DataKeys } from '../hosts/keys/data-keys.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';

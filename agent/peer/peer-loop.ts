@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { asError } from '../../src/errors.ts';
-import { mayRenewVolume } from '../../src/leases/volume-lease.ts';
+import { mayRenewVolume } from '../../src/dynos/leases/volume-lease.ts';
 import type { PeerEffect } from '../../src/peer/effects.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
 import { stepPeer } from '../../src/peer/step-peer.ts';

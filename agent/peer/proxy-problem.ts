@@ -1,8 +1,8 @@
 import { isIP } from 'node:net';
-import { closedKind } from '../../src/outside/address-kind.ts';
+import { closedKind } from '../../src/lib/outside/address-kind.ts';
 import type { UntrustedProxy } from '../../src/interfaces/router.ts';
-import type { Problem } from '../../src/problems/problem-types.ts';
-import { problem } from '../../src/problems/problem.ts';
+import type { Problem } from '../../src/monitoring/problems/problem-types.ts';
+import { problem } from '../../src/monitoring/problems/problem.ts';
 
 const FORGOTTEN_MS = 3_600_000;
 

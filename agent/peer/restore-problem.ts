@@ -2,8 +2,8 @@ import { liveApps } from '../../src/api/app.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { writerOf } from '../../src/ledger/volumes/holders.ts';
-import type { Problem } from '../../src/problems/problem-types.ts';
-import { problem } from '../../src/problems/problem.ts';
+import type { Problem } from '../../src/monitoring/problems/problem-types.ts';
+import { problem } from '../../src/monitoring/problems/problem.ts';
 
 const REPORTED_MS = 24 * 3_600_000;
 

@@ -2,10 +2,10 @@ import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { RouterHandle } from '../../src/interfaces/router.ts';
 import type { RouterPort } from '../../src/interfaces/runtime.ts';
-import { DASHBOARD_NAME, LOCAL_SUFFIX } from '../../src/names/local-name.ts';
+import { DASHBOARD_NAME, LOCAL_SUFFIX } from '../../src/lib/names/local-name.ts';
 import { isEveryAddress, isLoopback } from '../../src/place.ts';
-import type { RangeReport } from '../../src/routing/published/report-types.ts';
-import type { RouteTable } from '../../src/routing/table.ts';
+import type { RangeReport } from '../../src/network/routing/published/report-types.ts';
+import type { RouteTable } from '../../src/network/routing/table.ts';
 
 /**
  * No name server answers for these inside a container. All other domains are left to DNS, because they may lead to a

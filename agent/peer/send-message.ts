@@ -2,7 +2,7 @@ import type { UnsentFact } from '../../src/facts.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import type { PeerMessage } from '../../src/peer/messages.ts';
-import { MESSAGE_BYTES_MAX } from '../mesh/control.ts';
+import { MESSAGE_BYTES_MAX } from '../hosts/mesh/control.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import { encodeMessage } from './wire.ts';
 

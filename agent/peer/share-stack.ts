@@ -3,7 +3,7 @@ import type { BlobId, PeerId } from '../../src/ids.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
-import { hasOnlyNewest } from '../../src/stack/default-stack.ts';
+import { hasOnlyNewest } from '../../src/deploys/stack/default-stack.ts';
 import type { Stack } from '../../src/ledger/cluster/cluster-types.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { DynoUsage } from '../../src/reports/dyno-usage.ts';
+import type { DynoUsage } from '../../src/lib/reports/dyno-usage.ts';
 import type { AppId, DynoId, PeerId } from '../../src/ids.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';

@@ -1,4 +1,4 @@
-import { PERMISSIONS_FLAG, namesOf, parseList } from '../lib/access.ts';
+import { PERMISSIONS_FLAG, namesOf, parseList } from '../lib/hosts/access.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { unchecked } from '../lib/api/unchecked.ts';

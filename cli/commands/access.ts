@@ -1,4 +1,4 @@
-import { namesOf } from '../lib/access.ts';
+import { namesOf } from '../lib/hosts/access.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

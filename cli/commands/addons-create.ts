@@ -1,9 +1,9 @@
 import { formatPrice, parseOptions, untilProvisioned } from '../lib/data/addons.ts';
-import { missingServer, extraServerOf } from '../lib/databases/missing-server.ts';
+import { missingServer, extraServerOf } from '../lib/data/databases/missing-server.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
-import { warnWithoutFollower } from '../lib/databases/warn-without-follower.ts';
-import { awaitStacks, isStackAwaited } from '../lib/host-runtimes.ts';
+import { warnWithoutFollower } from '../lib/data/databases/warn-without-follower.ts';
+import { awaitStacks, isStackAwaited } from '../lib/deploys/host-runtimes.ts';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 
 export default defineCommand({

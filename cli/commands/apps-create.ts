@@ -1,8 +1,8 @@
 import { STACK_NAMES } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
-import { gitBase, gitUrl, setUpGit } from '../lib/deploy/git-setup.ts';
-import { otherUrlLines, urlToOpen } from '../../src/names/app-urls.ts';
+import { gitBase, gitUrl, setUpGit } from '../lib/deploys/push/git-setup.ts';
+import { otherUrlLines, urlToOpen } from '../../src/lib/names/app-urls.ts';
 
 export default defineCommand({
   args: { name: { is: 'optional', summary: 'app name (default: a generated name)' } },

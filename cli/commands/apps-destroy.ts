@@ -1,8 +1,8 @@
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { appRemotes } from '../lib/deploy/git-setup.ts';
-import { git } from '../lib/deploy/git.ts';
+import { appRemotes } from '../lib/deploys/push/git-setup.ts';
+import { git } from '../lib/deploys/push/git.ts';
 import { offerRestore } from '../lib/data/app-trash.ts';
 import { stopsAtSites } from '../lib/sites/stops.ts';
 

@@ -4,7 +4,7 @@ import { formatBytes } from '../lib/print/bytes.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
 import { formatMoment } from '../lib/print/time.ts';
-import { urlToOpen } from '../../src/names/app-urls.ts';
+import { urlToOpen } from '../../src/lib/names/app-urls.ts';
 
 export default defineCommand({
   args: { name: { is: 'optional' } },

@@ -2,7 +2,7 @@ import type { AppResource } from '../../src/api/app.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { PRINT_FLAG, showUrl } from '../lib/open-browser.ts';
-import { isOnlyForHosts, urlToOpen } from '../../src/names/app-urls.ts';
+import { isOnlyForHosts, urlToOpen } from '../../src/lib/names/app-urls.ts';
 
 export default defineCommand({
   ofApp: true,

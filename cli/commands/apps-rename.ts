@@ -1,8 +1,8 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { warnOfLostNames } from '../lib/network/lost-names.ts';
-import { git } from '../lib/deploy/git.ts';
-import { appRemotes, gitBase, gitUrl } from '../lib/deploy/git-setup.ts';
-import { urlToOpen } from '../../src/names/app-urls.ts';
+import { git } from '../lib/deploys/push/git.ts';
+import { appRemotes, gitBase, gitUrl } from '../lib/deploys/push/git-setup.ts';
+import { urlToOpen } from '../../src/lib/names/app-urls.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,9 +1,9 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { parsePairs } from '../lib/config-vars.ts';
-import { askBeforePostdeploy } from '../lib/deploy/ask-before-postdeploy.ts';
-import { git } from '../lib/deploy/git.ts';
-import { SETUP_ARGS, SETUP_FLAGS, followSetup, sourcesAt } from '../lib/setups.ts';
-import { uploadSource } from '../lib/deploy/upload-source.ts';
+import { parsePairs } from '../lib/deploys/config-vars.ts';
+import { askBeforePostdeploy } from '../lib/deploys/push/ask-before-postdeploy.ts';
+import { git } from '../lib/deploys/push/git.ts';
+import { SETUP_ARGS, SETUP_FLAGS, followSetup, sourcesAt } from '../lib/deploys/setups.ts';
+import { uploadSource } from '../lib/deploys/push/upload-source.ts';
 
 export default defineCommand({
   args: SETUP_ARGS,

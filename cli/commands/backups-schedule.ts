@@ -1,8 +1,8 @@
-import { localZone } from '../../src/schedule/local-zone.ts';
+import { localZone } from '../../src/dynos/schedule/local-zone.ts';
 import type { BackupScheduleResource } from '../../src/api/data/backup.ts';
 import type { BodyAt } from '../../src/api/client.ts';
 import { type Fields, parseTarget, PASSPHRASE_HELP, readNewPassphrase } from '../lib/data/backups.ts';
-import { findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
+import { findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';

@@ -1,5 +1,5 @@
-import { shownUrl } from '../../src/names/secret-url.ts';
-import { isBuildpack, readBuildpacks, writeBuildpacks } from '../lib/deploy/buildpacks.ts';
+import { shownUrl } from '../../src/lib/names/secret-url.ts';
+import { isBuildpack, readBuildpacks, writeBuildpacks } from '../lib/deploys/push/buildpacks.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 

@@ -1,4 +1,4 @@
-import { writeBuildpacks } from '../lib/deploy/buildpacks.ts';
+import { writeBuildpacks } from '../lib/deploys/push/buildpacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,9 +1,9 @@
 import { resolve } from 'node:path';
-import { deploySource } from '../lib/deploy/deploy-source.ts';
+import { deploySource } from '../lib/deploys/push/deploy-source.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { git } from '../lib/deploy/git.ts';
-import { uploadSource } from '../lib/deploy/upload-source.ts';
-import { readLayout, repositoryAround } from '../lib/deploy/layout.ts';
+import { git } from '../lib/deploys/push/git.ts';
+import { uploadSource } from '../lib/deploys/push/upload-source.ts';
+import { readLayout, repositoryAround } from '../lib/deploys/push/layout.ts';
 
 export default defineCommand({
   ofApp: true,

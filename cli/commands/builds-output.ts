@@ -1,4 +1,4 @@
-import { followBuild } from '../lib/deploy/build-output.ts';
+import { followBuild } from '../lib/deploys/push/build-output.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 

@@ -1,4 +1,4 @@
-import { changeLayout, printChangedLayout } from '../lib/deploy/layout.ts';
+import { changeLayout, printChangedLayout } from '../lib/deploys/push/layout.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,7 +1,7 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
 import { formatMoment } from '../lib/print/time.ts';
-import { layoutFacts, readLayout } from '../lib/deploy/layout.ts';
+import { layoutFacts, readLayout } from '../lib/deploys/push/layout.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,7 +1,7 @@
 import { DEFAULT_SIZE, sizeOf } from '../../src/dyno-sizes.ts';
-import { AS_INSTALLED, planEntry, readEntry } from '../lib/catalogue/entries.ts';
+import { AS_INSTALLED, planEntry, readEntry } from '../lib/deploys/catalogue/entries.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { describeQuestion } from '../lib/catalogue/questions.ts';
+import { describeQuestion } from '../lib/deploys/catalogue/questions.ts';
 
 export default defineCommand({
   args: { service: { is: 'required', summary: 'name from `kith catalogue`' } },

@@ -1,7 +1,7 @@
-import { readEntry } from '../lib/catalogue/entries.ts';
-import { installEntry } from '../lib/catalogue/install-entry.ts';
-import { INSTALLATION_FLAGS, parseChoices } from '../lib/catalogue/installation.ts';
-import { REPLICATE_FLAGS } from '../lib/compose/apply/replicate.ts';
+import { readEntry } from '../lib/deploys/catalogue/entries.ts';
+import { installEntry } from '../lib/deploys/catalogue/install-entry.ts';
+import { INSTALLATION_FLAGS, parseChoices } from '../lib/deploys/catalogue/installation.ts';
+import { REPLICATE_FLAGS } from '../lib/deploys/compose/apply/replicate.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,11 +1,11 @@
-import { readEntry } from '../lib/catalogue/entries.ts';
-import { compareEntry, INSTALLATION_FLAGS, parseChoices } from '../lib/catalogue/installation.ts';
-import { updateEntry } from '../lib/catalogue/update-entry.ts';
-import { mustFindProjectApps } from '../lib/compose/apply/project-apps.ts';
-import { printChanges, runReport } from '../lib/compose/report.ts';
+import { readEntry } from '../lib/deploys/catalogue/entries.ts';
+import { compareEntry, INSTALLATION_FLAGS, parseChoices } from '../lib/deploys/catalogue/installation.ts';
+import { updateEntry } from '../lib/deploys/catalogue/update-entry.ts';
+import { mustFindProjectApps } from '../lib/deploys/compose/apply/project-apps.ts';
+import { printChanges, runReport } from '../lib/deploys/compose/report.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { describeOutcome } from '../lib/updates/guard-update.ts';
+import { describeOutcome } from '../lib/deploys/updates/guard-update.ts';
 
 export default defineCommand({
   args: { name: { is: 'required', summary: 'name that the service was installed under' } },

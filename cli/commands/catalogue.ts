@@ -1,4 +1,4 @@
-import { entryNames, readEntry } from '../lib/catalogue/entries.ts';
+import { entryNames, readEntry } from '../lib/deploys/catalogue/entries.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -2,7 +2,7 @@ import { checkPath, printChecks, TYPE_ARG } from '../lib/dynos/health-checks.ts'
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
-import { parseDuration } from '../../src/text/duration.ts';
+import { parseDuration } from '../../src/lib/text/duration.ts';
 import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
 
 export default defineCommand({

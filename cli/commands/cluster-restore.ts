@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { RESTORE_HEADER, type RecoveryResource } from '../../src/api/data/backup.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
 import { unchecked } from '../lib/api/unchecked.ts';
-import { restartedAsMember } from '../lib/join-cluster.ts';
+import { restartedAsMember } from '../lib/hosts/join-cluster.ts';
 import {
   PASSPHRASE_HELP,
   passphraseHeaders,

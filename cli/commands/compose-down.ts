@@ -1,6 +1,6 @@
-import { mustFindProjectApps } from '../lib/compose/apply/project-apps.ts';
-import { destroyApps, sharesAmong, stopApps } from '../lib/compose/lifecycle.ts';
-import { chosenProject, PROJECT_FLAGS, projectName } from '../lib/compose/file/project.ts';
+import { mustFindProjectApps } from '../lib/deploys/compose/apply/project-apps.ts';
+import { destroyApps, sharesAmong, stopApps } from '../lib/deploys/compose/lifecycle.ts';
+import { chosenProject, PROJECT_FLAGS, projectName } from '../lib/deploys/compose/file/project.ts';
 import { foreignApps } from '../lib/foreign-apps.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';

@@ -1,5 +1,5 @@
-import { chosenProject, PROJECT_FLAGS, projectName } from '../lib/compose/file/project.ts';
-import { printStatus, projectStatus } from '../lib/compose/report.ts';
+import { chosenProject, PROJECT_FLAGS, projectName } from '../lib/deploys/compose/file/project.ts';
+import { printStatus, projectStatus } from '../lib/deploys/compose/report.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,15 +1,15 @@
-import { COPY_MIB_DEFAULT } from '../lib/compose/apply/fill-changes.ts';
-import { REPLICATE_FLAGS } from '../lib/compose/apply/replicate.ts';
-import { CONSENT_FLAGS, parseKinds } from '../lib/compose/consent.ts';
-import { chosenProject, PROJECT_FLAGS } from '../lib/compose/file/project.ts';
-import { printStatus, projectStatus } from '../lib/compose/report.ts';
-import { previewProject, upProject } from '../lib/compose/up.ts';
+import { COPY_MIB_DEFAULT } from '../lib/deploys/compose/apply/fill-changes.ts';
+import { REPLICATE_FLAGS } from '../lib/deploys/compose/apply/replicate.ts';
+import { CONSENT_FLAGS, parseKinds } from '../lib/deploys/compose/consent.ts';
+import { chosenProject, PROJECT_FLAGS } from '../lib/deploys/compose/file/project.ts';
+import { printStatus, projectStatus } from '../lib/deploys/compose/report.ts';
+import { previewProject, upProject } from '../lib/deploys/compose/up.ts';
 import { OWNER_FLAGS } from '../lib/foreign-apps.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
-import { applyKept } from '../lib/compose/kept/apply-kept.ts';
-import { keptInstead } from '../lib/compose/kept/kept-instead.ts';
-import type { ProjectOptions } from '../lib/compose/project-options.ts';
+import { applyKept } from '../lib/deploys/compose/kept/apply-kept.ts';
+import { keptInstead } from '../lib/deploys/compose/kept/kept-instead.ts';
+import type { ProjectOptions } from '../lib/deploys/compose/project-options.ts';
 
 export default defineCommand({
   args: { services: { is: 'rest', summary: 'only these services and their dependencies' } },

@@ -1,7 +1,7 @@
-import { isGarbled } from '../../src/text/decode-text.ts';
-import { patchConfig, type ConfigVars } from '../lib/config-vars.ts';
+import { isGarbled } from '../../src/lib/text/decode-text.ts';
+import { patchConfig, type ConfigVars } from '../lib/deploys/config-vars.ts';
 import { EditedFile } from '../lib/edited-file.ts';
-import { envLine, parseEnvFile } from '../lib/env-file.ts';
+import { envLine, parseEnvFile } from '../lib/deploys/env-file.ts';
 import { ApiError, CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';

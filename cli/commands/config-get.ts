@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { shellLine } from '../lib/env-file.ts';
-import { storedName } from '../../src/settings/dotted-names.ts';
+import { shellLine } from '../lib/deploys/env-file.ts';
+import { storedName } from '../../src/lib/settings/dotted-names.ts';
 import { readVars, SITE_VARS_FLAG } from '../lib/sites/site-vars.ts';
 
 export default defineCommand({

@@ -1,6 +1,6 @@
-import { parsePairs, patchConfig, showVars, type ConfigVars } from '../lib/config-vars.ts';
-import { perhapsDoubled } from '../lib/doubled-backslashes.ts';
-import { parseEnvFile } from '../lib/env-file.ts';
+import { parsePairs, patchConfig, showVars, type ConfigVars } from '../lib/deploys/config-vars.ts';
+import { perhapsDoubled } from '../lib/deploys/doubled-backslashes.ts';
+import { parseEnvFile } from '../lib/deploys/env-file.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { SITE_VARS_FLAG } from '../lib/sites/site-vars.ts';

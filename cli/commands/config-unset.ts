@@ -1,8 +1,8 @@
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { patchConfig } from '../lib/config-vars.ts';
+import { patchConfig } from '../lib/deploys/config-vars.ts';
 import { SITE_VARS_FLAG } from '../lib/sites/site-vars.ts';
-import { storedName } from '../../src/settings/dotted-names.ts';
+import { storedName } from '../../src/lib/settings/dotted-names.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { showVars } from '../lib/config-vars.ts';
-import { shellLine } from '../lib/env-file.ts';
+import { showVars } from '../lib/deploys/config-vars.ts';
+import { shellLine } from '../lib/deploys/env-file.ts';
 import { readVars, SITE_VARS_FLAG } from '../lib/sites/site-vars.ts';
 
 export default defineCommand({

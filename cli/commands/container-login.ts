@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { tokenOf } from '../lib/heroku/heroku-access.ts';
-import { docker, registryOf } from '../lib/registry/docker.ts';
+import { docker, registryOf } from '../lib/deploys/registry/docker.ts';
 
 export default defineCommand({
   details:

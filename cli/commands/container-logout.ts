@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { docker, registryOf } from '../lib/registry/docker.ts';
+import { docker, registryOf } from '../lib/deploys/registry/docker.ts';
 
 export default defineCommand({
   details: 'Docker forgets the token. The token itself stays valid.',

@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { docker } from '../lib/registry/docker.ts';
-import { imagePrefix, mustNameTypes, parseTypeTag, TYPES_ARG } from '../lib/registry/image-names.ts';
+import { docker } from '../lib/deploys/registry/docker.ts';
+import { imagePrefix, mustNameTypes, parseTypeTag, TYPES_ARG } from '../lib/deploys/registry/image-names.ts';
 
 export default defineCommand({
   ofApp: true,

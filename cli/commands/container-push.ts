@@ -1,10 +1,10 @@
 import { dirname, resolve } from 'node:path';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
-import { dockerArch } from '../../src/images/manifest.ts';
-import { docker } from '../lib/registry/docker.ts';
-import { recursiveBuilds, singleBuild } from '../lib/registry/dockerfiles.ts';
-import { imagePrefix, TYPES_ARG } from '../lib/registry/image-names.ts';
+import { dockerArch } from '../../src/lib/images/manifest.ts';
+import { docker } from '../lib/deploys/registry/docker.ts';
+import { recursiveBuilds, singleBuild } from '../lib/deploys/registry/dockerfiles.ts';
+import { imagePrefix, TYPES_ARG } from '../lib/deploys/registry/image-names.ts';
 
 export default defineCommand({
   ofApp: true,

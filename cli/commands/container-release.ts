@@ -1,7 +1,7 @@
 import { RELEASE_TYPE } from '../../src/ledger/releases/release-status.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { mustNameTypes, parseTypeTag, TYPES_ARG } from '../lib/registry/image-names.ts';
-import { releaseImages } from '../lib/registry/release-images.ts';
+import { mustNameTypes, parseTypeTag, TYPES_ARG } from '../lib/deploys/registry/image-names.ts';
+import { releaseImages } from '../lib/deploys/registry/release-images.ts';
 
 export default defineCommand({
   ofApp: true,

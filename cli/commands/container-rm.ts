@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { mustNameTypes } from '../lib/registry/image-names.ts';
-import { releaseImages } from '../lib/registry/release-images.ts';
+import { mustNameTypes } from '../lib/deploys/registry/image-names.ts';
+import { releaseImages } from '../lib/deploys/registry/release-images.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { parseTypeTag } from '../lib/registry/image-names.ts';
+import { parseTypeTag } from '../lib/deploys/registry/image-names.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,9 +1,9 @@
 import type { ImageDeployBody } from '../../src/api/endpoints/images.ts';
 import { warnOfRoot } from '../lib/dynos/containers.ts';
-import { deployImage } from '../lib/deploy/deploy-image.ts';
-import { BACKUP_FLAGS, onOrOff } from '../lib/images.ts';
+import { deployImage } from '../lib/deploys/push/deploy-image.ts';
+import { BACKUP_FLAGS, onOrOff } from '../lib/deploys/images.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
-import { waitForImage } from '../lib/deploy/wait-for-image.ts';
+import { waitForImage } from '../lib/deploys/push/wait-for-image.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
 import { parsePrivileges, PRIVILEGE_FLAGS, privilegePairs } from '../lib/dynos/privilege-settings.ts';

@@ -10,8 +10,8 @@ import type { Screen } from '../lib/print/screen.ts';
 import type { MissingStep } from '../../src/api/hosts/missing-steps.ts';
 import { describeSubject, QUESTIONS, VERDICTS } from '../../src/api/inventory/describe-data.ts';
 import type { DataResource, PlannedSwitch } from '../../src/api/inventory/inventory-types.ts';
-import { printRuntimes } from '../lib/host-runtimes.ts';
-import { printStepsInShort } from '../lib/upgrade/print-steps.ts';
+import { printRuntimes } from '../lib/deploys/host-runtimes.ts';
+import { printStepsInShort } from '../lib/hosts/upgrade/print-steps.ts';
 
 export default defineCommand({
   details:

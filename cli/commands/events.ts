@@ -1,7 +1,7 @@
 import { troublesOf } from '../../src/api/events/troubles-of.ts';
 import type { EventResource } from '../../src/api/monitoring/event.ts';
 import { EVENT_TYPES } from '../../src/ledger/events/event-types.ts';
-import { visibleText } from '../../src/text/visible-text.ts';
+import { visibleText } from '../../src/lib/text/visible-text.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
 import { formatDate } from '../lib/print/time.ts';

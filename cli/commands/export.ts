@@ -1,8 +1,8 @@
 import { join, resolve } from 'node:path';
-import { warnIfInCheckout } from '../lib/checkout-warning.ts';
-import { exportApp } from '../lib/export/export-app.ts';
-import { ExportFolder } from '../lib/export/export-folder.ts';
-import { readApp } from '../lib/export/read-app.ts';
+import { warnIfInCheckout } from '../lib/deploys/checkout-warning.ts';
+import { exportApp } from '../lib/deploys/export/export-app.ts';
+import { ExportFolder } from '../lib/deploys/export/export-folder.ts';
+import { readApp } from '../lib/deploys/export/read-app.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
 

@@ -1,6 +1,6 @@
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { printExposed } from '../lib/stolen/print-exposed.ts';
+import { printExposed } from '../lib/hosts/stolen/print-exposed.ts';
 
 export default defineCommand({
   args: { ids: { is: 'rest', summary: 'ids from `kith exposed`' } },

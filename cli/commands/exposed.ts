@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { printExposed } from '../lib/stolen/print-exposed.ts';
+import { printExposed } from '../lib/hosts/stolen/print-exposed.ts';
 
 export default defineCommand({
   details:

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
-import { clone } from '../lib/deploy/clone.ts';
-import { gitBase, setUpGit } from '../lib/deploy/git-setup.ts';
-import { git } from '../lib/deploy/git.ts';
+import { clone } from '../lib/deploys/push/clone.ts';
+import { gitBase, setUpGit } from '../lib/deploys/push/git-setup.ts';
+import { git } from '../lib/deploys/push/git.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';

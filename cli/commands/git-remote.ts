@@ -1,7 +1,7 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { APP_FLAGS } from '../lib/line/specs.ts';
-import { gitBase, gitUrl, setUpGit } from '../lib/deploy/git-setup.ts';
+import { gitBase, gitUrl, setUpGit } from '../lib/deploys/push/git-setup.ts';
 import type { AppPath } from '../../src/api/client.ts';
 
 export default defineCommand({

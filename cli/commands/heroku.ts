@@ -19,7 +19,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { Forwarder, forwardPort } from '../lib/heroku/forwarder.ts';
 import { targetOf, tokenOf, writeCa, type Target } from '../lib/heroku/heroku-access.ts';
-import { registryOf } from '../lib/registry/docker.ts';
+import { registryOf } from '../lib/deploys/registry/docker.ts';
 import { registryEnv } from '../lib/heroku/registry-preload.ts';
 import { herokuEnv } from '../lib/heroku/heroku-env.ts';
 import { findHeroku } from '../lib/heroku/heroku-program.ts';

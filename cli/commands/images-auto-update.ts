@@ -1,4 +1,4 @@
-import { BACKUP_FLAGS, describeUpdates, onOrOff } from '../lib/images.ts';
+import { BACKUP_FLAGS, describeUpdates, onOrOff } from '../lib/deploys/images.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 

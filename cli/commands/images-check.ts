@@ -1,5 +1,5 @@
 import type { ImageCheckResource, ImageResource } from '../../src/api/deploys/image.ts';
-import { listImages, NO_IMAGES, ONE_APP_FLAGS } from '../lib/images.ts';
+import { listImages, NO_IMAGES, ONE_APP_FLAGS } from '../lib/deploys/images.ts';
 import { ApiError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 

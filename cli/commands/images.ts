@@ -1,5 +1,5 @@
-import { shortDigest } from '../../src/names/image-name.ts';
-import { describeUpdates, listImages, NO_IMAGES, ONE_APP_FLAGS } from '../lib/images.ts';
+import { shortDigest } from '../../src/lib/names/image-name.ts';
+import { describeUpdates, listImages, NO_IMAGES, ONE_APP_FLAGS } from '../lib/deploys/images.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,7 +1,7 @@
-import { missingCopies } from '../lib/import/data-steps.ts';
-import { dnsRecords, printDnsRecords } from '../lib/import/dns-records.ts';
-import { finishImport } from '../lib/import/formation.ts';
-import { ImportState } from '../lib/import/import-state.ts';
+import { missingCopies } from '../lib/deploys/import/data-steps.ts';
+import { dnsRecords, printDnsRecords } from '../lib/deploys/import/dns-records.ts';
+import { finishImport } from '../lib/deploys/import/formation.ts';
+import { ImportState } from '../lib/deploys/import/import-state.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 

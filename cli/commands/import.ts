@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { findStack, NEWEST_STACK, STACK_NAMES, type StackSpec } from '../../src/stacks.ts';
 import { OWNER_FLAGS } from '../lib/foreign-apps.ts';
-import { awaitStacks, isStackAwaited } from '../lib/host-runtimes.ts';
-import { chooseSource } from '../lib/import/choose-source.ts';
-import { ImportRun } from '../lib/import/import-apps.ts';
-import { type ImportOptions } from '../lib/import/move.ts';
+import { awaitStacks, isStackAwaited } from '../lib/deploys/host-runtimes.ts';
+import { chooseSource } from '../lib/deploys/import/choose-source.ts';
+import { ImportRun } from '../lib/deploys/import/import-apps.ts';
+import { type ImportOptions } from '../lib/deploys/import/move.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';

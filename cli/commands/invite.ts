@@ -1,6 +1,6 @@
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { parseDuration } from '../../src/text/duration.ts';
+import { parseDuration } from '../../src/lib/text/duration.ts';
 
 export default defineCommand({
   flags: {

@@ -1,7 +1,7 @@
-import { joinCluster, readInvite } from '../lib/join-cluster.ts';
+import { joinCluster, readInvite } from '../lib/hosts/join-cluster.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { isSiteInvite } from '../../src/sites/link/invite-token.ts';
-import { describeJoin, joinSite } from '../lib/join-site.ts';
+import { describeJoin, joinSite } from '../lib/sites/join-site.ts';
 
 export default defineCommand({
   args: {

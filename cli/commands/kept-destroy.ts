@@ -1,4 +1,4 @@
-import { DUMP_MS } from '../lib/databases/databases.ts';
+import { DUMP_MS } from '../lib/data/databases/databases.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { openKept } from '../lib/databases/open-kept.ts';
+import { openKept } from '../lib/data/databases/open-kept.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,4 +1,4 @@
-import { preciseDuration } from '../../src/text/duration.ts';
+import { preciseDuration } from '../../src/lib/text/duration.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
 

@@ -1,7 +1,7 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { printLog } from '../lib/print/print-log.ts';
-import { streamLog } from '../lib/run/log-stream.ts';
+import { streamLog } from '../lib/dynos/run/log-stream.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
 import { warnOfUnaskedHosts } from '../lib/dynos/unasked-hosts.ts';
 

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { setMaintenance } from '../lib/maintenance.ts';
+import { setMaintenance } from '../lib/network/maintenance.ts';
 
 export default defineCommand({
   ofApp: true,

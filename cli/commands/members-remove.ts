@@ -1,6 +1,6 @@
-import { teamPath } from '../lib/access.ts';
+import { teamPath } from '../lib/hosts/access.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { showAccessChange } from '../lib/issued.ts';
+import { showAccessChange } from '../lib/hosts/issued.ts';
 
 export default defineCommand({
   args: { user: { is: 'required', summary: 'e-mail address' } },

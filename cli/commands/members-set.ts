@@ -1,4 +1,4 @@
-import { teamPath } from '../lib/access.ts';
+import { teamPath } from '../lib/hosts/access.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { unchecked } from '../lib/api/unchecked.ts';

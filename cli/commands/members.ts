@@ -1,4 +1,4 @@
-import { teamPath } from '../lib/access.ts';
+import { teamPath } from '../lib/hosts/access.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import { hideInternal } from '../lib/print/hide-internal.ts';

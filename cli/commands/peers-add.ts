@@ -6,13 +6,13 @@ import type { Client } from '../lib/api/client.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { shellQuote } from '../lib/print/quote.ts';
-import { packInstallation } from '../lib/service/pack-installation.ts';
-import { UPLOAD } from '../lib/service/paths.ts';
-import type { Arch } from '../lib/service/production-modules.ts';
-import { runProgram } from '../lib/service/program.ts';
-import { EXAMINE_HOST, parseRemoteHost, type RemoteHost } from '../lib/service/remote-host.ts';
-import { parsePort, parseSettings, SETTING_FLAGS, type Settings } from '../lib/service/settings.ts';
-import { inShell, parseDestination, Ssh } from '../lib/service/ssh.ts';
+import { packInstallation } from '../lib/hosts/service/pack-installation.ts';
+import { UPLOAD } from '../lib/hosts/service/paths.ts';
+import type { Arch } from '../lib/hosts/service/production-modules.ts';
+import { runProgram } from '../lib/hosts/service/program.ts';
+import { EXAMINE_HOST, parseRemoteHost, type RemoteHost } from '../lib/hosts/service/remote-host.ts';
+import { parsePort, parseSettings, SETTING_FLAGS, type Settings } from '../lib/hosts/service/settings.ts';
+import { inShell, parseDestination, Ssh } from '../lib/hosts/service/ssh.ts';
 
 export default defineCommand({
   args: { destination: { is: 'required', summary: 'USER@HOST, or a host from ~/.ssh/config' } },

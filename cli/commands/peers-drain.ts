@@ -2,9 +2,9 @@ import type { PeerResource } from '../../src/api/hosts/peer.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { PEER_AS_FLAG } from '../lib/line/specs.ts';
-import { describeDrain, peerPath } from '../lib/peers.ts';
+import { describeDrain, peerPath } from '../lib/hosts/peers.ts';
 import { poll } from '../lib/api/poll.ts';
-import { parseDuration } from '../../src/text/duration.ts';
+import { parseDuration } from '../../src/lib/text/duration.ts';
 import { describeDrained, isDrained, leftToMove } from '../../src/api/hosts/describe-drain.ts';
 import type { Client } from '../lib/api/client.ts';
 

@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { PEER_AS_FLAG } from '../lib/line/specs.ts';
-import { describeDrain, formatDisk, formatMemory, paintState, peerPath } from '../lib/peers.ts';
+import { describeDrain, formatDisk, formatMemory, paintState, peerPath } from '../lib/hosts/peers.ts';
 import { formatMoment } from '../lib/print/time.ts';
 
 export default defineCommand({

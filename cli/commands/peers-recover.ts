@@ -3,7 +3,7 @@ import { COPY_MS } from '../lib/data/volumes.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { peerPath } from '../lib/peers.ts';
+import { peerPath } from '../lib/hosts/peers.ts';
 
 export default defineCommand({
   args: { host: { is: 'required', summary: 'name or id of the silent peer' } },

@@ -1,10 +1,10 @@
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { PEER_AS_FLAG } from '../lib/line/specs.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { peerPath } from '../lib/peers.ts';
+import { peerPath } from '../lib/hosts/peers.ts';
 import { describeLostCopies, describeRemoval } from '../../src/api/hosts/describe-removal.ts';
-import { showAccessChange } from '../lib/issued.ts';
-import { removeStolen } from '../lib/stolen/remove-stolen.ts';
+import { showAccessChange } from '../lib/hosts/issued.ts';
+import { removeStolen } from '../lib/hosts/stolen/remove-stolen.ts';
 
 export default defineCommand({
   args: { peer: { is: 'required', summary: 'name or id' } },

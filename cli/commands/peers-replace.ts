@@ -3,15 +3,15 @@ import { requestRecovery, warnOfLosses } from '../lib/data/backups.ts';
 import { CliError, ApiError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { peerPath } from '../lib/peers.ts';
-import { serversOf } from '../lib/databases/followers/read-status.ts';
-import { warnOfPromotion } from '../lib/databases/followers/show-status.ts';
+import { peerPath } from '../lib/hosts/peers.ts';
+import { serversOf } from '../lib/data/databases/followers/read-status.ts';
+import { warnOfPromotion } from '../lib/data/databases/followers/show-status.ts';
 import type { Client } from '../lib/api/client.ts';
 import type { VolumeResource } from '../../src/api/data/volume.ts';
 import { volumesPath } from '../lib/data/volumes.ts';
 import { describeReplacement, describeLostCopies } from '../../src/api/hosts/describe-removal.ts';
 import { recoverHost, volumesToRecover } from '../../src/api/hosts/recover-host.ts';
-import { showAccessChange } from '../lib/issued.ts';
+import { showAccessChange } from '../lib/hosts/issued.ts';
 
 export default defineCommand({
   args: { dead: { is: 'required', summary: 'name or id of the dead peer' } },

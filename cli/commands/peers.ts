@@ -6,7 +6,7 @@ import {
   paintRuntime,
   paintState,
   relayedPairs,
-} from '../lib/peers.ts';
+} from '../lib/hosts/peers.ts';
 
 export default defineCommand({
   async run({ api, screen }) {

@@ -3,9 +3,9 @@ import { basename, resolve } from 'node:path';
 import { formatBytes } from '../lib/print/bytes.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
-import { dumpNameAtSite } from '../lib/databases/dump-name.ts';
-import { warnIfInCheckout } from '../lib/checkout-warning.ts';
+import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
+import { dumpNameAtSite } from '../lib/data/databases/dump-name.ts';
+import { warnIfInCheckout } from '../lib/deploys/checkout-warning.ts';
 import { writeWhole } from '../lib/write-whole.ts';
 
 export default defineCommand({

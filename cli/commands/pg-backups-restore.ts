@@ -4,8 +4,8 @@ import { resolve } from 'node:path';
 import { CliError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
-import { mustHaveFormat } from '../lib/databases/dump-format.ts';
+import { DUMP_MS, dumpPath, findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
+import { mustHaveFormat } from '../lib/data/databases/dump-format.ts';
 import { copyInsteadOfFile, copyPath, wrongCopy } from '../lib/data/copies.ts';
 
 export default defineCommand({

@@ -1,5 +1,5 @@
-import { POSTGRESQL } from '../lib/databases/databases.ts';
-import { HISTORY_PATH, showHistory } from '../lib/databases/history.ts';
+import { POSTGRESQL } from '../lib/data/databases/databases.ts';
+import { HISTORY_PATH, showHistory } from '../lib/data/databases/history.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 

@@ -1,5 +1,5 @@
 import { siteOfTarget, parseTarget } from '../lib/data/backups.ts';
-import { HISTORY_PATH, showHistory } from '../lib/databases/history.ts';
+import { HISTORY_PATH, showHistory } from '../lib/data/databases/history.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { World } from '../lib/line/world.ts';

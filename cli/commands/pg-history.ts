@@ -1,5 +1,5 @@
-import { HISTORY_PATH, showHistory } from '../lib/databases/history.ts';
-import { SERVER_FLAGS } from '../lib/databases/server-flags.ts';
+import { HISTORY_PATH, showHistory } from '../lib/data/databases/history.ts';
+import { SERVER_FLAGS } from '../lib/data/databases/server-flags.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

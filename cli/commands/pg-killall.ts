@@ -1,4 +1,4 @@
-import { findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
+import { findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

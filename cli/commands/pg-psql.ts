@@ -3,12 +3,12 @@ import { mkdtempDisposable, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { postgresEnvironment } from '../../src/databases/postgres-environment.ts';
-import { addressOf, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
+import { postgresEnvironment } from '../../src/data/databases/postgres-environment.ts';
+import { addressOf, findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { needsDyno, runDatabaseClient, type DatabaseClient } from '../lib/databases/database-client.ts';
-import { mustHaveFormat } from '../lib/databases/dump-format.ts';
-import { fileReadBy, fileWrittenBy, findSqlFiles, packSqlFiles } from '../lib/databases/sql-files.ts';
+import { needsDyno, runDatabaseClient, type DatabaseClient } from '../lib/data/databases/database-client.ts';
+import { mustHaveFormat } from '../lib/data/databases/dump-format.ts';
+import { fileReadBy, fileWrittenBy, findSqlFiles, packSqlFiles } from '../lib/data/databases/sql-files.ts';
 import type { Context } from '../lib/line/context.ts';
 import { fileError } from '../lib/line/file-error.ts';
 

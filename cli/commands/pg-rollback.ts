@@ -1,11 +1,11 @@
 import { prepareRollback } from '../../src/api/data/prepare-rollback.ts';
-import { formatTime } from '../../src/text/zoned-time.ts';
-import { createBeside } from '../lib/databases/create-beside.ts';
-import { DUMP_MS, findDatabase, POSTGRESQL } from '../lib/databases/databases.ts';
+import { formatTime } from '../../src/lib/text/zoned-time.ts';
+import { createBeside } from '../lib/data/databases/create-beside.ts';
+import { DUMP_MS, findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { localZone } from '../../src/schedule/local-zone.ts';
+import { localZone } from '../../src/dynos/schedule/local-zone.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,3 +1,3 @@
-import { switchCommand } from '../lib/databases/followers/switch-command.ts';
+import { switchCommand } from '../lib/data/databases/followers/switch-command.ts';
 
 export default switchCommand('postgresql');

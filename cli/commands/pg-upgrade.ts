@@ -1,6 +1,6 @@
 import { NEWEST_STACK } from '../../src/stacks.ts';
-import { findProvider, mustServerKind, ServerApp } from '../lib/databases/server-app.ts';
-import { PostgresUpgrade } from '../lib/databases/postgres-upgrade.ts';
+import { findProvider, mustServerKind, ServerApp } from '../lib/data/databases/server-app.ts';
+import { PostgresUpgrade } from '../lib/data/databases/postgres-upgrade.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { STAGE_FLAG, stageFor } from '../lib/pipelines.ts';
+import { STAGE_FLAG, stageFor } from '../lib/deploys/pipelines.ts';
 
 export default defineCommand({
   ofApp: true,

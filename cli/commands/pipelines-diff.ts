@@ -1,6 +1,6 @@
 import type { Client } from '../lib/api/client.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { couplingOf, downstreamOf, placesIn } from '../lib/pipelines.ts';
+import { couplingOf, downstreamOf, placesIn } from '../lib/deploys/pipelines.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { findPipeline, placesIn } from '../lib/pipelines.ts';
+import { findPipeline, placesIn } from '../lib/deploys/pipelines.ts';
 
 export default defineCommand({
   args: { pipeline: { is: 'required', summary: 'name or id' } },

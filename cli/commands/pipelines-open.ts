@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { findPipeline, placesIn } from '../lib/pipelines.ts';
-import { urlToOpen } from '../../src/names/app-urls.ts';
+import { findPipeline, placesIn } from '../lib/deploys/pipelines.ts';
+import { urlToOpen } from '../../src/lib/names/app-urls.ts';
 
 export default defineCommand({
   args: { pipeline: { is: 'required', summary: 'name or id' } },

@@ -2,9 +2,9 @@ import type { PromotionTargetResource } from '../../src/api/pipelines/promotion.
 import { CliError } from '../lib/line/cli-error.ts';
 import type { Context } from '../lib/line/context.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { couplingOf, downstreamOf, placesIn, type Place } from '../lib/pipelines.ts';
+import { couplingOf, downstreamOf, placesIn, type Place } from '../lib/deploys/pipelines.ts';
 import { poll } from '../lib/api/poll.ts';
-import { warnOfErrors } from '../lib/deploy/wait-for-verdict.ts';
+import { warnOfErrors } from '../lib/deploys/push/wait-for-verdict.ts';
 
 /** A release command can run for an hour, and may first have to wait for those of earlier releases. */
 const WITHIN_MS = 6 * 3_600_000;

@@ -1,6 +1,6 @@
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { PIPELINE_FLAG, findPipeline, mustPipelineFlag } from '../lib/pipelines.ts';
+import { PIPELINE_FLAG, findPipeline, mustPipelineFlag } from '../lib/deploys/pipelines.ts';
 
 export default defineCommand({
   args: { owner: { is: 'required', summary: 'e-mail address of the new owner' } },

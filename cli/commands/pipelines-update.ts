@@ -1,6 +1,6 @@
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { STAGE_FLAG, couplingOf, stageFor } from '../lib/pipelines.ts';
+import { STAGE_FLAG, couplingOf, stageFor } from '../lib/deploys/pipelines.ts';
 
 export default defineCommand({
   ofApp: true,

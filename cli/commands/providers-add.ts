@@ -1,4 +1,4 @@
-import { decodeText } from '../../src/text/decode-text.ts';
+import { decodeText } from '../../src/lib/text/decode-text.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { fileReason } from '../lib/line/file-error.ts';
 import { defineCommand } from '../lib/line/command.ts';

@@ -1,10 +1,10 @@
-import { SERVER_TYPE, SERVER_VOLUME } from '../../src/databases/servers.ts';
-import { INTERNAL_HOST } from '../../src/names/internal-host.ts';
+import { SERVER_TYPE, SERVER_VOLUME } from '../../src/lib/databases/servers.ts';
+import { INTERNAL_HOST } from '../../src/lib/names/internal-host.ts';
 import { NEWEST_STACK } from '../../src/stacks.ts';
-import { findProvider, mustServerKind, ServerApp } from '../lib/databases/server-app.ts';
+import { findProvider, mustServerKind, ServerApp } from '../lib/data/databases/server-app.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { warnWithoutFollower } from '../lib/databases/warn-without-follower.ts';
-import { awaitStacks, isStackAwaited } from '../lib/host-runtimes.ts';
+import { warnWithoutFollower } from '../lib/data/databases/warn-without-follower.ts';
+import { awaitStacks, isStackAwaited } from '../lib/deploys/host-runtimes.ts';
 
 export default defineCommand({
   args: { provider: { is: 'required', summary: 'kith-postgresql or kith-redis' } },

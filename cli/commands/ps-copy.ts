@@ -3,7 +3,7 @@ import { basename, resolve } from 'node:path';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
-import { unpackTo } from '../lib/deploy/unpack.ts';
+import { unpackTo } from '../lib/deploys/push/unpack.ts';
 
 const DYNO_DEFAULT = 'web.1';
 /** A dyno may send nothing for a while as it packs a large folder. */

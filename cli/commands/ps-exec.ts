@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { commandLine, ENV_FLAG, parseEnv } from '../lib/run/one-off.ts';
-import { runAttached } from '../lib/run/run-attached.ts';
+import { commandLine, ENV_FLAG, parseEnv } from '../lib/dynos/run/one-off.ts';
+import { runAttached } from '../lib/dynos/run/run-attached.ts';
 import { terminalOf } from '../lib/line/terminal.ts';
 
 const DYNO_DEFAULT = 'web.1';

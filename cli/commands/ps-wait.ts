@@ -1,4 +1,4 @@
-import { waitForDynos } from '../lib/deploy/wait-for-dynos.ts';
+import { waitForDynos } from '../lib/deploys/push/wait-for-dynos.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

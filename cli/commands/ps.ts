@@ -9,13 +9,13 @@ import { formatMoment } from '../lib/print/time.ts';
 import { formatUsage, usageOf } from '../lib/line/usage.ts';
 import { describeRules } from '../lib/dynos/placement-rules.ts';
 import { describeCanary } from '../../src/api/deploys/describe-canary.ts';
-import { serversOf } from '../lib/databases/followers/read-status.ts';
-import { warnOfOutages } from '../lib/databases/followers/show-status.ts';
+import { serversOf } from '../lib/data/databases/followers/read-status.ts';
+import { warnOfOutages } from '../lib/data/databases/followers/show-status.ts';
 import { warnOfUnaskedHosts } from '../lib/dynos/unasked-hosts.ts';
-import { shownCommand } from '../../src/text/shown-command.ts';
+import { shownCommand } from '../../src/lib/text/shown-command.ts';
 import { hasErrors } from '../../src/ledger/releases/outcomes/has-errors.ts';
-import { warnOfErrors } from '../lib/deploy/wait-for-verdict.ts';
-import { newestReleases } from '../lib/releases.ts';
+import { warnOfErrors } from '../lib/deploys/push/wait-for-verdict.ts';
+import { newestReleases } from '../lib/deploys/releases.ts';
 
 const UNASKED = 'Dynos there may be missing from this list, or out of date';
 

@@ -1,7 +1,7 @@
-import { databaseIn } from '../../src/databases/redis/database-zero.ts';
-import { addressOf, findDatabase, REDIS } from '../lib/databases/databases.ts';
+import { databaseIn } from '../../src/data/databases/redis/database-zero.ts';
+import { addressOf, findDatabase, REDIS } from '../lib/data/databases/databases.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { runDatabaseClient } from '../lib/databases/database-client.ts';
+import { runDatabaseClient } from '../lib/data/databases/database-client.ts';
 
 export default defineCommand({
   ofApp: true,

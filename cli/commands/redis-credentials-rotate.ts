@@ -1,4 +1,4 @@
-import { rotateCommand } from '../lib/databases/database-commands.ts';
-import { REDIS } from '../lib/databases/databases.ts';
+import { rotateCommand } from '../lib/data/databases/database-commands.ts';
+import { REDIS } from '../lib/data/databases/databases.ts';
 
 export default rotateCommand(REDIS);

@@ -1,3 +1,3 @@
-import { followCommand } from '../lib/databases/followers/follow-command.ts';
+import { followCommand } from '../lib/data/databases/followers/follow-command.ts';
 
 export default followCommand('redis');

@@ -1,4 +1,4 @@
-import { infoCommand } from '../lib/databases/database-commands.ts';
-import { REDIS } from '../lib/databases/databases.ts';
+import { infoCommand } from '../lib/data/databases/database-commands.ts';
+import { REDIS } from '../lib/data/databases/databases.ts';
 
 export default infoCommand(REDIS);

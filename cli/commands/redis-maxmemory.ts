@@ -1,8 +1,8 @@
-import { POLICIES } from '../../src/databases/redis/plans.ts';
-import { findDatabase, REDIS } from '../lib/databases/databases.ts';
-import { BUILD_MS } from '../lib/databases/server-build.ts';
+import { POLICIES } from '../../src/data/databases/redis/plans.ts';
+import { findDatabase, REDIS } from '../lib/data/databases/databases.ts';
+import { BUILD_MS } from '../lib/data/databases/server-build.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { redisFacts } from '../lib/databases/redis-facts.ts';
+import { redisFacts } from '../lib/data/databases/redis-facts.ts';
 
 export default defineCommand({
   ofApp: true,

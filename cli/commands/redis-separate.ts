@@ -1,7 +1,7 @@
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 import type { RedisResource } from '../../src/api/addons/redis.ts';
 import { poll } from '../lib/api/poll.ts';
-import { findDatabase, REDIS } from '../lib/databases/databases.ts';
+import { findDatabase, REDIS } from '../lib/data/databases/databases.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';

@@ -1,5 +1,5 @@
 import { readPem } from '../lib/network/certs.ts';
-import { registryPath } from '../lib/images.ts';
+import { registryPath } from '../lib/deploys/images.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { readAll, readSecret } from '../lib/line/prompt.ts';

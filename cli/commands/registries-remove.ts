@@ -1,4 +1,4 @@
-import { registryPath } from '../lib/images.ts';
+import { registryPath } from '../lib/deploys/images.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,7 +1,7 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { showVars } from '../lib/config-vars.ts';
-import { newestReleases, releaseName } from '../lib/releases.ts';
+import { showVars } from '../lib/deploys/config-vars.ts';
+import { newestReleases, releaseName } from '../lib/deploys/releases.ts';
 import { formatMoment } from '../lib/print/time.ts';
 
 export default defineCommand({

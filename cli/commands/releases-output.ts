@@ -1,6 +1,6 @@
 import { ApiError, CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { newestReleases } from '../lib/releases.ts';
+import { newestReleases } from '../lib/deploys/releases.ts';
 import { shownOutput } from '../lib/print/shown-output.ts';
 
 const SILENCE_MS = 10 * 60_000;

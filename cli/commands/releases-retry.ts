@@ -1,7 +1,7 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { followRelease } from '../lib/deploy/follow-release.ts';
-import { newestReleases } from '../lib/releases.ts';
+import { followRelease } from '../lib/deploys/push/follow-release.ts';
+import { newestReleases } from '../lib/deploys/releases.ts';
 
 export default defineCommand({
   ofApp: true,

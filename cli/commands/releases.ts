@@ -1,11 +1,11 @@
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
-import { newestVersions, releaseName } from '../lib/releases.ts';
+import { newestVersions, releaseName } from '../lib/deploys/releases.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import { hasErrors } from '../../src/ledger/releases/outcomes/has-errors.ts';
-import { warnOfErrors } from '../lib/deploy/wait-for-verdict.ts';
+import { warnOfErrors } from '../lib/deploys/push/wait-for-verdict.ts';
 
 export default defineCommand({
   ofApp: true,

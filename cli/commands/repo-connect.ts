@@ -1,7 +1,7 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { poll } from '../lib/api/poll.ts';
-import { describeStatus, showSetUp } from '../lib/deploy/repository.ts';
-import { changeFolder } from '../lib/deploy/layout.ts';
+import { describeStatus, showSetUp } from '../lib/deploys/push/repository.ts';
+import { changeFolder } from '../lib/deploys/push/layout.ts';
 
 const LOOK_MS = 60_000;
 

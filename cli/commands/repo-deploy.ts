@@ -1,9 +1,9 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { poll } from '../lib/api/poll.ts';
-import { DEPLOY_MS, describeStatus } from '../lib/deploy/repository.ts';
+import { DEPLOY_MS, describeStatus } from '../lib/deploys/push/repository.ts';
 import { hasErrors } from '../../src/ledger/releases/outcomes/has-errors.ts';
-import { waitForVerdict, warnOfErrors } from '../lib/deploy/wait-for-verdict.ts';
+import { waitForVerdict, warnOfErrors } from '../lib/deploys/push/wait-for-verdict.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { describeStatus, showSetUp } from '../lib/deploy/repository.ts';
-import { layoutFacts, readLayout } from '../lib/deploy/layout.ts';
+import { describeStatus, showSetUp } from '../lib/deploys/push/repository.ts';
+import { layoutFacts, readLayout } from '../lib/deploys/push/layout.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -3,12 +3,12 @@ import type { BodyAt } from '../../src/api/client.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
-import { git } from '../lib/deploy/git.ts';
-import { PIPELINE_FLAG, mustPipelineFlag } from '../lib/pipelines.ts';
-import { parsePairs } from '../lib/config-vars.ts';
-import { findReviewApp, updateReviewApp } from '../lib/review-apps.ts';
-import { SETUP_ARGS, SETUP_FLAGS, followSetup, sourcesAt } from '../lib/setups.ts';
-import { uploadSource } from '../lib/deploy/upload-source.ts';
+import { git } from '../lib/deploys/push/git.ts';
+import { PIPELINE_FLAG, mustPipelineFlag } from '../lib/deploys/pipelines.ts';
+import { parsePairs } from '../lib/deploys/config-vars.ts';
+import { findReviewApp, updateReviewApp } from '../lib/deploys/review-apps.ts';
+import { SETUP_ARGS, SETUP_FLAGS, followSetup, sourcesAt } from '../lib/deploys/setups.ts';
+import { uploadSource } from '../lib/deploys/push/upload-source.ts';
 
 export default defineCommand({
   args: SETUP_ARGS,

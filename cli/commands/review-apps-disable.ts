@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { PIPELINE_FLAG, mustPipelineFlag, pipelinePath } from '../lib/pipelines.ts';
+import { PIPELINE_FLAG, mustPipelineFlag, pipelinePath } from '../lib/deploys/pipelines.ts';
 
 export default defineCommand({
   flags: { pipeline: PIPELINE_FLAG },

@@ -1,6 +1,6 @@
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { PIPELINE_FLAG, mustPipelineFlag, pipelinePath } from '../lib/pipelines.ts';
+import { PIPELINE_FLAG, mustPipelineFlag, pipelinePath } from '../lib/deploys/pipelines.ts';
 
 export default defineCommand({
   flags: {

@@ -1,6 +1,6 @@
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
-import { rollBack } from '../lib/updates/roll-back.ts';
+import { rollBack } from '../lib/deploys/updates/roll-back.ts';
 
 export default defineCommand({
   ofApp: true,

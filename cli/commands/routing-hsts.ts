@@ -1,7 +1,7 @@
-import { hstsValue } from '../../src/routing/hsts-value.ts';
+import { hstsValue } from '../../src/network/routing/hsts-value.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { parseDuration } from '../../src/text/duration.ts';
+import { parseDuration } from '../../src/lib/text/duration.ts';
 
 export default defineCommand({
   ofApp: true,

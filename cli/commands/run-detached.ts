@@ -1,7 +1,7 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { commandLine, ONE_OFF_FLAGS, startOneOff } from '../lib/run/one-off.ts';
-import { tailOneOff } from '../lib/run/tail-one-off.ts';
-import { warnOfUnmounted } from '../lib/run/warn-of-unmounted.ts';
+import { commandLine, ONE_OFF_FLAGS, startOneOff } from '../lib/dynos/run/one-off.ts';
+import { tailOneOff } from '../lib/dynos/run/tail-one-off.ts';
+import { warnOfUnmounted } from '../lib/dynos/run/warn-of-unmounted.ts';
 
 export default defineCommand({
   ofApp: true,

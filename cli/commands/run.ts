@@ -1,8 +1,8 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { commandLine, ONE_OFF_FLAGS, startOneOff } from '../lib/run/one-off.ts';
-import { runAttached } from '../lib/run/run-attached.ts';
+import { commandLine, ONE_OFF_FLAGS, startOneOff } from '../lib/dynos/run/one-off.ts';
+import { runAttached } from '../lib/dynos/run/run-attached.ts';
 import { terminalOf } from '../lib/line/terminal.ts';
-import { warnOfUnmounted } from '../lib/run/warn-of-unmounted.ts';
+import { warnOfUnmounted } from '../lib/dynos/run/warn-of-unmounted.ts';
 
 export default defineCommand({
   ofApp: true,

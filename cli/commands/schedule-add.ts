@@ -1,13 +1,13 @@
-import { localZone } from '../../src/schedule/local-zone.ts';
+import { localZone } from '../../src/dynos/schedule/local-zone.ts';
 import { JOB_SECONDS_MAX, OVERLAPS } from '../../src/ledger/jobs/job-types.ts';
 import { jobsPath, nextRunText, warnOfProblem } from '../lib/dynos/jobs.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { parseDuration } from '../../src/text/duration.ts';
-import { jobName } from '../../src/text/job-name.ts';
+import { parseDuration } from '../../src/lib/text/duration.ts';
+import { jobName } from '../../src/lib/text/job-name.ts';
 import { unchecked } from '../lib/api/unchecked.ts';
-import { warnOfUnmounted } from '../lib/run/warn-of-unmounted.ts';
-import { ONE_OFF_FLAGS } from '../lib/run/one-off.ts';
+import { warnOfUnmounted } from '../lib/dynos/run/warn-of-unmounted.ts';
+import { ONE_OFF_FLAGS } from '../lib/dynos/run/one-off.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,6 +1,6 @@
 import { JOB_ARG, jobsPath } from '../lib/dynos/jobs.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { jobName } from '../../src/text/job-name.ts';
+import { jobName } from '../../src/lib/text/job-name.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,7 +1,7 @@
 import { JOB_ARG, jobsPath } from '../lib/dynos/jobs.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { tailOneOff } from '../lib/run/tail-one-off.ts';
-import { jobName } from '../../src/text/job-name.ts';
+import { tailOneOff } from '../lib/dynos/run/tail-one-off.ts';
+import { jobName } from '../../src/lib/text/job-name.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -2,8 +2,8 @@ import type { JobResource, JobRunResource } from '../../src/api/dynos/job.ts';
 import { JOB_ARG, jobsPath, jobTime, nextRunText, warnOfProblem } from '../lib/dynos/jobs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
-import { formatDuration } from '../../src/text/duration.ts';
-import { jobName } from '../../src/text/job-name.ts';
+import { formatDuration } from '../../src/lib/text/duration.ts';
+import { jobName } from '../../src/lib/text/job-name.ts';
 
 const RUNS_PER_JOB = 3;
 

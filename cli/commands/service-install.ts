@@ -4,31 +4,37 @@ import type { ClusterResource } from '../../src/api/hosts/cluster.ts';
 import { parseInvite } from '../../src/peer/invite-token.ts';
 import { Client } from '../lib/api/client.ts';
 import { resolveEndpoint } from '../lib/api/endpoint.ts';
-import { joinCluster, readInvite } from '../lib/join-cluster.ts';
+import { joinCluster, readInvite } from '../lib/hosts/join-cluster.ts';
 import { ApiError, CliError } from '../lib/line/cli-error.ts';
 import { defineCommand, type CommandContext } from '../lib/line/command.ts';
 import type { World } from '../lib/line/world.ts';
 import type { Screen } from '../lib/print/screen.ts';
-import { installHostPackages } from '../lib/service/host-packages.ts';
-import { PACKAGE_MARK, PROGRAM_DIR } from '../../src/settings/installation.ts';
-import { DATA_DIR, PORTS_MARK, SYSTEMD_MARK } from '../lib/service/paths.ts';
-import { installProgram } from '../lib/service/program-files.ts';
-import { putFile } from '../lib/service/put-file.ts';
-import { hasPeer, moveData, mustBeMovable, mustBeUnused, ownData } from '../lib/service/service-data.ts';
+import { installHostPackages } from '../lib/hosts/service/host-packages.ts';
+import { PACKAGE_MARK, PROGRAM_DIR } from '../../src/lib/settings/installation.ts';
+import { DATA_DIR, PORTS_MARK, SYSTEMD_MARK } from '../lib/hosts/service/paths.ts';
+import { installProgram } from '../lib/hosts/service/program-files.ts';
+import { putFile } from '../lib/hosts/service/put-file.ts';
+import {
+  hasPeer,
+  moveData,
+  mustBeMovable,
+  mustBeUnused,
+  ownData,
+} from '../lib/hosts/service/service-data.ts';
 import {
   parseSettings,
   saveSettings,
   SETTING_FLAGS,
   settingsFile,
   type Settings,
-} from '../lib/service/settings.ts';
-import { logIn, sudoUser, type SudoUser } from '../lib/service/sudo-user.ts';
-import { arePortsFree, settleStandardPorts } from '../lib/service/standard-ports.ts';
-import { installUnit, isActive, mustManageService, startAgent } from '../lib/service/systemd.ts';
-import { prepareWelcome, printWelcome } from '../lib/service/welcome.ts';
+} from '../lib/hosts/service/settings.ts';
+import { logIn, sudoUser, type SudoUser } from '../lib/hosts/service/sudo-user.ts';
+import { arePortsFree, settleStandardPorts } from '../lib/hosts/service/standard-ports.ts';
+import { installUnit, isActive, mustManageService, startAgent } from '../lib/hosts/service/systemd.ts';
+import { prepareWelcome, printWelcome } from '../lib/hosts/service/welcome.ts';
 import { isSiteInvite } from '../../src/sites/link/invite-token.ts';
-import { describeJoin, joinSite } from '../lib/join-site.ts';
-import { raiseWatchLimit } from '../lib/service/watch-limit.ts';
+import { describeJoin, joinSite } from '../lib/sites/join-site.ts';
+import { raiseWatchLimit } from '../lib/hosts/service/watch-limit.ts';
 
 export default defineCommand({
   flags: {

@@ -2,15 +2,15 @@ import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { PACKAGE_MARK } from '../../src/settings/installation.ts';
-import { DATA_DIR } from '../lib/service/paths.ts';
-import { removeProgram } from '../lib/service/program-files.ts';
-import { runProgram } from '../lib/service/program.ts';
-import { DELETE_DATA, mustBeUnused } from '../lib/service/service-data.ts';
-import { mustManageService, removeUnit } from '../lib/service/systemd.ts';
-import { describeLocalData } from '../lib/service/local-data.ts';
-import { removeNetworkTraces } from '../lib/service/network-traces.ts';
-import { restoreWatchLimit } from '../lib/service/watch-limit.ts';
+import { PACKAGE_MARK } from '../../src/lib/settings/installation.ts';
+import { DATA_DIR } from '../lib/hosts/service/paths.ts';
+import { removeProgram } from '../lib/hosts/service/program-files.ts';
+import { runProgram } from '../lib/hosts/service/program.ts';
+import { DELETE_DATA, mustBeUnused } from '../lib/hosts/service/service-data.ts';
+import { mustManageService, removeUnit } from '../lib/hosts/service/systemd.ts';
+import { describeLocalData } from '../lib/hosts/service/local-data.ts';
+import { removeNetworkTraces } from '../lib/hosts/service/network-traces.ts';
+import { restoreWatchLimit } from '../lib/hosts/service/watch-limit.ts';
 
 export default defineCommand({
   flags: {

@@ -1,5 +1,5 @@
 import { PURPOSES } from '../../src/ledger/sites/site-types.ts';
-import { parseDuration } from '../../src/text/duration.ts';
+import { parseDuration } from '../../src/lib/text/duration.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';

@@ -1,4 +1,4 @@
-import { realName } from '../../src/settings/dotted-names.ts';
+import { realName } from '../../src/lib/settings/dotted-names.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 

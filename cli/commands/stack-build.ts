@@ -1,4 +1,4 @@
-import { afterRestarts, printRuntimes } from '../lib/host-runtimes.ts';
+import { afterRestarts, printRuntimes } from '../lib/deploys/host-runtimes.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
 

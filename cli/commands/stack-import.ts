@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { StacksResource } from '../../src/api/hosts/kith-stack.ts';
-import { afterRestarts } from '../lib/host-runtimes.ts';
+import { afterRestarts } from '../lib/deploys/host-runtimes.ts';
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 

@@ -2,7 +2,7 @@ import type { StacksResource } from '../../src/api/hosts/kith-stack.ts';
 import { DEFAULT_STACK, NEWEST_STACK } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatAgo } from '../lib/print/time.ts';
-import { awaitStacks, printRuntimes } from '../lib/host-runtimes.ts';
+import { awaitStacks, printRuntimes } from '../lib/deploys/host-runtimes.ts';
 import type { Screen } from '../lib/print/screen.ts';
 
 export default defineCommand({

@@ -1,8 +1,8 @@
-import { parseList } from '../lib/access.ts';
-import { showAuthorization } from '../lib/authorizations.ts';
+import { parseList } from '../lib/hosts/access.ts';
+import { showAuthorization } from '../lib/hosts/authorizations.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { parseDuration } from '../../src/text/duration.ts';
+import { parseDuration } from '../../src/lib/text/duration.ts';
 import { unchecked } from '../lib/api/unchecked.ts';
 
 export default defineCommand({

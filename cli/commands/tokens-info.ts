@@ -1,4 +1,4 @@
-import { authorizationPath, showAuthorization } from '../lib/authorizations.ts';
+import { authorizationPath, showAuthorization } from '../lib/hosts/authorizations.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({

@@ -1,6 +1,6 @@
-import { authorizationPath } from '../lib/authorizations.ts';
+import { authorizationPath } from '../lib/hosts/authorizations.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
-import { ORIGIN_FLAGS, originOf } from '../lib/issued.ts';
+import { ORIGIN_FLAGS, originOf } from '../lib/hosts/issued.ts';
 import { issuedPath, namePasses, type Origin } from '../../src/api/people/describe-passes.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { confirm } from '../lib/line/confirm.ts';

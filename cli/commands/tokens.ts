@@ -1,7 +1,7 @@
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { formatMoment } from '../lib/print/time.ts';
-import { ORIGIN_FLAGS, originOf, showPasses } from '../lib/issued.ts';
+import { ORIGIN_FLAGS, originOf, showPasses } from '../lib/hosts/issued.ts';
 import { describeIssuer, issuedPath } from '../../src/api/people/describe-passes.ts';
 
 export default defineCommand({

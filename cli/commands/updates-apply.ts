@@ -1,6 +1,6 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { applyUpdate } from '../lib/updates/apply-update.ts';
-import { describeOutcome } from '../lib/updates/guard-update.ts';
+import { applyUpdate } from '../lib/deploys/updates/apply-update.ts';
+import { describeOutcome } from '../lib/deploys/updates/guard-update.ts';
 
 export default defineCommand({
   ofApp: true,

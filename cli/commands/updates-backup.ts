@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { savePoint } from '../lib/updates/points.ts';
+import { savePoint } from '../lib/deploys/updates/points.ts';
 
 export default defineCommand({
   ofApp: true,

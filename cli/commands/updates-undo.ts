@@ -1,7 +1,7 @@
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { confirm } from '../lib/line/confirm.ts';
-import { choosePoint, goBack } from '../lib/updates/go-back.ts';
-import { whenIdle } from '../lib/updates/points.ts';
+import { choosePoint, goBack } from '../lib/deploys/updates/go-back.ts';
+import { whenIdle } from '../lib/deploys/updates/points.ts';
 
 export default defineCommand({
   ofApp: true,

@@ -1,12 +1,12 @@
 import { RUNNING_STAGES } from '../../src/ledger/restore-points/point-types.ts';
 import type { UpdateInfoResource, UpdateResource } from '../../src/api/updates/update.ts';
 import { describePoint, TAG_WORDS } from '../../src/api/updates/point-words.ts';
-import { NO_IMAGES, ONE_APP_FLAGS } from '../lib/images.ts';
+import { NO_IMAGES, ONE_APP_FLAGS } from '../lib/deploys/images.ts';
 import { ApiError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
-import { checkUpdates, readUpdates } from '../lib/updates/points.ts';
+import { checkUpdates, readUpdates } from '../lib/deploys/updates/points.ts';
 import { versionNews } from '../../src/api/updates/version-news.ts';
 
 export default defineCommand({

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { UpgradeStepResource, UpgradeStepsResource } from '../../src/api/hosts/upgrade-step.ts';
-import { applyBatches, type StepsClient } from '../../src/upgrades/finish/apply-batches.ts';
+import { applyBatches, type StepsClient } from '../../src/hosts/upgrades/finish/apply-batches.ts';
 import {
   batchesOf,
   countSteps,
@@ -10,15 +10,15 @@ import {
   kindOf,
   someNames,
   type Batch,
-} from '../../src/upgrades/finish/step-lists.ts';
-import { UPGRADE_STEPS } from '../../src/upgrades/upgrade-steps.ts';
+} from '../../src/hosts/upgrades/finish/step-lists.ts';
+import { UPGRADE_STEPS } from '../../src/hosts/upgrades/upgrade-steps.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
 import { ApiError, CliError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { askYesOrNo, confirm } from '../lib/line/confirm.ts';
 import type { Context } from '../lib/line/context.ts';
-import { checkSubjects } from '../lib/upgrade/check-subjects.ts';
-import { printSteps, printStepsInShort, progressText } from '../lib/upgrade/print-steps.ts';
+import { checkSubjects } from '../lib/hosts/upgrade/check-subjects.ts';
+import { printSteps, printStepsInShort, progressText } from '../lib/hosts/upgrade/print-steps.ts';
 
 /** A look may cross the site's uplink. */
 const SITE_POLL_MS = 2_000;

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { NO_WAIT, printUpgrade, watchUpgrade } from '../lib/upgrade/progress.ts';
+import { NO_WAIT, printUpgrade, watchUpgrade } from '../lib/hosts/upgrade/progress.ts';
 
 export default defineCommand({
   flags: { 'no-wait': NO_WAIT },

@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { printUpgrade, readUpgrade, watchUpgrade } from '../lib/upgrade/progress.ts';
+import { printUpgrade, readUpgrade, watchUpgrade } from '../lib/hosts/upgrade/progress.ts';
 
 export default defineCommand({
   flags: { wait: { kind: 'boolean', summary: 'follow the upgrade to its end; exit with 1 if it fails' } },

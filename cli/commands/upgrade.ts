@@ -1,7 +1,7 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { tellSiteUpgrade } from '../lib/sites/tell-site-changes.ts';
-import { NO_WAIT, printUpgrade, readUpgrade, watchUpgrade } from '../lib/upgrade/progress.ts';
-import { startUpgrade } from '../lib/upgrade/start-upgrade.ts';
+import { NO_WAIT, printUpgrade, readUpgrade, watchUpgrade } from '../lib/hosts/upgrade/progress.ts';
+import { startUpgrade } from '../lib/hosts/upgrade/start-upgrade.ts';
 
 export default defineCommand({
   args: { source: { is: 'required', summary: 'package file (.tgz or .deb), or a version or tag on npm' } },

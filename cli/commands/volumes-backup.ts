@@ -6,7 +6,7 @@ import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import type { Client } from '../lib/api/client.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { COPY_MS, volumesPath, whileTold, type VolumePath } from '../lib/data/volumes.ts';
-import { warnIfInCheckout } from '../lib/checkout-warning.ts';
+import { warnIfInCheckout } from '../lib/deploys/checkout-warning.ts';
 import { writeWhole } from '../lib/write-whole.ts';
 import { outputFile } from '../lib/data/backups.ts';
 

@@ -1,4 +1,4 @@
-import { warnOfOtherHome } from '../lib/deploy/layout.ts';
+import { warnOfOtherHome } from '../lib/deploys/push/layout.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseMount, volumesPath } from '../lib/data/volumes.ts';
 

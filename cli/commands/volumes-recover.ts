@@ -1,7 +1,7 @@
 import { requestRecovery, warnOfLosses } from '../lib/data/backups.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
-import { serversOf } from '../lib/databases/followers/read-status.ts';
-import { warnOfPromotion } from '../lib/databases/followers/show-status.ts';
+import { serversOf } from '../lib/data/databases/followers/read-status.ts';
+import { warnOfPromotion } from '../lib/data/databases/followers/show-status.ts';
 import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({

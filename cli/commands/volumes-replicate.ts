@@ -2,7 +2,7 @@ import type { VolumeResource } from '../../src/api/data/volume.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { awaitLiveCopy, liveCopyFacts, requestLiveCopy } from '../lib/data/live-copies.ts';
-import { peerPath } from '../lib/peers.ts';
+import { peerPath } from '../lib/hosts/peers.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { volumesPath } from '../lib/data/volumes.ts';
 import { verifyLiveCopy } from '../lib/data/verification.ts';

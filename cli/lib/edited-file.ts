@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { decodeText } from '../../src/text/decode-text.ts';
+import { decodeText } from '../../src/lib/text/decode-text.ts';
 import { passThrough } from './heroku/pass-through.ts';
 import { CliError } from './line/cli-error.ts';
 import type { World } from './line/world.ts';

@@ -11,7 +11,7 @@ import { sameUser } from '../../src/rights.ts';
 import type { AppPath } from '../../src/api/client.ts';
 import type { Client } from './api/client.ts';
 import type { FlagSpecs } from './line/specs.ts';
-import { newestReleases } from './releases.ts';
+import { newestReleases } from './deploys/releases.ts';
 
 export type ForeignApp = {
   readonly app: string;

@@ -1,5 +1,5 @@
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
-import { urlToOpen } from '../../src/names/app-urls.ts';
+import { urlToOpen } from '../../src/lib/names/app-urls.ts';
 
 /** Leaves out a default port. */
 export const appUrl = (app: AppOverview): string => new URL(urlToOpen(app)).href;

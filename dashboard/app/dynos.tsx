@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { jsonOrNull } from '../../src/text/json-or-null.ts';
+import { jsonOrNull } from '../../src/lib/text/json-or-null.ts';
 import { formatMiB, UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { hostLink } from '../lib/route.ts';

@@ -4,7 +4,7 @@ import { formatMiB, formatMs, formatNumber } from '../lib/format.ts';
 import { Plot } from '../parts/plot.tsx';
 import { Plots } from '../parts/plots.tsx';
 import type { AppProps } from './props.ts';
-import type { MetricsRange } from '../../src/metrics/series-types.ts';
+import type { MetricsRange } from '../../src/monitoring/metrics/series-types.ts';
 
 const perSecond = (value: number): string => `${formatNumber(value)}/s`;
 

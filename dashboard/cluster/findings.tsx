@@ -12,8 +12,8 @@ import { useSteady } from '../lib/steady.ts';
 import { missing } from './first-steps.tsx';
 import { shownFindings, type Focus } from '../lib/shown-findings.ts';
 import { STEPS_LINK, useRoute, type Route } from '../lib/route.ts';
-import type { ProblemResource } from '../../src/problems/problem-types.ts';
-import { batchesOf, countSteps, isOpen } from '../../src/upgrades/finish/step-lists.ts';
+import type { ProblemResource } from '../../src/monitoring/problems/problem-types.ts';
+import { batchesOf, countSteps, isOpen } from '../../src/hosts/upgrades/finish/step-lists.ts';
 
 const RemedyButton = lazy(async () => (await import('../remedies/remedy-button.tsx')).RemedyButton);
 

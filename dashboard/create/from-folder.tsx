@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { InstallSource } from '../../src/api/endpoints/installs.ts';
-import { COMPOSE_FILES } from '../../src/names/compose-files.ts';
+import { COMPOSE_FILES } from '../../src/lib/names/compose-files.ts';
 import { counted } from '../lib/format.ts';
 import { Checkbox, Labelled, optionalOf, textOf } from '../parts/fields.tsx';
 import { InputError } from '../parts/form.tsx';

@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 import type { RollbackResource } from '../../src/api/data/history.ts';
 import { prepareRollback } from '../../src/api/data/prepare-rollback.ts';
-import { formatTime } from '../../src/text/zoned-time.ts';
+import { formatTime } from '../../src/lib/text/zoned-time.ts';
 import type { AppProps } from '../app/props.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';

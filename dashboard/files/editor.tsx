@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { useRef } from 'preact/hooks';
 import type { FileChangeResource } from '../../src/api/files/file-types.ts';
 import { encodeRaw } from '../../src/api/files/raw-path.ts';
-import { openText, saveText } from '../../src/text/editable-text.ts';
+import { openText, saveText } from '../../src/lib/text/editable-text.ts';
 import type { Opened } from '../data/opener.tsx';
 import { api } from '../lib/api.ts';
 import { Dialog } from '../parts/dialog.tsx';

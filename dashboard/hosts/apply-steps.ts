@@ -1,5 +1,5 @@
-import { applyBatches, type StepsClient } from '../../src/upgrades/finish/apply-batches.ts';
-import { countSteps, isOpen, type Batch } from '../../src/upgrades/finish/step-lists.ts';
+import { applyBatches, type StepsClient } from '../../src/hosts/upgrades/finish/apply-batches.ts';
+import { countSteps, isOpen, type Batch } from '../../src/hosts/upgrades/finish/step-lists.ts';
 import { api, toApiError } from '../lib/api.ts';
 import { refresh } from '../lib/resource.ts';
 import { Store } from '../lib/store.ts';

@@ -14,7 +14,7 @@ import {
   STATE_WORDS,
   type Batch,
   type SharedStep,
-} from '../../src/upgrades/finish/step-lists.ts';
+} from '../../src/hosts/upgrades/finish/step-lists.ts';
 import { counted } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { useRoute } from '../lib/route.ts';

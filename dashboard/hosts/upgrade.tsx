@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import type { UpgradeResource } from '../../src/api/hosts/upgrade.ts';
-import { warningsBesideSteps } from '../../src/upgrades/finish/step-lists.ts';
+import { warningsBesideSteps } from '../../src/hosts/upgrades/finish/step-lists.ts';
 import { api } from '../lib/api.ts';
 import { counted, UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';

@@ -9,7 +9,7 @@ export type Line = {
 
 export const LINES_MAX = 2_000;
 
-/** The newest lines of a log session. `src/logs/log-event.ts` writes the events. */
+/** The newest lines of a log session. `src/monitoring/logs/log-event.ts` writes the events. */
 export class LogBuffer {
   lines: readonly Line[] = [];
   #cursor = '';

@@ -1,4 +1,4 @@
-import type { ProblemResource } from '../../src/problems/problem-types.ts';
+import type { ProblemResource } from '../../src/monitoring/problems/problem-types.ts';
 
 const SHOWN_MAX = 2;
 

@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import type { DomainResource } from '../../src/api/routing/domain.ts';
 import type { HttpsResource } from '../../src/api/certificates/https.ts';
 import type { SniEndpointResource } from '../../src/api/certificates/sni-endpoint.ts';
-import { coversName } from '../../src/names/covers-name.ts';
+import { coversName } from '../../src/lib/names/covers-name.ts';
 import type { AppProps } from '../app/props.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';

@@ -1,5 +1,5 @@
-import { isUnderLocalRoot } from '../../src/names/local-root-names.ts';
-import { bareHost } from '../../src/outside/ip-address.ts';
+import { isUnderLocalRoot } from '../../src/lib/names/local-root-names.ts';
+import { bareHost } from '../../src/lib/outside/ip-address.ts';
 
 export function isAtLocalName(): boolean {
   return isUnderLocalRoot(bareHost(location.hostname));

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { insideText, outsideText } from '../../src/api/routing/published-port-text.ts';
 import type { PublishResult, PublishedPortResource } from '../../src/api/routing/published-port.ts';
-import { parsePortSpec } from '../../src/routing/published/port-spec.ts';
+import { parsePortSpec } from '../../src/network/routing/published/port-spec.ts';
 import type { AppProps } from '../app/props.ts';
 import { TypeSelect } from '../data/type-select.tsx';
 import { api } from '../lib/api.ts';

@@ -6,7 +6,7 @@ import { UNKNOWN } from '../lib/format.ts';
 import { useStore } from '../lib/store.ts';
 import { openChart } from './chart.ts';
 import { theme } from './theme.tsx';
-import type { Series } from '../../src/metrics/series-types.ts';
+import type { Series } from '../../src/monitoring/metrics/series-types.ts';
 
 type Props = {
   readonly title: string;

@@ -4,7 +4,7 @@ import { useResource } from '../lib/resource.ts';
 import { Store, useStore } from '../lib/store.ts';
 import { Section } from './basics.tsx';
 import { Loaded } from './notice.tsx';
-import type { MetricsRange } from '../../src/metrics/series-types.ts';
+import type { MetricsRange } from '../../src/monitoring/metrics/series-types.ts';
 
 type MetricsPath = `/kith/metrics?${string}` | `/kith/apps/${string}/metrics?${string}`;
 type Props<Path extends MetricsPath> = {

@@ -46,7 +46,7 @@ export function ChannelFields(): VNode {
   );
 }
 
-/** The form that `src/names/channel-url.ts` reads. */
+/** The form that `src/lib/names/channel-url.ts` reads. */
 export function channelUrlOf(form: FormData): string {
   const kind = textOf(form, 'kind');
   if (kind === 'url') return textOf(form, 'url');

@@ -1,7 +1,7 @@
 import { createDatabase } from '../data/create-database.ts';
 import { api } from '../lib/api.ts';
 import { STARTED, type Step } from './step.ts';
-import type { AppRemedy } from '../../src/problems/remedy.ts';
+import type { AppRemedy } from '../../src/monitoring/problems/remedy.ts';
 
 /** Null for a remedy of a newer agent. */
 export function appStep(remedy: AppRemedy): Step | null {

@@ -2,7 +2,7 @@ import { WHILE_COPYING } from '../data/limits.ts';
 import { api } from '../lib/api.ts';
 import { InputError } from '../parts/form.tsx';
 import { STARTED, type Step } from './step.ts';
-import type { ClusterRemedy } from '../../src/problems/remedy.ts';
+import type { ClusterRemedy } from '../../src/monitoring/problems/remedy.ts';
 import { issuedPath } from '../../src/api/people/describe-passes.ts';
 
 const SAFEGUARDS = {

@@ -15,7 +15,7 @@ import { appStep } from './app-steps.ts';
 import { clusterStep } from './cluster-steps.ts';
 import { LostHost } from './lost-host.tsx';
 import type { Step } from './step.ts';
-import type { ChoiceRemedy, DataRemedy, Remedy } from '../../src/problems/remedy.ts';
+import type { ChoiceRemedy, DataRemedy, Remedy } from '../../src/monitoring/problems/remedy.ts';
 
 type Props = { readonly remedy: Remedy; readonly overview: OverviewResource };
 

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connectEngine } from '../../agent/lib/docker/engine.ts';
-import { LABEL, ownFilter, peerHash } from '../../agent/runtimes/docker/labels.ts';
+import { LABEL, ownFilter, peerHash } from '../../agent/dynos/runtimes/docker/labels.ts';
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
 import { startRegistry } from '../../test/helpers/images.ts';
 import { hostProcesses } from '../lib/host-processes.ts';

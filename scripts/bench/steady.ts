@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DynoResource } from '../../src/api/dynos/dyno.ts';
-import { sumOf } from '../../src/metrics/request-counts.ts';
+import { sumOf } from '../../src/monitoring/metrics/request-counts.ts';
 import { isRunning } from '../../agent/lib/processes/is-running.ts';
-import { packCheckout } from '../../test/upgrades/packages.ts';
+import { packCheckout } from '../../test/hosts/upgrades/packages.ts';
 import type { AgentProcess } from '../lib/agent-process.ts';
 import { appRequest } from '../lib/app-request.ts';
 import { kith, must } from '../lib/kith.ts';

@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readScript } from '../../outside/read-script.ts';
-import { DEFAULT_SETTINGS } from '../../agent/router/settings.ts';
+import { DEFAULT_SETTINGS } from '../../agent/network/router/settings.ts';
 import type { DynoResource } from '../../src/api/dynos/dyno.ts';
 import type { AgentProcess } from '../lib/agent-process.ts';
 import { appRequest } from '../lib/app-request.ts';

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'no
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
-import { parseImageName } from '../../src/names/image-name.ts';
+import { parseImageName } from '../../src/lib/names/image-name.ts';
 import {
   digestOf,
   MEDIA_TYPES,

@@ -9,11 +9,15 @@
 import { globSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { build, type Plugin } from 'rolldown';
-import { foldVersion } from '../../agent/snapshots/fold-version.ts';
+import { foldVersion } from '../../agent/hosts/snapshots/fold-version.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 /** The entry points of processes and threads. */
-const PROGRAMS = ['agent/**/{main,*-main}.ts', 'agent/upgrades/supervisor.ts', 'cli/lib/installs/main.ts'];
+const PROGRAMS = [
+  'agent/**/{main,*-main}.ts',
+  'agent/hosts/upgrades/supervisor.ts',
+  'cli/lib/installs/main.ts',
+];
 /** These find native code in their own folders. */
 const NATIVE = ['classic-level', 'koffi'];
 /** The Redis client can use these. Kith does not, and only some checkouts have them. */
@@ -86,7 +90,7 @@ const LEAN_DOCKERODE: Plugin = {
 const FOLD_VERSION: Plugin = {
   name: 'fold-version',
   load: {
-    filter: { id: /\/agent\/snapshots\/fold-version\.ts$/ },
+    filter: { id: /\/agent\/hosts\/snapshots\/fold-version\.ts$/ },
     handler: () => `export const foldVersion = () => '${foldVersion()}';`,
   },
 };

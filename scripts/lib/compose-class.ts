@@ -1,4 +1,4 @@
-import type { Note, Plan } from '../../cli/lib/compose/plan/plan-types.ts';
+import type { Note, Plan } from '../../cli/lib/deploys/compose/plan/plan-types.ts';
 
 /** From best to worst. */
 export const CLASSES = ['works as written', 'needs an x-kith line', 'blocked'] as const;

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readScript } from '../../outside/read-script.ts';
 import { COMMAND_LIST } from '../../cli/commands.ts';
-import { packInstallation } from '../../cli/lib/service/pack-installation.ts';
-import { PACKAGE_MARK, PROGRAM_DIR } from '../../src/settings/installation.ts';
-import { DATA_DIR, LAUNCHER, SERVICE_USER, UNIT_FILE } from '../../cli/lib/service/paths.ts';
-import { addCommands } from '../../cli/lib/service/program-files.ts';
-import { runProgram } from '../../cli/lib/service/program.ts';
-import { putFile } from '../../cli/lib/service/put-file.ts';
-import { UNIT_HEADER } from '../../cli/lib/service/unit.ts';
+import { packInstallation } from '../../cli/lib/hosts/service/pack-installation.ts';
+import { PACKAGE_MARK, PROGRAM_DIR } from '../../src/lib/settings/installation.ts';
+import { DATA_DIR, LAUNCHER, SERVICE_USER, UNIT_FILE } from '../../cli/lib/hosts/service/paths.ts';
+import { addCommands } from '../../cli/lib/hosts/service/program-files.ts';
+import { runProgram } from '../../cli/lib/hosts/service/program.ts';
+import { putFile } from '../../cli/lib/hosts/service/put-file.ts';
+import { UNIT_HEADER } from '../../cli/lib/hosts/service/unit.ts';
 import { ROOT } from './agent-process.ts';
 
 export type PackageOptions = {

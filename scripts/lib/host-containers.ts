@@ -1,6 +1,6 @@
 import { realpathSync } from 'node:fs';
 import { connectEngine, unlessGone, type Engine } from '../../agent/lib/docker/engine.ts';
-import { ownFilter, peerHash } from '../../agent/runtimes/docker/labels.ts';
+import { ownFilter, peerHash } from '../../agent/dynos/runtimes/docker/labels.ts';
 
 /**
  * Kills a peer's containers, as a host crash would.

@@ -1,4 +1,4 @@
-import { newSeed, signerOf } from '../../agent/lib/link-keys.ts';
+import { newSeed, signerOf } from '../../agent/sites/lib/link-keys.ts';
 import { Connection } from '../../agent/sites/link/connection.ts';
 import { dialLink, exchangeVerdicts, greet } from '../../agent/sites/link/handshake.ts';
 import { ORDER_BYTES_MAX, pack, unpack, type Parts } from '../../agent/sites/link/packing.ts';

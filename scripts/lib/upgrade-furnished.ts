@@ -3,9 +3,9 @@ import type { UpgradeStepsResource } from '../../src/api/hosts/upgrade-step.ts';
 import type { ServerStatus } from '../../src/api/servers/status-types.ts';
 import { Cluster, inviteOf, startCluster } from '../../test/cluster/cluster.ts';
 import { eventually } from '../../test/helpers/eventually.ts';
-import { clusterProfile, WEB_PORTS } from '../../test/upgrades/cluster-profile.ts';
-import { addCopyAndSchedules, addStores, furnish, type Kith } from '../../test/upgrades/furnish.ts';
-import { Writer } from '../../test/upgrades/writer.ts';
+import { clusterProfile, WEB_PORTS } from '../../test/hosts/upgrades/cluster-profile.ts';
+import { addCopyAndSchedules, addStores, furnish, type Kith } from '../../test/hosts/upgrades/furnish.ts';
+import { Writer } from '../../test/hosts/upgrades/writer.ts';
 
 /** `program` is the old launcher. Without today's `file`, that version has no `kith upgrade`, live copies or schedules. */
 export type OldVersion = { readonly program: string; readonly file: string | null };

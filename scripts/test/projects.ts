@@ -35,5 +35,5 @@ export function projectOf(file: string): Project {
 }
 
 export function usesBuild(file: string): boolean {
-  return file.startsWith('test/router/') || /^(agents|browser|docker)/.test(projectOf(file));
+  return file.startsWith('test/network/router/') || /^(agents|browser|docker)/.test(projectOf(file));
 }

@@ -7,7 +7,7 @@ import { regionRef, STACK_NAME, stackRef, type NamedResource } from './stack.ts'
 import { uuidOf } from './ids.ts';
 import { isoTime } from './time.ts';
 import { currentRelease } from '../ledger/releases/current-release.ts';
-import { isKithServer } from '../databases/servers.ts';
+import { isKithServer } from '../lib/databases/servers.ts';
 
 export type AppRef = { readonly id: string; readonly name: string };
 

@@ -1,4 +1,4 @@
-import { oversize } from '../limits/config-size.ts';
+import { oversize } from '../lib/limits/config-size.ts';
 import { PlatformError } from '../errors.ts';
 import type { Sealed } from '../ledger/values.ts';
 import type { Release } from '../ledger/releases/release-types.ts';

@@ -1,5 +1,5 @@
 import type { ConnectionsResource } from '../api/addons/connection.ts';
-import type { Counts } from '../databases/data-counts.ts';
+import type { Counts } from '../data/databases/data-counts.ts';
 import type { AddonId } from '../ids.ts';
 
 /**
@@ -76,7 +76,7 @@ export type SsoRequest = {
 };
 
 /**
- * An add-on provider: either built in, or an HTTP service behind `agent/addons/http-provider.ts`. Every call must be
+ * An add-on provider: either built in, or an HTTP service behind `agent/data/addons/http-provider.ts`. Every call must be
  * safe to repeat, including from two peers and after a peer crashes. `signal` cancels a call after 25 s.
  *
  * Calls reject with a PlatformError. `invalid_params` means that the provider refused and changed nothing; the user

@@ -1,5 +1,5 @@
 import type { ConnectionsResource } from '../api/addons/connection.ts';
-import type { Counts } from '../databases/data-counts.ts';
+import type { Counts } from '../data/databases/data-counts.ts';
 import type { AddonId, AppId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { ProviderManifest } from '../ledger/addons/provider-types.ts';

@@ -17,7 +17,7 @@ export interface Blobs {
   /** Reads a blob, and returns whether it is here and whole. The next `fetch` tries to replace a damaged one. */
   verify(id: BlobId): Promise<boolean>;
   /**
-   * Copies a blob to up to `copies` of these peers. Spare copies go to one place: see `src/blobs/copy-targets.ts`.
+   * Copies a blob to up to `copies` of these peers. Spare copies go to one place: see `src/hosts/blobs/copy-targets.ts`.
    * With `all`, each peer needs the blob, wherever it is.
    * Resolves with the peers that stored it durably.
    */

@@ -1,5 +1,5 @@
 import type { AppId, DynoId } from '../ids.ts';
-import type { OpenLookups } from '../routing/table.ts';
+import type { OpenLookups } from '../network/routing/table.ts';
 
 /** A dyno in a container. `host` is its IPv4 address. */
 export type NetworkedDyno = {

@@ -1,4 +1,4 @@
-import type { Period, Span, WalHead } from '../history/span-types.ts';
+import type { Period, Span, WalHead } from '../data/wal-history/span-types.ts';
 import type { AddonId, AppId, PeerId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { BackupTarget } from '../ledger/backups/backup-types.ts';

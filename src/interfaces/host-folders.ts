@@ -1,4 +1,4 @@
-import type { Found } from '../folders/sighting.ts';
+import type { Found } from '../dynos/folders/sighting.ts';
 import type { FolderPlace } from '../ledger/folders/folder-types.ts';
 
 /** What a host has at a path. */

@@ -1,5 +1,5 @@
 import type { Privilege } from '../ledger/containers/privileges.ts';
-import type { ImageName } from '../names/image-name.ts';
+import type { ImageName } from '../lib/names/image-name.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 import type { ImageOrigin, ImageTrial, ImageUpdates } from '../ledger/images/image-types.ts';
 import type { TagStatus } from '../ledger/images/running-image.ts';

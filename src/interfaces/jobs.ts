@@ -1,4 +1,4 @@
-import type { JobRun, RunsOf } from '../jobs/run-types.ts';
+import type { JobRun, RunsOf } from '../dynos/jobs/run-types.ts';
 import type { Job } from '../ledger/jobs/job-types.ts';
 
 /** The runs of scheduled jobs. */

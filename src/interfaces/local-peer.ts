@@ -1,17 +1,17 @@
 import type { Duplex, Readable } from 'node:stream';
 import type { AddonId, AppId, DynoId, OpId, PeerId, PipelineId, ReleaseId } from '../ids.ts';
-import type { FactsVersion } from '../deltas/delta.ts';
-import type { DynoUsage } from '../reports/dyno-usage.ts';
+import type { FactsVersion } from '../hosts/deltas/delta.ts';
+import type { DynoUsage } from '../lib/reports/dyno-usage.ts';
 import type { PeerFacts, Verdict } from '../facts.ts';
-import type { AddressCheck } from '../floating/must-be-free.ts';
+import type { AddressCheck } from '../network/floating/must-be-free.ts';
 import type { FolderCheck } from './host-folders.ts';
 import type { Command, CommandContext } from '../ledger/command.ts';
 import type { Op } from '../ledger/op.ts';
 import type { View } from '../ledger/view.ts';
 import type { DynoSpec, ExecSpec } from './runtime.ts';
 import type { When } from './when.ts';
-import type { Unplaced } from '../placement/types.ts';
-import type { Examination, Focus } from '../problems/problem-types.ts';
+import type { Unplaced } from '../dynos/placement/types.ts';
+import type { Examination, Focus } from '../monitoring/problems/problem-types.ts';
 
 /** The owner of a sealed value. Unsealing fails with any other owner. */
 export type SealOwner = AppId | AddonId | PipelineId | 'cluster';

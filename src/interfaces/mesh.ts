@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import type { PeerId } from '../ids.ts';
 import type { Vector } from '../ledger/author-logs.ts';
-import type { PortState } from '../membership/types.ts';
+import type { PortState } from '../hosts/membership/types.ts';
 
 /** The other end of a link to a peer. */
 export type LinkEnd = {

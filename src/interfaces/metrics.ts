@@ -1,8 +1,8 @@
 import type { AppId, PeerId } from '../ids.ts';
-import type { Samples } from '../metrics/history.ts';
-import type { Reading } from '../metrics/reading.ts';
-import type { ErrorRate } from '../metrics/error-rate.ts';
-import type { MetricsRange } from '../metrics/series-types.ts';
+import type { Samples } from '../monitoring/metrics/history.ts';
+import type { Reading } from '../monitoring/metrics/reading.ts';
+import type { ErrorRate } from '../monitoring/metrics/error-rate.ts';
+import type { MetricsRange } from '../monitoring/metrics/series-types.ts';
 
 /** Collects measurements from all live peers. Omits peers that time out. */
 export interface Metrics {

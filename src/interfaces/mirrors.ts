@@ -1,6 +1,6 @@
 import type { OpId, PeerId, VolumeId } from '../ids.ts';
 import type { VolumeRef } from './volumes.ts';
-import type { VerificationFact } from '../reports/mirror.ts';
+import type { VerificationFact } from '../lib/reports/mirror.ts';
 import type { CommandOf } from '../ledger/command.ts';
 
 /** `source` names the writer's copy, and `copy` the mirror. */
@@ -110,7 +110,7 @@ export interface Mirrors {
   refresh(ref: VolumeRef, signal: AbortSignal): Promise<void>;
   /** Lets the writer mend the damage that the holder has found. */
   mend(ref: VolumeRef, signal: AbortSignal): Promise<void>;
-  /** Lets that peer write a wish of the cluster's policy. See `authorOf` in `src/protection/failover-rules.ts`. */
+  /** Lets that peer write a wish of the cluster's policy. See `authorOf` in `src/data/protection/failover-rules.ts`. */
   wishAt(peer: PeerId, command: CommandOf<'volume.mirror'>): Promise<void>;
   /** See `MirrorVerifier.start`. */
   verify(ref: VolumeRef): Promise<number>;

@@ -1,7 +1,7 @@
 import type { PeerId } from '../ids.ts';
 import type { CommandContext } from '../ledger/command.ts';
 import type { Replication } from '../ledger/volumes/roles-types.ts';
-import type { Observation, Order } from '../roles/replica-types.ts';
+import type { Observation, Order } from '../data/roles/replica-types.ts';
 import type { DynoAddress, ExecSession, ExecSpec } from './runtime.ts';
 import type { VolumeRef } from './volumes.ts';
 

@@ -1,9 +1,9 @@
 import type { AppId, DynoId, PeerId } from '../ids.ts';
-import type { RouterCounts } from '../metrics/request-counts.ts';
-import type { PublishedReport } from '../routing/published/report-types.ts';
-import type { CertTable } from '../routing/choose-certificate.ts';
-import type { RouteTable } from '../routing/table.ts';
-import type { PageTable } from '../routing/custom-pages.ts';
+import type { RouterCounts } from '../monitoring/metrics/request-counts.ts';
+import type { PublishedReport } from '../network/routing/published/report-types.ts';
+import type { CertTable } from '../network/routing/choose-certificate.ts';
+import type { RouteTable } from '../network/routing/table.ts';
+import type { PageTable } from '../network/routing/custom-pages.ts';
 
 /** A `heroku[router]` line for an app's log. */
 export type RouterLog = { readonly app: AppId; readonly timeUs: number; readonly text: string };

@@ -6,7 +6,7 @@ import type { AppId, DynoId } from '../ids.ts';
 import type { Freezer, FreezerTurns } from './freezer.ts';
 import type { GroupNetwork } from './group-network.ts';
 import type { SlugFiles } from './slug-files.ts';
-import type { Problem } from '../problems/problem-types.ts';
+import type { Problem } from '../monitoring/problems/problem-types.ts';
 
 /** Everything that a runtime needs to run one dyno. */
 export type DynoSpec = {

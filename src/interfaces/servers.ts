@@ -1,14 +1,14 @@
 import type { Readable } from 'node:stream';
 import type { Server } from '../api/servers/server-status.ts';
-import type { ScriptsVerdict } from '../databases/setup/judge-scripts.ts';
-import type { ServerKind } from '../databases/servers.ts';
-import type { ServerWish, SetupProgress, SetupStep } from '../databases/setup/setup-types.ts';
+import type { ScriptsVerdict } from '../data/databases/setup/judge-scripts.ts';
+import type { ServerKind } from '../lib/databases/servers.ts';
+import type { ServerWish, SetupProgress, SetupStep } from '../data/databases/setup/setup-types.ts';
 import type { AppId, PeerId } from '../ids.ts';
 import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { UserEmail } from '../ledger/values.ts';
 import type { Engine } from '../ledger/volumes/roles-types.ts';
 import type { OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
-import type { Arrival } from '../volumes/plan-arrival.ts';
+import type { Arrival } from '../data/volumes/plan-arrival.ts';
 
 /** Compares each server's slug with this agent's scripts. */
 export interface ServerScripts {

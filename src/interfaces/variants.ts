@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import type { SlugDeploy } from '../variants/slug-history.ts';
+import type { SlugDeploy } from '../deploys/variants/slug-history.ts';
 import type { SlugRef } from '../ledger/releases/release-types.ts';
 
 export type VariantJob = SlugDeploy & {

@@ -10,7 +10,7 @@ import type { ContainerBody, ContainerCommand } from './containers/container-typ
 import type { AcmBody, AcmCommand } from './domains/acm-types.ts';
 import type { CertBody, CertCommand } from './domains/cert-types.ts';
 import type { DomainBody, DomainCommand } from './domains/domain-types.ts';
-import type { HistoryBody, HistoryCommand } from './history/history-types.ts';
+import type { HistoryBody, HistoryCommand } from './wal-history/history-types.ts';
 import type { HttpsBody, HttpsCommand } from './https/https-types.ts';
 import type { LogDrainBody, LogDrainCommand } from './log-drains/drain-types.ts';
 import type { ImageBody, ImageCommand } from './images/image-types.ts';

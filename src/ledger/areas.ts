@@ -46,7 +46,7 @@ import { safeguardArea } from './safeguards/safeguard-area.ts';
 import { protectionArea } from './protection/protection-area.ts';
 import { webPortArea } from './web-ports/web-port-area.ts';
 import { zoneArea } from './zones/zone-area.ts';
-import { historyArea } from './history/history-area.ts';
+import { historyArea } from './wal-history/history-area.ts';
 
 const AREAS: { readonly [Name in keyof Areas]: Area<Areas[Name]['body'], Areas[Name]['command']> } = {
   access: accessArea,

@@ -14,7 +14,7 @@ import type { OpBody } from './op.ts';
 import { assignPortNumbers } from './internal-ports/port-numbers.ts';
 import { markOf } from './request-stamp.ts';
 import { SnapshotDamage } from './snapshots/records.ts';
-import { ChunkedMap } from '../collections/chunked-map.ts';
+import { ChunkedMap } from '../lib/collections/chunked-map.ts';
 import { nextDomainHolders } from './domains/domain-holders.ts';
 
 /** The key that detects a retried request: the kind of write, its app, and the request id. */

@@ -40,7 +40,7 @@ import type { Register } from './register.ts';
 import type { WebPorts } from './web-ports/web-port-types.ts';
 import { NO_SITES, toSites, type SitesState } from './sites/fold-sites.ts';
 import { toZones, type ZonesState } from './zones/fold-zones.ts';
-import { type HistoriesState, toHistories } from './history/fold-history.ts';
+import { type HistoriesState, toHistories } from './wal-history/fold-history.ts';
 import { type StepsState, toSteps } from './upgrades/fold-steps.ts';
 
 /**

@@ -1,4 +1,4 @@
-/* The head of a sealed value. `agent/keys/data-keys.ts` describes the whole. */
+/* The head of a sealed value. `agent/hosts/keys/data-keys.ts` describes the whole. */
 import type { Sealed } from './values.ts';
 
 export const SEAL_VERSION = 1;

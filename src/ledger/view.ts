@@ -24,7 +24,7 @@ import type { WebPorts } from './web-ports/web-port-types.ts';
 import type { Sites } from './sites/site-types.ts';
 import type { Thefts } from './thefts/theft-types.ts';
 import type { Zones } from './zones/zone-types.ts';
-import type { History } from './history/history-types.ts';
+import type { History } from './wal-history/history-types.ts';
 import type { ClusterCa } from './authorities/authority-types.ts';
 import type { Policy } from './protection/protection-types.ts';
 

@@ -2,13 +2,13 @@
  * Tracks where members can be reached. When a host's address changes:
  *
  * 1. `agent/boot/network/own-addresses.ts` notices. It checks the interfaces every second and whenever a link comes up.
- *    `agent/config/addresses.ts` selects the addresses to announce, unless settings override them
- *    (`agent/config/advertise.ts`).
+ *    `agent/boot/config/addresses.ts` selects the addresses to announce, unless settings override them
+ *    (`agent/boot/config/advertise.ts`).
  * 2. The state machine gets an `addresses` event and publishes them in its facts, as `hosts` and (for older agents)
  *    `addrs`. `agent/boot/network/tls.ts` issues a new certificate for the API.
- * 3. The mesh drops links from the old address (`agent/mesh/local-address.ts`), repeats its multicast DNS query
- *    (`agent/mesh/discovery.ts`) and dials all disconnected members, trying their addresses in parallel
- *    (`agent/mesh/answering.ts`).
+ * 3. The mesh drops links from the old address (`agent/hosts/mesh/local-address.ts`), repeats its multicast DNS query
+ *    (`agent/hosts/mesh/discovery.ts`) and dials all disconnected members, trying their addresses in parallel
+ *    (`agent/hosts/mesh/answering.ts`).
  * 4. Other peers put the new address ahead of the old ones (`src/peer/address-book.ts`). The address book is stored on
  *    disk, so that hosts find each other after a power cut.
  * 5. `src/peer/routes/reach.ts` gives the router all of the peer's usable addresses, starting with that of the working link.

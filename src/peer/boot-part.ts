@@ -1,5 +1,5 @@
 import type { PeerId } from '../ids.ts';
-import { verdictOf } from '../membership/membership.ts';
+import { verdictOf } from '../hosts/membership/membership.ts';
 import type { Work } from './work.ts';
 
 /** How long to wait for members that we could not reach, since they may be booting too. */

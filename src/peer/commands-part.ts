@@ -19,7 +19,7 @@ import type { Command, CommandContext, CommandResult } from '../ledger/command.t
 import { decide } from '../ledger/decide.ts';
 import { FORMAT, FORMAT_WITH_NEARNESS } from '../ledger/format.ts';
 import { homeKey } from '../ledger/home.ts';
-import { copyText, REMOVED } from '../reports/removed.ts';
+import { copyText, REMOVED } from '../lib/reports/removed.ts';
 import { mayBelong, STANDING_WAIT_MS } from './boot-part.ts';
 import { homeOf, isReachable } from './homes.ts';
 import { appendOwn, askForMissing, lacks } from './ledger-part.ts';
@@ -30,8 +30,8 @@ import { isOutdatedError, whyOutdated } from './dynos/outdated-part.ts';
 import type { PendingCommand, Write } from './state.ts';
 import { EXTRA_MS_MAX, TURN_MS } from './turns-part.ts';
 import { withEntry, withoutEntry, type Work } from './work.ts';
-import { distanceMs } from '../membership/round-trips.ts';
-import { travelMs } from '../membership/timing.ts';
+import { distanceMs } from '../hosts/membership/round-trips.ts';
+import { travelMs } from '../hosts/membership/timing.ts';
 import { takeoverRefusal } from './leases/pledges-part.ts';
 
 /** How long to wait for the ops of a write that an older home peer has made. */

@@ -1,13 +1,13 @@
-import { createExchange } from '../deltas/exchange.ts';
-import { cycleAt } from '../dynos/cycling.ts';
-import { adoptLife } from '../dynos/life.ts';
-import { createFloating } from '../floating/floating-state.ts';
+import { createExchange } from '../hosts/deltas/exchange.ts';
+import { cycleAt } from '../dynos/life/cycling.ts';
+import { adoptLife } from '../dynos/life/life.ts';
+import { createFloating } from '../network/floating/floating-state.ts';
 import type { BlobId, Epoch, OpId } from '../ids.ts';
 import { digest } from '../ledger/codec.ts';
 import { emptyFold } from '../ledger/fold.ts';
 import type { StoredOp } from '../ledger/op.ts';
-import { createMembership } from '../membership/membership.ts';
-import { createPlacement } from '../placement/plan.ts';
+import { createMembership } from '../hosts/membership/membership.ts';
+import { createPlacement } from '../dynos/placement/plan.ts';
 import type { Now, Step } from '../step.ts';
 import type { AddressBook } from './address-book.ts';
 import type { PeerEffect } from './effects.ts';
@@ -17,16 +17,16 @@ import { beginEpoch } from './ledger-part.ts';
 import { stepPeer } from './step-peer.ts';
 import { dueIn } from './release-part.ts';
 import type { PeerIdentity, PeerState } from './state.ts';
-import type { TwinEnd } from '../reports/twins.ts';
+import type { TwinEnd } from '../lib/reports/twins.ts';
 import { beginWork } from './work.ts';
-import { electorateOf } from '../leases/electorate.ts';
-import { createVoter, type Fences } from '../leases/voter.ts';
-import type { Naps } from '../reports/nap.ts';
+import { electorateOf } from '../dynos/leases/electorate.ts';
+import { createVoter, type Fences } from '../dynos/leases/voter.ts';
+import type { Naps } from '../lib/reports/nap.ts';
 import { createSleep } from './dynos/sleep-part.ts';
 import { emptyLedger, withStoredOps, type Ledger } from '../ledger/ledger.ts';
-import { ChunkedMap } from '../collections/chunked-map.ts';
+import { ChunkedMap } from '../lib/collections/chunked-map.ts';
 import { adoptGuard } from './leases/guards-part.ts';
-import { NO_NEARNESS } from '../nearness/nearness-state.ts';
+import { NO_NEARNESS } from '../hosts/nearness/nearness-state.ts';
 
 /** A local dyno that outlived the previous agent. */
 export type AdoptedDyno = Parameters<typeof adoptLife>[0] & {

@@ -1,9 +1,9 @@
-import { ChunkedMap } from '../collections/chunked-map.ts';
+import { ChunkedMap } from '../lib/collections/chunked-map.ts';
 import { dutiesIn } from '../ledger/areas.ts';
 import { type Duty } from '../ledger/duty.ts';
 import type { PeerId } from '../ids.ts';
 import { FORMAT, FORMAT_WITH_OUTCOMES } from '../ledger/format.ts';
-import { isCramped } from '../limits/disk-need.ts';
+import { isCramped } from '../lib/limits/disk-need.ts';
 import { homeOfKey } from './homes.ts';
 import { isReplaying } from './replay-part.ts';
 import type { DutiesFrom, PeerState } from './state.ts';

@@ -12,12 +12,12 @@ import type { LogRange } from '../ledger/author-logs.ts';
 import type { CommandResult } from '../ledger/command.ts';
 import type { Duty } from '../ledger/duty.ts';
 import type { StoredOp } from '../ledger/op.ts';
-import type { DynoEffect, DynoLife, LeaseEvent } from '../dynos/types.ts';
-import type { SeatEffect } from '../floating/seat.ts';
+import type { DynoEffect, DynoLife, LeaseEvent } from '../dynos/life/types.ts';
+import type { SeatEffect } from '../network/floating/seat.ts';
 import type { FormerHolders } from '../interfaces/address-holder.ts';
-import type { WantedSlot } from '../placement/types.ts';
+import type { WantedSlot } from '../dynos/placement/types.ts';
 import type { GossipMessage, PeerMessage, ProbeTarget } from './messages.ts';
-import type { Naps } from '../reports/nap.ts';
+import type { Naps } from '../lib/reports/nap.ts';
 
 /** An action for the shell to perform. An effect may run only once any earlier `persist` of its step is durable. */
 export type PeerEffect =

@@ -2,14 +2,14 @@ import type { ErrorRecord } from '../errors.ts';
 import type { DockerFact, DiskFact, OneOffFact, Reach, TookOneOff, UnsentFact } from '../facts.ts';
 import type { AppId, BlobId, DynoId, PeerId, VolumeId } from '../ids.ts';
 import type { Command, CommandContext } from '../ledger/command.ts';
-import type { DynoEvent } from '../dynos/types.ts';
-import type { SeatEvent } from '../floating/seat.ts';
-import type { PortState } from '../membership/types.ts';
+import type { DynoEvent } from '../dynos/life/types.ts';
+import type { SeatEvent } from '../network/floating/seat.ts';
+import type { PortState } from '../hosts/membership/types.ts';
 import type { LinkEnd } from '../interfaces/mesh.ts';
 import type { GossipMessage, PeerMessage } from './messages.ts';
-import type { MirrorFact } from '../reports/mirror.ts';
-import type { Mount } from '../leases/volume-lease.ts';
-import type { Stance } from '../mirrors/stance.ts';
+import type { MirrorFact } from '../lib/reports/mirror.ts';
+import type { Mount } from '../dynos/leases/volume-lease.ts';
+import type { Stance } from '../data/live-copies/stance.ts';
 
 /** Every input to the state machine. Nothing else changes a peer's state. */
 export type PeerEvent =

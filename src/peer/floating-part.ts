@@ -1,8 +1,8 @@
-/* Connects floating addresses to the peer. `src/floating/seat.ts` explains the protocol. */
+/* Connects floating addresses to the peer. `src/network/floating/seat.ts` explains the protocol. */
 
 import { dequal } from 'dequal';
 import type { FloatingFact, PeerFacts } from '../facts.ts';
-import { factOn } from '../floating/holders.ts';
+import { factOn } from '../network/floating/holders.ts';
 import {
   hearSeat,
   isWanted,
@@ -12,12 +12,12 @@ import {
   type Scene,
   type Seat,
   type SeatEvent,
-} from '../floating/seat.ts';
-import { successionOf, type Succession } from '../floating/succession.ts';
+} from '../network/floating/seat.ts';
+import { successionOf, type Succession } from '../network/floating/succession.ts';
 import type { PeerId } from '../ids.ts';
 import type { FloatingAddress } from '../ledger/addresses/address-types.ts';
 import { isRehearsal } from '../ledger/safeguards/standing.ts';
-import { verdictOf } from '../membership/membership.ts';
+import { verdictOf } from '../hosts/membership/membership.ts';
 import type { Place } from '../place.ts';
 import { mayBelong } from './boot-part.ts';
 import { dynoFacts } from './facts/dyno-facts.ts';
@@ -25,7 +25,7 @@ import { detect, isOut } from './membership-part.ts';
 import { portTarget } from './routes/reach.ts';
 import type { PeerState } from './state.ts';
 import { isMadeFrom, withEntry, type Work } from './work.ts';
-import { areDistant, isDivided } from '../floating/networks.ts';
+import { areDistant, isDivided } from '../network/floating/networks.ts';
 import { placesIn } from './places-in.ts';
 
 /** The first standby probes a holder that has been silent this long. The usual round takes longer as a cluster grows. */

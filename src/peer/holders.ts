@@ -1,5 +1,5 @@
 import type { PeerId } from '../ids.ts';
-import { verdictOf } from '../membership/membership.ts';
+import { verdictOf } from '../hosts/membership/membership.ts';
 import type { PeerState } from './state.ts';
 
 /** Collection asks about every blob, so searching the lists would take quadratic time. */

@@ -2,7 +2,7 @@ import type { AppId, PeerId } from '../ids.ts';
 import type { Command } from '../ledger/command.ts';
 import { FORMAT } from '../ledger/format.ts';
 import { homeKey, rendezvousOrder } from '../ledger/home.ts';
-import { verdictOf } from '../membership/membership.ts';
+import { verdictOf } from '../hosts/membership/membership.ts';
 import { ownFacts } from './facts/facts-part.ts';
 import { isOlderThan } from './older-agents.ts';
 import type { Work } from './work.ts';

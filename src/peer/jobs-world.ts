@@ -1,4 +1,4 @@
-import type { JobsWorld } from '../jobs/jobs-state.ts';
+import type { JobsWorld } from '../dynos/jobs/jobs-state.ts';
 import { jobsIn } from '../ledger/jobs/jobs-of.ts';
 import { isRehearsal } from '../ledger/safeguards/standing.ts';
 import type { Now } from '../step.ts';

@@ -23,14 +23,14 @@ import { applyOps } from '../ledger/fold.ts';
 import { adoptHlc } from '../ledger/hlc.ts';
 import type { OpDraft, StoredOp } from '../ledger/op.ts';
 import { compareFacts } from './facts/compare-facts.ts';
-import { remembered } from '../collections/remembered.ts';
+import { remembered } from '../lib/collections/remembered.ts';
 import type { FactVersions, PeerMessage } from './messages.ts';
 import { noteReplay } from './replay-part.ts';
 import { checkNewOps } from './restore-part.ts';
 import { digestOf } from './sync-digest.ts';
 import { isMadeFrom, random, withEntry, type Work } from './work.ts';
 import { noteBacklog } from './dynos/outdated-part.ts';
-import { distanceMs } from '../membership/round-trips.ts';
+import { distanceMs } from '../hosts/membership/round-trips.ts';
 
 /** The mean interval between anti-entropy rounds. A new connection syncs at once. */
 export const SYNC_EVERY_MS = 5_000;

@@ -1,14 +1,14 @@
 import type { PeerFacts } from '../facts.ts';
-import { holderOf } from '../floating/holders.ts';
+import { holderOf } from '../network/floating/holders.ts';
 import type { AppId, PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import type { View } from '../ledger/view.ts';
-import { isInNetwork } from '../outside/ip-address.ts';
-import { DASHBOARD_NAME, localNameOf } from '../names/local-name.ts';
-import { typeOf } from '../local-names/messages.ts';
-import { NO_WISH, type Wish } from '../local-names/responder-state.ts';
+import { isInNetwork } from '../lib/outside/ip-address.ts';
+import { DASHBOARD_NAME, localNameOf } from '../lib/names/local-name.ts';
+import { typeOf } from '../network/local-names/messages.ts';
+import { NO_WISH, type Wish } from '../network/local-names/responder-state.ts';
 import { portNames } from '../ledger/traffic/web-ports-of.ts';
-import { fromValues } from '../collections/from-values.ts';
+import { fromValues } from '../lib/collections/from-values.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 
 /** A network interface. */

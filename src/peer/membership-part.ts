@@ -1,8 +1,8 @@
 import type { PeerId } from '../ids.ts';
 import { FORMAT_WITH_QUIET_REST } from '../ledger/format.ts';
-import { shortened } from '../membership/gossip.ts';
-import { stepMembership } from '../membership/membership.ts';
-import type { MembershipEvent } from '../membership/types.ts';
+import { shortened } from '../hosts/membership/gossip.ts';
+import { stepMembership } from '../hosts/membership/membership.ts';
+import type { MembershipEvent } from '../hosts/membership/types.ts';
 import { setAsking, stopAnswering } from './facts/ask-facts.ts';
 import { greet } from './greeting.ts';
 import { syncAlongProbe } from './ledger-part.ts';

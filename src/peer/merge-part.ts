@@ -2,7 +2,7 @@ import { mustWait, write } from './commands-part.ts';
 import { tendsReleases } from './homes.ts';
 import type { PeerState } from './state.ts';
 import type { Work } from './work.ts';
-import { fromValues } from '../collections/from-values.ts';
+import { fromValues } from '../lib/collections/from-values.ts';
 import type { App } from '../ledger/apps/app-types.ts';
 
 /** The delay before merging new heads, since another peer's merge may already be on its way. */

@@ -1,12 +1,12 @@
-import type { FactsMessage, FactsNews } from '../deltas/exchange.ts';
+import type { FactsMessage, FactsNews } from '../hosts/deltas/exchange.ts';
 import type { PeerFacts } from '../facts.ts';
 import type { AppId, OpId, PeerId, ReleaseId } from '../ids.ts';
 import type { Vector } from '../ledger/author-logs.ts';
 import type { Command, CommandContext, CommandResult } from '../ledger/command.ts';
-import type { SwimMessage } from '../membership/types.ts';
+import type { SwimMessage } from '../hosts/membership/types.ts';
 import type { Place } from '../place.ts';
-import type { LeaseMessage } from '../leases/lease.ts';
-import type { PledgeMessage } from '../leases/pledge.ts';
+import type { LeaseMessage } from '../dynos/leases/lease.ts';
+import type { PledgeMessage } from '../data/live-copies/pledge.ts';
 
 /** Versions of the facts that a peer holds: (incarnation, counter) by peer. */
 export type FactVersions = Readonly<Record<string, readonly [number, number]>>;

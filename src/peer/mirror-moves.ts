@@ -2,17 +2,17 @@ import type { BlobId, PeerId } from '../ids.ts';
 import type { View } from '../ledger/view.ts';
 import { mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
-import { seedOf, volumesById } from '../mirrors/held-mirrors.ts';
-import { drainTarget, mirrorHosts, tiedUsers } from '../mirrors/mirror-hosts.ts';
-import { mirroredIn } from '../mirrors/plan-feeds.ts';
-import { slotOn } from '../placement/slot-on.ts';
-import { knownSlots } from '../placement/wanted.ts';
-import type { HolderChoices } from '../roles/mirrors/holder-choices.ts';
+import { seedOf, volumesById } from '../data/live-copies/held-mirrors.ts';
+import { drainTarget, mirrorHosts, tiedUsers } from '../data/live-copies/mirror-hosts.ts';
+import { mirroredIn } from '../data/live-copies/plan-feeds.ts';
+import { slotOn } from '../dynos/placement/slot-on.ts';
+import { knownSlots } from '../dynos/placement/wanted.ts';
+import type { HolderChoices } from '../data/roles/live-copies/holder-choices.ts';
 import { livePeersIn, peerStatusesIn } from './peer-statuses.ts';
 import type { PeerState } from './state.ts';
 import { homeOf, isAway } from '../ledger/volumes/home-of.ts';
-import type { HomeWorld } from '../roles/due-home.ts';
-import { returnWaitMs, whyHomeUnfit } from '../volumes/why-away.ts';
+import type { HomeWorld } from '../data/roles/due-home.ts';
+import { returnWaitMs, whyHomeUnfit } from '../data/volumes/why-away.ts';
 
 /** A move waits for one or two minutes of failed downloads. */
 const PREFETCH_ATTEMPTS = 9;

@@ -1,5 +1,5 @@
 /*
- * Finds out which peers are near this one, for the fact `near` (`src/nearness/places.ts`).
+ * Finds out which peers are near this one, for the fact `near` (`src/hosts/nearness/places.ts`).
  *
  * A link within this host's own network is near, however slow it is. Other direct links are judged by their round trips.
  * A relayed link says nothing, because a firewall can cause one within a room.
@@ -7,10 +7,10 @@
 
 import type { PeerId } from '../ids.ts';
 import type { LinkEnd } from '../interfaces/mesh.ts';
-import { verdictOf } from '../membership/membership.ts';
-import { bestFirst } from '../nearness/best-first.ts';
-import { judgeLink, type Distance } from '../nearness/judge-link.ts';
-import type { JudgedLink } from '../nearness/nearness-state.ts';
+import { verdictOf } from '../hosts/membership/membership.ts';
+import { bestFirst } from '../hosts/nearness/best-first.ts';
+import { judgeLink, type Distance } from '../hosts/nearness/judge-link.ts';
+import type { JudgedLink } from '../hosts/nearness/nearness-state.ts';
 import { isLoopback } from '../place.ts';
 import { detect } from './membership-part.ts';
 import type { PeerState } from './state.ts';

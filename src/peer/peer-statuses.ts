@@ -1,6 +1,6 @@
 import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
-import { verdictOf } from '../membership/membership.ts';
+import { verdictOf } from '../hosts/membership/membership.ts';
 import type { PeerState } from './state.ts';
 
 /** All members, this peer included, with their latest facts. */

@@ -1,9 +1,9 @@
-import { ONE_PLACE, placesOf, type Places } from '../nearness/places.ts';
+import { ONE_PLACE, placesOf, type Places } from '../hosts/nearness/places.ts';
 import { livePeersIn, peerStatusesIn } from './peer-statuses.ts';
 import type { PeerState } from './state.ts';
 import type { AppId, PeerId } from '../ids.ts';
-import { bestFirst } from '../nearness/best-first.ts';
-import { nearApp } from '../nearness/near-app.ts';
+import { bestFirst } from '../hosts/nearness/best-first.ts';
+import { nearApp } from '../hosts/nearness/near-app.ts';
 
 /** The places that this peer knows of. */
 export function placesIn(state: PeerState): Places {

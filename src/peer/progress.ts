@@ -1,9 +1,9 @@
 /* What a peer has heard, and which peers it waits for. `agent/peer/neighbours.ts` does the waiting. */
 
-import { isNewer } from '../deltas/delta.ts';
+import { isNewer } from '../hosts/deltas/delta.ts';
 import type { PeerId } from '../ids.ts';
 import { vectorOf, type Vector } from '../ledger/author-logs.ts';
-import { verdictOf } from '../membership/membership.ts';
+import { verdictOf } from '../hosts/membership/membership.ts';
 import { countMissing } from './dynos/outdated-part.ts';
 import { isOut } from './membership-part.ts';
 import type { FactVersions } from './messages.ts';

@@ -12,15 +12,15 @@ import type { PeerId } from '../ids.ts';
 import { FORMAT_WITH_TURNS } from '../ledger/format.ts';
 import { RELEASE_TYPE } from '../ledger/releases/release-status.ts';
 import type { Release } from '../ledger/releases/release-types.ts';
-import { verdictAt, verdictOf } from '../membership/membership.ts';
+import { verdictAt, verdictOf } from '../hosts/membership/membership.ts';
 import { isReachable } from './homes.ts';
 import { askForMissing } from './ledger-part.ts';
 import type { PeerMessage } from './messages.ts';
 import { isOlderThan } from './older-agents.ts';
 import type { DueRelease, ReleaseRound } from './state.ts';
 import { random, withEntry, withoutEntry, type Work } from './work.ts';
-import { distanceMs } from '../membership/round-trips.ts';
-import { travelMs } from '../membership/timing.ts';
+import { distanceMs } from '../hosts/membership/round-trips.ts';
+import { travelMs } from '../hosts/membership/timing.ts';
 
 const ROUND_MS = 3_000;
 /** After this many rounds, a peer that is reachable but silent no longer holds up the command. */

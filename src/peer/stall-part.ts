@@ -3,9 +3,9 @@
  * that could conflict, and starts no release command, until their messages have had time to arrive.
  */
 
-import { nextMembershipWake } from '../membership/membership.ts';
-import { latenessMs } from '../membership/self-doubt.ts';
-import { STALL_MS } from '../membership/timing.ts';
+import { nextMembershipWake } from '../hosts/membership/membership.ts';
+import { latenessMs } from '../hosts/membership/self-doubt.ts';
+import { STALL_MS } from '../hosts/membership/timing.ts';
 import { isReachable } from './homes.ts';
 import type { Work } from './work.ts';
 

@@ -1,6 +1,6 @@
-import type { Exchange } from '../deltas/exchange.ts';
+import type { Exchange } from '../hosts/deltas/exchange.ts';
 import type { ErrorRecord } from '../errors.ts';
-import type { DynoLife } from '../dynos/types.ts';
+import type { DynoLife } from '../dynos/life/types.ts';
 import type { DiskFact, OneOffFact, PeerFacts, Reach, TookOneOff, UnsentFact } from '../facts.ts';
 import type { AppId, BlobId, ClusterId, DynoId, Epoch, OpId, PeerId, ReleaseId, VolumeId } from '../ids.ts';
 import type { AuthorLogs, Vector } from '../ledger/author-logs.ts';
@@ -11,23 +11,23 @@ import type { StoredOp } from '../ledger/op.ts';
 import type { Hlc } from '../ledger/hlc.ts';
 import type { Release } from '../ledger/releases/release-types.ts';
 import type { Signer } from '../ledger/signing.ts';
-import type { FloatingState } from '../floating/floating-state.ts';
-import type { Watch } from '../health/watch.ts';
-import type { MembershipState } from '../membership/membership.ts';
-import type { PlacementState } from '../placement/plan.ts';
-import type { Unplaced, WantedSlot } from '../placement/types.ts';
+import type { FloatingState } from '../network/floating/floating-state.ts';
+import type { Watch } from '../dynos/health/watch.ts';
+import type { MembershipState } from '../hosts/membership/membership.ts';
+import type { PlacementState } from '../dynos/placement/plan.ts';
+import type { Unplaced, WantedSlot } from '../dynos/placement/types.ts';
 import type { View } from '../ledger/view.ts';
-import type { Takeovers, TwinEnd } from '../reports/twins.ts';
+import type { Takeovers, TwinEnd } from '../lib/reports/twins.ts';
 import type { LinkEnd } from '../interfaces/mesh.ts';
 import type { AddressBook } from './address-book.ts';
-import type { Electorate } from '../leases/electorate.ts';
-import type { Guard, Lease } from '../leases/lease.ts';
-import type { Mount } from '../leases/volume-lease.ts';
-import type { Voter } from '../leases/voter.ts';
-import type { Sleeper } from '../dynos/sleeper.ts';
-import type { NapFact, Naps } from '../reports/nap.ts';
-import type { NearnessState } from '../nearness/nearness-state.ts';
-import type { Pledge } from '../leases/pledge.ts';
+import type { Electorate } from '../dynos/leases/electorate.ts';
+import type { Guard, Lease } from '../dynos/leases/lease.ts';
+import type { Mount } from '../dynos/leases/volume-lease.ts';
+import type { Voter } from '../dynos/leases/voter.ts';
+import type { Sleeper } from '../dynos/life/sleeper.ts';
+import type { NapFact, Naps } from '../lib/reports/nap.ts';
+import type { NearnessState } from '../hosts/nearness/nearness-state.ts';
+import type { Pledge } from '../data/live-copies/pledge.ts';
 
 /** What a peer knows about itself at startup. Only its addresses and isolation change while the agent runs. */
 export type PeerIdentity = {
@@ -137,7 +137,7 @@ export type DutiesFrom = {
   readonly older: ReadonlyMap<PeerId, number>;
 };
 
-/** This peer's share in putting apps to sleep; see `src/reports/nap.ts`. */
+/** This peer's share in putting apps to sleep; see `src/lib/reports/nap.ts`. */
 export type SleepState = {
   /** The apps that may sleep according to `view`. */
   readonly sleepers: ReadonlyMap<AppId, Sleeper>;

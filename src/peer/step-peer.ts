@@ -13,8 +13,8 @@
 import { assertNever, type Now, type Step } from '../step.ts';
 import { noteLinkEnd, saveDatesIfDue } from './addresses-part.ts';
 import { decideMerge, mergeWake } from './merge-part.ts';
-import { nextDynoWake } from '../dynos/life.ts';
-import { nextMembershipWake } from '../membership/membership.ts';
+import { nextDynoWake } from '../dynos/life/life.ts';
+import { nextMembershipWake } from '../hosts/membership/membership.ts';
 import { busyDynos } from './dynos/busy-dynos.ts';
 import { placeIfDue, planWake } from './dynos/plan-part.ts';
 import { onCommand, onResult, onTurn, settlePending } from './commands-part.ts';

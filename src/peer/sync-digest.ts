@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { PeerFacts } from '../facts.ts';
 import { vectorOf } from '../ledger/author-logs.ts';
-import { compareText } from '../placement/wanted.ts';
+import { compareText } from '../dynos/placement/wanted.ts';
 import type { PeerState } from './state.ts';
 
 const entries = new WeakMap<PeerFacts, string>();

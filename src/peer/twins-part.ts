@@ -6,7 +6,7 @@
 
 import type { PeerFacts } from '../facts.ts';
 import type { PeerId } from '../ids.ts';
-import type { Takeovers, TwinEnd } from '../reports/twins.ts';
+import type { Takeovers, TwinEnd } from '../lib/reports/twins.ts';
 import type { PeerState } from './state.ts';
 import { withEntry, withoutEntry, type Work } from './work.ts';
 

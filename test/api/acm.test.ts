@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { CertId } from '../../src/ids.ts';
-import { mustBeGood } from '../../agent/lib/certificates/check-certificate.ts';
+import { mustBeGood } from '../../agent/network/lib/certificates/check-certificate.ts';
 import { certificateFor } from '../helpers/certificates.ts';
 import type { DomainResource } from '../../src/api/routing/domain.ts';
 import { startApi } from './harness.ts';

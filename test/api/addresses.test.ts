@@ -6,7 +6,7 @@ import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import { at, startApi } from './harness.ts';
 import { LedgerPeer } from './ledger-peer.ts';
-import { addressProblems } from '../../src/problems/checks/network.ts';
+import { addressProblems } from '../../src/monitoring/problems/checks/network.ts';
 
 const ADDRESS = '192.168.1.50';
 const PATH = '/kith/addresses';

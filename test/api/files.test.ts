@@ -6,7 +6,7 @@ import { mustFindVolume } from '../../src/api/data/volume.ts';
 import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
-import { whyUnwritable } from '../../src/volumes/why-unwritable.ts';
+import { whyUnwritable } from '../../src/data/volumes/why-unwritable.ts';
 import { as, letIn, tokenFor } from './callers.ts';
 import { type Harness, startApi } from './harness.ts';
 

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { pino } from 'pino';
 import type { Backups } from '../../src/interfaces/backups.ts';
-import { AgentAddons } from '../../agent/addons/agent-addons.ts';
-import { AgentServers } from '../../agent/databases/setup/agent-servers.ts';
-import { databaseProviders } from '../../agent/databases/database-providers.ts';
+import { AgentAddons } from '../../agent/data/addons/agent-addons.ts';
+import { AgentServers } from '../../agent/data/databases/setup/agent-servers.ts';
+import { databaseProviders } from '../../agent/data/databases/database-providers.ts';
 import { openApi } from '../../agent/api/server.ts';
 import type { ApiOptions } from '../../agent/api/server.ts';
 import type { AppId } from '../../src/ids.ts';
@@ -21,7 +21,7 @@ import { FakeStack } from './fake-stack.ts';
 import { LedgerPeer } from './ledger-peer.ts';
 import { MemoryLogs } from './memory-logs.ts';
 import { SLUG } from './slug.ts';
-import { AgentRedisServers } from '../../agent/databases/redis/agent-redis-servers.ts';
+import { AgentRedisServers } from '../../agent/data/databases/redis/agent-redis-servers.ts';
 import { AgentSiteLinks } from '../../agent/sites/link/site-links.ts';
 
 export type Answer = {

@@ -7,13 +7,13 @@ import { missingSteps } from '../../src/api/hosts/missing-steps.ts';
 import type { Survey } from '../../src/api/inventory/answers.ts';
 import { holdingsOf } from '../../src/api/inventory/holdings.ts';
 import { inventoryOf } from '../../src/api/inventory/inventory.ts';
-import { planSpread, volumesToMeasure } from '../../src/protection/plan-spread.ts';
+import { planSpread, volumesToMeasure } from '../../src/data/protection/plan-spread.ts';
 import { sceneOf } from '../../src/api/survival/host-losses.ts';
 import { proofKey } from '../../src/ledger/backups/fold-proofs.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
 import { clusterWithApp, deploy, type TestPeer } from '../ledger/builders.ts';
-import { peerFacts } from '../placement/builders.ts';
+import { peerFacts } from '../dynos/placement/builders.ts';
 
 /** An app with one volume, by default on ash and without any copy. */
 type Item = {

@@ -2,9 +2,9 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { Readable, type Duplex } from 'node:stream';
 import { Changes } from '../../agent/lib/waiting/changes.ts';
 import { PlatformError } from '../../src/errors.ts';
-import type { DynoUsage } from '../../src/reports/dyno-usage.ts';
+import type { DynoUsage } from '../../src/lib/reports/dyno-usage.ts';
 import type { PeerFacts } from '../../src/facts.ts';
-import type { AddressCheck } from '../../src/floating/must-be-free.ts';
+import type { AddressCheck } from '../../src/network/floating/must-be-free.ts';
 import type { AppId, ClusterId, DynoId, Epoch, OpId, PeerId } from '../../src/ids.ts';
 import { appendDrafts, emptyLogs } from '../../src/ledger/author-logs.ts';
 import type { Command, CommandContext } from '../../src/ledger/command.ts';
@@ -25,8 +25,8 @@ import type {
 } from '../../src/interfaces/local-peer.ts';
 import type { ExecSpec } from '../../src/interfaces/runtime.ts';
 import { frameEcho } from './frame-echo.ts';
-import type { Unplaced } from '../../src/placement/types.ts';
-import type { Examination } from '../../src/problems/problem-types.ts';
+import type { Unplaced } from '../../src/dynos/placement/types.ts';
+import type { Examination } from '../../src/monitoring/problems/problem-types.ts';
 
 const SEALED = 'sealed ';
 

@@ -1,7 +1,7 @@
 import { EventEmitter, on } from 'node:events';
 import type { AppId, PeerId } from '../../src/ids.ts';
-import { matchesFilter } from '../../src/logs/filter.ts';
-import type { LogFilter, LogLine } from '../../src/logs/line.ts';
+import { matchesFilter } from '../../src/monitoring/logs/filter.ts';
+import type { LogFilter, LogLine } from '../../src/monitoring/logs/line.ts';
 import type { LogItem, Logs } from '../../src/interfaces/logs.ts';
 
 /** Logs of one peer, in memory. */

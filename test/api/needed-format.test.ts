@@ -3,7 +3,7 @@ import { mustHaveNeededFormat, neededFormat } from '../../src/api/hosts/needed-f
 import { FORMAT } from '../../src/ledger/format.ts';
 import type { Safeguard } from '../../src/ledger/safeguards/safeguard-types.ts';
 import type { View } from '../../src/ledger/view.ts';
-import { ignoredFeatures } from '../../src/problems/checks/older-agents.ts';
+import { ignoredFeatures } from '../../src/monitoring/problems/checks/older-agents.ts';
 import { startApi } from './harness.ts';
 
 test('a joiner must prove the format of the features in use, until they are removed', async () => {

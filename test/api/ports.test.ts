@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { dynoFact, wantedSlot } from '../placement/builders.ts';
+import { dynoFact, wantedSlot } from '../dynos/placement/builders.ts';
 import { startApi } from './harness.ts';
 
 const AT = '/kith/apps/blog/ports';

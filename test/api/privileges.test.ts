@@ -7,7 +7,7 @@ import { runKith } from '../cli/run-kith.ts';
 import { as, letIn, tokenFor } from './callers.ts';
 import { at, startApi, type Harness } from './harness.ts';
 import { RIGHTS } from './rights-table.ts';
-import { privilegeProblems } from '../../src/problems/checks/ways.ts';
+import { privilegeProblems } from '../../src/monitoring/problems/checks/ways.ts';
 import { mustFindVolume } from '../../src/api/data/volume.ts';
 import { firstRoles } from '../../src/ledger/volumes/roles.ts';
 import { peerIdOf } from '../../src/ledger/signing.ts';

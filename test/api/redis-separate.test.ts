@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { AgentRedisServers } from '../../agent/databases/redis/agent-redis-servers.ts';
+import { AgentRedisServers } from '../../agent/data/databases/redis/agent-redis-servers.ts';
 import { findAddonById } from '../../src/ledger/addons/attachments.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { eventually } from '../helpers/eventually.ts';

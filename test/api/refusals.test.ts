@@ -12,7 +12,7 @@ import { OpenStreams } from '../../agent/api/open-streams.ts';
 import { outputSecret, readOutputSecret } from '../../agent/api/output-secret.ts';
 import { ALL_ROUTES } from '../../agent/api/resources/all-routes.ts';
 import { UserPasswords } from '../../agent/api/sign-in/user-passwords.ts';
-import { parseService } from '../../agent/git/git-http.ts';
+import { parseService } from '../../agent/deploys/git/git-http.ts';
 import { authorize, localCaller, providerCaller, type Caller } from '../../src/api/access.ts';
 import type { Endpoint } from '../../src/api/endpoint.ts';
 import { IMPORT_FENCE_HEADER } from '../../src/api/import-fence.ts';

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { Pushes } from '../../agent/api/registry/pushes.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { BlobId } from '../../src/ids.ts';
-import { blobsInReach } from '../../src/blobs/reach.ts';
+import { blobsInReach } from '../../src/hosts/blobs/reach.ts';
 import { digestOf, makeImage, OWN_ARCHITECTURE, type TestImage } from '../helpers/images.ts';
 import { as, everybody } from './callers.ts';
 import { startApi, type Harness } from './harness.ts';

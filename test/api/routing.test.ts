@@ -7,7 +7,7 @@ import { app as appWith, release, slugOf } from './resources/builders.ts';
 import { as, tokenFor } from './callers.ts';
 import { startApi, type Answer, type Harness } from './harness.ts';
 import { runKith } from '../cli/run-kith.ts';
-import { bypassProblems } from '../../src/problems/checks/ways.ts';
+import { bypassProblems } from '../../src/monitoring/problems/checks/ways.ts';
 
 const BOB = 'bob@example.com';
 

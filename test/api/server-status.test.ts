@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { holdsNextTurn } from '../../src/upgrades/holds-next-turn.ts';
+import { holdsNextTurn } from '../../src/hosts/upgrades/holds-next-turn.ts';
 import { planSwitch } from '../../src/api/servers/plan-switch.ts';
 import { serverStatus } from '../../src/api/servers/server-status.ts';
 import type { WatchedServer } from '../../src/api/servers/watched-servers.ts';
@@ -8,19 +8,19 @@ import { emptyFold } from '../../src/ledger/fold.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
-import { nextWatch, type Watch } from '../../src/notifications/watch.ts';
-import type { ReplicaFact } from '../../src/reports/replica.ts';
+import { nextWatch, type Watch } from '../../src/monitoring/notifications/watch.ts';
+import type { ReplicaFact } from '../../src/lib/reports/replica.ts';
 import { bareApp } from '../helpers/bare-app.ts';
-import { peerFacts } from '../placement/builders.ts';
-import { pastSubjects } from '../../src/problems/alarms.ts';
-import { serverProblems } from '../../src/problems/checks/databases.ts';
-import { ignoredFeatures } from '../../src/problems/checks/older-agents.ts';
-import { SERVER_STEPS } from '../../src/upgrades/server-steps.ts';
-import { chooseSteps } from '../../src/upgrades/choose-steps.ts';
-import { lateSuccesses, nextMove } from '../../src/upgrades/next-move.ts';
+import { peerFacts } from '../dynos/placement/builders.ts';
+import { pastSubjects } from '../../src/monitoring/problems/alarms.ts';
+import { serverProblems } from '../../src/monitoring/problems/checks/databases.ts';
+import { ignoredFeatures } from '../../src/monitoring/problems/checks/older-agents.ts';
+import { SERVER_STEPS } from '../../src/hosts/upgrades/server-steps.ts';
+import { chooseSteps } from '../../src/hosts/upgrades/choose-steps.ts';
+import { lateSuccesses, nextMove } from '../../src/hosts/upgrades/next-move.ts';
 import { sealed, TestPeer } from '../ledger/builders.ts';
-import type { StepServer, StepSight } from '../../src/upgrades/step-types.ts';
-import { alarmsAbout, sightOf } from '../problems/sights.ts';
+import type { StepServer, StepSight } from '../../src/hosts/upgrades/step-types.ts';
+import { alarmsAbout, sightOf } from '../monitoring/problems/sights.ts';
 
 /** Differences from a healthy server: primary on ash, follower on birch, witness on pi. */
 type Scene = {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { whyBuildpacks } from '../../src/builds/heroku-push.ts';
+import { whyBuildpacks } from '../../src/deploys/builds/heroku-push.ts';
 import { NEWEST_STACK, STACKS } from '../../src/stacks.ts';
 import { at, startApi, type Harness } from './harness.ts';
 import { SLUG } from './slug.ts';

@@ -9,22 +9,22 @@ import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
-import { volumeFamilies } from '../../src/metrics/volume-families.ts';
+import { volumeFamilies } from '../../src/monitoring/metrics/volume-families.ts';
 import { clusterWithApp, deploy, type TestPeer } from '../ledger/builders.ts';
-import { peerFacts } from '../placement/builders.ts';
-import { needOf } from '../../src/mirrors/held-mirrors.ts';
-import { pastSubjects } from '../../src/problems/alarms.ts';
+import { peerFacts } from '../dynos/placement/builders.ts';
+import { needOf } from '../../src/data/live-copies/held-mirrors.ts';
+import { pastSubjects } from '../../src/monitoring/problems/alarms.ts';
 import {
   damageProblems,
   liveCopyProblems,
   takeoverProblems,
   uncopiedProblems,
-} from '../../src/problems/checks/volumes.ts';
-import { alarmsAbout, sightOf } from '../problems/sights.ts';
-import { hostForVolume } from '../../src/images/image-hosts.ts';
+} from '../../src/monitoring/problems/checks/volumes.ts';
+import { alarmsAbout, sightOf } from '../monitoring/problems/sights.ts';
+import { hostForVolume } from '../../src/deploys/images/image-hosts.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
-import { partnerWarnings } from '../../src/volumes/partner-warnings.ts';
-import { arrivalWarnings, planArrival } from '../../src/volumes/plan-arrival.ts';
+import { partnerWarnings } from '../../src/data/volumes/partner-warnings.ts';
+import { arrivalWarnings, planArrival } from '../../src/data/volumes/plan-arrival.ts';
 import { uplinkLosses } from '../../src/api/survival/uplink-losses.ts';
 import { currentSlug } from '../../src/ledger/releases/current-release.ts';
 

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { FORMAT } from '../../src/ledger/format.ts';
 import { digestOf, makeImage } from '../helpers/images.ts';
 import { blobId, testSigner } from '../ledger/builders.ts';
-import { peerFacts } from '../placement/builders.ts';
+import { peerFacts } from '../dynos/placement/builders.ts';
 import { at, startApi } from './harness.ts';
 import { SLUG } from './slug.ts';
 

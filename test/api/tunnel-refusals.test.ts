@@ -5,7 +5,7 @@ import { TUNNELS_MAX } from '../../agent/api/tunnel/at-site.ts';
 import { AgentSiteLinks } from '../../agent/sites/link/site-links.ts';
 import { permissionsOn } from '../../src/ledger/access/permissions.ts';
 import { PERMISSIONS } from '../../src/rights.ts';
-import { localIdOf } from '../../src/sites/apps/local-app.ts';
+import { localIdOf } from '../../src/ledger/ordered-apps/local-app.ts';
 import { officeCaller } from '../../src/sites/tunnel/office-caller.ts';
 import type { OfficeUser } from '../../src/sites/tunnel/tunnel-service.ts';
 import { mustFindApp } from '../../src/api/app.ts';

@@ -2,13 +2,13 @@ import { randomUUID } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
 import { mustFindApp } from '../../src/api/app.ts';
 import { slugIdOf } from '../../src/api/deploys/slug.ts';
-import { blobsInReach } from '../../src/blobs/reach.ts';
+import { blobsInReach } from '../../src/hosts/blobs/reach.ts';
 import type { BlobId, PeerId, ProcessType, VolumeId } from '../../src/ids.ts';
-import { hostForVolume } from '../../src/images/image-hosts.ts';
+import { hostForVolume } from '../../src/deploys/images/image-hosts.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import { mustFindRelease } from '../../src/api/deploys/release.ts';
 import { slugForCommand } from '../../src/ledger/releases/type-images.ts';
-import { wantedSlots } from '../../src/placement/wanted.ts';
+import { wantedSlots } from '../../src/dynos/placement/wanted.ts';
 import { startApi } from './harness.ts';
 import { SLUG } from './slug.ts';
 

@@ -52,7 +52,7 @@ test("clients know every group of endpoints, except for Docker's registry protoc
 
 test('only the import and the polling hook use the unchecked calls', () => {
   expect(filesWith(/\bapi\s*\.replay\(|import \{[^}]*\bread\b[^}]*\} from '[^']*\/api\.ts'/)).toEqual([
-    'cli/lib/import/app-steps.ts',
+    'cli/lib/deploys/import/app-steps.ts',
     'dashboard/lib/resource.ts',
   ]);
 });

@@ -10,8 +10,8 @@ import { mustBeSigned } from '../../src/api/hosts/package-signature.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import { startApi } from './harness.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { DEBIAN_ARCH, packRelease } from '../upgrades/release.ts';
-import { signingKey } from '../upgrades/signing-key.ts';
+import { DEBIAN_ARCH, packRelease } from '../hosts/upgrades/release.ts';
+import { signingKey } from '../hosts/upgrades/signing-key.ts';
 
 const BY = { user: 'kith', request: null };
 const CONTENT = Buffer.from('a package');

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import type { BackupId, BlobId, VolumeId } from '../../src/ids.ts';
-import { dynoFact, peerAt, wantedSlot } from '../placement/builders.ts';
+import { dynoFact, peerAt, wantedSlot } from '../dynos/placement/builders.ts';
 import { as, letIn, tokenFor } from './callers.ts';
 import { at as textAt, startApi } from './harness.ts';
 import type { Command } from '../../src/ledger/command.ts';

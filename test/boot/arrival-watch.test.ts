@@ -3,7 +3,7 @@ import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { ArrivalWatch } from '../../agent/boot/arrival-watch.ts';
 import { noteStarted, watchForPoison } from '../../agent/boot/poison.ts';
-import { openStore } from '../../agent/store/store.ts';
+import { openStore } from '../../agent/hosts/store/store.ts';
 import type { ClusterId, OpId } from '../../src/ids.ts';
 import type { StoredOp } from '../../src/ledger/op.ts';
 import { createSigner, signOp } from '../../src/ledger/signing.ts';

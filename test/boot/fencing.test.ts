@@ -5,7 +5,7 @@ import { keepLeases } from '../../agent/boot/keep-leases.ts';
 import { now } from '../../agent/peer/clock.ts';
 import { decodeMessage, encodeMessage } from '../../agent/peer/wire.ts';
 import type { DynoId, PeerId, SlotKey } from '../../src/ids.ts';
-import { LEASE_MS, type LeaseAsk, type LeaseMessage, type LeaseVote } from '../../src/leases/lease.ts';
+import { LEASE_MS, type LeaseAsk, type LeaseMessage, type LeaseVote } from '../../src/dynos/leases/lease.ts';
 import { uptimeOf } from '../../src/step.ts';
 
 const BID = {

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { explainDenied } from '../../agent/lib/files/foreign-files.ts';
+import { explainDenied } from '../../agent/deploys/lib/foreign-files.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 test('a permission error in the data directory names the owner and the command that fixes it', async () => {

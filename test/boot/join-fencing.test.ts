@@ -2,16 +2,16 @@ import { expect, onTestFinished, test } from 'vitest';
 import { openDataDir } from '../../agent/boot/data-dir.ts';
 import { finishJoin } from '../../agent/boot/joining/finish-join.ts';
 import { decodeMessage, encodeMessage } from '../../agent/peer/wire.ts';
-import { openStore } from '../../agent/store/store.ts';
-import { serveOps } from '../../agent/sync/op-stream.ts';
+import { openStore } from '../../agent/hosts/store/store.ts';
+import { serveOps } from '../../agent/hosts/sync/op-stream.ts';
 import type { VolumeId } from '../../src/ids.ts';
-import { electorateId } from '../../src/leases/electorate.ts';
-import { bidderOf } from '../../src/leases/volume-lease.ts';
+import { electorateId } from '../../src/dynos/leases/electorate.ts';
+import { bidderOf } from '../../src/dynos/leases/volume-lease.ts';
 import { createSigner } from '../../src/ledger/signing.ts';
-import { checkCopied } from '../../src/sync/check-copied.ts';
+import { checkCopied } from '../../src/hosts/sync/check-copied.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
 import { appId, CLUSTER, cluster, createApp } from '../ledger/builders.ts';
-import { log, memberOf, startPeer } from '../mesh/peers.ts';
+import { log, memberOf, startPeer } from '../hosts/mesh/peers.ts';
 
 /** The newcomer has the lower id, so it dials at once. */
 const [seed, inviterSeed] = [1, 2]

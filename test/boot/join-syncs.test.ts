@@ -8,8 +8,8 @@ import { adoptCluster, rejoinWith, takeNewIdentity } from '../../agent/boot/join
 import { refillStore } from '../../agent/boot/joining/refill-store.ts';
 import { useStagedLedger } from '../../agent/boot/joining/staged-ledger.ts';
 import { openStoreAndMesh } from '../../agent/boot/store-and-mesh.ts';
-import { DataKeys } from '../../agent/keys/data-keys.ts';
-import { openStore } from '../../agent/store/store.ts';
+import { DataKeys } from '../../agent/hosts/keys/data-keys.ts';
+import { openStore } from '../../agent/hosts/store/store.ts';
 import { emptyLedger } from '../../src/ledger/ledger.ts';
 import { formatInvite } from '../../src/peer/invite-token.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';

@@ -2,7 +2,7 @@ import type { NetworkInterfaceInfo } from 'node:os';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { OwnAddresses } from '../../agent/boot/network/own-addresses.ts';
-import { parseAdvertise } from '../../agent/config/advertise.ts';
+import { parseAdvertise } from '../../agent/boot/config/advertise.ts';
 
 const log = pino({ level: 'silent' });
 const PORTS = { mesh: 6_001, api: 5_001, http: 8_001, https: null, proxy: 7_001 };

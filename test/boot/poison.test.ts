@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { noteStarted, watchForPoison } from '../../agent/boot/poison.ts';
-import { openStore } from '../../agent/store/store.ts';
+import { openStore } from '../../agent/hosts/store/store.ts';
 import type { OpId } from '../../src/ids.ts';
 import type { StoredOp } from '../../src/ledger/op.ts';
 import { tempDir } from '../helpers/temp-dir.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { endStaleSessions } from '../../agent/boot/end-stale-sessions.ts';
 import { admit } from '../../agent/boot/joining/admit.ts';
 import { watchRemoval } from '../../agent/boot/joining/watch-removal.ts';
-import { dataKeysService, openKeyExchange } from '../../agent/keys/key-exchange.ts';
+import { dataKeysService, openKeyExchange } from '../../agent/hosts/keys/key-exchange.ts';
 import { askPeer } from '../../agent/lib/peer-service/ask.ts';
 import type { OpId } from '../../src/ids.ts';
 import type { JoinRequest } from '../../src/interfaces/mesh.ts';

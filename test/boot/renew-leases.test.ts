@@ -3,10 +3,10 @@ import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { renewLeases } from '../../agent/boot/renew-leases.ts';
 import { decodeMessage, encodeMessage } from '../../agent/peer/wire.ts';
-import { openStore } from '../../agent/store/store.ts';
+import { openStore } from '../../agent/hosts/store/store.ts';
 import type { DynoId, SlotKey } from '../../src/ids.ts';
-import { electorateId } from '../../src/leases/electorate.ts';
-import type { LeaseAsk } from '../../src/leases/lease.ts';
+import { electorateId } from '../../src/dynos/leases/electorate.ts';
+import type { LeaseAsk } from '../../src/dynos/leases/lease.ts';
 import { MemoryNetwork } from '../helpers/memory-mesh.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 

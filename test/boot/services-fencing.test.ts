@@ -4,17 +4,17 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { openDynoServices } from '../../agent/boot/dyno-services.ts';
 import { startLoop } from '../../agent/boot/start-loop.ts';
 import { Changes } from '../../agent/lib/waiting/changes.ts';
-import { tellCounts } from '../../agent/mirrors/feed-counts.ts';
+import { tellCounts } from '../../agent/data/live-copies/feed-counts.ts';
 import { now } from '../../agent/peer/clock.ts';
 import { LeaseFiles } from '../../agent/peer/lease-files.ts';
 import type { DynoId } from '../../src/ids.ts';
 import { firstRoles } from '../../src/ledger/volumes/roles.ts';
-import { inSync, withFollower } from '../../src/roles/changes.ts';
+import { inSync, withFollower } from '../../src/data/roles/changes.ts';
 import type { PeerState } from '../../src/peer/state.ts';
 import { uptimeOf } from '../../src/step.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
 import { Bench } from '../peer/builders.ts';
-import { wantedSlot } from '../placement/builders.ts';
+import { wantedSlot } from '../dynos/placement/builders.ts';
 import {
   A,
   AT_A,
@@ -26,7 +26,7 @@ import {
   VOLUME,
   volumeLedger,
   volumeStage,
-} from '../volumes/volume-stage.ts';
+} from '../data/volumes/volume-stage.ts';
 
 const FOLDER = `volumes/${VOLUME}.${AT_A.copy}`;
 

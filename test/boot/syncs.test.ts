@@ -5,16 +5,16 @@ import { confirmSeed, loadSeed } from '../../agent/boot/data-dir.ts';
 import { readPast } from '../../agent/boot/past.ts';
 import { noteStarted, watchForPoison } from '../../agent/boot/poison.ts';
 import { renewLeases } from '../../agent/boot/renew-leases.ts';
-import { DataKeys } from '../../agent/keys/data-keys.ts';
-import { keepSpare } from '../../agent/lib/files/spare-file.ts';
-import { noteRuntime } from '../../agent/runtimes/last-runtime.ts';
-import { openStore } from '../../agent/store/store.ts';
-import { electorateId } from '../../src/leases/electorate.ts';
-import type { LeaseAsk } from '../../src/leases/lease.ts';
+import { DataKeys } from '../../agent/hosts/keys/data-keys.ts';
+import { keepSpare } from '../../agent/hosts/lib/spare-file.ts';
+import { noteRuntime } from '../../agent/dynos/runtimes/last-runtime.ts';
+import { openStore } from '../../agent/hosts/store/store.ts';
+import { electorateId } from '../../src/dynos/leases/electorate.ts';
+import type { LeaseAsk } from '../../src/dynos/leases/lease.ts';
 import { emptyLedger } from '../../src/ledger/ledger.ts';
 import { MemoryNetwork } from '../helpers/memory-mesh.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
-import { storedOp } from '../store/ops.ts';
+import { storedOp } from '../hosts/store/ops.ts';
 
 const log = pino({ level: 'silent' });
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { InstallResource } from '../../src/api/install.ts';
 import { answers, writeApp } from '../cluster/apps.ts';
-import { writeFiles } from '../compose/folder.ts';
-import { startGitHost } from '../git/git-host.ts';
+import { writeFiles } from '../deploys/compose/folder.ts';
+import { startGitHost } from '../deploys/git/git-host.ts';
 import { useDashboard } from './dashboard.ts';
 
 // This host runs no containers. test/docker/compose.test.ts installs images.

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { AuthorizationResource } from '../../src/api/people/authorization.ts';
 import { inviteOf, SOON, useCluster } from '../cluster/cluster.ts';
-import { BROKEN, packAgent, packFiles } from '../upgrades/packages.ts';
-import { createKey, packRelease } from '../upgrades/release.ts';
+import { BROKEN, packAgent, packFiles } from '../hosts/upgrades/packages.ts';
+import { createKey, packRelease } from '../hosts/upgrades/release.ts';
 import { useDashboard } from './dashboard.ts';
 
 const cluster = useCluster(2);

@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
-import { findSqlFiles, packSqlFiles } from '../../cli/lib/databases/sql-files.ts';
+import { findSqlFiles, packSqlFiles } from '../../cli/lib/data/databases/sql-files.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { runKith } from './run-kith.ts';
 import { StubApi } from './stub-api.ts';

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { readScript } from '../../outside/read-script.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
 
-const SCRIPT = readScript(join(import.meta.dirname, '../../cli/lib/service'), 'shell/delete-data.sh', {
+const SCRIPT = readScript(join(import.meta.dirname, '../../cli/lib/hosts/service'), 'shell/delete-data.sh', {
   DATA_DIR: './data',
   SERVICE_USER: 'tester',
 }).replaceAll(' /etc/', ' ./etc/');

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { recursiveBuilds, singleBuild } from '../../cli/lib/registry/dockerfiles.ts';
+import { recursiveBuilds, singleBuild } from '../../cli/lib/deploys/registry/dockerfiles.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 test('finds the nearest Dockerfile of each type, and rejects missing or ambiguous ones', async () => {

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { perhapsDoubled } from '../../cli/lib/doubled-backslashes.ts';
-import { envLine, parseEnvFile, shellLine } from '../../cli/lib/env-file.ts';
+import { perhapsDoubled } from '../../cli/lib/deploys/doubled-backslashes.ts';
+import { envLine, parseEnvFile, shellLine } from '../../cli/lib/deploys/env-file.ts';
 import { quote } from '../../node_modules/heroku/dist/lib/config/quote.js';
 
 test('parses common .env syntax', () => {

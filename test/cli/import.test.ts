@@ -3,17 +3,17 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { sizeHere } from '../../cli/lib/import/formation.ts';
-import { mapConfig } from '../../cli/lib/import/map-config.ts';
-import { downloadSigned } from '../../cli/lib/import/platform/downloads.ts';
-import { runningDeploy } from '../../cli/lib/import/platform/heroku-code.ts';
-import { herokuAccess, netrcPassword } from '../../cli/lib/import/platform/heroku-login.ts';
-import { herokuSource } from '../../cli/lib/import/platform/heroku-source.ts';
-import { portableScript } from '../../cli/lib/import/postgres-script.ts';
-import type { Source } from '../../cli/lib/import/source.ts';
-import { countDifferences, countKeys } from '../../src/databases/data-counts.ts';
+import { sizeHere } from '../../cli/lib/deploys/import/formation.ts';
+import { mapConfig } from '../../cli/lib/deploys/import/map-config.ts';
+import { downloadSigned } from '../../cli/lib/deploys/import/platform/downloads.ts';
+import { runningDeploy } from '../../cli/lib/deploys/import/platform/heroku-code.ts';
+import { herokuAccess, netrcPassword } from '../../cli/lib/deploys/import/platform/heroku-login.ts';
+import { herokuSource } from '../../cli/lib/deploys/import/platform/heroku-source.ts';
+import { portableScript } from '../../cli/lib/deploys/import/postgres-script.ts';
+import type { Source } from '../../cli/lib/deploys/import/source.ts';
+import { countDifferences, countKeys } from '../../src/data/databases/data-counts.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { FakeHeroku } from '../import/fake-heroku.ts';
+import { FakeHeroku } from '../deploys/import/fake-heroku.ts';
 import { fakeWorld } from './run-kith.ts';
 
 function sourceOf(heroku: FakeHeroku, env: Record<string, string> = {}): Promise<Source> {

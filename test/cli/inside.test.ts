@@ -3,7 +3,7 @@ import { mkdir, readdir, readlink, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { encodeFrame, FRAME } from '../../src/api/dynos/attach-frames.ts';
-import { tarOf, type RawEntry } from '../builds/tar-of.ts';
+import { tarOf, type RawEntry } from '../deploys/builds/tar-of.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { dynoOf } from './resources.ts';
 import { runKith } from './run-kith.ts';

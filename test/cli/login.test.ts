@@ -13,7 +13,7 @@ import { serveOnePort } from '../../agent/api/one-port.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { peerOf } from './resources.ts';
 import { runKith } from './run-kith.ts';
-import { successorMark } from '../../src/names/successor-mark.ts';
+import { successorMark } from '../../src/lib/names/successor-mark.ts';
 
 async function pairOf(ca: PemPair) {
   const leaf = await issueLeaf(ca, []);

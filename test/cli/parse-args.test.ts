@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import herokuCommand from '../../cli/commands/heroku.ts';
 import runCommand from '../../cli/commands/run.ts';
 import { defineCommand } from '../../cli/lib/line/command.ts';
-import { ENV_FLAG, ONE_OFF_FLAGS } from '../../cli/lib/run/one-off.ts';
+import { ENV_FLAG, ONE_OFF_FLAGS } from '../../cli/lib/dynos/run/one-off.ts';
 import { parseArgs } from '../../cli/lib/line/parse-args.ts';
 
 const command = defineCommand({

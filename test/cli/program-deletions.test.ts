@@ -2,9 +2,9 @@
 import type * as Files from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, test, vi } from 'vitest';
-import { PROGRAM_DIR } from '../../src/settings/installation.ts';
-import { LAUNCHER } from '../../cli/lib/service/paths.ts';
-import { installProgram, removeProgram } from '../../cli/lib/service/program-files.ts';
+import { PROGRAM_DIR } from '../../src/lib/settings/installation.ts';
+import { LAUNCHER } from '../../cli/lib/hosts/service/paths.ts';
+import { installProgram, removeProgram } from '../../cli/lib/hosts/service/program-files.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 const fs = process.getBuiltinModule('node:fs');
@@ -25,14 +25,14 @@ vi.mock('node:fs', () => ({
   symlinkSync: (target: string, path: string) => fs.symlinkSync(at(target), at(path)),
 }));
 vi.mock('../../cli/lib/line/completion-script.ts', () => ({ completionScript: () => '' }));
-vi.mock('../../cli/lib/service/put-file.ts', () => ({
+vi.mock('../../cli/lib/hosts/service/put-file.ts', () => ({
   putFile: (path: string) => steps.push(`put ${path}`),
 }));
-vi.mock('../../cli/lib/service/pack-installation.ts', () => ({
+vi.mock('../../cli/lib/hosts/service/pack-installation.ts', () => ({
   ownRoot: () => '/checkout',
   packInstallation: async (path: string) => steps.push(`pack ${path}`),
 }));
-vi.mock('../../cli/lib/service/program.ts', () => ({
+vi.mock('../../cli/lib/hosts/service/program.ts', () => ({
   runProgram: async (file: string, args: string[]) => steps.push([file, ...args].join(' ')),
 }));
 vi.mock('../../outside/replace.ts', () => ({

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import type { SlotKey } from '../../src/ids.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
-import { NORMAL_WAITS } from '../../src/limits/lease-waits.ts';
+import { NORMAL_WAITS } from '../../src/lib/limits/lease-waits.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import { appId } from '../ledger/builders.ts';
 import { appOf, dynoOf } from './resources.ts';
 import { runKith } from './run-kith.ts';
 import { StubApi } from './stub-api.ts';
-import type { UnplacedTag } from '../../src/placement/types.ts';
-import { dynoProblems } from '../../src/problems/checks/apps.ts';
+import type { UnplacedTag } from '../../src/dynos/placement/types.ts';
+import { dynoProblems } from '../../src/monitoring/problems/checks/apps.ts';
 
 test.each(['ps -a blog', 'ps --all'])('%s lists a waiting singleton once', async (line) => {
   await using stub = await StubApi.start();

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { awaitStacks } from '../../cli/lib/host-runtimes.ts';
+import { awaitStacks } from '../../cli/lib/deploys/host-runtimes.ts';
 
 test('the wait for a stack includes a host that is restarting', async () => {
   const looks = [

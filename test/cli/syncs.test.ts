@@ -4,8 +4,8 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { writeCaFile } from '../../cli/lib/api/ca-file.ts';
 import { writeLogins } from '../../cli/lib/api/logins.ts';
-import { ExportFolder } from '../../cli/lib/export/export-folder.ts';
-import { putFile } from '../../cli/lib/service/put-file.ts';
+import { ExportFolder } from '../../cli/lib/deploys/export/export-folder.ts';
+import { putFile } from '../../cli/lib/hosts/service/put-file.ts';
 import { writeWhole } from '../../cli/lib/write-whole.ts';
 import { WatchedDisk } from '../helpers/watched-disk.ts';
 

@@ -11,7 +11,7 @@ import { SseParser } from '../../cli/lib/api/sse.ts';
 import { nearest } from '../../cli/lib/line/suggest.ts';
 import { renderTable, widthOf } from '../../cli/lib/print/table.ts';
 import { formatMoment } from '../../cli/lib/print/time.ts';
-import { formatDuration, parseDuration } from '../../src/text/duration.ts';
+import { formatDuration, parseDuration } from '../../src/lib/text/duration.ts';
 import { parseBase } from '../../cli/lib/api/endpoint.ts';
 import { commandNames } from '../../cli/commands.ts';
 import { wrap } from '../../cli/lib/print/wrap.ts';

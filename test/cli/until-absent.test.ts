@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ApiError, UnreachableError } from '../../cli/lib/line/cli-error.ts';
-import { untilAbsent } from '../../cli/lib/run/until-absent.ts';
+import { untilAbsent } from '../../cli/lib/dynos/run/until-absent.ts';
 
 test('a dyno counts as lost only after ten misses in a row', async () => {
   let reads = 0;

@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { DomainResource } from '../../src/api/routing/domain.ts';
 import type { SniEndpointResource } from '../../src/api/certificates/sni-endpoint.ts';
-import { Pebble } from '../certificates/pebble.ts';
+import { Pebble } from '../network/certificates/pebble.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { filesWith } from '../helpers/files-with.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 import { serialShown } from './serial-shown.ts';
-import type { DoctorResource } from '../../src/problems/doctor.ts';
+import type { DoctorResource } from '../../src/monitoring/problems/doctor.ts';
 
 const LONG = { timeout: 480_000 };
 const APP = 'shop';

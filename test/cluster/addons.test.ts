@@ -5,7 +5,7 @@ import { rendezvousOrder } from '../../src/ledger/home.ts';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 import { uuidOf } from '../../src/api/ids.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
-import { Acme, urlOf } from '../addons/acme.ts';
+import { Acme, urlOf } from '../data/addons/acme.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { WAIT_MS, useCluster } from './cluster.ts';
 import type { Peer } from './peer.ts';

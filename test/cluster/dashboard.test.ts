@@ -8,7 +8,7 @@ import { startChromium } from '../../scripts/lib/chromium.ts';
 import type { AuthorizationResource } from '../../src/api/people/authorization.ts';
 import type { OverviewResource } from '../../src/api/monitoring/overview.ts';
 import type { TokenResource } from '../../src/api/people/token.ts';
-import { Acme } from '../addons/acme.ts';
+import { Acme } from '../data/addons/acme.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { answers, deploy, formationMet, writeApp } from './apps.ts';
 import { audit, hasFocus, setHidden, useByKeyboard } from './browser.ts';

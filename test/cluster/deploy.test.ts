@@ -11,7 +11,7 @@ import { ROOT } from '../../scripts/lib/agent-process.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import type { RepositoryResource } from '../../src/api/deploys/repository.ts';
-import { startGitHost } from '../git/git-host.ts';
+import { startGitHost } from '../deploys/git/git-host.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { answers, formationMet } from './apps.ts';
 import { QUICK_RELEASES, useCluster, WAIT_MS } from './cluster.ts';

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import { expect, test } from 'vitest';
 import { formatSiteInvite, parseSiteInvite } from '../../src/sites/link/invite-token.ts';
-import { Pebble } from '../certificates/pebble.ts';
+import { Pebble } from '../network/certificates/pebble.ts';
 import { linkSite, siteInvite, siteWhen } from '../helpers/sites.ts';
-import { send } from '../router/helpers/client.ts';
+import { send } from '../network/router/helpers/client.ts';
 import { SOON, useCluster } from './cluster.ts';
 import { pushEcho } from './echo-app.ts';
 

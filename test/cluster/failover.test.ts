@@ -8,8 +8,8 @@ import type { TokenResource } from '../../src/api/people/token.ts';
 import { deploy } from './apps.ts';
 import { inviteOf, SOON, useCluster } from './cluster.ts';
 import type { Peer } from './peer.ts';
-import type { DoctorResource } from '../../src/problems/doctor.ts';
-import type { Problem } from '../../src/problems/problem-types.ts';
+import type { DoctorResource } from '../../src/monitoring/problems/doctor.ts';
+import type { Problem } from '../../src/monitoring/problems/problem-types.ts';
 
 vi.setConfig({ testTimeout: 300_000 });
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { DataKeys } from '../../agent/keys/data-keys.ts';
-import { openStore } from '../../agent/store/store.ts';
+import { DataKeys } from '../../agent/hosts/keys/data-keys.ts';
+import { openStore } from '../../agent/hosts/store/store.ts';
 import { decodeOp } from '../../src/ledger/codec.ts';
 import { applyOps, emptyFold } from '../../src/ledger/fold.ts';
 import type { View } from '../../src/ledger/view.ts';

@@ -9,10 +9,10 @@ import { json } from 'node:stream/consumers';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { HttpsResource } from '../../src/api/certificates/https.ts';
-import { Pebble } from '../certificates/pebble.ts';
+import { Pebble } from '../network/certificates/pebble.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { SOON, useCluster, WAIT_MS } from './cluster.ts';
-import type { DoctorResource } from '../../src/problems/doctor.ts';
+import type { DoctorResource } from '../../src/monitoring/problems/doctor.ts';
 import { serialShown } from './serial-shown.ts';
 
 const LONG = { timeout: 240_000 };

@@ -9,7 +9,7 @@ import { PublishedApi } from '../api/published-api.ts';
 import { certificateFor } from '../helpers/certificates.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { startMailServer, startWebhook } from '../notifications/receivers.ts';
+import { startMailServer, startWebhook } from '../monitoring/notifications/receivers.ts';
 import { deploy, formationMet, writeApp } from './apps.ts';
 import { SOON, useCluster, WAIT_MS } from './cluster.ts';
 

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { packFolder } from '../../cli/lib/deploy/archive.ts';
+import { packFolder } from '../../cli/lib/deploys/push/archive.ts';
 import { rendezvousOrder } from '../../src/ledger/home.ts';
 import type { AppSetupResource, ReviewAppResource } from '../../src/api/pipelines/app-setup.ts';
 import type { BuildResource } from '../../src/api/deploys/build.ts';
@@ -12,7 +12,7 @@ import type { RepositoryResource } from '../../src/api/deploys/repository.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import type { SlugResource } from '../../src/api/deploys/slug.ts';
 import type { PeerId } from '../../src/ids.ts';
-import { startGitHost } from '../git/git-host.ts';
+import { startGitHost } from '../deploys/git/git-host.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { answers, deploy, formationMet, writeApp } from './apps.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { must } from '../../scripts/lib/kith.ts';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
-import { Acme, urlOf } from '../addons/acme.ts';
+import { Acme, urlOf } from '../data/addons/acme.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { HistoryResource } from '../../src/api/data/history.ts';
-import { query } from '../addons/postgres-process.ts';
+import { query } from '../data/addons/postgres-process.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
 

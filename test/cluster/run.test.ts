@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandNames } from '../../cli/commands.ts';
 import { must } from '../../scripts/lib/kith.ts';
-import { Acme } from '../addons/acme.ts';
+import { Acme } from '../data/addons/acme.ts';
 import { runKith } from '../cli/run-kith.ts';
 import { certificateFor } from '../helpers/certificates.ts';
 import { eventually } from '../helpers/eventually.ts';

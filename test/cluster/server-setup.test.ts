@@ -6,10 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import type { FormationResource } from '../../src/api/dynos/formation.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
-import { SERVER_COMMAND } from '../../src/databases/takes-orders.ts';
+import { SERVER_COMMAND } from '../../src/lib/databases/takes-orders.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { useCluster, WAIT_MS } from './cluster.ts';
-import { send } from '../addons/redis-process.ts';
+import { send } from '../data/addons/redis-process.ts';
 import type { RedisResource } from '../../src/api/addons/redis.ts';
 
 const REDIS = 'kith-redis';

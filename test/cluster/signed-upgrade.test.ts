@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BUILD } from '../../agent/lib/own-build.ts';
 import type { UpgradeResource } from '../../src/api/hosts/upgrade.ts';
-import { packAgent } from '../upgrades/packages.ts';
-import { createKey, DEBIAN_ARCH, packRelease } from '../upgrades/release.ts';
+import { packAgent } from '../hosts/upgrades/packages.ts';
+import { createKey, DEBIAN_ARCH, packRelease } from '../hosts/upgrades/release.ts';
 import { useCluster } from './cluster.ts';
 
 const cluster = useCluster(1);

@@ -5,7 +5,7 @@
 import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { officeScheduleId } from '../../src/sites/backups/office-schedule.ts';
+import { officeScheduleId } from '../../src/data/backup-sites/office-schedule.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { siteInvite, siteWhen } from '../helpers/sites.ts';
 import { answers, deploy } from './apps.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { loadSeed } from '../../agent/boot/data-dir.ts';
-import { openStore } from '../../agent/store/store.ts';
+import { openStore } from '../../agent/hosts/store/store.ts';
 import { writeLongLedger } from '../../scripts/bench/scale/long-ledger.ts';
 import { askApi } from '../../scripts/lib/peer-api.ts';
 import { decodeOp } from '../../src/ledger/codec.ts';

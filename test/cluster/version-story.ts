@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { openStore } from '../../agent/store/store.ts';
+import { openStore } from '../../agent/hosts/store/store.ts';
 import { ROOT } from '../../scripts/lib/agent-process.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
 import { decodeOp } from '../../src/ledger/codec.ts';

@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { writeXattrs } from '../../agent/lib/volume-files/xattrs.ts';
-import { treeOf } from '../mirror-engine/hosts.ts';
-import { changeAtRandom, drawing } from '../mirror-engine/random-app.ts';
+import { writeXattrs } from '../../agent/data/lib/volume-files/xattrs.ts';
+import { treeOf } from '../data/live-copy-engine/hosts.ts';
+import { changeAtRandom, drawing } from '../data/live-copy-engine/random-app.ts';
 
 /** A tracker may call each of these several times. The last reading counts. */
 export type Moments<T> = {

@@ -12,9 +12,9 @@ import type { DynoSpec, Runtime } from '../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { dynoSpec } from '../runtimes/dyno-spec.ts';
-import { Recorder } from '../runtimes/recorder.ts';
-import { makeSlug } from '../runtimes/slug.ts';
+import { dynoSpec } from '../dynos/runtimes/dyno-spec.ts';
+import { Recorder } from '../dynos/runtimes/recorder.ts';
+import { makeSlug } from '../dynos/runtimes/slug.ts';
 import type { RuntimeMaker } from './runtime.ts';
 
 const LONG_MS = 60_000;

@@ -13,9 +13,9 @@ import type { DynoSpec, ExecSession, ExecSpec, Runtime } from '../../src/interfa
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { framesIn } from '../runtimes/frames-in.ts';
-import { Recorder, urlOf } from '../runtimes/recorder.ts';
-import { makeSlug } from '../runtimes/slug.ts';
+import { framesIn } from '../dynos/runtimes/frames-in.ts';
+import { Recorder, urlOf } from '../dynos/runtimes/recorder.ts';
+import { makeSlug } from '../dynos/runtimes/slug.ts';
 import type { RuntimeMaker } from './runtime.ts';
 
 const TINY: DynoSize = { name: 'Tiny', memoryMiB: 64, cpuShares: 1_024, processes: 48 };
@@ -50,7 +50,7 @@ def bomb():
 
 globals()[sys.argv[1]](*sys.argv[2:])
 `;
-import { dynoSpec } from '../runtimes/dyno-spec.ts';
+import { dynoSpec } from '../dynos/runtimes/dyno-spec.ts';
 
 /** Contract tests for every runtime: exec commands, file copies, limits and volumes. */
 export function insideContract(name: string, makeRuntime: RuntimeMaker): void {

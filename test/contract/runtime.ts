@@ -11,9 +11,9 @@ import type { DynoAddress, DynoSpec, Runtime } from '../../src/interfaces/runtim
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { framesIn } from '../runtimes/frames-in.ts';
-import { Recorder, statusAt, urlOf } from '../runtimes/recorder.ts';
-import { makeSlug } from '../runtimes/slug.ts';
+import { framesIn } from '../dynos/runtimes/frames-in.ts';
+import { Recorder, statusAt, urlOf } from '../dynos/runtimes/recorder.ts';
+import { makeSlug } from '../dynos/runtimes/slug.ts';
 
 /** A test app whose argument selects its behaviour: `python3 app.py serve HOST`, `tree`, `stubborn`… */
 const APP = `
@@ -113,7 +113,7 @@ def count(last):
 
 globals()[sys.argv[1]](*sys.argv[2:])
 `;
-import { dynoSpec } from '../runtimes/dyno-spec.ts';
+import { dynoSpec } from '../dynos/runtimes/dyno-spec.ts';
 
 export type RuntimeMaker = (dir: string) => Promise<Runtime>;
 

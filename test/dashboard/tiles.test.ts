@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { entryNames } from '../../cli/lib/catalogue/entries.ts';
+import { entryNames } from '../../cli/lib/deploys/catalogue/entries.ts';
 import { appsToOpen, groupApps, stateOfAll } from '../../dashboard/home/group-apps.ts';
 import { CATEGORIES } from '../../dashboard/icons/programs.ts';
 import { isInternalVar } from '../../dashboard/lib/internal-vars.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
-import { ADDON_VAR, PROVIDER_VAR } from '../../src/databases/servers.ts';
-import { REPLICATED_VAR } from '../../src/databases/takes-orders.ts';
-import { COMPLETED_VAR, MARKER_VAR } from '../../src/settings/compose-marker.ts';
-import { ARG_PREFIX } from '../../src/settings/sealed-words.ts';
+import { ADDON_VAR, PROVIDER_VAR } from '../../src/lib/databases/servers.ts';
+import { REPLICATED_VAR } from '../../src/lib/databases/takes-orders.ts';
+import { COMPLETED_VAR, MARKER_VAR } from '../../src/lib/settings/compose-marker.ts';
+import { ARG_PREFIX } from '../../src/lib/settings/sealed-words.ts';
 
 function app(name: string, project: string | null, state = 'up'): AppOverview {
   const rests = state === 'stopped' || state === 'completed';

@@ -10,10 +10,10 @@ import {
   openBuildEngine,
   removeOldImages,
   type BuildEngine,
-} from '../../agent/builds/sandbox/build-engine.ts';
-import { planByDockerfile, planByHerokuYaml } from '../../agent/builds/images/image-plan.ts';
-import { makeImage } from '../../agent/builds/images/make-image.ts';
-import { loadImage } from '../../agent/runtimes/docker/images/load-image.ts';
+} from '../../agent/deploys/builds/sandbox/build-engine.ts';
+import { planByDockerfile, planByHerokuYaml } from '../../agent/deploys/builds/images/image-plan.ts';
+import { makeImage } from '../../agent/deploys/builds/images/make-image.ts';
+import { loadImage } from '../../agent/dynos/runtimes/docker/images/load-image.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { AppId, BlobId } from '../../src/ids.ts';
 import { NOTHING_RECENT, withSlug } from '../../src/ledger/releases/recent.ts';

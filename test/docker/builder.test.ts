@@ -5,11 +5,11 @@ import { promisify } from 'node:util';
 import { zstdCompressSync } from 'node:zlib';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { findEngine } from '../../agent/lib/docker/engine.ts';
-import { BUILD_LABEL } from '../../agent/builds/sandbox/build-engine.ts';
-import { ensureNetwork } from '../../agent/runtimes/docker/networks/network.ts';
+import { BUILD_LABEL } from '../../agent/deploys/builds/sandbox/build-engine.ts';
+import { ensureNetwork } from '../../agent/dynos/runtimes/docker/networks/network.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { openBuildPeer, writeFiles } from '../builds/build-peer.ts';
+import { openBuildPeer, writeFiles } from '../deploys/builds/build-peer.ts';
 import { TINY_STACK } from './tiny-stack.ts';
 
 const run = promisify(execFile);

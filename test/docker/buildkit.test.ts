@@ -7,30 +7,30 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pullBase } from '../../agent/builds/images/base-images.ts';
+import { pullBase } from '../../agent/deploys/builds/images/base-images.ts';
 import {
   CACHE_BYTES_MAX,
   cachedApps,
   cacheName,
   evictCaches,
-} from '../../agent/builds/images/engine-caches.ts';
-import { PLAIN_PLAN } from '../../agent/builds/images/image-plan.ts';
-import { makeImage, type MakeImageJob } from '../../agent/builds/images/make-image.ts';
+} from '../../agent/deploys/builds/images/engine-caches.ts';
+import { PLAIN_PLAN } from '../../agent/deploys/builds/images/image-plan.ts';
+import { makeImage, type MakeImageJob } from '../../agent/deploys/builds/images/make-image.ts';
 import {
   BUILD_LABEL,
   openBuildEngine,
   removeOldImages,
   type BuildEngine,
-} from '../../agent/builds/sandbox/build-engine.ts';
-import { guardBridge } from '../../agent/runtimes/docker/networks/firewall.ts';
-import { ensureNetwork } from '../../agent/runtimes/docker/networks/network.ts';
+} from '../../agent/deploys/builds/sandbox/build-engine.ts';
+import { guardBridge } from '../../agent/dynos/runtimes/docker/networks/firewall.ts';
+import { ensureNetwork } from '../../agent/dynos/runtimes/docker/networks/network.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import type { PlatformError } from '../../src/errors.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { BuildRequest } from '../../src/interfaces/builds.ts';
-import { parseImageName } from '../../src/names/image-name.ts';
+import { parseImageName } from '../../src/lib/names/image-name.ts';
 import { FileBlobs } from '../api/file-blobs.ts';
-import { writeFiles } from '../builds/build-peer.ts';
+import { writeFiles } from '../deploys/builds/build-peer.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { digestOf, makeImage as testImage, webImage } from '../helpers/images.ts';
 import { tempDir } from '../helpers/temp-dir.ts';

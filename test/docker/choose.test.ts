@@ -3,12 +3,12 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, symlink } from 'node:fs/promises';
 import { pino, type Logger } from 'pino';
 import { afterEach, expect, test, vi } from 'vitest';
-import { openRuntime, type RuntimeOptions } from '../../agent/runtimes/choose.ts';
+import { openRuntime, type RuntimeOptions } from '../../agent/dynos/runtimes/choose.ts';
 import { DEFAULT_SIZE } from '../../src/dyno-sizes.ts';
 import type { AppId, DynoId } from '../../src/ids.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { makeSlug } from '../runtimes/slug.ts';
+import { makeSlug } from '../dynos/runtimes/slug.ts';
 import { OwnEngine } from './own-engine.ts';
 
 const ENGINE_SOCKET = (process.env['DOCKER_HOST'] || 'unix:///var/run/docker.sock').replace('unix://', '');

@@ -4,15 +4,15 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { RunReport, ServiceStatus } from '../../cli/lib/compose/report.ts';
+import type { RunReport, ServiceStatus } from '../../cli/lib/deploys/compose/report.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { run } from '../../scripts/lib/kith.ts';
 import type { InstallResource } from '../../src/api/install.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import { answers } from '../cluster/apps.ts';
 import { QUICK_RELEASES, SOON, useCluster } from '../cluster/cluster.ts';
-import { writeFiles } from '../compose/folder.ts';
-import { pushStandIns } from '../compose/stand-ins.ts';
+import { writeFiles } from '../deploys/compose/folder.ts';
+import { pushStandIns } from '../deploys/compose/stand-ins.ts';
 import { startRegistry, webImage, type TestRegistry } from '../helpers/images.ts';
 
 const COMPOSE = `

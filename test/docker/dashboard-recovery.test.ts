@@ -8,7 +8,7 @@ import { useDashboard } from '../browser/dashboard.ts';
 import { answers } from '../cluster/apps.ts';
 import { useCluster } from '../cluster/cluster.ts';
 import type { Peer } from '../cluster/peer.ts';
-import { pushStandIns } from '../compose/stand-ins.ts';
+import { pushStandIns } from '../deploys/compose/stand-ins.ts';
 import { startRegistry } from '../helpers/images.ts';
 
 const env = { KITH_RUNTIME: 'docker' };

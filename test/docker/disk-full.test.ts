@@ -9,12 +9,12 @@ import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { StackEngine } from '../../agent/lib/docker/stack-engine.ts';
 import type { BlobId } from '../../src/ids.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import { tarOf as rawTarOf } from '../builds/tar-of.ts';
+import { tarOf as rawTarOf } from '../deploys/builds/tar-of.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { digestOf, OWN_ARCHITECTURE } from '../helpers/images.ts';
-import { dynoSpec } from '../runtimes/dyno-spec.ts';
-import type { Recorder } from '../runtimes/recorder.ts';
-import { keepBlob, makeLayer, makeSlug } from '../runtimes/slug.ts';
+import { dynoSpec } from '../dynos/runtimes/dyno-spec.ts';
+import type { Recorder } from '../dynos/runtimes/recorder.ts';
+import { keepBlob, makeLayer, makeSlug } from '../dynos/runtimes/slug.ts';
 import { EngineStage } from './engine-stage.ts';
 import type { OwnEngine } from './own-engine.ts';
 

@@ -1,10 +1,10 @@
 // @module-tag docker
 import { expect, test } from 'vitest';
-import { hasLostCount } from '../../agent/runtimes/docker/quotas/btrfs-quota.ts';
+import { hasLostCount } from '../../agent/dynos/runtimes/docker/quotas/btrfs-quota.ts';
 import type { DynoId } from '../../src/ids.ts';
 import { eventually } from '../helpers/eventually.ts';
-import { dynoSpec } from '../runtimes/dyno-spec.ts';
-import { makeSlug } from '../runtimes/slug.ts';
+import { dynoSpec } from '../dynos/runtimes/dyno-spec.ts';
+import { makeSlug } from '../dynos/runtimes/slug.ts';
 import { EngineStage } from './engine-stage.ts';
 import type { OwnEngine } from './own-engine.ts';
 

@@ -1,6 +1,6 @@
 // @module-tag docker
 import { pino } from 'pino';
-import { openDockerRuntime } from '../../agent/runtimes/docker/docker-runtime.ts';
+import { openDockerRuntime } from '../../agent/dynos/runtimes/docker/docker-runtime.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { freezerContract } from '../contract/freezer.ts';

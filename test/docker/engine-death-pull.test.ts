@@ -10,12 +10,12 @@ import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { StackEngine } from '../../agent/lib/docker/stack-engine.ts';
-import { ensureStack, type StackSource } from '../../agent/stack/ensure-stack.ts';
+import { ensureStack, type StackSource } from '../../agent/deploys/stack/ensure-stack.ts';
 import type { BlobId } from '../../src/ids.ts';
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { keepBlob } from '../runtimes/slug.ts';
+import { keepBlob } from '../dynos/runtimes/slug.ts';
 import { openRuntimeOn } from './engine-stage.ts';
 import { OwnEngine } from './own-engine.ts';
 

@@ -5,11 +5,11 @@ import type { DynoId } from '../../src/ids.ts';
 import type { DynoSpec, Runtime } from '../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
 import { eventually } from '../helpers/eventually.ts';
-import type { Recorder } from '../runtimes/recorder.ts';
-import { makeSlug } from '../runtimes/slug.ts';
+import type { Recorder } from '../dynos/runtimes/recorder.ts';
+import { makeSlug } from '../dynos/runtimes/slug.ts';
 import { EngineStage } from './engine-stage.ts';
 import type { OwnEngine } from './own-engine.ts';
-import { dynoSpec } from '../runtimes/dyno-spec.ts';
+import { dynoSpec } from '../dynos/runtimes/dyno-spec.ts';
 
 /** Delays before killing the Engine during a start or removal. */
 const MOMENTS_MS = [0, 40, 120, 300, 600];

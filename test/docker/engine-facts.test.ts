@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { imageFolderOf, storeFactsOf } from '../../agent/lib/docker/image-folder.ts';
-import { lxcObstacle } from '../../agent/lib/docker/lxc-obstacle.ts';
-import { cannotRunDynos, remapsUsers, setupOf } from '../../agent/runtimes/docker/engine-facts.ts';
-import { writeFiles } from '../compose/folder.ts';
+import { lxcObstacle } from '../../agent/dynos/lib/lxc-obstacle.ts';
+import { cannotRunDynos, remapsUsers, setupOf } from '../../agent/dynos/runtimes/docker/engine-facts.ts';
+import { writeFiles } from '../deploys/compose/folder.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 const PLAIN = { ID: 'a', ServerVersion: '20.10.24', SecurityOptions: ['name=seccomp,profile=default'] };

@@ -3,14 +3,14 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { pino } from 'pino';
-import { openDockerRuntime } from '../../agent/runtimes/docker/docker-runtime.ts';
+import { openDockerRuntime } from '../../agent/dynos/runtimes/docker/docker-runtime.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import type { BlobId } from '../../src/ids.ts';
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
 import { makeImage, type ImageSpec } from '../helpers/images.ts';
-import { keepBlob } from '../runtimes/slug.ts';
+import { keepBlob } from '../dynos/runtimes/slug.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { Recorder } from '../runtimes/recorder.ts';
+import { Recorder } from '../dynos/runtimes/recorder.ts';
 import { OwnEngine, type OwnDisk } from './own-engine.ts';
 
 type StageOptions = {

@@ -8,11 +8,11 @@ import { KITH } from '../../scripts/lib/agent-process.ts';
 import { appRequest } from '../../scripts/lib/app-request.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
-import { commandOfWords, markSealed, referenceTo } from '../../src/settings/sealed-words.ts';
+import { commandOfWords, markSealed, referenceTo } from '../../src/lib/settings/sealed-words.ts';
 import { answers } from '../cluster/apps.ts';
 import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
 import { Repo } from '../cluster/repo.ts';
-import { ODD_VALUES } from '../export/odd-values.ts';
+import { ODD_VALUES } from '../deploys/export/odd-values.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { startRegistry } from '../helpers/images.ts';
 

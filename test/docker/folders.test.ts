@@ -3,12 +3,12 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { RunReport } from '../../cli/lib/compose/report.ts';
+import type { RunReport } from '../../cli/lib/deploys/compose/report.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import type { FolderResource } from '../../src/api/data/folder.ts';
 import { answers } from '../cluster/apps.ts';
 import { useCluster } from '../cluster/cluster.ts';
-import { writeFiles } from '../compose/folder.ts';
+import { writeFiles } from '../deploys/compose/folder.ts';
 import { startRegistry, webImage, type TestRegistry } from '../helpers/images.ts';
 
 const cluster = useCluster(2, { KITH_RUNTIME: 'docker' });

@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { LABEL } from '../../agent/runtimes/docker/labels.ts';
+import { LABEL } from '../../agent/dynos/runtimes/docker/labels.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { COUNTER, expectStill, untilCounting } from '../contract/freezer.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { AGENT, freezeBy } from '../runtimes/freeze-by.ts';
+import { AGENT, freezeBy } from '../dynos/runtimes/freeze-by.ts';
 
 test.for([
   { who: 'the installed service', capability: 'dac_override', state: 'running' },

@@ -3,7 +3,7 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connectEngine } from '../../agent/lib/docker/engine.ts';
-import { LABEL } from '../../agent/runtimes/docker/labels.ts';
+import { LABEL } from '../../agent/dynos/runtimes/docker/labels.ts';
 import { SOON } from '../cluster/cluster.ts';
 import { useSharedCluster } from '../cluster/shared-cluster.ts';
 import { Repo } from '../cluster/repo.ts';

@@ -1,6 +1,6 @@
 /* Starts a confined Engine, prints a line, and waits to be killed. Arguments: the data directory and a volume. */
-import { startConfinedEngine } from '../../agent/builds/images/confined-engine.ts';
-import { openBuildEngine } from '../../agent/builds/sandbox/build-engine.ts';
+import { startConfinedEngine } from '../../agent/deploys/builds/images/confined-engine.ts';
+import { openBuildEngine } from '../../agent/deploys/builds/sandbox/build-engine.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 
 const [workDir = '', volume = ''] = process.argv.slice(2);

@@ -5,7 +5,7 @@ import { answers } from '../cluster/apps.ts';
 import { useCluster } from '../cluster/cluster.ts';
 import { useSharedCluster } from '../cluster/shared-cluster.ts';
 import { startRegistry, webImage } from '../helpers/images.ts';
-import { PeerCli } from '../import/peer-cli.ts';
+import { PeerCli } from '../deploys/import/peer-cli.ts';
 
 const from = useSharedCluster('docker').peer('ash');
 const to = useCluster(1, { KITH_RUNTIME: 'docker' }).peer('ash');

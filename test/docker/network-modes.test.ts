@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { DynoId } from '../../src/ids.ts';
 import type { DynoContainer, DynoSpec } from '../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
-import { dynoSpec } from '../runtimes/dyno-spec.ts';
+import { dynoSpec } from '../dynos/runtimes/dyno-spec.ts';
 import { EngineStage } from './engine-stage.ts';
 
 /** Sets up late, and has no firewall. On USR1 it loses its tunnel. */

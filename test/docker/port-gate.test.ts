@@ -2,14 +2,14 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { guardBridge } from '../../agent/runtimes/docker/networks/firewall.ts';
-import { runHostScript } from '../../agent/runtimes/docker/host-script.ts';
-import { ensureNetwork, type DynoNetwork } from '../../agent/runtimes/docker/networks/network.ts';
-import { PortGate } from '../../agent/runtimes/docker/networks/port-gate.ts';
+import { guardBridge } from '../../agent/dynos/runtimes/docker/networks/firewall.ts';
+import { runHostScript } from '../../agent/dynos/runtimes/docker/host-script.ts';
+import { ensureNetwork, type DynoNetwork } from '../../agent/dynos/runtimes/docker/networks/network.ts';
+import { PortGate } from '../../agent/dynos/runtimes/docker/networks/port-gate.ts';
 import { connectEngine, type Engine } from '../../agent/lib/docker/engine.ts';
-import { rawDyno } from '../router/helpers/dynos.ts';
-import { ask, listenAt, portTable, routePort } from '../router/helpers/ports.ts';
-import { startRouter, target } from '../router/helpers/test-router.ts';
+import { rawDyno } from '../network/router/helpers/dynos.ts';
+import { ask, listenAt, portTable, routePort } from '../network/router/helpers/ports.ts';
+import { startRouter, target } from '../network/router/helpers/test-router.ts';
 
 const run = promisify(execFile);
 const NAME = `kith-gate-${process.pid}`;

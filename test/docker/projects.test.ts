@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { answers } from '../cluster/apps.ts';
 import { QUICK_RELEASES, useCluster } from '../cluster/cluster.ts';
-import { writeFiles } from '../compose/folder.ts';
+import { writeFiles } from '../deploys/compose/folder.ts';
 import { useDashboard } from '../browser/dashboard.ts';
 import { startRegistry } from '../helpers/images.ts';
 

@@ -2,10 +2,14 @@
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { openBuildEngine, BUILD_LABEL, type BuildEngine } from '../../agent/builds/sandbox/build-engine.ts';
-import { runInContainer } from '../../agent/builds/sandbox/run-in-container.ts';
-import type { Ended } from '../../agent/builds/sandbox/sandbox.ts';
-import type { SandboxCommand } from '../../agent/builds/sandbox/sandbox.ts';
+import {
+  openBuildEngine,
+  BUILD_LABEL,
+  type BuildEngine,
+} from '../../agent/deploys/builds/sandbox/build-engine.ts';
+import { runInContainer } from '../../agent/deploys/builds/sandbox/run-in-container.ts';
+import type { Ended } from '../../agent/deploys/builds/sandbox/sandbox.ts';
+import type { SandboxCommand } from '../../agent/deploys/builds/sandbox/sandbox.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';

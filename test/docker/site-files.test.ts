@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { LABEL } from '../../agent/runtimes/docker/labels.ts';
+import { LABEL } from '../../agent/dynos/runtimes/docker/labels.ts';
 import { agentLauncher } from '../../scripts/lib/agent-process.ts';
 import { removeFromEngine } from '../../scripts/lib/host-containers.ts';
 import { must } from '../../scripts/lib/kith.ts';

@@ -9,7 +9,7 @@ import { REVISIONS_MAX } from '../../src/ledger/projects/project-types.ts';
 import { useDashboard } from '../browser/dashboard.ts';
 import { answers } from '../cluster/apps.ts';
 import { QUICK_RELEASES, useCluster } from '../cluster/cluster.ts';
-import { writeFiles } from '../compose/folder.ts';
+import { writeFiles } from '../deploys/compose/folder.ts';
 import { startRegistry, type TestRegistry } from '../helpers/images.ts';
 
 const cluster = useCluster(1, { ...QUICK_RELEASES, KITH_RUNTIME: 'docker' });

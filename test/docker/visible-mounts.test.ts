@@ -1,6 +1,6 @@
 // @module-tag docker
 import { expect, test } from 'vitest';
-import { createWithVisible } from '../../agent/builds/sandbox/visible-mounts.ts';
+import { createWithVisible } from '../../agent/deploys/builds/sandbox/visible-mounts.ts';
 import { findEngine } from '../../agent/lib/docker/engine.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Pebble } from '../certificates/pebble.ts';
+import { Pebble } from '../network/certificates/pebble.ts';
 import { useCluster } from '../cluster/cluster.ts';
 import { certificateFor } from '../helpers/certificates.ts';
 import { Heroku } from './heroku.ts';

@@ -1,5 +1,5 @@
 import { afterAll } from 'vitest';
-import { Acme } from '../addons/acme.ts';
+import { Acme } from '../data/addons/acme.ts';
 import { WAIT_MS, type Cluster } from '../cluster/cluster.ts';
 import { destroyApps } from '../cluster/shared-cluster.ts';
 import { eventually } from '../helpers/eventually.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { blobsInReach } from '../../src/blobs/reach.ts';
+import { blobsInReach } from '../../src/hosts/blobs/reach.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { DUMP_KEPT_MS, dumpsInReach } from '../../src/ledger/reach.ts';
 import { addonAt, addonId, createAddon, settleAddon } from './addon-builders.ts';

@@ -3,8 +3,8 @@ import { addonDuties, nextAddonStep } from '../../src/ledger/addons/addon-work.t
 import { hasSameAttachments, planNames } from '../../src/ledger/addons/attachments.ts';
 import { resolveAddons } from '../../src/api/addons/find-addon.ts';
 import { mustFindPlan } from '../../src/api/addons/addon-service.ts';
-import { unusedFields } from '../../src/builds/heroku-push.ts';
-import { validAppJson } from '../builds/valid-app-json.ts';
+import { unusedFields } from '../../src/deploys/builds/heroku-push.ts';
+import { validAppJson } from '../deploys/builds/valid-app-json.ts';
 import {
   addonAt,
   addonId,

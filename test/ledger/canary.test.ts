@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { DataKeys } from '../../agent/keys/data-keys.ts';
+import type { DataKeys } from '../../agent/hosts/keys/data-keys.ts';
 import { dynoEnvironment } from '../../agent/peer/environment.ts';
 import type { ProcessType, ReleaseId } from '../../src/ids.ts';
 import { mustRelease } from '../../src/ledger/apps/decide-app.ts';
 import { hasNewestAddonVars } from '../../src/ledger/traffic/addon-changes.ts';
-import { wantedSlots } from '../../src/placement/wanted.ts';
+import { wantedSlots } from '../../src/dynos/placement/wanted.ts';
 import { addonId, createAddon, sealedConfig, settleAddon, syncAddon } from './addon-builders.ts';
 import { appId, clusterWithApp, sealed, slugOf, unsealed, type TestPeer } from './builders.ts';
 

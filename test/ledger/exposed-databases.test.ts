@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { PASSWORD_VAR, PROVIDER_VAR, SERVER_TYPE } from '../../src/databases/servers.ts';
+import { PASSWORD_VAR, PROVIDER_VAR, SERVER_TYPE } from '../../src/lib/databases/servers.ts';
 import type { VolumeId } from '../../src/ids.ts';
 import { addonDuties } from '../../src/ledger/addons/addon-work.ts';
 import type { Command } from '../../src/ledger/command.ts';

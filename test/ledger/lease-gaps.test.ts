@@ -3,7 +3,7 @@ import type { OpId, PeerId } from '../../src/ids.ts';
 import type { FoldOp } from '../../src/ledger/fold-op.ts';
 import { gapsAfterRoles, gapsAfterWish, hasOpenGap, NO_GAPS } from '../../src/ledger/volumes/lease-gaps.ts';
 import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
-import { A, B, IN_SYNC, REF } from '../volumes/volume-stage.ts';
+import { A, B, IN_SYNC, REF } from '../data/volumes/volume-stage.ts';
 
 const op = (id: string, parents: readonly string[], author = A) =>
   ({ id, parents, author }) as unknown as FoldOp;

@@ -6,8 +6,8 @@ import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
 import type { Permission } from '../../src/rights.ts';
 import { attach, createAddon, settleAddon } from './addon-builders.ts';
 import { appId, clusterWithApp, createApp, deploy, sealed, sync, TestPeer } from './builders.ts';
-import { linkProblems } from '../../src/problems/checks/access.ts';
-import { safeguardProblems } from '../../src/upgrades/safeguard-steps.ts';
+import { linkProblems } from '../../src/monitoring/problems/checks/access.ts';
+import { safeguardProblems } from '../../src/hosts/upgrades/safeguard-steps.ts';
 
 const [ADA, BOB] = ['ada@example.com', 'bob@example.com'];
 const PIPELINE = appId(50) as string as PipelineId;

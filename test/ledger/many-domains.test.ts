@@ -1,16 +1,16 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { DeltaDecoder, DeltaEncoder } from '../../agent/router/control/deltas.ts';
-import type { AgentMessage } from '../../agent/router/control/control.ts';
-import { bucketsOf, changedKeys, withEntries } from '../../src/collections/bucket-map.ts';
+import { DeltaDecoder, DeltaEncoder } from '../../agent/network/router/control/deltas.ts';
+import type { AgentMessage } from '../../agent/network/router/control/control.ts';
+import { bucketsOf, changedKeys, withEntries } from '../../src/lib/collections/bucket-map.ts';
 import type { AppId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { applyDomain, noDomains, toDomains } from '../../src/ledger/domains/fold-domain.ts';
 import { noCerts } from '../../src/ledger/domains/fold-cert.ts';
 import type { FoldOp } from '../../src/ledger/fold-op.ts';
 import { fromTaggedJson, toTaggedJson } from '../../src/ledger/snapshots/tagged-json.ts';
-import { toHosts } from '../../src/routing/hosts.ts';
-import { matchDomain } from '../../src/routing/match-hostname.ts';
+import { toHosts } from '../../src/network/routing/hosts.ts';
+import { matchDomain } from '../../src/network/routing/match-hostname.ts';
 import { appId, clusterWithApp, createApp, refusal, sync, type TestPeer } from './builders.ts';
 
 const hostOf = (n: number): string => `d${n}.example.com`;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { blobsInReach } from '../../src/blobs/reach.ts';
+import { blobsInReach } from '../../src/hosts/blobs/reach.ts';
 import type { PromotionId, SetupId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { dutiesIn } from '../../src/ledger/areas.ts';

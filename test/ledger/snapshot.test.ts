@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { blobsInReach } from '../../src/blobs/reach.ts';
+import { blobsInReach } from '../../src/hosts/blobs/reach.ts';
 import { revisionOf } from '../../src/ledger/apps/autosleep.ts';
 import { vectorOf } from '../../src/ledger/author-logs.ts';
 import { importedReleasesOf } from '../../src/ledger/imports/decide-import.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { BlobId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
-import { blobsInReach } from '../../src/blobs/reach.ts';
+import { blobsInReach } from '../../src/hosts/blobs/reach.ts';
 import { blobId, clusterWithApp, sync } from './builders.ts';
 
 function setStack(arch: string, blob: BlobId): Command {

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { whyNotRestorable, appRestoreResource } from '../../src/api/data/app-trash.ts';
-import { blobsInReach } from '../../src/blobs/reach.ts';
+import { blobsInReach } from '../../src/hosts/blobs/reach.ts';
 import { awaitsData } from '../../src/ledger/apps/trash/awaited-data.ts';
 import { heirId, standsFor } from '../../src/ledger/apps/trash/heirs.ts';
 import { trashedApps } from '../../src/ledger/apps/trash/trashed-apps.ts';
 import type { Command } from '../../src/ledger/command.ts';
-import { wantedSlots } from '../../src/placement/wanted.ts';
+import { wantedSlots } from '../../src/dynos/placement/wanted.ts';
 import type { Role } from '../../src/rights.ts';
 import { addonId, attach, createAddon, settleAddon, syncAddon } from './addon-builders.ts';
 import {

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Changes } from '../../agent/lib/waiting/changes.ts';
-import { HostSetbacks } from '../../agent/notifications/host-setbacks.ts';
+import { HostSetbacks } from '../../agent/monitoring/notifications/host-setbacks.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import { testChores } from '../helpers/chores.ts';

@@ -9,7 +9,7 @@ import { serve, serveStream } from '../../agent/lib/peer-service/serve.ts';
 import { anyReply } from '../../agent/lib/peer-service/service.ts';
 import { PlatformError } from '../../src/errors.ts';
 import { eventually } from '../helpers/eventually.ts';
-import { startPair } from '../mesh/peers.ts';
+import { startPair } from '../hosts/mesh/peers.ts';
 
 const WAIT = { withinMs: 60_000 };
 const ERROR = '"error":{"code":"not_found","message":"Nothing here"}';

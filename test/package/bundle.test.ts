@@ -13,8 +13,8 @@ const dist = builtKith();
 /** V8 keeps all text that it loads, on every host. Before you raise a limit, try to load the new code on demand. */
 const LOADED_MAX = {
   'agent/main.js': { files: 100, kiB: 7_000 },
-  'agent/router/main.js': { files: 10, kiB: 700 },
-  'agent/runtimes/keeper/main.js': { files: 5, kiB: 80 },
+  'agent/network/router/main.js': { files: 10, kiB: 700 },
+  'agent/dynos/runtimes/keeper/main.js': { files: 5, kiB: 80 },
 };
 
 test('a start loads few files and little code', async () => {
@@ -40,7 +40,10 @@ test('a start loads few files and little code', async () => {
 });
 
 test('a stack trace names the function, and the comment above its line names the source file', async () => {
-  const { stderr } = await run(process.execPath, [join(dist, 'agent/router/main.js'), '/dev/null/data']);
+  const { stderr } = await run(process.execPath, [
+    join(dist, 'agent/network/router/main.js'),
+    '/dev/null/data',
+  ]);
   expect(stderr).toContain('RouterProcess.open');
   const [, url = '', line = ''] = /at listenPrivately \((file:.*):(\d+):\d+\)/.exec(stderr) ?? [];
   const above = readFileSync(new URL(url), 'utf8').split('\n').slice(0, Number(line));

@@ -64,7 +64,7 @@ test('the package contains exactly the files needed at run time', () => {
     'services',
     'src',
   ]);
-  // The bundler rewrites imports but not paths in strings. See `agent/router/agent-side/router-lifecycle.ts`.
+  // The bundler rewrites imports but not paths in strings. See `agent/network/router/agent-side/router-lifecycle.ts`.
   const scripts = paths.filter((path) => path.endsWith('.js'));
   const lost = scripts.filter((path) =>
     /(?:main|supervisor)\.ts['"`]/.test(readFileSync(join(ROOT, path), 'utf8')),

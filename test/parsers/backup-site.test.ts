@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { duplexPair } from 'node:stream';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { exchange, fileRequest, PIECE_BYTES } from '../../agent/backups/sites/file-service.ts';
+import { exchange, fileRequest, PIECE_BYTES } from '../../agent/data/backups/sites/file-service.ts';
 
 const ID = 'a'.repeat(64);
 const isPath = (path: string) => fileRequest.safeParse({ do: 'remove', path }).success;

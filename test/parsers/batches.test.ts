@@ -2,7 +2,7 @@ import { closeSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { type Change, encodeChange, readChanges } from '../../agent/mirror-engine/files/changes.ts';
+import { type Change, encodeChange, readChanges } from '../../agent/data/live-copy-engine/files/changes.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { bytes, damaged, SEEDED, textOf } from './inputs.ts';
 

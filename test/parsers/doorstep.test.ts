@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { askedName } from '../../src/routing/doorstep/asked-name.ts';
-import { parseIntroduction, writeIntroduction } from '../../src/routing/doorstep/introduction.ts';
+import { askedName } from '../../src/network/routing/sni-routing/asked-name.ts';
+import { parseIntroduction, writeIntroduction } from '../../src/network/routing/sni-routing/introduction.ts';
 import { clientHello, inRecords, MANY_PROTOCOLS } from '../helpers/client-hello.ts';
 import { damaged, SEEDED } from './inputs.ts';
 

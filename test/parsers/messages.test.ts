@@ -2,21 +2,21 @@ import { X509Certificate } from 'node:crypto';
 import dnsPacket from 'dns-packet';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { makeCertificate, peerOfCertificate } from '../../agent/mesh/certificate.ts';
-import { identityFromSeed } from '../../agent/mesh/identity.ts';
+import { makeCertificate, peerOfCertificate } from '../../agent/hosts/mesh/certificate.ts';
+import { identityFromSeed } from '../../agent/hosts/mesh/identity.ts';
 import { mustBeSigned } from '../../src/api/hosts/package-signature.ts';
 import type { AppId, PeerId } from '../../src/ids.ts';
-import { parseImageConfig, parseManifest } from '../../src/images/manifest.ts';
+import { parseImageConfig, parseManifest } from '../../src/lib/images/manifest.ts';
 import {
   parseMessage,
   writeLegacyResponse,
   writeProbes,
   writeResponses,
-} from '../../src/local-names/messages.ts';
-import { LogPage, parsePage } from '../../src/logs/page.ts';
+} from '../../src/network/local-names/messages.ts';
+import { LogPage, parsePage } from '../../src/monitoring/logs/page.ts';
 import { formatInvite, parseInvite } from '../../src/peer/invite-token.ts';
-import { answerQuery, isQuery, refuseQuery } from '../../src/routing/ports/service-dns.ts';
-import { parseArchive } from '../../src/databases/postgres-archive.ts';
+import { answerQuery, isQuery, refuseQuery } from '../../src/network/routing/ports/service-dns.ts';
+import { parseArchive } from '../../src/data/databases/postgres-archive.ts';
 import { damaged, orRefusal, SEEDED } from './inputs.ts';
 
 const DIGEST = `sha256:${'a'.repeat(64)}`;

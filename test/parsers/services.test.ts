@@ -2,8 +2,8 @@ import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { readXmlField } from '../../agent/backups/s3-request.ts';
-import { tokenUrl } from '../../agent/images/registry-session.ts';
+import { readXmlField } from '../../agent/data/backups/s3-request.ts';
+import { tokenUrl } from '../../agent/deploys/images/registry-session.ts';
 import { chunksOf, cuts, damaged, SEEDED, textOf } from './inputs.ts';
 
 const REGISTRY = new URL('https://registry.test/v2/');

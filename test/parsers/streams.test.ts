@@ -3,18 +3,18 @@ import { buffer } from 'node:stream/consumers';
 import { zstdCompressSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { restoreKeys } from '../../agent/databases/redis/redis-dump.ts';
-import { replayDump } from '../../agent/databases/redis/redis-replay.ts';
+import { restoreKeys } from '../../agent/data/databases/redis/redis-dump.ts';
+import { replayDump } from '../../agent/data/databases/redis/redis-replay.ts';
 import { readPacks, writePacks } from '../../agent/lib/archives/op-packs.ts';
 import { splitAtFrames } from '../../agent/lib/archives/zstd-frames.ts';
 import { readHead } from '../../agent/lib/peer-service/read-head.ts';
-import { Wire } from '../../agent/mirror-engine/wire.ts';
-import { Frames } from '../../agent/runtimes/docker/output/frames.ts';
-import { readTar } from '../../src/builds/read-tar.ts';
-import { DUMP_END, DUMP_START } from '../../src/databases/redis-dump.ts';
-import { tarBelow } from '../../src/databases/tar-below.ts';
-import { FrameReader, writeFrame } from '../../src/routing/published/datagram-frames.ts';
-import { tarOf } from '../builds/tar-of.ts';
+import { Wire } from '../../agent/data/live-copy-engine/wire.ts';
+import { Frames } from '../../agent/dynos/runtimes/docker/output/frames.ts';
+import { readTar } from '../../src/deploys/builds/read-tar.ts';
+import { DUMP_END, DUMP_START } from '../../src/data/databases/redis-dump.ts';
+import { tarBelow } from '../../src/data/databases/tar-below.ts';
+import { FrameReader, writeFrame } from '../../src/network/routing/published/datagram-frames.ts';
+import { tarOf } from '../deploys/builds/tar-of.ts';
 import { bytes, chunksOf, cuts, damaged, orRefusal, SEEDED } from './inputs.ts';
 
 const TAR = tarOf([

@@ -4,14 +4,14 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { DiskWatch } from '../../agent/peer/disks/disk-watch.ts';
-import { watchAgent } from '../../agent/router/control/agent-watch.ts';
+import { watchAgent } from '../../agent/network/router/control/agent-watch.ts';
 import type { DiskFact } from '../../src/facts.ts';
-import { SOUND_DISK, stepDiskHealth, troubleOf, type DiskSight } from '../../src/limits/disk-health.ts';
+import { SOUND_DISK, stepDiskHealth, troubleOf, type DiskSight } from '../../src/lib/limits/disk-health.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { benches } from './builders.ts';
-import { diskProblems } from '../../src/problems/checks/hosts.ts';
+import { diskProblems } from '../../src/monitoring/problems/checks/hosts.ts';
 
 const WITHIN = { withinMs: 60_000 };
 const DISKS = { tags: ['disks' as const], timeout: 180_000 };

@@ -6,13 +6,13 @@ import { Tasks } from '../../agent/lib/waiting/tasks.ts';
 import { DynoManager, type DynoManagerParts } from '../../agent/peer/dyno-manager.ts';
 import { adoptedFrom, labelsOf } from '../../agent/peer/dyno-labels.ts';
 import { STARTING_FILE } from '../../agent/peer/starting-file.ts';
-import { beginLife } from '../../src/dynos/life.ts';
+import { beginLife } from '../../src/dynos/life/life.ts';
 import { PlatformError } from '../../src/errors.ts';
 import type { DynoId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { RuntimeEvent } from '../../src/interfaces/runtime.ts';
 import { testChores } from '../helpers/chores.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { wantedSlot } from '../placement/builders.ts';
+import { wantedSlot } from '../dynos/placement/builders.ts';
 
 const log = pino({ level: 'silent' });
 const DYNO = 'dyno-1' as DynoId;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { examineHost, sandboxHint } from '../../agent/peer/examine-host.ts';
-import { openSandbox } from '../../agent/runtimes/process/sandbox.ts';
+import { openSandbox } from '../../agent/dynos/runtimes/process/sandbox.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 
 const runtime = { kind: 'process', isolation: 'bubblewrap: own files' } as Runtime;

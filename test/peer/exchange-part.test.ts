@@ -1,9 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeMessage } from '../../agent/peer/wire.ts';
-import { deltaBetween } from '../../src/deltas/delta.ts';
+import { deltaBetween } from '../../src/hosts/deltas/delta.ts';
 import { recordForOlder } from '../../src/peer/facts/older-facts.ts';
-import { dynoFact } from '../deltas/builders.ts';
+import { dynoFact } from '../hosts/deltas/builders.ts';
 import { contentsOf } from '../sim/fact-copies.ts';
 import { Bench, foundingOps, only, sentTo } from './builders.ts';
 import { blobIds, Wires } from './wires.ts';

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { beginLife, stepDyno } from '../../src/dynos/life.ts';
+import { beginLife, stepDyno } from '../../src/dynos/life/life.ts';
 import type { AppId, BlobId, DynoId, ProcessType, ReleaseId } from '../../src/ids.ts';
 import { slotKey } from '../../src/ids.ts';
 import { ownFacts } from '../../src/peer/facts/facts-part.ts';
 import { parseFacts } from '../../src/peer/parsing/parse-facts.ts';
 import type { Work } from '../../src/peer/work.ts';
-import type { WantedSlot } from '../../src/placement/types.ts';
+import type { WantedSlot } from '../../src/dynos/placement/types.ts';
 import { Bench } from './builders.ts';
 
 const app = 'app-1' as AppId;

@@ -23,7 +23,7 @@ test('new leases are kept in memory, and adopted ones stay where their guards re
 test('a lease without an end holds until it gets one, or its file is removed', async () => {
   await using dir = await tempDir();
   const [files, dyno] = [new LeaseFiles(dir.path, null), 'dyno' as DynoId];
-  const script = join(import.meta.dirname, '../../agent/runtimes/lib/lease-guard.sh');
+  const script = join(import.meta.dirname, '../../agent/dynos/runtimes/lib/lease-guard.sh');
   const env = { LEASE: join(dir.path, 'mounted'), UPTIME: '/proc/uptime' };
   const holds = () => spawnSync('/bin/bash', ['-c', '. "$0"; holds && holds', script], { env }).status === 0;
   files.extend(dyno, Infinity);

@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { availableMiB, hostMiB } from '../../agent/lib/processes/host-memory.ts';
+import { availableMiB, hostMiB } from '../../agent/dynos/lib/host-memory.ts';
 import { MemoryGuard } from '../../agent/peer/memory-guard.ts';
 import type { AppId, DynoId } from '../../src/ids.ts';
 import { tempDir } from '../helpers/temp-dir.ts';

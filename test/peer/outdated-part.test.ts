@@ -4,7 +4,7 @@ import type { Command } from '../../src/ledger/command.ts';
 import type { StoredOp } from '../../src/ledger/op.ts';
 import { homeOf } from '../../src/peer/homes.ts';
 import { beginWork } from '../../src/peer/work.ts';
-import { FEW_OPS } from '../../src/sync/heights.ts';
+import { FEW_OPS } from '../../src/hosts/sync/heights.ts';
 import { appId, createApp, deploy, setConfig, TestPeer } from '../ledger/builders.ts';
 import { storedLedger } from '../sim/sim-snapshots.ts';
 import { Bench, foundingOps, meet, only, sentTo } from './builders.ts';

@@ -4,7 +4,7 @@ import { verifyOp } from '../../src/ledger/signing.ts';
 import { gateFields } from '../../src/peer/routes/route-gate.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
 import { stepPeer } from '../../src/peer/step-peer.ts';
-import { checkCopied } from '../../src/sync/check-copied.ts';
+import { checkCopied } from '../../src/hosts/sync/check-copied.ts';
 import { CLUSTER, cluster, createApp, testSigner, type TestPeer } from '../ledger/builders.ts';
 import { type Bench, benches, only } from './builders.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { AppId, BlobId, DynoId } from '../../src/ids.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
-import type { RouteTable } from '../../src/routing/table.ts';
+import type { RouteTable } from '../../src/network/routing/table.ts';
 import { benches, meet, only } from './builders.ts';
 import type { Bench } from './builders.ts';
 

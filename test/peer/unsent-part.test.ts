@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { sendMessage } from '../../agent/peer/send-message.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { benches, only, type Bench } from './builders.ts';
-import { vitalProblems } from '../../src/problems/diagnose.ts';
-import { sightOf } from '../problems/sights.ts';
+import { vitalProblems } from '../../src/monitoring/problems/diagnose.ts';
+import { sightOf } from '../monitoring/problems/sights.ts';
 
 async function failTwice(bytes: number, isConnected: boolean): Promise<Bench> {
   const [a, b] = benches(2) as [Bench, Bench];

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { drainAt, serveUpkeep } from '../../agent/peer/upkeep-calls.ts';
 import type { PeerId } from '../../src/ids.ts';
-import { MemoryMesh } from '../blobs/memory-mesh.ts';
+import { MemoryMesh } from '../hosts/blobs/memory-mesh.ts';
 
 test('retries until a newly started peer responds', async () => {
   const mesh = new MemoryMesh();

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { canonical } from '../sim/invariants.ts';
-import { deltaBetween } from '../../src/deltas/delta.ts';
+import { deltaBetween } from '../../src/hosts/deltas/delta.ts';
 import type { PeerMessage } from '../../src/peer/messages.ts';
 import { isBehind } from '../../src/peer/dynos/outdated-part.ts';
 import { parseGossip, parsePeerMessage } from '../../src/peer/parsing/parse-message.ts';

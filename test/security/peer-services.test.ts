@@ -2,12 +2,16 @@ import type { Duplex } from 'node:stream';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { DataKeys } from '../../agent/keys/data-keys.ts';
-import { dataKeysService, openKeyExchange } from '../../agent/keys/key-exchange.ts';
+import { DataKeys } from '../../agent/hosts/keys/data-keys.ts';
+import { dataKeysService, openKeyExchange } from '../../agent/hosts/keys/key-exchange.ts';
 import { askPeer } from '../../agent/lib/peer-service/ask.ts';
 import { serve } from '../../agent/lib/peer-service/serve.ts';
 import { anyReply } from '../../agent/lib/peer-service/service.ts';
-import { serveOneOffs, startOnFirst, type RemoteRequest } from '../../agent/one-offs/remote-one-offs.ts';
+import {
+  serveOneOffs,
+  startOnFirst,
+  type RemoteRequest,
+} from '../../agent/dynos/one-offs/remote-one-offs.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { PlatformError } from '../../src/errors.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { nextBackup } from '../../src/backups/next-backup.ts';
-import { expiredRuns } from '../../src/backups/retention.ts';
+import { nextBackup } from '../../src/data/backups/next-backup.ts';
+import { expiredRuns } from '../../src/data/backups/retention.ts';
 import { backupRunsOf } from '../../src/ledger/backups/backup-duties.ts';
 import type { BackupRun } from '../../src/ledger/backups/backup-types.ts';
 import { blobId, type TestPeer } from '../ledger/builders.ts';
@@ -25,7 +25,7 @@ function schedule(peer: TestPeer): void {
   peer.run({ type: 'backup.schedule', schedule: { ...NIGHTLY, subject: { type: 'cluster' }, target } });
 }
 
-/** Follows agent/backups/backup-runner.ts. Returns whether it made a good backup. */
+/** Follows agent/data/backups/backup-runner.ts. Returns whether it made a good backup. */
 function backUp(peer: TestPeer, fault: string | undefined): boolean {
   const [last] = runsAt(peer);
   const step = nextBackup(NIGHTLY, last, peer.wall);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { blobsInReach } from '../../src/blobs/reach.ts';
+import { blobsInReach } from '../../src/hosts/blobs/reach.ts';
 import type { AppId, ProcessType, VolumeId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { canaryRelease } from '../../src/ledger/traffic/canary-dynos.ts';

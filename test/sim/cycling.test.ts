@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { CYCLE_JITTER_MS, CYCLE_MS } from '../../src/dynos/cycling.ts';
+import { CYCLE_JITTER_MS, CYCLE_MS } from '../../src/dynos/life/cycling.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
 import { Stage } from './stage.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { verdictOf } from '../../src/membership/membership.ts';
-import { distanceMs } from '../../src/membership/round-trips.ts';
+import { verdictOf } from '../../src/hosts/membership/membership.ts';
+import { distanceMs } from '../../src/hosts/membership/round-trips.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
 import type { Path } from './network.ts';
 import type { SimPeer } from './sim-peer.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RUNTIME_GRACE_MS } from '../../src/dynos/timeouts.ts';
+import { RUNTIME_GRACE_MS } from '../../src/dynos/life/timeouts.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
 

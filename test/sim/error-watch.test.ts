@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { ErrorWatch } from '../../agent/metrics/error-watch.ts';
-import { judgeErrors } from '../../src/metrics/error-rate.ts';
-import type { Sample } from '../../src/metrics/history.ts';
+import { ErrorWatch } from '../../agent/monitoring/metrics/error-watch.ts';
+import { judgeErrors } from '../../src/monitoring/metrics/error-rate.ts';
+import type { Sample } from '../../src/monitoring/metrics/history.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { SimNotifications } from './sim-notifications.ts';
 import { Stage } from './stage.ts';
-import { vitalProblems } from '../../src/problems/diagnose.ts';
-import type { OwnSight } from '../../src/problems/sight.ts';
-import { alarmsAbout, sightOf } from '../problems/sights.ts';
+import { vitalProblems } from '../../src/monitoring/problems/diagnose.ts';
+import type { OwnSight } from '../../src/monitoring/problems/sight.ts';
+import { alarmsAbout, sightOf } from '../monitoring/problems/sights.ts';
 
 test.each([
   ['60/100 60/100 60/100 0/9000', 'failing'],

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from 'node:assert';
 import type { PeerFacts } from '../../src/facts.ts';
 import type { PeerState } from '../../src/peer/state.ts';
-import { compareText } from '../../src/placement/wanted.ts';
+import { compareText } from '../../src/dynos/placement/wanted.ts';
 
 /** Looking at every copy in every step would dominate the runs of large clusters. */
 const PEERS_MAX = 20;

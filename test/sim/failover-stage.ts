@@ -1,4 +1,4 @@
-import { REPLICATION_TYPE, SERVER_COMMAND } from '../../src/databases/takes-orders.ts';
+import { REPLICATION_TYPE, SERVER_COMMAND } from '../../src/lib/databases/takes-orders.ts';
 import type { AppId, PeerId, VolumeId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import type { Roles } from '../../src/ledger/volumes/roles-types.ts';

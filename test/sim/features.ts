@@ -1,4 +1,4 @@
-import { REPLICATION_TYPE, SERVER_COMMAND } from '../../src/databases/takes-orders.ts';
+import { REPLICATION_TYPE, SERVER_COMMAND } from '../../src/lib/databases/takes-orders.ts';
 import type {
   AddonId,
   AppId,
@@ -11,9 +11,9 @@ import type {
 import { liveAddons } from '../../src/ledger/addons/attachments.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { jobIdOf } from '../../src/ledger/jobs/jobs-of.ts';
-import { uuidOf } from '../../src/names/uuid-of.ts';
+import { uuidOf } from '../../src/lib/names/uuid-of.ts';
 import { sleepsHere } from '../../src/peer/dynos/sleep-part.ts';
-import { toJobSpec } from '../../src/schedule/job-fields.ts';
+import { toJobSpec } from '../../src/dynos/schedule/job-fields.ts';
 import { SimJobs } from './sim-jobs.ts';
 import { SimMirrors } from './sim-mirrors.ts';
 import { SimNotifications } from './sim-notifications.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { BlobId } from '../../src/ids.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
-import { awaitedByBuild, awaitedStack } from '../../src/stack/host-runtimes.ts';
-import { planHelpers } from '../../src/stack/plan-helpers.ts';
+import { awaitedByBuild, awaitedStack } from '../../src/deploys/stack/host-runtimes.ts';
+import { planHelpers } from '../../src/deploys/stack/plan-helpers.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
 

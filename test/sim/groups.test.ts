@@ -3,10 +3,10 @@ import type { AppId, DynoId, ProcessType } from '../../src/ids.ts';
 import { groupsOf, serviceAddress } from '../../src/ledger/groups/groups-of.ts';
 import { groupRoutes, localGroups } from '../../src/peer/routes/group-routes.ts';
 import { EMPTY_INDEX, nextIndex } from '../../src/peer/routes/route-index.ts';
-import type { RouteTarget } from '../../src/routing/table.ts';
+import type { RouteTarget } from '../../src/network/routing/table.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
-import { groupProblems } from '../../src/problems/checks/ledger.ts';
+import { groupProblems } from '../../src/monitoring/problems/checks/ledger.ts';
 
 const SEEDS = Array.from({ length: Number(process.env.KITH_SIM_SEEDS ?? 2) }, (_, at) => at + 1);
 const DB = { type: 'worker' as ProcessType, names: ['db'], ports: [5432] };

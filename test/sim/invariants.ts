@@ -1,4 +1,4 @@
-import { phaseOf } from '../../src/dynos/life.ts';
+import { phaseOf } from '../../src/dynos/life/life.ts';
 import { addonDuties } from '../../src/ledger/addons/addon-work.ts';
 import type { AppId, OpId, SlotKey } from '../../src/ids.ts';
 import { findAddonById, liveAddons } from '../../src/ledger/addons/attachments.ts';
@@ -6,16 +6,16 @@ import { rangesMissing, vectorOf } from '../../src/ledger/author-logs.ts';
 import { dutiesIn } from '../../src/ledger/areas.ts';
 import { targetsLeft } from '../../src/ledger/pipelines/pipeline-duties.ts';
 import { dueReleases } from '../../src/ledger/releases/release-status.ts';
-import { verdictOf } from '../../src/membership/membership.ts';
+import { verdictOf } from '../../src/hosts/membership/membership.ts';
 import { isRemoved } from '../../src/peer/membership-part.ts';
 import { routerPlaces } from '../../src/peer/routes/reach.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
-import { wantedSlots } from '../../src/placement/wanted.ts';
+import { wantedSlots } from '../../src/dynos/placement/wanted.ts';
 import { configProblems, formationProblems, slugProblems } from './ledger-oracle.ts';
 import type { SimProvider } from './sim-addons.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Workload } from './workload.ts';
-import { ChunkedMap } from '../../src/collections/chunked-map.ts';
+import { ChunkedMap } from '../../src/lib/collections/chunked-map.ts';
 
 /** Checks the invariants that must hold once the cluster has recovered. Returns the violations. */
 export function unsettled(peers: readonly SimPeer[], workload: Workload, provider: SimProvider): string[] {

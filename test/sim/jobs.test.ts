@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { JobId, PeerId } from '../../src/ids.ts';
 import { rendezvousOrder } from '../../src/ledger/home.ts';
 import { jobIdOf } from '../../src/ledger/jobs/jobs-of.ts';
-import { toJobSpec } from '../../src/schedule/job-fields.ts';
+import { toJobSpec } from '../../src/dynos/schedule/job-fields.ts';
 import { Faults, type FaultKind } from './faults.ts';
 import { SimJobs } from './sim-jobs.ts';
 import { Stage } from './stage.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { REST_MS } from '../../src/mirrors/plan-feeds.ts';
+import { REST_MS } from '../../src/data/live-copies/plan-feeds.ts';
 import { MirrorStage } from './mirror-stage.ts';
 import { JOURNAL_FAULTS } from './sim-mirror-files.ts';
 

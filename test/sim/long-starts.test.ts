@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LONG_START_MS } from '../../src/dynos/timeouts.ts';
+import { LONG_START_MS } from '../../src/dynos/life/timeouts.ts';
 import type { ProcessType } from '../../src/ids.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import { OutcomeStage } from './outcome-stage.ts';

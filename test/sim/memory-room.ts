@@ -1,9 +1,9 @@
-import { phaseOf } from '../../src/dynos/life.ts';
-import type { DynoLife } from '../../src/dynos/types.ts';
-import { FIRST_GUESS_MIB, HOST_MIB } from '../../src/limits/memory-use.ts';
+import { phaseOf } from '../../src/dynos/life/life.ts';
+import type { DynoLife } from '../../src/dynos/life/types.ts';
+import { FIRST_GUESS_MIB, HOST_MIB } from '../../src/lib/limits/memory-use.ts';
 import type { PeerEffect } from '../../src/peer/effects.ts';
 import type { PeerState } from '../../src/peer/state.ts';
-import { boundTo } from '../../src/placement/wanted.ts';
+import { boundTo } from '../../src/dynos/placement/wanted.ts';
 
 /** Invariant: a peer claims an unsized slot that could run elsewhere only if it fits beside the peer's other dynos. */
 export function mustHaveRoom(before: PeerState, after: PeerState, effects: readonly PeerEffect[]): void {

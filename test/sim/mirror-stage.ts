@@ -10,7 +10,7 @@ import { Stage } from './stage.ts';
 import { watchSingleCopy } from './single-copy.ts';
 import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
 import { isCountedOn } from '../../src/peer/leases/farewell.ts';
-import { WAIT_MS } from '../../src/mirrors/failover-wait.ts';
+import { WAIT_MS } from '../../src/data/live-copies/failover-wait.ts';
 
 const VOLUMES = ['00000000-0000-4000-8000-00000000000a', '00000000-0000-4000-8000-00000000000b'] as [
   VolumeId,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { needOf } from '../../src/mirrors/held-mirrors.ts';
+import { needOf } from '../../src/data/live-copies/held-mirrors.ts';
 import { afterFailedPrefetch, blobsToRun } from '../../src/peer/mirror-moves.ts';
-import { volumesAtRisk } from '../../src/volumes/plan-volumes.ts';
+import { volumesAtRisk } from '../../src/data/volumes/plan-volumes.ts';
 import type { PeerFacts } from '../../src/facts.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { MirrorStage, playMirrors } from './mirror-stage.ts';

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { PASSWORD_VAR, PROVIDER_VAR } from '../../src/databases/servers.ts';
+import { PASSWORD_VAR, PROVIDER_VAR } from '../../src/lib/databases/servers.ts';
 import type { AddonId, AppId, AttachmentId } from '../../src/ids.ts';
 import { currentSlug } from '../../src/ledger/releases/current-release.ts';
-import { uuidOf } from '../../src/names/uuid-of.ts';
+import { uuidOf } from '../../src/lib/names/uuid-of.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
-import { planShortcuts } from '../../src/routing/ports/shortcuts.ts';
+import { planShortcuts } from '../../src/network/routing/ports/shortcuts.ts';
 import { FailoverStage, KINDS } from './failover-stage.ts';
 import type { SimPeer } from './sim-peer.ts';
 

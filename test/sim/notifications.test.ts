@@ -1,21 +1,21 @@
 import { mkdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { LostWrites } from '../../agent/events/lost-writes.ts';
+import { LostWrites } from '../../agent/monitoring/events/lost-writes.ts';
 import { keptCopies } from '../../agent/peer/kept-copies.ts';
 import { describeEntry } from '../../src/api/events/describe-entry.ts';
 import type { OpId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import type { Work } from '../../src/interfaces/setbacks.ts';
-import { workProblem } from '../../src/problems/checks/failing-work.ts';
-import { preciseDuration } from '../../src/text/duration.ts';
+import { workProblem } from '../../src/monitoring/problems/checks/failing-work.ts';
+import { preciseDuration } from '../../src/lib/text/duration.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
-import { ATTEMPTS_MAX } from '../../src/notifications/step-notifier.ts';
+import { ATTEMPTS_MAX } from '../../src/monitoring/notifications/step-notifier.ts';
 import { MirrorStage } from './mirror-stage.ts';
 import { SimNotifications } from './sim-notifications.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
-import { channelProblems } from '../../src/problems/checks/work.ts';
+import { channelProblems } from '../../src/monitoring/problems/checks/work.ts';
 
 const MINUTE = 60_000;
 /** A twentieth of the seeds of the whole simulator. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { areNear } from '../../src/nearness/places.ts';
+import { areNear } from '../../src/hosts/nearness/places.ts';
 import { placesIn } from '../../src/peer/places-in.ts';
 import { nextRoutes } from '../../src/peer/routes/route-table.ts';
 import { FailoverStage, KINDS } from './failover-stage.ts';

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { tallyPorts } from '../../src/floating/port-tally.ts';
+import { tallyPorts } from '../../src/network/floating/port-tally.ts';
 import type { AppId } from '../../src/ids.ts';
-import { phaseOf } from '../../src/dynos/life.ts';
+import { phaseOf } from '../../src/dynos/life/life.ts';
 import { rangeKey } from '../../src/ledger/published-ports/port-range.ts';
 import { publishedRoutes } from '../../src/peer/routes/published-routes.ts';
 import { EMPTY_INDEX, nextIndex } from '../../src/peer/routes/route-index.ts';
-import type { PublishedRoute } from '../../src/routing/table.ts';
+import type { PublishedRoute } from '../../src/network/routing/table.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { AppId, BlobId, ProcessType } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
-import { wantedSlots } from '../../src/placement/wanted.ts';
+import { wantedSlots } from '../../src/dynos/placement/wanted.ts';
 import { Stage } from './stage.ts';
 
 const WEB = 'web' as ProcessType;

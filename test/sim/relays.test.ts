@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { verdictOf } from '../../src/membership/membership.ts';
+import { verdictOf } from '../../src/hosts/membership/membership.ts';
 import { misrouted, unsettled } from './invariants.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';

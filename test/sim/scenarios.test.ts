@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { VolumeId } from '../../src/ids.ts';
 import { homeKey, rendezvousOrder } from '../../src/ledger/home.ts';
-import { verdictOf } from '../../src/membership/membership.ts';
+import { verdictOf } from '../../src/hosts/membership/membership.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
 

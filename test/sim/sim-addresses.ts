@@ -1,5 +1,5 @@
-import type { Obstacle } from '../../src/floating/obstacles.ts';
-import type { SeatEvent } from '../../src/floating/seat.ts';
+import type { Obstacle } from '../../src/network/floating/obstacles.ts';
+import type { SeatEvent } from '../../src/network/floating/seat.ts';
 import type { PeerEffect } from '../../src/peer/effects.ts';
 import type { ClockQueue } from './clock-queue.ts';
 import type { Network } from './network.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/types.ts';
+import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/life/types.ts';
 import type { Outcome } from '../../src/ledger/health-checks/check-types.ts';
 import type { DynoId } from '../../src/ids.ts';
 import type { ClockQueue } from './clock-queue.ts';

@@ -1,13 +1,13 @@
 import type { PeerId } from '../../src/ids.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
-import { planReturns, type HomeWatch } from '../../src/volumes/plan-returns.ts';
+import { planReturns, type HomeWatch } from '../../src/data/volumes/plan-returns.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Stage } from './stage.ts';
 import { judgeLaunches } from './outcome-stage.ts';
 
 const LOOK_MS = 1_000;
 
-/** Stands in for the returns of `agent/volumes/unattended-moves.ts`. */
+/** Stands in for the returns of `agent/data/volumes/unattended-moves.ts`. */
 export function sendHome(stage: Stage, move: (from: SimPeer, to: PeerId) => void): void {
   const { clock } = stage.sim;
   const watches = new Map<string, HomeWatch>();

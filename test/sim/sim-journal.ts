@@ -9,7 +9,7 @@ type Batch = {
   damage: 'head' | 'data' | null;
 };
 
-/** Stands in for `journal.ts`, `held-records.ts` and `mirror.ts` in `agent/mirror-engine/`, for one mirror. */
+/** Stands in for `journal.ts`, `held-records.ts` and `mirror.ts` in `agent/data/live-copy-engine/`, for one mirror. */
 export class SimJournal {
   /** The write that each file shows. NaN after a batch that was made for other contents. */
   readonly files: [number, number];

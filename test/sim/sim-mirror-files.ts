@@ -1,16 +1,21 @@
 import type { VolumeId } from '../../src/ids.ts';
 import type { HeldMirror } from '../../src/interfaces/mirrors.ts';
-import { admitsFeed, keepsNewerMirror, needOf, volumesById } from '../../src/mirrors/held-mirrors.ts';
-import { areCountsFrozen, contains, extended, type Lineage } from '../../src/mirrors/lineage.ts';
+import {
+  admitsFeed,
+  keepsNewerMirror,
+  needOf,
+  volumesById,
+} from '../../src/data/live-copies/held-mirrors.ts';
+import { areCountsFrozen, contains, extended, type Lineage } from '../../src/data/live-copies/lineage.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
-import type { VerificationFact } from '../../src/reports/mirror.ts';
-import type { FeedPlan } from '../../src/mirrors/plan-feeds.ts';
-import { volumesAtRisk, type HeldCopy, type VolumeStep } from '../../src/volumes/plan-volumes.ts';
+import type { VerificationFact } from '../../src/lib/reports/mirror.ts';
+import type { FeedPlan } from '../../src/data/live-copies/plan-feeds.ts';
+import { volumesAtRisk, type HeldCopy, type VolumeStep } from '../../src/data/volumes/plan-volumes.ts';
 import { SimJournal } from './sim-journal.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Sim } from './sim.ts';
-import { leaseMsOf, WAIT_MS } from '../../src/mirrors/failover-wait.ts';
-import { TAKEOVER_AGE_MS_MAX } from '../../src/roles/mirrors/as-holder.ts';
+import { leaseMsOf, WAIT_MS } from '../../src/data/live-copies/failover-wait.ts';
+import { TAKEOVER_AGE_MS_MAX } from '../../src/data/roles/live-copies/as-holder.ts';
 
 const SPARE_MS = 30_000;
 /** The rounds of five minutes. */
@@ -321,7 +326,7 @@ export class SimMirrorFiles {
     }
   }
 
-  /** As `confirm` in `agent/mirror-engine/receive-feed.ts`: one record commits a round of several volumes. */
+  /** As `confirm` in `agent/data/live-copy-engine/receive-feed.ts`: one record commits a round of several volumes. */
   #journal(host: SimPeer, folders: readonly Folder[]): boolean {
     const journals = folders.flatMap(({ volume, copy, content }) => {
       const { journal, source } = this.#mirror(host, volume) ?? {};

@@ -2,23 +2,27 @@ import { dequal } from 'dequal';
 import type { OpId, PeerId, VolumeId } from '../../src/ids.ts';
 import { mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
-import { heldFact, takeOver } from '../../src/mirrors/held-mirrors.ts';
-import { mirroredIn, planFeeds } from '../../src/mirrors/plan-feeds.ts';
+import { heldFact, takeOver } from '../../src/data/live-copies/held-mirrors.ts';
+import { mirroredIn, planFeeds } from '../../src/data/live-copies/plan-feeds.ts';
 import { drainMoves } from '../../src/peer/mirror-moves.ts';
 import { mirrorWorldOf } from '../../src/peer/mirror-world.ts';
-import { restoreMirror, waitFact } from '../../src/roles/mirrors/mirror-state.ts';
-import type { MirrorEffect, MirrorState, MirrorWorld } from '../../src/roles/mirrors/mirror-state.ts';
+import { restoreMirror, waitFact } from '../../src/data/roles/live-copies/mirror-state.ts';
+import type {
+  MirrorEffect,
+  MirrorState,
+  MirrorWorld,
+} from '../../src/data/roles/live-copies/mirror-state.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
-import { signsOf } from '../../src/roles/mirrors/rest.ts';
-import { REST_MS } from '../../src/roles/timing.ts';
-import { stepMirror } from '../../src/roles/mirrors/step-mirror.ts';
-import { planVolumes } from '../../src/volumes/plan-volumes.ts';
+import { signsOf } from '../../src/data/roles/live-copies/rest.ts';
+import { REST_MS } from '../../src/data/roles/timing.ts';
+import { stepMirror } from '../../src/data/roles/live-copies/step-mirror.ts';
+import { planVolumes } from '../../src/data/volumes/plan-volumes.ts';
 import { SimMirrorFiles } from './sim-mirror-files.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { SimVoters } from './sim-voters.ts';
 import type { Sim } from './sim.ts';
-import type { Stance } from '../../src/mirrors/stance.ts';
-import { stanceOf, stanceWhileStoring } from '../../src/roles/mirrors/fencing.ts';
+import type { Stance } from '../../src/data/live-copies/stance.ts';
+import { stanceOf, stanceWhileStoring } from '../../src/data/roles/live-copies/fencing.ts';
 
 const LOOK_MS = 250;
 const LOOKS_PER_ROUND = 12;
@@ -133,7 +137,7 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
   }
 }
 
-/** Stands in for `agent/mirrors/` and `agent/volumes/`, for some tied volumes. */
+/** Stands in for `agent/data/live-copies/` and `agent/data/volumes/`, for some tied volumes. */
 export class SimMirrors {
   readonly files: SimMirrorFiles;
   readonly voters: readonly [MirrorVoters, ...MirrorVoters[]];

@@ -1,5 +1,5 @@
-import type { Message } from '../../src/notifications/alarm.ts';
-import { sendersAmong } from '../../src/notifications/senders.ts';
+import type { Message } from '../../src/monitoring/notifications/alarm.ts';
+import { sendersAmong } from '../../src/monitoring/notifications/senders.ts';
 import {
   CALM_LOOK_MS,
   isCalm,
@@ -7,14 +7,18 @@ import {
   NEW_NOTIFIER,
   settleSend,
   stepNotifier,
-} from '../../src/notifications/step-notifier.ts';
-import type { NotifierEffect, NotifierState, Send } from '../../src/notifications/step-notifier.ts';
+} from '../../src/monitoring/notifications/step-notifier.ts';
+import type {
+  NotifierEffect,
+  NotifierState,
+  Send,
+} from '../../src/monitoring/notifications/step-notifier.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import type { Step } from '../../src/step.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Stage } from './stage.ts';
-import { alarmsIn } from '../../src/problems/alarms.ts';
-import { sightOf } from '../problems/sights.ts';
+import { alarmsIn } from '../../src/monitoring/problems/alarms.ts';
+import { sightOf } from '../monitoring/problems/sights.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
 
 const DELIVERY_MS = 300;

@@ -18,8 +18,8 @@ import { isRemoved } from '../../src/peer/membership-part.ts';
 import { standingOps } from '../../src/peer/standing-part.ts';
 import type { PeerIdentity, PeerState } from '../../src/peer/state.ts';
 import { formatPlace, multiaddrOfPlace } from '../../src/place.ts';
-import type { SlotVolume } from '../../src/placement/types.ts';
-import { volumesOf } from '../../src/placement/slot-volumes.ts';
+import type { SlotVolume } from '../../src/dynos/placement/types.ts';
+import { volumesOf } from '../../src/dynos/placement/slot-volumes.ts';
 import type { LinkEnd } from '../../src/interfaces/mesh.ts';
 import type { Now, Step } from '../../src/step.ts';
 import type { ClockQueue } from './clock-queue.ts';
@@ -31,12 +31,12 @@ import type { SimProvider } from './sim-addons.ts';
 import { SimAddresses } from './sim-addresses.ts';
 import { storedLedger } from './sim-snapshots.ts';
 import { SimRuntime } from './sim-runtime.ts';
-import type { Fences } from '../../src/leases/voter.ts';
-import type { Naps } from '../../src/reports/nap.ts';
+import type { Fences } from '../../src/dynos/leases/voter.ts';
+import type { Naps } from '../../src/lib/reports/nap.ts';
 import { needsNoDisk, tellsGuard } from '../../agent/peer/peer-loop.ts';
 import { WakeTimer } from '../../agent/peer/wake-timer.ts';
-import { mayRenewVolume } from '../../src/leases/volume-lease.ts';
-import type { DiskTrouble } from '../../src/limits/disk-health.ts';
+import { mayRenewVolume } from '../../src/dynos/leases/volume-lease.ts';
+import type { DiskTrouble } from '../../src/lib/limits/disk-health.ts';
 
 /** The peer's membership status. The final checks cover only members. */
 export type Standing = 'stranger' | 'member' | 'removed';

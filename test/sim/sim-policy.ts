@@ -1,13 +1,13 @@
-import { lookAfterMs, wishesFirst } from '../../agent/protection/apply-policy.ts';
-import { allVolumes } from '../../src/backups/obstacles.ts';
+import { lookAfterMs, wishesFirst } from '../../agent/data/protection/apply-policy.ts';
+import { allVolumes } from '../../src/data/backups/obstacles.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import type { Policy } from '../../src/ledger/protection/protection-types.ts';
 import { isSameSealed } from '../../src/ledger/same-sealed.ts';
 import { livePeersIn, peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { isMadeFrom } from '../../src/peer/work.ts';
-import { authorOf } from '../../src/protection/failover-rules.ts';
-import { planProtection } from '../../src/protection/plan-protection.ts';
-import type { Finding } from '../../src/protection/sight.ts';
+import { authorOf } from '../../src/data/protection/failover-rules.ts';
+import { planProtection } from '../../src/data/protection/plan-protection.ts';
+import type { Finding } from '../../src/data/protection/sight.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Sim } from './sim.ts';
 
@@ -15,7 +15,7 @@ const LOOK_MS = 200;
 
 type Worker = { readonly seen: readonly unknown[]; readonly quietLooks: number; readonly dueAt: number };
 
-/** Stands in for `agent/protection/`: each peer that has the duty runs the real planner. No scheduled backup is made. */
+/** Stands in for `agent/data/protection/`: each peer that has the duty runs the real planner. No scheduled backup is made. */
 export class SimPolicy {
   commands = 0;
   readonly #sim: Sim;

@@ -1,7 +1,7 @@
 import { replicatedIn, rolesWorldOf, type Replicated } from '../../src/peer/roles-world.ts';
-import { restoreRoles } from '../../src/roles/roles-state.ts';
-import type { RolesEffect, RolesEvent, RolesState, RolesWorld } from '../../src/roles/roles-state.ts';
-import { stepRoles } from '../../src/roles/step-roles.ts';
+import { restoreRoles } from '../../src/data/roles/roles-state.ts';
+import type { RolesEffect, RolesEvent, RolesState, RolesWorld } from '../../src/data/roles/roles-state.ts';
+import { stepRoles } from '../../src/data/roles/step-roles.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { SimServers } from './sim-servers.ts';
 import { SimVoters } from './sim-voters.ts';
@@ -9,7 +9,7 @@ import type { Sim } from './sim.ts';
 
 const LOOK_MS = 150;
 
-/** Stands in for `agent/replicas/` for one volume. */
+/** Stands in for `agent/data/replicas/` for one volume. */
 export class SimRoles extends SimVoters<RolesState, RolesEvent, RolesWorld, RolesEffect> {
   protected readonly restore = restoreRoles;
   protected readonly step = stepRoles;

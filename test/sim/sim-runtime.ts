@@ -1,4 +1,4 @@
-import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/types.ts';
+import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/life/types.ts';
 import type { AdoptedDyno } from '../../src/peer/create.ts';
 import type { BlobId, DynoId, PeerId } from '../../src/ids.ts';
 import type { ClockQueue } from './clock-queue.ts';

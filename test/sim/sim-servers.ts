@@ -1,12 +1,12 @@
-import { REPLICATION_TYPE } from '../../src/databases/takes-orders.ts';
-import type { DynoLife } from '../../src/dynos/types.ts';
+import { REPLICATION_TYPE } from '../../src/lib/databases/takes-orders.ts';
+import type { DynoLife } from '../../src/dynos/life/types.ts';
 import type { DynoId } from '../../src/ids.ts';
 import { replicatedFor } from '../../src/ledger/volumes/roles.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
 import type { PeerState } from '../../src/peer/state.ts';
-import type { Observation, Order } from '../../src/roles/replica-types.ts';
-import type { RouteTable } from '../../src/routing/table.ts';
-import { planVolumes } from '../../src/volumes/plan-volumes.ts';
+import type { Observation, Order } from '../../src/data/roles/replica-types.ts';
+import type { RouteTable } from '../../src/network/routing/table.ts';
+import { planVolumes } from '../../src/data/volumes/plan-volumes.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Sim } from './sim.ts';
 
@@ -226,7 +226,7 @@ export class SimServers {
     if (lost !== undefined) throw new Error(`${copy.host.name} destroyed the acknowledged commit ${lost}`);
   }
 
-  /** Mirrors `agent/volumes/volume-keeper.ts`. */
+  /** Mirrors `agent/data/volumes/volume-keeper.ts`. */
   #discard(): void {
     for (const [name, copy] of this.copies) {
       const { host, life, fate } = copy;

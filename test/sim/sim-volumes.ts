@@ -1,9 +1,9 @@
 import type { AppId, BackupId, BlobId, OpId, VolumeId } from '../../src/ids.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import type { Volume } from '../../src/ledger/volumes/volume-types.ts';
-import type { SlotVolume } from '../../src/placement/types.ts';
-import { planVolumes } from '../../src/volumes/plan-volumes.ts';
-import type { HeldCopy, VolumeStep } from '../../src/volumes/plan-volumes.ts';
+import type { SlotVolume } from '../../src/dynos/placement/types.ts';
+import { planVolumes } from '../../src/data/volumes/plan-volumes.ts';
+import type { HeldCopy, VolumeStep } from '../../src/data/volumes/plan-volumes.ts';
 import { Random } from './random.ts';
 import type { Sim } from './sim.ts';
 import type { SimPeer } from './sim-peer.ts';
@@ -96,7 +96,7 @@ export class SimVolumes {
     return new Set(copying === undefined ? [] : [copying.volume]);
   }
 
-  /** Mirrors `agent/volumes/volume-keeper.ts`. */
+  /** Mirrors `agent/data/volumes/volume-keeper.ts`. */
   #keep(peer: SimPeer, step: VolumeStep): void {
     const disk = this.#disk(peer);
     if (step.tag === 'adopt') throw new Error('These volumes have no mirrors');

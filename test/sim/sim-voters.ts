@@ -1,8 +1,8 @@
 import { dequal } from 'dequal';
 import type { Command } from '../../src/ledger/command.ts';
 import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
-import { freshVotes, type Votes } from '../../src/roles/ballot.ts';
-import type { VoterEffect, VoterEvent, VoterState, VoterWorld } from '../../src/roles/voting.ts';
+import { freshVotes, type Votes } from '../../src/data/roles/ballot.ts';
+import type { VoterEffect, VoterEvent, VoterState, VoterWorld } from '../../src/data/roles/voting.ts';
 import type { Step } from '../../src/step.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Sim } from './sim.ts';
@@ -14,7 +14,7 @@ type Keeper<State, Event> = {
   readonly inbox: Event[];
 };
 
-/** Stands in for `agent/lib/roles/` for one volume. Throws if two different roles are chosen as the same version. */
+/** Stands in for `agent/data/lib/roles/` for one volume. Throws if two different roles are chosen as the same version. */
 export abstract class SimVoters<State extends VoterState, Event, World extends VoterWorld, Effect> {
   /** The chance that a message is lost, and also that it is late or doubled. */
   loss = 0;

@@ -2,7 +2,7 @@ import type { ClusterId, PeerId } from '../../src/ids.ts';
 import { mustHaveRoom } from './memory-room.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import { SYNC_EVERY_MS } from '../../src/peer/ledger-part.ts';
-import { wantedSlots } from '../../src/placement/wanted.ts';
+import { wantedSlots } from '../../src/dynos/placement/wanted.ts';
 import { ClockQueue } from './clock-queue.ts';
 import { Faults, type FaultKind } from './faults.ts';
 import { apart, haunting, misread, misrouted, unsettled } from './invariants.ts';

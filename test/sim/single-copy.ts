@@ -1,4 +1,4 @@
-import type { Mount } from '../../src/leases/volume-lease.ts';
+import type { Mount } from '../../src/dynos/leases/volume-lease.ts';
 import type { SimPeer } from './sim-peer.ts';
 
 /**

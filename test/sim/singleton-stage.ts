@@ -1,4 +1,4 @@
-import type { DynoLife } from '../../src/dynos/types.ts';
+import type { DynoLife } from '../../src/dynos/life/types.ts';
 import type { AppId, ProcessType } from '../../src/ids.ts';
 import type { FaultKind } from './faults.ts';
 import type { SimPeer } from './sim-peer.ts';

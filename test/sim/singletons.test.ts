@@ -3,7 +3,7 @@ import { singletonRefusal } from '../../src/peer/older-agents.ts';
 import { SLUG } from '../api/slug.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { playSingleton, restartAgents, SingletonStage, WORKER } from './singleton-stage.ts';
-import { fragileSingletons } from '../../src/problems/checks/apps.ts';
+import { fragileSingletons } from '../../src/monitoring/problems/checks/apps.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 5) }, (_, i) => i + 1);
 

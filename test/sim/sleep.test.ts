@@ -3,11 +3,11 @@ import { listedDynos } from '../../src/api/dynos/autosleep.ts';
 import type { ProcessType } from '../../src/ids.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
-import type { RouteTarget } from '../../src/routing/table.ts';
+import type { RouteTarget } from '../../src/network/routing/table.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { AFTER_MS, SleepStage } from './sleep-stage.ts';
-import { alarmsIn } from '../../src/problems/alarms.ts';
-import { sightOf } from '../problems/sights.ts';
+import { alarmsIn } from '../../src/monitoring/problems/alarms.ts';
+import { sightOf } from '../monitoring/problems/sights.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, i) => i + 1);
 

@@ -3,7 +3,7 @@ import type { ProcessType } from '../../src/ids.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { OutcomeStage } from './outcome-stage.ts';
 import { SingletonStage } from './singleton-stage.ts';
-import { dynoProblems } from '../../src/problems/checks/apps.ts';
+import { dynoProblems } from '../../src/monitoring/problems/checks/apps.ts';
 
 /** A dyno that stops first, on a host that cannot download its second release. */
 function awaitSecondRelease() {

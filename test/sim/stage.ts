@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect } from 'vitest';
-import { phaseOf } from '../../src/dynos/life.ts';
+import { phaseOf } from '../../src/dynos/life/life.ts';
 import type { AppId, BlobId } from '../../src/ids.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Command, CommandResult } from '../../src/ledger/command.ts';

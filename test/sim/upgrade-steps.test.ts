@@ -4,12 +4,12 @@ import { DEFAULT_POLICY, policyOf } from '../../src/ledger/protection/policy.ts'
 import { SAFEGUARDS } from '../../src/ledger/safeguards/safeguard-types.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
-import { changedPolicy } from '../../src/protection/changed-policy.ts';
-import { chooseSteps } from '../../src/upgrades/choose-steps.ts';
-import { listSteps } from '../../src/upgrades/list-steps.ts';
-import { endOrder, nextMove } from '../../src/upgrades/next-move.ts';
-import type { StepSight } from '../../src/upgrades/step-types.ts';
-import { openOrders } from '../../src/upgrades/upgrade-steps.ts';
+import { changedPolicy } from '../../src/data/protection/changed-policy.ts';
+import { chooseSteps } from '../../src/hosts/upgrades/choose-steps.ts';
+import { listSteps } from '../../src/hosts/upgrades/list-steps.ts';
+import { endOrder, nextMove } from '../../src/hosts/upgrades/next-move.ts';
+import type { StepSight } from '../../src/hosts/upgrades/step-types.ts';
+import { openOrders } from '../../src/hosts/upgrades/upgrade-steps.ts';
 import { LedgerStage, STAGE_SEEDS, type StageHost } from './ledger-stage.ts';
 import { Stage } from './stage.ts';
 
@@ -20,7 +20,7 @@ const sightOf = (view: View): StepSight => ({ view, peers: [], servers: [], now:
 const isOn = (view: View, id: Id) =>
   id === 'protection' ? policyOf(view).hasBackups : view.safeguards.has(id);
 
-/** Follows agent/upgrades/steps/apply-steps.ts, as if it were killed after each write. */
+/** Follows agent/hosts/upgrades/steps/apply-steps.ts, as if it were killed after each write. */
 function nextCommand(sight: StepSight): Command | null {
   const move = nextMove(sight, 0, 'UTC');
   if (move.tag === 'end') return endOrder(move.order, move.failure);

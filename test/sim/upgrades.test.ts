@@ -24,7 +24,7 @@ function seenBy(stage: LedgerStage, host: StageHost): readonly UpgradeHost[] {
   }));
 }
 
-/** Follows agent/upgrades/follow-upgrades.ts. Returns whether the host restarts. */
+/** Follows agent/hosts/upgrades/follow-upgrades.ts. Returns whether the host restarts. */
 function takesTurn(stage: LedgerStage, host: StageHost): boolean {
   const { id, view } = host.peer;
   if (view.upgrade === null) return false;

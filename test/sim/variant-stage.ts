@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { expect } from 'vitest';
-import { missingVariants, type MissingVariant } from '../../src/variants/plan-variants.ts';
-import { stepMaker, type DueSince, type MakerEffect } from '../../src/variants/step-maker.ts';
+import { missingVariants, type MissingVariant } from '../../src/deploys/variants/plan-variants.ts';
+import { stepMaker, type DueSince, type MakerEffect } from '../../src/deploys/variants/step-maker.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { variantKey } from '../../src/ledger/releases/variants.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
@@ -12,7 +12,7 @@ const BUILD_SECONDS = 20;
 
 type Maker = { since: DueSince; job: MakerEffect | null; secondsLeft: number };
 
-/** One PC and two Pis, which make variants as `agent/builds/variants/follow-variants.ts` does. */
+/** One PC and two Pis, which make variants as `agent/deploys/builds/variants/follow-variants.ts` does. */
 export class VariantStage extends Stage {
   /** The host of each build that has begun. */
   readonly builders: SimPeer[] = [];

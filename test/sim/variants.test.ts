@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { blobsInReach } from '../../src/blobs/reach.ts';
-import { PAUSES_MS } from '../../src/variants/plan-variants.ts';
+import { blobsInReach } from '../../src/hosts/blobs/reach.ts';
+import { PAUSES_MS } from '../../src/deploys/variants/plan-variants.ts';
 import type { PeerFacts } from '../../src/facts.ts';
 import type { ProcessType, ReleaseId } from '../../src/ids.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { unitOf } from '../../src/prng.ts';
-import { variantProblems } from '../../src/problems/checks/variants.ts';
+import { variantProblems } from '../../src/monitoring/problems/checks/variants.ts';
 import { VariantStage } from './variant-stage.ts';
-import { lastDeployMs, whyNotRepeat } from '../../src/variants/slug-history.ts';
+import { lastDeployMs, whyNotRepeat } from '../../src/deploys/variants/slug-history.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, at) => at + 1);
 

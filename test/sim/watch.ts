@@ -1,4 +1,4 @@
-import { phaseOf } from '../../src/dynos/life.ts';
+import { phaseOf } from '../../src/dynos/life/life.ts';
 import { vectorOf, type Vector } from '../../src/ledger/author-logs.ts';
 import type { CommandResult } from '../../src/ledger/command.ts';
 import type { PeerEffect } from '../../src/peer/effects.ts';

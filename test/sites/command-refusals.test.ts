@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { loadCommand } from '../../cli/commands.ts';
-import { applyKept } from '../../cli/lib/compose/kept/apply-kept.ts';
-import { dumpNameAtSite } from '../../cli/lib/databases/dump-name.ts';
-import { appRemotes } from '../../cli/lib/deploy/git-setup.ts';
+import { applyKept } from '../../cli/lib/deploys/compose/kept/apply-kept.ts';
+import { dumpNameAtSite } from '../../cli/lib/data/databases/dump-name.ts';
+import { appRemotes } from '../../cli/lib/deploys/push/git-setup.ts';
 import { Context } from '../../cli/lib/line/context.ts';
 import { goesToSites, parseArgs } from '../../cli/lib/line/parse-args.ts';
 import { processWorld } from '../../cli/lib/line/world.ts';

@@ -3,8 +3,8 @@ import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import type { Api } from '../../agent/api/api.ts';
 import { serveTunnels, TUNNELS_MAX } from '../../agent/api/tunnel/at-site.ts';
-import { unsealStream } from '../../agent/backups/age.ts';
-import { parseListing } from '../../agent/backups/sites/parse-listing.ts';
+import { unsealStream } from '../../agent/data/backups/age.ts';
+import { parseListing } from '../../agent/data/backups/sites/parse-listing.ts';
 import { AgentSiteLinks } from '../../agent/sites/link/site-links.ts';
 import type { SiteLink } from '../../src/ledger/sites/site-types.ts';
 

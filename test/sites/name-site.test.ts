@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nameSite } from '../../src/text/name-site.ts';
+import { nameSite } from '../../src/lib/text/name-site.ts';
 
 test.each([
   ['To undo it, run: kith rollback v3 -a till', 'To undo it, run: kith rollback --site leeds v3 -a till'],

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { lastOfEachPeriod } from '../../src/backups/retention.ts';
-import { fallsShort, shortfallOf, timeAfter } from '../../src/sites/backups/newest-backup.ts';
+import { lastOfEachPeriod } from '../../src/data/backups/retention.ts';
+import { fallsShort, shortfallOf, timeAfter } from '../../src/data/backup-sites/newest-backup.ts';
 
 const OLD = 'kith-cluster-pi-20261202T030000Z-000000.tar.age';
 const NEW = 'kith-cluster-ash-20261203T030000Z-000000.tar.age';

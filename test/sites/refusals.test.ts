@@ -1,7 +1,7 @@
 import { duplexPair } from 'node:stream';
 import { expect, test } from 'vitest';
-import { BackupSite } from '../../agent/backups/sites/backup-site.ts';
-import { exchange, FILE_SERVICE, type FileRequest } from '../../agent/backups/sites/file-service.ts';
+import { BackupSite } from '../../agent/data/backups/sites/backup-site.ts';
+import { exchange, FILE_SERVICE, type FileRequest } from '../../agent/data/backups/sites/file-service.ts';
 import { AgentSiteFiles } from '../../agent/sites/files/site-files.ts';
 import { AgentSiteLinks } from '../../agent/sites/link/site-links.ts';
 import { receiveLogs } from '../../agent/sites/logs/receive-logs.ts';

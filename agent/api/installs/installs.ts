@@ -4,7 +4,7 @@
  *
  * The child calls the API's network port with the user's token, so it has exactly that token's rights. The user's files
  * are untrusted, and two layers keep them from the host. The Compose code treats every path outside the project as
- * absent, and uses neither the environment nor git (`cli/lib/compose/file/confinement.ts`). Should it miss a place,
+ * absent, and uses neither the environment nor git (`cli/lib/deploys/compose/file/confinement.ts`). Should it miss a place,
  * Node denies the access (`agent/api/installs/child.ts`).
  *
  * Nothing is stored. If the agent stops, the child ends, and a repeat finishes the job.

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { OrderEvent } from '../../../src/api/install-messages.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
-import { FLOOR_MIB } from '../../../src/limits/disk-need.ts';
+import { FLOOR_MIB } from '../../../src/lib/limits/disk-need.ts';
 import { RoomKeeper } from '../../lib/files/keep-room.ts';
 import { startChild } from './child.ts';
 

@@ -2,10 +2,10 @@ import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
-import { readTar } from '../../../src/builds/read-tar.ts';
+import { readTar } from '../../../src/deploys/builds/read-tar.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { gunzipped } from '../../lib/archives/gunzipped.ts';
-import { unpackError } from '../../lib/archives/unpack-error.ts';
+import { gunzipped } from '../../deploys/lib/gunzipped.ts';
+import { unpackError } from '../../deploys/lib/unpack-error.ts';
 import { RoomKeeper } from '../../lib/files/keep-room.ts';
 import type { Sources } from '../sources.ts';
 

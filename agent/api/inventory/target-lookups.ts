@@ -3,7 +3,7 @@ import { networksOfThisHost, resolveOutside } from '../../../outside/resolve-out
 import { hostnamesOf, type Network, type Networks } from '../../../src/api/inventory/target-networks.ts';
 import { storedBackups } from '../../../src/ledger/backups/stored-backups.ts';
 import type { View } from '../../../src/ledger/view.ts';
-import { isNear } from '../../../src/outside/url-rules.ts';
+import { isNear } from '../../../src/lib/outside/url-rules.ts';
 import { RecentResults } from './recent-results.ts';
 
 const KEEP_MS = 5 * 60_000;

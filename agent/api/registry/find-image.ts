@@ -3,7 +3,7 @@ import {
   parseManifest,
   unusableImage,
   type ImageManifest,
-} from '../../../src/images/manifest.ts';
+} from '../../../src/lib/images/manifest.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Api } from '../api.ts';
 import { isDigest, loadManifest, type StoredManifest } from './manifests.ts';

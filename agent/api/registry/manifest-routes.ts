@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { distributionEndpoints as endpoints } from '../../../src/api/endpoints/registry.ts';
-import { imageArchs } from '../../../src/images/image-hosts.ts';
-import { chooseManifest, JSON_BYTES_MAX } from '../../../src/images/manifest.ts';
+import { imageArchs } from '../../../src/deploys/images/image-hosts.ts';
+import { chooseManifest, JSON_BYTES_MAX } from '../../../src/lib/images/manifest.ts';
 import { TAG_PATTERN, type PushedBlob } from '../../../src/ledger/registry/registry-types.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import { readBody } from '../body.ts';

@@ -6,7 +6,7 @@ import {
   parseAnyManifest,
   type AnyManifest,
   type Descriptor,
-} from '../../../src/images/manifest.ts';
+} from '../../../src/lib/images/manifest.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { tagKey } from '../../../src/ledger/registry/fold-registry.ts';
 import { IMAGE_BLOBS_MAX, type PushedBlob } from '../../../src/ledger/registry/registry-types.ts';

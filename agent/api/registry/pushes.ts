@@ -1,7 +1,7 @@
 import { PlatformError } from '../../../src/errors.ts';
 import type { AppId, BlobId } from '../../../src/ids.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
-import { IMAGE_BYTES_MAX } from '../../../src/images/manifest.ts';
+import { IMAGE_BYTES_MAX } from '../../../src/lib/images/manifest.ts';
 import { IMAGE_BLOBS_MAX, type PushedBlob } from '../../../src/ledger/registry/registry-types.ts';
 import { unknownUpload, Upload } from './upload.ts';
 

@@ -1,21 +1,21 @@
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { PlatformError } from '../../../src/errors.ts';
-import { imageChecks } from '../../../src/health/image-checks.ts';
+import { imageChecks } from '../../../src/dynos/health/image-checks.ts';
 import type { OpId, ProcessType } from '../../../src/ids.ts';
-import { processTypesOf } from '../../../src/images/image-commands.ts';
-import { imageArchs } from '../../../src/images/image-hosts.ts';
+import { processTypesOf } from '../../../src/deploys/images/image-commands.ts';
+import { imageArchs } from '../../../src/deploys/images/image-hosts.ts';
 import {
   nodeArch,
   parseImageConfig,
   unusableImage,
   wrongArch,
   type Descriptor,
-} from '../../../src/images/manifest.ts';
+} from '../../../src/lib/images/manifest.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { CommandContext } from '../../../src/ledger/command.ts';
 import { FORMAT_WITH_REGISTRY } from '../../../src/ledger/format.ts';
-import { exposedBy } from '../../../src/containers/image-defaults.ts';
+import { exposedBy } from '../../../src/dynos/containers/image-defaults.ts';
 import { tagKey } from '../../../src/ledger/registry/fold-registry.ts';
 import type { ImageChange } from '../../../src/ledger/registry/registry-types.ts';
 import { blobsOfSlug } from '../../../src/ledger/releases/blobs-of-slug.ts';

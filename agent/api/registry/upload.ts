@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { addAbortSignal, PassThrough, type Readable } from 'node:stream';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AppId, BlobId } from '../../../src/ids.ts';
-import { IMAGE_BYTES_MAX } from '../../../src/images/manifest.ts';
+import { IMAGE_BYTES_MAX } from '../../../src/lib/images/manifest.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import type { PushedBlob } from '../../../src/ledger/registry/registry-types.ts';
 import { mustMatchDigest, RegistryError } from './protocol.ts';

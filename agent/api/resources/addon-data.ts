@@ -10,7 +10,7 @@ import type { Permission } from '../../../src/rights.ts';
 import type { AddonResource } from '../../../src/api/addons/addon.ts';
 import type { ConnectionsResource, EndedConnectionsResource } from '../../../src/api/addons/connection.ts';
 import type { ConnectionEnding } from '../../../src/interfaces/addon-provider.ts';
-import type { Counts } from '../../../src/databases/data-counts.ts';
+import type { Counts } from '../../../src/data/databases/data-counts.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { accepted, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';

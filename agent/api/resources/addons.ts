@@ -16,7 +16,7 @@ import { mustFindPlan } from '../../../src/api/addons/addon-service.ts';
 import { findApp } from '../../../src/api/app.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { addonEndpoints } from '../../../src/api/endpoints/addons.ts';
-import { logInputUrl } from '../../lib/log-input.ts';
+import { logInputUrl } from '../../data/lib/log-input.ts';
 import { accepted, created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';

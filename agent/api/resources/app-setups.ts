@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { mustBeOpenToAll } from '../../../src/builds/buildpack-choice.ts';
+import { mustBeOpenToAll } from '../../../src/deploys/builds/buildpack-choice.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId, BlobId, SetupId } from '../../../src/ids.ts';
 import type { ReviewOf } from '../../../src/ledger/pipelines/pipeline-types.ts';
@@ -11,7 +11,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { appSetupEndpoints } from '../../../src/api/endpoints/app-setups.ts';
 import { grantOf } from '../../../src/api/people/grant.ts';
 import { isSetupStack, STACK_NAMES } from '../../../src/stacks.ts';
-import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/names/secret-url.ts';
+import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/lib/names/secret-url.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { accepted, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';

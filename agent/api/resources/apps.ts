@@ -21,8 +21,8 @@ import { route } from '../router.ts';
 import { createdApp } from './results.ts';
 import { mustNotTakeAppName } from '../../../src/ledger/zones/must-not-be-reserved.ts';
 import { directUrl } from '../../../src/api/routing/direct-url.ts';
-import { extraServerOf } from '../../../src/databases/redis/extra-servers.ts';
-import { SERVER_TYPE } from '../../../src/databases/servers.ts';
+import { extraServerOf } from '../../../src/data/databases/redis/extra-servers.ts';
+import { SERVER_TYPE } from '../../../src/lib/databases/servers.ts';
 
 /** The most add-ons to list in an error message. */
 const NAMES_MAX = 5;

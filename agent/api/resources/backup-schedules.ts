@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { parseBackupTimes } from '../../../src/backups/next-backup.ts';
+import { parseBackupTimes } from '../../../src/data/backups/next-backup.ts';
 import { seesAllApps, mayView } from '../../../src/api/access.ts';
 import { backupScheduleResource } from '../../../src/api/data/backup.ts';
 import type { BackupScheduleResource } from '../../../src/api/data/backup.ts';
@@ -20,18 +20,18 @@ import type {
   BackupTarget,
   RewritableTarget,
 } from '../../../src/ledger/backups/backup-types.ts';
-import { packedTwice } from '../../../src/backups/restic-rules.ts';
+import { packedTwice } from '../../../src/data/backups/restic-rules.ts';
 import { VERSIONS_HINT } from '../../../src/ledger/backups/failed-backups.ts';
 import { FORMAT_WITH_MIRRORS } from '../../../src/ledger/format.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { type ApiRequest, created, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
-import { passphraseNotes } from '../../../src/backups/keep-keys-safe.ts';
+import { passphraseNotes } from '../../../src/data/backups/keep-keys-safe.ts';
 import { route } from '../router.ts';
 import { chooseEngine } from './backup-engine.ts';
 import { scheduleId } from '../../../src/ledger/backups/schedule-names.ts';
 import { mustFindBackupSite } from '../../../src/ledger/backups/backup-sites.ts';
-import { policyNotes } from '../../../src/protection/policy-notes.ts';
+import { policyNotes } from '../../../src/data/protection/policy-notes.ts';
 
 type Asked = BodyOf<typeof backupEndpoints.schedule>;
 

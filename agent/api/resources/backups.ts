@@ -23,8 +23,8 @@ import { seesBackupsOf, mustBackupSchedule, peerNamed, targetOf } from './backup
 import { recoverWithHint } from './recovery-hint.ts';
 import { copyResource, type RecoveryPreviewResource, unsuitableCopy } from '../../../src/api/data/copy.ts';
 import { visibleCopies } from '../../../src/api/data/copy-access.ts';
-import { isReachable, planRecovery, volumeCopies } from '../../../src/backups/plan-recovery.ts';
-import { recoveryLosses, recoveryObstacle } from '../../../src/backups/recovery-notes.ts';
+import { isReachable, planRecovery, volumeCopies } from '../../../src/data/backups/plan-recovery.ts';
+import { recoveryLosses, recoveryObstacle } from '../../../src/data/backups/recovery-notes.ts';
 import { copiesOf, isSaved } from '../../../src/ledger/backups/copies.ts';
 import { mustFindSite } from '../../../src/ledger/sites/links.ts';
 import { findCopy, presentOf, queryOf } from './copies.ts';

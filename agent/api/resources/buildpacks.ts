@@ -3,19 +3,19 @@ import {
   isBuildpackName,
   mustBeOpenToAll,
   parseBuildpack,
-} from '../../../src/builds/buildpack-choice.ts';
+} from '../../../src/deploys/builds/buildpack-choice.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import { buildpackInstallations } from '../../../src/api/deploys/buildpack-installation.ts';
 import type { BuildpackInstallationResource } from '../../../src/api/deploys/buildpack-installation.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { buildpackEndpoints } from '../../../src/api/endpoints/buildpacks.ts';
-import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/names/secret-url.ts';
+import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/lib/names/secret-url.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { parseRepositoryPath } from '../../../src/builds/layout/paths.ts';
+import { parseRepositoryPath } from '../../../src/deploys/builds/layout/paths.ts';
 import { NO_LAYOUT, type Layout } from '../../../src/ledger/apps/layout.ts';
 import { FORMAT_WITH_OUTCOMES } from '../../../src/ledger/format.ts';
 

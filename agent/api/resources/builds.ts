@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
-import { mustBeOpenToAll } from '../../../src/builds/buildpack-choice.ts';
-import { engineOfOlderUpload } from '../../../src/databases/setup/older-uploads.ts';
+import { mustBeOpenToAll } from '../../../src/deploys/builds/buildpack-choice.ts';
+import { engineOfOlderUpload } from '../../../src/ledger/addons/older-uploads.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -13,7 +13,7 @@ import { buildsFor } from '../../../src/api/deploys/history-pages.ts';
 import { parseRange } from '../../../src/api/range.ts';
 import type { AnyBuildRequest } from '../../../src/interfaces/builds.ts';
 import { grantOf } from '../../../src/api/people/grant.ts';
-import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/names/secret-url.ts';
+import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/lib/names/secret-url.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { created, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
@@ -22,7 +22,7 @@ import { reasonOf } from '../open-streams.ts';
 import { outputSecret, readOutputSecret } from '../output-secret.ts';
 import { streamOutput } from '../output-stream.ts';
 import { route } from '../router.ts';
-import { awaitedByBuild } from '../../../src/stack/host-runtimes.ts';
+import { awaitedByBuild } from '../../../src/deploys/stack/host-runtimes.ts';
 
 export const buildRoutes = [
   route(buildEndpoints.list, list),

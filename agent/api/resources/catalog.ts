@@ -7,8 +7,8 @@ import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { defaultStack } from '../../../src/stack/default-stack.ts';
-import { dataDiskTrouble } from '../../../src/limits/disk-need.ts';
+import { defaultStack } from '../../../src/deploys/stack/default-stack.ts';
+import { dataDiskTrouble } from '../../../src/lib/limits/disk-need.ts';
 
 /** Resources that do not depend on an app. */
 export const catalogRoutes = [

@@ -5,7 +5,7 @@ import type { ConfigVars } from '../../../src/api/config-vars.ts';
 import { mustFindRelease } from '../../../src/api/deploys/release.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { configVarEndpoints } from '../../../src/api/endpoints/config-vars.ts';
-import { checkHttp2Setting } from '../../../src/routing/http2/setting.ts';
+import { checkHttp2Setting } from '../../../src/network/routing/http2/setting.ts';
 import { ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { hasLimitSettings } from '../../../src/limits/own-limits.ts';
+import { hasLimitSettings } from '../../../src/lib/limits/own-limits.ts';
 import { mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
 import { containerResource, SETTING_NAMES, type ContainerFiles } from '../../../src/api/dynos/container.ts';
 import type { ContainerResource } from '../../../src/api/dynos/container.ts';

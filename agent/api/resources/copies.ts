@@ -1,6 +1,6 @@
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
-import { arrivalWarnings } from '../../../src/volumes/plan-arrival.ts';
+import { arrivalWarnings } from '../../../src/data/volumes/plan-arrival.ts';
 import { z } from 'zod';
 import { mustBeAllowedCopy, visibleCopies } from '../../../src/api/data/copy-access.ts';
 import { copyResource, runningBackupResource, unsuitableCopy } from '../../../src/api/data/copy.ts';
@@ -10,7 +10,7 @@ import { backupEndpoints, volumePathShape } from '../../../src/api/endpoints/bac
 import { entryOf, grantOf } from '../../../src/api/people/grant.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { mustFindVolume, mustNotBeLost } from '../../../src/api/data/volume.ts';
-import { PROVIDER_VAR } from '../../../src/databases/servers.ts';
+import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { DataSource } from '../../../src/interfaces/backups.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';

@@ -1,4 +1,4 @@
-import { coversName } from '../../../src/names/covers-name.ts';
+import { coversName } from '../../../src/lib/names/covers-name.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { domainResources, mustFindDomain } from '../../../src/api/routing/domain.ts';
 import type { DomainResource } from '../../../src/api/routing/domain.ts';

@@ -2,7 +2,7 @@ import { eventEndpoints, eventsQuery } from '../../../src/api/endpoints/events.t
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { listEvents } from '../../../src/api/events/list-events.ts';
 import { ENGINE_NAMES } from '../../../src/api/servers/engines.ts';
-import { addonsOn } from '../../../src/databases/redis/extra-servers.ts';
+import { addonsOn } from '../../../src/data/databases/redis/extra-servers.ts';
 import { ok } from '../api.ts';
 import { route } from '../router.ts';
 import { queryOf } from './copies.ts';

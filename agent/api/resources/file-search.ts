@@ -7,7 +7,7 @@ import {
 } from '../../../src/api/files/file-sources.ts';
 import type { FileSearchResource, UnsearchedResource } from '../../../src/api/files/file-types.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
-import { PROVIDER_VAR } from '../../../src/databases/servers.ts';
+import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import type { Search } from '../../../src/interfaces/file-browser.ts';
 import type { DiskCopies } from '../../../src/interfaces/kept-data.ts';
 import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';

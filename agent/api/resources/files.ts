@@ -31,7 +31,7 @@ import {
 import { decodeRaw, encodeRaw, rawOf, shownOf, splitPath } from '../../../src/api/files/raw-path.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { type Grant, grantOf } from '../../../src/api/people/grant.ts';
-import { PROVIDER_VAR } from '../../../src/databases/servers.ts';
+import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { type ApiRequest, ok } from '../api.ts';

@@ -6,17 +6,17 @@ import { isOpen, planSwitch } from '../../../src/api/servers/plan-switch.ts';
 import { concerns, watchedServers, type WatchedServer } from '../../../src/api/servers/watched-servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
-import { settledStatus } from '../../lib/settled-status.ts';
+import { settledStatus } from '../../data/lib/settled-status.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { seenAddon } from './addons.ts';
 import { peerNamed } from './backup-schedules.ts';
-import { whyNotOn } from '../../../src/databases/follower-hosts.ts';
+import { whyNotOn } from '../../../src/data/databases/follower-hosts.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import type { ServerStatus } from '../../../src/api/servers/status-types.ts';
-import { extraServerOf } from '../../../src/databases/redis/extra-servers.ts';
-import { choiceRecord } from '../../../src/volumes/plan-returns.ts';
+import { extraServerOf } from '../../../src/data/databases/redis/extra-servers.ts';
+import { choiceRecord } from '../../../src/data/volumes/plan-returns.ts';
 
 export const followerRoutes = [
   route(followerEndpoints.status, (request) => ok(mustServer(request).status)),

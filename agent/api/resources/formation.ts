@@ -19,7 +19,7 @@ import { releasePushed } from '../registry/release-pushed.ts';
 import { route } from '../router.ts';
 import { mustBeAllowed, mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
 import { placementRules } from '../../../src/api/dynos/placement-rules.ts';
-import { mustRunImageOn } from '../../../src/images/image-hosts.ts';
+import { mustRunImageOn } from '../../../src/deploys/images/image-hosts.ts';
 import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
 import { autosleepResource } from '../../../src/api/dynos/autosleep.ts';
 import type { AutosleepResource } from '../../../src/api/dynos/autosleep.ts';

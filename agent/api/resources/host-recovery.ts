@@ -11,7 +11,7 @@ import {
   noLiveCopy,
   silentVolumes,
   takeoverWarnings,
-} from '../../../src/backups/host-recovery.ts';
+} from '../../../src/data/backups/host-recovery.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';

@@ -8,8 +8,8 @@ import {
   type ImageCheckResource,
 } from '../../../src/api/deploys/image.ts';
 import type { ImageResource } from '../../../src/api/deploys/image.ts';
-import { parseImageName, type ImageName } from '../../../src/names/image-name.ts';
-import { nodeArch } from '../../../src/images/manifest.ts';
+import { parseImageName, type ImageName } from '../../../src/lib/names/image-name.ts';
+import { nodeArch } from '../../../src/lib/images/manifest.ts';
 import type { ImageUpdates } from '../../../src/ledger/images/image-types.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';
 import type { BuildResource } from '../../../src/api/deploys/build.ts';

@@ -13,8 +13,8 @@ import { attachUrlOf } from '../attach-url.ts';
 import { download } from '../download.ts';
 import { route } from '../router.ts';
 import { endsInput, envOf, splitOf, ttyOf } from '../terminal.ts';
-import { knownSlots, stopsFirst } from '../../../src/placement/wanted.ts';
-import { reportedSleep } from '../../../src/reports/reported-sleep.ts';
+import { knownSlots, stopsFirst } from '../../../src/dynos/placement/wanted.ts';
+import { reportedSleep } from '../../../src/lib/reports/reported-sleep.ts';
 
 /** Enough for a usual restart, and less than the 30 s after which some clients give up. */
 const RESTART_MS = 20_000;

@@ -3,7 +3,7 @@ import { installEndpoints, type InstallBody } from '../../../src/api/endpoints/i
 import { entryOf } from '../../../src/api/people/grant.ts';
 import type { InstallResource } from '../../../src/api/install.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
-import { mustNotAwaitContainers } from '../../../src/stack/host-runtimes.ts';
+import { mustNotAwaitContainers } from '../../../src/deploys/stack/host-runtimes.ts';
 import { accepted, ok, type ApiRequest } from '../api.ts';
 import { tokenOf } from '../auth.ts';
 import { readCatalogue } from '../installs/catalogue.ts';

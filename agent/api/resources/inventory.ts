@@ -4,7 +4,7 @@ import { inventoryEndpoints } from '../../../src/api/endpoints/inventory.ts';
 import { holdingsOf } from '../../../src/api/inventory/holdings.ts';
 import type { DataResource, PlannedSwitch } from '../../../src/api/inventory/inventory-types.ts';
 import { inventoryOf } from '../../../src/api/inventory/inventory.ts';
-import { planSpread, volumesToMeasure } from '../../../src/protection/plan-spread.ts';
+import { planSpread, volumesToMeasure } from '../../../src/data/protection/plan-spread.ts';
 import type { Scene } from '../../../src/api/survival/app-losses.ts';
 import { sceneOf } from '../../../src/api/survival/host-losses.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';

@@ -6,12 +6,12 @@ import { FORMAT_WITH_JOB_PAUSES, FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../.
 import type { Job } from '../../../src/ledger/jobs/job-types.ts';
 import { jobIdOf, jobsOf, mustFindJob } from '../../../src/ledger/jobs/jobs-of.ts';
 import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
-import { toJobSpec } from '../../../src/schedule/job-fields.ts';
+import { toJobSpec } from '../../../src/dynos/schedule/job-fields.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { jobName } from '../../../src/text/job-name.ts';
+import { jobName } from '../../../src/lib/text/job-name.ts';
 
 export const jobRoutes = [
   route(jobEndpoints.list, (request) => ok(jobsOf(request.app()).map((job) => shown(request, job)))),

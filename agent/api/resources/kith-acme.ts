@@ -1,15 +1,15 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { mayResolveByProxy } from '../../../outside/open-link.ts';
 import { resolveOutside } from '../../../outside/resolve-outside.ts';
-import { portOf } from '../../../src/outside/ip-address.ts';
+import { portOf } from '../../../src/lib/outside/ip-address.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { acmeResource, LETS_ENCRYPT } from '../../../src/api/certificates/acme.ts';
 import type { AcmeResource, CaaResource } from '../../../src/api/certificates/acme.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { acmeEndpoints } from '../../../src/api/endpoints/kith-acme.ts';
 import { DNS_HOOK_NAME } from '../../../src/ledger/https/cluster-domain.ts';
-import { ACME_KEY_NAME } from '../../lib/certificates/acme-key-name.ts';
-import { lookUpCaa } from '../../lib/certificates/look-up-caa.ts';
+import { ACME_KEY_NAME } from '../../network/lib/certificates/acme-key-name.ts';
+import { lookUpCaa } from '../../network/lib/certificates/look-up-caa.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';

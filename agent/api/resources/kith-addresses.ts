@@ -2,9 +2,9 @@ import { addressResource, type AddressResource } from '../../../src/api/addresse
 import { addressEndpoints } from '../../../src/api/endpoints/kith-addresses.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { factOn } from '../../../src/floating/holders.ts';
-import { mustBeFree } from '../../../src/floating/must-be-free.ts';
-import { parseFloatingAddress } from '../../../src/floating/parse-address.ts';
+import { factOn } from '../../../src/network/floating/holders.ts';
+import { mustBeFree } from '../../../src/network/floating/must-be-free.ts';
+import { parseFloatingAddress } from '../../../src/network/floating/parse-address.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { FloatingAddress } from '../../../src/ledger/addresses/address-types.ts';

@@ -7,7 +7,7 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { slotDyno } from '../../../src/api/dynos/slot-dyno.ts';
-import { nameApp } from '../../../src/text/name-app.ts';
+import { nameApp } from '../../../src/lib/text/name-app.ts';
 import type { VerificationResource } from '../../../src/api/deploys/release.ts';
 import type { UnplacedResource } from '../../../src/api/dynos/dyno.ts';
 import { awaitedDatabases } from '../../../src/api/data/awaited-databases.ts';

@@ -15,7 +15,7 @@ import { route } from '../router.ts';
 import { visiblePeers } from './kith-peers.ts';
 import { linksOf } from '../../../src/ledger/sites/links.ts';
 import { listedDynos } from '../../../src/api/dynos/autosleep.ts';
-import { reportedSleep } from '../../../src/reports/reported-sleep.ts';
+import { reportedSleep } from '../../../src/lib/reports/reported-sleep.ts';
 import { serversOf } from './followers.ts';
 import { concerns } from '../../../src/api/servers/watched-servers.ts';
 import { newestOutcome, outcomeOf } from '../../../src/ledger/releases/outcomes/outcome-of.ts';

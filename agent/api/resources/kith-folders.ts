@@ -5,7 +5,7 @@ import { folderResource, type FolderResource } from '../../../src/api/data/folde
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import { emptyWarnings, mustAllHave, onlyHosts, type HostCheck } from '../../../src/api/data/folder-hosts.ts';
-import { mustFindFolder } from '../../../src/folders/mount-rules.ts';
+import { mustFindFolder } from '../../../src/dynos/folders/mount-rules.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { FolderCheck } from '../../../src/interfaces/host-folders.ts';
 import { FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';

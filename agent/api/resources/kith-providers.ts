@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { findApp, appRef } from '../../../src/api/app.ts';
-import { serverKind } from '../../../src/databases/servers.ts';
-import { SETUP_STEPS } from '../../../src/databases/setup/setup-types.ts';
-import type { SetupProgress } from '../../../src/databases/setup/setup-types.ts';
+import { serverKind } from '../../../src/lib/databases/servers.ts';
+import { SETUP_STEPS } from '../../../src/data/databases/setup/setup-types.ts';
+import type { SetupProgress } from '../../../src/data/databases/setup/setup-types.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AddonService } from '../../../src/interfaces/addon-provider.ts';
 import { mustFindService } from '../../../src/api/addons/addon-service.ts';
@@ -16,7 +16,7 @@ import type { ApiRequest } from '../api.ts';
 import { mustFitStack } from '../choose-stack.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { extraServers } from '../../../src/databases/redis/extra-servers.ts';
+import { extraServers } from '../../../src/data/databases/redis/extra-servers.ts';
 
 export const providerRoutes = [
   route(providerEndpoints.list, (request) =>

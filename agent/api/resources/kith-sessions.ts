@@ -7,7 +7,7 @@ import { tokenHash, tokenText } from '../../../src/api/people/token.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { OpId } from '../../../src/ids.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
-import { plainAddress } from '../../../src/routing/client-of.ts';
+import { plainAddress } from '../../../src/network/routing/client-of.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';

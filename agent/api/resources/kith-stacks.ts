@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { dequal } from 'dequal';
-import { blobsInReach } from '../../../src/blobs/reach.ts';
+import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import { stacksResource, type StacksResource } from '../../../src/api/hosts/kith-stack.ts';
-import { defaultStack, runsEverywhere } from '../../../src/stack/default-stack.ts';
+import { defaultStack, runsEverywhere } from '../../../src/deploys/stack/default-stack.ts';
 import {
   DEFAULT_STACK,
   findStack,
@@ -23,9 +23,14 @@ import { readUpload } from '../read-upload.ts';
 import { route } from '../router.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import type { StackOrder } from '../../../src/ledger/cluster/cluster-types.ts';
-import { awaitedStack, hostRuntimes } from '../../../src/stack/host-runtimes.ts';
-import { needsDefault } from '../../../src/stack/host-stack.ts';
-import { canUseDocker, DEFAULT_BASE, hasGivenUp, neededStack } from '../../../src/stack/stack-order.ts';
+import { awaitedStack, hostRuntimes } from '../../../src/deploys/stack/host-runtimes.ts';
+import { needsDefault } from '../../../src/deploys/stack/host-stack.ts';
+import {
+  canUseDocker,
+  DEFAULT_BASE,
+  hasGivenUp,
+  neededStack,
+} from '../../../src/deploys/stack/stack-order.ts';
 import { others } from './slugs.ts';
 
 export const stackRoutes = [

@@ -20,7 +20,7 @@ import { treeOf } from '../../../src/ledger/issued/passes.ts';
 import { exposedSecrets } from '../../../src/ledger/thefts/exposed-secrets.ts';
 import { stolenSource, successorIssuer } from '../../../src/ledger/thefts/stolen-source.ts';
 import { storedTokens } from '../../../src/api/people/stored-tokens.ts';
-import { prepareReplacing } from '../../lib/after-theft.ts';
+import { prepareReplacing } from '../../hosts/lib/after-theft.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import { replaceClusterCa } from '../replace-ca.ts';
 import type { Reply } from '../reply.ts';

@@ -25,7 +25,7 @@ import { route } from '../router.ts';
 import { bundleSignedPackages } from '../../lib/signed-package.ts';
 import { tokenOf } from '../auth.ts';
 import { openSteps } from './upgrade-steps.ts';
-import { unfinishedUpgrade } from '../../../src/problems/checks/upgrade-steps.ts';
+import { unfinishedUpgrade } from '../../../src/monitoring/problems/checks/upgrade-steps.ts';
 
 export const upgradeRoutes = [
   route(upgradeEndpoints.info, show),

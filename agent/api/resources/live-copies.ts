@@ -9,7 +9,7 @@ import {
   type ReplicatedResource,
   type VolumeResource,
 } from '../../../src/api/data/volume.ts';
-import { followCommand } from '../../../src/databases/servers.ts';
+import { followCommand } from '../../../src/lib/databases/servers.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';

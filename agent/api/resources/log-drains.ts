@@ -1,5 +1,5 @@
-import { portOf } from '../../../src/outside/ip-address.ts';
-import { DRAIN_URL_KEY, hideSecrets, parseLogDrainUrl } from '../../../src/names/log-drain-url.ts';
+import { portOf } from '../../../src/lib/outside/ip-address.ts';
+import { DRAIN_URL_KEY, hideSecrets, parseLogDrainUrl } from '../../../src/lib/names/log-drain-url.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { LogDrainId } from '../../../src/ids.ts';
 import { isAllowed } from '../../../src/api/access.ts';

@@ -1,9 +1,9 @@
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AddonId } from '../../../src/ids.ts';
 import { findAddonById } from '../../../src/ledger/addons/attachments.ts';
-import { parseLogplex } from '../../../src/logs/logplex.ts';
+import { parseLogplex } from '../../../src/monitoring/logs/logplex.ts';
 import { logInputEndpoints } from '../../../src/api/endpoints/log-input.ts';
-import { mayInputLogs } from '../../lib/log-input.ts';
+import { mayInputLogs } from '../../data/lib/log-input.ts';
 import { accepted } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';

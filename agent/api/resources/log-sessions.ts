@@ -3,7 +3,7 @@ import type { PeerId } from '../../../src/ids.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { outputPermission } from '../server-output.ts';
 import { isoTime } from '../../../src/api/time.ts';
-import type { LogFilter } from '../../../src/logs/line.ts';
+import type { LogFilter } from '../../../src/monitoring/logs/line.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { logSessionEndpoints } from '../../../src/api/endpoints/log-sessions.ts';
 import type { LogSessionResource } from '../../../src/api/monitoring/log-session.ts';

@@ -9,19 +9,23 @@ import type {
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import type { PeerId } from '../../../src/ids.ts';
-import { EXPOSITION_TYPE } from '../../../src/metrics/exposition.ts';
-import type { Samples } from '../../../src/metrics/history.ts';
-import { prometheusText } from '../../../src/metrics/prometheus.ts';
-import { appSeries, hostSeries } from '../../../src/metrics/series.ts';
+import { EXPOSITION_TYPE } from '../../../src/monitoring/metrics/exposition.ts';
+import type { Samples } from '../../../src/monitoring/metrics/history.ts';
+import { prometheusText } from '../../../src/monitoring/metrics/prometheus.ts';
+import { appSeries, hostSeries } from '../../../src/monitoring/metrics/series.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { serversOf } from './followers.ts';
 import { lossesOf } from './live-copies.ts';
 import { volumeResource, volumesOf } from '../../../src/api/data/volume.ts';
-import type { WatchedData } from '../../../src/metrics/volume-families.ts';
+import type { WatchedData } from '../../../src/monitoring/metrics/volume-families.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { METRICS_RANGES, type AppSeries, type MetricsRange } from '../../../src/metrics/series-types.ts';
+import {
+  METRICS_RANGES,
+  type AppSeries,
+  type MetricsRange,
+} from '../../../src/monitoring/metrics/series-types.ts';
 
 /** Keeps a peer's reply for a day of busy apps below its limit of 1 MiB. */
 const APPS_AT_ONCE = 25;

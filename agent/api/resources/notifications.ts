@@ -5,11 +5,11 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { notificationEndpoints } from '../../../src/api/endpoints/notifications.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { Channel } from '../../../src/ledger/notifications/notify-types.ts';
-import { CHANNEL_URL_KEY, parseChannelUrl } from '../../../src/names/channel-url.ts';
+import { CHANNEL_URL_KEY, parseChannelUrl } from '../../../src/lib/names/channel-url.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { pastSubjects } from '../../../src/problems/alarms.ts';
+import { pastSubjects } from '../../../src/monitoring/problems/alarms.ts';
 
 export const notificationRoutes = [
   route(notificationEndpoints.list, (request) => ok(channelsOf(request).map((each) => shown(request, each)))),

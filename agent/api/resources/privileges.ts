@@ -3,7 +3,7 @@ import { listedDynos } from '../../../src/api/dynos/autosleep.ts';
 import { flawOf, hasPrivilege, mergePrivileges } from '../../../src/ledger/containers/privilege-rules.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { mustBeUsableFolders } from '../../../src/folders/mount-rules.ts';
+import { mustBeUsableFolders } from '../../../src/dynos/folders/mount-rules.ts';
 import type { ContainerCommand } from '../../../src/ledger/containers/container-types.ts';
 import type { Privilege } from '../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_EXTRA_HOSTS, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';

@@ -1,5 +1,5 @@
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import type { ProgramSight } from '../../../src/problems/sight.ts';
+import type { ProgramSight } from '../../../src/monitoring/problems/sight.ts';
 import type { Api } from '../api.ts';
 
 export function programSight(api: Api): ProgramSight {

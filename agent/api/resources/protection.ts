@@ -17,16 +17,16 @@ import {
 import { policyOf } from '../../../src/ledger/protection/policy.ts';
 import type { Policy } from '../../../src/ledger/protection/protection-types.ts';
 import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
-import { changedPolicy } from '../../../src/protection/changed-policy.ts';
-import { adoptCopies, declineBackups, resetChoices } from '../../../src/protection/choices.ts';
+import { changedPolicy } from '../../../src/data/protection/changed-policy.ts';
+import { adoptCopies, declineBackups, resetChoices } from '../../../src/data/protection/choices.ts';
 import { mustHaveUpgraded, olderMembers } from '../../../src/upgraded.ts';
-import { localZone } from '../../../src/schedule/local-zone.ts';
+import { localZone } from '../../../src/dynos/schedule/local-zone.ts';
 import { PolicyPlanner } from '../../lib/policy-planner.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
-import { newSeed } from '../../lib/link-keys.ts';
+import { newSeed } from '../../sites/lib/link-keys.ts';
 
 type Change = BodyOf<typeof protectionEndpoints.set>;
 

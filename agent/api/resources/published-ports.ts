@@ -14,9 +14,9 @@ import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { PUBLISHED_PORTS } from '../../../src/api/hosts/versioned-features.ts';
-import { ignoredFeatures } from '../../../src/problems/checks/older-agents.ts';
-import { problemResource } from '../../../src/problems/problem.ts';
-import { bypassProblems } from '../../../src/problems/checks/ways.ts';
+import { ignoredFeatures } from '../../../src/monitoring/problems/checks/older-agents.ts';
+import { problemResource } from '../../../src/monitoring/problems/problem.ts';
+import { bypassProblems } from '../../../src/monitoring/problems/checks/ways.ts';
 
 export const publishedPortRoutes = [
   route(publishedPortEndpoints.listAll, (request) =>

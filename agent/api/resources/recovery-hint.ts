@@ -1,4 +1,4 @@
-import { serverVolume } from '../../../src/databases/servers.ts';
+import { serverVolume } from '../../../src/lib/databases/servers.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { VolumeRecovery } from '../../../src/interfaces/backups.ts';
 import type { ApiRequest } from '../api.ts';

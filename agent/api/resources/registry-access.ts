@@ -4,7 +4,7 @@ import { registryAccessEndpoints as endpoints } from '../../../src/api/endpoints
 import { registriesOf, registryAccessResource, registryOwner } from '../../../src/api/deploys/image.ts';
 import type { RegistryAccessResource } from '../../../src/api/deploys/image.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
-import { parseRegistryHost } from '../../../src/names/image-name.ts';
+import { parseRegistryHost } from '../../../src/lib/names/image-name.ts';
 import { registryKey } from '../../../src/ledger/images/registries.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
 import { ok, type ApiRequest } from '../api.ts';

@@ -13,9 +13,9 @@ import {
   repositoryResource,
 } from '../../../src/api/deploys/repository.ts';
 import type { RepositoryResource } from '../../../src/api/deploys/repository.ts';
-import { parseRepositoryUrl } from '../../../src/names/repository-url.ts';
-import { openUrl, sealUrl } from '../../../src/names/secret-url.ts';
-import { makeSshKey } from '../../lib/outside/ssh-key.ts';
+import { parseRepositoryUrl } from '../../../src/lib/names/repository-url.ts';
+import { openUrl, sealUrl } from '../../../src/lib/names/secret-url.ts';
+import { makeSshKey } from '../../deploys/lib/ssh-key.ts';
 import { accepted, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import { mustLeadOutside } from '../must-lead-outside.ts';

@@ -19,8 +19,8 @@ import {
 import { mustFindSite } from '../../../src/ledger/sites/links.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
-import { checkHttp2Setting } from '../../../src/routing/http2/setting.ts';
-import { parseSchedule } from '../../../src/schedule/schedule.ts';
+import { checkHttp2Setting } from '../../../src/network/routing/http2/setting.ts';
+import { parseSchedule } from '../../../src/dynos/schedule/schedule.ts';
 import { SITE_APPS_MAX } from '../../../src/sites/apps/apps-part.ts';
 import { freezeApp } from '../../../src/sites/apps/freeze-app.ts';
 import { typesAtSites } from '../../../src/sites/rollouts/closing.ts';

@@ -21,8 +21,8 @@ import {
 } from '../../../src/ledger/format.ts';
 import { clusterDomain } from '../../../src/ledger/https/cluster-domain.ts';
 import { isHeaderRule, withoutApps } from '../../../src/ledger/traffic/routing-rules.ts';
-import { portOf } from '../../../src/outside/ip-address.ts';
-import { roleOf } from '../../../src/routing/http1/header-role.ts';
+import { portOf } from '../../../src/lib/outside/ip-address.ts';
+import { roleOf } from '../../../src/network/routing/http1/header-role.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { hashPassword, isPasswordHash, matchesHash } from '../../lib/password-hash.ts';
 import { ok, type ApiRequest } from '../api.ts';

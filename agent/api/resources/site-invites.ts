@@ -12,7 +12,7 @@ import type { Link, LinkTerms, SiteId } from '../../../src/ledger/sites/site-typ
 import { formatSiteInvite } from '../../../src/sites/link/invite-token.ts';
 import { takesSeveralBoxes } from '../../../src/sites/link/judge-greeting.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
-import { mustHaveLinkKey, newSeed, renewLinkKey, signerOf } from '../../lib/link-keys.ts';
+import { mustHaveLinkKey, newSeed, renewLinkKey, signerOf } from '../../sites/lib/link-keys.ts';
 import type { ApiRequest } from '../api.ts';
 import { policyOf } from '../../../src/ledger/protection/policy.ts';
 import { lastBackupAt } from '../../../src/api/sites/office-backup.ts';

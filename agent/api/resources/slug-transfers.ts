@@ -16,7 +16,7 @@ import { blobsOfSlug, bundlesOfSlug } from '../../../src/ledger/releases/blobs-o
 import { releasedAgain } from '../../../src/ledger/releases/latest-push.ts';
 import { slug as slugSchema } from '../../../src/ledger/releases/release-bodies.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
-import { hasOnlyNewest } from '../../../src/stack/default-stack.ts';
+import { hasOnlyNewest } from '../../../src/deploys/stack/default-stack.ts';
 import { DEFAULT_STACK, runsStack } from '../../../src/stacks.ts';
 import { ok, type Api, type ApiRequest } from '../api.ts';
 import { bodyUntil } from '../body-until.ts';

@@ -1,5 +1,5 @@
 import { createReadStream } from 'node:fs';
-import { blobsInReach } from '../../../src/blobs/reach.ts';
+import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 import type { BlobId, PeerId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';

@@ -1,11 +1,11 @@
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { upgradeEndpoints } from '../../../src/api/endpoints/kith-upgrade.ts';
 import type { UpgradeStepsResource } from '../../../src/api/hosts/upgrade-step.ts';
-import type { StepAction, StepWish } from '../../../src/upgrades/choose-steps.ts';
+import type { StepAction, StepWish } from '../../../src/hosts/upgrades/choose-steps.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { allVolumes } from '../../../src/backups/obstacles.ts';
+import { allVolumes } from '../../../src/data/backups/obstacles.ts';
 import { predates } from '../../../src/ledger/safeguards/fold-safeguards.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
 

@@ -3,11 +3,11 @@ import { createReadStream } from 'node:fs';
 import { z } from 'zod';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId, VolumeId } from '../../../src/ids.ts';
-import { hostForVolume, mustRunImageOn } from '../../../src/images/image-hosts.ts';
+import { hostForVolume, mustRunImageOn } from '../../../src/deploys/images/image-hosts.ts';
 import { backupsInReach } from '../../../src/ledger/reach.ts';
 import { sharesFrom } from '../../../src/ledger/volumes/shares.ts';
 import type { Backup, Volume } from '../../../src/ledger/volumes/volume-types.ts';
-import { DOUBT_MS, hasMissedProbe } from '../../../src/membership/missed-probe.ts';
+import { DOUBT_MS, hasMissedProbe } from '../../../src/hosts/membership/missed-probe.ts';
 import { mustFindPeer, peerResources, type PeerResource } from '../../../src/api/hosts/peer.ts';
 import { mustFindVolume, mustNotBeLost, volumeResource, volumesOf } from '../../../src/api/data/volume.ts';
 import { mustFindBackup, volumeBackupResource } from '../../../src/api/data/volume-backup.ts';
@@ -33,12 +33,12 @@ import { unsuitableCopy } from '../../../src/api/data/copy.ts';
 import { volumePathShape } from '../../../src/api/endpoints/backups.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { mustFindCopy, mustTakePaths, queryOf, restoreCopy, restoreWarnings } from './copies.ts';
-import { arrivalWarnings } from '../../../src/volumes/plan-arrival.ts';
-import { partnerWarnings } from '../../../src/volumes/partner-warnings.ts';
-import { SERVER_TYPE } from '../../../src/databases/servers.ts';
+import { arrivalWarnings } from '../../../src/data/volumes/plan-arrival.ts';
+import { partnerWarnings } from '../../../src/data/volumes/partner-warnings.ts';
+import { SERVER_TYPE } from '../../../src/lib/databases/servers.ts';
 import { quantityOf } from '../../../src/ledger/apps/placement-rules.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
-import { reserveWarnings } from '../../../src/limits/disk-reserve.ts';
+import { reserveWarnings } from '../../../src/lib/limits/disk-reserve.ts';
 
 export const volumeRoutes = [
   route(volumeEndpoints.list, list),

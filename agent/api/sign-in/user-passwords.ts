@@ -11,7 +11,7 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { OpId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Sealed, UserEmail } from '../../../src/ledger/values.ts';
-import { clientOf } from '../../../src/routing/client-of.ts';
+import { clientOf } from '../../../src/network/routing/client-of.ts';
 import { formatHash, hashPassword, matchesHash } from '../../lib/password-hash.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';

@@ -4,7 +4,7 @@ import { finished } from 'node:stream/promises';
 import { roleOf, type Caller } from '../../../src/api/access.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
-import { localAppOf } from '../../../src/sites/apps/local-app.ts';
+import { localAppOf } from '../../../src/ledger/ordered-apps/local-app.ts';
 import { officeCaller } from '../../../src/sites/tunnel/office-caller.ts';
 import { tunnelService } from '../../../src/sites/tunnel/tunnel-service.ts';
 import type { Api } from '../api.ts';

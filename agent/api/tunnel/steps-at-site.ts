@@ -9,8 +9,8 @@ import { PlatformError } from '../../../src/errors.ts';
 import { tunnelService } from '../../../src/sites/tunnel/tunnel-service.ts';
 import { AWAY, explainSteps, refusedSettings, UNREPORTED } from '../../../src/sites/upgrades/site-steps.ts';
 import { reportedStep, reportSteps } from '../../../src/sites/upgrades/steps-part.ts';
-import type { StepWish } from '../../../src/upgrades/choose-steps.ts';
-import { isUnderWay } from '../../../src/upgrades/finish/step-lists.ts';
+import type { StepWish } from '../../../src/hosts/upgrades/choose-steps.ts';
+import { isUnderWay } from '../../../src/hosts/upgrades/finish/step-lists.ts';
 import type { ApiRequest } from '../api.ts';
 import { mustTakeCommands } from './at-office.ts';
 

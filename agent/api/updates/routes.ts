@@ -7,9 +7,9 @@ import type {
   UpdateResource,
 } from '../../../src/api/updates/update.ts';
 import { updateEndpoints as endpoints } from '../../../src/api/endpoints/updates.ts';
-import { isKithServer } from '../../../src/databases/servers.ts';
+import { isKithServer } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
-import { isInTouch } from '../../../src/images/may-update.ts';
+import { isInTouch } from '../../../src/deploys/images/may-update.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { FORMAT_WITH_PROJECTS } from '../../../src/ledger/format.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';

@@ -6,8 +6,8 @@ import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { JoinGrant, JoinRequest, Mesh } from '../../../src/interfaces/mesh.ts';
 import type { Store } from '../../../src/interfaces/store.ts';
 import { holdingsOf } from '../../../src/ledger/author-logs.ts';
-import { opsBeyond } from '../../../src/sync/heights.ts';
-import type { DataKeys } from '../../keys/data-keys.ts';
+import { opsBeyond } from '../../../src/hosts/sync/heights.ts';
+import type { DataKeys } from '../../hosts/keys/data-keys.ts';
 import { hashSecret } from '../../../src/peer/invite-token.ts';
 import type { PeerLoop } from '../../peer/peer-loop.ts';
 

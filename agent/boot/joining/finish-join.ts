@@ -5,9 +5,9 @@
  */
 import type { Logger } from 'pino';
 import type { Store } from '../../../src/interfaces/store.ts';
-import { openMesh, type MeshOptions } from '../../mesh/mesh.ts';
-import type { OnProgress } from '../../snapshots/stored-ops.ts';
-import { copyLedger, type Joining } from '../../sync/copy-ledger.ts';
+import { openMesh, type MeshOptions } from '../../hosts/mesh/mesh.ts';
+import type { OnProgress } from '../../hosts/snapshots/stored-ops.ts';
+import { copyLedger, type Joining } from '../../hosts/sync/copy-ledger.ts';
 import type { DataDir } from '../data-dir.ts';
 import { openJoinStatus } from './join-status.ts';
 import { withRebuildStatus } from '../rebuild-status.ts';

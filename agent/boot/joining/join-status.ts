@@ -1,7 +1,7 @@
 import { isatty } from 'node:tty';
 import type { Logger } from 'pino';
 import { JOINING } from '../../../src/api/hosts/joining.ts';
-import type { CopyProgress } from '../../sync/copy-ledger.ts';
+import type { CopyProgress } from '../../hosts/sync/copy-ledger.ts';
 import { refuseRequests } from '../refuse-requests.ts';
 
 const LOG_EVERY_MS = 5_000;

@@ -2,7 +2,7 @@
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
-import { keepSpare, readSpare } from '../../lib/files/spare-file.ts';
+import { keepSpare, readSpare } from '../../hosts/lib/spare-file.ts';
 
 const FILE = 'key-origin';
 const originShape = z.object({ inode: z.string(), hardware: z.array(z.string()) });

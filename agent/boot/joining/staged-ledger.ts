@@ -3,9 +3,9 @@ import { mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { Logger } from 'pino';
 import { replaceFolder } from '../../../outside/replace.ts';
-import type { StagedLedger } from '../../backups/parts.ts';
-import { Snapshots } from '../../snapshots/snapshots.ts';
-import { openStore } from '../../store/store.ts';
+import type { StagedLedger } from '../../data/backups/parts.ts';
+import { Snapshots } from '../../hosts/snapshots/snapshots.ts';
+import { openStore } from '../../hosts/store/store.ts';
 import type { DataDir } from '../data-dir.ts';
 import { randomId } from '../past.ts';
 

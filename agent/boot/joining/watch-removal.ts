@@ -4,7 +4,7 @@ import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import { decodeOp } from '../../../src/ledger/codec.ts';
 import { applyOps, emptyFold } from '../../../src/ledger/fold.ts';
 import { verifyOp } from '../../../src/ledger/signing.ts';
-import type { Joining } from '../../sync/copy-ledger.ts';
+import type { Joining } from '../../hosts/sync/copy-ledger.ts';
 
 /** Aborts once a member proves that this joining peer has been removed. */
 export function watchRemoval(mesh: Pick<Mesh, 'self' | 'onStanding'>, joining: Joining): AbortSignal {

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { CertTable, NamedPair } from '../../../src/routing/choose-certificate.ts';
+import type { CertTable, NamedPair } from '../../../src/network/routing/choose-certificate.ts';
 import { issueDomainLeaf } from '../../api/ca.ts';
-import { DomainCertificate } from '../../certificates/domain-certificate.ts';
+import { DomainCertificate } from '../../network/certificates/domain-certificate.ts';
 import { keyIdOf } from '../../../src/ledger/key-id.ts';
 import type { AgentContext } from '../context.ts';
 import type { HostServices } from '../host-services.ts';

@@ -3,8 +3,8 @@ import type { RouterHandle } from '../../../src/interfaces/router.ts';
 import type { FloatingAddresses } from '../../../src/ledger/addresses/address-types.ts';
 import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
 import { isHandingOver, standbyPlaces } from '../../../src/peer/floating-part.ts';
-import { AddressKeeper } from '../../floating/address-keeper.ts';
-import { AddressChecker } from '../../floating/check-address.ts';
+import { AddressKeeper } from '../../network/floating/address-keeper.ts';
+import { AddressChecker } from '../../network/floating/check-address.ts';
 import type { AgentContext } from '../context.ts';
 
 /** Enough for the second standby, if the first fails. */

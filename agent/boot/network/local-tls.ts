@@ -8,13 +8,13 @@ import { liveApps } from '../../../src/api/app.ts';
 import { CA_KEY_NAME } from '../../../src/ledger/authorities/authority-types.ts';
 import { portNames } from '../../../src/ledger/traffic/web-ports-of.ts';
 import type { View } from '../../../src/ledger/view.ts';
-import { DASHBOARD_NAME } from '../../../src/names/local-name.ts';
-import { isUnderLocalRoot, LOCAL_ROOT_DOMAINS } from '../../../src/names/local-root-names.ts';
-import type { CertTable, TlsPair } from '../../../src/routing/choose-certificate.ts';
+import { DASHBOARD_NAME } from '../../../src/lib/names/local-name.ts';
+import { isUnderLocalRoot, LOCAL_ROOT_DOMAINS } from '../../../src/lib/names/local-root-names.ts';
+import type { CertTable, TlsPair } from '../../../src/network/routing/choose-certificate.ts';
 import { issueLeaf, issueSteadyLeaf, localRootOf, steadyPeriod, type PemPair } from '../../api/ca.ts';
-import type { AgentConfig } from '../../config/config.ts';
+import type { AgentConfig } from '../config/config.ts';
 import { keyIdOf } from '../../../src/ledger/key-id.ts';
-import type { DataKeys } from '../../keys/data-keys.ts';
+import type { DataKeys } from '../../hosts/keys/data-keys.ts';
 import type { OwnAddresses } from './own-addresses.ts';
 
 type Parts = {

@@ -1,9 +1,9 @@
-import { DASHBOARD_NAME } from '../../../src/names/local-name.ts';
-import type { TlsPair } from '../../../src/routing/choose-certificate.ts';
+import { DASHBOARD_NAME } from '../../../src/lib/names/local-name.ts';
+import type { TlsPair } from '../../../src/network/routing/choose-certificate.ts';
 import { issueLeaf } from '../../api/ca.ts';
 import { keyIdOf } from '../../../src/ledger/key-id.ts';
 import { CA_KEY_NAME } from '../../../src/ledger/authorities/authority-types.ts';
-import type { Issue } from '../../certificates/own-certificates.ts';
+import type { Issue } from '../../network/certificates/own-certificates.ts';
 import type { AgentContext } from '../context.ts';
 
 type Tls = {

@@ -1,16 +1,16 @@
 import type { PortTally } from '../../../src/facts.ts';
-import { tallyPorts } from '../../../src/floating/port-tally.ts';
+import { tallyPorts } from '../../../src/network/floating/port-tally.ts';
 import type { RouterHandle } from '../../../src/interfaces/router.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { listPorts } from '../../../src/ledger/web-ports/web-port-types.ts';
 import { isOut } from '../../../src/peer/membership-part.ts';
 import type { PeerState } from '../../../src/peer/state.ts';
-import type { AgentConfig } from '../../config/config.ts';
-import { listenerOwner } from '../../lib/processes/listener-owner.ts';
-import { agentPorts } from '../../../src/local-names/agent-ports.ts';
-import type { PortObstacle } from '../../../src/problems/kinds/network.ts';
-import type { Problem } from '../../../src/problems/problem-types.ts';
-import { problem } from '../../../src/problems/problem.ts';
+import type { AgentConfig } from '../config/config.ts';
+import { listenerOwner } from '../../network/lib/listener-owner.ts';
+import { agentPorts } from '../../../src/network/local-names/agent-ports.ts';
+import type { PortObstacle } from '../../../src/monitoring/problems/kinds/network.ts';
+import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
+import { problem } from '../../../src/monitoring/problems/problem.ts';
 
 type Config = Pick<AgentConfig, 'name' | 'takesWebPorts'>;
 

@@ -1,10 +1,10 @@
-/* This host's steps into containers before it has a stack. `src/stack/plan-helpers.ts` explains the whole. */
-import { planHelpers, type HelperPlan } from '../../../src/stack/plan-helpers.ts';
-import { DEFAULT_BASE } from '../../../src/stack/stack-order.ts';
+/* This host's steps into containers before it has a stack. `src/deploys/stack/plan-helpers.ts` explains the whole. */
+import { planHelpers, type HelperPlan } from '../../../src/deploys/stack/plan-helpers.ts';
+import { DEFAULT_BASE } from '../../../src/deploys/stack/stack-order.ts';
 import { NEWEST_STACK } from '../../../src/stacks.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 import { isWorking, restartWithContainers } from '../../peer/follow-stack.ts';
-import { noteRuntime } from '../../runtimes/last-runtime.ts';
+import { noteRuntime } from '../../dynos/runtimes/last-runtime.ts';
 import type { AllServices } from '../user-services.ts';
 
 const LOOK_MS = 2_000;

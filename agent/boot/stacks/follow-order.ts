@@ -1,15 +1,20 @@
-/* This host's part in an order for a stack. `src/stack/stack-order.ts` explains the whole. */
+/* This host's part in an order for a stack. `src/deploys/stack/stack-order.ts` explains the whole. */
 import type { Readable } from 'node:stream';
 import type { StackOrder } from '../../../src/ledger/cluster/cluster-types.ts';
-import { builderOf, canUseDocker, missingStack, ordersContainers } from '../../../src/stack/stack-order.ts';
-import { needsDefault } from '../../../src/stack/host-stack.ts';
+import {
+  builderOf,
+  canUseDocker,
+  missingStack,
+  ordersContainers,
+} from '../../../src/deploys/stack/stack-order.ts';
+import { needsDefault } from '../../../src/deploys/stack/host-stack.ts';
 import { DEFAULT_STACK, stackKey, type StackSpec } from '../../../src/stacks.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { isWorking, restartWithContainers } from '../../peer/follow-stack.ts';
 import { publishStack } from '../../peer/share-stack.ts';
 import type { AllServices } from '../user-services.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
-import { restartsSoon } from '../../../src/stack/plan-helpers.ts';
+import { restartsSoon } from '../../../src/deploys/stack/plan-helpers.ts';
 
 const LOOK_MS = 1_000;
 const AFTER_ERROR_MS = 60_000;

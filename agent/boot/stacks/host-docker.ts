@@ -5,12 +5,12 @@ import { dequal } from 'dequal';
 import { PlatformError } from '../../../src/errors.ts';
 import type { DockerFact } from '../../../src/facts.ts';
 import { DEFAULT_STACK } from '../../../src/stacks.ts';
-import { plainLine } from '../../../src/text/plain-text.ts';
+import { plainLine } from '../../../src/lib/text/plain-text.ts';
 import { connectEngine, reasonOf } from '../../lib/docker/engine.ts';
-import { lxcObstacle } from '../../lib/docker/lxc-obstacle.ts';
-import { peerHash } from '../../runtimes/docker/labels.ts';
-import { BuildContainer } from '../../stack/build-container.ts';
-import { StackBuilder } from '../../stack/stack-builder.ts';
+import { lxcObstacle } from '../../dynos/lib/lxc-obstacle.ts';
+import { peerHash } from '../../dynos/runtimes/docker/labels.ts';
+import { BuildContainer } from '../../deploys/stack/build-container.ts';
+import { StackBuilder } from '../../deploys/stack/stack-builder.ts';
 import type { AgentContext } from '../context.ts';
 import type { HostStacks } from './host-stacks.ts';
 

@@ -1,15 +1,15 @@
 import { realpath } from 'node:fs/promises';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import type { View } from '../../../src/ledger/view.ts';
-import { hostStack } from '../../../src/stack/host-stack.ts';
+import { hostStack } from '../../../src/deploys/stack/host-stack.ts';
 import { DEFAULT_STACK, NEWEST_STACK, STACKS } from '../../../src/stacks.ts';
-import { lastRuntime } from '../../runtimes/last-runtime.ts';
-import { StackKeeper } from '../../stack/stack-keeper.ts';
+import { lastRuntime } from '../../dynos/runtimes/last-runtime.ts';
+import { StackKeeper } from '../../deploys/stack/stack-keeper.ts';
 import type { AgentContext } from '../context.ts';
-import { planOpening } from '../../../src/stack/plan-helpers.ts';
-import { awaitEngine } from '../../runtimes/choose.ts';
-import { peerHash } from '../../runtimes/docker/labels.ts';
-import { HelperImage } from '../../stack/helper-image.ts';
+import { planOpening } from '../../../src/deploys/stack/plan-helpers.ts';
+import { awaitEngine } from '../../dynos/runtimes/choose.ts';
+import { peerHash } from '../../dynos/runtimes/docker/labels.ts';
+import { HelperImage } from '../../deploys/stack/helper-image.ts';
 
 export type HostStacks = {
   /** Keeps the image for slugs that include no stack. */

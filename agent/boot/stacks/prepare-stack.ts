@@ -1,19 +1,19 @@
 import { realpath } from 'node:fs/promises';
 import type { ContainerInfo } from 'dockerode';
 import type { EngineStack } from '../../../src/interfaces/stack.ts';
-import { planStackStart } from '../../../src/stack/plan-stack-start.ts';
-import { NO_STACK } from '../../../src/stack/stack-order.ts';
+import { planStackStart } from '../../../src/deploys/stack/plan-stack-start.ts';
+import { NO_STACK } from '../../../src/deploys/stack/stack-order.ts';
 import { DEFAULT_STACK } from '../../../src/stacks.ts';
 import { isAlive } from '../../lib/docker/docker.ts';
 import { findEngine } from '../../lib/docker/engine.ts';
 import { findStackEngine } from '../../lib/docker/stack-engine.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
-import { LABEL, peerHash } from '../../runtimes/docker/labels.ts';
-import { ownContainers } from '../../runtimes/docker/own-containers.ts';
-import { lastRuntime } from '../../runtimes/last-runtime.ts';
-import { countLeftRunning } from '../../runtimes/process/left-running.ts';
-import type { StackKeeper } from '../../stack/stack-keeper.ts';
+import { LABEL, peerHash } from '../../dynos/runtimes/docker/labels.ts';
+import { ownContainers } from '../../dynos/runtimes/docker/own-containers.ts';
+import { lastRuntime } from '../../dynos/runtimes/last-runtime.ts';
+import { countLeftRunning } from '../../dynos/runtimes/process/left-running.ts';
+import type { StackKeeper } from '../../deploys/stack/stack-keeper.ts';
 import type { AgentContext } from '../context.ts';
 import type { HostStacks } from './host-stacks.ts';
 

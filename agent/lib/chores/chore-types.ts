@@ -26,7 +26,7 @@ type Timing<Subject> = {
 export type Chore = Timing<null> & {
   /** Says what it does, as in "update service names". The log and the doctor show it. */
   readonly name: string;
-  /** For work whose failure has a wording in src/problems/checks/failing-work.ts. */
+  /** For work whose failure has a wording in src/monitoring/problems/checks/failing-work.ts. */
   readonly work?: Work;
   /** Asked after a change of `watch`, a `wake`, each run, and every minute. By default, the work is always due. */
   readonly isDue?: () => boolean;

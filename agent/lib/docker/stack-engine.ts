@@ -14,7 +14,7 @@ export type EngineImage = { readonly blob: string | null };
 /** The label that records which blob a stack image was imported from. */
 export const STACK_LABEL = 'kith.stack';
 
-/** Each peer has its own tag here; see agent/stack/helper-image.ts. */
+/** Each peer has its own tag here; see agent/deploys/stack/helper-image.ts. */
 export const HELPER_REPOSITORY = 'kith/helpers';
 /** Marks an image that is not a whole stack. */
 export const HELPER_LABEL = 'kith.helpers';

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { lstat, opendir, readdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { SERVER_KINDS } from '../../../src/databases/servers.ts';
+import { SERVER_KINDS } from '../../../src/lib/databases/servers.ts';
 import type { DiskCopy } from '../../../src/ledger/backups/copy-types.ts';
 import { moveDurably } from '../../../outside/replace.ts';
 import { isNoSpace } from './no-space.ts';

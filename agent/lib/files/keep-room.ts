@@ -2,7 +2,7 @@ import { statfs } from 'node:fs/promises';
 import { Transform } from 'node:stream';
 import { callbackify } from 'node:util';
 import { PlatformError } from '../../../src/errors.ts';
-import { reserveMiB } from '../../../src/limits/disk-reserve.ts';
+import { reserveMiB } from '../../../src/lib/limits/disk-reserve.ts';
 
 const MIB = 1024 ** 2;
 /** What unpacking leaves to the ledger and to running dynos. It is below `FLOOR_MIB`, so that a stored slug can still start. */

@@ -1,4 +1,4 @@
-import { mountOf, parseMounts } from '../../../src/folders/mount-table.ts';
+import { mountOf, parseMounts } from '../../../src/dynos/folders/mount-table.ts';
 
 /**
  * Whether a folder is on a read-only file system. The kernel remounts a file system read-only when it finds a fault,

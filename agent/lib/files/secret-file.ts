@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { unless } from '../volume-files/system-calls.ts';
+import { unless } from './system-calls.ts';
 
 /** Returns null if the file does not exist. */
 export function readSecretFile(path: string): string | null {

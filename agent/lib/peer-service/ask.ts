@@ -6,7 +6,7 @@ import { sendJson } from '../processes/json-lines.ts';
 import { readHead } from './read-head.ts';
 import { parseReply } from './reply-line.ts';
 import type { PeerService } from './service.ts';
-import { travelMs } from '../../../src/membership/timing.ts';
+import { travelMs } from '../../../src/hosts/membership/timing.ts';
 
 const OPEN_MS_MAX = 10_000;
 /** One round trip each for the stream, the service and the request. */

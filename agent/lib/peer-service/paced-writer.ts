@@ -5,13 +5,13 @@ import {
   stepPace,
   UNIT_BYTES,
   type SentUnit,
-} from '../../../src/sites/files/pace.ts';
+} from '../../../src/lib/limits/pace.ts';
 import { Changes } from '../waiting/changes.ts';
 
 /** How long either side waits for a sign of life. */
 export const SILENCE_MS = 90_000;
 
-/** Writes at the pace of `src/sites/files/pace.ts`. The reader answers each unit with one byte. */
+/** Writes at the pace of `src/lib/limits/pace.ts`. The reader answers each unit with one byte. */
 export class PacedWriter {
   readonly #channel: Duplex;
   readonly #changes = new Changes();

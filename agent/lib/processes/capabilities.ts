@@ -1,5 +1,5 @@
 /*
- * The service runs the agent without root, but with a few ambient capabilities (`cli/lib/service/unit.ts`). Every child
+ * The service runs the agent without root, but with a few ambient capabilities (`cli/lib/hosts/service/unit.ts`). Every child
  * process inherits them, unless it drops them.
  */
 import { readFileSync } from 'node:fs';

@@ -7,7 +7,7 @@
  */
 import { executionAsyncResource } from 'node:async_hooks';
 import { getHeapStatistics } from 'node:v8';
-import { systemCall } from '../volume-files/system-calls.ts';
+import { systemCall } from '../files/system-calls.ts';
 import { collectGarbage } from './collect-garbage.ts';
 
 const LOOK_MS = 20_000;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import type { Mount } from '../../../src/folders/mount-table.ts';
+import type { Mount } from '../../../src/dynos/folders/mount-table.ts';
 
 export type DeviceCounters = {
   /** Completed requests. */

@@ -7,12 +7,12 @@ import { randomBytes } from 'node:crypto';
 import { constants, open, readFile, realpath, rmdir, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Child, NO_DEADLINE } from '../../../outside/run.ts';
-import { mountOf, parseMounts, type Mount } from '../../../src/folders/mount-table.ts';
-import { SOUND_DISK, stepDiskHealth } from '../../../src/limits/disk-health.ts';
-import type { DiskHealth, DiskRoom, DiskSight } from '../../../src/limits/disk-health.ts';
+import { mountOf, parseMounts, type Mount } from '../../../src/dynos/folders/mount-table.ts';
+import { SOUND_DISK, stepDiskHealth } from '../../../src/lib/limits/disk-health.ts';
+import type { DiskHealth, DiskRoom, DiskSight } from '../../../src/lib/limits/disk-health.ts';
 import { isReadOnlyIn } from '../../lib/files/read-only.ts';
-import { unlessMissing } from '../../lib/volume-files/disk.ts';
-import { hasCode } from '../../lib/volume-files/system-calls.ts';
+import { unlessMissing } from '../../lib/files/disk.ts';
+import { hasCode } from '../../lib/files/system-calls.ts';
 import { deviceCounters, hasWorked, type DeviceCounters } from './device-counters.ts';
 
 const BLOCK_BYTES = 4096;

@@ -3,7 +3,7 @@ import { freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
 import type { ErrorRecord } from '../../../src/errors.ts';
 import type { DiskFact } from '../../../src/facts.ts';
-import { DISK_LOOK_MS, troubleOf, type DiskTrouble } from '../../../src/limits/disk-health.ts';
+import { DISK_LOOK_MS, troubleOf, type DiskTrouble } from '../../../src/lib/limits/disk-health.ts';
 import { every } from '../../lib/waiting/timers.ts';
 import type { PeerLoop } from '../peer-loop.ts';
 import { DiskProbe } from './disk-probe.ts';

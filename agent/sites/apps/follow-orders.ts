@@ -4,7 +4,7 @@ import type { AppId } from '../../../src/ids.ts';
 import type { Work } from '../../../src/interfaces/setbacks.ts';
 import type { Duty } from '../../../src/ledger/duty.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
-import { localIdOf } from '../../../src/sites/apps/local-app.ts';
+import { localIdOf } from '../../../src/ledger/ordered-apps/local-app.ts';
 import { markOf } from '../../../src/sites/apps/local-order.ts';
 import { planApp, type AppStep } from '../../../src/sites/apps/plan-app.ts';
 import { stepTrial, type Trial } from '../../../src/sites/apps/trial.ts';

@@ -6,7 +6,7 @@ import { FORMAT_WITH_SITE_REPAIRS } from '../../../src/ledger/format.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { shownDynos } from '../../../src/peer/outcomes/shown-dynos.ts';
 import { APPS_PART, SITE_APPS_MAX, type AppsReport } from '../../../src/sites/apps/apps-part.ts';
-import { localAppsOf } from '../../../src/sites/apps/local-app.ts';
+import { localAppsOf } from '../../../src/ledger/ordered-apps/local-app.ts';
 import type { AppSight } from '../../../src/sites/apps/plan-app.ts';
 import { reportApp } from '../../../src/sites/apps/report-app.ts';
 import { countHosts, lacksFiles } from '../../../src/sites/apps/site-hosts.ts';

@@ -3,7 +3,7 @@ import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { RouterHandle } from '../../../src/interfaces/router.ts';
 import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import type { SiteLinks } from '../../../src/interfaces/site-links.ts';
-import type { SiteRoutes } from '../../../src/routing/table.ts';
+import type { SiteRoutes } from '../../../src/network/routing/table.ts';
 import type { Changes } from '../../lib/waiting/changes.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 

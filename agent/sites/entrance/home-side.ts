@@ -7,7 +7,7 @@ import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { isEveryAddress } from '../../../src/place.ts';
-import type { SiteRoutes } from '../../../src/routing/table.ts';
+import type { SiteRoutes } from '../../../src/network/routing/table.ts';
 import { dialledNames, entrancesOf, laneHosts } from '../../../src/sites/entrance/plan-entrance.ts';
 import { LANE, type PassedVisitor } from '../../../src/sites/entrance/protocol.ts';
 import { sendJson } from '../../lib/processes/json-lines.ts';

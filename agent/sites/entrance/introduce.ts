@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import type { Place } from '../../../src/place.ts';
-import { WELCOME, writeIntroduction } from '../../../src/routing/doorstep/introduction.ts';
-import type { Endpoint } from '../../../src/routing/published/proxy-header.ts';
+import { WELCOME, writeIntroduction } from '../../../src/network/routing/sni-routing/introduction.ts';
+import type { Endpoint } from '../../../src/network/routing/published/proxy-header.ts';
 import { readHead } from '../../lib/peer-service/read-head.ts';
 
 const WELCOME_MS = 10_000;

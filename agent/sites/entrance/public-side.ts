@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
-import { matchDomain } from '../../../src/routing/match-hostname.ts';
-import type { SiteRoutes } from '../../../src/routing/table.ts';
+import { matchDomain } from '../../../src/network/routing/match-hostname.ts';
+import type { SiteRoutes } from '../../../src/network/routing/table.ts';
 import { dialledNames, entrancesOf } from '../../../src/sites/entrance/plan-entrance.ts';
 import { ENTRANCE, type PassedVisitor } from '../../../src/sites/entrance/protocol.ts';
 import type { EntranceParts } from './entrance-parts.ts';

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
-import { clientOf } from '../../../src/routing/client-of.ts';
-import { errorPageHtml } from '../../../src/routing/error-page.ts';
+import { clientOf } from '../../../src/network/routing/client-of.ts';
+import { errorPageHtml } from '../../../src/network/routing/error-page.ts';
 import {
   VISITORS_MAX,
   VISITORS_PER_CLIENT_MAX,

@@ -1,6 +1,6 @@
 import { constants, open, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { FLOOR_MIB } from '../../../src/limits/disk-need.ts';
+import { FLOOR_MIB } from '../../../src/lib/limits/disk-need.ts';
 import { badTransfer, positionsIn, runsOf, type Runs } from '../../../src/sites/files/file-service.ts';
 import type { HashList } from '../../../src/sites/files/hash-list.ts';
 import { RoomKeeper } from '../../lib/files/keep-room.ts';

@@ -6,7 +6,7 @@ import type { BlobId } from '../../../src/ids.ts';
 import type { SiteFile } from '../../../src/sites/files/shipment.ts';
 import { renewBlob } from '../../lib/files/renew-blob.ts';
 import { staleEntries } from '../../lib/files/stale-entries.ts';
-import { unlessMissing } from '../../lib/volume-files/disk.ts';
+import { unlessMissing } from '../../lib/files/disk.ts';
 import { oneAtATime } from '../../lib/waiting/one-at-a-time.ts';
 import type { CacheParts } from './parts.ts';
 

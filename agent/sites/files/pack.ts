@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 import { replaceFile } from '../../../outside/replace.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { FLOOR_MIB } from '../../../src/limits/disk-need.ts';
+import { FLOOR_MIB } from '../../../src/lib/limits/disk-need.ts';
 import { positionsIn, type FileRequest, type Runs } from '../../../src/sites/files/file-service.ts';
 import { groupsOf } from '../../../src/sites/files/groups.ts';
 import { ENTRY_BYTES, HashList } from '../../../src/sites/files/hash-list.ts';

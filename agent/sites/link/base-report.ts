@@ -5,10 +5,10 @@ import {
 } from '../../../src/api/sites/base-part.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { SiteLink } from '../../../src/ledger/sites/site-types.ts';
-import { diagnose } from '../../../src/problems/diagnose.ts';
-import type { Problem } from '../../../src/problems/problem-types.ts';
-import { KINDS } from '../../../src/problems/problem.ts';
-import type { OwnSight } from '../../../src/problems/sight.ts';
+import { diagnose } from '../../../src/monitoring/problems/diagnose.ts';
+import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
+import { KINDS } from '../../../src/monitoring/problems/problem.ts';
+import type { OwnSight } from '../../../src/monitoring/problems/sight.ts';
 
 const DIAGNOSE_MS = 20_000;
 /** Texts hold ages and sizes that change all the time, so a lasting problem keeps its text for this long. */

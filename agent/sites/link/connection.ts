@@ -1,7 +1,7 @@
 /*
  * Carries many channels over one socket, and notices when the other end has gone silent.
  *
- * libp2p's yamux does not bound what a stream buffers (see agent/mesh/flow.ts), and the other end of a link is not
+ * libp2p's yamux does not bound what a stream buffers (see agent/hosts/mesh/flow.ts), and the other end of a link is not
  * trusted. With HTTP/2, only one end can open streams.
  */
 import type { Duplex } from 'node:stream';

@@ -18,7 +18,7 @@ import { ORDER_BYTES_MAX, pack, REPORT_BYTES_MAX, unpack } from './packing.ts';
 import { rateLimit } from './rate-limits.ts';
 import { answering, askOver } from './requests.ts';
 import { OFFICE_BACKUP_PART } from '../../../src/api/sites/office-backup.ts';
-import { restoreOrdered } from '../../../src/sites/backups/office-schedule.ts';
+import { restoreOrdered } from '../../../src/data/backup-sites/office-schedule.ts';
 
 const LOOK_MS = 3_000;
 const REST_MS_MIN = 100;

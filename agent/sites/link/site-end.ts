@@ -12,7 +12,7 @@ import {
   PACKED_REPORT_MAX,
   REPORT,
 } from '../../../src/sites/link/messages.ts';
-import { BY_KITH } from '../../lib/link-keys.ts';
+import { BY_KITH } from '../lib/link-keys.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 import { within } from '../../lib/waiting/within.ts';
 import type { End, LinkParts, Session } from './link-parts.ts';
@@ -23,9 +23,9 @@ import { answering, askOver } from './requests.ts';
 import { ORDER_SEAL } from './site-links.ts';
 import { takesSeveralBoxes } from '../../../src/sites/link/judge-greeting.ts';
 import { ORDER_LIMITS } from '../../../src/sites/link/order-limits.ts';
-import { remembered } from '../../../src/collections/remembered.ts';
+import { remembered } from '../../../src/lib/collections/remembered.ts';
 import { OFFICE_BACKUP_PART } from '../../../src/api/sites/office-backup.ts';
-import { awaitsRestore } from '../../../src/sites/backups/office-schedule.ts';
+import { awaitsRestore } from '../../../src/data/backup-sites/office-schedule.ts';
 
 /** Parts of a report, such as a restore's progress, change without an announcement. */
 const LOOK_MS = 2_000;

@@ -1,5 +1,5 @@
 import type { TLSSocket } from 'node:tls';
-import { remembered } from '../../../src/collections/remembered.ts';
+import { remembered } from '../../../src/lib/collections/remembered.ts';
 import { digest } from '../../../src/ledger/codec.ts';
 import { isHeldBack, findLink, linksOf } from '../../../src/ledger/sites/links.ts';
 import type { Link, SiteId } from '../../../src/ledger/sites/site-types.ts';
@@ -13,7 +13,7 @@ import {
   type Refusal,
 } from '../../../src/sites/link/judge-greeting.ts';
 import { INTRODUCE, type Greeting, type Speaker, type Verdict } from '../../../src/sites/link/messages.ts';
-import { BY_KITH, mustHaveLinkKey, SEED_SEAL, signerOf } from '../../lib/link-keys.ts';
+import { BY_KITH, mustHaveLinkKey, SEED_SEAL, signerOf } from '../lib/link-keys.ts';
 import { exchangeVerdicts, greet } from './handshake.ts';
 import type { LinkParts, Trusted } from './link-parts.ts';
 import type { Notebook } from './notebook.ts';

@@ -1,5 +1,5 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
-import type { LogDrainMessage } from '../../../src/logs/drain-frame.ts';
+import type { LogDrainMessage } from '../../../src/monitoring/logs/drain-frame.ts';
 import { BATCH_BYTES_MAX, batchShape } from '../../../src/sites/logs/log-service.ts';
 
 export function packBatch(lines: readonly LogDrainMessage[]): Buffer {

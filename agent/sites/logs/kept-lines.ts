@@ -1,12 +1,12 @@
 import { mkdir, readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../../../outside/replace.ts';
-import { overflowNotice, type LogDrainMessage } from '../../../src/logs/drain-frame.ts';
-import type { LogPosition } from '../../../src/logs/position.ts';
+import { overflowNotice, type LogDrainMessage } from '../../../src/monitoring/logs/drain-frame.ts';
+import type { LogPosition } from '../../../src/monitoring/logs/position.ts';
 import { BATCH_CHARS, BATCH_LINES } from '../../../src/sites/logs/log-service.ts';
 import { oneAtATime } from '../../lib/waiting/one-at-a-time.ts';
 import { packBatch, unpackBatch } from './batch.ts';
-import { hasCode } from '../../lib/volume-files/system-calls.ts';
+import { hasCode } from '../../lib/files/system-calls.ts';
 
 const BYTES_MAX = 64 * 1024 * 1024;
 const NAME = /^\d+-\d+-\d+-\d+$/;

@@ -5,14 +5,14 @@ import type { Logs } from '../../../src/interfaces/logs.ts';
 import type { SiteLinks } from '../../../src/interfaces/site-links.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
-import { LINE_BYTES_MAX, splitText } from '../../../src/logs/split.ts';
+import { LINE_BYTES_MAX, splitText } from '../../../src/monitoring/logs/split.ts';
 import {
   appsWithDrains,
   BATCH_BYTES_MAX,
   logsPart,
   logsService,
 } from '../../../src/sites/logs/log-service.ts';
-import { visibleText } from '../../../src/text/visible-text.ts';
+import { visibleText } from '../../../src/lib/text/visible-text.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { unpackBatch } from './batch.ts';

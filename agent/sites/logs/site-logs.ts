@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import type { AppId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { linksOf } from '../../../src/ledger/sites/links.ts';
-import { localAppOf } from '../../../src/sites/apps/local-app.ts';
+import { localAppOf } from '../../../src/ledger/ordered-apps/local-app.ts';
 import { logsPart } from '../../../src/sites/logs/log-service.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 import { receiveLogs, type ReceiveParts } from './receive-logs.ts';

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { UNIT_FILE } from '../service/paths.ts';
+import { UNIT_FILE } from '../hosts/service/paths.ts';
 import { CliError, UnreachableError } from '../line/cli-error.ts';
 import { endpointLabel, type Endpoint } from './endpoint.ts';
 

@@ -1,4 +1,4 @@
-import { successorMark } from '../../../src/names/successor-mark.ts';
+import { successorMark } from '../../../src/lib/names/successor-mark.ts';
 import type { World } from '../line/world.ts';
 import { endpointLabel, type Endpoint } from './endpoint.ts';
 import { rememberCluster, type KnownCluster } from './logins.ts';

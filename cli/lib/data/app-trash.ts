@@ -2,10 +2,10 @@ import type { AppRestoreResource, TrashedAppResource } from '../../../src/api/da
 import type { Client } from '../api/client.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import { poll } from '../api/poll.ts';
-import { waitUntilSteady } from '../compose/apply/wait.ts';
+import { waitUntilSteady } from '../deploys/compose/apply/wait.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import { remoteApp } from '../deploy/git.ts';
+import { remoteApp } from '../deploys/push/git.ts';
 
 const DATA_MS = 30 * 60_000;
 

@@ -9,7 +9,7 @@ import type { RecoveryPreviewResource } from '../../../src/api/data/copy.ts';
 import { DOWNLOAD_HEADER } from '../../../src/api/data/download.ts';
 import type { Query } from '../../../src/api/client.ts';
 import type { RequestExtras } from '../api/client.ts';
-import { warnIfInCheckout } from '../checkout-warning.ts';
+import { warnIfInCheckout } from '../deploys/checkout-warning.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { readSecret } from '../line/prompt.ts';

@@ -1,5 +1,5 @@
 import type { FolderResource } from '../../../src/api/data/folder.ts';
-import { stateText } from '../../../src/reports/folder-state.ts';
+import { stateText } from '../../../src/lib/reports/folder-state.ts';
 import type { Context } from '../line/context.ts';
 import type { Screen } from '../print/screen.ts';
 

@@ -7,7 +7,7 @@ import type { Context } from '../line/context.ts';
 import type { UpdateProgress } from '../print/screen.ts';
 import { COPY_MS, volumesPath } from './volumes.ts';
 import { unchecked } from '../api/unchecked.ts';
-import { isOlderPreparation } from '../../../src/reports/older-texts.ts';
+import { isOlderPreparation } from '../../../src/lib/reports/older-texts.ts';
 
 type Wish = {
   readonly enabled: boolean;

@@ -2,11 +2,11 @@
 import type { OtherCopiesResource, OtherCopyResource } from '../../../src/api/data/other-copy-types.ts';
 import type { Client } from '../api/client.ts';
 import { orAbsent } from '../api/or-absent.ts';
-import { openKept } from '../databases/open-kept.ts';
+import { openKept } from './databases/open-kept.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import { confirm } from '../line/confirm.ts';
 import type { Context } from '../line/context.ts';
-import { rollBack } from '../updates/roll-back.ts';
+import { rollBack } from '../deploys/updates/roll-back.ts';
 import { listTrash, restoreTrashed } from './addon-trash.ts';
 import { parseAppAndName } from './backups.ts';
 import { findBackup, type ListedCopy } from './copies.ts';

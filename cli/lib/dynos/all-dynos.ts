@@ -2,9 +2,9 @@ import type { DynoResource, UnplacedResource } from '../../../src/api/dynos/dyno
 import type { Context } from '../line/context.ts';
 import type { Paint } from '../print/paint.ts';
 import { formatMoment } from '../print/time.ts';
-import { serversOf } from '../databases/followers/read-status.ts';
-import { warnOfOutages } from '../databases/followers/show-status.ts';
-import { isOlderNormalWait } from '../../../src/reports/older-texts.ts';
+import { serversOf } from '../data/databases/followers/read-status.ts';
+import { warnOfOutages } from '../data/databases/followers/show-status.ts';
+import { isOlderNormalWait } from '../../../src/lib/reports/older-texts.ts';
 
 /** Dynos that could not be placed on any peer, with the reason. */
 export type Unplaced = readonly { readonly dyno: string; readonly reason: string }[];

@@ -1,6 +1,6 @@
 import type { HealthChecksResource } from '../../../src/api/dynos/health-check.ts';
 import { describeCheck } from '../../../src/api/dynos/describe-check.ts';
-import { visibleText } from '../../../src/text/visible-text.ts';
+import { visibleText } from '../../../src/lib/text/visible-text.ts';
 import type { Screen } from '../print/screen.ts';
 
 export const TYPE_ARG = { type: { is: 'required', summary: 'process type, such as web' } } as const;

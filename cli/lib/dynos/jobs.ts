@@ -1,7 +1,7 @@
 import type { JobResource } from '../../../src/api/dynos/job.ts';
 import type { Context } from '../line/context.ts';
-import { formatDuration } from '../../../src/text/duration.ts';
-import { jobName } from '../../../src/text/job-name.ts';
+import { formatDuration } from '../../../src/lib/text/duration.ts';
+import { jobName } from '../../../src/lib/text/job-name.ts';
 
 export const JOB_ARG = { is: 'required', summary: 'id of the job, from `kith schedule`' } as const;
 

@@ -1,6 +1,6 @@
 import { SETTING_NAMES } from '../../../src/api/dynos/container.ts';
 import type { ContainerChange } from '../../../src/api/endpoints/containers.ts';
-import { ownLimitsOf, type OwnLimits } from '../../../src/limits/own-limits.ts';
+import { ownLimitsOf, type OwnLimits } from '../../../src/lib/limits/own-limits.ts';
 import { DEFAULT_SIZE, sizeOf } from '../../../src/dyno-sizes.ts';
 import type { Context } from '../line/context.ts';
 

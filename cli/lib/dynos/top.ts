@@ -1,6 +1,6 @@
 import type { MetricsResource } from '../../../src/api/monitoring/metrics.ts';
 import { renderTable } from '../print/table.ts';
-import type { AppSeries, HostSeries, Series } from '../../../src/metrics/series-types.ts';
+import type { AppSeries, HostSeries, Series } from '../../../src/monitoring/metrics/series-types.ts';
 
 const HOST_HEADERS = ['Host', 'Load', 'Memory', 'Disk', 'Temperature'];
 const APP_HEADERS = ['App', 'Req/s', '5xx/s', 'p50', 'p95', 'p99', 'Memory', 'Cores'];

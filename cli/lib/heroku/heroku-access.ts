@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import { gitBase } from '../deploy/git-setup.ts';
+import { gitBase } from '../deploys/push/git-setup.ts';
 import { endpointLabel, placeOf } from '../api/endpoint.ts';
 import { caFilePath, writeCaFile } from '../api/ca-file.ts';
 

@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readLocalText } from '../compose/file/read-local.ts';
+import { readLocalText } from '../deploys/compose/file/read-local.ts';
 import { fileError } from '../line/file-error.ts';
 
 /** Adds lines to the end of a project's `.env`, where they win. Rewrites the file, because it may be in UTF-16. */

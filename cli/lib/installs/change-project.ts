@@ -1,18 +1,18 @@
 import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
 import type { InstallOrder } from '../../../src/api/install-messages.ts';
 import type { InstallResult } from '../../../src/api/install.ts';
-import { CATALOGUE_FOLDER } from '../catalogue/entries.ts';
-import { confineTo } from '../compose/file/confinement.ts';
-import { applyKept } from '../compose/kept/apply-kept.ts';
-import { destroyProject, startProject, stopProject } from '../compose/lifecycle.ts';
-import { projectStatus } from '../compose/report.ts';
+import { CATALOGUE_FOLDER } from '../deploys/catalogue/entries.ts';
+import { confineTo } from '../deploys/compose/file/confinement.ts';
+import { applyKept } from '../deploys/compose/kept/apply-kept.ts';
+import { destroyProject, startProject, stopProject } from '../deploys/compose/lifecycle.ts';
+import { projectStatus } from '../deploys/compose/report.ts';
 import { foreignApps } from '../foreign-apps.ts';
 import { CliError } from '../line/cli-error.ts';
 import { appsOf } from './install-project.ts';
 import { remoteContext } from './remote-context.ts';
 import type { Context } from '../line/context.ts';
-import { guardUpdate } from '../updates/guard-update.ts';
-import { whenIdle } from '../updates/points.ts';
+import { guardUpdate } from '../deploys/updates/guard-update.ts';
+import { whenIdle } from '../deploys/updates/points.ts';
 
 /** Carries out what a user asks for on a project's page. */
 export async function changeProject(

@@ -2,9 +2,9 @@ import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
 import type { RepositoryResource } from '../../../src/api/deploys/repository.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import { poll } from '../api/poll.ts';
-import { printBuildOutput } from '../deploy/build-output.ts';
-import { changeFolder } from '../deploy/layout.ts';
-import { DEPLOY_MS, describeStatus } from '../deploy/repository.ts';
+import { printBuildOutput } from '../deploys/push/build-output.ts';
+import { changeFolder } from '../deploys/push/layout.ts';
+import { DEPLOY_MS, describeStatus } from '../deploys/push/repository.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 

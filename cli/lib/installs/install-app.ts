@@ -1,12 +1,12 @@
 import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
 import type { InstallResult } from '../../../src/api/install.ts';
-import { parseImageName } from '../../../src/names/image-name.ts';
+import { parseImageName } from '../../../src/lib/names/image-name.ts';
 import { endpointLabel } from '../api/endpoint.ts';
 import { orAbsent } from '../api/or-absent.ts';
-import { deployImage } from '../deploy/deploy-image.ts';
-import { deploySource } from '../deploy/deploy-source.ts';
-import { waitForDynos } from '../deploy/wait-for-dynos.ts';
-import { parseEnvFile } from '../env-file.ts';
+import { deployImage } from '../deploys/push/deploy-image.ts';
+import { deploySource } from '../deploys/push/deploy-source.ts';
+import { waitForDynos } from '../deploys/push/wait-for-dynos.ts';
+import { parseEnvFile } from '../deploys/env-file.ts';
 import type { Context } from '../line/context.ts';
 import { deployRepository } from './deploy-repository.ts';
 

@@ -1,21 +1,21 @@
 import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
 import type { InstallOrder } from '../../../src/api/install-messages.ts';
 import type { InstallResult } from '../../../src/api/install.ts';
-import { CATALOGUE_FOLDER, readEntry } from '../catalogue/entries.ts';
-import { installEntry } from '../catalogue/install-entry.ts';
-import { updateEntry } from '../catalogue/update-entry.ts';
-import type { UpOptions } from '../compose/apply/change.ts';
-import { groupApps, projectApps } from '../compose/apply/project-apps.ts';
-import { confineTo } from '../compose/file/confinement.ts';
-import { printStatus, projectStatus, type ServiceStatus } from '../compose/report.ts';
-import { upProject } from '../compose/up.ts';
+import { CATALOGUE_FOLDER, readEntry } from '../deploys/catalogue/entries.ts';
+import { installEntry } from '../deploys/catalogue/install-entry.ts';
+import { updateEntry } from '../deploys/catalogue/update-entry.ts';
+import type { UpOptions } from '../deploys/compose/apply/change.ts';
+import { groupApps, projectApps } from '../deploys/compose/apply/project-apps.ts';
+import { confineTo } from '../deploys/compose/file/confinement.ts';
+import { printStatus, projectStatus, type ServiceStatus } from '../deploys/compose/report.ts';
+import { upProject } from '../deploys/compose/up.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import { guardUpdate } from '../updates/guard-update.ts';
+import { guardUpdate } from '../deploys/updates/guard-update.ts';
 import { addVariables } from './add-variables.ts';
 import { remoteContext } from './remote-context.ts';
-import { applyKept } from '../compose/kept/apply-kept.ts';
-import { isAdopted, readKept } from '../compose/kept/read-kept.ts';
+import { applyKept } from '../deploys/compose/kept/apply-kept.ts';
+import { isAdopted, readKept } from '../deploys/compose/kept/read-kept.ts';
 
 export async function installCompose(
   order: InstallOrder,

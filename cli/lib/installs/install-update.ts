@@ -1,15 +1,15 @@
 import type { InstallSource } from '../../../src/api/endpoints/installs.ts';
 import type { InstallOrder } from '../../../src/api/install-messages.ts';
 import type { InstallResult } from '../../../src/api/install.ts';
-import { parseImageName } from '../../../src/names/image-name.ts';
+import { parseImageName } from '../../../src/lib/names/image-name.ts';
 import { orAbsent } from '../api/or-absent.ts';
-import { CATALOGUE_FOLDER } from '../catalogue/entries.ts';
-import { confineTo } from '../compose/file/confinement.ts';
+import { CATALOGUE_FOLDER } from '../deploys/catalogue/entries.ts';
+import { confineTo } from '../deploys/compose/file/confinement.ts';
 import type { Context } from '../line/context.ts';
-import { applyUpdate } from '../updates/apply-update.ts';
-import { goBack } from '../updates/go-back.ts';
-import { guardUpdate } from '../updates/guard-update.ts';
-import { readUpdates } from '../updates/points.ts';
+import { applyUpdate } from '../deploys/updates/apply-update.ts';
+import { goBack } from '../deploys/updates/go-back.ts';
+import { guardUpdate } from '../deploys/updates/guard-update.ts';
+import { readUpdates } from '../deploys/updates/points.ts';
 import { installApp } from './install-app.ts';
 import { remoteContext } from './remote-context.ts';
 

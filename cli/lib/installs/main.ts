@@ -10,7 +10,7 @@ process.send?.(await carryOut(), () => process.exit(0));
 
 async function carryOut(): Promise<Outcome> {
   if (order.tag === 'catalogue') {
-    const { listCatalogue } = await import('../catalogue/list-catalogue.ts');
+    const { listCatalogue } = await import('../deploys/catalogue/list-catalogue.ts');
     return { tag: 'succeeded', result: listCatalogue() };
   }
   const { runOrder } = await import('./run-order.ts');

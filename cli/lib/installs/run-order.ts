@@ -1,7 +1,7 @@
 import type { InstallOrder, Outcome, UserOrder } from '../../../src/api/install-messages.ts';
 import type { InstallResult } from '../../../src/api/install.ts';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
-import { nameApp } from '../../../src/text/name-app.ts';
+import { nameApp } from '../../../src/lib/text/name-app.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { explainBrokenResponse } from '../print/print-error.ts';
@@ -24,7 +24,7 @@ export async function runOrder(order: UserOrder): Promise<Outcome> {
 }
 
 async function upgrade(context: Context, source: string): Promise<null> {
-  const { startUpgrade } = await import('../upgrade/start-upgrade.ts');
+  const { startUpgrade } = await import('../hosts/upgrade/start-upgrade.ts');
   const { warnings = [] } =
     (await startUpgrade(context, { source })) ?? (await context.api.get('/kith/upgrade'));
   for (const warning of warnings) context.screen.warn(warning);

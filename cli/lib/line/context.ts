@@ -2,7 +2,7 @@ import { Client } from '../api/client.ts';
 import { SiteTunnel } from '../api/site-tunnel.ts';
 import { UsageError } from './cli-error.ts';
 import { resolveEndpoint, type Endpoint } from '../api/endpoint.ts';
-import { remoteApp } from '../deploy/git.ts';
+import { remoteApp } from '../deploys/push/git.ts';
 import { Screen } from '../print/screen.ts';
 import type { World } from './world.ts';
 

@@ -1,4 +1,4 @@
-import { whyNotAtSites } from '../../../src/text/name-site.ts';
+import { whyNotAtSites } from '../../../src/lib/text/name-site.ts';
 import { UnknownFlagError, UsageError } from './cli-error.ts';
 import type { Command } from './command.ts';
 import {

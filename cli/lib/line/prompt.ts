@@ -1,4 +1,4 @@
-import { decodeText } from '../../../src/text/decode-text.ts';
+import { decodeText } from '../../../src/lib/text/decode-text.ts';
 import { CliError } from './cli-error.ts';
 import { tooLarge, WHOLE_BYTES_MAX } from './read-whole.ts';
 import type { World } from './world.ts';

@@ -1,4 +1,4 @@
-import { listRemotes, remoteApp } from '../deploy/git.ts';
+import { listRemotes, remoteApp } from '../deploys/push/git.ts';
 import { ApiError, UsageError } from './cli-error.ts';
 import type { Context } from './context.ts';
 import type { AppMention } from './specs.ts';

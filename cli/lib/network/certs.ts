@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import { coversName } from '../../../src/names/covers-name.ts';
-import { decodeText } from '../../../src/text/decode-text.ts';
+import { coversName } from '../../../src/lib/names/covers-name.ts';
+import { decodeText } from '../../../src/lib/text/decode-text.ts';
 import type { DomainResource } from '../../../src/api/routing/domain.ts';
 import type { SniEndpointResource } from '../../../src/api/certificates/sni-endpoint.ts';
 import type { AppPath } from '../../../src/api/client.ts';

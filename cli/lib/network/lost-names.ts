@@ -1,4 +1,4 @@
-import { MARKER_VAR } from '../../../src/settings/compose-marker.ts';
+import { MARKER_VAR } from '../../../src/lib/settings/compose-marker.ts';
 import type { Context } from '../line/context.ts';
 
 /** Warns of config vars that still contain a hostname that the app has just lost. */

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { isUnderLocalRoot } from '../../../src/names/local-root-names.ts';
-import { bareHost, portOf } from '../../../src/outside/ip-address.ts';
+import { isUnderLocalRoot } from '../../../src/lib/names/local-root-names.ts';
+import { bareHost, portOf } from '../../../src/lib/outside/ip-address.ts';
 import { isLoopback } from '../../../src/place.ts';
 import type { Client } from '../api/client.ts';
 import { askLeaf } from '../api/cluster-tls.ts';

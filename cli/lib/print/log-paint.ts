@@ -1,4 +1,4 @@
-import { colouredText, hasControls } from '../../../src/text/visible-text.ts';
+import { colouredText, hasControls } from '../../../src/lib/text/visible-text.ts';
 import { toTerminal, type Paint } from './paint.ts';
 
 const PREFIX = /^\S+ (\w+)\[([^\]]+)\]:/;

@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { visibleText } from '../../../src/text/visible-text.ts';
+import { visibleText } from '../../../src/lib/text/visible-text.ts';
 import type { OutputStream, World } from '../line/world.ts';
 
 /**

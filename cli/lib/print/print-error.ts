@@ -2,8 +2,8 @@ import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { CliError } from '../line/cli-error.ts';
 import { paintFor, toTerminal } from './paint.ts';
 import type { World } from '../line/world.ts';
-import { nameApp } from '../../../src/text/name-app.ts';
-import { nameSite } from '../../../src/text/name-site.ts';
+import { nameApp } from '../../../src/lib/text/name-app.ts';
+import { nameSite } from '../../../src/lib/text/name-site.ts';
 
 /**
  * Prints an error and its hint to stderr, with a stack trace only if KITH_DEBUG is set.

@@ -1,8 +1,8 @@
 import { paintFor, toTerminal, type Paint } from './paint.ts';
 import { cut, renderTable } from './table.ts';
 import type { World } from '../line/world.ts';
-import { nameApp } from '../../../src/text/name-app.ts';
-import { nameSite } from '../../../src/text/name-site.ts';
+import { nameApp } from '../../../src/lib/text/name-app.ts';
+import { nameSite } from '../../../src/lib/text/name-site.ts';
 
 const SPINNER = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', '⠏'];
 const SPINNER_MS = 90;
@@ -18,7 +18,7 @@ const escaped = (char: string): string => `\\u${char.charCodeAt(0).toString(16).
 
 /**
  * A command's output: results go to stdout, progress and warnings to stderr. Untrusted text passes through
- * src/text/visible-text.ts so that it cannot control the terminal.
+ * src/lib/text/visible-text.ts so that it cannot control the terminal.
  */
 export class Screen {
   readonly paint: Paint;

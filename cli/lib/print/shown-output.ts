@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { colouredText } from '../../../src/text/visible-text.ts';
+import { colouredText } from '../../../src/lib/text/visible-text.ts';
 
 /** Makes build or app output safe for a terminal, line by line. Drops the NUL bytes that serve as keep-alives. */
 export async function* shownOutput(output: Readable): AsyncGenerator<string> {

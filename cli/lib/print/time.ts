@@ -1,4 +1,4 @@
-import { formatDuration } from '../../../src/text/duration.ts';
+import { formatDuration } from '../../../src/lib/text/duration.ts';
 
 /** Formats a timestamp in local time, as Heroku does: `2026/01/02 10:00:00 +0100 (~ 3m ago)`. */
 export function formatMoment(iso: string, now: number): string {

@@ -1,5 +1,5 @@
 import type { Context } from '../line/context.ts';
-import { realName } from '../../../src/settings/dotted-names.ts';
+import { realName } from '../../../src/lib/settings/dotted-names.ts';
 import type { ConfigVars } from '../../../src/api/config-vars.ts';
 
 export const SITE_VARS_FLAG = {

@@ -1,5 +1,5 @@
 import type { RolloutResource } from '../../../src/api/sites/rollout.ts';
-import { exactDuration } from '../../../src/text/duration.ts';
+import { exactDuration } from '../../../src/lib/text/duration.ts';
 import { ApiError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { sumOf } from '../../../src/metrics/request-counts.ts';
+import { sumOf } from '../../../src/monitoring/metrics/request-counts.ts';
 import type { AgentProcess } from '../../lib/agent-process.ts';
 import { kith, must } from '../../lib/kith.ts';
 

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sumOf } from '../../../src/metrics/request-counts.ts';
+import { sumOf } from '../../../src/monitoring/metrics/request-counts.ts';
 import { cpuOf } from '../usage.ts';
 import { SETTLE_MS } from './measure.ts';
 import { BROWSER_HEADERS, type Shape } from './shapes.ts';

@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { cut } from '../../../agent/lib/splice.ts';
-import { sumOf } from '../../../src/metrics/request-counts.ts';
+import { sumOf } from '../../../src/monitoring/metrics/request-counts.ts';
 import { cpuOf } from '../usage.ts';
 import { startWrk, type Wrk, type WrkResult } from '../wrk.ts';
 import { idleMsOf, LOAD_CORE } from './cores.ts';

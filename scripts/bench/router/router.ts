@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { sumOf } from '../../../src/metrics/request-counts.ts';
+import { sumOf } from '../../../src/monitoring/metrics/request-counts.ts';
 import { hostProcesses } from '../../lib/host-processes.ts';
 import { kith, must } from '../../lib/kith.ts';
 import { createApp, portOf } from '../bench-app.ts';

@@ -1,7 +1,7 @@
 import { readFileSync, truncateSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerResource } from '../../../src/api/hosts/peer.ts';
-import { sumOf } from '../../../src/metrics/request-counts.ts';
+import { sumOf } from '../../../src/monitoring/metrics/request-counts.ts';
 import type { AgentProcess } from '../../lib/agent-process.ts';
 import { appRequest } from '../../lib/app-request.ts';
 import { hostProcesses, killHost } from '../../lib/host-processes.ts';

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { SAVE_EVERY_OPS } from '../../../agent/snapshots/snapshots.ts';
+import { SAVE_EVERY_OPS } from '../../../agent/hosts/snapshots/snapshots.ts';
 import { tempDir } from '../../../test/helpers/temp-dir.ts';
 import { AgentProcess } from '../../lib/agent-process.ts';
 import { killHost } from '../../lib/host-processes.ts';

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { openBlobs } from '../../../agent/blobs/blob-store.ts';
+import { openBlobs } from '../../../agent/hosts/blobs/blob-store.ts';
 import { askOffice, type Office } from '../../../agent/sites/files/ask-office.ts';
 import { FileCache } from '../../../agent/sites/files/file-cache.ts';
 import { FileFetcher } from '../../../agent/sites/files/file-fetcher.ts';
 import { fileService, type FileRequest } from '../../../src/sites/files/file-service.ts';
-import { MemoryMesh } from '../../../test/blobs/memory-mesh.ts';
+import { MemoryMesh } from '../../../test/hosts/blobs/memory-mesh.ts';
 import type { Download } from './shop.ts';
 
 /** The first site to get a release stores it. The others repeat its requests, so they need no disk. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packInstallation } from '../../../cli/lib/service/pack-installation.ts';
+import { packInstallation } from '../../../cli/lib/hosts/service/pack-installation.ts';
 import { writeProgramImage } from '../../lib/program-image.ts';
 import { writeSmallStack } from '../../lib/small-stack.ts';
 import type { LabHost } from '../lab-host.ts';

@@ -1,5 +1,5 @@
 import { shellQuote } from '../../../cli/lib/print/quote.ts';
-import type { Kith } from '../../../test/upgrades/furnish.ts';
+import type { Kith } from '../../../test/hosts/upgrades/furnish.ts';
 import type { LabHost } from '../lab-host.ts';
 
 export type HostApi = { readonly kith: Kith; readonly call: <T>(path: string) => Promise<T> };

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { STACK_IMAGE } from '../../../src/api/stack.ts';
-import { addCopyAndSchedules, furnish } from '../../../test/upgrades/furnish.ts';
+import { addCopyAndSchedules, furnish } from '../../../test/hosts/upgrades/furnish.ts';
 import type { Lab } from '../lab-types.ts';
 import { docker, type SystemdHost } from '../systemd-host.ts';
 import { hostApi } from './host-api.ts';

@@ -5,4 +5,4 @@ mkdir -p /opt
 [ "$1" = purge ] || exit 0
 # Another installation may have taken over the data since the package was removed.
 [ ! -e @UNIT_FILE@ ] || exit 0
-. ../../../cli/lib/service/shell/delete-data.sh
+. ../../../cli/lib/hosts/service/shell/delete-data.sh

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
-import { atInternalHost } from '../../../src/names/internal-host.ts';
+import { atInternalHost } from '../../../src/lib/names/internal-host.ts';
 import { must, run } from '../../lib/kith.ts';
 import { FaultLab } from '../fault-lab.ts';
 import type { LabHost } from '../host.ts';

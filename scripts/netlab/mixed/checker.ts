@@ -1,5 +1,5 @@
 import { judge, REDIS_LOSS_MS, seconds, violations, type Ack, type Verdict } from '../databases/verdict.ts';
-import type { Problem } from '../../../src/problems/problem-types.ts';
+import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
 
 export const STORES = ['postgresql', 'redis', 'volume'] as const;
 export type StoreName = (typeof STORES)[number];

@@ -5,8 +5,8 @@ import { monotonicMs } from '../laptop/plan.ts';
 import { until } from '../until.ts';
 import type { Diagnosis } from './checker.ts';
 import type { Cast, MixedLab } from './mixed-lab.ts';
-import type { DoctorResource } from '../../../src/problems/doctor.ts';
-import type { Problem } from '../../../src/problems/problem-types.ts';
+import type { DoctorResource } from '../../../src/monitoring/problems/doctor.ts';
+import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
 
 const ASK_EVERY_MS = 5_000;
 const ANSWER_MS = 30_000;

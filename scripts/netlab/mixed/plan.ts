@@ -1,4 +1,4 @@
-import { WAIT_MS } from '../../../src/mirrors/failover-wait.ts';
+import { WAIT_MS } from '../../../src/data/live-copies/failover-wait.ts';
 import { unitOf } from '../../../src/prng.ts';
 
 const COPIES = [

@@ -1,6 +1,6 @@
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FAST_LAG_MS_MAX } from '../../../src/mirrors/failover-wait.ts';
+import { FAST_LAG_MS_MAX } from '../../../src/data/live-copies/failover-wait.ts';
 import { seconds } from '../databases/verdict.ts';
 import { monotonicMs } from '../laptop/plan.ts';
 import { print } from '../share-rounds.ts';

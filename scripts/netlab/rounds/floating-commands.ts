@@ -13,7 +13,7 @@ import { FLOATING, LAPTOP } from '../network.ts';
 import { until } from '../until.ts';
 import { WEB_APP } from '../writers.ts';
 import type { Rounds } from './round.ts';
-import type { DoctorResource } from '../../../src/problems/doctor.ts';
+import type { DoctorResource } from '../../../src/monitoring/problems/doctor.ts';
 
 const ADDRESS = FLOATING.ipv4;
 const APP = 'follower';

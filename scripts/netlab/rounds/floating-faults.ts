@@ -10,7 +10,7 @@ import { until } from '../until.ts';
 import { WEB_APP } from '../writers.ts';
 import { failures, floating, report, withoutApi, type Scene } from './floating.ts';
 import type { Rounds } from './round.ts';
-import type { DoctorResource } from '../../../src/problems/doctor.ts';
+import type { DoctorResource } from '../../../src/monitoring/problems/doctor.ts';
 
 const NOTICED_MS = 8_000;
 /** An address without renewals has expired and moved by then. */

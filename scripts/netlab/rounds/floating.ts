@@ -1,4 +1,4 @@
-import { packCheckout } from '../../../test/upgrades/packages.ts';
+import { packCheckout } from '../../../test/hosts/upgrades/packages.ts';
 import { allAlive } from '../check.ts';
 import type { LabHost } from '../host.ts';
 import type { Lab } from '../lab.ts';

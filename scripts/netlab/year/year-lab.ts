@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { packCheckout } from '../../../test/upgrades/packages.ts';
+import { packCheckout } from '../../../test/hosts/upgrades/packages.ts';
 import { inNetwork } from '../../lib/agent-process.ts';
 import { allAlive } from '../check.ts';
 import { Clients } from '../databases/clients.ts';

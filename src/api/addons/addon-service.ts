@@ -1,4 +1,4 @@
-import { planForHeroku, serviceForHeroku } from '../../databases/heroku-names.ts';
+import { planForHeroku, serviceForHeroku } from '../../lib/databases/heroku-names.ts';
 import { notFound } from '../../errors.ts';
 import type { ProviderManifest } from '../../ledger/addons/provider-types.ts';
 import type { AddonPlan, AddonService } from '../../interfaces/addon-provider.ts';

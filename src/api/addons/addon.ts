@@ -1,4 +1,4 @@
-import { describeSharedPlan } from '../../databases/redis/describe-plan.ts';
+import { describeSharedPlan } from '../../data/databases/redis/describe-plan.ts';
 import type { Addon, AddonState, Attachment } from '../../ledger/addons/addon-types.ts';
 import { attachedHere, findAddonById, varsOf } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';

@@ -1,4 +1,4 @@
-import { serviceForHeroku } from '../../databases/heroku-names.ts';
+import { serviceForHeroku } from '../../lib/databases/heroku-names.ts';
 import { notFound, PlatformError } from '../../errors.ts';
 import type { AddonId } from '../../ids.ts';
 import type { Addon, Attachment } from '../../ledger/addons/addon-types.ts';

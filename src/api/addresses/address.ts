@@ -1,7 +1,7 @@
 import type { PeerFacts } from '../../facts.ts';
-import { factOn, holderOf } from '../../floating/holders.ts';
-import { obstacleText } from '../../floating/obstacles.ts';
-import { runsFollowedDyno, successionOf } from '../../floating/succession.ts';
+import { factOn, holderOf } from '../../network/floating/holders.ts';
+import { obstacleText } from '../../network/floating/obstacles.ts';
+import { runsFollowedDyno, successionOf } from '../../network/floating/succession.ts';
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { FloatingAddress } from '../../ledger/addresses/address-types.ts';
@@ -9,8 +9,8 @@ import { FORMAT_WITH_WAYS_IN } from '../../ledger/format.ts';
 import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import type { View } from '../../ledger/view.ts';
 import { peerRef, type PeerRef } from '../peer-names.ts';
-import { peersByNetwork } from '../../floating/networks.ts';
-import { placesOf } from '../../nearness/places.ts';
+import { peersByNetwork } from '../../network/floating/networks.ts';
+import { placesOf } from '../../hosts/nearness/places.ts';
 
 export type AddressResource = {
   readonly address: string;

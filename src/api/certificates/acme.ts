@@ -1,5 +1,5 @@
 import type { View } from '../../ledger/view.ts';
-import { shownUrl } from '../../names/secret-url.ts';
+import { shownUrl } from '../../lib/names/secret-url.ts';
 import { isoTime } from '../time.ts';
 
 export const LETS_ENCRYPT = 'https://acme-v02.api.letsencrypt.org/directory';

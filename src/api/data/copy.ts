@@ -6,10 +6,10 @@ import { isSaved, type Present } from '../../ledger/backups/copies.ts';
 import type { DataCopy, FollowingCopy, RecordedCopy } from '../../ledger/backups/copy-types.ts';
 import { backupSubjectText } from '../../ledger/backups/describe-backup.ts';
 import type { View } from '../../ledger/view.ts';
-import { CURRENT_MS, mirrorStatus } from '../../mirrors/mirror-status.ts';
+import { CURRENT_MS, mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { aboutBackup, type BackupResource } from './backup.ts';
 import { isoTime } from '../time.ts';
-import { followCommand } from '../../databases/servers.ts';
+import { followCommand } from '../../lib/databases/servers.ts';
 
 type About = Pick<BackupResource, 'type' | 'app' | 'subject' | 'location'>;
 

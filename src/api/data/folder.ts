@@ -1,4 +1,4 @@
-import { stateOn } from '../../reports/folder-state.ts';
+import { stateOn } from '../../lib/reports/folder-state.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { privilegesOf } from '../../ledger/containers/privileges.ts';
 import type { View } from '../../ledger/view.ts';
@@ -11,7 +11,7 @@ export type FolderResource = {
     readonly path: string;
     readonly mount_point: string;
     readonly file_system: string;
-    /** `ready`, or why dynos cannot use it there; see `src/reports/folder-state.ts`. */
+    /** `ready`, or why dynos cannot use it there; see `src/lib/reports/folder-state.ts`. */
     readonly state: string;
   }[];
   /** The apps that mount it. */

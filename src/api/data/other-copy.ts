@@ -1,4 +1,4 @@
-import { PROVIDER_VAR } from '../../databases/servers.ts';
+import { PROVIDER_VAR } from '../../lib/databases/servers.ts';
 import type { VolumeId } from '../../ids.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -7,7 +7,7 @@ import type { DiskCopy, DumpCopy, PointCopy } from '../../ledger/backups/copy-ty
 import { shortBackupId } from '../../ledger/backups/describe-backup.ts';
 import { dumpsOf } from '../../ledger/backups/point-copies.ts';
 import type { View } from '../../ledger/view.ts';
-import { preciseDuration } from '../../text/duration.ts';
+import { preciseDuration } from '../../lib/text/duration.ts';
 import { appRef } from '../app.ts';
 import { ownerOf, sourceOfCopy } from '../files/file-sources.ts';
 import { peerRef } from '../peer-names.ts';

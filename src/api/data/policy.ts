@@ -1,7 +1,7 @@
 import type { Policy } from '../../ledger/protection/protection-types.ts';
-import { WAIT_MS } from '../../mirrors/failover-wait.ts';
-import { formatDuration } from '../../text/duration.ts';
-import { largeSize } from '../../text/large-size.ts';
+import { WAIT_MS } from '../../data/live-copies/failover-wait.ts';
+import { formatDuration } from '../../lib/text/duration.ts';
+import { largeSize } from '../../lib/text/large-size.ts';
 
 export const FAILOVER_COST =
   'With automatic failover, a takeover loses the last seconds of writes, and an app with a volume stops if its host is cut off for most of the wait';

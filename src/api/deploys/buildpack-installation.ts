@@ -1,4 +1,4 @@
-import { shownUrl } from '../../names/secret-url.ts';
+import { shownUrl } from '../../lib/names/secret-url.ts';
 
 export type BuildpackInstallationResource = {
   readonly ordinal: number;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import type { RepositoryPlace } from '../../names/repository-url.ts';
-import { jsonOrNull } from '../../text/json-or-null.ts';
+import type { RepositoryPlace } from '../../lib/names/repository-url.ts';
+import { jsonOrNull } from '../../lib/text/json-or-null.ts';
 
 /** The supported git host APIs. `forgejo` also covers Gitea, and `github` covers GitHub Enterprise Server. */
 export type GitHostKind = 'github' | 'forgejo' | 'gitlab';

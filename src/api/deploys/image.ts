@@ -1,5 +1,5 @@
 import { notFound, PlatformError } from '../../errors.ts';
-import type { ImageName } from '../../names/image-name.ts';
+import type { ImageName } from '../../lib/names/image-name.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { ImageUpdates, KnownRegistry } from '../../ledger/images/image-types.ts';
 import { imageVersion } from '../../ledger/images/image-version.ts';

@@ -1,5 +1,5 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { jsonOrNull } from '../../text/json-or-null.ts';
+import { jsonOrNull } from '../../lib/text/json-or-null.ts';
 
 /** The parts of a git host's webhook event that Kith uses. */
 export type GitHostEvent =

@@ -1,4 +1,4 @@
-import { memoryOf, type DynoUsage } from '../../reports/dyno-usage.ts';
+import { memoryOf, type DynoUsage } from '../../lib/reports/dyno-usage.ts';
 
 /** Kith extension: a dyno's current resource usage. */
 export type DynoUsageResource = {

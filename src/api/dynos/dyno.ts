@@ -1,4 +1,4 @@
-import { dynosByApp } from '../../reports/dynos-by-app.ts';
+import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { notFound, type PlatformError } from '../../errors.ts';
 import type { DynoFact, DynoPhase, OneOffFact } from '../../facts.ts';
 import type { DynoId, PeerId, ReleaseId } from '../../ids.ts';
@@ -11,7 +11,7 @@ import { releaseUuid } from '../ids.ts';
 import { isoTime } from '../time.ts';
 import { peerRef } from '../peer-names.ts';
 import { isCanaryIndex } from '../../ledger/traffic/canary-dynos.ts';
-import type { ReplicaFact } from '../../reports/replica.ts';
+import type { ReplicaFact } from '../../lib/reports/replica.ts';
 import type { TypeMounts } from './type-mounts.ts';
 
 export type DynoResource = {

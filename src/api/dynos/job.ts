@@ -1,8 +1,8 @@
-import type { JobRun, RunState } from '../../jobs/run-types.ts';
+import type { JobRun, RunState } from '../../dynos/jobs/run-types.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Job, Overlap } from '../../ledger/jobs/job-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { nextTick } from '../../schedule/schedule.ts';
+import { nextTick } from '../../dynos/schedule/schedule.ts';
 import { appRef, type AppRef } from '../app.ts';
 import { isoTime } from '../time.ts';
 import { unmountedField, type TypeMounts } from './type-mounts.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { get, json, patch, post, put } from '../endpoint.ts';
 import type { AddonResource } from '../addons/addon.ts';
 import type { ConnectionsResource, EndedConnectionsResource } from '../addons/connection.ts';
-import type { Counts } from '../../databases/data-counts.ts';
+import type { Counts } from '../../data/databases/data-counts.ts';
 import type { RedisResource } from '../addons/redis.ts';
 
 const kill = z.object({

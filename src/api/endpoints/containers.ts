@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { isCapability } from '../../ledger/containers/capabilities.ts';
-import { CPUS_MAX, CPUS_MIN, MEMORY_MIB_MAX, MEMORY_MIB_MIN, PIDS_MAX } from '../../limits/own-limits.ts';
-import { isPlainPath, isReservedPath } from '../../limits/mount-paths.ts';
+import { CPUS_MAX, CPUS_MIN, MEMORY_MIB_MAX, MEMORY_MIB_MIN, PIDS_MAX } from '../../lib/limits/own-limits.ts';
+import { isPlainPath, isReservedPath } from '../../lib/limits/mount-paths.ts';
 import { FILE_BYTES_MAX } from '../../ledger/containers/container-types.ts';
 import { get, json, patch } from '../endpoint.ts';
 import { privilege } from '../../ledger/containers/privileges.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { jobFields } from '../../schedule/job-fields.ts';
+import { jobFields } from '../../dynos/schedule/job-fields.ts';
 import { del, get, json, post, put } from '../endpoint.ts';
 import { dynoSize } from '../fields.ts';
 import type { JobResource, JobRunResource } from '../dynos/job.ts';

@@ -5,7 +5,7 @@ import { SAFEGUARDS } from '../../ledger/safeguards/safeguard-types.ts';
 import type { ClusterResource, InviteResource } from '../hosts/cluster.ts';
 import type { HostLoss } from '../survival/loss-types.ts';
 import type { VerificationResource } from '../deploys/release.ts';
-import type { DoctorResource } from '../../problems/doctor.ts';
+import type { DoctorResource } from '../../monitoring/problems/doctor.ts';
 
 export const INVITE_TTL_SECONDS_MAX = 7 * 24 * 3_600;
 

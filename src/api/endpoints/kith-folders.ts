@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { FOLDER_NAME_PATTERN } from '../../ledger/folders/folder-types.ts';
-import { isPlainPath } from '../../limits/mount-paths.ts';
+import { isPlainPath } from '../../lib/limits/mount-paths.ts';
 import { del, get, json, post } from '../endpoint.ts';
 import type { FolderCheckResource, FolderResource } from '../data/folder.ts';
 

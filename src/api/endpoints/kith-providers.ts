@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { SETUP_STEPS, type SetupProgress } from '../../databases/setup/setup-types.ts';
+import { SETUP_STEPS, type SetupProgress } from '../../data/databases/setup/setup-types.ts';
 import { del, get, json, patch, post, type Empty } from '../endpoint.ts';
 import { configKey, envValue, label } from '../fields.ts';
 import type { ProviderResource } from '../addons/provider.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { parseLogDrainUrl } from '../../names/log-drain-url.ts';
+import { parseLogDrainUrl } from '../../lib/names/log-drain-url.ts';
 import { explain, PlatformError } from '../../errors.ts';
 import { del, get, json, post, put } from '../endpoint.ts';
 import type { LogDrainResource } from '../monitoring/log-drain.ts';

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { get, json } from '../endpoint.ts';
 import type { AppMetricsResource, MetricsResource } from '../monitoring/metrics.ts';
-import { METRICS_RANGES, type MetricsRange } from '../../metrics/series-types.ts';
+import { METRICS_RANGES, type MetricsRange } from '../../monitoring/metrics/series-types.ts';
 
 export const metricsRange = z.enum(Object.keys(METRICS_RANGES) as MetricsRange[]);
 

@@ -8,7 +8,7 @@
  *
  * Any other entry begins an act of its own.
  */
-import { isKithServer } from '../../databases/servers.ts';
+import { isKithServer } from '../../lib/databases/servers.ts';
 import type { AppId } from '../../ids.ts';
 import { isByPerson } from '../../ledger/events/actor.ts';
 import type { Deed, Entry } from '../../ledger/events/event-types.ts';

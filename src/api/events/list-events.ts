@@ -8,7 +8,7 @@ import type { Addon } from '../../ledger/addons/addon-types.ts';
 import type { Entry, EventType } from '../../ledger/events/event-types.ts';
 import { compareStamps } from '../../ledger/hlc.ts';
 import type { View } from '../../ledger/view.ts';
-import { preciseDuration } from '../../text/duration.ts';
+import { preciseDuration } from '../../lib/text/duration.ts';
 import { describeAct, withSteps } from './describe-act.ts';
 import { groupEntries } from './group-entries.ts';
 import { describeEntry, messageOfEntry } from './describe-entry.ts';

@@ -3,7 +3,7 @@ import { peerRef } from '../peer-names.ts';
 import type { PeerId } from '../../ids.ts';
 import type { AbsenceCause, Report } from '../../ledger/events/event-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { preciseDuration } from '../../text/duration.ts';
+import { preciseDuration } from '../../lib/text/duration.ts';
 import { addUp, BEAT_MS } from '../../ledger/events/absences.ts';
 
 /** Covers the age of a host's last note, and the usual differences between clocks. */

@@ -3,7 +3,7 @@
  * `volume.VOLUME`, `backup.COPY` (with `.VOLUME` in a backup of the cluster), `trash.PEER.FOLDER`, `kept.PEER.FOLDER`,
  * `unclear.PEER.VOLUME.ROUND` or `copied.PEER.SUFFIX.FOLDER`.
  */
-import { PROVIDER_VAR } from '../../databases/servers.ts';
+import { PROVIDER_VAR } from '../../lib/databases/servers.ts';
 import type { PeerId, VolumeId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { copiesOf, isSaved, type Present } from '../../ledger/backups/copies.ts';

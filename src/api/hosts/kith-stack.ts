@@ -4,7 +4,7 @@ import type { EngineStack } from '../../interfaces/stack.ts';
 import { archOfKey } from '../../stacks.ts';
 import { peerRef } from '../peer-names.ts';
 import { isoTime } from '../time.ts';
-import type { HostRuntime } from '../../stack/runtime-types.ts';
+import type { HostRuntime } from '../../deploys/stack/runtime-types.ts';
 
 /** The stack images in the ledger, and the state of the responding peer's Docker Engine. */
 export type StacksResource = {

@@ -1,5 +1,5 @@
 import { notFound, PlatformError } from '../../errors.ts';
-import { reservedBy, unreservedIn } from '../../limits/memory-use.ts';
+import { reservedBy, unreservedIn } from '../../lib/limits/memory-use.ts';
 import type { PeerFacts, Verdict } from '../../facts.ts';
 import type { AppId, PeerId } from '../../ids.ts';
 import type { Member } from '../../ledger/cluster/cluster-types.ts';

@@ -5,7 +5,7 @@ import { replicatedFor } from '../../ledger/volumes/roles.ts';
 import { mountedBy } from '../../ledger/volumes/shares.ts';
 import type { volumesAt } from '../../ledger/volumes/volumes-at.ts';
 import { serverStatus, type Server } from '../servers/server-status.ts';
-import { drainTarget } from '../../mirrors/mirror-hosts.ts';
+import { drainTarget } from '../../data/live-copies/mirror-hosts.ts';
 
 export type StayingDyno = {
   readonly app: string;

@@ -10,14 +10,14 @@ import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import { isHeaderRule, routingRules } from '../../ledger/traffic/routing-rules.ts';
 import { isPortRule } from '../../ledger/traffic/web-ports-of.ts';
 import type { View } from '../../ledger/view.ts';
-import { hasLimitSettings } from '../../limits/own-limits.ts';
-import { isDotted } from '../../settings/dotted-names.ts';
+import { hasLimitSettings } from '../../lib/limits/own-limits.ts';
+import { isDotted } from '../../lib/settings/dotted-names.ts';
 import { liveApps } from '../app.ts';
 import { healthChecksOf } from '../dynos/health-check.ts';
 import { extraHostsOf } from '../../ledger/containers/extra-hosts.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
-import { isMarkedExtra } from '../../databases/servers.ts';
-import { beganInDatabaseZero } from '../../databases/redis/database-zero.ts';
+import { isMarkedExtra } from '../../lib/databases/servers.ts';
+import { beganInDatabaseZero } from '../../data/databases/redis/database-zero.ts';
 import { liveAddons } from '../../ledger/addons/attachments.ts';
 import { rootApps } from '../../ledger/ways/root-apps.ts';
 

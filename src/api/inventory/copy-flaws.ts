@@ -1,8 +1,8 @@
 import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
 import { failedCheck } from '../../ledger/backups/failed-backups.ts';
 import type { StoredBackup } from '../../ledger/backups/stored-backups.ts';
-import { mirrorStatus } from '../../mirrors/mirror-status.ts';
-import { nextTick, parseSchedule } from '../../schedule/schedule.ts';
+import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
+import { nextTick, parseSchedule } from '../../dynos/schedule/schedule.ts';
 import type { Scene } from '../survival/app-losses.ts';
 import type { HeldCopy, Holding } from './holdings.ts';
 import { testRestoreOf } from './test-restores.ts';

@@ -1,5 +1,5 @@
-import { addonsOn } from '../../databases/redis/extra-servers.ts';
-import { SERVER_KINDS } from '../../databases/servers.ts';
+import { addonsOn } from '../../data/databases/redis/extra-servers.ts';
+import { SERVER_KINDS } from '../../lib/databases/servers.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { liveAddons } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';

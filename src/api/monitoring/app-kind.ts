@@ -1,7 +1,7 @@
-import { isKithServer } from '../../databases/servers.ts';
+import { isKithServer } from '../../lib/databases/servers.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { runningImage } from '../../ledger/images/running-image.ts';
-import { COMPLETED_VAR } from '../../settings/compose-marker.ts';
+import { COMPLETED_VAR } from '../../lib/settings/compose-marker.ts';
 import type { FoundProject } from '../projects/find-projects.ts';
 import type { AppOverview } from './overview.ts';
 import { imageVersion } from '../../ledger/images/image-version.ts';

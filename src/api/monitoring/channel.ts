@@ -1,5 +1,5 @@
 import type { Channel } from '../../ledger/notifications/notify-types.ts';
-import { describeTarget, type Target } from '../../names/channel-url.ts';
+import { describeTarget, type Target } from '../../lib/names/channel-url.ts';
 import { isoTime } from '../time.ts';
 
 export type ChannelResource = {

@@ -3,9 +3,9 @@
  * `?range=`, by default `1h`, and cover the whole cluster from any peer.
  */
 
-import type { AppSeries, HostSeries, MetricsRange } from '../../metrics/series-types.ts';
+import type { AppSeries, HostSeries, MetricsRange } from '../../monitoring/metrics/series-types.ts';
 
-export * from '../../metrics/series-types.ts';
+export * from '../../monitoring/metrics/series-types.ts';
 
 /** Points have no timestamps, because hosts' clocks may be wrong. The last point ends at the time of the response. */
 export type MetricsFrame = {

@@ -3,8 +3,8 @@ import type { LocalPeer } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { groupsOf } from '../../ledger/groups/groups-of.ts';
 import type { View } from '../../ledger/view.ts';
-import { MARKER_VAR } from '../../settings/compose-marker.ts';
-import { jsonOrNull } from '../../text/json-or-null.ts';
+import { MARKER_VAR } from '../../lib/settings/compose-marker.ts';
+import { jsonOrNull } from '../../lib/text/json-or-null.ts';
 
 export type FoundProject = {
   /** The id of its group. */

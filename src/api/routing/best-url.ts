@@ -3,8 +3,8 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import type { Domain } from '../../ledger/domains/domain-types.ts';
 import { clusterDomain } from '../../ledger/https/cluster-domain.ts';
 import type { View } from '../../ledger/view.ts';
-import { localNameOf } from '../../names/local-name.ts';
-import { admitsOnlyHosts } from '../../names/app-urls.ts';
+import { localNameOf } from '../../lib/names/local-name.ts';
+import { admitsOnlyHosts } from '../../lib/names/app-urls.ts';
 import { directUrl } from './direct-url.ts';
 import { plainUrl, secureUrl, webUrl, type Ports } from './web-url.ts';
 

@@ -1,13 +1,13 @@
 import { notFound, PlatformError } from '../../errors.ts';
-import { INTERNAL_HOST } from '../../names/internal-host.ts';
+import { INTERNAL_HOST } from '../../lib/names/internal-host.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { InternalPort } from '../../ledger/internal-ports/port-types.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { appRef, type AppRef } from '../app.ts';
 import { isoTime } from '../time.ts';
-import { REPLICATION_TYPE } from '../../databases/takes-orders.ts';
+import { REPLICATION_TYPE } from '../../lib/databases/takes-orders.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
-import { followCommand } from '../../databases/servers.ts';
+import { followCommand } from '../../lib/databases/servers.ts';
 
 /** A process type that every dyno in the cluster can reach over TCP. */
 export type InternalPortResource = {

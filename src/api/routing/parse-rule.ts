@@ -1,6 +1,6 @@
 import { PlatformError } from '../../errors.ts';
 import { HOSTNAME_PATTERN } from '../../ledger/domains/decide-domain.ts';
-import { parseDuration } from '../../text/duration.ts';
+import { parseDuration } from '../../lib/text/duration.ts';
 import { NO_TIMEOUT } from '../../ledger/traffic/image-timeouts.ts';
 import { parseChangedHeader, parseHeaderName, parseHeaderValue } from './parse-header-rule.ts';
 

@@ -5,7 +5,7 @@ import { type PortClaim } from '../../ledger/published-ports/port-claims.ts';
 import type { Protocol } from '../../ledger/published-ports/published-types.ts';
 import { appRef, type AppRef } from '../app.ts';
 import { isoTime } from '../time.ts';
-import type { ProblemResource } from '../../problems/problem-types.ts';
+import type { ProblemResource } from '../../monitoring/problems/problem-types.ts';
 
 /** A range of ports that every host accepts for a process type. */
 export type PublishedPortResource = {

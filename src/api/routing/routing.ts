@@ -3,7 +3,7 @@ import { privateSuffixes } from '../../ledger/https/private-names.ts';
 import { appOfRule } from '../../ledger/traffic/routing-rules.ts';
 import { STOPPED_REUSE } from '../../ledger/traffic/stopped-reuse.ts';
 import type { View } from '../../ledger/view.ts';
-import { exactDuration } from '../../text/duration.ts';
+import { exactDuration } from '../../lib/text/duration.ts';
 import { liveApps } from '../app.ts';
 import { HIDDEN } from './parse-rule.ts';
 import { NO_TIMEOUT } from '../../ledger/traffic/image-timeouts.ts';

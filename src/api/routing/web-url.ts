@@ -1,4 +1,4 @@
-import { coversName } from '../../names/covers-name.ts';
+import { coversName } from '../../lib/names/covers-name.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { RouterHandle } from '../../interfaces/router.ts';
 import { clusterDomain, pairInUse } from '../../ledger/https/cluster-domain.ts';

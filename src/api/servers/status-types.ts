@@ -1,5 +1,5 @@
 import type { Engine, Roles } from '../../ledger/volumes/roles-types.ts';
-import type { Doubt, ReplicaFact } from '../../reports/replica.ts';
+import type { Doubt, ReplicaFact } from '../../lib/reports/replica.ts';
 import type { PeerRef } from '../peer-names.ts';
 
 export type CopyStatus = {

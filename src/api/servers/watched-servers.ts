@@ -4,10 +4,10 @@ import type { View } from '../../ledger/view.ts';
 import { liveApps } from '../app.ts';
 import { serverStatus, type Server } from './server-status.ts';
 import type { UsedServer } from './status-types.ts';
-import { SERVER_KINDS, SERVER_TYPE, serverVolume, REDIS_KIND } from '../../databases/servers.ts';
+import { SERVER_KINDS, SERVER_TYPE, serverVolume, REDIS_KIND } from '../../lib/databases/servers.ts';
 import { PlatformError } from '../../errors.ts';
 import type { AppId } from '../../ids.ts';
-import { addonsOn, extraServers } from '../../databases/redis/extra-servers.ts';
+import { addonsOn, extraServers } from '../../data/databases/redis/extra-servers.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 
 export type WatchedServer = Server & UsedServer;

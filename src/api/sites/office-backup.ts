@@ -1,10 +1,10 @@
-/* The backups that a site for apps keeps at its office. `agent/backups/sites/keep-backed-up.ts` explains them. */
+/* The backups that a site for apps keeps at its office. `agent/data/backups/sites/keep-backed-up.ts` explains them. */
 import { z } from 'zod';
 import type { LinkPart, SiteLinks } from '../../interfaces/site-links.ts';
 import { policyOf } from '../../ledger/protection/policy.ts';
 import type { Link } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { nextTick } from '../../schedule/schedule.ts';
+import { nextTick } from '../../dynos/schedule/schedule.ts';
 import { isoTime } from '../time.ts';
 import { foreignText, BASE_PART } from './base-part.ts';
 import { FAULT_LENGTH_MAX } from './usage-part.ts';

@@ -27,8 +27,8 @@ import { varsMarkOf } from '../../sites/rollouts/orders.ts';
 import { reportAbout, sightsOf, type Reports } from '../../sites/rollouts/sights.ts';
 import { runningRelease, wantedAtSites } from '../../sites/rollouts/wanted.ts';
 import { isSettled, mustBegin, type SiteSight } from '../../sites/rollouts/waves.ts';
-import { exactDuration } from '../../text/duration.ts';
-import { plainLine } from '../../text/plain-text.ts';
+import { exactDuration } from '../../lib/text/duration.ts';
+import { plainLine } from '../../lib/text/plain-text.ts';
 import { typesAtSites } from '../../sites/rollouts/closing.ts';
 
 /** Sites are given by name. */

@@ -1,5 +1,5 @@
-import type { BackupUsage, UsageReport } from '../../sites/backups/usage-types.ts';
-import { largeSize } from '../../text/large-size.ts';
+import type { BackupUsage, UsageReport } from '../../data/backup-sites/usage-types.ts';
+import { largeSize } from '../../lib/text/large-size.ts';
 
 export type SiteUsage = {
   /** Includes `deleted_bytes`. */

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { LinkPart } from '../../interfaces/site-links.ts';
-import { plainLine } from '../../text/plain-text.ts';
-import type { UsageReport } from '../../sites/backups/usage-types.ts';
+import { plainLine } from '../../lib/text/plain-text.ts';
+import type { UsageReport } from '../../data/backup-sites/usage-types.ts';
 
 export const FAULT_LENGTH_MAX = 500;
 

@@ -6,8 +6,8 @@ import type { View } from '../../ledger/view.ts';
 import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
 import { mountedBy } from '../../ledger/volumes/shares.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
-import { misfitFor } from '../../mirrors/mirror-hosts.ts';
-import { dynosByApp } from '../../reports/dynos-by-app.ts';
+import { misfitFor } from '../../data/live-copies/mirror-hosts.ts';
+import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import type { WatchedServer } from '../servers/watched-servers.ts';
 import { failoverWaitMs, liveCopyOf } from './live-copy.ts';
 import type { AppLoss } from './loss-types.ts';
@@ -16,8 +16,8 @@ import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { slugFor } from '../../ledger/releases/type-images.ts';
-import { bundledScripts } from '../../databases/setup/bundled-scripts.ts';
-import { isUnderWay, missingVariants } from '../../variants/plan-variants.ts';
+import { bundledScripts } from '../../data/databases/setup/bundled-scripts.ts';
+import { isUnderWay, missingVariants } from '../../deploys/variants/plan-variants.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
 
 export type Scene = {

@@ -1,6 +1,6 @@
-import { formatDuration } from '../../text/duration.ts';
+import { formatDuration } from '../../lib/text/duration.ts';
 import type { LiveCopyResource } from './live-copy-types.ts';
-import type { DamagedFile } from '../../reports/mirror.ts';
+import type { DamagedFile } from '../../lib/reports/mirror.ts';
 
 /** `on attic, 10s old` */
 export function describeLiveCopy({

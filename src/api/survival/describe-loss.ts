@@ -1,4 +1,4 @@
-import { formatDuration } from '../../text/duration.ts';
+import { formatDuration } from '../../lib/text/duration.ts';
 import type { AppLoss, CopyElsewhere, DataLoss, HostLoss, UplinkLoss } from './loss-types.ts';
 
 /** `good` mends itself, `warning` needs a person, and `error` is lost for good. */

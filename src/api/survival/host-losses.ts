@@ -14,7 +14,7 @@ import { ownedVolumes } from '../data/volume.ts';
 import { appLosses, appLossOf, wouldFailOver, type Scene } from './app-losses.ts';
 import { hostCount } from './live-copy.ts';
 import type { CopyElsewhere, DataLoss, HostLoss } from './loss-types.ts';
-import { addonsOn } from '../../databases/redis/extra-servers.ts';
+import { addonsOn } from '../../data/databases/redis/extra-servers.ts';
 
 /**
  * Answers "what do I lose if this host dies now?" for each running host, sorted by name.

@@ -1,5 +1,5 @@
 import type { MirrorWish } from '../../ledger/volumes/mirror-types.ts';
-import type { DamagedFile } from '../../reports/mirror.ts';
+import type { DamagedFile } from '../../lib/reports/mirror.ts';
 
 export type LiveCopyResource = {
   /** Only a `current` or `stale` copy is complete. A `waiting` one has no host yet. */

@@ -2,16 +2,21 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { View } from '../../ledger/view.ts';
 import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
-import { whyNoFailover, whyNoMirror, whyNotMirrorOn, whyNotRunOn } from '../../mirrors/mirror-hosts.ts';
-import { mirrorStatus, type MirrorStatus } from '../../mirrors/mirror-status.ts';
+import {
+  whyNoFailover,
+  whyNoMirror,
+  whyNotMirrorOn,
+  whyNotRunOn,
+} from '../../data/live-copies/mirror-hosts.ts';
+import { mirrorStatus, type MirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { peerRef } from '../peer-names.ts';
 import type { PeerId } from '../../ids.ts';
 import type { LiveCopyResource, VerificationResource } from './live-copy-types.ts';
-import type { VerificationFact } from '../../reports/mirror.ts';
+import type { VerificationFact } from '../../lib/reports/mirror.ts';
 import { isoTime } from '../time.ts';
-import { diskTrouble } from '../../limits/disk-need.ts';
+import { diskTrouble } from '../../lib/limits/disk-need.ts';
 import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
-import { WAIT_MS, wantedWaitMs } from '../../mirrors/failover-wait.ts';
+import { WAIT_MS, wantedWaitMs } from '../../data/live-copies/failover-wait.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 
 /** The writer, the holder of the mirror, and a witness. */

@@ -6,7 +6,7 @@ import type { View } from '../../ledger/view.ts';
 import { failsOver } from '../../ledger/volumes/holders.ts';
 import type { MirrorWish } from '../../ledger/volumes/mirror-types.ts';
 import { tiedVolumes, type OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
-import { whyNotMirrorOn } from '../../mirrors/mirror-hosts.ts';
+import { whyNotMirrorOn } from '../../data/live-copies/mirror-hosts.ts';
 import { mustNotBeLost } from '../data/volume.ts';
 import { FAILOVER_HOSTS_MIN, hostCount } from './live-copy.ts';
 import { mustHaveUpgraded } from '../../upgraded.ts';

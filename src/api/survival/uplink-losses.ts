@@ -6,9 +6,9 @@ import { slugFor } from '../../ledger/releases/type-images.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
-import { misfitFor } from '../../mirrors/mirror-hosts.ts';
-import { peersByPlace, placesOf } from '../../nearness/places.ts';
-import { dynosByApp } from '../../reports/dynos-by-app.ts';
+import { misfitFor } from '../../data/live-copies/mirror-hosts.ts';
+import { peersByPlace, placesOf } from '../../hosts/nearness/places.ts';
+import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { liveApps } from '../app.ts';
 import { peerRef } from '../peer-names.ts';
 import {

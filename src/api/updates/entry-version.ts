@@ -1,7 +1,7 @@
 import type { CatalogueEntryResource } from '../install.ts';
 import type { FoundProject } from '../projects/find-projects.ts';
 import { runningImage } from '../../ledger/images/running-image.ts';
-import { fingerprint } from '../../settings/compose-marker.ts';
+import { fingerprint } from '../../lib/settings/compose-marker.ts';
 
 /** What an installation's kept files say. */
 export type InstalledEntry = { readonly version: string; readonly isEdited: boolean };

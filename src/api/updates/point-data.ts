@@ -1,5 +1,5 @@
 /* Decides what a restore point holds, and whether apps can go back to one. */
-import { SERVER_KINDS } from '../../databases/servers.ts';
+import { SERVER_KINDS } from '../../lib/databases/servers.ts';
 import type { BlobId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';

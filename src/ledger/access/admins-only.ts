@@ -4,7 +4,7 @@ import type { Command, CommandContext } from '../command.ts';
 import type { View } from '../view.ts';
 import { actorOf, type Actor } from './permissions.ts';
 import { lockOf, ROOT_CAUSES } from '../ways/root-apps.ts';
-import { PROVIDER_VAR } from '../../databases/servers.ts';
+import { PROVIDER_VAR } from '../../lib/databases/servers.ts';
 
 /** Whether the user may at most view the app, because a change to it could make them root on its host. */
 export function isLockedFor(view: View, { role }: Actor, app: App): boolean {

@@ -7,7 +7,7 @@ import type { View } from '../view.ts';
 import type { Addon } from './addon-types.ts';
 import { attachmentsOf, isGoing } from './attachments.ts';
 import type { Rotation } from './rotation.ts';
-import { fromValues } from '../../collections/from-values.ts';
+import { fromValues } from '../../lib/collections/from-values.ts';
 import { mayReplace } from '../thefts/exposed.ts';
 
 /** The next action for the peer that has an add-on's duty. */

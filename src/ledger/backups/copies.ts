@@ -1,6 +1,6 @@
 import type { PeerId } from '../../ids.ts';
-import { serverVolume } from '../../databases/servers.ts';
-import { mirrorStatus } from '../../mirrors/mirror-status.ts';
+import { serverVolume } from '../../lib/databases/servers.ts';
+import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import type { App } from '../apps/app-types.ts';
 import { backupsInReach, dumpsInReach } from '../reach.ts';
 import type { View } from '../view.ts';

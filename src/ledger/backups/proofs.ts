@@ -1,4 +1,4 @@
-import { largeSize } from '../../text/large-size.ts';
+import { largeSize } from '../../lib/text/large-size.ts';
 import type { View } from '../view.ts';
 import { proofKey } from './fold-proofs.ts';
 import type { FileAmount, OpenedDatabase, Proof, ProofStanding, ProofSubject } from './proof-types.ts';

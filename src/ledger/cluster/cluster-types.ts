@@ -90,7 +90,7 @@ export type Stack = {
   readonly setAt: number;
 };
 
-/** It stays when it is done, for hosts of other architectures. See `src/stack/stack-order.ts`. */
+/** It stays when it is done, for hosts of other architectures. See `src/deploys/stack/stack-order.ts`. */
 export type StackOrder = {
   readonly id: string;
   /** The names of the stacks that each architecture needs. */

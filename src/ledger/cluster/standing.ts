@@ -7,7 +7,7 @@ import type { Member } from './cluster-types.ts';
 import { asMemberOp, isInGoodStanding, judgeMembers } from './fold-members.ts';
 import type { MemberOp, Membership } from './fold-members.ts';
 
-/** Takes the place of the invite in an admission that counts only in a backup: see `src/backups/stand-in.ts`. */
+/** Takes the place of the invite in an admission that counts only in a backup: see `src/data/backups/stand-in.ts`. */
 export const STAND_IN = 'backup-stand-in';
 
 /** A restored cluster has it as a removed member, which never was a host. */

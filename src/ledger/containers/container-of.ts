@@ -1,4 +1,4 @@
-import { isReservedPath } from '../../limits/mount-paths.ts';
+import { isReservedPath } from '../../lib/limits/mount-paths.ts';
 import type { ProcessType } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import { RELEASE_TYPE } from '../releases/release-status.ts';

@@ -1,4 +1,4 @@
-import { isWithin } from '../../limits/mount-paths.ts';
+import { isWithin } from '../../lib/limits/mount-paths.ts';
 import { PlatformError } from '../../errors.ts';
 import type { App } from '../apps/app-types.ts';
 import { mustApp } from '../apps/decide-app.ts';

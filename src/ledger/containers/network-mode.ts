@@ -1,4 +1,4 @@
-import { fromValues } from '../../collections/from-values.ts';
+import { fromValues } from '../../lib/collections/from-values.ts';
 import type { AppId, ProcessType } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';

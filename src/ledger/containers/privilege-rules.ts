@@ -1,5 +1,5 @@
 import type { Privilege } from './privileges.ts';
-import { isPlainPath, isReservedPath, isWithin } from '../../limits/mount-paths.ts';
+import { isPlainPath, isReservedPath, isWithin } from '../../lib/limits/mount-paths.ts';
 import { isCapability } from './capabilities.ts';
 import { isSystemPath } from './system-paths.ts';
 

@@ -1,4 +1,4 @@
-import { isSealed, referencesIn } from '../../settings/sealed-words.ts';
+import { isSealed, referencesIn } from '../../lib/settings/sealed-words.ts';
 import type { App } from '../apps/app-types.ts';
 
 /** The config vars that the app's entrypoints and health checks refer to. */

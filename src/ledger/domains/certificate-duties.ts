@@ -1,4 +1,4 @@
-import { coversName } from '../../names/covers-name.ts';
+import { coversName } from '../../lib/names/covers-name.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
 import { hookFor } from '../https/cluster-domain.ts';
@@ -7,7 +7,7 @@ import type { View } from '../view.ts';
 import type { Acme } from './acm-types.ts';
 import type { Cert } from './cert-types.ts';
 import type { Domain } from './domain-types.ts';
-import { valuesWhere } from '../../collections/from-values.ts';
+import { valuesWhere } from '../../lib/collections/from-values.ts';
 import { hookRefusal } from '../zones/must-not-be-reserved.ts';
 import { needsNewOrder } from '../authorities/authority-duties.ts';
 

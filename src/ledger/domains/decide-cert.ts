@@ -1,4 +1,4 @@
-import { coversName } from '../../names/covers-name.ts';
+import { coversName } from '../../lib/names/covers-name.ts';
 import { notFound, PlatformError } from '../../errors.ts';
 import type { CertId } from '../../ids.ts';
 import type { AppState } from '../apps/app-state.ts';

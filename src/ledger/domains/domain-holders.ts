@@ -1,4 +1,4 @@
-import { changedKeys, withEntries } from '../../collections/bucket-map.ts';
+import { changedKeys, withEntries } from '../../lib/collections/bucket-map.ts';
 import type { AppId } from '../../ids.ts';
 import type { AppState } from '../apps/app-state.ts';
 import { compareStamps } from '../hlc.ts';

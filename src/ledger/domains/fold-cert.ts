@@ -4,7 +4,7 @@ import type { FoldOp } from '../fold-op.ts';
 import type { OpBodyOf } from '../op.ts';
 import { writtenBy, type Register } from '../register.ts';
 import type { Cert, CertBody, CertContent } from './cert-types.ts';
-import { withEntries } from '../../collections/bucket-map.ts';
+import { withEntries } from '../../lib/collections/bucket-map.ts';
 
 type CertWrite = CertContent & { readonly acm: string | null };
 

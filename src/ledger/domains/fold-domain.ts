@@ -1,4 +1,4 @@
-import { withEntries } from '../../collections/bucket-map.ts';
+import { withEntries } from '../../lib/collections/bucket-map.ts';
 import type { FoldOp } from '../fold-op.ts';
 import { LayeredMap } from '../layered-map.ts';
 import { ConvertedMap } from '../map-view.ts';

@@ -1,4 +1,4 @@
-import { preciseDuration } from '../../text/duration.ts';
+import { preciseDuration } from '../../lib/text/duration.ts';
 import type { Timeline } from './event-types.ts';
 
 /** A copy from before a takeover. Its successor has the writes until `asOf`, and took over `at`, both in wall ms. */

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import type { ProcessType } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
-import { valuesWhere } from '../../collections/from-values.ts';
+import { valuesWhere } from '../../lib/collections/from-values.ts';
 import { compareHlc } from '../hlc.ts';
 
 /** Part of the reserved block 240.0.0.0/4, which no home network or VPN needs to reach. */

@@ -3,7 +3,7 @@ import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
 import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_PULLS, FORMAT_WITH_WAYS_BACK } from '../format.ts';
 import type { View } from '../view.ts';
-import { fromValues } from '../../collections/from-values.ts';
+import { fromValues } from '../../lib/collections/from-values.ts';
 import { errorsOfTrial, isOnTrial, isRestoring } from './image-trial.ts';
 
 const dutiesOfApps = fromValues((app: App): readonly Duty[] => {

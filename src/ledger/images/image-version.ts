@@ -1,4 +1,4 @@
-import { shortDigest } from '../../names/image-name.ts';
+import { shortDigest } from '../../lib/names/image-name.ts';
 import type { ImageOrigin } from './image-types.ts';
 
 export type VersionedImage = Pick<ImageOrigin, 'image' | 'digest' | 'version' | 'built'>;

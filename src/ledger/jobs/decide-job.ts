@@ -6,7 +6,7 @@ import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { JOBS_MAX } from './job-types.ts';
 import { jobKey, jobsOf, mustFindJob } from './jobs-of.ts';
-import { jobName } from '../../text/job-name.ts';
+import { jobName } from '../../lib/text/job-name.ts';
 
 export function addJob(fold: Fold, command: CommandOf<'job.add'>): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);

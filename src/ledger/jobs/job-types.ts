@@ -1,5 +1,5 @@
 import type { AppId, JobId } from '../../ids.ts';
-import type { Schedule } from '../../schedule/schedule-types.ts';
+import type { Schedule } from '../../dynos/schedule/schedule-types.ts';
 
 /** What happens at a tick while an earlier run continues. The names are Dokku's. */
 export const OVERLAPS = ['forbid', 'allow', 'replace'] as const;
@@ -25,7 +25,7 @@ export type JobSpec = Schedule & {
   readonly skipsEntrypoint?: true;
 };
 
-/** A scheduled job. Its runs are not in the ledger: see `src/jobs/step-jobs.ts`. */
+/** A scheduled job. Its runs are not in the ledger: see `src/dynos/jobs/step-jobs.ts`. */
 export type Job = JobSpec & {
   readonly id: JobId;
   readonly app: AppId;

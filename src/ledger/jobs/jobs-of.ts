@@ -4,7 +4,7 @@ import type { App } from '../apps/app-types.ts';
 import { digest } from '../codec.ts';
 import type { Job, JobSpec } from './job-types.ts';
 import type { Release } from '../releases/release-types.ts';
-import { fromValues } from '../../collections/from-values.ts';
+import { fromValues } from '../../lib/collections/from-values.ts';
 import { currentRelease } from '../releases/current-release.ts';
 
 /** Apps are immutable, and the scheduler asks every second. */

@@ -3,7 +3,7 @@ import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
 import type { View } from '../view.ts';
 import type { LogDrain } from './drain-types.ts';
-import { fromValues } from '../../collections/from-values.ts';
+import { fromValues } from '../../lib/collections/from-values.ts';
 
 const KEY = 'drain/';
 

@@ -1,4 +1,4 @@
-import { mustSuitData } from '../../databases/setup/must-suit-data.ts';
+import { mustSuitData } from '../addons/must-suit-data.ts';
 import { notFound, PlatformError } from '../../errors.ts';
 import type { AppId, PipelineId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';

@@ -3,7 +3,7 @@ import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
 import type { View } from '../view.ts';
 import { promotionRequest, type Promotion } from './pipeline-types.ts';
-import { valuesWhere } from '../../collections/from-values.ts';
+import { valuesWhere } from '../../lib/collections/from-values.ts';
 
 const PROMOTION = 'promotion/';
 const SETUP = 'setup/';

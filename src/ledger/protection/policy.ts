@@ -1,4 +1,4 @@
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { Register } from '../register.ts';
 import type { View } from '../view.ts';
 import type { Policy } from './protection-types.ts';

@@ -1,7 +1,7 @@
 import type { Sealed } from '../values.ts';
 import type { StepMark } from '../upgrades/upgrade-types.ts';
 
-/** What every volume and database gets unless it opts out. `src/protection/plan-protection.ts` applies it. */
+/** What every volume and database gets unless it opts out. `src/data/protection/plan-protection.ts` applies it. */
 export type Policy = {
   readonly hasCopies: boolean;
   readonly hasFailover: boolean;

@@ -1,4 +1,4 @@
-import { fromMap, fromValues } from '../../collections/from-values.ts';
+import { fromMap, fromValues } from '../../lib/collections/from-values.ts';
 import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
 import { overlaps, rangeKey } from './port-range.ts';

@@ -1,4 +1,4 @@
-import { mustSuitData } from '../../databases/setup/must-suit-data.ts';
+import { mustSuitData } from '../addons/must-suit-data.ts';
 import { PlatformError } from '../../errors.ts';
 import { CONFIG_KEY_PATTERN, type OpId } from '../../ids.ts';
 import { attachmentVars, hasSameAttachments } from '../addons/attachments.ts';
@@ -25,7 +25,7 @@ import type { Release, SlugRef } from './release-types.ts';
 import { headsOf } from '../register.ts';
 import { toCanary } from '../traffic/fold-traffic.ts';
 import { SLUGS_IN_REACH } from './recent.ts';
-import { isKithServer, PASSWORD_VAR, SERVER_KINDS } from '../../databases/servers.ts';
+import { isKithServer, PASSWORD_VAR, SERVER_KINDS } from '../../lib/databases/servers.ts';
 import { isExposed } from '../thefts/exposed.ts';
 
 type ConfigPatch = Readonly<Record<string, Sealed | null>>;

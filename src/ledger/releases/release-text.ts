@@ -1,6 +1,6 @@
 import { compareStamps } from '../hlc.ts';
 import type { Release, SlugRef } from './release-types.ts';
-import { realName } from '../../settings/dotted-names.ts';
+import { realName } from '../../lib/settings/dotted-names.ts';
 
 /** Room for a few dozen keys; the rest of a long list is in the release itself. */
 const DESCRIPTION_LENGTH_MAX = 1_000;

@@ -4,7 +4,7 @@ import type { Duty } from '../duty.ts';
 import { FORMAT_WITH_REPOSITORIES } from '../format.ts';
 import type { View } from '../view.ts';
 import type { Repository } from './repository-types.ts';
-import { fromValues } from '../../collections/from-values.ts';
+import { fromValues } from '../../lib/collections/from-values.ts';
 
 const KEY = 'repository/';
 

@@ -1,4 +1,4 @@
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { App } from '../apps/app-types.ts';
 import { outcomeOf } from '../releases/outcomes/outcome-of.ts';
 import type { Outcome } from '../releases/outcomes/outcome-types.ts';

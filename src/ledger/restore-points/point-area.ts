@@ -1,4 +1,4 @@
-import { fromValues } from '../../collections/from-values.ts';
+import { fromValues } from '../../lib/collections/from-values.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Area } from '../area.ts';
 import { FORMAT_WITH_PROJECTS } from '../format.ts';

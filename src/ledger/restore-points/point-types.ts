@@ -57,7 +57,7 @@ export type SavedApp = {
 /** `outcome` is that of the update or return that followed. */
 export type RestorePoint = PointHead & SavedApp & { readonly outcome: PointOutcome };
 
-/** `agent/updates/point-job.ts` explains the stages. */
+/** `agent/deploys/updates/point-job.ts` explains the stages. */
 export type PointJob = PointHead & {
   readonly stage: JobStage;
   /** Whether the dynos stop. A backup of apps without data stops nothing. */

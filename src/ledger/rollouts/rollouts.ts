@@ -1,5 +1,5 @@
 /* Which site gets which edition. This depends only on the view, so every host of the office gives the same order. */
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { BlobId } from '../../ids.ts';
 import type { SiteFile } from '../../sites/files/shipment.ts';
 import { linksOf } from '../sites/links.ts';

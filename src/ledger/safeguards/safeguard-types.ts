@@ -2,7 +2,7 @@
  * A safeguard is a safer rule that would break an existing cluster. The founding op lists the safeguards that its agent
  * knew, so each is on in clusters created after it, and off in older ones until an admin applies its step.
  *
- * To add one, name it here, describe it in `src/upgrades/safeguard-steps.ts`, and check
+ * To add one, name it here, describe it in `src/hosts/upgrades/safeguard-steps.ts`, and check
  * `view.safeguards.has(NAME)`.
  */
 import type { StepMark } from '../upgrades/upgrade-types.ts';

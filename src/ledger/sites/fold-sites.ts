@@ -1,4 +1,4 @@
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { OpId } from '../../ids.ts';
 import type { FoldOp } from '../fold-op.ts';
 import { compareStamps } from '../hlc.ts';

@@ -1,4 +1,4 @@
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import { notFound } from '../../errors.ts';
 import type { View } from '../view.ts';
 import type { Link, SiteId, Sites } from './site-types.ts';

@@ -18,7 +18,7 @@ import type { Hlc } from '../hlc.ts';
 import type { Ledger } from '../ledger.ts';
 import { mustRead, type Records } from './records.ts';
 import { Section } from './section.ts';
-import { ChunkedMap } from '../../collections/chunked-map.ts';
+import { ChunkedMap } from '../../lib/collections/chunked-map.ts';
 
 const ROOT = 'root';
 

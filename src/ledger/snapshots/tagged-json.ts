@@ -1,6 +1,6 @@
 /* JSON for the fold's state. What JSON lacks is written as `{ $: tag, v: content }`. */
 
-import { BucketMap } from '../../collections/bucket-map.ts';
+import { BucketMap } from '../../lib/collections/bucket-map.ts';
 
 export type Tagged = { readonly $: string; readonly v?: unknown };
 

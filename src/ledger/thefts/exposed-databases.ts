@@ -7,12 +7,12 @@ import {
   SERVER_TYPE,
   serverKind,
   serverVolume,
-} from '../../databases/servers.ts';
+} from '../../lib/databases/servers.ts';
 import type { Addon } from '../addons/addon-types.ts';
 import { attachmentVars, isGoing, liveAddons } from '../addons/attachments.ts';
 import type { Provider } from '../addons/provider-types.ts';
 import type { App } from '../apps/app-types.ts';
-import { keepsHistory } from '../history/history-duties.ts';
+import { keepsHistory } from '../wal-history/history-duties.ts';
 import { HEAD_BYTES } from '../key-id.ts';
 import type { Sealed } from '../values.ts';
 import type { View } from '../view.ts';

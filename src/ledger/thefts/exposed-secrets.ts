@@ -1,4 +1,4 @@
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import { headOf } from '../key-id.ts';
 import type { View } from '../view.ts';
 import { basicLogins } from './basic-logins.ts';

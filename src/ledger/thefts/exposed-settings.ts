@@ -1,6 +1,6 @@
 /* The exposed secrets that people gave to Kith, or that they copied from it to another system. Only they can change them. */
-import { isKithServer } from '../../databases/servers.ts';
-import { sealedIn, shownUrl } from '../../names/secret-url.ts';
+import { isKithServer } from '../../lib/databases/servers.ts';
+import { sealedIn, shownUrl } from '../../lib/names/secret-url.ts';
 import { attachmentVars } from '../addons/attachments.ts';
 import type { App } from '../apps/app-types.ts';
 import { activeBackupSchedules } from '../backups/backup-duties.ts';

@@ -1,8 +1,8 @@
 /*
  * A new password in the ledger does not prove that a server refuses the old one. So each server and database has a check,
- * whose id a worker dismisses when that is true (`agent/databases/passwords/replace-passwords.ts`).
+ * whose id a worker dismisses when that is true (`agent/data/databases/passwords/replace-passwords.ts`).
  */
-import { fromValues } from '../../collections/from-values.ts';
+import { fromValues } from '../../lib/collections/from-values.ts';
 import {
   isKithServer,
   PASSWORD_VAR,
@@ -11,7 +11,7 @@ import {
   serverKind,
   serverVolume,
   type ServerKind,
-} from '../../databases/servers.ts';
+} from '../../lib/databases/servers.ts';
 import type { Addon } from '../addons/addon-types.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';

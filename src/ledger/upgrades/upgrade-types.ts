@@ -27,7 +27,7 @@ export type Upgrade = UpgradeTarget & { readonly reports: ReadonlyMap<PeerId, Up
 /** What an order covers. With `overrules`, it may undo an admin's own choice, such as edited scripts. */
 type Ordered = { readonly tag: 'ordered'; readonly target: string; readonly overrules?: true };
 
-/** An admin's word on a step of `src/upgrades/upgrade-steps.ts`. `open` takes a refusal back. */
+/** An admin's word on a step of `src/hosts/upgrades/upgrade-steps.ts`. `open` takes a refusal back. */
 export type StepChoice = Ordered | { readonly tag: 'declined' } | { readonly tag: 'open' };
 
 export type StepOrder = Ordered & { readonly order: OpId };

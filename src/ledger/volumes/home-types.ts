@@ -1,6 +1,6 @@
 import type { PeerId } from '../../ids.ts';
 
-/** The host to which a volume returns; see `src/volumes/plan-returns.ts`. */
+/** The host to which a volume returns; see `src/data/volumes/plan-returns.ts`. */
 export type Home = {
   readonly peer: PeerId;
   /**

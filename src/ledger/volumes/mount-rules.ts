@@ -1,6 +1,6 @@
 import { PlatformError } from '../../errors.ts';
 import { PROCESS_TYPE_PATTERN, type ProcessType, type VolumeId } from '../../ids.ts';
-import { isPlainPath, isReservedPath, isWithin } from '../../limits/mount-paths.ts';
+import { isPlainPath, isReservedPath, isWithin } from '../../lib/limits/mount-paths.ts';
 import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
 import { mountedBy, shareKey, sharesFrom } from './shares.ts';

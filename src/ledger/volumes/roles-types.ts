@@ -6,7 +6,7 @@ export type Seat = { readonly peer: PeerId; readonly copy: string; readonly slot
 
 /**
  * Who writes to a volume, and which follower has every acknowledged write. Voters choose each version
- * (`src/roles/ballot.ts`). The ledger only spreads what they chose.
+ * (`src/data/roles/ballot.ts`). The ledger only spreads what they chose.
  */
 export type Roles = {
   /** Counts forced promotions. A higher term beats any version of a lower one. */

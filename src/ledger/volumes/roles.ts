@@ -49,7 +49,7 @@ export function isFollowerIndex(app: App, type: string, index: number): boolean 
   return index === 2 && replicatedFor(app, type)?.roles.follower != null;
 }
 
-/** Whether a mirror's writer needs a lease from the other voters; see `src/leases/pledge.ts`. */
+/** Whether a mirror's writer needs a lease from the other voters; see `src/data/live-copies/pledge.ts`. */
 export function isPledged({ isInSync, waitMs }: Roles): boolean {
   return isInSync && waitMs !== undefined;
 }

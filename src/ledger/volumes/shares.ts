@@ -2,7 +2,7 @@ import type { AppId, VolumeId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';
 import type { Volume, VolumeShare } from './volume-types.ts';
-import { valuesWhere } from '../../collections/from-values.ts';
+import { valuesWhere } from '../../lib/collections/from-values.ts';
 
 type Apps = Pick<View, 'apps'>;
 

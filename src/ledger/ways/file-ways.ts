@@ -1,5 +1,5 @@
-import { valuesWhere } from '../../collections/from-values.ts';
-import { isWithin } from '../../limits/mount-paths.ts';
+import { valuesWhere } from '../../lib/collections/from-values.ts';
+import { isWithin } from '../../lib/limits/mount-paths.ts';
 import type { App } from '../apps/app-types.ts';
 import { privilegesOf, type PrivilegeOf } from '../containers/privileges.ts';
 import type { FolderPlace } from '../folders/folder-types.ts';

@@ -1,4 +1,4 @@
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { App } from '../apps/app-types.ts';
 import { equalsRoot, type HostAccess } from './equals-root.ts';
 

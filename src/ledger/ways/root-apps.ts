@@ -1,5 +1,5 @@
-import { valuesWhere } from '../../collections/from-values.ts';
-import { remembered } from '../../collections/remembered.ts';
+import { valuesWhere } from '../../lib/collections/from-values.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { AppId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { View } from '../view.ts';

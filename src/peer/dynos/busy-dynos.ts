@@ -1,9 +1,9 @@
-import { isChecked } from '../../dynos/health.ts';
-import { nextDynoWake } from '../../dynos/life.ts';
-import type { DynoLife } from '../../dynos/types.ts';
+import { isChecked } from '../../dynos/life/health.ts';
+import { nextDynoWake } from '../../dynos/life/life.ts';
+import type { DynoLife } from '../../dynos/life/types.ts';
 import type { PeerState } from '../state.ts';
-import { fromChunks, fromMap, joined, valuesWhere } from '../../collections/from-values.ts';
-import { needsGuard } from '../../limits/needs-lease.ts';
+import { fromChunks, fromMap, joined, valuesWhere } from '../../lib/collections/from-values.ts';
+import { needsGuard } from '../../lib/limits/needs-lease.ts';
 
 type BusyDynos = {
   readonly crashed: readonly DynoLife[];

@@ -1,8 +1,8 @@
-import { CYCLE_AGAIN_MS, cycleAt } from '../../dynos/cycling.ts';
+import { CYCLE_AGAIN_MS, cycleAt } from '../../dynos/life/cycling.ts';
 import type { DynoPhase } from '../../facts.ts';
 import type { AppId } from '../../ids.ts';
-import { phaseOf } from '../../dynos/life.ts';
-import { verdictOf } from '../../membership/membership.ts';
+import { phaseOf } from '../../dynos/life/life.ts';
+import { verdictOf } from '../../hosts/membership/membership.ts';
 import { onDyno } from './dynos-part.ts';
 import type { Work } from '../work.ts';
 

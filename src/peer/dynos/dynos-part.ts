@@ -1,20 +1,20 @@
 import { createHash } from 'node:crypto';
-import { ChunkedMap } from '../../collections/chunked-map.ts';
-import { cycleAt } from '../../dynos/cycling.ts';
-import { beginLife, nextDynoWake, stepDyno, wantsRestart } from '../../dynos/life.ts';
-import { withAttemptDue } from '../../dynos/next-slug.ts';
-import { FETCH_TIMEOUT_MS } from '../../dynos/timeouts.ts';
-import type { DynoEvent, DynoLife } from '../../dynos/types.ts';
+import { ChunkedMap } from '../../lib/collections/chunked-map.ts';
+import { cycleAt } from '../../dynos/life/cycling.ts';
+import { beginLife, nextDynoWake, stepDyno, wantsRestart } from '../../dynos/life/life.ts';
+import { withAttemptDue } from '../../dynos/life/next-slug.ts';
+import { FETCH_TIMEOUT_MS } from '../../dynos/life/timeouts.ts';
+import type { DynoEvent, DynoLife } from '../../dynos/life/types.ts';
 import type { DynoId } from '../../ids.ts';
 import { nextHlc } from '../../ledger/hlc.ts';
-import type { PlacementAction } from '../../placement/types.ts';
-import { knownSlots, stopsFirst } from '../../placement/wanted.ts';
+import type { PlacementAction } from '../../dynos/placement/types.ts';
+import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import { busyDynos, changingDynos, maybeDueDynos } from './busy-dynos.ts';
 import { random, type Work } from '../work.ts';
 import { isWaking, sleepsHere } from './sleep-part.ts';
 import { evadesLease } from '../leases/leased-writers.ts';
 import { lastLiveStart } from './last-live.ts';
-import { slotOn } from '../../placement/slot-on.ts';
+import { slotOn } from '../../dynos/placement/slot-on.ts';
 
 const FRESH_DEADLINE_MS = 0.75 * FETCH_TIMEOUT_MS;
 

@@ -1,13 +1,13 @@
-import { LONG_START_MS, RECOVERY_TIMEOUT_MS } from '../../dynos/timeouts.ts';
-import type { DynoEvent, DynoLife } from '../../dynos/types.ts';
-import { beginWatch, isUnhealthy, stepWatch, type Watch } from '../../health/watch.ts';
+import { LONG_START_MS, RECOVERY_TIMEOUT_MS } from '../../dynos/life/timeouts.ts';
+import type { DynoEvent, DynoLife } from '../../dynos/life/types.ts';
+import { beginWatch, isUnhealthy, stepWatch, type Watch } from '../../dynos/health/watch.ts';
 import type { DynoId } from '../../ids.ts';
 import type { HealthCheck, Outcome } from '../../ledger/health-checks/check-types.ts';
 import { busyDynos } from './busy-dynos.ts';
 import { onDyno } from './dynos-part.ts';
 import { isWaking } from './sleep-part.ts';
 import { random, withEntry, type Work } from '../work.ts';
-import { runsAsInDocker } from '../../dynos/runs-as-in-docker.ts';
+import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';
 import { NEVER_PASSED } from '../../ledger/health-checks/start-limit.ts';
 
 const PASSED: Outcome = { tag: 'passed' };

@@ -1,12 +1,12 @@
-import type { DynoLife } from '../../dynos/types.ts';
+import type { DynoLife } from '../../dynos/life/types.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import { newestReleases } from '../../ledger/releases/release-history.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
-import type { WantedSlot } from '../../placement/types.ts';
-import { boundTo, knownSlots, stopsFirst } from '../../placement/wanted.ts';
+import type { WantedSlot } from '../../dynos/placement/types.ts';
+import { boundTo, knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import type { PeerState } from '../state.ts';
-import { slotOn } from '../../placement/slot-on.ts';
+import { slotOn } from '../../dynos/placement/slot-on.ts';
 import { hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
 
 /** Older releases are on disk, and their slugs have probably been collected. */

@@ -1,6 +1,6 @@
 import type { DynoSpec } from '../../interfaces/runtime.ts';
 import { lenderOf } from '../../ledger/containers/network-mode.ts';
-import { isOfType } from '../../placement/shared-networks.ts';
+import { isOfType } from '../../dynos/placement/shared-networks.ts';
 import type { PeerState } from '../state.ts';
 
 /** Names the local dyno whose network a sidecar joins. Without one, the runtime refuses to start the sidecar. */

@@ -1,11 +1,11 @@
-import { runsAsInDocker } from '../../dynos/runs-as-in-docker.ts';
-import { LONG_START_MS } from '../../dynos/timeouts.ts';
+import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';
+import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
 import type { DynoFact } from '../../facts.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { knownSlots } from '../../placement/wanted.ts';
-import { dynosByApp } from '../../reports/dynos-by-app.ts';
+import { knownSlots } from '../../dynos/placement/wanted.ts';
+import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import type { ReleaseId } from '../../ids.ts';
 
 /** The app's dynos that are starting, and may take long because they run as in Docker. */

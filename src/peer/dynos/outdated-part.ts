@@ -5,7 +5,7 @@
 
 import type { ErrorRecord } from '../../errors.ts';
 import { rangesMissing, type Vector } from '../../ledger/author-logs.ts';
-import { FEW_OPS } from '../../sync/heights.ts';
+import { FEW_OPS } from '../../hosts/sync/heights.ts';
 import type { PeerState } from '../state.ts';
 import type { Work } from '../work.ts';
 

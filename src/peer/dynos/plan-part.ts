@@ -1,9 +1,9 @@
-import { RETRY_MS } from '../../leases/lease.ts';
-import { travelMs } from '../../membership/timing.ts';
-import { databaseHosts } from '../../placement/near-database.ts';
-import { nextPlacementWake, planPlacement } from '../../placement/plan.ts';
-import type { PlacementPeer, WantedSlot } from '../../placement/types.ts';
-import { wantedSlots } from '../../placement/wanted.ts';
+import { RETRY_MS } from '../../dynos/leases/lease.ts';
+import { travelMs } from '../../hosts/membership/timing.ts';
+import { databaseHosts } from '../../dynos/placement/near-database.ts';
+import { nextPlacementWake, planPlacement } from '../../dynos/placement/plan.ts';
+import type { PlacementPeer, WantedSlot } from '../../dynos/placement/types.ts';
+import { wantedSlots } from '../../dynos/placement/wanted.ts';
 import { hasBooted } from '../boot-part.ts';
 import { act, onDyno } from './dynos-part.ts';
 import { ownFacts } from '../facts/facts-part.ts';

@@ -1,8 +1,8 @@
 import type { DiskFact } from '../../facts.ts';
 import type { PeerEvent } from '../events.ts';
 import type { Work } from '../work.ts';
-import { volumeRoomMiB } from '../../limits/disk-need.ts';
-import { keepsReserve } from '../../limits/disk-reserve.ts';
+import { volumeRoomMiB } from '../../lib/limits/disk-need.ts';
+import { keepsReserve } from '../../lib/limits/disk-reserve.ts';
 
 /** Disk and memory use change constantly, so only changes above these thresholds are published. */
 const MEMORY_SHARE = 0.05;

@@ -1,7 +1,7 @@
 import type { PeerFacts } from '../../facts.ts';
-import { isClaim } from '../../placement/cluster-snapshot.ts';
-import { isRoutine } from '../../placement/slot-index.ts';
-import { rememberedPair } from '../../collections/remembered-pair.ts';
+import { isClaim } from '../../dynos/placement/cluster-snapshot.ts';
+import { isRoutine } from '../../dynos/placement/slot-index.ts';
+import { rememberedPair } from '../../lib/collections/remembered-pair.ts';
 import type { PeerState } from '../state.ts';
 import type { Work } from '../work.ts';
 

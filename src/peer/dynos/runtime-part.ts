@@ -1,4 +1,4 @@
-import { RUNTIME_GRACE_MS } from '../../dynos/timeouts.ts';
+import { RUNTIME_GRACE_MS } from '../../dynos/life/timeouts.ts';
 import type { PeerFacts } from '../../facts.ts';
 import type { PeerState } from '../state.ts';
 import type { Work } from '../work.ts';

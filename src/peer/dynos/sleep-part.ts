@@ -1,13 +1,13 @@
 import { parseSlotKey, type AppId } from '../../ids.ts';
 import { revisionOf, sleepsAfterMs } from '../../ledger/apps/autosleep.ts';
-import { verdictAt, verdictOf } from '../../membership/membership.ts';
-import { isAsleep, NEVER_SLEPT, type Naps } from '../../reports/nap.ts';
-import { preventsSleep } from '../../reports/reported-sleep.ts';
-import { stepSleeper, type Sleeper, type Surroundings } from '../../dynos/sleeper.ts';
+import { verdictAt, verdictOf } from '../../hosts/membership/membership.ts';
+import { isAsleep, NEVER_SLEPT, type Naps } from '../../lib/reports/nap.ts';
+import { preventsSleep } from '../../lib/reports/reported-sleep.ts';
+import { stepSleeper, type Sleeper, type Surroundings } from '../../dynos/life/sleeper.ts';
 import { changingDynos } from './busy-dynos.ts';
 import type { PeerState, SleepState } from '../state.ts';
 import { isMadeFrom, type Work } from '../work.ts';
-import { valuesWhere } from '../../collections/from-values.ts';
+import { valuesWhere } from '../../lib/collections/from-values.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 
 /** A dyno that starts this soon after a wake belongs to it. */

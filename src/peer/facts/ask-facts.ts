@@ -1,9 +1,9 @@
-import { isNewer, versionOf } from '../../deltas/delta.ts';
-import type { Asking } from '../../deltas/exchange.ts';
+import { isNewer, versionOf } from '../../hosts/deltas/delta.ts';
+import type { Asking } from '../../hosts/deltas/exchange.ts';
 import type { PeerFacts } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
 import { FORMAT_WITH_DELTAS } from '../../ledger/format.ts';
-import { verdictOf } from '../../membership/membership.ts';
+import { verdictOf } from '../../hosts/membership/membership.ts';
 import type { FactVersions } from '../messages.ts';
 import { isOlderThan } from '../older-agents.ts';
 import type { PeerState } from '../state.ts';

@@ -1,4 +1,4 @@
-import { isNewer } from '../../deltas/delta.ts';
+import { isNewer } from '../../hosts/deltas/delta.ts';
 import type { PeerId } from '../../ids.ts';
 import { askForNewer, factsOf, setAsking } from './ask-facts.ts';
 import type { PeerMessage } from '../messages.ts';

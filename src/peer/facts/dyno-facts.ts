@@ -1,11 +1,11 @@
-import { phaseOf } from '../../dynos/life.ts';
-import { FIRST_GUESS_MIB } from '../../limits/memory-use.ts';
-import type { DynoLife } from '../../dynos/types.ts';
+import { phaseOf } from '../../dynos/life/life.ts';
+import { FIRST_GUESS_MIB } from '../../lib/limits/memory-use.ts';
+import type { DynoLife } from '../../dynos/life/types.ts';
 import type { DynoFact, PeerFacts } from '../../facts.ts';
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import { END_LENGTH_MAX } from '../parsing/parse-facts.ts';
 import type { PeerState } from '../state.ts';
-import { fromMap, fromValues, valuesWhere } from '../../collections/from-values.ts';
+import { fromMap, fromValues, valuesWhere } from '../../lib/collections/from-values.ts';
 import { awaitingSlugs, busyIn } from '../dynos/busy-dynos.ts';
 
 /** After this many consecutive crashes, a peer avoids the slot so that another peer can take it. */

@@ -6,10 +6,10 @@
  * A delta is applied only once it is complete. With half of a peer's dynos, others would take over the other half.
  */
 
-import { blocks, deltaBetween, supersedes, versionOf } from '../../deltas/delta.ts';
-import type { Answering, FactsMessage } from '../../deltas/exchange.ts';
-import { deltasSince, withDelta } from '../../deltas/history.ts';
-import { joinPieces, pagesOf, wireBytes } from '../../deltas/pages.ts';
+import { blocks, deltaBetween, supersedes, versionOf } from '../../hosts/deltas/delta.ts';
+import type { Answering, FactsMessage } from '../../hosts/deltas/exchange.ts';
+import { deltasSince, withDelta } from '../../hosts/deltas/history.ts';
+import { joinPieces, pagesOf, wireBytes } from '../../hosts/deltas/pages.ts';
 import type { PeerFacts } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
 import { assertNever } from '../../step.ts';

@@ -1,7 +1,7 @@
 import { dequal } from 'dequal';
-import { versionOf } from '../../deltas/delta.ts';
+import { versionOf } from '../../hosts/deltas/delta.ts';
 import type { PeerFacts } from '../../facts.ts';
-import { handovers } from '../../placement/plan.ts';
+import { handovers } from '../../dynos/placement/plan.ts';
 import { publish } from './exchange-part.ts';
 import { dynoFacts } from './dyno-facts.ts';
 import { firstFacts } from './first-facts.ts';

@@ -1,4 +1,4 @@
-import { ChunkedMap } from '../../collections/chunked-map.ts';
+import { ChunkedMap } from '../../lib/collections/chunked-map.ts';
 import {
   applyDelta,
   blocks,
@@ -7,9 +7,9 @@ import {
   sharingWith,
   supersedes,
   type FactsDelta,
-} from '../../deltas/delta.ts';
+} from '../../hosts/deltas/delta.ts';
 import type { PeerFacts } from '../../facts.ts';
-import { rememberedPair } from '../../collections/remembered-pair.ts';
+import { rememberedPair } from '../../lib/collections/remembered-pair.ts';
 import { noteAnnounced } from '../addresses-part.ts';
 import { askOwner, canAsk } from './ask-facts.ts';
 import { detect, isMember } from '../membership-part.ts';

@@ -4,13 +4,13 @@
  * because their slots would be taken over.
  */
 
-import { blobsInReach } from '../../blobs/reach.ts';
-import { inBatches, wireBytes } from '../../deltas/pages.ts';
+import { blobsInReach } from '../../hosts/blobs/reach.ts';
+import { inBatches, wireBytes } from '../../hosts/deltas/pages.ts';
 import type { PeerFacts } from '../../facts.ts';
 import type { BlobId, PeerId } from '../../ids.ts';
 import { FORMAT_WITH_DELTAS } from '../../ledger/format.ts';
 import type { View } from '../../ledger/view.ts';
-import { wantedSlots } from '../../placement/wanted.ts';
+import { wantedSlots } from '../../dynos/placement/wanted.ts';
 import type { Work } from '../work.ts';
 
 /** A control message holds 1 MiB, a gossip message 16 KiB and a link's queue 8 MiB. */

@@ -2,11 +2,11 @@ import type { PeerId } from '../../ids.ts';
 import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
 import type { Roles } from '../../ledger/volumes/roles-types.ts';
 import { isPledged } from '../../ledger/volumes/roles.ts';
-import { volumesById } from '../../mirrors/held-mirrors.ts';
-import { votersOf } from '../../roles/ballot.ts';
+import { volumesById } from '../../data/live-copies/held-mirrors.ts';
+import { votersOf } from '../../data/roles/ballot.ts';
 import { isOlderThan } from '../older-agents.ts';
-import { verdictOf } from '../../membership/membership.ts';
-import { peersOf } from '../../roles/voting.ts';
+import { verdictOf } from '../../hosts/membership/membership.ts';
+import { peersOf } from '../../data/roles/voting.ts';
 import type { PeerState } from '../state.ts';
 import { latestRoles } from './volume-terms.ts';
 

@@ -1,8 +1,8 @@
-import { ChunkedMap } from '../../collections/chunked-map.ts';
+import { ChunkedMap } from '../../lib/collections/chunked-map.ts';
 import { generationOf } from '../../ledger/apps/generation.ts';
-import { hasGuard } from '../../limits/needs-lease.ts';
-import { sharesMark } from '../../placement/slot-volumes.ts';
-import { knownSlots } from '../../placement/wanted.ts';
+import { hasGuard } from '../../lib/limits/needs-lease.ts';
+import { sharesMark } from '../../dynos/placement/slot-volumes.ts';
+import { knownSlots } from '../../dynos/placement/wanted.ts';
 import { busyDynos } from '../dynos/busy-dynos.ts';
 import type { Work } from '../work.ts';
 

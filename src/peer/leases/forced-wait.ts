@@ -1,7 +1,7 @@
 import { failsOver } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
-import { WAIT_MS } from '../../mirrors/failover-wait.ts';
-import { votersOf } from '../../roles/ballot.ts';
+import { WAIT_MS } from '../../data/live-copies/failover-wait.ts';
+import { votersOf } from '../../data/roles/ballot.ts';
 import { pledgedMs } from '../mirror-world.ts';
 import type { PeerState } from '../state.ts';
 import { latestRoles, needsMajority } from './volume-terms.ts';

@@ -2,14 +2,14 @@
  * Tells the guards of dynos on volumes when to kill them: at the end of the first of their leases, or never. A dyno that
  * has a guard may be running, so its leases are not released.
  */
-import type { LeaseEvent } from '../../dynos/types.ts';
+import type { LeaseEvent } from '../../dynos/life/types.ts';
 import type { DynoId } from '../../ids.ts';
-import { LEASE_MS, newLease, WARNING_MS, type Guard } from '../../leases/lease.ts';
-import { bidderOf, isReplaced, type Bidder, type Mount } from '../../leases/volume-lease.ts';
+import { LEASE_MS, newLease, WARNING_MS, type Guard } from '../../dynos/leases/lease.ts';
+import { bidderOf, isReplaced, type Bidder, type Mount } from '../../dynos/leases/volume-lease.ts';
 import { failsOver } from '../../ledger/volumes/holders.ts';
 import { isPledged } from '../../ledger/volumes/roles.ts';
-import { PROMISE_MS, type LeaseWait } from '../../limits/lease-waits.ts';
-import { hasGuard } from '../../limits/needs-lease.ts';
+import { PROMISE_MS, type LeaseWait } from '../../lib/limits/lease-waits.ts';
+import { hasGuard } from '../../lib/limits/needs-lease.ts';
 import { uptimeOf } from '../../step.ts';
 import { busyDynos } from '../dynos/busy-dynos.ts';
 import { onDyno } from '../dynos/dynos-part.ts';

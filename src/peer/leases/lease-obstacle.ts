@@ -1,15 +1,15 @@
-import { phaseOf } from '../../dynos/life.ts';
+import { phaseOf } from '../../dynos/life/life.ts';
 import type { DynoPhase } from '../../facts.ts';
-import { hasRival } from '../../leases/electorate.ts';
-import type { Bid, Round } from '../../leases/lease.ts';
-import { isTaken } from '../../leases/voter.ts';
-import { verdictOf } from '../../membership/membership.ts';
-import type { WantedSlot } from '../../placement/types.ts';
+import { hasRival } from '../../dynos/leases/electorate.ts';
+import type { Bid, Round } from '../../dynos/leases/lease.ts';
+import { isTaken } from '../../dynos/leases/voter.ts';
+import { verdictOf } from '../../hosts/membership/membership.ts';
+import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { uptimeOf } from '../../step.ts';
 import type { PeerState } from '../state.ts';
 import type { Work } from '../work.ts';
-import { isVolumeBid, leasableVolumes, type Bidder } from '../../leases/volume-lease.ts';
-import { NORMAL_VOLUME_WAITS, NORMAL_WAITS, type LeaseWait } from '../../limits/lease-waits.ts';
+import { isVolumeBid, leasableVolumes, type Bidder } from '../../dynos/leases/volume-lease.ts';
+import { NORMAL_VOLUME_WAITS, NORMAL_WAITS, type LeaseWait } from '../../lib/limits/lease-waits.ts';
 
 type Words = {
   readonly subject: string;

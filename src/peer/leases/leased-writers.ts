@@ -1,7 +1,7 @@
-import { bidderOf, type Mount } from '../../leases/volume-lease.ts';
-import { isTaken } from '../../leases/voter.ts';
+import { bidderOf, type Mount } from '../../dynos/leases/volume-lease.ts';
+import { isTaken } from '../../dynos/leases/voter.ts';
 import { failsOver } from '../../ledger/volumes/holders.ts';
-import { hasGuard } from '../../limits/needs-lease.ts';
+import { hasGuard } from '../../lib/limits/needs-lease.ts';
 import { uptimeOf, type Now } from '../../step.ts';
 import type { PeerState } from '../state.ts';
 import { doAllPledge, leaseEndOf, mirroredAt, needsMajority } from './volume-terms.ts';

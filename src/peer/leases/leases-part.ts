@@ -1,13 +1,13 @@
-import type { DynoLife } from '../../dynos/types.ts';
+import type { DynoLife } from '../../dynos/life/types.ts';
 import type { DynoId, PeerId } from '../../ids.ts';
-import { LEASE_MS, newLease, RENEW_MS, RETRY_MS, ROUND_MS, WARNING_MS } from '../../leases/lease.ts';
-import type { Lease, LeaseAsk, LeaseMessage, LeaseVote, Round } from '../../leases/lease.ts';
-import { releasePromise } from '../../leases/voter.ts';
-import { bidderOf, isReplaced, isVolumeBid, leasableVolumes } from '../../leases/volume-lease.ts';
-import type { Bidder } from '../../leases/volume-lease.ts';
+import { LEASE_MS, newLease, RENEW_MS, RETRY_MS, ROUND_MS, WARNING_MS } from '../../dynos/leases/lease.ts';
+import type { Lease, LeaseAsk, LeaseMessage, LeaseVote, Round } from '../../dynos/leases/lease.ts';
+import { releasePromise } from '../../dynos/leases/voter.ts';
+import { bidderOf, isReplaced, isVolumeBid, leasableVolumes } from '../../dynos/leases/volume-lease.ts';
+import type { Bidder } from '../../dynos/leases/volume-lease.ts';
 import { FORMAT_WITH_HEARTBEATS } from '../../ledger/format.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
-import type { WantedSlot } from '../../placement/types.ts';
+import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { uptimeOf } from '../../step.ts';
 import { busyDynos } from '../dynos/busy-dynos.ts';
 import { onDyno } from '../dynos/dynos-part.ts';
@@ -19,18 +19,18 @@ import { COUNT_MAX } from '../parsing/read-fields.ts';
 import { sendJoined } from './send-joined.ts';
 import { answerAsk, followElectorate, releaseBid, tellVoters } from './voter-part.ts';
 import { isMadeFrom, random, withEntry, withoutEntry, type Work } from '../work.ts';
-import type { LeaseWait } from '../../limits/lease-waits.ts';
-import { distanceMs } from '../../membership/round-trips.ts';
-import { travelMs } from '../../membership/timing.ts';
-import { verdictOf } from '../../membership/membership.ts';
-import { hasGuard } from '../../limits/needs-lease.ts';
+import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
+import { distanceMs } from '../../hosts/membership/round-trips.ts';
+import { travelMs } from '../../hosts/membership/timing.ts';
+import { verdictOf } from '../../hosts/membership/membership.ts';
+import { hasGuard } from '../../lib/limits/needs-lease.ts';
 import { askForPledges } from './pledges-part.ts';
 import { needsMajority } from './volume-terms.ts';
 
 /** The resolution of /proc/uptime. */
 const UPTIME_STEP_MS = 10;
 
-/** Obtains and renews the leases of this peer's singleton dynos and volumes; see `src/leases/lease.ts`. */
+/** Obtains and renews the leases of this peer's singleton dynos and volumes; see `src/dynos/leases/lease.ts`. */
 export function tendLeases(work: Work): void {
   const { state, now } = work;
   followElectorate(work);

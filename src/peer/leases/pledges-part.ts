@@ -1,13 +1,13 @@
-/* Asks for pledges and gives them; see `src/leases/pledge.ts`. */
+/* Asks for pledges and gives them; see `src/data/live-copies/pledge.ts`. */
 import type { ErrorRecord } from '../../errors.ts';
 import type { PeerId } from '../../ids.ts';
-import { RENEWALS_MAX, RETRY_MS } from '../../leases/lease.ts';
-import { jointKey, pledgeFrom, type Pledge, type PledgeMessage } from '../../leases/pledge.ts';
+import { RENEWALS_MAX, RETRY_MS } from '../../dynos/leases/lease.ts';
+import { jointKey, pledgeFrom, type Pledge, type PledgeMessage } from '../../data/live-copies/pledge.ts';
 import type { Command } from '../../ledger/command.ts';
 import { FORMAT_WITH_QUIET_REST } from '../../ledger/format.ts';
 import { isPledged } from '../../ledger/volumes/roles.ts';
-import { leaseMsOf } from '../../mirrors/failover-wait.ts';
-import { votersOf } from '../../roles/ballot.ts';
+import { leaseMsOf } from '../../data/live-copies/failover-wait.ts';
+import { votersOf } from '../../data/roles/ballot.ts';
 import { uptimeOf } from '../../step.ts';
 import type { PeerEvent } from '../events.ts';
 import type { PeerState } from '../state.ts';

@@ -1,5 +1,5 @@
 import type { PeerId } from '../../ids.ts';
-import { RENEWALS_MAX, type LeaseAsk, type LeaseVote } from '../../leases/lease.ts';
+import { RENEWALS_MAX, type LeaseAsk, type LeaseVote } from '../../dynos/leases/lease.ts';
 import type { Work } from '../work.ts';
 
 /** Sends renewals, or the votes on them, to one peer as one message. That peer must know format 16. */

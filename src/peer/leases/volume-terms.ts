@@ -1,17 +1,17 @@
-import { verdictOf } from '../../membership/membership.ts';
-import type { Pledge } from '../../leases/pledge.ts';
-import { bidderOf, leasableVolumes, volumeSlot, type Mount } from '../../leases/volume-lease.ts';
+import { verdictOf } from '../../hosts/membership/membership.ts';
+import type { Pledge } from '../../data/live-copies/pledge.ts';
+import { bidderOf, leasableVolumes, volumeSlot, type Mount } from '../../dynos/leases/volume-lease.ts';
 import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
 import { failsOver } from '../../ledger/volumes/holders.ts';
 import type { Roles } from '../../ledger/volumes/roles-types.ts';
 import { firstRoles, isNewer, isPledged } from '../../ledger/volumes/roles.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
-import type { LeaseWait } from '../../limits/lease-waits.ts';
+import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { peerStatusesIn } from '../peer-statuses.ts';
 import type { PeerState } from '../state.ts';
-import { volumesById } from '../../mirrors/held-mirrors.ts';
+import { volumesById } from '../../data/live-copies/held-mirrors.ts';
 
 /** Undefined if the volume has never had a mirror. */
 export function mirroredAt({ fold }: PeerState, { volume }: Pick<Mount, 'volume'>): OwnedVolume | undefined {
@@ -33,7 +33,7 @@ export function doAllPledge(state: PeerState): boolean {
   return haveUpgraded(peerStatusesIn(state), FORMAT_WITH_PLEDGES);
 }
 
-/** Whether the volume still has the lease that older agents know; see `src/leases/volume-lease.ts`. */
+/** Whether the volume still has the lease that older agents know; see `src/dynos/leases/volume-lease.ts`. */
 export function needsMajority(state: PeerState, mount: Pick<Mount, 'volume'>): boolean {
   const volume = mirroredAt(state, mount)?.volume;
   if (volume === undefined || !failsOver(volume)) return false;

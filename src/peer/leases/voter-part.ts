@@ -1,7 +1,7 @@
-import { electorateOf } from '../../leases/electorate.ts';
-import type { Bid, LeaseAsk, LeaseMessage, LeaseVote } from '../../leases/lease.ts';
-import { isReplaced } from '../../leases/volume-lease.ts';
-import { castVote, joinElectorate, releasePromise } from '../../leases/voter.ts';
+import { electorateOf } from '../../dynos/leases/electorate.ts';
+import type { Bid, LeaseAsk, LeaseMessage, LeaseVote } from '../../dynos/leases/lease.ts';
+import { isReplaced } from '../../dynos/leases/volume-lease.ts';
+import { castVote, joinElectorate, releasePromise } from '../../dynos/leases/voter.ts';
 import { uptimeOf } from '../../step.ts';
 import type { Work } from '../work.ts';
 

@@ -1,9 +1,9 @@
-import { boundHosts } from '../../images/image-hosts.ts';
+import { boundHosts } from '../../deploys/images/image-hosts.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { isUnderWay, missingVariants } from '../../variants/plan-variants.ts';
+import { isUnderWay, missingVariants } from '../../deploys/variants/plan-variants.ts';
 
 /** Whether a volume or pin ties the app to a host for which the release's variant is under way. */
 export function isVariantComing(

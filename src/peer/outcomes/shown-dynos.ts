@@ -4,8 +4,8 @@ import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { FORMAT } from '../../ledger/format.ts';
 import type { View } from '../../ledger/view.ts';
-import { knownSlots } from '../../placement/wanted.ts';
-import { dynosByApp } from '../../reports/dynos-by-app.ts';
+import { knownSlots } from '../../dynos/placement/wanted.ts';
+import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 
 /** The dynos' resources with the mark `outdated`. A restart or setting makes no release, so clients cannot tell. */
 export function shownDynos(

@@ -6,7 +6,7 @@
  * 2. The router's log shows what visitors get (`src/peer/outcomes/visits.ts`). That never delays a release.
  */
 import { usesData } from '../../api/updates/point-data.ts';
-import { LONG_START_MS } from '../../dynos/timeouts.ts';
+import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
 import type { DynoId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -16,7 +16,7 @@ import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Failure } from '../../ledger/releases/outcomes/outcome-types.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { dynosByApp } from '../../reports/dynos-by-app.ts';
+import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import type { Step } from '../../step.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import {

@@ -1,6 +1,6 @@
 /* Compares what visitors get from a release with what the same pages gave before it. */
 import type { PeerId } from '../../ids.ts';
-import type { LogLine } from '../../logs/line.ts';
+import type { LogLine } from '../../monitoring/logs/line.ts';
 
 /** How many of the router's newest lines each reading takes. */
 export const VISITS_PER_READ = 200;

@@ -7,9 +7,9 @@ import {
   type Edit,
   type FactsDelta,
   type FactsVersion,
-} from '../../deltas/delta.ts';
-import type { FactsMessage } from '../../deltas/exchange.ts';
-import type { Piece } from '../../deltas/pages.ts';
+} from '../../hosts/deltas/delta.ts';
+import type { FactsMessage } from '../../hosts/deltas/exchange.ts';
+import type { Piece } from '../../hosts/deltas/pages.ts';
 import type { PeerId } from '../../ids.ts';
 import { parseFact } from './parse-facts.ts';
 import { choiceIn, countIn, fieldsOf, Flaw, listIn, textIn, type Fields } from './read-fields.ts';

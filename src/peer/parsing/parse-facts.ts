@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import type { PeerFacts } from '../../facts.ts';
 import { COUNT_MAX, Flaw } from './read-fields.ts';
-import { PROBLEM_LENGTH_MAX } from '../../reports/replica.ts';
-import { FILES_LISTED_MAX, PATH_LENGTH_MAX } from '../../reports/mirror.ts';
+import { PROBLEM_LENGTH_MAX } from '../../lib/reports/replica.ts';
+import { FILES_LISTED_MAX, PATH_LENGTH_MAX } from '../../lib/reports/mirror.ts';
 
 /** The longest crash reason in `ends`. A longer one makes peers reject the whole record. */
 export const END_LENGTH_MAX = 300;

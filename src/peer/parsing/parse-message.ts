@@ -1,10 +1,10 @@
 import { z } from 'zod';
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { GossipMessage, PeerMessage } from '../messages.ts';
 import { FACTS_READERS } from './parse-deltas.ts';
 import { parseSwim } from './parse-swim.ts';
 import { COUNT_MAX, Flaw, listIn, textIn, type Fields } from './read-fields.ts';
-import { RENEWALS_MAX, VOTES } from '../../leases/lease.ts';
+import { RENEWALS_MAX, VOTES } from '../../dynos/leases/lease.ts';
 
 // A frame holds a few hundred KiB; this only keeps one message from filling our maps.
 const ENTRIES_MAX = 100_000;

@@ -1,5 +1,5 @@
 import type { PeerId } from '../../ids.ts';
-import type { Evidence, Rumour, SwimMessage } from '../../membership/types.ts';
+import type { Evidence, Rumour, SwimMessage } from '../../hosts/membership/types.ts';
 import { choiceIn, countIn, fieldsOf, Flaw, listIn, textIn, type Fields } from './read-fields.ts';
 
 // These keep one message from filling our maps.

@@ -1,25 +1,25 @@
 /*
  * Service names let the dynos of a group reach each other as in a Compose project. The path of a connection to `db:5432`:
  *
- * 1. The dyno's /etc/hosts gives `db` a fixed address (agent/runtimes/docker/networks/hosts-files.ts).
+ * 1. The dyno's /etc/hosts gives `db` a fixed address (agent/dynos/runtimes/docker/networks/hosts-files.ts).
  * 2. The host's firewall sends that address and port, from this dyno only, to a port of the router
- *    (agent/runtimes/docker/networks/group-rules.ts).
+ *    (agent/dynos/runtimes/docker/networks/group-rules.ts).
  * 3. The router checks that the client is a dyno of the group. It then treats the connection like one to an internal
- *    port (agent/router/ports/port-listeners.ts).
+ *    port (agent/network/router/ports/port-listeners.ts).
  *
  * This file derives all three, and agent/peer/group-keeper.ts applies them. None needs a running agent, and a service
- * that moves changes only the router's table. src/routing/ports/open-services.ts adds unlisted ports, UDP and DNS.
+ * that moves changes only the router's table. src/network/routing/ports/open-services.ts adds unlisted ports, UDP and DNS.
  */
 import { anyPortOf, servicePorts, type ServicePort } from '../../ledger/groups/service-ports.ts';
 import type { GroupLinks, NetworkedDyno } from '../../interfaces/group-network.ts';
 import { groupsOf, holdersAmong, type Group } from '../../ledger/groups/groups-of.ts';
-import type { RouteTable, ServiceRoute } from '../../routing/table.ts';
+import type { RouteTable, ServiceRoute } from '../../network/routing/table.ts';
 import { candidatesOf, type RouteIndex } from './route-index.ts';
 import { routePort } from './route-table.ts';
 import type { RouteCandidate } from './route-targets.ts';
 import type { PeerState } from '../state.ts';
 import { neighboursOf } from '../../ledger/groups/networks-of.ts';
-import { NAME_SERVER, OPEN_SOCKETS } from '../../routing/ports/open-services.ts';
+import { NAME_SERVER, OPEN_SOCKETS } from '../../network/routing/ports/open-services.ts';
 
 const DNS_PORT = 53;
 

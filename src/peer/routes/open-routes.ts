@@ -1,10 +1,10 @@
 import type { GroupNetwork } from '../../interfaces/group-network.ts';
 import { anyPortOf } from '../../ledger/groups/service-ports.ts';
-import type { OpenClient, RouteTable } from '../../routing/table.ts';
+import type { OpenClient, RouteTable } from '../../network/routing/table.ts';
 import { namesFor, type LocalGroup } from './group-routes.ts';
 import type { PeerState } from '../state.ts';
 
-/** The part of the route table for open apps and shared networks. See src/routing/ports/open-services.ts. */
+/** The part of the route table for open apps and shared networks. See src/network/routing/ports/open-services.ts. */
 export function openRoutes(
   state: PeerState,
   groups: readonly LocalGroup[],

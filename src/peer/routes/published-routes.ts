@@ -8,8 +8,8 @@ import { candidatesOf, type RouteIndex } from './route-index.ts';
 import { routePort } from './route-table.ts';
 import type { RouteCandidate } from './route-targets.ts';
 import type { PeerState } from '../state.ts';
-import type { PublishedRoute, RouteTable } from '../../routing/table.ts';
-import { agentPorts } from '../../local-names/agent-ports.ts';
+import type { PublishedRoute, RouteTable } from '../../network/routing/table.ts';
+import { agentPorts } from '../../network/local-names/agent-ports.ts';
 
 /**
  * The routes of published ports. A removed host has none.

@@ -1,7 +1,7 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import { misleadingDates, type TimeSpan } from '../../ledger/releases/file-times.ts';
-import type { WantedSlot } from '../../placement/types.ts';
-import type { RouteTable } from '../../routing/table.ts';
+import type { WantedSlot } from '../../dynos/placement/types.ts';
+import type { RouteTable } from '../../network/routing/table.ts';
 import type { PeerState } from '../state.ts';
 
 /** Every change of a route asks about every dyno, and an old release is read from disk. */

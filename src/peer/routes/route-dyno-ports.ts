@@ -1,8 +1,8 @@
 import type { DynoPorts } from '../../ledger/traffic/rule-types.ts';
 import { webPortsOf } from '../../ledger/traffic/web-ports-of.ts';
 import type { View } from '../../ledger/view.ts';
-import type { WantedSlot } from '../../placement/types.ts';
-import type { RouteTable } from '../../routing/table.ts';
+import type { WantedSlot } from '../../dynos/placement/types.ts';
+import type { RouteTable } from '../../network/routing/table.ts';
 import type { PeerState } from '../state.ts';
 
 /** The ports of the local web dynos that have TLS or several ports. */

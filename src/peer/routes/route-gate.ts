@@ -1,6 +1,6 @@
 import { privateSuffixes } from '../../ledger/https/private-names.ts';
 import { isGuarded } from '../../ledger/traffic/routing-rules.ts';
-import type { RouteTable } from '../../routing/table.ts';
+import type { RouteTable } from '../../network/routing/table.ts';
 import type { PeerState } from '../state.ts';
 
 type GateFields = Pick<RouteTable, 'privateSuffixes' | 'dynoHosts' | 'guardedDynos' | 'allowedNetworks'>;

@@ -1,13 +1,13 @@
-import { dynosByApp } from '../../reports/dynos-by-app.ts';
-import type { DynoLife } from '../../dynos/types.ts';
+import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
+import type { DynoLife } from '../../dynos/life/types.ts';
 import type { DynoFact, PeerFacts } from '../../facts.ts';
 import type { AppId, PeerId } from '../../ids.ts';
-import { verdictOf } from '../../membership/membership.ts';
+import { verdictOf } from '../../hosts/membership/membership.ts';
 import { routerPlaces } from './reach.ts';
 import { localCandidate, remoteCandidate, type RouteCandidate } from './route-targets.ts';
 import type { PeerState } from '../state.ts';
 import { isMadeFrom } from '../work.ts';
-import { areNear } from '../../nearness/places.ts';
+import { areNear } from '../../hosts/nearness/places.ts';
 import { placesIn } from '../places-in.ts';
 
 /** Peers that receive traffic. A `restarting` peer's router and dynos keep running without its agent. */

@@ -1,7 +1,7 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import { routingRules } from '../../ledger/traffic/routing-rules.ts';
-import { hstsValue } from '../../routing/hsts-value.ts';
-import type { RouteApp, RouteTarget } from '../../routing/table.ts';
+import { hstsValue } from '../../network/routing/hsts-value.ts';
+import type { RouteApp, RouteTarget } from '../../network/routing/table.ts';
 
 /** The app's rules for the router. The dynos of an ended canary still need one, to keep requests away until they stop. */
 export function routePolicy(

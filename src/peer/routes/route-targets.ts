@@ -1,8 +1,8 @@
-import { phaseOf } from '../../dynos/life.ts';
-import type { DynoLife } from '../../dynos/types.ts';
+import { phaseOf } from '../../dynos/life/life.ts';
+import type { DynoLife } from '../../dynos/life/types.ts';
 import type { DynoFact, DynoPhase } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
-import type { RouteTarget } from '../../routing/table.ts';
+import type { RouteTarget } from '../../network/routing/table.ts';
 import type { Place } from '../../place.ts';
 import { isCanaryIndex } from '../../ledger/traffic/canary-dynos.ts';
 

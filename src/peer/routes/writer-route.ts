@@ -1,7 +1,7 @@
-import { REPLICATION_TYPE } from '../../databases/takes-orders.ts';
+import { REPLICATION_TYPE } from '../../lib/databases/takes-orders.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { replicatedFor } from '../../ledger/volumes/roles.ts';
-import type { InternalPortRoute } from '../../routing/table.ts';
+import type { InternalPortRoute } from '../../network/routing/table.ts';
 import { upTargets, type RouteCandidate } from './route-targets.ts';
 
 /**

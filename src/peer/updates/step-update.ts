@@ -2,8 +2,8 @@
  * An automatic update goes back if it never comes up, or answers with errors. Each state is an `image.trial` op, so any
  * peer can continue.
  *
- * 1. `watching`: `agent/images/save-first.ts` records the current release and its restore point, before the new release.
- * 2. `kept`: the host of a dyno saw it serve, or cannot rule that out (`agent/updates/record-served.ts`). Now only
+ * 1. `watching`: `agent/deploys/images/save-first.ts` records the current release and its restore point, before the new release.
+ * 2. `kept`: the host of a dyno saw it serve, or cannot rule that out (`agent/deploys/updates/record-served.ts`). Now only
  *    errors can undo the update. With notes, which say why it stays in spite of them, this state is final.
  * 3. `restoring`: the update has failed (`src/peer/updates/judge-update.ts`). Placement stops the app. A job then saves the
  *    present data and brings back the point's, as in a person's rollback.
@@ -12,7 +12,7 @@
  * Invariant: once the new image has served, the old one returns only together with its data.
  */
 import { runningDynos } from '../../api/dynos/dyno.ts';
-import { boundHosts } from '../../images/image-hosts.ts';
+import { boundHosts } from '../../deploys/images/image-hosts.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { CommandOf } from '../../ledger/command.ts';
@@ -20,7 +20,7 @@ import { isRestoring, releaseOfTrial } from '../../ledger/images/image-trial.ts'
 import type { ImageTrial } from '../../ledger/images/image-types.ts';
 import { findPoint, POINT_ID_CHARS, runningJob } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
-import { uuidOf } from '../../names/uuid-of.ts';
+import { uuidOf } from '../../lib/names/uuid-of.ts';
 import { judgeUpdate, rollbackHint } from './judge-update.ts';
 import type { VarOpener } from './outside-database.ts';
 

@@ -9,7 +9,7 @@ import type { OrderedCommand, Owned } from '../../ledger/ordered-apps/ordered-ty
 import { findLink } from '../../ledger/sites/links.ts';
 import type { SiteId } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { realName } from '../../settings/dotted-names.ts';
+import { realName } from '../../lib/settings/dotted-names.ts';
 import type { AppOrder, AppsOrder } from './apps-part.ts';
 import { lastLiveMark, recorded, type OrderedApp } from './attempts.ts';
 import { deployedOf } from './deployed.ts';

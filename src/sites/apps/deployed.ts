@@ -1,4 +1,4 @@
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { ORDER_USER } from '../../ledger/ordered-apps/ordered-types.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';

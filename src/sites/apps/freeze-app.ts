@@ -1,4 +1,4 @@
-import { isKithServer } from '../../databases/servers.ts';
+import { isKithServer } from '../../lib/databases/servers.ts';
 import { DEFAULT_SIZE, parseSize } from '../../dyno-sizes.ts';
 import type { ProcessType } from '../../ids.ts';
 import { findAddonById, varsOf } from '../../ledger/addons/attachments.ts';

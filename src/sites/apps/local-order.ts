@@ -1,4 +1,4 @@
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { AppId } from '../../ids.ts';
 import type { LocalPeer } from '../../interfaces/local-peer.ts';
 import { digest } from '../../ledger/codec.ts';
@@ -9,7 +9,7 @@ import type { View } from '../../ledger/view.ts';
 import type { AppGroup } from '../../ledger/groups/group-types.ts';
 import { groupsOf } from '../../ledger/groups/groups-of.ts';
 import type { AppOrder } from './apps-part.ts';
-import { localIdOf } from './local-app.ts';
+import { localIdOf } from '../../ledger/ordered-apps/local-app.ts';
 
 /** Identifies what an order asks for. A site's ledger has `version` only sealed, so the mark gives no var away. */
 export const markOf = remembered(({ version, config }: AppOrder): string =>

@@ -27,7 +27,7 @@ import { namesakesOf, whyTaken } from './adoption.ts';
 import type { AppOrder, AppReport, AppsOrder } from './apps-part.ts';
 import { advanced, givenUp, isOrdered, recorded, resumed, stopping, type OrderedApp } from './attempts.ts';
 import { deployedOf } from './deployed.ts';
-import { localIdOf } from './local-app.ts';
+import { localIdOf } from '../../ledger/ordered-apps/local-app.ts';
 import { markOf } from './local-order.ts';
 import { absentDataHost, type HostCount } from './site-hosts.ts';
 import { settingCommands } from './write-settings.ts';

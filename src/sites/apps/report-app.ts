@@ -5,7 +5,7 @@ import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import { adoptionText } from './adoption.ts';
 import { REASON_CHARS_MAX, type AppOrder, type AppReport } from './apps-part.ts';
 import { deployedOf } from './deployed.ts';
-import { localAppOf } from './local-app.ts';
+import { localAppOf } from '../../ledger/ordered-apps/local-app.ts';
 import { markOf } from './local-order.ts';
 import { planApp, windowOf, type AppSight } from './plan-app.ts';
 import { absentDataHost } from './site-hosts.ts';

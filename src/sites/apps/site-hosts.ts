@@ -1,4 +1,4 @@
-import { isKithServer } from '../../databases/servers.ts';
+import { isKithServer } from '../../lib/databases/servers.ts';
 import type { PeerFacts } from '../../facts.ts';
 import type { BlobId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
@@ -10,7 +10,7 @@ import { slugFor } from '../../ledger/releases/type-images.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
-import { dataDiskTrouble, diskNeedMiB } from '../../limits/disk-need.ts';
+import { dataDiskTrouble, diskNeedMiB } from '../../lib/limits/disk-need.ts';
 import { runsStack } from '../../stacks.ts';
 import type { Shipment } from '../files/shipment.ts';
 

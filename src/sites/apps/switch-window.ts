@@ -1,5 +1,5 @@
-import type { Schedule } from '../../schedule/schedule-types.ts';
-import { isClockSet, lastTick, nextTick } from '../../schedule/schedule.ts';
+import type { Schedule } from '../../dynos/schedule/schedule-types.ts';
+import { isClockSet, lastTick, nextTick } from '../../dynos/schedule/schedule.ts';
 
 /** Long enough for a reboot at the wrong moment. A site that comes back later must not switch in its opening hours. */
 const OPEN_MS = 15 * 60_000;

@@ -2,7 +2,7 @@
  * An entrance cannot dial the home, so a few hosts of the home keep spare connections to it, called lanes. Each lane carries
  * one visitor and then closes. Visitors therefore share no TCP connection, and a download cannot stall the others.
  *
- * 1. The entrance's router reads the hostname, and passes the connection to its agent (agent/router/doorstep/).
+ * 1. The entrance's router reads the hostname, and passes the connection to its agent (agent/network/router/sni-routing/).
  * 2. The agent offers the visitor on a spare lane. Without a prompt answer, it also asks another host.
  * 3. A home host introduces the visitor to its router, answers `taken`, and opens another lane.
  * 4. Only the first host to answer gets the visitor's bytes, so no request is sent twice.

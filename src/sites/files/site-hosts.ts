@@ -3,7 +3,7 @@ import type { PeerFacts } from '../../facts.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { LinkPart } from '../../interfaces/site-links.ts';
 import type { View } from '../../ledger/view.ts';
-import { canUseDocker, hasStack, neededStack, ordersContainers } from '../../stack/stack-order.ts';
+import { canUseDocker, hasStack, neededStack, ordersContainers } from '../../deploys/stack/stack-order.ts';
 import { archOfKey } from '../../stacks.ts';
 import type { Shipment } from './shipment.ts';
 

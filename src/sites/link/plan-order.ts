@@ -3,7 +3,7 @@
  * of each of the office's logs. A host may replace an order only if it has all those ops. So a host that is behind, split
  * off or restored from a backup cannot take a site back, however many ops it writes and whatever its clock says.
  */
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { AuthorLogs } from '../../ledger/author-logs.ts';
 import { digest } from '../../ledger/codec.ts';
 import type { Basis, Link, OrderStamp } from '../../ledger/sites/site-types.ts';

@@ -4,7 +4,7 @@ import { isTarget, liveRollouts, planOf } from '../../ledger/rollouts/rollouts.t
 import type { SiteId } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { AppId } from '../../ids.ts';
-import type { LogDrainMessage } from '../../logs/drain-frame.ts';
+import type { LogDrainMessage } from '../../monitoring/logs/drain-frame.ts';
 
 export const BATCH_LINES = 500;
 export const BATCH_CHARS = 256 * 1024;

@@ -1,4 +1,4 @@
-import { blobsInReach } from '../../blobs/reach.ts';
+import { blobsInReach } from '../../hosts/blobs/reach.ts';
 import { PlatformError } from '../../errors.ts';
 import type { Edition, Rollout } from '../../ledger/rollouts/rollout-types.ts';
 import { deployCommand, editionFor, editionsInUse, filesOf } from '../../ledger/rollouts/rollouts.ts';

@@ -4,7 +4,7 @@
  */
 import { dequal } from 'dequal';
 import type { SiteChange } from '../../api/sites/site-change.ts';
-import { remembered } from '../../collections/remembered.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { AppId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { Rollout, RolloutPlan } from '../../ledger/rollouts/rollout-types.ts';
@@ -21,7 +21,7 @@ import {
 } from '../../ledger/rollouts/rollouts.ts';
 import type { SiteId } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { exactDuration } from '../../text/duration.ts';
+import { exactDuration } from '../../lib/text/duration.ts';
 import { stoppedType } from './closing.ts';
 import { varsMarkOf } from './orders.ts';
 import { skipsWindow, type Labelled } from './returns.ts';

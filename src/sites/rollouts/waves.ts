@@ -18,7 +18,7 @@ import {
 } from '../../ledger/rollouts/rollout-types.ts';
 import { hasReached } from '../../ledger/rollouts/rollouts.ts';
 import type { SiteId } from '../../ledger/sites/site-types.ts';
-import { plainLine } from '../../text/plain-text.ts';
+import { plainLine } from '../../lib/text/plain-text.ts';
 
 /** What a site reports about an edition. It is `behind` until it starts to switch. */
 export type Standing = 'behind' | 'switching' | 'live' | 'failed' | 'changed';

@@ -3,8 +3,8 @@ import type { SiteLinks } from '../../interfaces/site-links.ts';
 import { SAFEGUARDS } from '../../ledger/safeguards/safeguard-types.ts';
 import { linksOf } from '../../ledger/sites/links.ts';
 import type { View } from '../../ledger/view.ts';
-import { isOpen } from '../../upgrades/finish/step-lists.ts';
-import { kindOf, UPGRADE_STEPS } from '../../upgrades/upgrade-steps.ts';
+import { isOpen } from '../../hosts/upgrades/finish/step-lists.ts';
+import { kindOf, UPGRADE_STEPS } from '../../hosts/upgrades/upgrade-steps.ts';
 import { STEPS_PART, type ReportedStep } from './steps-part.ts';
 
 export const AWAY = 'Away. Its steps can be applied once it is back';

@@ -6,12 +6,12 @@ import type { View } from '../../../src/ledger/view.ts';
 import { STOPPED_REUSE } from '../../../src/ledger/traffic/stopped-reuse.ts';
 import { routePolicy } from '../../../src/peer/routes/route-policy.ts';
 import { APP_ID, app } from './builders.ts';
-import { dynoFact, peerFacts, wantedSlot } from '../../placement/builders.ts';
-import type { Unplaced } from '../../../src/placement/types.ts';
-import { brokenRules } from '../../../src/problems/checks/network.ts';
-import { diagnose } from '../../../src/problems/diagnose.ts';
-import type { Examination, Problem } from '../../../src/problems/problem-types.ts';
-import { sightOf } from '../../problems/sights.ts';
+import { dynoFact, peerFacts, wantedSlot } from '../../dynos/placement/builders.ts';
+import type { Unplaced } from '../../../src/dynos/placement/types.ts';
+import { brokenRules } from '../../../src/monitoring/problems/checks/network.ts';
+import { diagnose } from '../../../src/monitoring/problems/diagnose.ts';
+import type { Examination, Problem } from '../../../src/monitoring/problems/problem-types.ts';
+import { sightOf } from '../../monitoring/problems/sights.ts';
 
 const [attic, barn, cellar] = ['attic', 'barn', 'cellar'] as PeerId[] as [PeerId, PeerId, PeerId];
 const blog = app();

@@ -10,9 +10,9 @@ import { peerRef } from '../../../src/api/peer-names.ts';
 import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import { app, APP_ID } from './builders.ts';
-import { doctorResource } from '../../../src/problems/doctor.ts';
-import type { OwnSight } from '../../../src/problems/sight.ts';
-import { sightOf } from '../../problems/sights.ts';
+import { doctorResource } from '../../../src/monitoring/problems/doctor.ts';
+import type { OwnSight } from '../../../src/monitoring/problems/sight.ts';
+import { sightOf } from '../../monitoring/problems/sights.ts';
 
 const ids = ['12D3KooWaaaaaa1', '12D3KooWbbbbbb2', '12D3KooWcccccc3'] as PeerId[];
 const [self, other, gone] = ids as [PeerId, PeerId, PeerId];

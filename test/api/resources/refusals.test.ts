@@ -2,15 +2,15 @@
 import { Readable } from 'node:stream';
 import { text as readText } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { AgentAddons } from '../../../agent/addons/agent-addons.ts';
+import { AgentAddons } from '../../../agent/data/addons/agent-addons.ts';
 import { Install } from '../../../agent/api/installs/install.ts';
 import { OpenStreams } from '../../../agent/api/open-streams.ts';
 import { ALL_ROUTES } from '../../../agent/api/resources/all-routes.ts';
 import { seesBackupsOf } from '../../../agent/api/resources/backup-schedules.ts';
 import { mustFindApp } from '../../../src/api/app.ts';
 import { mustBeAllowedCopy } from '../../../src/api/data/copy-access.ts';
-import { MARKER_VAR } from '../../../src/settings/compose-marker.ts';
-import { PROVIDER_VAR } from '../../../src/databases/servers.ts';
+import { MARKER_VAR } from '../../../src/lib/settings/compose-marker.ts';
+import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import type { AppId, BackupId, VolumeId } from '../../../src/ids.ts';
 import type { DataCopy } from '../../../src/ledger/backups/copy-types.ts';
 import type { Command } from '../../../src/ledger/command.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { emptyFold } from '../../../src/ledger/fold.ts';
-import { dynoFact, peerAt, wantedSlot } from '../../placement/builders.ts';
-import { slowStarts } from '../../../src/problems/checks/apps.ts';
+import { dynoFact, peerAt, wantedSlot } from '../../dynos/placement/builders.ts';
+import { slowStarts } from '../../../src/monitoring/problems/checks/apps.ts';
 
 test('doctor reports only dynos that have not come up for over a minute', () => {
   const dynos = [

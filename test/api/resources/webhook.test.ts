@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { parseRepositoryUrl } from '../../../src/names/repository-url.ts';
+import { parseRepositoryUrl } from '../../../src/lib/names/repository-url.ts';
 import { isFromGitHost, readEvent } from '../../../src/api/deploys/webhook.ts';
 
 const COMMIT = 'bffeb74224043ba2feb48d137756c8a9331c449a';

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import type { RolloutResource } from '../../../src/api/sites/rollout.ts';
 import { eventually } from '../../helpers/eventually.ts';
 import { siteInvite, siteWhen } from '../../helpers/sites.ts';
-import { packCheckout } from '../../upgrades/packages.ts';
+import { packCheckout } from '../../hosts/upgrades/packages.ts';
 import { answers, deploy, writeApp } from '../apps.ts';
 import { WAIT_MS } from '../cluster.ts';
 import { useJourney } from './journey.ts';

@@ -15,10 +15,10 @@ import { scriptsFolder, versionOfFiles } from '../../../outside/server-scripts.t
 import type { UpgradeResource } from '../../../src/api/hosts/upgrade.ts';
 import type { UpgradeStepsResource } from '../../../src/api/hosts/upgrade-step.ts';
 import { eventually } from '../../helpers/eventually.ts';
-import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../../upgrades/packages.ts';
-import { clusterProfile, WEB_PORTS } from '../../upgrades/cluster-profile.ts';
-import { addStores, furnish } from '../../upgrades/furnish.ts';
-import { Writer } from '../../upgrades/writer.ts';
+import { BROKEN, packAgent, packCheckout, packFiles, serveRegistry } from '../../hosts/upgrades/packages.ts';
+import { clusterProfile, WEB_PORTS } from '../../hosts/upgrades/cluster-profile.ts';
+import { addStores, furnish } from '../../hosts/upgrades/furnish.ts';
+import { Writer } from '../../hosts/upgrades/writer.ts';
 import { unpackAgent } from '../old-agents.ts';
 import { deploy, writeApp } from '../apps.ts';
 import { WAIT_MS } from '../cluster.ts';

@@ -1,5 +1,5 @@
 import type { AppId } from '../../../src/ids.ts';
-import { verdictOf } from '../../../src/membership/membership.ts';
+import { verdictOf } from '../../../src/hosts/membership/membership.ts';
 import { apart, differences, misrouted, unsettled } from '../invariants.ts';
 import type { SimPeer } from '../sim-peer.ts';
 import { Sim } from '../sim.ts';

@@ -4,7 +4,7 @@ import type { Command } from '../../../src/ledger/command.ts';
 import { write } from '../../../src/peer/commands-part.ts';
 import type { PeerState } from '../../../src/peer/state.ts';
 import { beginWork, type Work } from '../../../src/peer/work.ts';
-import { uuidOf } from '../../../src/names/uuid-of.ts';
+import { uuidOf } from '../../../src/lib/names/uuid-of.ts';
 import { Disk } from '../disk.ts';
 import type { SimPeer } from '../sim-peer.ts';
 

@@ -7,7 +7,7 @@ import { currentRelease, currentSlug } from '../../../src/ledger/releases/curren
 import { unitOf } from '../../../src/prng.ts';
 import { advanced, type OrderedApp } from '../../../src/sites/apps/attempts.ts';
 import { leftOut } from '../../../src/sites/apps/left-out.ts';
-import { localAppOf, localIdOf } from '../../../src/sites/apps/local-app.ts';
+import { localAppOf, localIdOf } from '../../../src/ledger/ordered-apps/local-app.ts';
 import { planApp } from '../../../src/sites/apps/plan-app.ts';
 import { readSettings } from '../../../src/sites/apps/read-settings.ts';
 import { msUntilWindow } from '../../../src/sites/apps/switch-window.ts';
@@ -24,7 +24,7 @@ import {
   TestPeer,
   WEB,
 } from '../../ledger/builders.ts';
-import { peerFacts } from '../../placement/builders.ts';
+import { peerFacts } from '../../dynos/placement/builders.ts';
 import { orderOf, TestSite, withCode } from './test-site.ts';
 
 vi.setConfig({ testTimeout: 60_000 });

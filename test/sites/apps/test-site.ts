@@ -19,10 +19,10 @@ import {
   type AppsOrder,
 } from '../../../src/sites/apps/apps-part.ts';
 import { freezeApp } from '../../../src/sites/apps/freeze-app.ts';
-import { localIdOf } from '../../../src/sites/apps/local-app.ts';
+import { localIdOf } from '../../../src/ledger/ordered-apps/local-app.ts';
 import { orderApp } from '../../../src/sites/apps/order-app.ts';
 import { appId, cluster, sealed, slugOf, unsealed, type TestPeer } from '../../ledger/builders.ts';
-import { peerFacts } from '../../placement/builders.ts';
+import { peerFacts } from '../../dynos/placement/builders.ts';
 
 let versions = 0;
 

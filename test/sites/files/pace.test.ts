@@ -6,7 +6,7 @@ import {
   stepPace,
   UNIT_BYTES,
   type SentUnit,
-} from '../../../src/sites/files/pace.ts';
+} from '../../../src/lib/limits/pace.ts';
 
 /** Sends through a modem with an endless buffer. From half time on, the download gets only `share` of the link. */
 function play(kbitPerS: number, tripMs: number, share = 1) {

@@ -5,12 +5,16 @@ import type { TLSSocket } from 'node:tls';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { answerExchange, FILE_SERVICE, type FileRequest } from '../../../agent/backups/sites/file-service.ts';
-import { keepBackedUp } from '../../../agent/backups/sites/keep-backed-up.ts';
-import { OfficeFolder } from '../../../agent/backups/sites/office-folder.ts';
+import {
+  answerExchange,
+  FILE_SERVICE,
+  type FileRequest,
+} from '../../../agent/data/backups/sites/file-service.ts';
+import { keepBackedUp } from '../../../agent/data/backups/sites/keep-backed-up.ts';
+import { OfficeFolder } from '../../../agent/data/backups/sites/office-folder.ts';
 import { openDataDir } from '../../../agent/boot/data-dir.ts';
 import { takeInviteAtStart } from '../../../agent/boot/joining/take-invite.ts';
-import { BY_KITH, signerOf } from '../../../agent/lib/link-keys.ts';
+import { BY_KITH, signerOf } from '../../../agent/sites/lib/link-keys.ts';
 import { acceptInvite } from '../../../agent/sites/link/accept-invite.ts';
 import { Connection } from '../../../agent/sites/link/connection.ts';
 import { exchangeVerdicts, greet, type Credentials } from '../../../agent/sites/link/handshake.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { BOOT_MS } from '../../../../src/roles/timing.ts';
+import { BOOT_MS } from '../../../../src/data/roles/timing.ts';
 import type { Cast } from '../server.ts';
 import { FAILOVER_MS, type DatabaseRound, type DatabaseRounds } from './round.ts';
 

@@ -12,7 +12,7 @@
  */
 import { notFound, PlatformError } from '../../../errors.ts';
 import type { AppId } from '../../../ids.ts';
-import { COMPLETED_VAR } from '../../../settings/compose-marker.ts';
+import { COMPLETED_VAR } from '../../../lib/settings/compose-marker.ts';
 import { mustNotBeLocked } from '../../access/admins-only.ts';
 import { actorOf } from '../../access/permissions.ts';
 import { attachmentsOf, isGoing } from '../../addons/attachments.ts';

@@ -3,7 +3,7 @@
  * used again, because a peer that has not heard of the restore may still drop the database with that id.
  */
 import type { AddonId, AppId } from '../../../ids.ts';
-import { uuidOf } from '../../../names/uuid-of.ts';
+import { uuidOf } from '../../../lib/names/uuid-of.ts';
 import type { Addon } from '../../addons/addon-types.ts';
 import type { App } from '../app-types.ts';
 

@@ -1,7 +1,7 @@
-import { serverKind } from '../../../databases/servers.ts';
+import { serverKind } from '../../../lib/databases/servers.ts';
 import { PlatformError } from '../../../errors.ts';
 import type { AddonId } from '../../../ids.ts';
-import { MARKER_VAR } from '../../../settings/compose-marker.ts';
+import { MARKER_VAR } from '../../../lib/settings/compose-marker.ts';
 import { actorOf, mayOperate } from '../../access/permissions.ts';
 import type { Addon, Attached } from '../../addons/addon-types.ts';
 import { findAddonById, isGoing } from '../../addons/attachments.ts';

@@ -1,4 +1,4 @@
-import { PROVIDER_VAR } from '../../../databases/servers.ts';
+import { PROVIDER_VAR } from '../../../lib/databases/servers.ts';
 import { DUMP_KEPT_MS } from '../../reach.ts';
 import type { UserEmail } from '../../values.ts';
 import type { View } from '../../view.ts';

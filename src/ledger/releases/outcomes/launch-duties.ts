@@ -1,4 +1,4 @@
-import { fromValues } from '../../../collections/from-values.ts';
+import { fromValues } from '../../../lib/collections/from-values.ts';
 import type { AppId, ReleaseId } from '../../../ids.ts';
 import type { App } from '../../apps/app-types.ts';
 import type { Duty } from '../../duty.ts';

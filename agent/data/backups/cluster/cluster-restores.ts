@@ -1,0 +1,128 @@
+import { Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
+import type { BackOff } from '../../../../src/back-off.ts';
+import { allVolumes } from '../../../../src/data/backups/obstacles.ts';
+import { PlatformError } from '../../../../src/errors.ts';
+import type { ClusterRestore } from '../../../../src/interfaces/backups.ts';
+import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
+import { UNTIL_STUCK } from '../../../lib/chores/chore-types.ts';
+import type { Chores } from '../../../lib/chores/chores.ts';
+import { serverUp } from '../finish-recovery.ts';
+import type { BackupParts } from '../parts.ts';
+import { untilReady } from '../recover-volume.ts';
+import type { Recoveries } from '../recoveries.ts';
+import { awaitedServers, loadingStep } from './loading-step.ts';
+import { originalWatch } from './original-cluster.ts';
+import { restoreCluster } from './restore-cluster.ts';
+import { readRestoreRecord, writeRestoreRecord } from './restore-record.ts';
+import { SiteClient } from '../sites/site-client.ts';
+
+type Notes = Promise<readonly string[]>;
+
+/** After a power cut, the target may boot later than this host. Each attempt may download a whole backup. */
+const RETRY: BackOff = { firstMs: 30_000, maxMs: 24 * 3_600_000 };
+const WORK = { kind: 'restore', key: 'cluster' } as const;
+
+/** A restore outlives its client and the agent, so a repeated request waits for the same result. */
+export class ClusterRestores {
+  readonly #parts: BackupParts;
+  readonly #recoveries: Recoveries;
+  #step: string | null = null;
+  #loading: Notes | null = null;
+  #running: { readonly source: string | null; readonly notes: Notes } | null = null;
+
+  constructor(parts: BackupParts, recoveries: Recoveries) {
+    this.#parts = parts;
+    this.#recoveries = recoveries;
+  }
+
+  async begin(asked: ClusterRestore): Notes {
+    const { source, file, signal } = asked;
+    for (let running = this.#running; running !== null; running = this.#running) {
+      const notes = await running.notes.catch(() => null);
+      if (notes === null) continue;
+      if (source === null || source !== running.source)
+        throw new PlatformError('conflict', 'Cannot restore: this peer has just restored another backup');
+      if (file !== null) await finished(Readable.from(file).resume());
+      return notes;
+    }
+    const parts =
+      signal === undefined
+        ? this.#parts
+        : { ...this.#parts, closing: AbortSignal.any([this.#parts.closing, signal]) };
+    const notes = restoreCluster(parts, asked, (step) => (this.#step = step)).catch((error: unknown) => {
+      this.#running = null;
+      throw error;
+    });
+    this.#running = { source, notes };
+    return notes;
+  }
+
+  step(): string | null {
+    const { localPeer } = this.#parts;
+    if (this.#loading !== null) return loadingStep(localPeer.view(), localPeer.peers(), localPeer.self);
+    return this.#running === null ? null : this.#step;
+  }
+
+  /** Call at the agent's start. */
+  resume(chores: Chores): void {
+    const run = async (): Promise<void> => {
+      const record = await readRestoreRecord(this.#parts);
+      if (record === null) return;
+      chores.keep(originalWatch(this.#parts, record));
+      chores.keep({
+        name: 'finish a restore',
+        work: WORK,
+        retry: RETRY,
+        withinMs: UNTIL_STUCK,
+        run: () => this.finish(record.source),
+      });
+    };
+    chores.keep({ name: 'read the record of a restore', run });
+  }
+
+  /** Null unless this host has restored its cluster from that source. */
+  async finish(source: string | null): Promise<readonly string[] | null> {
+    const record = await readRestoreRecord(this.#parts);
+    if (record === null || record.source !== source) return null;
+    this.#loading ??= this.#load().finally(() => (this.#loading = null));
+    try {
+      const notes = await this.#loading;
+      this.#parts.setbacks.succeeded(WORK);
+      return notes;
+    } catch (error) {
+      this.#parts.setbacks.failed(WORK, error, true);
+      throw error;
+    }
+  }
+
+  async #load(): Notes {
+    const parts = this.#parts;
+    // Another attempt may have ended since the caller read the record.
+    const record = await readRestoreRecord(parts);
+    if (record?.isFinished !== false) return record?.notes ?? [];
+    const loaded: string[] = [];
+    for (const owned of allVolumes(parts.localPeer.view())) {
+      const ref = { app: owned.app.id, volume: owned.volume.id };
+      if (writerOf(owned.volume) !== parts.localPeer.self) continue;
+      if (owned.volume.recovery === undefined) await untilReady(parts, owned);
+      else {
+        // The agent's restart has cut the link.
+        if (record.site !== undefined) await new SiteClient(parts, record.site, parts.closing).untilBack();
+        loaded.push(...(await this.#recoveries.recoverHere({ ...ref, backup: null })));
+      }
+    }
+    for (const { id, name } of awaitedServers(parts.localPeer.view(), parts.localPeer.self))
+      if (!(await serverUp(parts, id)))
+        throw new PlatformError(
+          'unavailable',
+          `The data is restored, but the server "${name}" did not start`,
+          {
+            hint: `See \`kith logs -a ${name}\`, then repeat the restore. To do without the server, first run \`kith ps:scale server=0 -a ${name}\``,
+          },
+        );
+    const notes = [...new Set(record.notes.toSpliced(2, 0, ...loaded))];
+    await writeRestoreRecord(parts, { ...record, notes, isFinished: true });
+    return notes;
+  }
+}

@@ -1,0 +1,210 @@
+/*
+ * With restic, a backup of the cluster is a small archive (cluster-archive.ts) that names snapshots in the repository
+ * beside it: one of each volume, and one of the blobs. The archive is written last, so it never names a missing snapshot.
+ *
+ * Rows may name files, and no instant is common to all hosts. Such files are therefore read both before and after the
+ * databases. A restore takes the later files, and adds those that were deleted in between (src/data/backups/plan-restore.ts).
+ * A file that comes and goes between the readings is in neither, so its writer keeps it for a third, partial snapshot.
+ */
+import { copyFile, link } from 'node:fs/promises';
+import { join } from 'node:path';
+import { filesNamedIn, holdsRows, schedulesToFollow } from '../../../../src/data/backups/named-files.ts';
+import { type AppVolume, allVolumes, volumesOfSchedule } from '../../../../src/data/backups/obstacles.ts';
+import { isServerVolume } from '../../../../src/data/backups/restic-rules.ts';
+import { explain } from '../../../../src/errors.ts';
+import type { BlobId, VolumeId } from '../../../../src/ids.ts';
+import type { VolumeRef } from '../../../../src/interfaces/volumes.ts';
+import { snapshotShape } from '../../../../src/ledger/backups/backup-bodies.ts';
+import { backupRunsOf } from '../../../../src/ledger/backups/backup-duties.ts';
+import type { BackupSchedule, Snapshot } from '../../../../src/ledger/backups/backup-types.ts';
+import { fileOfSnapshot } from '../../../../src/ledger/backups/snapshots.ts';
+import type { View } from '../../../../src/ledger/view.ts';
+import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
+import { unpackArchive } from '../../lib/volume-tar.ts';
+import { askBackupPeer } from '../backup-service.ts';
+import { type TakenSnapshots, fetchBlob, neededBlobs } from '../cluster-archive.ts';
+import { type BackupParts, RESTIC_MS, isPeerAlive, serversIn } from '../parts.ts';
+import { makeSnapshot } from '../restic/make-snapshot.ts';
+import type { Repository } from '../restic/repository-files.ts';
+import { resticReader } from '../restic/restic-hosts.ts';
+import { pendingNotes } from '../restic/upkeep.ts';
+import type { BackupJob } from '../running-backups.ts';
+import { type TemporaryBlob, packedVolume } from '../temporary-blob.ts';
+import { type WatchHere, WatchingHosts } from './watching-hosts.ts';
+
+/** A first pass that took longer is repeated, to bring it close to the databases. */
+const QUICK_PASS_MS = 60_000;
+
+export type RunSchedule = (schedule: BackupSchedule) => Promise<unknown>;
+
+/** Makes the snapshots of one backup. A volume that gets none goes into the archive. */
+export class ClusterSnapshots implements AsyncDisposable {
+  /** Archives of database servers that did not reach the repository. */
+  readonly packed = new Map<VolumeId, TemporaryBlob>();
+  /** Why each of these volumes is left out. */
+  readonly failed = new Map<VolumeId, string>();
+  readonly #parts: BackupParts;
+  readonly #schedule: BackupSchedule;
+  readonly #repository: Repository;
+  readonly #job: BackupJob;
+  #made: readonly Snapshot[] = [];
+
+  constructor(parts: BackupParts, schedule: BackupSchedule, repository: Repository, job: BackupJob) {
+    this.#parts = parts;
+    this.#schedule = schedule;
+    this.#repository = repository;
+    this.#job = job;
+  }
+
+  /** @param runOther runs the schedule of a volume that this one leaves out */
+  async take(runOther: RunSchedule, watchHere: WatchHere): Promise<TakenSnapshots> {
+    const parts = this.#parts;
+    const view = parts.localPeer.view();
+    const named = allVolumes(view).flatMap((rows) => filesNamedIn(view, serversIn(parts, view), rows));
+    const isNamed = ({ volume }: AppVolume): boolean => named.some((each) => each.volume === volume);
+    const all = volumesOfSchedule(view, this.#schedule).filter(({ volume }) =>
+      isPeerAlive(parts, writerOf(volume)),
+    );
+    // This also creates the repository, so a bad target fails before any volume is read.
+    const blobs = await this.#storeBlobs(view);
+    await this.#readAll(all.filter((each) => !holdsRows(each) && !isNamed(each)));
+    const backup = { schedule: this.#schedule.id, repository: this.#repository.name };
+    await using watching = new WatchingHosts(parts, backup, watchHere);
+    await watching.start(all.filter(isNamed));
+    const began = performance.now();
+    await this.#readAll(all.filter(isNamed));
+    if (performance.now() - began > QUICK_PASS_MS) {
+      await watching.start(all.filter(isNamed));
+      await this.#readAll(all.filter(isNamed));
+    }
+    await watching.step('during');
+    const packedAt = new Map<VolumeId, number>();
+    for (const owned of all.filter(isServerVolume))
+      await this.#orLeftOut(owned, async (ref) => {
+        this.packed.set(ref.volume, await packedVolume(parts, ref, undefined, this.#job.signal));
+        packedAt.set(ref.volume, Date.now());
+      });
+    await this.#readAll(all.filter((each) => holdsRows(each) && !isServerVolume(each)));
+    const at = Date.now();
+    await watching.step('after');
+    await this.#readAll(all.filter(isNamed));
+    const between = (await watching.step('save')).map((each) => ({ ...each, at }));
+    for (const each of between) await this.#notePending(each);
+    await watching[Symbol.asyncDispose]();
+    for (const other of schedulesToFollow(view, this.#schedule, named)) await runOther(other);
+    for (const [volume, packed] of this.packed)
+      await this.#storeServer(volume, packed, packedAt.get(volume) ?? at);
+    const snapshots = {
+      repository: this.#repository.name,
+      list: this.#made,
+      ...(between.length > 0 && { between }),
+    };
+    return { at, snapshots, blobs, packed: this.packed, failed: this.failed };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const packed of this.packed.values()) await packed[Symbol.asyncDispose]();
+  }
+
+  async #readAll(volumes: readonly AppVolume[]): Promise<void> {
+    const parts = this.#parts;
+    for (const owned of volumes)
+      await this.#orLeftOut(owned, async (ref) => {
+        const peer = await resticReader(parts, owned);
+        if (peer === null) return;
+        const earlier = backupRunsOf(parts.localPeer.view(), this.#schedule.id).flatMap(
+          ({ file }) => file?.snapshots?.list ?? [],
+        );
+        const parent = [...this.#made, ...earlier].find(({ volume }) => volume === ref.volume) ?? null;
+        const asked = {
+          do: 'snapshot',
+          schedule: this.#schedule.id,
+          repository: this.#repository.name,
+          ...ref,
+          parent,
+        } as const;
+        const at = Date.now();
+        const made = await (peer === parts.localPeer.self
+          ? snapshotHere(parts, this.#repository, ref, parent, this.#job)
+          : askBackupPeer(parts, peer, asked, snapshotShape, RESTIC_MS));
+        await this.#keep({ ...made, at });
+      });
+  }
+
+  async #storeBlobs(view: View): Promise<ReadonlySet<BlobId>> {
+    const parts = this.#parts;
+    const stored = new Set<BlobId>();
+    await using folder = await parts.volumes.restores.scratch();
+    for (const id of neededBlobs(view)) {
+      this.#job.signal.throwIfAborted();
+      // The archive tries again, and reports what it lacks.
+      if (!(await fetchBlob(parts, id).catch(() => false))) continue;
+      const [from, to] = [parts.blobs.path(id), join(folder.path, id)];
+      await link(from, to).catch(() => copyFile(from, to));
+      stored.add(id);
+    }
+    await this.#keep(await snapshotHere(parts, this.#repository, folder.path, null, this.#job));
+    return stored;
+  }
+
+  /** Unpacks the archive, because a compressed one differs throughout from the previous one. */
+  async #storeServer(volume: VolumeId, packed: TemporaryBlob, at: number): Promise<void> {
+    const parts = this.#parts;
+    try {
+      await using folder = await parts.volumes.restores.scratch();
+      await unpackArchive(packed.read(), folder.path, () => this.#job.signal.throwIfAborted());
+      await this.#keep({
+        ...(await snapshotHere(parts, this.#repository, folder.path, null, this.#job)),
+        volume,
+        at,
+      });
+      this.packed.delete(volume);
+      await packed[Symbol.asyncDispose]();
+    } catch (err) {
+      this.#job.signal.throwIfAborted();
+      parts.log.warn({ volume, err }, 'failed to store only the changes of a database server');
+    }
+  }
+
+  async #notePending(snapshot: Snapshot): Promise<void> {
+    await this.#parts.resticWorkspace.note(pendingNotes(this.#repository.name), `snapshots/${snapshot.id}`);
+  }
+
+  async #keep(snapshot: Snapshot): Promise<void> {
+    await this.#notePending(snapshot);
+    const surplus = this.#made.filter(({ volume }) => volume === snapshot.volume).slice(1);
+    this.#made = [snapshot, ...this.#made.filter((each) => !surplus.includes(each))];
+  }
+
+  async #orLeftOut({ app, volume }: AppVolume, work: (ref: VolumeRef) => Promise<void>): Promise<void> {
+    try {
+      await work({ app: app.id, volume: volume.id });
+    } catch (error) {
+      this.#job.signal.throwIfAborted();
+      this.failed.set(volume.id, explain(error));
+    }
+  }
+}
+
+/** Backs up a volume or folder on this host. The caller must remove the snapshot unless a backup comes to name it. */
+export async function snapshotHere(
+  parts: BackupParts,
+  repository: Repository,
+  source: VolumeRef | string,
+  parent: Snapshot | null,
+  job: BackupJob,
+): Promise<Snapshot> {
+  const at = Date.now();
+  const last = parent && { peer: parent.peer, file: fileOfSnapshot(repository, parent) };
+  const { sha256: id, bytes, restic } = await makeSnapshot(parts, repository, source, job, last);
+  if (restic === undefined) throw new Error('The backup is not a restic snapshot');
+  await parts.resticWorkspace.dropNote(repository.name, `snapshots/${id}`);
+  return {
+    id,
+    volume: typeof source === 'string' ? null : source.volume,
+    peer: parts.localPeer.self,
+    at,
+    bytes,
+    restic,
+  };
+}

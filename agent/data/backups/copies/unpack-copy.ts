@@ -1,0 +1,77 @@
+import { createReadStream } from 'node:fs';
+import { mkdir, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { VolumeId } from '../../../../src/ids.ts';
+import type { DataSource } from '../../../../src/interfaces/backups.ts';
+import type { FillFolder } from '../../../../src/interfaces/volumes.ts';
+import { notInBackup, PathAbsent, unpackArchive } from '../../lib/volume-tar.ts';
+import { entryIn } from '../../lib/entry-in.ts';
+import type { BackupParts } from '../parts.ts';
+import { restoreSnapshot } from '../restic/restore-snapshot.ts';
+import { readCopy, snapshotIn } from './read-copy.ts';
+
+/** A database opened with a journal from another instant is corrupt. https://www.sqlite.org/howtocorrupt.html */
+export const SQLITE = { magic: 'SQLite format 3\0', journals: ['-wal', '-journal'], index: '-shm' };
+
+/** Writes a volume's files straight from any copy. With `path`, it writes at least that file or folder. */
+export function filesOf(
+  parts: BackupParts,
+  source: DataSource,
+  volume: VolumeId | null,
+  path: string | null = null,
+): FillFolder {
+  return async (into, onBytes) => {
+    const snapshot = snapshotIn(source, volume);
+    if (snapshot !== undefined) return restoreSnapshot(parts, snapshot, { into, path, onBytes });
+    try {
+      await unpackArchive(readCopy(parts, source, volume), into, onBytes, path);
+    } catch (error) {
+      // tar stores a file with several names under the first, which may be outside the path.
+      if (path === null || !String(error).includes('Cannot hard link')) throw error;
+      await rm(into, { recursive: true });
+      await mkdir(into);
+      await unpackArchive(readCopy(parts, source, volume), into, onBytes);
+    }
+  };
+}
+
+/** Writes one file or folder, and returns the paths that belong together: a SQLite database has its journals. */
+export function pathOf(
+  parts: BackupParts,
+  source: DataSource,
+  volume: VolumeId | null,
+  path: string,
+): FillFolder<readonly string[]> {
+  return async (dir, onBytes) => {
+    // Each reading of a mirror has another instant, so it is read only once.
+    const isWhole = source.kind === 'live';
+    await filesOf(parts, source, volume, isWhole ? null : path)(dir, onBytes);
+    const paths = await pathsWith(dir, path);
+    const journals = SQLITE.journals.map((suffix) => path + suffix).filter((each) => paths.includes(each));
+    for (const journal of isWhole ? [] : journals) {
+      await using extra = await parts.volumes.restores.scratch();
+      await filesOf(
+        parts,
+        source,
+        volume,
+        journal,
+      )(extra.path, onBytes).catch((error: unknown) => {
+        if (!(error instanceof PathAbsent)) throw error;
+      });
+      if ((await entryIn(extra.path, journal)).tag === 'found')
+        await rename(join(extra.path, journal), join(dir, journal));
+    }
+    return paths;
+  };
+}
+
+/** The paths that a restore must replace together with the one that was unpacked in `dir`. */
+export async function pathsWith(dir: string, path: string): Promise<readonly string[]> {
+  const entry = await entryIn(dir, path);
+  if (entry.tag !== 'found') throw notInBackup(path);
+  if (!entry.stats.isFile()) return [path];
+  if ((await text(createReadStream(join(dir, path), { end: SQLITE.magic.length - 1 }))) !== SQLITE.magic)
+    return [path];
+  return ['', ...SQLITE.journals, SQLITE.index].map((suffix) => path + suffix);
+}

@@ -1,0 +1,210 @@
+/*
+ * restic runs on the host that has the files, and talks only to a server in the agent (rest-server.ts). The agent passes
+ * each file on to a directory, another host or a bucket, in restic's own layout. So restic never sees a bucket's key,
+ * Kith's rules for outgoing connections apply, and restic alone can still open the result.
+ *
+ * restic's locks keep a prune away from a backup, also during a split. The ledger says which snapshots are backups.
+ */
+import { PlatformError } from '../../../../src/errors.ts';
+import { BACKUP_SECRETS } from '../../../../src/interfaces/backups.ts';
+import { resticVersion } from '../../lib/restic-version.ts';
+import { type BackupParts, isReadOnly, mustBeWritable } from '../parts.ts';
+import { openFiles } from './open-files.ts';
+import { type Repository, type RepositoryFiles, STALE_LOCK_MS } from './repository-files.ts';
+import { type ServedFiles, startRestServer } from './rest-server.ts';
+import { RepositoryLocked, runRestic } from './run-restic.ts';
+
+/** restic needs a password, but backups in a host's data directory are not sealed. The manual names this one. */
+const OPEN_PASSWORD = 'kith';
+/** The only time limit of a command. */
+const STALL_MS = 3_600_000;
+/** How long a target may fail before the command ends. */
+const OUTAGE_MS = 60_000;
+const RELEASE_MS = 15_000;
+const VERSION_WITH_REQUEST_TIMEOUT = 18;
+/** Gives up on a request after 5 minutes, which one file can take on a slow link. 0.17.0 has no flag to wait longer. */
+const IMPATIENT_VERSION = 17;
+/** Earlier versions can fail for as long as a damaged file is in their cache. */
+const VERSION_WITH_CACHE_REPAIR = 17;
+
+export type RunOptions = {
+  readonly cwd?: string;
+  readonly signal?: AbortSignal;
+  /** Returns whether the line shows progress. */
+  readonly onLine?: (line: string) => boolean;
+  /** May reject with `disk_full` to end the command. */
+  readonly beforeWrite?: (file: string, bytes: number) => Promise<void>;
+  readonly afterRead?: (bytes: number) => void;
+};
+
+export async function withRestic<T>(
+  parts: BackupParts,
+  repository: Repository,
+  signal: AbortSignal,
+  work: (restic: Restic) => Promise<T>,
+): Promise<T> {
+  const version = await mustHaveRestic(parts);
+  return parts.resticWorkspace.use(signal, () => work(new Restic(parts, repository, version, signal)));
+}
+
+/** Returns its minor version. */
+export async function mustHaveRestic({ name }: BackupParts): Promise<number> {
+  const version = await resticVersion();
+  if (version !== null) return version;
+  throw new PlatformError('unavailable', `The host "${name}" lacks restic 0.12 or newer`, {
+    hint: 'Install it there: `sudo apt install restic`',
+  });
+}
+
+/** Runs restic's commands on one repository. */
+export class Restic {
+  readonly version: number;
+  readonly files: RepositoryFiles;
+  readonly #parts: BackupParts;
+  readonly #repository: Repository;
+  readonly #signal: AbortSignal;
+
+  constructor(parts: BackupParts, repository: Repository, version: number, signal: AbortSignal) {
+    this.version = version;
+    this.files = openFiles(parts, repository, signal);
+    this.#parts = parts;
+    this.#repository = repository;
+    this.#signal = signal;
+  }
+
+  async run(args: readonly string[], options: RunOptions = {}): Promise<void> {
+    await this.#removeOwnLocks();
+    if (this.version < VERSION_WITH_CACHE_REPAIR) await this.#parts.resticWorkspace.repairCache();
+    try {
+      await this.#runOnce(args, options);
+    } catch (error) {
+      if (!(error instanceof RepositoryLocked && (await this.#removeStaleLocks()))) throw error;
+      await this.#runOnce(args, options);
+    }
+  }
+
+  async #runOnce(args: readonly string[], options: RunOptions): Promise<void> {
+    const stop = new AbortController();
+    const signal = AbortSignal.any([stop.signal, this.#signal, options.signal ?? this.#signal]);
+    using stall = setTimeout(
+      () => stop.abort(new PlatformError('timeout', `restic ${args[0]} made no progress for an hour`)),
+      STALL_MS,
+    );
+    const outage: { since: number | null; error: unknown } = { since: null, error: null };
+    const locks: string[] = [];
+    using server = await startRestServer(this.#served(options, locks, signal), (path, error) => {
+      outage.error = error;
+      outage.since = error === null ? null : (outage.since ?? performance.now());
+      if (outage.since !== null && (isFinal(error) || performance.now() - outage.since > OUTAGE_MS))
+        stop.abort(error);
+      if (error === null && !path.startsWith('locks/')) stall.refresh();
+    });
+    const onLine = (line: string): void => {
+      if (options.onLine?.(line) === true) stall.refresh();
+    };
+    // Few connections bound the memory, and the time that one file takes on a slow link.
+    const flags = ['--option=rest.connections=2', '--cleanup-cache'];
+    if (isReadOnly(this.#parts, this.#repository.target)) flags.push('--no-lock');
+    if (this.version >= VERSION_WITH_REQUEST_TIMEOUT) flags.push('--stuck-request-timeout=1h');
+    try {
+      await runRestic([...args, ...flags], { env: this.#env(server.url), cwd: options.cwd, onLine, signal });
+    } catch (error) {
+      throw signal.aborted ? error : (outage.error ?? error);
+    } finally {
+      stop.abort();
+      for (const lock of locks) this.#parts.resticWorkspace.heldLocks.delete(lock);
+      await this.#removeOwnLocks();
+    }
+  }
+
+  #env(url: string): Record<string, string> {
+    const { localPeer, resticWorkspace } = this.#parts;
+    const { passphrase } = this.#repository;
+    return {
+      RESTIC_REPOSITORY: url,
+      RESTIC_PASSWORD:
+        passphrase === null
+          ? OPEN_PASSWORD
+          : localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase),
+      RESTIC_CACHE_DIR: resticWorkspace.cache,
+      RESTIC_PROGRESS_FPS: '1',
+      ...(this.version === IMPATIENT_VERSION && { RESTIC_FEATURES: 'backend-error-redesign=false' }),
+      TMPDIR: resticWorkspace.temporary,
+    };
+  }
+
+  #served({ beforeWrite, afterRead }: RunOptions, locks: string[], signal: AbortSignal): ServedFiles {
+    const { resticWorkspace: workspace } = this.#parts;
+    const { name } = this.#repository;
+    const files = openFiles(this.#parts, this.#repository, signal);
+    // The cluster can become a rehearsal during a command.
+    const guard = (): void => mustBeWritable(this.#parts, this.#repository.target);
+    return {
+      list: (folder) => files.list(folder),
+      size: (file) => files.size(file),
+      async read(file, range) {
+        const { bytes, chunks } = await files.read(file, range);
+        async function* counted(): AsyncGenerator<Uint8Array> {
+          yield* chunks;
+          afterRead?.(bytes);
+        }
+        return { bytes, chunks: counted() };
+      },
+      async write(file, content) {
+        guard();
+        await beforeWrite?.(file, content.bytes);
+        // restic would report success, and leave files that no key opens. A later prune removes stray data.
+        if (/^(index|snapshots)\//.test(file) && (await files.size('config')) === null)
+          throw new PlatformError('conflict', `The repository "${name}" vanished while restic wrote to it`);
+        if (file.startsWith('locks/')) {
+          locks.push(file);
+          workspace.heldLocks.add(file);
+        }
+        if (/^(locks|snapshots)\//.test(file)) await workspace.note(name, file);
+        await files.write(file, content);
+      },
+      async remove(file) {
+        guard();
+        await files.remove(file);
+        await workspace.dropNote(name, file);
+      },
+    };
+  }
+
+  /** Removes the locks of this host's killed commands. */
+  async #removeOwnLocks(): Promise<void> {
+    const { resticWorkspace: workspace, log } = this.#parts;
+    const { name } = this.#repository;
+    const files = openFiles(this.#parts, this.#repository, AbortSignal.timeout(RELEASE_MS));
+    try {
+      for (const lock of await workspace.noted(name, 'locks')) {
+        if (workspace.heldLocks.has(lock)) continue;
+        await files.remove(lock);
+        await workspace.dropNote(name, lock);
+      }
+    } catch (err) {
+      log.warn({ repository: name, err }, 'failed to remove a restic lock');
+    }
+  }
+
+  /** `restic unlock` would also remove the live locks of another host with the same hostname. */
+  async #removeStaleLocks(): Promise<boolean> {
+    for (const { name } of await this.files.list('locks')) {
+      let json = '';
+      const onLine = (line: string): boolean => {
+        json += line;
+        return true;
+      };
+      // Its owner may have removed the lock meanwhile.
+      await this.#runOnce(['cat', 'lock', name, '--no-lock'], { onLine }).catch(() => undefined);
+      const at = Date.parse(/"time": *"([^"]+)"/.exec(json)?.[1] ?? '');
+      if (at < Date.now() - STALE_LOCK_MS) await this.files.remove(`locks/${name}`);
+    }
+    return (await this.files.list('locks')).length === 0;
+  }
+}
+
+/** restic would repeat the request for many minutes. */
+function isFinal(error: unknown): boolean {
+  return error instanceof PlatformError && error.code !== 'unavailable';
+}

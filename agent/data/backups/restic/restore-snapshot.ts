@@ -1,0 +1,82 @@
+import { chmod, lstat, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { syncFileSystem } from '../../../../outside/replace.ts';
+import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
+import { disarm } from '../../../lib/archives/folder-tar.ts';
+import { notInBackup } from '../../lib/volume-tar.ts';
+import { RoomKeeper } from '../../../lib/files/keep-room.ts';
+import type { BackupParts } from '../parts.ts';
+import { type Restic, withRestic } from './restic.ts';
+import { ResticDamage } from './run-restic.ts';
+
+const VERSION_WITH_SPARSE = 15;
+
+export type SnapshotRestore = {
+  /** An empty folder on the data disk. The volume's root takes its place. */
+  readonly into: string;
+  /** The only file or folder to restore, relative to the volume's root. */
+  readonly path: string | null;
+  /** Receives the total bytes fetched so far. */
+  readonly onBytes?: ((bytes: number) => void) | undefined;
+};
+
+/** Restores a restic backup on this host, and syncs it to disk. It may take days, and fails only if it stalls. */
+export async function restoreSnapshot(
+  parts: BackupParts,
+  { schedule, file }: StoredBackup,
+  { into, path, onBytes }: SnapshotRestore,
+): Promise<void> {
+  const { name, passphrase, restic: snapshot } = file;
+  if (name === null || snapshot === undefined) throw new Error('The backup is not a restic snapshot');
+  const wanted = join('/', snapshot.folder, join('/', path ?? ''));
+  let fetched = 0;
+  const afterRead = (bytes: number): void => {
+    fetched += bytes;
+    onBytes?.(fetched);
+  };
+  const restore = async (restic: Restic, signal: AbortSignal): Promise<void> => {
+    const args = ['restore', file.sha256, `--target=${into}`];
+    if (path !== null) args.push(includeFlag(wanted));
+    if (restic.version >= VERSION_WITH_SPARSE) args.push('--sparse');
+    try {
+      await restic.run(args, { afterRead });
+    } catch (error) {
+      if (signal.aborted || error instanceof ResticDamage || (await exists(join(into, snapshot.folder))))
+        throw error;
+      // A full, read-only or locked target must not prevent a restore. restic verifies all that it reads.
+      await restic.run([...args, '--no-lock'], { afterRead });
+    }
+  };
+  // Data is compressed and stored once, so the bytes fetched say little about the bytes written.
+  await new RoomKeeper(into).watch((full) => {
+    const signal = AbortSignal.any([parts.closing, full]);
+    return withRestic(parts, { target: schedule.target, name, passphrase }, signal, (restic) =>
+      restore(restic, signal),
+    );
+  });
+  if (!(await exists(join(into, wanted)))) throw notInBackup(path ?? '/');
+  await lift(into, snapshot.folder);
+  await disarm(into);
+  await syncFileSystem(into);
+}
+
+/** restic lists each byte that is not UTF-8 as U+FFFD, and silently skips a pattern that matches nothing. */
+export function includeFlag(path: string): string {
+  return `--include=${path.replaceAll(/[\\*?[]/g, '\\$&').replaceAll('\uFFFD', '?')}`;
+}
+
+/** Replaces a folder by its only child, which has the owner, mode and attributes of the volume's root. */
+async function lift(folder: string, child: string): Promise<void> {
+  const shell = `${folder}.restic`;
+  const { mode } = await lstat(join(folder, child));
+  // Only a writable folder can get another parent.
+  await chmod(join(folder, child), mode | 0o700);
+  await rename(folder, shell);
+  await rename(join(shell, child), folder);
+  await chmod(folder, mode);
+  await rm(shell, { recursive: true });
+}
+
+async function exists(path: string): Promise<boolean> {
+  return (await lstat(path).catch(() => null)) !== null;
+}

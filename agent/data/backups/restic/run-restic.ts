@@ -1,0 +1,98 @@
+import { createInterface } from 'node:readline';
+import { z } from 'zod';
+import { Child, type RunError } from '../../../../outside/run.ts';
+import { readScript } from '../../../../outside/read-script.ts';
+import { UNRESERVED_SCORE } from '../../../../src/lib/limits/out-of-memory.ts';
+import { PlatformError } from '../../../../src/errors.ts';
+import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
+
+export type ResticCall = {
+  readonly env: Readonly<Record<string, string>>;
+  readonly cwd?: string | undefined;
+  readonly onLine?: ((line: string) => void) | undefined;
+  readonly signal: AbortSignal;
+};
+
+/** Another process holds a lock that conflicts with this command. */
+export class RepositoryLocked extends PlatformError {}
+/** The repository lacks a part of the backup, or has a damaged one. */
+export class ResticDamage extends PlatformError {}
+
+const GUARDED = readScript(import.meta.dirname, 'run-restic.sh', { UNRESERVED_SCORE });
+const SHOWN_LENGTH_MAX = 500;
+/** restic has one exit status for damage and for trouble on the host, so only its words tell them apart. */
+const DAMAGE =
+  /ciphertext verification|does not exist|not found in|no matching ID|invalid (data|id)|hash does not match|wrong (data|password)|unexpected EOF|unknown blob|out of bounds read|too (short|small)|unable to open config/i;
+/** A damaged lock has the same words, but the backup can be read without it. */
+const LOCK_FAULT = /invalid lock file|unable to create lock/;
+const NO_SPACE = /no space left on device|disk quota exceeded/i;
+/** `restore` goes on after a file has failed. Before 0.15, `ls` ends with status 0 if it cannot load its snapshot. */
+const SKIPPED = /^(ignoring error for |Ignoring "[0-9a-f]+").*\n/m;
+/** Includes the snapshot's top folder, which users never see. */
+const LEAD = /^(ignoring error for (\/[^/:]*\/)?|Ignoring "\w+". )/;
+/** Go's stack traces, and the attempts before the last one. */
+const NOISE = /^(\t|Load\(<|github\.com\/|main\.|runtime\.)|returned error, retrying/;
+
+const jsonError = z.object({ message: z.string() });
+
+/** Rejects unless restic did all of its work. A backup that could not read a file fails too. */
+export async function runRestic(
+  args: readonly string[],
+  { env, cwd, onLine, signal }: ResticCall,
+): Promise<void> {
+  const [command = ''] = args;
+  const isReading = command === 'restore' || command === 'ls';
+  const seen = { partLine: '', skipped: '' };
+  const child = new Child('/bin/sh', ['-c', GUARDED, 'kith-restic', ...args], {
+    cwd,
+    env: { PATH: process.env['PATH'], ...env },
+    isGroup: true,
+    signal,
+    onStderr(text): void {
+      if (!isReading || seen.skipped !== '') return;
+      const lines = seen.partLine + text;
+      seen.partLine = lines.slice(lines.lastIndexOf('\n') + 1);
+      seen.skipped = SKIPPED.exec(lines)?.[0] ?? '';
+      // The result is useless now, and the rest could take days.
+      if (seen.skipped !== '') child.kill();
+    },
+  });
+  try {
+    for await (const line of createInterface(child.stdout)) onLine?.(line);
+  } finally {
+    child.kill();
+  }
+  const failure = await child.ended.then(
+    () => null,
+    (error: RunError) => error,
+  );
+  signal.throwIfAborted();
+  if (failure === null && seen.skipped === '') return;
+  const said = seen.skipped.replace(LEAD, '') || child.stderr;
+  if (said.includes('already locked'))
+    throw new RepositoryLocked('conflict', 'Another restic process has locked the repository', {
+      hint: 'The lock of a dead process expires after 30 minutes',
+    });
+  const reason = reasonIn(said) || (failure?.reason ?? '');
+  const shown = reason.slice(0, SHOWN_LENGTH_MAX);
+  if (isReading && NO_SPACE.test(reason))
+    throw new PlatformError('disk_full', `The disk is too full for the backup's files: ${shown}`, {
+      hint: 'Free some space on that host',
+    });
+  if (isReading && DAMAGE.test(reason) && !LOCK_FAULT.test(reason))
+    throw new ResticDamage('unavailable', `A part of the backup is missing or damaged: ${shown}`, {
+      hint: 'Choose another from `kith backups`',
+    });
+  throw new PlatformError('unavailable', `restic ${command} failed: ${shown}`);
+}
+
+function reasonIn(stderr: string): string {
+  const lines = stderr
+    .split('\n')
+    .flatMap((line) => jsonError.safeParse(jsonOrNull(line)).data?.message.split('\n') ?? line);
+  return (lines.filter((line) => !NOISE.test(line)).join(' ') || stderr)
+    .replaceAll(/rest:http\S+/g, 'the repository')
+    .replaceAll(/"([0-9a-f]{8})[0-9a-f]{56}"/g, '$1')
+    .replaceAll(/\s+/g, ' ')
+    .trim();
+}

@@ -1,0 +1,101 @@
+import { isRepositoryInUse, nextCheck, snapshotsIn } from '../../../../src/data/backups/restic-rules.ts';
+import { explain } from '../../../../src/errors.ts';
+import { BACKUP_ERROR_LENGTH_MAX } from '../../../../src/ledger/backups/backup-bodies.ts';
+import { shortBackupId } from '../../../../src/ledger/backups/describe-backup.ts';
+import { type BackupParts, AS_AGENT, isReadOnly } from '../parts.ts';
+import { openFiles } from './open-files.ts';
+import type { Repository, RepositoryFiles } from './repository-files.ts';
+import { type Restic, withRestic } from './restic.ts';
+import { RepositoryLocked } from './run-restic.ts';
+
+/** Bounds the traffic of one prune. The next one continues. */
+const REPACK_BYTES_MAX = 2 * 1024 ** 3;
+
+/** Names the notes on complete snapshots that wait for the rest of a backup of the cluster. */
+export function pendingNotes(repository: string): string {
+  return `${repository}.pending`;
+}
+
+/** Removes snapshots that this host wrote but never recorded. They may be inconsistent. */
+export async function removeUnrecorded(
+  { localPeer, resticWorkspace }: BackupParts,
+  name: string,
+  files: RepositoryFiles,
+  notes: string = name,
+): Promise<void> {
+  const recorded = new Set(
+    snapshotsIn(localPeer.view(), name).map(({ file }) => `snapshots/${file?.sha256}`),
+  );
+  for (const file of await resticWorkspace.noted(notes, 'snapshots')) {
+    if (!recorded.has(file)) await files.remove(file);
+    await resticWorkspace.dropNote(notes, file);
+  }
+}
+
+/** Deletes data that no snapshot needs, or the whole repository once nothing uses it. A failure loses only space. */
+export async function freeSpace(parts: BackupParts, repository: Repository): Promise<void> {
+  const { localPeer, closing, log } = parts;
+  if (isReadOnly(parts, repository.target)) return;
+  try {
+    const files = openFiles(parts, repository, closing);
+    const isEmpty = (await files.list('snapshots')).length === 0;
+    if (isEmpty && (await files.size('config')) === null) return;
+    // This fails while a backup holds its lock.
+    await withRestic(parts, repository, closing, prune);
+    if (!isRepositoryInUse(localPeer.view(), repository.name) && (await files.list('snapshots')).length === 0)
+      await files.destroy();
+  } catch (err) {
+    log.warn({ repository: repository.name, err }, 'failed to prune a restic repository');
+  }
+}
+
+/** After a backup: checks the repository if that is due, prunes it, and records what was found. */
+export async function keepUp(
+  parts: BackupParts,
+  schedule: string,
+  repository: Repository,
+  signal: AbortSignal,
+): Promise<void> {
+  const { localPeer, resticWorkspace } = parts;
+  const { name } = repository;
+  const { subset, passed } = nextCheck(localPeer.view(), schedule, name, Date.now());
+  let error: string | null = null;
+  try {
+    await withRestic(parts, repository, signal, async (restic) => {
+      const stored = new Set((await restic.files.list('snapshots')).map((each) => each.name));
+      const missing = snapshotsIn(localPeer.view(), name).filter(
+        ({ file }) => !stored.has(file?.sha256 ?? ''),
+      );
+      await prune(restic);
+      if (missing.length > 0)
+        throw new Error(
+          `The repository lacks these backups: ${[...new Set(missing.map(shortBackupId))].join(', ')}`,
+        );
+      if (subset !== null)
+        await restic.run([
+          'check',
+          `--read-data-subset=${subset}`,
+          `--cache-dir=${resticWorkspace.temporary}`,
+        ]);
+    });
+    if (subset === null) return;
+  } catch (cause) {
+    if (signal.aborted || cause instanceof RepositoryLocked) return;
+    error = explain(cause).slice(0, BACKUP_ERROR_LENGTH_MAX);
+  }
+  const check = {
+    schedule,
+    repository: name,
+    at: Date.now(),
+    passed: error === null ? passed + 1 : passed,
+    error,
+  };
+  await localPeer.command({ type: 'restic.check', check }, AS_AGENT);
+}
+
+async function prune(restic: Restic): Promise<void> {
+  const { roomBytes } = await restic.files.probe();
+  // For restic 0.12, zero means no limit.
+  const bytes = Math.max(1, Math.floor(Math.min(REPACK_BYTES_MAX, (roomBytes ?? Infinity) / 2)));
+  await restic.run(['prune', `--max-repack-size=${bytes}`]);
+}

@@ -1,0 +1,104 @@
+import { z } from 'zod';
+import { PlatformError } from '../../../src/errors.ts';
+import type { PeerId } from '../../../src/ids.ts';
+import type { RunningBackup } from '../../../src/interfaces/backups.ts';
+import { FORMAT_WITH_MIRRORS } from '../../../src/ledger/format.ts';
+import { idShape } from '../../lib/peer-service/shapes.ts';
+import { askBackupPeer } from './backup-service.ts';
+import type { BackupParts } from './parts.ts';
+
+/** Short because a user is waiting for the list. */
+const LIST_MS = 2_000;
+const CANCEL_MS = 15_000;
+
+const listed = z.array(
+  z.object({
+    schedule: z.string(),
+    peer: idShape<PeerId>(),
+    at: z.number(),
+    doneBytes: z.number(),
+    totalBytes: z.number().nullable(),
+  }),
+);
+
+export type BackupJob = {
+  /** Aborts when a user cancels the backup, or the agent stops. */
+  readonly signal: AbortSignal;
+  /** The part of the target's room that belongs to its disk's reserve, unless the backup may use that. */
+  sparedBytes?: number;
+  /** Lists the backup as running. */
+  report(doneBytes: number, totalBytes: number | null): void;
+  /** Takes it off the list. The cleanup that follows can still be cancelled. */
+  finish(): void;
+};
+
+type Entry = { readonly schedule: string; readonly stop: AbortController; shown: RunningBackup | null };
+
+/** The backups that run or wait for their turn. They are not in the ledger, so a crash leaves none listed. */
+export class RunningBackups {
+  readonly #parts: BackupParts;
+  readonly #entries = new Set<Entry>();
+
+  constructor(parts: BackupParts) {
+    this.#parts = parts;
+  }
+
+  start(schedule: string): BackupJob & Disposable {
+    const { localPeer, closing } = this.#parts;
+    const entry: Entry = { schedule, stop: new AbortController(), shown: null };
+    this.#entries.add(entry);
+    return {
+      signal: AbortSignal.any([closing, entry.stop.signal]),
+      report(doneBytes, totalBytes) {
+        entry.shown = {
+          schedule,
+          peer: localPeer.self,
+          at: entry.shown?.at ?? Date.now(),
+          doneBytes,
+          totalBytes,
+        };
+      },
+      finish() {
+        entry.shown = null;
+      },
+      [Symbol.dispose]: () => void this.#entries.delete(entry),
+    };
+  }
+
+  here(): readonly RunningBackup[] {
+    return [...this.#entries].flatMap(({ shown }) => shown ?? []);
+  }
+
+  async everywhere(): Promise<readonly RunningBackup[]> {
+    const lists = await this.#askOthers((peer) =>
+      askBackupPeer(this.#parts, peer, { do: 'running' }, listed, LIST_MS),
+    );
+    return [...this.here(), ...lists.flat()];
+  }
+
+  cancelHere(schedule: string): boolean {
+    const found = [...this.#entries].filter((each) => each.schedule === schedule);
+    for (const { stop } of found) stop.abort(new PlatformError('conflict', 'It was cancelled'));
+    return found.length > 0;
+  }
+
+  async cancel(schedule: string): Promise<boolean> {
+    const wasHere = this.cancelHere(schedule);
+    const answers = await this.#askOthers((peer) =>
+      askBackupPeer(this.#parts, peer, { do: 'cancel', schedule }, z.boolean(), CANCEL_MS),
+    );
+    return wasHere || answers.includes(true);
+  }
+
+  async #askOthers<T>(ask: (peer: PeerId) => Promise<T>): Promise<readonly T[]> {
+    const { localPeer } = this.#parts;
+    const others = localPeer
+      .peers()
+      .filter(
+        ({ peer, verdict, facts }) =>
+          peer !== localPeer.self && verdict === 'alive' && (facts?.format ?? 1) >= FORMAT_WITH_MIRRORS,
+      );
+    const results = await Promise.allSettled(others.map(({ peer }) => ask(peer)));
+    return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+  }
+}

@@ -1,0 +1,195 @@
+import { basename } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { explain, PlatformError } from '../../../src/errors.ts';
+import { spending } from '../../lib/processes/spent-buffers.ts';
+import type { Chunks } from './parts.ts';
+import { type Bucket, completeUpload, s3Request, readXmlField } from './s3-request.ts';
+import { gather } from './restic/file-content.ts';
+import {
+  type BackupStorage,
+  type ByteRange,
+  type Content,
+  type Folder,
+  type ListedFile,
+  type TargetState,
+  MARKER_NAME,
+  MARKER_TEXT,
+  storedPath,
+} from './storage.ts';
+import { inParts } from './in-parts.ts';
+
+/** S3 allows 10,000 parts, and some services require parts of equal size. A backup is thus limited to 156 GiB. */
+export const S3_PART_BYTES = 16 * 1024 ** 2;
+const PARTS_MAX = 10_000;
+const ABORT_MS = 10_000;
+
+/** The URL of the bucket itself, and the start of the target's keys in it. */
+type Root = { readonly url: string; readonly prefix: string };
+
+/** A bucket of S3-compatible storage. @see https://docs.aws.amazon.com/AmazonS3/latest/userguide/mpuoverview.html */
+export class S3Storage implements BackupStorage {
+  readonly #bucket: Bucket;
+  /** The buffers of finished writes. Only a collection of the whole heap would free them. */
+  readonly #spares: Buffer[] = [];
+  #root: Root | null = null;
+
+  constructor(bucket: Bucket) {
+    this.#bucket = bucket;
+  }
+
+  /** Also reads, because a key that can only write makes backups that Kith cannot restore. */
+  async prepare(): Promise<TargetState> {
+    const state = await this.check();
+    const response = await s3Request(this.#bucket, 'GET', MARKER_NAME).catch((cause: unknown) => {
+      throw new PlatformError('invalid_params', `Cannot read from the bucket: ${explain(cause)}`, {
+        hint: 'The key needs rights to put, get and delete objects',
+        cause,
+      });
+    });
+    response.resume();
+    return state;
+  }
+
+  async check(): Promise<TargetState> {
+    const { headers } = (
+      await s3Request(this.#bucket, 'PUT', MARKER_NAME, Buffer.from(MARKER_TEXT))
+    ).resume();
+    return { roomBytes: null, isVersioned: (headers['x-amz-version-id'] ?? 'null') !== 'null' };
+  }
+
+  async names(): Promise<ReadonlyMap<string, number>> {
+    const sizes = new Map<string, number>();
+    for await (const xml of this.#pages('kith-', null)) {
+      for (const entry of xml.split(/<Contents>|<CommonPrefixes>/).slice(1))
+        sizes.set(
+          basename(field(entry, 'Key') ?? field(entry, 'Prefix') ?? ''),
+          Number(field(entry, 'Size') ?? 0),
+        );
+    }
+    return sizes;
+  }
+
+  async list(repository: string, folder: Folder): Promise<readonly ListedFile[]> {
+    const files: ListedFile[] = [];
+    for await (const xml of this.#pages(`${repository}/${folder}/`, repository)) {
+      for (const entry of xml.split('<Contents>').slice(1)) {
+        const name = /\/([0-9a-f]{64})<\/Key>/.exec(entry)?.[1];
+        if (name !== undefined) files.push({ name, size: Number(field(entry, 'Size')) });
+      }
+    }
+    return files;
+  }
+
+  async size(path: string): Promise<number | null> {
+    const response = await s3Request(this.#bucket, 'HEAD', storedPath(path)).catch(nullIfNotFound);
+    return response && Number(response.resume().headers['content-length']);
+  }
+
+  async *read(path: string, range: ByteRange | null = null): Chunks {
+    const headers = range === null ? {} : { range: `bytes=${range.start}-${range.end}` };
+    yield* spending(await s3Request({ ...this.#bucket, headers }, 'GET', storedPath(path)));
+  }
+
+  /** Holds the file or a part, because its checksums precede it and a retry sends it again. */
+  async write(path: string, chunks: Content, bytes?: number): Promise<void> {
+    if (bytes === undefined) return this.#upload(storedPath(path), chunks);
+    const spare = this.#spares.pop();
+    // Packs differ in size. The pages of a buffer cost nothing until they are used.
+    const held = spare !== undefined && spare.length >= bytes ? spare : Buffer.allocUnsafe(2 * bytes);
+    (await s3Request(this.#bucket, 'PUT', storedPath(path), await gather({ bytes, chunks }, held))).resume();
+    this.#spares.push(held);
+  }
+
+  async remove(path: string): Promise<void> {
+    (await s3Request(this.#bucket, 'DELETE', storedPath(path)).catch(nullIfNotFound))?.resume();
+  }
+
+  async #upload(name: string, chunks: Content): Promise<void> {
+    const id = await readXmlField(await s3Request(this.#bucket, 'POST', `${name}?uploads=`), 'UploadId');
+    if (id === null) throw new PlatformError('unavailable', 'The storage did not start a multipart upload');
+    const upload = `${name}?uploadId=${encodeURIComponent(id)}`;
+    try {
+      const list = `<CompleteMultipartUpload>${await this.#sendParts(upload, chunks)}</CompleteMultipartUpload>`;
+      await completeUpload(this.#bucket, upload, Buffer.from(list));
+    } catch (error) {
+      const briefly = { ...this.#bucket, signal: AbortSignal.timeout(ABORT_MS) };
+      (await s3Request(briefly, 'DELETE', upload).catch(() => null))?.resume();
+      throw error;
+    }
+  }
+
+  /** @returns the XML that lists the parts */
+  async #sendParts(upload: string, chunks: Content): Promise<string> {
+    const sent: string[] = [];
+    for await (const { part } of inParts(spending(chunks), S3_PART_BYTES)) {
+      const number = sent.length + 1;
+      if (number > PARTS_MAX)
+        throw new PlatformError('too_large', 'A backup in a bucket is limited to 156 GiB');
+      const { headers } = (
+        await s3Request(this.#bucket, 'PUT', `${upload}&partNumber=${number}`, part)
+      ).resume();
+      sent.push(`<Part><PartNumber>${number}</PartNumber><ETag>${headers.etag}</ETag></Part>`);
+    }
+    return sent.join('');
+  }
+
+  /** Outside a repository, it does not enter folders. */
+  async *#pages(start: string, repository: string | null): AsyncGenerator<string> {
+    const root = (this.#root ??= await this.#findRoot(repository));
+    let token: string | undefined;
+    do {
+      const xml = await this.#page(root, start, token, repository === null);
+      yield xml;
+      const isTruncated = field(xml, 'IsTruncated') === 'true';
+      const next = isTruncated ? field(xml, 'NextContinuationToken') : undefined;
+      // With a short list of snapshots, restic would prune data that is in use.
+      if (!xml.includes('</ListBucketResult>') || (isTruncated && (!next || next === token)))
+        throw new PlatformError('unavailable', 'The storage sent an incomplete list of files');
+      token = next;
+    } while (token !== undefined);
+  }
+
+  /** The bucket's name is in the URL's path or in its host. The right reading lists a file that is known to exist. */
+  async #findRoot(repository: string | null): Promise<Root> {
+    const { origin, pathname } = new URL(this.#bucket.url);
+    const steps = pathname.split('/').slice(1).filter(Boolean);
+    let refusal = '';
+    for (const depth of [1, 0]) {
+      const prefix = decodeURIComponent([...steps.slice(depth), ''].join('/'));
+      const root = { url: [origin, ...steps.slice(0, depth)].join('/'), prefix };
+      // The marker may have been deleted, and a new repository has no config yet.
+      for (const known of repository === null ? [MARKER_NAME] : [MARKER_NAME, `${repository}/config`]) {
+        try {
+          if ((await this.#page(root, known)).includes(`${known}</Key>`)) return root;
+        } catch (error) {
+          if (!(error instanceof PlatformError) || error.code === 'unavailable') throw error;
+          refusal ||= `: ${explain(error)}`;
+        }
+      }
+    }
+    throw new PlatformError('invalid_params', `Cannot list the files in "${this.#bucket.url}"${refusal}`, {
+      hint: `Check the URL and the key. The key needs the right s3:ListBucket, and the file ${MARKER_NAME} must exist`,
+    });
+  }
+
+  /** @see https://docs.aws.amazon.com/AmazonS3/latest/API/API_ListObjectsV2.html */
+  async #page(
+    { url, prefix }: Root,
+    start: string,
+    token?: string,
+    isShallow: boolean = false,
+  ): Promise<string> {
+    const from = token === undefined ? '' : `&continuation-token=${encodeURIComponent(token)}`;
+    const query = `?list-type=2&prefix=${encodeURIComponent(prefix + start)}${from}${isShallow ? '&delimiter=%2F' : ''}`;
+    return text(await s3Request({ ...this.#bucket, url }, 'GET', query));
+  }
+}
+
+function field(xml: string, name: string): string | undefined {
+  return new RegExp(`<${name}>([^<]*)<`).exec(xml)?.[1]?.replaceAll('&amp;', '&');
+}
+
+function nullIfNotFound(error: unknown): null {
+  if (error instanceof PlatformError && error.code === 'not_found') return null;
+  throw error;
+}

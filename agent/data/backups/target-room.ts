@@ -1,0 +1,101 @@
+import { stat } from 'node:fs/promises';
+import { volumesOfSchedule } from '../../../src/data/backups/obstacles.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { PeerId } from '../../../src/ids.ts';
+import { backupRunsOf } from '../../../src/ledger/backups/backup-duties.ts';
+import type { BackupSchedule, BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
+import { FLOOR_MIB } from '../../../src/lib/limits/disk-need.ts';
+import { openStorage } from './open-storage.ts';
+import type { BackupParts } from './parts.ts';
+import { FULL_HINT, OFFICE_FULL_HINT } from '../../../src/data/backup-sites/quota.ts';
+import { fitsNextBackup } from '../../../src/data/protection/room.ts';
+import { enforcesReserve, reserveMiB } from '../../../src/lib/limits/disk-reserve.ts';
+import { isOfficeTarget } from '../../../src/ledger/backups/backup-sites.ts';
+
+const MIB = 1024 ** 2;
+/** A first archive is assumed to shrink this well, so that a guess rarely refuses one that fits. */
+const COMPRESSION_MAX = 10;
+
+export function mustFit(roomBytes: number | null, bytes: number, target: BackupTarget): void {
+  if (roomBytes === null || roomBytes >= bytes) return;
+  throw new PlatformError(
+    'disk_full',
+    `${target.type === 'site' ? `The backup site "${target.name}"` : 'The target'} has no space left: ${Math.floor(roomBytes / MIB)} MiB are available, and about ${Math.ceil(bytes / MIB)} MiB are needed`,
+    {
+      hint: isOfficeTarget(target)
+        ? OFFICE_FULL_HINT
+        : target.type === 'site'
+          ? FULL_HINT
+          : 'Free some space, or delete a backup that `kith backups` lists',
+    },
+  );
+}
+
+/** Throws `disk_full` before any dyno stops, if the next archive is unlikely to fit. */
+export async function mustFitArchive(
+  parts: BackupParts,
+  schedule: BackupSchedule,
+  target: BackupTarget,
+): Promise<void> {
+  const { localPeer, volumes } = parts;
+  const room = await roomForArchive(parts, target);
+  const runs = backupRunsOf(localPeer.view(), schedule.id);
+  const lastBytes = runs.find(({ file }) => file !== null)?.file?.bytes;
+  if (room === null || room >= (lastBytes ?? Infinity)) return;
+  let bytes = 0;
+  for (const { app, volume } of volumesOfSchedule(localPeer.view(), schedule)) {
+    const status = await volumes.status({ app: app.id, volume: volume.id }).catch(() => null);
+    bytes += status?.bytes ?? lastBytes ?? 1;
+  }
+  const wasFull = /no space left/i.test(runs[0]?.error ?? '');
+  mustFit(room, Math.min(bytes, lastBytes ?? (wasFull ? bytes : bytes / COMPRESSION_MAX)), target);
+}
+
+/**
+ * A backup that nobody asked for must not take the reserve of a host's disk.
+ * @returns how many of the bytes that the target reports as free it must leave
+ */
+export async function mustLeaveRoom(
+  parts: BackupParts,
+  schedule: BackupSchedule,
+  isManual: boolean,
+): Promise<number> {
+  const { localPeer, volumes } = parts;
+  const { target, isInherited } = schedule;
+  const mayUseReserve = isManual || !enforcesReserve(localPeer.view());
+  if (mayUseReserve && (isInherited !== true || target.type !== 'peer')) return 0;
+  const keeper = await hostSharingDisk(parts, target);
+  const host = localPeer.peers().find(({ peer }) => peer === keeper)?.facts;
+  if (host?.disk === undefined) return 0;
+  const mib = reserveMiB(host.disk.totalMiB);
+  const [owned] = volumesOfSchedule(localPeer.view(), schedule);
+  const status =
+    owned && (await volumes.status({ app: owned.app.id, volume: owned.volume.id }).catch(() => null));
+  if (fitsNextBackup(localPeer.view(), schedule, host.disk, status?.bytes ?? null))
+    return mayUseReserve ? 0 : Math.max(0, mib - (target.type === 'peer' ? FLOOR_MIB : 0)) * MIB;
+  throw new PlatformError(
+    'disk_full',
+    `This backup would leave "${host.name}" less than ${mib} MiB of free space`,
+    {
+      hint: 'Free some space, or choose another target: see `kith help backups:schedule`',
+    },
+  );
+}
+
+/** The host whose data directory is on the target's disk. A disk that is only for backups needs no reserve. */
+async function hostSharingDisk(
+  { dir, localPeer }: BackupParts,
+  target: BackupTarget,
+): Promise<PeerId | null> {
+  if (target.type === 'peer') return target.peer;
+  if (target.type !== 'directory' || target.peer !== localPeer.self) return null;
+  const [own, theirs] = await Promise.all([stat(dir.path), stat(target.path).catch(() => null)]);
+  return own.dev === theirs?.dev ? target.peer : null;
+}
+
+async function roomForArchive(parts: BackupParts, target: BackupTarget): Promise<number | null> {
+  if (target.type === 's3') return null;
+  const storage = openStorage(parts, target);
+  await storage.removeAbandoned?.();
+  return (await storage.check()).roomBytes;
+}

@@ -1,0 +1,184 @@
+/*
+ * A proof is a test restore. One duty watches the time for the whole cluster, and hands one test after another to the
+ * host of the data, which has its image. That host restores into a scratch folder, and returns its findings.
+ *
+ * A test changes nothing but its scratch folder, so it is safe to repeat and to kill. The next start of the agent
+ * removes the folder, and a sandbox ends with its agent.
+ */
+import { notRestored } from '../../../../src/data/backups/test-restores/findings.ts';
+import {
+  isProofDue,
+  type ProofTask,
+  proofTasks,
+} from '../../../../src/data/backups/test-restores/next-proof.ts';
+import { serverVolume } from '../../../../src/lib/databases/servers.ts';
+import { explain, PlatformError } from '../../../../src/errors.ts';
+import type { PeerId } from '../../../../src/ids.ts';
+import { findingsShape } from '../../../../src/ledger/backups/backup-bodies.ts';
+import { activeBackupSchedules } from '../../../../src/ledger/backups/backup-duties.ts';
+import type { BackupSchedule } from '../../../../src/ledger/backups/backup-types.ts';
+import { shortBackupId } from '../../../../src/ledger/backups/describe-backup.ts';
+import { proofKey } from '../../../../src/ledger/backups/fold-proofs.ts';
+import { policyOf } from '../../../../src/ledger/protection/policy.ts';
+import type { Proof, ProofFindings } from '../../../../src/ledger/backups/proof-types.ts';
+import { standingOf } from '../../../../src/ledger/backups/proofs.ts';
+import { storedBackups } from '../../../../src/ledger/backups/stored-backups.ts';
+import { FORMAT_WITH_PROTECTION } from '../../../../src/ledger/format.ts';
+import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
+import { awaitedByBuild } from '../../../../src/deploys/stack/host-runtimes.ts';
+import { olderMembers } from '../../../../src/upgraded.ts';
+import { pause } from '../../../lib/waiting/pause.ts';
+import { Semaphore } from '../../../lib/waiting/semaphore.ts';
+import { askBackupPeer } from '../backup-service.ts';
+import { AS_AGENT, BACKUP_MS, backupDeadline, type BackupParts, isPeerAlive } from '../parts.ts';
+import { findDamage } from './find-damage.ts';
+import { serverOf, testRestore } from './test-restore.ts';
+import { isOfficeTarget } from '../../../../src/ledger/backups/backup-sites.ts';
+
+/** A test starts once it was due at two looks in a row, so it never adds to the load of an install or a reboot. */
+const LOOK_MS = 5 * 60_000;
+/** A backup's file is deleted just before its record. */
+const FORGET_MS = 2_000;
+const DAY_MS = 24 * 3_600_000;
+
+export class Proofs {
+  readonly #parts: BackupParts;
+  /** The disk budget holds for the whole host. */
+  readonly #turns = new Semaphore(1);
+  /** Repeated requests share one test, which bounds the queue. */
+  readonly #tests = new Map<string, Promise<ProofFindings>>();
+
+  constructor(parts: BackupParts) {
+    this.#parts = parts;
+  }
+
+  async watch(signal: AbortSignal): Promise<void> {
+    for (let waiting: readonly string[] = []; !signal.aborted; waiting = this.#due().map(keyOf)) {
+      await pause(LOOK_MS, signal);
+      for (const key of waiting) {
+        const task = this.#due().find((each) => keyOf(each) === key);
+        if (task !== undefined && !signal.aborted) await this.#prove({ ...task, isScheduled: true });
+      }
+    }
+  }
+
+  async prove(schedule: BackupSchedule): Promise<readonly Proof[]> {
+    const proofs: Proof[] = [];
+    for (const task of proofTasks(this.#parts.localPeer.view(), schedule, Date.now()))
+      proofs.push(await this.#prove(task));
+    if (proofs.length > 0) return proofs;
+    throw new PlatformError(
+      'conflict',
+      `The schedule "${schedule.id}" has not backed up any volume or database yet`,
+      {
+        hint: `Make a backup with \`kith backups:run ${schedule.id}\``,
+      },
+    );
+  }
+
+  testHere(task: ProofTask): Promise<ProofFindings> {
+    const key = `${keyOf(task)}/${task.backup.run.id}`;
+    const signal = backupDeadline(this.#parts);
+    const test =
+      this.#tests.get(key) ??
+      this.#turns.run(signal, () => this.#test(task, signal)).finally(() => this.#tests.delete(key));
+    this.#tests.set(key, test);
+    return test;
+  }
+
+  #due(): readonly ProofTask[] {
+    const view = this.#parts.localPeer.view();
+    const [everyMs, stored] = [policyOf(view).proofDays * DAY_MS, storedBackups(view)];
+    if (everyMs === 0) return [];
+    // A test would download all of a site's data over its uplink.
+    return (
+      activeBackupSchedules(view)
+        .filter(({ target }) => !isOfficeTarget(target))
+        .flatMap((schedule) => proofTasks(view, schedule, Date.now(), stored))
+        .filter(({ backup, subject }) =>
+          isProofDue(backup, standingOf(view, backup.schedule.id, subject)?.latest, everyMs, Date.now()),
+        )
+        // The stack has the programs that open SQLite files.
+        .filter((task) => awaitedByBuild(view, this.#parts.localPeer.peers(), this.#hostOf(task)) === null)
+    );
+  }
+
+  async #prove(task: ProofTask): Promise<Proof> {
+    const { localPeer, closing } = this.#parts;
+    const {
+      subject,
+      backup: { schedule, run },
+    } = task;
+    const peer = this.#hostOf(task);
+    const findings = await this.#testOn(peer, task).catch((error: unknown) =>
+      notRestored('untried', explain(error)),
+    );
+    closing.throwIfAborted();
+    const before = standingOf(localPeer.view(), schedule.id, subject)?.latest.misses ?? 0;
+    const misses = findings.outcome === 'passed' ? 0 : before + 1;
+    const proof = {
+      ...findings,
+      schedule: schedule.id,
+      subject,
+      backup: shortBackupId(run),
+      backupAt: run.at,
+      backupBytes: task.backup.file.bytes,
+      volume: task.volume,
+      peer,
+      at: Date.now(),
+      misses,
+    };
+    await localPeer.command({ type: 'backup.proof', proof }, AS_AGENT);
+    return proof;
+  }
+
+  #hostOf(task: ProofTask): PeerId {
+    const { localPeer } = this.#parts;
+    const app = task.volume === null ? serverOf(this.#parts) : localPeer.view().apps.get(task.subject.app);
+    const volume = app && (task.volume === null ? serverVolume(app) : app.volumes.get(task.volume));
+    const host = volume == null ? localPeer.self : writerOf(volume);
+    const isOlder = olderMembers(localPeer.peers(), FORMAT_WITH_PROTECTION).some(({ peer }) => peer === host);
+    // The backup of a lost host's data matters most.
+    return isOlder || !isPeerAlive(this.#parts, host) ? localPeer.self : host;
+  }
+
+  async #testOn(peer: PeerId, task: ProofTask): Promise<ProofFindings> {
+    const { localPeer } = this.#parts;
+    if (peer === localPeer.self) return await this.testHere(task);
+    const asked = {
+      do: 'prove',
+      isScheduled: task.isScheduled === true,
+      run: task.backup.run.id,
+      subject: task.subject,
+      volume: task.volume,
+    } as const;
+    return await askBackupPeer(this.#parts, peer, asked, findingsShape, 2 * BACKUP_MS);
+  }
+
+  async #test(task: ProofTask, signal: AbortSignal): Promise<ProofFindings> {
+    const { localPeer, log } = this.#parts;
+    try {
+      return await testRestore(
+        this.#parts,
+        task,
+        policyOf(localPeer.view()).proofBudgetMiB * 1024 ** 2,
+        signal,
+      );
+    } catch (err) {
+      log.warn({ schedule: task.backup.schedule.id, err }, 'test restore did not finish');
+      if (signal.aborted)
+        return notRestored('untried', 'The test was interrupted, or reached its time limit');
+      const damage = await findDamage(this.#parts, task, err);
+      if (damage === null) return notRestored('untried', explain(err));
+      const isDeleted = (): boolean =>
+        !localPeer.view().backups.runs.some(({ id }) => id === task.backup.run.id);
+      return (await localPeer.when(isDeleted, { withinMs: FORGET_MS, signal }))
+        ? notRestored('untried', 'The backup was deleted during the test')
+        : notRestored('failed', damage);
+    }
+  }
+}
+
+function keyOf({ backup, subject }: ProofTask): string {
+  return proofKey({ schedule: backup.schedule.id, subject });
+}

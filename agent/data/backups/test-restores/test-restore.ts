@@ -1,0 +1,113 @@
+import { mkdir, stat, writeFile } from 'node:fs/promises';
+import { join, relative } from 'node:path';
+import { run, UNTIL_STUCK } from '../../../../outside/run.ts';
+import { judgeRestore } from '../../../../src/data/backups/test-restores/findings.ts';
+import type { ProofTask } from '../../../../src/data/backups/test-restores/next-proof.ts';
+import { SERVER_TYPE } from '../../../../src/lib/databases/servers.ts';
+import type { App } from '../../../../src/ledger/apps/app-types.ts';
+import type { OpenedDatabase, ProofFindings } from '../../../../src/ledger/backups/proof-types.ts';
+import { currentSlug } from '../../../../src/ledger/releases/current-release.ts';
+import { slugFor } from '../../../../src/ledger/releases/type-images.ts';
+import { slugOn } from '../../../../src/ledger/releases/variants.ts';
+import { usersOf } from '../../../../src/ledger/volumes/shares.ts';
+import { largeSize } from '../../../../src/lib/text/large-size.ts';
+import { fetchSlug, slugBlobs } from '../../../lib/files/slug-files.ts';
+import { readUnsealed } from '../backup-files.ts';
+import { type BackupParts, POSTGRESQL_SERVICE } from '../parts.ts';
+import { type Bench, openDatabase } from './open-database.ts';
+import { restoreFiles, type Room } from './restore-files.ts';
+import { surveyFolder } from './survey-folder.ts';
+import { keptMiBOf, overBudget, usableBytes, withinBudget } from './within-budget.ts';
+
+/** Restores a backup into a scratch folder on this host, and opens its databases. Rejects if the restore fails. */
+export async function testRestore(
+  parts: BackupParts,
+  task: ProofTask,
+  budgetBytes: number,
+  signal: AbortSignal,
+): Promise<ProofFindings> {
+  await using scratch = await parts.volumes.restores.scratch();
+  await using cleanUp = new AsyncDisposableStack();
+  cleanUp.defer(() => unlock(scratch.path));
+  const keptMiB = await keptMiBOf(scratch.path, task.isScheduled === true);
+  const bytes = await usableBytes(scratch.path, budgetBytes, keptMiB);
+  return await withinBudget(scratch.path, bytes, keptMiB, (over) => {
+    const room = { scratch: scratch.path, bytes, signal: AbortSignal.any([signal, over]) };
+    return task.volume === null ? testDump(parts, task, room) : testVolume(parts, task, room);
+  });
+}
+
+/** Only PostgreSQL add-ons have scheduled dumps. Undefined if Kith does not run their server. */
+export function serverOf(parts: BackupParts): App | undefined {
+  const server = parts.addons.serverApp(POSTGRESQL_SERVICE, parts.localPeer.view());
+  return server === null ? undefined : parts.localPeer.view().apps.get(server);
+}
+
+async function testVolume(parts: BackupParts, task: ProofTask, room: Room): Promise<ProofFindings> {
+  const { folder, sample } = await restoreFiles(parts, task, room);
+  await unlock(folder);
+  const survey = await surveyFolder(folder, room.signal);
+  const databases = (sample?.tooLarge ?? []).map(({ engine, path, bytes }): OpenedDatabase => ({
+    engine,
+    path: relative('/', join('/', path)),
+    outcome: 'untried',
+    detail: `its ${largeSize(bytes)} do not fit into the ${largeSize(room.bytes)} of disk space that the test may use`,
+  }));
+  const bench = benchFor(parts, task, folder, room.signal);
+  for (const found of survey.databases()) databases.push({ ...found, ...(await openDatabase(bench, found)) });
+  const unopened = survey.unopened + (sample?.unopened ?? 0);
+  return judgeRestore({ restored: survey.total, sampledFrom: sample?.from ?? null, databases, unopened });
+}
+
+async function testDump(
+  parts: BackupParts,
+  task: ProofTask,
+  { scratch, bytes, signal }: Room,
+): Promise<ProofFindings> {
+  const engine = 'postgresql';
+  if (task.backup.file.bytes > bytes) throw overBudget(bytes);
+  const folder = join(scratch, 'files');
+  const dump = join(folder, 'dump');
+  await mkdir(folder);
+  await writeFile(dump, readUnsealed(parts, task.backup), { signal });
+  const restored = { files: 1, bytes: (await stat(dump)).size };
+  const verdict = await openDatabase(benchFor(parts, task, folder, signal), { engine, path: 'dump' });
+  return judgeRestore({
+    restored,
+    sampledFrom: null,
+    databases: [{ engine, path: '', ...verdict }],
+    unopened: 0,
+  });
+}
+
+/** Uses today's images, because a real restore would run with them. */
+function benchFor(parts: BackupParts, task: ProofTask, folder: string, signal: AbortSignal): Bench {
+  const { localPeer, runtime, blobs, holders } = parts;
+  const owner = localPeer.view().apps.get(task.subject.app);
+  const volume = task.volume === null ? undefined : owner?.volumes.get(task.volume);
+  const users =
+    owner && volume
+      ? usersOf(localPeer.view(), owner, volume)
+      : [{ app: serverOf(parts), type: SERVER_TYPE }];
+  const arch = localPeer.peers().find(({ peer }) => peer === localPeer.self)?.facts?.arch ?? '';
+  const slugs = users.flatMap(({ app, type }) => {
+    const slug = app && currentSlug(app);
+    const here = app && slug && slugOn(app, slugFor(slug, type), arch);
+    return here
+      ? [
+          () =>
+            fetchSlug(
+              { blobs, holders, when: (...args) => localPeer.when(...args) },
+              slugBlobs(here),
+              signal,
+            ),
+        ]
+      : [];
+  });
+  return { runtime, folder, slugs, signal };
+}
+
+/** Read-only files would stop a server, and read-only folders their own removal. chmod skips links. */
+async function unlock(folder: string): Promise<void> {
+  await run('chmod', ['-R', 'u+rwX', '--', folder], UNTIL_STUCK);
+}

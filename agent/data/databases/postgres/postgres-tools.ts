@@ -1,0 +1,60 @@
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { run } from '../../../../outside/run.ts';
+
+/** The PostgreSQL client programs of one major version. */
+export type PostgresTools = { readonly major: number; path(program: string): string };
+
+/** Debian installs each major version in a subdirectory of this one. */
+const DEBIAN = '/usr/lib/postgresql';
+const VERSION_MS = 10_000;
+
+/**
+ * Maps the minor format version in a custom archive's header to the oldest `pg_restore` that reads it. Format 1.14
+ * dates from PostgreSQL 12.
+ */
+const READERS: ReadonlyMap<number, number> = new Map([
+  [15, 16],
+  [16, 17],
+]);
+const READER_OF_LATER = 19;
+const HEAD_BYTES = 8;
+
+/**
+ * Finds the oldest installed tools whose version is at least `major`, in Debian's directories or on the PATH. Returns
+ * null if there are none.
+ */
+export async function toolsFor(major: number, folder = DEBIAN): Promise<PostgresTools | null> {
+  const installed = (await installedTools(folder)).filter((tools) => tools.major >= major);
+  return installed.toSorted((a, b) => a.major - b.major)[0] ?? null;
+}
+
+async function installedTools(folder: string): Promise<readonly PostgresTools[]> {
+  const names = await readdir(folder).catch(() => []);
+  const found: PostgresTools[] = [];
+  for (const major of names.map(Number).filter(Number.isInteger)) {
+    const path = (program: string): string => join(folder, String(major), 'bin', program);
+    if ((await majorOf(path('pg_restore'))) !== null) found.push({ major, path });
+  }
+  // On Debian, the programs on the PATH are only wrappers for those directories.
+  if (found.length > 0) return found;
+  const major = await majorOf('pg_restore');
+  return major === null ? [] : [{ major, path: (program) => program }];
+}
+
+async function majorOf(program: string): Promise<number | null> {
+  const version = await run(program, ['--version'], { withinMs: VERSION_MS }).catch(() => '');
+  const [major] = /\d+/.exec(version) ?? [];
+  return major === undefined ? null : Number(major);
+}
+
+/**
+ * The oldest PostgreSQL major version that reads this archive. Returns 0 if any will do, or if the data is not an
+ * archive, which `pg_restore` then reports.
+ */
+export function readerOf(head: Buffer): number {
+  if (head.length < HEAD_BYTES || head.toString('latin1', 0, 5) !== 'PGDMP') return 0;
+  const [major = 0, minor = 0] = head.subarray(5);
+  if (major > 1 || minor > 16) return READER_OF_LATER;
+  return READERS.get(minor) ?? 0;
+}

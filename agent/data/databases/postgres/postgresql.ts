@@ -1,0 +1,287 @@
+import type { ConnectionsResource } from '../../../../src/api/addons/connection.ts';
+import { countRows, type Counts } from '../../../../src/data/databases/data-counts.ts';
+import { connectionsOf, POSTGRES_PLANS } from '../../../../src/data/databases/postgres-plans.ts';
+import { withResetHint } from '../../../../src/data/databases/postgres-reset-hint.ts';
+import { PlatformError } from '../../../../src/errors.ts';
+import type { AddonId } from '../../../../src/ids.ts';
+import type {
+  AddonConfig,
+  AddonProvider,
+  AddonService,
+  BuiltInProvider,
+  ConnectionEnding,
+  ProviderSettings,
+  Rotation,
+} from '../../../../src/interfaces/addon-provider.ts';
+import type { AddressHere } from '../address-here.ts';
+import { endConnections, findShortage, limitConnections, listConnections } from './postgres-connections.ts';
+import { dropDatabase, makeDatabase, spareOf } from './postgres-databases.ts';
+import { dumpDatabase, type PostgresPlace } from './postgres-programs.ts';
+import { restoreAddon } from './postgres-restore.ts';
+import {
+  dropLeftovers,
+  endLogin,
+  existing,
+  makeLogin,
+  makeRole,
+  mustBeAble,
+  rolesOf,
+  usernameOf,
+} from './postgres-roles.ts';
+import { PostgresServer } from './postgres-server.ts';
+import { FIRST_GENERATION, type SecretMaker } from '../secret-maker.ts';
+import type { ServerDynoAt } from '../server-dyno.ts';
+import { lockOutLogins } from './postgres-lock-out.ts';
+
+const ID = 'kith-postgresql';
+const COUNT_MS = 3_600_000;
+const OTHER_ORDER = `This database does not sort text as en_US.UTF-8 does. For later ones, an admin can update the server: kith providers:run ${ID}. Your own server needs that locale, or PostgreSQL 15`;
+
+const SERVICE: AddonService = {
+  id: ID,
+  name: 'Kith PostgreSQL',
+  prefix: 'DATABASE',
+  configVars: ['DATABASE_URL'],
+  plans: POSTGRES_PLANS.map(({ name, connections }) => ({
+    name,
+    humanName: name.charAt(0).toUpperCase() + name.slice(1),
+    description:
+      connections < 0 ? 'As many connections as the server allows one add-on' : `${connections} connections`,
+    cents: 0,
+  })),
+  isBuiltIn: true,
+};
+
+/** Gives each add-on a database and roles on a PostgreSQL server that an admin configures. */
+export function postgresql(
+  settings: ProviderSettings,
+  secretFor: SecretMaker,
+  here: AddressHere,
+  dynoAt: ServerDynoAt,
+): BuiltInProvider {
+  return {
+    service: SERVICE,
+    provider: new Postgresql(settings, secretFor, here, dynoAt),
+    settings: {
+      server: 'postgres://ADMIN:PASSWORD@HOST:5432/postgres, for a role that can create roles and databases',
+    },
+  };
+}
+
+/**
+ * The administrator role need not be a superuser: CREATEROLE and CREATEDB are enough. It joins every role it creates,
+ * which lets it manage their objects and close their connections. (Since PostgreSQL 16, creating a role grants only the
+ * right to join it.)
+ */
+export class Postgresql implements AddonProvider {
+  readonly asksAgain = false;
+  readonly #settings: ProviderSettings;
+  readonly #secretFor: SecretMaker;
+  readonly #here: AddressHere;
+  readonly #dynoAt: ServerDynoAt;
+
+  constructor(
+    settings: ProviderSettings,
+    secretFor: SecretMaker,
+    here: AddressHere,
+    dynoAt: ServerDynoAt = () => null,
+  ) {
+    this.#settings = settings;
+    this.#secretFor = secretFor;
+    this.#here = here;
+    this.#dynoAt = dynoAt;
+  }
+
+  async provision({ uuid, plan }: { uuid: AddonId; plan: string }, signal: AbortSignal) {
+    const server = this.#server();
+    const { owner, logins } = rolesOf(uuid);
+    const password = this.#secretFor(uuid, FIRST_GENERATION);
+    const message = await this.#create({ uuid, plan }, { username: logins[0], password }, signal);
+    const config = { DATABASE_URL: server.addressOf(logins[0], password, owner) };
+    return { state: 'provisioned', id: uuid, config, message, logDrainUrl: null } as const;
+  }
+
+  async revive(
+    request: { uuid: AddonId; plan: string; config: AddonConfig },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { logins } = rolesOf(request.uuid);
+    const username = logins[1] === usernameOf(request.config) ? logins[1] : logins[0];
+    const password = decodeURIComponent(mustUrl(request.config['DATABASE_URL']).password);
+    await this.#create(request, { username, password }, signal);
+  }
+
+  /** Creates the database and its roles unless they exist, and enables the login. Returns warnings for the user. */
+  async #create(
+    { uuid, plan }: { uuid: AddonId; plan: string },
+    { username, password }: { username: string; password: string },
+    signal: AbortSignal,
+  ): Promise<string | null> {
+    const server = this.#server();
+    const { owner, logins } = rolesOf(uuid);
+    return server.alone(uuid, signal, async (client) => {
+      await mustBeAble(client, server);
+      await makeRole(client, owner);
+      await makeLogin(client, owner, username, password);
+      await limitConnections(client, logins, connectionsOf(plan));
+      const sortsAsUsual = await makeDatabase(client, server, owner);
+      const warnings = [sortsAsUsual ? null : OTHER_ORDER, await findShortage(client)];
+      return warnings.filter((warning) => warning !== null).join('. ') || null;
+    });
+  }
+
+  async lockOut(addons: readonly AddonId[], signal: AbortSignal): Promise<void> {
+    const { url, dyno } = this.#place(this.#server().url);
+    if (dyno == null)
+      throw new PlatformError('conflict', `${ID} no longer uses a server that Kith runs`, {
+        hint: `Run \`kith providers:run ${ID}\` first`,
+      });
+    await lockOutLogins(dyno, url, addons, signal);
+  }
+
+  async changePlan({ uuid, plan }: { uuid: AddonId; plan: string }, signal: AbortSignal) {
+    return this.#server().alone(uuid, signal, async (client) => {
+      await limitConnections(client, rolesOf(uuid).logins, connectionsOf(plan));
+      return { config: null, message: await findShortage(client) };
+    });
+  }
+
+  async bytes(uuid: AddonId, signal: AbortSignal): Promise<number> {
+    const { rows } = await this.#server().with(signal, (client) =>
+      client.query('SELECT pg_database_size($1::name) AS bytes', [rolesOf(uuid).owner]),
+    );
+    return Number(rows[0].bytes);
+  }
+
+  connections(uuid: AddonId, signal: AbortSignal): Promise<ConnectionsResource> {
+    return this.#server().with(signal, (client) => listConnections(client, rolesOf(uuid).logins));
+  }
+
+  endConnections(uuid: AddonId, ending: ConnectionEnding, signal: AbortSignal): Promise<readonly number[]> {
+    return this.#server().with(signal, (client) => endConnections(client, rolesOf(uuid).logins, ending));
+  }
+
+  async deprovision({ uuid }: { uuid: AddonId }, signal: AbortSignal): Promise<void> {
+    const server = this.#server();
+    const { owner, logins } = rolesOf(uuid);
+    const roles = await server.alone(uuid, signal, async (client) => {
+      const found = await existing(client, [...logins, owner]);
+      for (const role of found) await client.query(`ALTER ROLE ${role} NOLOGIN`);
+      for (const database of [owner, spareOf(owner)]) await dropDatabase(client, database);
+      return found;
+    });
+    if (roles.length === 0) return;
+    await dropLeftovers(server, roles, signal);
+    await server.alone(uuid, signal, (client) => client.query(`DROP ROLE IF EXISTS ${roles.join(', ')}`));
+  }
+
+  /**
+   * Enables the unused login with a new password. The current login works until `endOthers`, so no dyno is locked out,
+   * even if this peer dies in between.
+   */
+  async rotate({ uuid, config, generation }: Rotation, signal: AbortSignal): Promise<AddonConfig> {
+    const server = this.#server();
+    const { owner, logins } = rolesOf(uuid);
+    const next = logins[0] === usernameOf(config) ? logins[1] : logins[0];
+    const password = this.#secretFor(uuid, generation);
+    await server.alone(uuid, signal, (client) => makeLogin(client, owner, next, password));
+    return { DATABASE_URL: server.addressOf(next, password, owner) };
+  }
+
+  /** Disables the login that the config no longer uses, and reassigns its objects to the owner role. */
+  async endOthers({ uuid, config }: Omit<Rotation, 'generation'>, signal: AbortSignal): Promise<void> {
+    const server = this.#server();
+    const { owner, logins } = rolesOf(uuid);
+    const used = usernameOf(config);
+    // If the config names neither login, we cannot know which one is in use.
+    if (!logins.includes(used)) return;
+    const others = logins.filter((login) => login !== used);
+    await server.alone(uuid, signal, async (client) => {
+      for (const login of await existing(client, others)) await endLogin(client, login);
+    });
+    await server.with(
+      signal,
+      async (client) => {
+        const found = await existing(client, others);
+        if (found.length > 0) await client.query(`REASSIGN OWNED BY ${found.join(', ')} TO ${owner}`);
+      },
+      owner,
+    );
+  }
+
+  dump({ DATABASE_URL }: AddonConfig, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
+    const url = mustUrl(DATABASE_URL);
+    return dumpDatabase(this.#place(url), signal).catch((error: unknown) => {
+      // A busy app must still get its backups, and its limits do not apply to the administrator.
+      const admin = /too many connections/.test(String(error)) ? this.#serverAt(url) : null;
+      if (admin === null) throw error;
+      return dumpDatabase(this.#place(admin.urlOf(url.pathname.slice(1))), signal);
+    });
+  }
+
+  count({ DATABASE_URL }: AddonConfig, signal: AbortSignal): Promise<Counts> {
+    const asOwner = new PostgresServer(mustUrl(DATABASE_URL).href, this.#here, COUNT_MS);
+    return asOwner.with(signal, (client) => countRows((sql) => client.query(sql)));
+  }
+
+  restore(
+    { DATABASE_URL }: AddonConfig,
+    dump: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+    resets: boolean = false,
+    isOwnDump: boolean = false,
+  ): Promise<void> {
+    const url = mustUrl(DATABASE_URL);
+    const restore = { place: this.#place(url), admin: this.#serverAt(url), resets, isOwnDump };
+    return restoreAddon(restore, dump, signal).catch((error: unknown) => {
+      throw resets ? error : withResetHint(error);
+    });
+  }
+
+  /** Disables both logins, then dumps as the administrator, which is a member of all the add-on's roles. */
+  async lastDump(
+    { uuid }: { uuid: AddonId },
+    signal: AbortSignal,
+  ): Promise<AsyncIterable<Uint8Array> | null> {
+    const server = this.#server();
+    const { owner, logins } = rolesOf(uuid);
+    const isThere = await server.alone(uuid, signal, async (client) => {
+      for (const login of await existing(client, logins)) await endLogin(client, login);
+      const { rows } = await client.query('SELECT 1 FROM pg_database WHERE datname = $1', [owner]);
+      return rows.length > 0;
+    });
+    return isThere ? dumpDatabase(this.#place(server.urlOf(owner)), signal) : null;
+  }
+
+  refill(
+    { config }: { config: AddonConfig },
+    dump: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    return this.restore(config, dump, signal, false, true);
+  }
+
+  #place(url: URL): PostgresPlace {
+    return { url: this.#here(url), dyno: this.#dynoAt(url) };
+  }
+
+  /** Null if the URL names another server than the provider's. */
+  #serverAt({ host }: URL): PostgresServer | null {
+    return URL.parse(this.#settings(ID)['server'] ?? '')?.host === host ? this.#server() : null;
+  }
+
+  #server(): PostgresServer {
+    const { server } = this.#settings(ID);
+    if (server !== undefined) return new PostgresServer(server, this.#here);
+    throw new PlatformError('invalid_params', `${ID} has no server configured`, {
+      hint: `An admin can set one (kith providers:set ${ID} server) or have Kith run one: kith providers:run ${ID}`,
+    });
+  }
+}
+
+function mustUrl(text: string | undefined): URL {
+  if (text !== undefined && URL.canParse(text)) return new URL(text);
+  throw new PlatformError('unavailable', 'The database has no URL yet', {
+    hint: 'Try again when `addons:info` shows it as provisioned',
+  });
+}

@@ -1,0 +1,195 @@
+import { once } from 'node:events';
+import type { Readable, Writable } from 'node:stream';
+import { Child, NO_DEADLINE, type RunError } from '../../../outside/run.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import { missingProgram } from '../../lib/processes/missing-program.ts';
+
+/** Concurrent programs per agent. */
+const PROGRAMS_MAX = 8;
+const SAID_LENGTH_MAX = 2_000;
+/** Idle timeout. The total time depends on the size of the database, so it is not limited. */
+const SILENCE_MS = 120_000;
+
+/** A running program, on this host or inside a dyno. */
+export type Running = {
+  readonly stdin: Writable;
+  readonly stdout: Readable;
+  /** Resolves to null on success, the program's error output on failure, or an Error if it could not run. */
+  readonly ended: Promise<Error | string | null>;
+  kill(): void;
+};
+
+/** Whether the server is working for a silent program, for example on a large index. Never rejects. */
+export type IsBusy = () => Promise<boolean>;
+
+/** Starts a program on this host. */
+export function startHere(
+  path: string,
+  args: readonly string[],
+  env: Readonly<Record<string, string>>,
+): Running {
+  const { PATH = '', HOME = '/' } = process.env;
+  const child = new Child(path, args, { ...NO_DEADLINE, env: { PATH, HOME, LC_ALL: 'C.UTF-8', ...env } });
+  const ended = child.ended.then(
+    () => null,
+    (error: RunError) =>
+      error.tag === 'failed' ? error.stderr.slice(0, SAID_LENGTH_MAX) : (missingProgram(error) ?? error),
+  );
+  return { stdin: child.stdin, stdout: child.stdout, ended, kill: () => child.kill() };
+}
+
+let runningCount = 0;
+
+function mustHaveRoom(name: string): void {
+  if (runningCount < PROGRAMS_MAX) return;
+  throw new PlatformError(
+    'rate_limit',
+    `Cannot run ${name}: this peer has reached its limit of ${PROGRAMS_MAX} concurrent dumps and restores`,
+    {
+      hint: 'Try again later, or use another peer',
+    },
+  );
+}
+
+/** Supervises a PostgreSQL client program: concurrency limit, idle timeout, cancellation and errors. */
+export class Program {
+  readonly #running: Running;
+  readonly #name: string;
+  readonly #ended: Promise<PlatformError | null>;
+  readonly #onAbort = (): void => this.kill();
+  readonly #signal: AbortSignal;
+  #silence: NodeJS.Timeout;
+  #isSilent = false;
+  #isOver = false;
+  /** Ends a wait for stdin. A race with `#ended` would keep memory for each wait. */
+  readonly #over = new AbortController();
+  #moves = 0;
+  readonly #isBusy: IsBusy;
+
+  /** @throws PlatformError `rate_limit` */
+  static async start(
+    name: string,
+    start: () => Running | Promise<Running>,
+    signal: AbortSignal,
+    isBusy: IsBusy = () => Promise.resolve(false),
+  ): Promise<Program> {
+    signal.throwIfAborted();
+    mustHaveRoom(name);
+    runningCount += 1;
+    try {
+      return new Program(name, await start(), signal, isBusy);
+    } catch (error) {
+      runningCount -= 1;
+      throw error;
+    }
+  }
+
+  private constructor(name: string, running: Running, signal: AbortSignal, isBusy: IsBusy) {
+    this.#isBusy = isBusy;
+    this.#name = name;
+    this.#signal = signal;
+    this.#running = running;
+    this.#silence = setTimeout(() => void this.#onSilence(), SILENCE_MS);
+    // The program's error output explains a closed stdin better than EPIPE does.
+    this.#running.stdin.on('error', () => {});
+    this.#ended = this.#running.ended.then((end) => (end === null ? null : this.#failure(end)));
+    signal.addEventListener('abort', this.#onAbort, { once: true });
+    if (signal.aborted) this.kill();
+    void this.#ended.then(() => {
+      runningCount -= 1;
+      this.#isOver = true;
+      this.#over.abort();
+      clearTimeout(this.#silence);
+      signal.removeEventListener('abort', this.#onAbort);
+    });
+  }
+
+  /** Streams stdout. Ending the iteration early kills the program. */
+  async *output(): AsyncGenerator<Uint8Array, void, undefined> {
+    try {
+      for await (const chunk of this.#running.stdout) {
+        this.#moved();
+        yield chunk as Uint8Array;
+      }
+      await this.end();
+    } finally {
+      this.kill();
+    }
+  }
+
+  ignoreOutput(): void {
+    this.#running.stdout.resume();
+  }
+
+  /** @returns whether the program accepts more input */
+  async #feed(chunk: Uint8Array): Promise<boolean> {
+    this.#moved();
+    const { stdin } = this.#running;
+    if (this.#isOver || stdin.destroyed) return false;
+    if (!stdin.write(chunk)) await once(stdin, 'drain', { signal: this.#over.signal }).catch(() => null);
+    return !this.#isOver;
+  }
+
+  #moved(): void {
+    this.#moves += 1;
+    this.#silence.refresh();
+  }
+
+  /** Writes all of `source` to stdin, unless the program exits first. */
+  async take(source: AsyncIterable<Uint8Array>): Promise<void> {
+    for await (const chunk of source) {
+      if (!(await this.#feed(chunk))) break;
+    }
+    this.#running.stdin.end();
+  }
+
+  /**
+   * Closes stdin and waits for the exit.
+   * @throws PlatformError with the program's error output if it failed
+   */
+  async end(): Promise<void> {
+    this.#running.stdin.end();
+    // Building indexes can take an hour without output, so only the caller's signal limits this wait.
+    this.#moves += 1;
+    clearTimeout(this.#silence);
+    const failure = await this.#ended;
+    this.#signal.throwIfAborted();
+    if (failure !== null) throw failure;
+  }
+
+  kill(): void {
+    if (!this.#isOver) this.#running.kill();
+  }
+
+  async #onSilence(): Promise<void> {
+    const before = this.#moves;
+    const isBusy = await this.#isBusy();
+    if (this.#isOver || this.#moves !== before) return;
+    if (isBusy) return this.#moved();
+    this.#isSilent = true;
+    this.kill();
+  }
+
+  #failure(end: Error | string): PlatformError {
+    const options = typeof end === 'string' ? {} : { cause: end };
+    if (this.#isSilent) {
+      return new PlatformError(
+        'timeout',
+        `${this.#name} stalled: no data transferred for ${SILENCE_MS / 1_000} s`,
+        {
+          hint: 'The app may be holding a lock. Run `kith maintenance:on -a APP`, stop its dynos and try again',
+          ...options,
+        },
+      );
+    }
+    if (end instanceof PlatformError) return end;
+    const said = (typeof end === 'string' ? end : end.message) || 'no error output';
+    if (/version mismatch|unsupported version/i.test(said)) {
+      return new PlatformError('unavailable', `${this.#name} on this peer is too old: ${said}`, {
+        hint: 'Install a newer `postgresql-client` on that host, or use another peer',
+        ...options,
+      });
+    }
+    return new PlatformError('invalid_params', `${this.#name} failed: ${said}`, options);
+  }
+}

@@ -1,0 +1,132 @@
+import { PassThrough, Writable, type Duplex } from 'node:stream';
+import { readScript } from '../../../outside/read-script.ts';
+import { asError, PlatformError, type ErrorRecord } from '../../../src/errors.ts';
+import type { AppId } from '../../../src/ids.ts';
+import {
+  encodeFrame,
+  FRAME,
+  FRAME_BYTES_MAX,
+  FrameDecoder,
+  parseExit,
+  parseRecord,
+} from '../../../src/api/dynos/attach-frames.ts';
+import { primaryDyno, serverAt } from '../../../src/lib/databases/servers.ts';
+import type { LocalPeer, OneOffRequest } from '../../../src/interfaces/local-peer.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
+import { whenDrained } from '../../lib/waiting/when-drained.ts';
+import type { Running } from './program.ts';
+
+/** The primary dyno of a database server that Kith runs. */
+export type ServerDyno = {
+  /** Runs one of the server's client programs inside the dyno. */
+  start(program: string, args: readonly string[], env: Readonly<Record<string, string>>): Promise<Running>;
+};
+
+/** Looks up the server dyno for a URL in the ledger. Returns null if Kith does not run that server. */
+export type ServerDynoAt = (url: URL) => ServerDyno | null;
+
+/** Separates a failed program's stdout from its stderr, because both arrive on one stream. */
+const SAID = '--- kith: this program failed ---';
+const SAID_LENGTH_MAX = 2_000;
+const RUN = readScript(import.meta.dirname, 'server-dyno.sh', { SAID, SAID_LENGTH_MAX });
+
+export function serverDynoAt(localPeer: LocalPeer): ServerDynoAt {
+  return (url) => {
+    const app = serverAt(localPeer.view(), url);
+    return app === null ? null : { start: (...program) => startInServer(localPeer, app, program) };
+  };
+}
+
+export async function startInServer(
+  localPeer: LocalPeer,
+  id: AppId,
+  [program, args, env]: Parameters<ServerDyno['start']>,
+): Promise<Running> {
+  const app = localPeer.view().apps.get(id);
+  const dyno = app === undefined ? null : primaryDyno(app, localPeer.peers());
+  if (dyno?.phase !== 'up') {
+    const name = app?.name ?? id;
+    throw new PlatformError('unavailable', `Cannot run ${program}: the server "${name}" is not up`, {
+      hint: `See \`kith ps -a ${name}\``,
+    });
+  }
+  const place = { app: id, dyno: dyno.dyno, name: `${dyno.type}.${dyno.index}`, peer: dyno.peer };
+  // Inside the dyno, the server listens on $PORT, not on the internal port that clients use.
+  const here = { PGHOST: '127.0.0.1', LC_ALL: 'C.UTF-8' };
+  const words = [program, ...args].map(shellQuote).join(' ');
+  const command = `export PGPORT=$PORT; set -- ${words}\n${RUN}`;
+  const { PGPORT: _port, ...others } = env;
+  const spec = { command, env: { ...others, ...here }, tty: null };
+  return follow(await localPeer.execIn(place, spec, { user: 'kith', request: null }));
+}
+
+/** Runs a script in a one-off dyno of a server's app. */
+export async function startBesideServer(
+  localPeer: LocalPeer,
+  request: Pick<OneOffRequest, 'app' | 'type' | 'env' | 'release' | 'peers'>,
+  script: string,
+  size: string | null = null,
+): Promise<Running> {
+  // The command itself appears in the log and in `kith ps`.
+  const env = {
+    ...request.env,
+    LC_ALL: 'C.UTF-8',
+    KITH_SCRIPT: `set -- bash -c ${shellQuote(script)}\n${RUN}`,
+  };
+  const oneOff = { ...request, env, command: 'bash -c "$KITH_SCRIPT"', size, attach: { tty: null } };
+  const { attach } = await localPeer.runOneOff(oneOff, { user: 'kith', request: null });
+  if (attach === null) throw new Error('An attached one-off dyno has no stream');
+  return follow(attach);
+}
+
+/** Adapts a command's attach stream to `Running`. */
+function follow(stream: Duplex): Running {
+  const stdout = new PassThrough();
+  const stdin = new Writable({
+    write(chunk: Buffer, _encoding, done) {
+      for (let at = 0; at < chunk.length; at += FRAME_BYTES_MAX) {
+        stream.write(encodeFrame(FRAME.data, chunk.subarray(at, at + FRAME_BYTES_MAX)));
+      }
+      whenDrained(stream, done);
+    },
+    final(done) {
+      stream.write(encodeFrame(FRAME.eof));
+      done();
+    },
+  });
+  stream.on('error', () => {});
+  const ended = pump(stream, stdout).catch((error: unknown) => asError(error));
+  void ended.then(() => {
+    stdout.end();
+    stream.destroy();
+  });
+  return { stdin, stdout, ended, kill: () => void stream.destroy() };
+}
+
+/** @returns the program's error output, or null if it succeeded */
+async function pump(stream: Duplex, stdout: PassThrough): Promise<string | null> {
+  const decoder = new FrameDecoder();
+  let last = Buffer.alloc(0);
+  for await (const chunk of stream as AsyncIterable<Uint8Array>) {
+    for (const { type, payload } of decoder.push(chunk)) {
+      if (type === FRAME.data) {
+        last = Buffer.concat([last, payload]).subarray(-SAID.length - SAID_LENGTH_MAX);
+        stdout.write(payload);
+        await new Promise<void>((resolve) => whenDrained(stdout, resolve));
+      } else if (type === FRAME.exit) {
+        return parseExit(payload).status === 0 ? null : saidIn(last);
+      } else if (type === FRAME.error) {
+        throw PlatformError.fromRecord(parseRecord(payload, 'error') as ErrorRecord);
+      }
+    }
+  }
+  throw new PlatformError('unavailable', 'Lost the connection to the server during the dump or restore', {
+    hint: 'Try again once it is up',
+  });
+}
+
+function saidIn(output: Buffer): string {
+  const text = output.toString('utf8');
+  const at = text.lastIndexOf(SAID);
+  return at < 0 ? '' : text.slice(at + SAID.length).trim();
+}

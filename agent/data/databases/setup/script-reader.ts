@@ -1,0 +1,67 @@
+import { buffer } from 'node:stream/consumers';
+import { scriptsVersion, versionOfFiles } from '../../../../outside/server-scripts.ts';
+import type { Server } from '../../../../src/api/servers/server-status.ts';
+import { bundledScripts } from '../../../../src/data/databases/setup/bundled-scripts.ts';
+import { judgeScripts, type ScriptsVerdict } from '../../../../src/data/databases/setup/judge-scripts.ts';
+import type { AppId } from '../../../../src/ids.ts';
+import type { Blobs } from '../../../../src/interfaces/blobs.ts';
+import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
+import type { ServerScripts } from '../../../../src/interfaces/servers.ts';
+import type { SlugRef } from '../../../../src/ledger/releases/release-types.ts';
+import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
+import { unpackEntries } from '../../lib/tar-entries.ts';
+import { readZstd } from '../../../lib/archives/zstd-files.ts';
+
+export type ReaderParts = { readonly localPeer: LocalPeer; readonly blobs: Pick<Blobs, 'fetch' | 'path'> };
+
+const FETCH_MS = 5_000;
+/** Kith's own scripts are about a tenth of this. */
+const BYTES_MAX = 1024 ** 2;
+const EDITED: ScriptsVerdict = { tag: 'edited' };
+
+export class ScriptReader implements ServerScripts {
+  readonly #parts: ReaderParts;
+  readonly #read = new Map<AppId, { readonly slug: SlugRef; readonly verdict: ScriptsVerdict }>();
+
+  constructor(parts: ReaderParts) {
+    this.#parts = parts;
+  }
+
+  known({ app }: Server): ScriptsVerdict | null {
+    const [slug, read] = [bundledScripts(app), this.#read.get(app.id)];
+    if (slug === null || slug.bytes > BYTES_MAX) return EDITED;
+    return read?.slug.id === slug.id && read.slug.commit === slug.commit ? read.verdict : null;
+  }
+
+  async read(server: Server): Promise<ScriptsVerdict | null> {
+    const [slug, known] = [bundledScripts(server.app), this.known(server)];
+    if (slug === null || known !== null) return known;
+    const verdict = await this.#judge(server.engine, slug).catch(() => null);
+    if (verdict !== null) this.#read.set(server.app.id, { slug, verdict });
+    return verdict;
+  }
+
+  async #judge(engine: Engine, slug: SlugRef): Promise<ScriptsVerdict> {
+    const { blobs, localPeer } = this.#parts;
+    const shipped = await scriptsVersion(engine);
+    if (slug.commit === shipped) return { tag: 'current' };
+    const others = localPeer
+      .peers()
+      .flatMap(({ peer, verdict }) => (verdict === 'alive' && peer !== localPeer.self ? peer : []));
+    await blobs.fetch(slug.id, others, AbortSignal.timeout(FETCH_MS));
+    const files = new Map<string, Buffer>();
+    let bytes = 0;
+    for await (const { name, size, header, chunks } of unpackEntries(readZstd(blobs.path(slug.id)))) {
+      bytes += size;
+      if (bytes > BYTES_MAX || (header.type !== 'file' && header.type !== 'directory')) return EDITED;
+      const content = await buffer(chunks);
+      if (header.type === 'file') files.set(name.replace(/^(\.\/)?(app\/)?/, ''), content);
+    }
+    const found = {
+      version: versionOfFiles(files),
+      names: [...files.keys()],
+      start: files.get('start')?.toString() ?? '',
+    };
+    return judgeScripts(engine, slug, found, shipped);
+  }
+}

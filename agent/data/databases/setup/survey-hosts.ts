@@ -1,0 +1,48 @@
+import { glob } from 'node:fs/promises';
+import { z } from 'zod';
+import type { ServerHost } from '../../../../src/data/databases/setup/choose-host.ts';
+import type { PeerFacts } from '../../../../src/facts.ts';
+import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
+import type { Mesh } from '../../../../src/interfaces/mesh.ts';
+import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
+import { askPeer } from '../../../lib/peer-service/ask.ts';
+import { serve } from '../../../lib/peer-service/serve.ts';
+import { anyReply, type PeerService } from '../../../lib/peer-service/service.ts';
+
+export type HostSurvey = (engine: Engine) => Promise<readonly ServerHost[]>;
+
+const ASK_MS = 3_000;
+/** Where the scripts in `services/` look. */
+const PROGRAMS: Readonly<Record<Engine, string>> = {
+  postgresql: '/usr/{lib/postgresql/*/,pgsql-*/,local/pgsql/,local/,}bin/initdb',
+  redis: '/usr/{local/,}bin/{redis,valkey}-server',
+};
+
+const programsService: PeerService<{ readonly engine: Engine }> = {
+  name: 'server-programs',
+  request: z.object({ engine: z.enum(['postgresql', 'redis']) }),
+  reply: anyReply,
+};
+
+/** Lets peers ask each other whether they have a database server's programs. */
+export function openHostSurvey(mesh: Mesh, localPeer: LocalPeer): HostSurvey {
+  serve(mesh, programsService, ({ engine }) => isInstalled(engine));
+  const hasPrograms = async ({ peer, runtime }: PeerFacts, engine: Engine): Promise<boolean | null> => {
+    // The stack image has them.
+    if (runtime === 'docker') return true;
+    if (peer === localPeer.self) return isInstalled(engine);
+    return askPeer(mesh, peer, programsService, { engine }, { withinMs: ASK_MS }).then(Boolean, () => null);
+  };
+  return (engine) => {
+    const alive = localPeer
+      .peers()
+      .flatMap(({ verdict, facts }) => (verdict === 'alive' ? (facts ?? []) : []));
+    return Promise.all(
+      alive.map(async (facts) => ({ facts, hasPrograms: await hasPrograms(facts, engine) })),
+    );
+  };
+}
+
+async function isInstalled(engine: Engine): Promise<boolean> {
+  return (await Array.fromAsync(glob(PROGRAMS[engine]))).length > 0;
+}

@@ -1,0 +1,79 @@
+/* The thread that makes one still tree. Its calls to the file system block. */
+import { closeSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { parentPort, workerData } from 'node:worker_threads';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
+import { isNoSpace } from '../../lib/files/no-space.ts';
+import { openRoot } from '../lib/volume-files/handles.ts';
+import { Tables } from '../lib/volume-files/tables.ts';
+import { FileCopier } from './file-copier.ts';
+import { FilePool } from './file-pool.ts';
+import { LastTree } from './last-tree.ts';
+import { PrivateTree } from './private-tree.ts';
+import { POOL, type ThreadData, type TreeFailure, type TreeRequest, type TreeState } from './protocol.ts';
+import { SCHEMA } from './schema.ts';
+import { VolumeFollower } from './volume-follower.ts';
+
+/** The kernel queues 16,384 events by default. */
+const EVENTS_EVERY_MS = 100;
+/** Links and lists take room too. */
+const STEPS_PER_ROOM_CHECK = 1_000;
+
+type Parts = { readonly follower: VolumeFollower; readonly tree: PrivateTree };
+
+const owned = new DisposableStack();
+let parts: Parts | undefined;
+let failure: TreeFailure | undefined;
+
+const timer = setInterval(() => attempt(() => parts?.follower.readEvents()), EVENTS_EVERY_MS);
+parentPort?.on('message', (request: TreeRequest) => {
+  if (request.tag !== 'close')
+    return parentPort?.postMessage(
+      attempt(() => serve(request)),
+      [],
+    );
+  clearInterval(timer);
+  owned.dispose();
+  parentPort?.close();
+});
+
+function serve(request: TreeRequest): TreeState {
+  const { follower, tree } = (parts ??= open(workerData as ThreadData));
+  if (request.tag === 'pass') follower.pass(request.mapped);
+  if (request.tag === 'dismantle') tree.dismantle(request.at);
+  return { ignoresCtime: request.tag === 'build' && tree.build(request.since), restless: tree.restless };
+}
+
+function open(data: ThreadData): Parts {
+  const { source, dir, lastPath, stop } = data;
+  let steps = 0;
+  const mustGoOn = (): void => {
+    if (Atomics.load(stop, 0) !== 0) throw new Error('it was cancelled');
+    if (steps % STEPS_PER_ROOM_CHECK === 0) copier.mustHaveRoom(0);
+    steps += 1;
+  };
+  const copier = new FileCopier(dir, mustGoOn);
+  mkdirSync(join(dir, POOL), { recursive: true, mode: 0o700 });
+  mustGoOn();
+  const root = owned.adopt(openRoot(source), closeSync);
+  const home = owned.adopt(openRoot(dir), closeSync);
+  const tables = owned.use(new Tables(join(dir, 'tables'), SCHEMA));
+  const last = owned.use(new LastTree(lastPath));
+  const pool = new FilePool({ ...data, dir: join(dir, POOL), tables, copier });
+  const follower = owned.use(new VolumeFollower({ root, tables, pool, mustGoOn }));
+  return { follower, tree: new PrivateTree({ home, tables, pool, follower, last, mustGoOn }) };
+}
+
+/** The first failure is final, because the tables may be incomplete after it. */
+function attempt<T>(work: () => T): T | TreeFailure {
+  try {
+    return failure ?? work();
+  } catch (error) {
+    const text = `Cannot read the volume: ${messageOf(error)}`;
+    const { code, message, hint } =
+      error instanceof PlatformError
+        ? error
+        : new PlatformError(isNoSpace(error) ? 'disk_full' : 'internal', text);
+    return (failure = { code, message, hint });
+  }
+}

@@ -1,0 +1,35 @@
+import type { PlatformError } from '../../../src/errors.ts';
+import type { WatchPhase } from '../../../src/interfaces/still-trees.ts';
+
+/** Folders in `TreeSetup.dir`. */
+export const [POOL, TREE] = ['pool', 'tree'] as const;
+
+export type TreeSetup = {
+  readonly source: string;
+  /** A new folder on the volume's file system. */
+  readonly dir: string;
+  /** The file of `LastTree`. */
+  readonly lastPath: string;
+  readonly attempt: number;
+  readonly restless: ReadonlySet<string>;
+};
+
+/** `stop` is shared memory, because the thread reads no messages while it works. */
+export type ThreadData<Setup = TreeSetup> = Setup & { readonly stop: Int32Array };
+
+export type TreeRequest =
+  | { readonly tag: 'pass'; readonly mapped: ReadonlySet<bigint> }
+  | { readonly tag: 'build'; readonly since: number | null }
+  | { readonly tag: 'dismantle'; readonly at: number | null }
+  | { readonly tag: 'close' };
+
+export type TreeState = { readonly ignoresCtime: boolean; readonly restless: ReadonlySet<string> };
+export type TreeFailure = Pick<PlatformError, 'code' | 'message' | 'hint'>;
+
+/** With a volume's id, this names a folder in `WatchSetup.dir`, and so the root of a snapshot. */
+export const DELETED = 'deleted-';
+
+/** `sources` has the folder of each volume, by id. */
+export type WatchSetup = Pick<TreeSetup, 'dir'> & { readonly sources: ReadonlyMap<string, string> };
+export type WatchRequest = { readonly tag: WatchPhase | 'save' | 'close' };
+export type WatchState = { readonly saved: readonly string[]; readonly gap: string | null };

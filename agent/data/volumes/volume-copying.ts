@@ -1,0 +1,241 @@
+import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { PlatformError } from '../../../src/errors.ts';
+import { folderBytes } from '../lib/folder-size.ts';
+import type { BackupId, BlobId, PeerId, VolumeId } from '../../../src/ids.ts';
+import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
+import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
+import type { Blobs } from '../../../src/interfaces/blobs.ts';
+import type { VolumeBackup, VolumeRef, VolumeStatus, FillFolder } from '../../../src/interfaces/volumes.ts';
+import { packVolume, storeTar, unpackVolume } from './volume-archive.ts';
+import type { VolumeFolders } from './volume-folders.ts';
+import { VolumeRestoring } from './volume-restoring.ts';
+import { VolumeWork, type VolumeWorkParts } from './volume-work.ts';
+import type { Replicas } from '../../../src/interfaces/replicas.ts';
+import { moveVolume } from './move-volume.ts';
+import { movedTogether } from '../../../src/data/volumes/move-rules.ts';
+import { choiceRecord } from '../../../src/data/volumes/plan-returns.ts';
+import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+
+/** Generous because the duration of a copy is unpredictable. */
+export const COPY_MS = 6 * 3_600_000;
+const MEASURE_MS = 3_000;
+const SEND_ATTEMPTS = 3;
+const SEND_AGAIN_MS = 2_000;
+/** The author of commands that the agent issues itself. */
+const SELF = { user: 'kith', request: null } as const;
+
+export type VolumeCopyingParts = VolumeWorkParts & {
+  readonly folders: VolumeFolders;
+  readonly blobs: Blobs;
+  /** A consistent tar archive that needs no hold. Null if the volume's dynos cannot make one. */
+  readonly onlineBackup: (ref: VolumeRef, signal: AbortSignal) => Promise<AsyncIterable<Uint8Array> | null>;
+  readonly replicas: Pick<Replicas, 'switchTo'>;
+  /** Asks another peer to fetch an archive from this peer and unpack it. */
+  readonly send: (to: PeerId, ref: VolumeRef, copy: string, archive: BlobId) => Promise<void>;
+  /** Asks another peer to fetch an archive from this peer and store it. */
+  readonly give: (to: PeerId, ref: VolumeRef, archive: BlobId) => Promise<void>;
+};
+
+/**
+ * Moves, backs up and restores this peer's volumes. A hold in the ledger stops their dynos; if the agent crashes, it
+ * releases the hold after restarting. Only the `volume.move` op changes which copy is current, and it is written after
+ * the new copy is durable.
+ */
+export class VolumeCopying {
+  readonly restores: VolumeRestoring;
+  readonly #parts: VolumeCopyingParts;
+  readonly #work: VolumeWork;
+  readonly #backups = new Map<VolumeId, AbortController>();
+  readonly #receiving = new Map<string, Promise<string>>();
+
+  constructor(parts: VolumeCopyingParts, busy: Set<VolumeId>) {
+    this.#parts = parts;
+    this.#work = new VolumeWork(parts, busy);
+    this.restores = new VolumeRestoring(parts, this.#work);
+  }
+
+  move(ref: VolumeRef, to: PeerId, mustBeDue?: () => Promise<void>): Promise<void> {
+    return moveVolume(this.#parts, this.#work, ref, to, () => this.#movePacked(ref, to), mustBeDue);
+  }
+
+  /** Also makes `to` the home of the volumes that got there, even if it confirms them too late. */
+  async moveForUser(ref: VolumeRef, to: PeerId): Promise<void> {
+    const { localPeer } = this.#parts;
+    try {
+      await this.move(ref, to);
+    } finally {
+      for (const owned of movedTogether(localPeer.view(), this.#work.must(ref))) {
+        const record = writerOf(owned.volume) === to ? choiceRecord(owned, to) : null;
+        if (record !== null) await localPeer.command(record, SELF);
+      }
+    }
+  }
+
+  async #movePacked(ref: VolumeRef, to: PeerId): Promise<void> {
+    const { localPeer, send } = this.#parts;
+    const copy = newCopy();
+    await this.#work.held(ref, 'move', async (volume, hold) => {
+      const archive = await this.#pack(volume);
+      try {
+        this.#work.say(ref.volume, 'sending');
+        await this.#send(() => send(to, ref, copy, archive.archive));
+      } finally {
+        await this.drop(archive.archive);
+      }
+      const place = { peer: to, copy };
+      await localPeer.command({ type: 'volume.move', ...ref, by: localPeer.self, hold, to: place }, SELF);
+    });
+  }
+
+  backup(ref: VolumeRef): Promise<VolumeBackup> {
+    return this.#work.alone(ref, 'backup', () => {
+      this.#backups.set(ref.volume, new AbortController());
+      return this.#backUp(ref).finally(() => this.#backups.delete(ref.volume));
+    });
+  }
+
+  cancelBackup(volume: VolumeId): void {
+    this.#backups.get(volume)?.abort(new PlatformError('conflict', 'The backup was cancelled'));
+  }
+
+  /** Throws to end a cancelled backup. */
+  #onPacked(volume: VolumeId, bytes: number): void {
+    this.#backups.get(volume)?.signal.throwIfAborted();
+    this.#work.say(volume, `packing, ${megabytes(bytes)}`);
+  }
+
+  /** Creates a backup and stores it on the peer `to`. The hold on the dynos is released before the transfer. */
+  store(ref: VolumeRef, to: PeerId): Promise<BackupId> {
+    return this.#work.alone(ref, `store ${to}`, async () => {
+      const { localPeer, give } = this.#parts;
+      await this.#work.reached(to, `Cannot back up volume "${this.#work.must(ref).volume.name}"`);
+      const { archive, bytes } = await this.#backUp(ref);
+      if (to !== localPeer.self) {
+        try {
+          this.#work.say(ref.volume, 'sending');
+          await this.#send(() => give(to, ref, archive));
+        } finally {
+          await this.drop(archive);
+        }
+      }
+      const backup = randomBytes(4).toString('hex') as BackupId;
+      const kept = { peer: to, archive, bytes };
+      await localPeer.command({ type: 'volume.backup', ...ref, backup, kept }, SELF);
+      return backup;
+    });
+  }
+
+  /** Fetches a backup's archive, which is kept while the ledger refers to it. */
+  async keep(archive: BlobId, from: PeerId): Promise<void> {
+    const { blobs, closing } = this.#parts;
+    await blobs.fetch(archive, [from], AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]));
+  }
+
+  /** @param from the peers that have the archive */
+  restore(ref: VolumeRef, archive: BlobId, from: readonly PeerId[]): Promise<void> {
+    return this.restores.replaceAll(ref, archive, this.#filesIn(archive, from));
+  }
+
+  /** Fetches and unpacks a copy in preparation for a move. Duplicate requests share one transfer. */
+  async receive(
+    { volume }: Pick<VolumeRef, 'volume'>,
+    copy: string,
+    archive: BlobId,
+    from: readonly PeerId[],
+  ): Promise<void> {
+    const done =
+      this.#receiving.get(copy) ??
+      this.restores
+        .stage(volume, this.#filesIn(archive, from), copy)
+        .finally(() => this.#receiving.delete(copy));
+    this.#receiving.set(copy, done);
+    await done;
+  }
+
+  #filesIn(archive: BlobId, from: readonly PeerId[]): FillFolder {
+    const { blobs, closing } = this.#parts;
+    return async (dir, onBytes) => {
+      const isPassing = !blobs.has(archive);
+      if (isPassing && from.length === 0) {
+        throw new PlatformError('unavailable', 'Cannot restore that backup: no reachable peer has it', {
+          hint: 'See `kith backups` and `kith peers`',
+        });
+      }
+      if (isPassing)
+        await blobs.fetch(archive, from, AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]));
+      try {
+        await unpackVolume(blobs.path(archive), dir, onBytes);
+      } finally {
+        if (isPassing) await blobs.remove(archive);
+      }
+    };
+  }
+
+  async status(ref: VolumeRef): Promise<VolumeStatus> {
+    const { volume } = this.#work.must(ref);
+    const path = this.#parts.folders.path(volume.id, volume.place.copy);
+    const doing = this.#work.doing(volume.id);
+    // Measuring would only slow the copying down.
+    if (doing !== null) return { bytes: null, doing };
+    try {
+      return { bytes: await folderBytes(path, MEASURE_MS), doing };
+    } catch {
+      // `du` can time out on a large tree or fail on a changing one. Report the size as unknown.
+      return { bytes: null, doing };
+    }
+  }
+
+  hasFiles(ref: VolumeRef): boolean {
+    const { id, place } = this.#work.must(ref).volume;
+    return this.#parts.folders.held().some(({ volume, copy }) => volume === id && copy === place.copy);
+  }
+
+  /** Removes a temporary archive, unless a release or backup needs a blob with the same hash. */
+  async drop(archive: BlobId): Promise<void> {
+    const { localPeer, blobs } = this.#parts;
+    if (!blobsInReach(localPeer.view()).has(archive)) await blobs.remove(archive);
+  }
+
+  async #backUp(ref: VolumeRef): Promise<VolumeBackup> {
+    const { onlineBackup, blobs, closing } = this.#parts;
+    const startedAt = performance.now();
+    const tar = await onlineBackup(ref, AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]));
+    if (tar === null) return this.#work.held(ref, 'backup', (volume) => this.#pack(volume));
+    const onBytes = (bytes: number): void => this.#onPacked(ref.volume, bytes);
+    const { id: archive, bytes } = await storeTar(tar, blobs, onBytes);
+    return { archive, bytes, onlineMs: performance.now() - startedAt };
+  }
+
+  async #pack({ id, place }: Volume): Promise<VolumeBackup> {
+    const { blobs, folders } = this.#parts;
+    const onBytes = (bytes: number): void => this.#onPacked(id, bytes);
+    const { id: archive, bytes } = await packVolume(folders.path(id, place.copy), blobs, onBytes);
+    return { archive, bytes };
+  }
+
+  /**
+   * Retries the request after a broken connection, so that the volume need not be packed again. The receiver keeps a
+   * copy that has already arrived.
+   */
+  async #send(send: () => Promise<void>): Promise<void> {
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        await send();
+        return;
+      } catch (error) {
+        const isBroken = error instanceof PlatformError && error.code === 'unavailable';
+        if (!isBroken || attempt === SEND_ATTEMPTS) throw error;
+      }
+      await sleep(SEND_AGAIN_MS, undefined, { signal: this.#parts.closing });
+    }
+  }
+}
+
+function newCopy(): string {
+  return randomBytes(8).toString('hex');
+}
+
+function megabytes(bytes: number): string {
+  return `${Math.ceil(bytes / 1024 ** 2)} MB`;
+}

@@ -1,0 +1,271 @@
+/*
+ * A volume is on one peer, its owner (`Volume.place`). Only the owner writes the ops that hold or move it
+ * (src/ledger/volumes/decide-volume.ts). These need no home peer or lock, because a single op transfers both the
+ * volume and the right to write them.
+ *
+ * A move has four steps:
+ * 1. The request is forwarded to the owner, which builds a mirror on the target while the dynos run (live-move.ts).
+ * 2. It writes `volume.hold`. Placement then stops the volume's dynos (`stoppedVolume` in src/dynos/placement/eligible.ts),
+ *    and volume-work.ts waits for them to exit. One more round completes the mirror. An older agent instead fetches
+ *    the packed folder now, and unpacks it into `.arrived/VOLUME.COPY`, which is never mounted.
+ * 3. The owner writes `volume.move`.
+ * 4. The target makes its copy live, writes `volume.ready` and releases the hold. Only then does the previous
+ *    owner discard its copy, or make it the mirror.
+ *
+ * After a crash at any point, src/data/volumes/plan-volumes.ts derives the remaining steps from the ledger and the
+ * disk: activate a received copy, return a volume whose copy is missing, or release an abandoned hold.
+ * volume-keeper.ts runs them.
+ *
+ * A restore unpacks a copy, then moves the volume to that copy on the same peer. A backup only holds and packs, and
+ * a running database server needs no hold (agent/data/databases/online-backup.ts). A
+ * stored backup is a blob recorded by a `volume.backup` op; src/ledger/reach.ts decides which ones are kept.
+ * One-off dynos and release commands mount the volumes of their process type, and block copying while they run.
+ *
+ * One exception to the single writer is `volume.recover`: a user declares the owner dead, and another peer moves the
+ * volume to a copy that it unpacked from a backup (agent/data/backups/recover-volume.ts). The other is a mirror that takes
+ * over (src/data/roles/live-copies/step-mirror.ts).
+ */
+import { addAbortListener } from 'node:events';
+import { z } from 'zod';
+import { peerRef } from '../../../src/api/peer-names.ts';
+import { notFound } from '../../../src/errors.ts';
+import type { AppId, BackupId, BlobId, PeerId, VolumeId } from '../../../src/ids.ts';
+import { assertNever } from '../../../src/step.ts';
+import type { Mesh } from '../../../src/interfaces/mesh.ts';
+import type {
+  VolumeBackup,
+  VolumeRef,
+  Volumes,
+  VolumeStatus,
+  VolumeRestores,
+} from '../../../src/interfaces/volumes.ts';
+import { askPeer } from '../../lib/peer-service/ask.ts';
+import { serve } from '../../lib/peer-service/serve.ts';
+import { anyReply, withReply, type PeerService } from '../../lib/peer-service/service.ts';
+import { blobIdShape, idShape } from '../../lib/peer-service/shapes.ts';
+import type { Tasks } from '../../lib/waiting/tasks.ts';
+import { COPY_MS, VolumeCopying, type VolumeCopyingParts } from './volume-copying.ts';
+import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
+import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+
+/** Short because a user is waiting for the response. */
+const STATUS_MS = 5_000;
+/** A peer whose agent has just restarted is redialled within this time. */
+const LINK_MS = 10_000;
+/** Enough for terabytes on a slow link. The move itself fails when it stops making progress. */
+const MOVE_MS = 14 * 24 * 3_600_000;
+
+const id = z.string().regex(/^[0-9a-f-]{36}$/);
+const ref = {
+  app: id.transform((app) => app as AppId),
+  volume: id.transform((volume) => volume as VolumeId),
+};
+const copy = z.string().regex(/^[0-9a-f]{16}$/);
+const archive = blobIdShape;
+const peer = idShape<PeerId>();
+const requestShape = z.discriminatedUnion('do', [
+  z.object({ do: z.literal('move'), ...ref, to: peer }),
+  z.object({ do: z.literal('backup'), ...ref }),
+  z.object({ do: z.literal('cancel'), ...ref }),
+  z.object({ do: z.literal('store'), ...ref, to: peer }),
+  z.object({ do: z.literal('keep'), ...ref, archive }),
+  z.object({ do: z.literal('restore'), ...ref, archive, from: z.literal('holders').exactOptional() }),
+  z.object({ do: z.literal('receive'), ...ref, copy, archive }),
+  z.object({ do: z.literal('status'), ...ref }),
+  z.object({ do: z.literal('has-files'), ...ref }),
+  z.object({ do: z.literal('drop'), archive }),
+]);
+type Request = z.infer<typeof requestShape>;
+const backupShape = z.object({ archive, bytes: z.number().int().min(0), onlineMs: z.number().optional() });
+const storedShape = z.object({ backup: z.string().transform((backup) => backup as BackupId) });
+const statusShape = z.object({ bytes: z.number().nullable(), doing: z.string().nullable() });
+
+const volumeService: PeerService<Request> = {
+  name: 'volume',
+  request: requestShape,
+  reply: anyReply,
+};
+
+type Parts = Omit<VolumeCopyingParts, 'send' | 'give' | 'keep'> &
+  Pick<VolumeKeeperParts, 'stored' | 'chores' | 'log' | 'mirrorEngine'> & {
+    readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve' | 'self' | 'isConnected'>;
+    readonly tasks: Tasks;
+    /** Other live peers that hold a blob. */
+    readonly holders: (blob: BlobId) => readonly PeerId[];
+  };
+
+/** Forwards each volume operation to the peer that has the volume. */
+export class AgentVolumes implements Volumes {
+  readonly keeper: VolumeKeeper;
+  readonly #parts: Parts;
+  readonly #copying: VolumeCopying;
+  readonly #busy = new Set<VolumeId>();
+
+  constructor(parts: Parts) {
+    const busy = this.#busy;
+    this.#parts = parts;
+    this.keeper = new VolumeKeeper({ ...parts, busy });
+    const send = async (
+      to: PeerId,
+      { app, volume }: VolumeRef,
+      asCopy: string,
+      blob: BlobId,
+    ): Promise<void> => {
+      await this.#ask(to, { do: 'receive', app, volume, copy: asCopy, archive: blob }, COPY_MS, anyReply);
+    };
+    const give = async (to: PeerId, { app, volume }: VolumeRef, blob: BlobId): Promise<void> => {
+      await this.#ask(to, { do: 'keep', app, volume, archive: blob }, COPY_MS, anyReply);
+    };
+    const keep = (): void => this.keeper.look();
+    this.#copying = new VolumeCopying({ ...parts, send, give, keep }, busy);
+  }
+
+  /** Starts serving other peers. Call once the agent is ready for requests. */
+  serve(): void {
+    serve(this.#parts.mesh, volumeService, (request, from) => this.#answer(request, from));
+  }
+
+  async move({ app, volume }: VolumeRef, to: PeerId): Promise<void> {
+    const owner = this.#owner({ app, volume });
+    if (owner === null) await this.#copying.moveForUser({ app, volume }, to);
+    else await this.#ask(owner, { do: 'move', app, volume, to }, MOVE_MS, anyReply);
+  }
+
+  /**
+   * Moves one of this peer's volumes, and leaves its home as it is.
+   * @param mustBeDue may call the move off, just before it interrupts the app
+   */
+  moveOwn(own: VolumeRef, to: PeerId, mustBeDue?: () => Promise<void>): Promise<void> {
+    return this.#copying.move(own, to, mustBeDue);
+  }
+
+  isBusy(volume: VolumeId): boolean {
+    return this.#busy.has(volume);
+  }
+
+  async backup({ app, volume }: VolumeRef, cancelled = new AbortController().signal): Promise<VolumeBackup> {
+    const owner = this.#owner({ app, volume });
+    cancelled.throwIfAborted();
+    using _ = addAbortListener(cancelled, () => {
+      if (owner === null) this.#copying.cancelBackup(volume);
+      // An older agent refuses this, and packs to the end.
+      else this.#ask(owner, { do: 'cancel', app, volume }, STATUS_MS, anyReply).catch(() => undefined);
+    });
+    if (owner === null) return this.#copying.backup({ app, volume });
+    const made = await this.#ask(owner, { do: 'backup', app, volume }, COPY_MS, backupShape);
+    const signal = AbortSignal.any([this.#parts.closing, cancelled, AbortSignal.timeout(COPY_MS)]);
+    try {
+      await this.#parts.blobs.fetch(made.archive, [owner], signal);
+    } finally {
+      await this.#ask(owner, { do: 'drop', archive: made.archive }, STATUS_MS, anyReply);
+    }
+    return made;
+  }
+
+  async restore({ app, volume }: VolumeRef, blob: BlobId): Promise<void> {
+    const owner = this.#owner({ app, volume });
+    if (owner === null) await this.#copying.restore({ app, volume }, blob, [this.#parts.mesh.self]);
+    else await this.#ask(owner, { do: 'restore', app, volume, archive: blob }, COPY_MS, anyReply);
+  }
+
+  async store({ app, volume }: VolumeRef, to: PeerId): Promise<BackupId> {
+    const owner = this.#owner({ app, volume });
+    if (owner === null) return this.#copying.store({ app, volume }, to);
+    return (await this.#ask(owner, { do: 'store', app, volume, to }, COPY_MS, storedShape)).backup;
+  }
+
+  async restoreBackup({ app, volume }: VolumeRef, blob: BlobId): Promise<void> {
+    const owner = this.#owner({ app, volume });
+    if (owner === null) await this.#copying.restore({ app, volume }, blob, this.#parts.holders(blob));
+    else
+      await this.#ask(
+        owner,
+        { do: 'restore', app, volume, archive: blob, from: 'holders' },
+        COPY_MS,
+        anyReply,
+      );
+  }
+
+  async status({ app, volume }: VolumeRef): Promise<VolumeStatus> {
+    const owner = this.#owner({ app, volume });
+    if (owner === null) return this.#copying.status({ app, volume });
+    return this.#ask(owner, { do: 'status', app, volume }, STATUS_MS, statusShape);
+  }
+
+  async hasFiles({ app, volume }: VolumeRef): Promise<boolean> {
+    const owner = this.#owner({ app, volume });
+    if (owner === null) return this.#copying.hasFiles({ app, volume });
+    return this.#ask(owner, { do: 'has-files', app, volume }, STATUS_MS, z.boolean());
+  }
+
+  get restores(): VolumeRestores {
+    return this.#copying.restores;
+  }
+
+  drop(blob: BlobId): Promise<void> {
+    return this.#copying.drop(blob);
+  }
+
+  async #answer(asked: Request, from: PeerId): Promise<unknown> {
+    if (asked.do === 'drop') return this.#copying.drop(asked.archive);
+    const { app, volume } = asked;
+    switch (asked.do) {
+      case 'has-files':
+        return this.#copying.hasFiles({ app, volume });
+      case 'move':
+        return this.#copying.moveForUser({ app, volume }, asked.to);
+      case 'backup':
+        return this.#backUpFor(from, { app, volume });
+      case 'cancel':
+        return this.#copying.cancelBackup(volume);
+      case 'store':
+        return { backup: await this.#copying.store({ app, volume }, asked.to) };
+      case 'keep':
+        return this.#copying.keep(asked.archive, from);
+      case 'restore': {
+        const givers = asked.from === undefined ? [from] : this.#parts.holders(asked.archive);
+        return this.#copying.restore({ app, volume }, asked.archive, givers);
+      }
+      case 'receive':
+        return this.#copying.receive({ volume }, asked.copy, asked.archive, [from]);
+      case 'status':
+        return this.#copying.status({ app, volume });
+      default:
+        return assertNever(asked);
+    }
+  }
+
+  async #backUpFor(asker: PeerId, volume: VolumeRef): Promise<VolumeBackup> {
+    const { localPeer, blobs, tasks, closing } = this.#parts;
+    const made = await this.#copying.backup(volume);
+    const isOver = (): boolean =>
+      !blobs.has(made.archive) ||
+      localPeer.peers().some((each) => each.peer === asker && ['down', 'gone'].includes(each.verdict));
+    tasks.run('drop the archive of a dead peer', async () => {
+      if (await localPeer.when(isOver, { withinMs: COPY_MS, signal: closing })) await this.drop(made.archive);
+    });
+    return made;
+  }
+
+  async #ask<Reply>(
+    owner: PeerId,
+    request: Request,
+    withinMs: number,
+    reply: z.ZodType<Reply>,
+  ): Promise<Reply> {
+    const { localPeer, mesh, closing } = this.#parts;
+    // No other peer can answer, so wait for a link. If none comes, `askPeer` reports that.
+    await localPeer.when(() => mesh.isConnected(owner), { withinMs: LINK_MS, signal: closing });
+    const host = peerRef(localPeer.view(), owner).name;
+    return askPeer(mesh, owner, withReply(volumeService, reply), request, { withinMs, host });
+  }
+
+  /** The peer that has the volume; null for this one. */
+  #owner({ app, volume }: VolumeRef): PeerId | null {
+    const found = this.#parts.localPeer.view().apps.get(app)?.volumes.get(volume);
+    if (found === undefined) {
+      throw notFound('volume', "Couldn't find that volume.");
+    }
+    return writerOf(found) === this.#parts.mesh.self ? null : writerOf(found);
+  }
+}

@@ -1,0 +1,344 @@
+import { access, chmod, chown, mkdir, writeFile } from 'node:fs/promises';
+import { join, relative } from 'node:path';
+import { readScript } from '../../../outside/read-script.ts';
+import { resolves } from '../../../outside/resolves.ts';
+import { run as runProgram, UNTIL_STUCK } from '../../../outside/run.ts';
+import { withRedisAdvice } from '../../../src/lib/databases/redis/advice.ts';
+import type { UrlRules } from '../../../src/lib/outside/url-rules.ts';
+import { aptfileMiBMax, readsAptfile } from '../../../src/deploys/builds/aptfile.ts';
+import { APT_BUILDPACK, parseBuildpack } from '../../../src/deploys/builds/buildpack-choice.ts';
+import type { Commands } from '../../../src/deploys/builds/procfile.ts';
+import { parseReleaseDefaults, type ReleaseDefaults } from '../../../src/deploys/builds/release-yaml.ts';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
+import { shownUrl } from '../../../src/lib/names/secret-url.ts';
+import type { BuildpackStore } from './buildpacks/buildpack-store.ts';
+import type { Choice, Pack } from './buildpacks/choice.ts';
+import { chooseBundled } from './buildpacks/choose-bundled.ts';
+import type { HostTools } from './host-tools.ts';
+import type { Layer, LayerStore } from './buildpacks/layer-store.ts';
+import { parseLayerWish } from './buildpacks/layer-wish.ts';
+import { runInSandbox } from './sandbox/run-in-sandbox.ts';
+import { type Ended } from './sandbox/sandbox.ts';
+import type { Sandbox, SandboxCommand, ShownFolder } from './sandbox/sandbox.ts';
+import { makePlaces, showLayers } from './buildpacks/show-layers.ts';
+import { SLUG_BYTES_MAX } from './slug-pack.ts';
+import { mustHaveSmallSettings } from './buildpacks/must-have-small-settings.ts';
+
+export type CompileJob = {
+  /** The build's private folder. Its `app/` holds the source and becomes the slug. */
+  readonly workDir: string;
+  /** `app/`, or the app's folder inside it. */
+  readonly appDir: string;
+  /** Names subfolders with apps, in case the root has none. */
+  readonly folderAdvice: string | null;
+  /** Persists per app between builds. */
+  readonly cacheDir: string;
+  /** If empty, the first bundled buildpack that detects the app is used. */
+  readonly buildpacks: readonly string[];
+  readonly config: ReadonlyMap<string, string>;
+  /** Null if the app has no Procfile. */
+  readonly procfile: Commands | null;
+  /** The kind of app that the web dynos run now, or null if there are none. */
+  readonly servedAs: string | null;
+  readonly reliesOnAptfile: boolean;
+  /** The size of the current slug, or 0. */
+  readonly slugBytes: number;
+  readonly env: Readonly<Record<string, string>>;
+  readonly sandbox: Sandbox;
+  readonly tools: HostTools;
+  readonly store: BuildpackStore;
+  /** The addresses that buildpack URLs may point to. */
+  readonly rules: UrlRules;
+  readonly layers: Pick<LayerStore, 'get'>;
+  readonly print: (line: string) => void;
+  readonly signal: AbortSignal;
+};
+
+export type Compiled = {
+  /** The app type reported by the last buildpack, e.g. `Node.js`. */
+  readonly name: string;
+  readonly buildpacks: readonly string[];
+  /** The last buildpack's default process types. */
+  readonly defaults: Commands;
+  /** Config vars that the app requires, with the values to use if they are unset. */
+  readonly configVars: Readonly<Record<string, string>>;
+  /** Shared layers that the app needs. They are not part of its slug. */
+  readonly layers: readonly Layer[];
+};
+
+const COMPILE = readScript(import.meta.dirname, 'compile.sh');
+/** Appears as /app. Heroku's buildpacks install through links there, so that absolute paths also hold in dynos. */
+const DYNO_HOME = 'dyno-home';
+
+/**
+ * Runs the app's buildpacks with the classic API: detect and compile for each, then release for the last. Each
+ * buildpack's `export` file is sourced for the later ones.
+ * @throws PlatformError `build_failed` with the reason to show at the end of the push
+ */
+export async function compileApp(job: CompileJob): Promise<Compiled> {
+  await prepareFolders(job);
+  const chosen =
+    job.buildpacks.length > 0
+      ? []
+      : await chooseBundled(choiceFor(job)).catch((error: unknown) => {
+          if (error instanceof PlatformError && error.code === 'build_failed') adviseFolder(job);
+          throw error;
+        });
+  const apt = await installAptfile(job);
+  const packs: Pack[] = [];
+  const layers = new Map<string, Layer>();
+  const texts = job.buildpacks.length > 0 ? job.buildpacks : chosen.map(({ text }) => text);
+  for (const [index, text] of texts.entries()) {
+    job.print(`-----> Using buildpack: ${shownUrl(text)}`);
+    const pack = chosen[index] ?? (await detect(job, text, join(job.workDir, 'packs', String(index))));
+    if (pack === null) {
+      adviseFolder(job);
+      throw new PlatformError('build_failed', `App not compatible with buildpack: ${shownUrl(text)}`, {
+        hint: 'Check `kith buildpacks -a APP`, or run `kith buildpacks:clear -a APP` to let Kith choose one',
+      });
+    }
+    job.print(`-----> ${pack.name} app detected`);
+    await mustHaveSmallSettings(job.appDir, text);
+    for (const layer of await layersOf(job, pack)) layers.set(layer.path, layer);
+    await linkLayers(job, [...layers.keys()]);
+    await compile(
+      job,
+      pack,
+      apt === null ? packs : [apt, ...packs],
+      await showLayers([...layers.values()], job),
+    );
+    packs.push(pack);
+    await makePlaces([...layers.values()], join(job.workDir, 'app'), job.sandbox);
+  }
+  const last = packs.at(-1);
+  if (last === undefined) throw new PlatformError('build_failed', 'No buildpack is set');
+  const released = (await release(job, last, job.print)) ?? withoutRelease(job, last);
+  // If Kith added the Node.js buildpack, keep its `npm start` in case the framework has no default. Its bin/release is
+  // allowed to fail.
+  const added = chosen.length > 1 && packs[0] !== undefined ? await release(job, packs[0], () => {}) : null;
+  return {
+    name: last.name,
+    buildpacks: (apt?.isComplete === true ? [apt, ...packs] : packs).map(({ text }) => shownUrl(text)),
+    defaults: { ...added?.defaults, ...released.defaults },
+    configVars: isOurs(last.text) ? released.configVars : {},
+    layers: [...layers.values()],
+  };
+}
+
+function adviseFolder({ folderAdvice, print }: CompileJob): void {
+  if (folderAdvice !== null) print(` !     ${folderAdvice}`);
+}
+
+/** Layers are at the slug's root, so an app in a folder gets links to them. */
+async function linkLayers(job: CompileJob, paths: readonly string[]): Promise<void> {
+  const up = relative(job.appDir, join(job.workDir, 'app'));
+  if (up === '' || paths.length === 0) return;
+  const script =
+    'set -e; cd "$1"; mkdir -p .kith; for path in "${@:3}"; do ln -sfT "../$2/$path" "$path"; done';
+  const { status } = await run(job, script, [job.appDir, up, ...paths], job.print, { isOffline: true });
+  if (status !== 0) throw new PlatformError('build_failed', "cannot write to .kith in the app's folder");
+}
+
+/** Runs the apt buildpack for an app that has an Aptfile, but lists no buildpack for it. */
+async function installAptfile(job: CompileJob): Promise<(Pack & { readonly isComplete: boolean }) | null> {
+  if (job.buildpacks.some(readsAptfile) || !(await exists(join(job.appDir, 'Aptfile')))) return null;
+  const pack = await detect(job, APT_BUILDPACK, join(job.workDir, 'packs', 'apt'));
+  if (pack === null) return null;
+  job.print('-----> Installing the packages of the Aptfile');
+  const limit = aptfileMiBMax(job.reliesOnAptfile, SLUG_BYTES_MAX - job.slugBytes);
+  try {
+    await mustHaveSmallSettings(job.appDir, APT_BUILDPACK).catch((error: unknown) => {
+      if (!job.reliesOnAptfile) job.print(` !     ${messageOf(error)}`);
+      throw error;
+    });
+    await compile({ ...job, env: { ...job.env, KITH_APT_UNLISTED: String(limit) } }, pack, [], []);
+    return { ...pack, isComplete: true };
+  } catch (error) {
+    if (job.reliesOnAptfile || job.signal.aborted || !(error instanceof PlatformError)) throw error;
+    job.print(' !     The build continues without these packages. Correct the Aptfile, or delete it.');
+    return { ...pack, isComplete: false };
+  }
+}
+
+/** A bundled bin/release fails only if the app has nothing to run. That suits `kith run`, but would take a site down. */
+function withoutRelease(job: CompileJob, { text, name }: Pack): ReleaseDefaults {
+  if (!isOurs(text)) throw new PlatformError('build_failed', `bin/release of the ${name} buildpack failed.`);
+  adviseFolder(job);
+  if (job.servedAs !== null) {
+    throw new PlatformError(
+      'build_failed',
+      `this ${name} app has nothing to run, so its web dynos would stop.`,
+      {
+        hint: 'If it no longer needs a web process, run `kith ps:scale web=0 -a APP` and push again',
+      },
+    );
+  }
+  job.print(
+    ' !     The app is deployed without a process type. Only `kith run -a APP COMMAND` and scheduled jobs can use it.',
+  );
+  return { defaults: {}, configVars: {} };
+}
+
+/** Creates the build's writable folders, owned by the build user. Only that user can read the config vars. */
+async function prepareFolders(job: CompileJob): Promise<void> {
+  for (const name of ['app', 'packs', 'home', 'tmp', 'env', DYNO_HOME])
+    await mkdir(join(job.workDir, name), { recursive: true });
+  await chmod(join(job.workDir, 'env'), 0o700);
+  for (const [key, value] of job.config)
+    await writeFile(join(job.workDir, 'env', key), value, { mode: 0o600 });
+  await mkdir(job.cacheDir, { recursive: true, mode: 0o700 });
+  if (job.sandbox.uid === null) return;
+  await chown(job.cacheDir, job.sandbox.uid, job.sandbox.uid);
+  await ownAll(
+    job,
+    ['app', 'home', 'tmp', 'env', DYNO_HOME].map((name) => join(job.workDir, name)),
+  );
+}
+
+// chown -h never follows symlinks, and no build code has run in these folders yet.
+async function ownAll(job: CompileJob, paths: readonly string[]): Promise<void> {
+  const { uid } = job.sandbox;
+  if (uid !== null) await runProgram('chown', ['-hR', `${uid}:${uid}`, '--', ...paths], UNTIL_STUCK);
+}
+
+function choiceFor(job: CompileJob): Choice {
+  const { appDir } = job;
+  const offline = { isOffline: true };
+  return {
+    appDir,
+    procfile: job.procfile,
+    config: job.config,
+    isInGoWorkspace: job.env['KITH_GO_WORKSPACE'] !== undefined,
+    servedAs: job.servedAs,
+    print: job.print,
+    detect: (name) => detect(job, name, join(job.workDir, 'packs', `try-${name}`)),
+    async obstacle({ dir }) {
+      const said: string[] = [];
+      const { status } = await run(
+        job,
+        'exec "$1/bin/check" "$2"',
+        [dir, appDir],
+        (line) => said.push(line),
+        offline,
+      );
+      return status === 0
+        ? null
+        : said
+            .map((line) => line.replace(/^ !/, '').trim())
+            .join(' ')
+            .trim();
+    },
+    async isInstalled(program) {
+      const { status } = await run(job, 'command -v "$1"', [program], () => {}, offline);
+      return status === 0;
+    },
+  };
+}
+
+async function detect(job: CompileJob, text: string, dir: string): Promise<Pack | null> {
+  await job.store.copyTo(text, dir, job.rules, job.signal, (line) => job.print(` !     ${line}`));
+  await ownAll(job, [dir]);
+  const said: string[] = [];
+  const { status } = await run(
+    job,
+    'exec "$1/bin/detect" "$2"',
+    [dir, job.appDir],
+    (line, from) => {
+      if (from === 'stdout') said.push(line);
+    },
+    { isOffline: isOurs(text) },
+  );
+  return status === 0 ? { text, dir, name: said[0]?.trim() || shownUrl(text) } : null;
+}
+
+/** Gets the layers that a bundled buildpack's `bin/layers` requests on stdout. Its stderr goes to the build output. */
+async function layersOf(job: CompileJob, pack: Pack): Promise<readonly Layer[]> {
+  const source = parseBuildpack(pack.text);
+  if (source.tag !== 'bundled' || !(await exists(join(pack.dir, 'bin', 'layers')))) return [];
+  const lines: string[] = [];
+  const { status } = await run(
+    job,
+    'exec "$1/bin/layers" "$2" "$3" "$4"',
+    [pack.dir, job.appDir, job.cacheDir, join(job.workDir, 'env')],
+    (line, from) => (from === 'stdout' ? lines.push(line) : job.print(line)),
+  );
+  if (status !== 0) throw new PlatformError('build_failed', `failed to compile ${pack.name} app.`);
+  const layers: Layer[] = [];
+  for (const line of lines) {
+    const wish = parseLayerWish(source.name, line);
+    layers.push(await job.layers.get(wish, job.print, job.signal));
+  }
+  return layers;
+}
+
+async function compile(
+  job: CompileJob,
+  pack: Pack,
+  before: readonly Pack[],
+  shown: readonly ShownFolder[],
+): Promise<void> {
+  const exports: string[] = [];
+  for (const { dir } of before) {
+    const file = join(dir, 'export');
+    if (await exists(file)) exports.push(file);
+  }
+  const dirs = [job.appDir, job.cacheDir, join(job.workDir, 'env')];
+  const ended = await run(job, COMPILE, [pack.dir, ...dirs, ...exports], withRedisAdvice(job.print), {
+    shown,
+  });
+  if (ended.status === 0) return;
+  if (ended.signal !== null) job.print(` !     The build was killed by ${ended.signal}`);
+  if (job.sandbox.kind === 'none' && !isOurs(pack.text))
+    job.print(
+      ' !     If this buildpack writes to /app, the host needs bubblewrap or Docker. It uses neither.',
+    );
+  throw new PlatformError('build_failed', `failed to compile ${pack.name} app.`);
+}
+
+/** Runs `bin/release` and parses its stdout, or returns null if it fails. Its stderr goes to `print`. */
+async function release(
+  job: CompileJob,
+  pack: Pack,
+  print: (line: string) => void,
+): Promise<ReleaseDefaults | null> {
+  if (!(await exists(join(pack.dir, 'bin', 'release')))) return { defaults: {}, configVars: {} };
+  const said: string[] = [];
+  const { status } = await run(
+    job,
+    'exec "$1/bin/release" "$2"',
+    [pack.dir, job.appDir],
+    (line, from) => (from === 'stdout' ? said.push(line) : print(line)),
+    { isOffline: isOurs(pack.text) },
+  );
+  return status === 0 ? parseReleaseDefaults(said.join('\n')) : null;
+}
+
+/** Whether the buildpack is bundled. If so, its detect and release scripts need no network. */
+function isOurs(text: string): boolean {
+  return parseBuildpack(text).tag === 'bundled';
+}
+
+function run(
+  job: CompileJob,
+  script: string,
+  args: readonly string[],
+  onLine: (line: string, from: 'stdout' | 'stderr') => void,
+  more: Partial<Pick<SandboxCommand, 'shown' | 'isOffline'>> = {},
+): Promise<Ended> {
+  const inWork = (name: string): string => join(job.workDir, name);
+  const command = {
+    script,
+    args,
+    env: { ...job.env, HOME: inWork('home'), TMPDIR: inWork('tmp') },
+    writable: [...['app', 'packs', 'home', 'tmp', 'env'].map(inWork), job.cacheDir],
+    readable: [job.tools.bin, ...job.tools.targets],
+    shown: [],
+    dynoHome: inWork(DYNO_HOME),
+    ...more,
+  };
+  return runInSandbox(job.sandbox, command, onLine, job.signal);
+}
+
+async function exists(path: string): Promise<boolean> {
+  return await resolves(access(path));
+}

@@ -1,0 +1,151 @@
+import type { Readable } from 'node:stream';
+import type Docker from 'dockerode';
+import type { ImageInspectInfo } from 'dockerode';
+import { PlatformError } from '../../../../src/errors.ts';
+import { BUILDER_SETTING } from '../../../../src/deploys/builds/dockerfile-habits.ts';
+import type { DockerfileNeeds } from '../../../../src/deploys/builds/dockerfile-needs.ts';
+import type { AppId } from '../../../../src/ids.ts';
+import { followAnswer } from '../../../lib/docker/docker.ts';
+import { buildImageName, buildLimits, proxiesIn, type BuildEngine } from '../sandbox/build-engine.ts';
+import { buildByBuildKit } from './buildkit.ts';
+import { readTraces, TRACE_ID } from './buildkit-log.ts';
+import { keepOnlySteps, keepSteps, removeUnlessUsed } from './cached-steps.ts';
+import { idOf } from './base-images.ts';
+import type { ImageBuilder } from './open-builder.ts';
+
+export type ImageJob = {
+  readonly builder: ImageBuilder;
+  readonly engine: BuildEngine;
+  readonly app: AppId;
+  /** The source as a tar stream. */
+  readonly context: Readable;
+  /** Without it, all apps on the Engine would share their cache mounts. */
+  readonly mountNamespace: string;
+  /** Relative to the context. */
+  readonly dockerfile: string;
+  readonly needs: DockerfileNeeds;
+  readonly args: Readonly<Record<string, string>>;
+  readonly env: Readonly<Record<string, string>>;
+  readonly print: (line: string) => void;
+  readonly signal: AbortSignal;
+};
+
+export type BuiltImage = { readonly name: string; readonly info: ImageInspectInfo };
+
+/**
+ * Builds an image from a Dockerfile. The image stays tagged until the app's next build, which keeps its steps cached.
+ * Nothing in the image identifies the peer.
+ * @throws PlatformError `build_failed` with Docker's message
+ */
+export async function buildImage(job: ImageJob): Promise<BuiltImage> {
+  const { engine, app, context, dockerfile, args, env, print, signal } = job;
+  const { docker, tag } = job.builder;
+  const name = buildImageName(engine.owner, app);
+  const before = await idOf(docker, name);
+  const steps: Steps = { stages: [], last: null };
+  try {
+    const what = { t: name, dockerfile, buildargs: { ...proxiesIn(env), ...args } };
+    const apart = { ...what.buildargs, BUILDKIT_CACHE_MOUNT_NS: job.mountNamespace };
+    // To a confined Engine, the host is its container.
+    const network = tag === 'confined' && { networkmode: 'host' };
+    const answer = await (tag === 'classic'
+      ? docker.buildImage(context, { ...what, ...classicBuilder(engine), abortSignal: signal })
+      : buildByBuildKit(docker, context, { ...what, ...network, buildargs: apart }, signal));
+    await followBuild(answer, steps, print);
+  } catch (cause) {
+    await keepSteps(docker, steps.stages.concat(steps.last ?? []), name);
+    signal.throwIfAborted();
+    throw await refusal(job, cause);
+  } finally {
+    context.destroy();
+  }
+  signal.throwIfAborted();
+  const built = steps.stages.at(-1);
+  if (built === undefined) {
+    throw new PlatformError('build_failed', 'the connection to the Docker Engine was lost during the build');
+  }
+  const info = await docker.getImage(built).inspect();
+  await keepOnlySteps(
+    docker,
+    steps.stages.filter((id) => id !== built),
+    name,
+  );
+  if (before !== null && before !== info.Id && !steps.stages.includes(before))
+    await removeUnlessUsed(docker, before);
+  return { name, info };
+}
+
+function classicBuilder(engine: BuildEngine): Docker.ImageBuildOptions {
+  const { Memory: memory, MemorySwap: memswap, CpuShares: cpushares } = buildLimits(engine);
+  return { networkmode: engine.network, memory, memswap, cpushares, rm: true, forcerm: true };
+}
+
+async function refusal(job: ImageJob, cause: unknown): Promise<PlatformError> {
+  const reason = reasonOf(cause).replace(
+    /^failed to solve(?: with frontend \S+)?: (?:failed to create LLB definition: )?/,
+    '',
+  );
+  const hint = await hintOn(job, reason);
+  const more = hint === null ? { cause } : { cause, hint };
+  return new PlatformError('build_failed', `the Dockerfile failed: ${reason}`, more);
+}
+
+/** Returns a hint if the limit, the builder or the Engine's version may have caused the failure. */
+async function hintOn(
+  { engine: { docker, memoryMiB }, builder: { tag, isFallback }, needs }: ImageJob,
+  reason: string,
+): Promise<string | null> {
+  const other = (name: string): string =>
+    `To try Docker's other builder: kith config:set ${BUILDER_SETTING}=${name} -a APP`;
+  if (tag !== 'unconfined' && /code: 137|cannot allocate memory/.test(reason))
+    return `The step was killed. A build on this host may use ${memoryMiB} MiB of memory`;
+  if (isFallback === true) return null;
+  if (tag === 'classic')
+    return /non-zero code/.test(reason) && needs.buildKit === null ? null : other('buildkit');
+  const engine = async (): Promise<string> => `Docker Engine ${(await docker.version()).Version}`;
+  // An Engine in another network namespace, such as rootless Docker, cannot reach `context-server.ts`.
+  if (tag === 'unconfined' && reason.includes('failed to read downloaded context')) {
+    return `${await engine()} cannot build this with its containerd image store. Upgrade to 28 or newer, or disable that store`;
+  }
+  if (needs.hasSyntax || !/parse error|unknown (?:flag|instruction)/i.test(reason))
+    return needs.buildKit === null ? other('classic') : null;
+  return `This peer uses ${await engine()}. If the Dockerfile needs newer syntax, add this first line: # syntax=docker/dockerfile:1`;
+}
+
+// A step may print progress dots indefinitely without a newline.
+const LINE_CHARS_MAX = 16 * 1024;
+
+type Steps = {
+  /** The image id of each finished stage. BuildKit reports only the last. */
+  readonly stages: string[];
+  /** The image id of the last completed step. */
+  last: string | null;
+};
+
+/** Prints Docker's build output line by line, and records the progress in `steps`. */
+async function followBuild(
+  answer: NodeJS.ReadableStream,
+  steps: Steps,
+  print: (line: string) => void,
+): Promise<void> {
+  let rest = '';
+  const textOf = await readTraces();
+  await followAnswer(answer, ({ stream: line, status, id, aux }) => {
+    if (typeof aux === 'object' && aux.ID !== undefined) steps.stages.push(aux.ID);
+    const stream = typeof aux === 'string' && id === TRACE_ID ? textOf(aux) : line;
+    steps.last = /^ ---> ([0-9a-f]{12,64})\s*$/m.exec(stream ?? '')?.[1] ?? steps.last;
+    // Report layers that finished downloading, but not download progress.
+    if (status !== undefined && (id === undefined || /complete|exists/i.test(status))) {
+      print(`       ${id ?? ''} ${status}`);
+    }
+    const lines = (rest + (stream ?? '')).split('\n');
+    rest = (lines.pop() ?? '').slice(-LINE_CHARS_MAX);
+    for (const line of lines) print(`       ${line.replace(/\r$/, '').replace(/^.*\r/, '')}`);
+  });
+  if (rest !== '') print(`       ${rest}`);
+}
+
+function reasonOf(error: unknown): string {
+  const { json, message } = error as { json?: { message?: string }; message?: string };
+  return json?.message ?? message ?? String(error);
+}

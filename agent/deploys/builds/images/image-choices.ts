@@ -1,0 +1,57 @@
+import {
+  BUILDER_SETTING,
+  builderWish,
+  followsDocker,
+  type BuilderWish,
+} from '../../../../src/deploys/builds/dockerfile-habits.ts';
+import { portOf } from '../../../../src/dynos/containers/image-defaults.ts';
+import type { ProcessType } from '../../../../src/ids.ts';
+import type { BuildRequest } from '../../../../src/interfaces/builds.ts';
+import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
+import type { App } from '../../../../src/ledger/apps/app-types.ts';
+import { FORMAT_WITH_EXPOSED_PORTS } from '../../../../src/ledger/format.ts';
+import type { SlugRef } from '../../../../src/ledger/releases/release-types.ts';
+import { haveUpgraded } from '../../../../src/upgraded.ts';
+import { registryWay } from '../../lib/registry-way.ts';
+import { readAppFile } from '../app-tree.ts';
+import type { BaseJob } from './base-images.ts';
+
+/** What the ledger decides about a Dockerfile build. */
+export type ImageChoices = Pick<BaseJob, 'loginFor'> & {
+  readonly followsDocker: boolean;
+  readonly builder: BuilderWish;
+  readonly usesExposedPort: boolean;
+  /** The port that the user chose for `web`. */
+  readonly ownPort: number | null;
+  readonly containers: App['containers'];
+};
+
+export async function imageChoices(
+  localPeer: Pick<LocalPeer, 'view' | 'open' | 'peers'>,
+  {
+    app,
+    request,
+    variantOf,
+  }: { readonly app: App; readonly request: BuildRequest; readonly variantOf?: SlugRef },
+  appDir: string,
+  config: ReadonlyMap<string, string>,
+): Promise<ImageChoices> {
+  const follows = variantOf ? variantOf.followsDocker === true : followsDocker(localPeer.view(), app);
+  // Heroku ignores EXPOSE.
+  const isForHeroku = (await readAppFile(appDir, 'heroku.yml')) !== null;
+  const usesExposedPort =
+    follows && !isForHeroku && haveUpgraded(localPeer.peers(), FORMAT_WITH_EXPOSED_PORTS);
+  return {
+    followsDocker: follows,
+    builder: builderWish(follows, config.get(BUILDER_SETTING)),
+    usesExposedPort,
+    ownPort:
+      app.containers.get('web' as ProcessType)?.settings.port ??
+      (usesExposedPort ? portOf(config.get('PORT')) : null),
+    containers: app.containers,
+    loginFor: (host) => {
+      const { login, owner } = registryWay(localPeer, request.user, host);
+      return login && { ...login, isShared: owner === null };
+    },
+  };
+}

@@ -1,0 +1,64 @@
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { dirname, join, posix } from 'node:path';
+import { mustHaveLayout } from '../../../../src/deploys/builds/layout/app-folders.ts';
+import type { BuildRequest } from '../../../../src/interfaces/builds.ts';
+import type { Layout } from '../../../../src/ledger/apps/layout.ts';
+import { listSome } from '../../../lib/list-some.ts';
+import { liftOnlyFolder, pruneSource } from '../app-tree.ts';
+import { cleanFiles, warnOfMisnamed } from '../clean-files.ts';
+import { unpackSource } from '../source.ts';
+import { giveUnixLines } from '../unix-scripts.ts';
+import { diskTree } from './disk-tree.ts';
+
+/**
+ * Unpacks and tidies the source in `root`.
+ * @returns the app's folder
+ */
+export async function openSource(
+  request: BuildRequest,
+  root: string,
+  layout: Layout | null,
+  print: (line: string) => void,
+): Promise<string> {
+  await mkdir(root);
+  const noticed = await unpackSource(request.source, root);
+  const isArchive = request.bundle === null && request.isFolder !== true;
+  const lifted = isArchive ? await liftOnlyFolder(root, layout?.folder) : null;
+  print('-----> Building on the Kith stack');
+  if (layout !== null) mustHaveLayout(await diskTree(root), layout);
+  const appDir = join(root, layout?.folder ?? '');
+  if (appDir !== root) print(`       The app is in the folder ${layout?.folder}`);
+  if (layout?.procfile != null)
+    await replaceFile(join(appDir, 'Procfile'), await readFile(join(root, layout.procfile)));
+  // The app may inherit its Python version from a workspace in a folder above it.
+  for (let dir = dirname(appDir); dir.length > root.length; dir = dirname(dir))
+    await warnOfMisnamed(dir, ['.python-version', 'runtime.txt'], print);
+  for (const dir of new Set([root, appDir])) {
+    await cleanFiles(dir, print);
+    const ignored = await pruneSource(dir, posix.relative(dir, appDir));
+    if (ignored > 0) print(`       .slugignore leaves out ${ignored} ${ignored === 1 ? 'entry' : 'entries'}`);
+  }
+  const left = (paths: readonly string[]): readonly string[] =>
+    paths
+      .map((path) => (lifted === null ? path : posix.relative(lifted, path)))
+      .filter((path) => existsSync(join(root, path)));
+  await giveUnixLines(root, left(noticed.windowsScripts), print);
+  warnOfPointers(left(noticed.pointers), print);
+  return appDir;
+}
+
+/** Never writes through a link at `path`. */
+export async function replaceFile(path: string, content: string | Uint8Array): Promise<void> {
+  await rm(path, { recursive: true, force: true });
+  await writeFile(path, content, { flag: 'wx' });
+}
+
+/** Warns about Git LFS pointers, whose content is not deployed. */
+function warnOfPointers(left: readonly string[], print: (line: string) => void): void {
+  if (left.length === 0) return;
+  print(` !     These files are stored in Git LFS, so only their pointers are deployed: ${listSome(left)}`);
+  print(
+    ' !     To deploy their content, run `git lfs pull` and `kith builds:create -a APP` in your working copy.',
+  );
+}

@@ -1,0 +1,300 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { withRedisTls } from '../../../src/lib/databases/redis/tls.ts';
+import { portOf } from '../../../src/lib/outside/ip-address.ts';
+import type { UrlRules } from '../../../src/lib/outside/url-rules.ts';
+import type { AppJson } from '../../../src/deploys/builds/app-json.ts';
+import { reliesOnAptfile } from '../../../src/deploys/builds/aptfile.ts';
+import { isOlderApp, keepsDefaults } from '../../../src/deploys/builds/is-older-app.ts';
+import { parseProcfile } from '../../../src/deploys/builds/procfile.ts';
+import {
+  describeProcessTypes,
+  mustKeepTypes,
+  processTypes,
+} from '../../../src/deploys/builds/process-types.ts';
+import type { BlobId, PeerId } from '../../../src/ids.ts';
+import { atInternalHost } from '../../../src/lib/names/internal-host.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
+import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
+import { nextSlugTimes } from '../../../src/ledger/releases/file-times.ts';
+import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
+import { shownUrl } from '../../../src/lib/names/secret-url.ts';
+import { visibleText } from '../../../src/lib/text/visible-text.ts';
+import type { Blobs } from '../../../src/interfaces/blobs.ts';
+import type { BuildRequest } from '../../../src/interfaces/builds.ts';
+import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
+import { bufferingWish, defaultsMark, readAppFile, routerMark } from './app-tree.ts';
+import type { BuildEngine } from './sandbox/build-engine.ts';
+import { stackOf } from './build-stack.ts';
+import type { BuildpackStore } from './buildpacks/buildpack-store.ts';
+import { compileApp } from './compile.ts';
+import { openSource } from './layout/open-source.ts';
+import { mustStayInPlace, placeApp } from './layout/place-app.ts';
+import { planBuild } from './plan-build.ts';
+import { folderVariableOf } from '../../../src/deploys/builds/layout/folder-buildpacks.ts';
+import { imageChoices } from './images/image-choices.ts';
+import { makeImage } from './images/make-image.ts';
+import type { HostTools } from './host-tools.ts';
+import type { Layer, LayerStore } from './buildpacks/layer-store.ts';
+import type { Sandbox } from './sandbox/sandbox.ts';
+import { setMissingConfig, type SetUpPeer } from './set-up-app.ts';
+import { packSlug, slugArch } from './slug-pack.ts';
+import { letScriptsRun } from './unix-scripts.ts';
+import { FORMAT_WITH_BUFFERING } from '../../../src/ledger/format.ts';
+import { haveUpgraded } from '../../../src/upgraded.ts';
+import { mustBePortable } from './variants/must-be-portable.ts';
+import { NoVariant } from '../../../src/deploys/variants/no-variant.ts';
+import { latestSlugs } from '../../../src/ledger/reach.ts';
+
+/** Dependencies shared by all builds on this peer. */
+export type SlugParts = {
+  readonly env: Readonly<Record<string, string>>;
+  readonly sandbox: Sandbox;
+  readonly slugImage?: string | undefined;
+  readonly tools: HostTools;
+  readonly store: BuildpackStore;
+  readonly layers: LayerStore;
+  readonly blobs: Pick<Blobs, 'has' | 'write' | 'fetch' | 'path'>;
+  /** Other peers that may hold a blob. */
+  readonly others: () => readonly PeerId[];
+  readonly localPeer: SetUpPeer & Pick<LocalPeer, 'peers'>;
+  readonly internalHost: string;
+  readonly arch: string;
+  /** Required for Dockerfile builds. */
+  readonly engine: BuildEngine | null;
+  /** The file that maps image layer hashes to blobs. */
+  readonly imageRecord: string;
+};
+
+export type SlugJob = {
+  readonly request: BuildRequest;
+  readonly app: App;
+  readonly workDir: string;
+  readonly cacheDir: string;
+  readonly print: (line: string) => void;
+  readonly signal: AbortSignal;
+  /** The slug that this build repeats for another architecture. Such a build changes nothing in the ledger. */
+  readonly variantOf?: SlugRef;
+};
+
+/**
+ * Builds the source into a slug in the blob store. A failed build releases no code, but may change the app's cache and
+ * set default config vars.
+ */
+export async function makeSlug(
+  parts: SlugParts,
+  job: SlugJob,
+): Promise<{
+  readonly ref: SlugRef;
+  readonly buildpacks: readonly string[];
+  readonly skipsPostdeploy: boolean;
+}> {
+  const { request, workDir, print, signal, variantOf } = job;
+  const root = join(workDir, 'app');
+  const layout = request.ignoresLayout === true ? null : job.app.layout;
+  const appDir = await openSource(request, root, layout, print);
+  if (variantOf !== undefined) await mustBePortable(appDir);
+  // Reject an invalid Procfile before spending minutes on the build.
+  const skipped: string[] = [];
+  const procfile = await procfileOf(appDir, (reason) => skipped.push(reason));
+  for (const reason of skipped) print(` !     ${visibleText(reason)}. Skipping that line.`);
+  const typesBefore = variantOf?.processTypes ?? latestSlugs(job.app)[0]?.processTypes ?? {};
+  await letScriptsRun(appDir, Object.values(procfile ?? {}), print);
+  const planned = await planBuild(parts, job, { root, appDir, layout, hasProcfile: procfile !== null });
+  const { app, appJson, image: plan, buildpacks, slugFields, skipsPostdeploy } = planned;
+  const config = configOf(parts, app);
+  if (plan !== null) {
+    const ref = await makeImage({
+      ...parts,
+      plan,
+      request,
+      appDir: root,
+      procfile,
+      workDir,
+      recordPath: parts.imageRecord,
+      history: latestOf(parts, app),
+      repeatedMs: variantOf?.fileTimes?.givenMs,
+      ...(await imageChoices(parts.localPeer, { ...job, app }, appDir, config)),
+      print,
+      signal,
+    });
+    mustKeepTypes(typesBefore, ref.processTypes, skipped);
+    return {
+      ref: { ...ref, ...slugFields, ...scheduleOf(appJson, print), ...checksIn(appJson, print) },
+      buildpacks: [],
+      skipsPostdeploy,
+    };
+  }
+  if (variantOf?.format === 'image') throw new NoVariant('its Dockerfile was not found');
+  const stack = await stackOf(parts, app, print, signal, variantOf?.stack);
+  const place = await placeApp(root, { ...app, layout }, print);
+  const hasOldDefaults = keepsDefaults(parts.localPeer.view(), app, variantOf);
+  const compiled = await compileApp({
+    workDir,
+    appDir: place.appDir,
+    folderAdvice: place.advice,
+    cacheDir: job.cacheDir,
+    buildpacks: buildpacks.filter((each) => appDir === root || folderVariableOf(each) === null),
+    config,
+    procfile,
+    servedAs: servedAs(app),
+    reliesOnAptfile: reliesOnAptfile(app),
+    slugBytes: (app.current && app.releases.get(app.current)?.slug?.bytes) ?? 0,
+    env: {
+      ...parts.env,
+      ...place.env,
+      ...(isOlderApp(parts.localPeer.view(), app) && { KITH_OLDER_APP: '1' }),
+      ...(!haveUpgraded(parts.localPeer.peers(), FORMAT_WITH_BUFFERING) && { KITH_OLDER_ROUTERS: '1' }),
+      ...(keepsScheme(variantOf ? [variantOf] : latestSlugs(app), place.appDir) && {
+        KITH_KEEPS_SCHEME: '1',
+      }),
+      ...(latestSlugs(app).some((slug) => 'web' in slug.processTypes) && { KITH_HAS_WEB: '1' }),
+      ...(hasOldDefaults && { KITH_KEEPS_DEFAULTS: '1' }),
+      SOURCE_VERSION: request.version ?? '',
+      REQUEST_ID: request.request ?? request.build,
+    },
+    sandbox: stack.sandbox,
+    tools: parts.tools,
+    store: parts.store,
+    rules: { allowed: parts.localPeer.view().allowedNetworks, isKnown: usedBefore(app) },
+    layers: parts.layers,
+    print,
+    signal,
+  });
+  await mustStayInPlace(root, place);
+  print('-----> Build succeeded!');
+  if (variantOf === undefined)
+    await setMissingConfig(parts.localPeer, app, compiled.configVars, request, print);
+  const types = processTypes(await procfileOf(place.appDir), compiled.defaults);
+  mustKeepTypes(typesBefore, types.all, skipped);
+  print('-----> Discovering process types');
+  for (const line of describeProcessTypes(types, compiled.name)) print(line);
+  print('');
+  print('-----> Compressing...');
+  const fileTimes = slugTimes(parts, job);
+  const { arch, slug, layers } = await packParts(parts, root, compiled.layers, fileTimes?.givenMs, signal);
+  print(
+    `       Done: ${mega(slug.bytes)}${layers.map(({ bytes }) => `, plus a shared layer of ${mega(bytes)}`).join('')}`,
+  );
+  const below = stack.root === null ? layers : [stack.root, ...layers];
+  const ref: SlugRef = {
+    ...slug,
+    arch: stack.root === null ? arch : parts.arch,
+    stack: stack.name,
+    processTypes: types.all,
+    commit: request.version,
+    buildpack: compiled.name,
+    source: request.bundle,
+    ...slugFields,
+    ...scheduleOf(appJson, print),
+    ...checksIn(appJson, print),
+    ...(await bufferingWish(place.appDir)),
+    ...(hasOldDefaults ? {} : await defaultsMark(place.appDir)),
+    ...(await routerMark(place.appDir)),
+    ...(fileTimes && { fileTimes }),
+    ...(below.length === 0 ? {} : { layers: below }),
+  };
+  return { ref, buildpacks: compiled.buildpacks, skipsPostdeploy };
+}
+
+/** A Node app that has been running without the router's headers may rely on its framework's guess of the scheme. */
+function keepsScheme(slugs: readonly SlugRef[], appDir: string): boolean {
+  if (!existsSync(join(appDir, 'package.json'))) return false;
+  return slugs.length > 0 && slugs.every((slug) => slug.knowsRouter !== true);
+}
+
+function servedAs({ current, releases, formation }: App): string | null {
+  const slug = current === null ? null : releases.get(current)?.slug;
+  const isScaled = formation.values().some(({ type, quantity }) => type === 'web' && quantity > 0);
+  return isScaled && Object.hasOwn(slug?.processTypes ?? {}, 'web') ? (slug?.buildpack ?? '') : null;
+}
+
+/** An app may keep using the buildpack servers that it used before URL rules existed. */
+function usedBefore({ builds, recent }: App): NonNullable<UrlRules['isKnown']> {
+  const used = (recent.hasBuildsBeforeRules ? [...builds.values()] : []).filter(
+    ({ hasRules, status }) => !hasRules && status === 'succeeded',
+  );
+  // Allow the same server's redirect from http to https.
+  const bothSchemes = (place: string): readonly string[] => [place, place.replace(/:80$/, ':443')];
+  const places = new Set(
+    used
+      .flatMap(({ buildpacks }) => buildpacks)
+      .flatMap((text) => URL.parse(shownUrl(text)) ?? [])
+      .map(placeOf)
+      .flatMap(bothSchemes),
+  );
+  return ({ host, port }) => places.has(`${host}:${port}`);
+}
+
+function placeOf(url: URL): string {
+  return `${url.hostname.replace(/^\[|\]$/g, '')}:${portOf(url)}`;
+}
+
+/** Another host may have deployed the app since this build was requested. */
+function latestOf({ localPeer }: SlugParts, app: App): App {
+  return localPeer.view().apps.get(app.id) ?? app;
+}
+
+/** Database servers serve no pages, and share one slug as long as it has no time. */
+function slugTimes(parts: SlugParts, { app, variantOf }: SlugJob): SlugRef['fileTimes'] {
+  if (variantOf !== undefined) return variantOf.fileTimes;
+  return app.config.has(PROVIDER_VAR) ? undefined : nextSlugTimes(latestOf(parts, app), Date.now());
+}
+
+type Part = { readonly id: BlobId; readonly bytes: number };
+
+/** Packs the app's files without its layers. New layers have been packing in parallel with the build. */
+async function packParts(
+  parts: SlugParts,
+  appDir: string,
+  layers: readonly Layer[],
+  timeMs: number | undefined,
+  signal: AbortSignal,
+): Promise<{ readonly arch: string; readonly slug: Part; readonly layers: readonly Part[] }> {
+  const below = await Promise.all(layers.map(({ packed }) => packed));
+  const needs = below.find((layer) => layer.arch !== 'any')?.arch;
+  const [{ id, bytes }, arch] = await Promise.all([
+    packSlug(appDir, parts.blobs, signal, { without: layers.map(({ path }) => path), layers: below, timeMs }),
+    needs ?? slugArch(appDir, parts.arch),
+  ]);
+  return { arch, slug: { id, bytes }, layers: below.map((layer) => ({ id: layer.id, bytes: layer.bytes })) };
+}
+
+function mega(bytes: number): string {
+  return `${(bytes / 1024 ** 2).toFixed(1)}M`;
+}
+
+async function procfileOf(
+  appDir: string,
+  onSkip?: (reason: string) => void,
+): Promise<Readonly<Record<string, string>> | null> {
+  const text = await readAppFile(appDir, 'Procfile');
+  return text === null ? null : parseProcfile(text, onSkip);
+}
+
+function scheduleOf(appJson: AppJson | null, print: (line: string) => void): Pick<SlugRef, 'jobs'> {
+  const jobs = appJson?.jobs ?? [];
+  if (jobs.length === 0) return {};
+  print('-----> Scheduling the jobs in app.json');
+  for (const { cron, zone, command } of jobs) print(`       ${cron} (${zone}): ${visibleText(command)}`);
+  return { jobs };
+}
+
+function checksIn(appJson: AppJson | null, print: (line: string) => void): Pick<SlugRef, 'checks'> {
+  if (appJson?.checks === undefined) return {};
+  for (const warning of appJson.checks.warnings) print(` !     ${warning}`);
+  return { checks: appJson.checks.byType };
+}
+
+/** The app's decrypted config vars, with this peer's address for internal ports, as its dynos see them. */
+function configOf(
+  { localPeer, internalHost }: { readonly localPeer: Pick<LocalPeer, 'open'>; readonly internalHost: string },
+  app: App,
+): ReadonlyMap<string, string> {
+  const config = new Map<string, string>();
+  for (const [key, { value }] of app.config) {
+    if (value !== null) config.set(key, localPeer.open(app.id, key, value));
+  }
+  const seen = Object.entries(withRedisTls(Object.fromEntries(config)));
+  return new Map(seen.map(([key, value]) => [key, atInternalHost(value, internalHost)]));
+}

@@ -1,0 +1,86 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { AppJson } from '../../../src/deploys/builds/app-json.ts';
+import {
+  listBuildpacks,
+  preferBundled,
+  prefersImage,
+  type ChoiceJob,
+} from '../../../src/deploys/builds/choose-builder.ts';
+import { skipsAppJson, unusedFields } from '../../../src/deploys/builds/heroku-push.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
+import type { Layout } from '../../../src/ledger/apps/layout.ts';
+import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
+import { visibleText } from '../../../src/lib/text/visible-text.ts';
+import type { ImagePlan } from './images/image-plan.ts';
+import { placeImage } from './layout/place-image.ts';
+import type { BuildEngine } from './sandbox/build-engine.ts';
+import { appJsonOf, setUpConfig, type SetUpPeer } from './set-up-app.ts';
+
+type Parts = {
+  readonly localPeer: SetUpPeer;
+  readonly engine: BuildEngine | null;
+  readonly internalHost: string;
+};
+
+type Source = {
+  readonly root: string;
+  readonly appDir: string;
+  readonly layout: Layout | null;
+  readonly hasProcfile: boolean;
+};
+
+export type BuildPlan = {
+  /** With the config vars that app.json has added. */
+  readonly app: App;
+  readonly appJson: AppJson | null;
+  /** Null if buildpacks build the app. */
+  readonly image: ImagePlan | null;
+  readonly buildpacks: readonly string[];
+  readonly slugFields: Pick<SlugRef, 'setup' | 'skipsAppJson'>;
+  readonly skipsPostdeploy: boolean;
+};
+
+/** Decides which of the source's files count, and reports those that do not. */
+export async function planBuild(parts: Parts, job: ChoiceJob, source: Source): Promise<BuildPlan> {
+  const { request, print, variantOf } = job;
+  const appJson = await appJsonOf(source.appDir, job.app, request.environment ?? null, print);
+  const skips = variantOf ? variantOf.skipsAppJson === true : skipsAppJson(parts.localPeer.view(), job.app);
+  const setsUp = !skips || job.app.setup?.settled === null;
+  const app =
+    appJson !== null && setsUp && variantOf === undefined
+      ? await setUpConfig(parts.localPeer, job.app, appJson, request, print)
+      : job.app;
+  // A setup has already stored the buildpacks of app.json.
+  const listed = listBuildpacks(parts, { ...job, app }, skips ? [] : (appJson?.buildpacks ?? []));
+  const imageFiles = ['heroku.yml', 'Dockerfile'].filter((name) => existsSync(join(source.appDir, name)));
+  const image = prefersImage(
+    parts.localPeer.view(),
+    job,
+    { ...source, appJson, imageFiles },
+    listed.length > 0,
+  )
+    ? await placeImage(source.root, source.layout, parts.engine, print)
+    : null;
+  const isImage = image !== null;
+  const unused =
+    appJson && !setsUp && app.recent.slugs.length === 0 ? unusedFields(app, appJson, isImage) : [];
+  if (unused.length > 0) {
+    print(' !     As on Heroku, a push does not use these fields of app.json. `kith apps:setup` does.');
+    print(' !     To apply them to this app:');
+    for (const line of unused) print(` !       ${visibleText(line)}`);
+  }
+  if (!isImage && listed.length === 0 && existsSync(join(source.appDir, '.buildpacks')))
+    print(` !     .buildpacks is not read. For each line, run: kith buildpacks:add BUILDPACK -a ${app.name}`);
+  // The slug has these in any case, because a site sets up its app from them.
+  const setup = appJson?.setup ?? { formation: {}, postdeploy: null };
+  const hasSetup = setup.postdeploy !== null || Object.keys(setup.formation).length > 0;
+  return {
+    app,
+    appJson,
+    image,
+    buildpacks: isImage ? [] : preferBundled(listed, job),
+    slugFields: { ...(hasSetup && { setup }), ...(skips && { skipsAppJson: true }) },
+    skipsPostdeploy: !setsUp && setup.postdeploy !== null,
+  };
+}

@@ -1,0 +1,59 @@
+import { chmod, readFile, realpath, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { listSome } from '../../lib/list-some.ts';
+
+const BYTES_MAX = 1024 * 1024;
+
+/**
+ * Whether a file is a script with Windows line endings. Linux would look for an interpreter named `bash\r`, and shells
+ * treat carriage returns as part of a word.
+ * @param start the first bytes of the file
+ */
+export function hasWindowsLines(path: string, start: Uint8Array): boolean {
+  const text = Buffer.from(start.buffer, start.byteOffset, Math.min(start.byteLength, 4_096)).toString(
+    'latin1',
+  );
+  return /^#![^\n]*\r\n/.test(text) || (/\.(?:ba)?sh$/.test(path) && text.includes('\r\n'));
+}
+
+/** Converts these scripts to Unix line endings, leaving all other bytes unchanged. */
+export async function giveUnixLines(
+  appDir: string,
+  scripts: readonly string[],
+  print: (line: string) => void,
+): Promise<void> {
+  const changed: string[] = [];
+  for (const script of scripts) {
+    const path = join(appDir, script);
+    const bytes = await readFile(path);
+    if (bytes.byteLength > BYTES_MAX) continue;
+    await writeFile(path, bytes.toString('latin1').replaceAll('\r\n', '\n'), 'latin1');
+    changed.push(script);
+  }
+  if (changed.length === 0) return;
+  print(`       Converting Windows line endings so that Linux can run these scripts: ${listSome(changed)}`);
+}
+
+/** A command that begins with a path: `./start`, `exec bin/web --port 80`. */
+const PROGRAM = /^(?:exec\s+)?((?:\.\/)?[\w.-]+(?:\/[\w.-]+)*)(?=\s|$)/;
+
+/** Makes scripts executable if the Procfile runs them by path. Git on Windows does not record that permission. */
+export async function letScriptsRun(
+  appDir: string,
+  commands: readonly string[],
+  print: (line: string) => void,
+): Promise<void> {
+  const root = await realpath(appDir);
+  const named = commands
+    .map((command) => PROGRAM.exec(command)?.[1] ?? '')
+    .filter((path) => path.includes('/'));
+  for (const name of new Set(named)) {
+    const path = await realpath(join(root, name)).catch(() => null);
+    if (path === null || !path.startsWith(`${root}/`)) continue;
+    const { mode, size } = await stat(path);
+    if ((mode & 0o170111) !== 0o100000 || size > BYTES_MAX) continue;
+    if (!(await readFile(path, 'latin1')).startsWith('#!')) continue;
+    await chmod(path, 0o755);
+    print(`       Making ${name} executable: the Procfile runs it`);
+  }
+}

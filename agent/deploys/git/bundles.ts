@@ -1,0 +1,134 @@
+/*
+ * An app's history travels as a chain of git bundles. The first starts at the root commit, and each further one holds
+ * only the commits since the one before. https://git-scm.com/docs/gitformat-bundle
+ */
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { text } from 'node:stream/consumers';
+import { basesToKeep } from '../../../src/hosts/blobs/bundle-chain.ts';
+import { PlatformError } from '../../../src/errors.ts';
+import type { BlobId } from '../../../src/ids.ts';
+import type { Blobs } from '../../../src/interfaces/blobs.ts';
+import { removeIfDamaged } from '../../lib/files/remove-if-damaged.ts';
+import { mustGit, outputOf, tryGit, type Quarantine } from './git-process.ts';
+
+export type Tip = { readonly commit: string; readonly ref: string };
+/** `base` is the commit that the bundle builds on. */
+type Header = Tip & { readonly base: string | null };
+
+export type HistoryStore = {
+  readonly repo: string;
+  readonly blobs: Pick<Blobs, 'has' | 'path' | 'remove' | 'write'>;
+};
+/** Downloads a bundle unless this peer has it. */
+export type FetchBundle = (bundle: BlobId) => Promise<void>;
+
+const HEADER = /^# v2 git bundle\n(?:-(\w+).*\n)?(\w+) (refs\/heads\/(?:main|master))\n/;
+/** Git before 2.40 accepts a bundle only if a ref leads to the commit that it builds on. */
+const BASE_REF = 'refs/kith/base';
+
+/**
+ * Stores the history of a push. `git bundle` cannot do this, because no ref exists while a push is in quarantine.
+ * @param earlier the chain of the previous push
+ */
+export async function storeHistory(
+  { repo, blobs }: HistoryStore,
+  { commit, ref }: Tip,
+  quarantine: Quarantine,
+  earlier: readonly BlobId[],
+): Promise<{ readonly bundle: BlobId; readonly bundleBases: readonly BlobId[] }> {
+  // A base may serve for years, and nothing else reads this copy.
+  for (const id of earlier) await removeIfDamaged(blobs, id);
+  const held = earlier.every((id) => blobs.has(id)) ? earlier : [];
+  const sizes = await Promise.all(held.map(async (id) => (await stat(blobs.path(id))).size));
+  const bundleBases: BlobId[] = [];
+  let base: string | null = null;
+  for (const id of held.slice(0, basesToKeep(sizes))) {
+    const tip = await headerOf(blobs.path(id));
+    // An older agent that releases a slug again leaves out its bases.
+    if (tip === null || tip.base !== base) break;
+    // Commits that a forced push removed must leave the chain.
+    if (!(await isAncestor(repo, tip.commit, commit, quarantine))) break;
+    bundleBases.push(id);
+    base = tip.commit;
+  }
+  const header = `# v2 git bundle\n${base === null ? '' : `-${base} base\n`}${commit} ${ref}\n\n`;
+  const input = `${commit}\n${base === null ? '' : `^${base}\n`}`;
+  const args = ['pack-objects', '--revs', '--thin', '--stdout', '--quiet'];
+  const { id } = await blobs.write(outputOf(repo, args, quarantine, { header, input }));
+  return { bundle: id, bundleBases };
+}
+
+/**
+ * Adds the commits of a chain that the repository lacks, and returns the branch of the last bundle. A lost bundle does
+ * no harm if the repository has its commits.
+ */
+export async function loadHistory(
+  store: HistoryStore,
+  chain: readonly BlobId[],
+  fetch: FetchBundle,
+): Promise<string> {
+  const failures: unknown[] = [];
+  let ref: string | null = null;
+  for (const id of chain) {
+    ref = await loadBundle(store, id, fetch).catch((error: unknown) => {
+      failures.push(error);
+      return null;
+    });
+  }
+  await tryGit(store.repo, ['update-ref', '-d', BASE_REF]);
+  if (ref === null) throw failures[0];
+  return ref;
+}
+
+async function loadBundle({ repo, blobs }: HistoryStore, id: BlobId, fetch: FetchBundle): Promise<string> {
+  await fetch(id);
+  try {
+    return await unbundle(repo, blobs.path(id));
+  } catch (error) {
+    await removeIfDamaged(blobs, id);
+    if (blobs.has(id)) throw error;
+    await fetch(id);
+    return await unbundle(repo, blobs.path(id));
+  }
+}
+
+async function unbundle(repo: string, path: string): Promise<string> {
+  const header = await headerOf(path);
+  if (header === null) throw new PlatformError('internal', `"${path}" is not a git bundle of a branch`);
+  const { base, commit, ref } = header;
+  if (await hasWholeHistory(repo, commit)) return ref;
+  if (base !== null) {
+    if (!(await hasWholeHistory(repo, base)))
+      throw new PlatformError('unavailable', `The commits up to ${base.slice(0, 8)} are missing`);
+    await mustGit(repo, ['update-ref', BASE_REF, base]);
+  }
+  await mustGit(repo, ['bundle', 'unbundle', path]);
+  return ref;
+}
+
+/** A commit counts as its own ancestor. */
+export async function isAncestor(
+  repo: string,
+  ancestor: string,
+  commit: string,
+  quarantine: Quarantine,
+): Promise<boolean> {
+  return (await tryGit(repo, ['merge-base', '--is-ancestor', ancestor, commit], quarantine)) !== null;
+}
+
+/** Whether the commit and all its ancestors are available. Clones made with `--depth` lack some. */
+export async function hasWholeHistory(
+  repo: string,
+  commit: string,
+  quarantine?: Quarantine,
+): Promise<boolean> {
+  return (
+    (await tryGit(repo, ['rev-list', '--objects', '--quiet', commit, '--not', '--all'], quarantine)) !== null
+  );
+}
+
+async function headerOf(path: string): Promise<Header | null> {
+  const [, base = null, commit, ref] = HEADER.exec(await text(createReadStream(path, { end: 1024 }))) ?? [];
+  return commit === undefined || ref === undefined ? null : { base, commit, ref };
+}

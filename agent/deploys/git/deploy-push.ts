@@ -1,0 +1,162 @@
+import { randomUUID } from 'node:crypto';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
+import type { AppId } from '../../../src/ids.ts';
+import type { UserEmail } from '../../../src/ledger/values.ts';
+import { latestPush } from '../../../src/ledger/releases/latest-push.ts';
+import { explain, PlatformError } from '../../../src/errors.ts';
+import type { BuildOutcome, Builds } from '../../../src/interfaces/builds.ts';
+import { listSome } from '../../lib/list-some.ts';
+import type { Releases } from '../../../src/interfaces/releases.ts';
+import { archiveOf, DEPLOY_REFS } from './app-repo.ts';
+import { hasWholeHistory, isAncestor, storeHistory, type HistoryStore } from './bundles.ts';
+import { tryGit } from './git-process.ts';
+import type { Push, RefUpdate } from './push-hook.ts';
+import { sizeRefusal } from './push-limits.ts';
+
+export type DeployParts = HistoryStore & {
+  readonly app: App;
+  readonly user: UserEmail;
+  /** Whether every member can read a history that consists of several bundles. */
+  readonly canChainBundles: () => boolean;
+  readonly builds: Pick<Builds, 'run'>;
+  readonly releases: Pick<Releases, 'finish' | 'watch'>;
+  /** Aborts when the client disconnects. Work that has started continues. */
+  readonly gone: AbortSignal;
+  /** Looks up the app's current state. */
+  readonly current: (app: AppId) => App | undefined;
+  /** Used as the request id, so that a repeated deploy creates only one release. */
+  readonly request?: string;
+  readonly onOutcome?: (outcome: BuildOutcome) => void;
+};
+
+const NOBODY = /^0+$/;
+
+/**
+ * Builds and releases a push to `main` or `master`. Other refs are accepted without a build.
+ * @param say sends a line to the git client
+ * @returns whether git may update the refs
+ */
+export async function deployPush(
+  parts: DeployParts,
+  push: Push,
+  say: (line: string) => void,
+): Promise<boolean> {
+  const deploys = push.updates.filter(({ ref }) => DEPLOY_REFS.includes(ref));
+  const [update] = deploys;
+  if (update === undefined) {
+    const branch = push.updates[0]?.ref.replace(/^refs\/heads\//, '') ?? '';
+    say('Pushed to neither main nor master: nothing was built.');
+    say(`To deploy this branch: git push <remote> ${branch}:main`);
+    return true;
+  }
+  const reason =
+    deploys.length > 1
+      ? 'cannot deploy main and master in one push: push only one of them.'
+      : await refusal(parts, update, push);
+  if (reason !== null) return reject(say, reason);
+  return build(parts, update, push, say);
+}
+
+/** Whether a push deploys the app's latest commit or a descendant. It then undoes nothing, even in a stale repository. */
+export async function containsLatest(
+  repo: string,
+  app: App,
+  { updates, quarantine }: Push,
+): Promise<boolean> {
+  const latest = latestPush(app);
+  const update = updates.find(({ ref }) => DEPLOY_REFS.includes(ref));
+  if (latest === null || update === undefined) return false;
+  return await isAncestor(repo, latest.commit, update.new, quarantine);
+}
+
+function reject(say: (line: string) => void, reason: string): false {
+  say(` !     Push rejected, ${reason}`);
+  return false;
+}
+
+async function refusal(parts: DeployParts, update: RefUpdate, push: Push): Promise<string | null> {
+  if (NOBODY.test(update.new)) return `${update.ref} is the deployed branch and cannot be deleted.`;
+  const stands = (await tryGit(parts.repo, ['rev-parse', '--verify', '--quiet', update.ref])) ?? '';
+  const isAsSeen = NOBODY.test(update.old) ? stands === '' : stands === update.old;
+  if (!isAsSeen) return 'another push arrived in the meantime: fetch first, then push again.';
+  if ((await tryGit(parts.repo, ['cat-file', '-e', `${update.new}^{commit}`], push.quarantine)) === null)
+    return `${update.ref} must point to a commit.`;
+  return sizeRefusal(parts.repo, update.new, push.quarantine);
+}
+
+async function build(
+  parts: DeployParts,
+  update: RefUpdate,
+  push: Push,
+  say: (line: string) => void,
+): Promise<boolean> {
+  const { repo, app } = parts;
+  const before = latestPush(app)?.source ?? null;
+  say('Compressing source files... done.');
+  say('Building source:');
+  say('');
+  const submodules = await submodulesOf(repo, update.new, push);
+  if (submodules.length > 0) {
+    say(` !     Submodules are not fetched, and these folders stay empty: ${listSome(submodules)}`);
+    say(' !     To deploy their files too, run `kith builds:create -a APP` in your working copy.');
+  }
+  const isWhole = await hasWholeHistory(repo, update.new, push.quarantine);
+  if (!isWhole)
+    say('       This clone is shallow: its files are deployed, but its history is not kept for `git fetch`.');
+  // Store the history before building, so that any peer can accept the next push after the release.
+  const earlier = parts.canChainBundles() ? (latestPush(app)?.bundles ?? []) : [];
+  const history = isWhole
+    ? await storeHistory(parts, { ref: update.ref, commit: update.new }, push.quarantine, earlier)
+    : { bundle: null };
+  const outcome = await parts.builds.run(
+    {
+      app: app.id,
+      build: randomUUID(),
+      user: parts.user,
+      request: parts.request ?? null,
+      act: randomUUID(),
+      source: archiveOf(repo, update.new, push.quarantine),
+      version: update.new,
+      ...history,
+      isFolder: true,
+      ...(app.setup?.review == null ? {} : { environment: 'review' }),
+      refuse: () => {
+        const now = parts.current(app.id);
+        if (now === undefined || now.destroyed) return 'the app was destroyed during the build.';
+        if ((latestPush(now)?.source ?? null) === before) return null;
+        return 'another push arrived in the meantime: fetch first, then push again.';
+      },
+    },
+    (text) => {
+      for (const line of text.replace(/\n$/, '').split('\n')) say(line);
+    },
+  );
+  parts.onOutcome?.(outcome);
+  if (outcome.status === 'failed') return false;
+  say('Verifying deploy... done.');
+  const { isReleased } = await parts.releases.finish(
+    app.id,
+    outcome.release,
+    parts.user,
+    say,
+    parts.gone,
+    outcome,
+  );
+  if (isReleased) await parts.releases.watch(app.id, outcome.release, say, parts.gone);
+  return true;
+}
+
+/** Folders of the commit's submodules. */
+async function submodulesOf(repo: string, commit: string, { quarantine }: Push): Promise<readonly string[]> {
+  const args = ['config', '--null', '--blob', `${commit}:.gitmodules`, '--get-regexp', String.raw`\.path$`];
+  const found = await tryGit(repo, args, quarantine);
+  // Each entry is a key, a newline and the path.
+  return (found ?? '').split('\0').flatMap((entry) => entry.split('\n')[1] ?? []);
+}
+
+/** Formats an error for the git client. */
+export function describeError(error: unknown): string {
+  return error instanceof PlatformError
+    ? explain(error)
+    : 'internal error on this peer; see its log for details.';
+}

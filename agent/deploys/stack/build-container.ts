@@ -1,0 +1,154 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createZstdCompress } from 'node:zlib';
+import type { Container, ContainerInspectInfo } from 'dockerode';
+import { buildFailure, buildProgress, packProgress } from '../../../src/deploys/stack/build-output.ts';
+import { nullIfNotFound, reasonOf, unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
+import { imageFolderOf, storeFactsOf } from '../../lib/docker/image-folder.ts';
+import { HELPER_LABEL, HELPER_REPOSITORY, StackEngine } from '../../lib/docker/stack-engine.ts';
+import { freeBytesOf } from '../../lib/files/keep-room.ts';
+import { LARGE_CHUNKS } from '../../lib/archives/zstd-files.ts';
+
+const SCRIPT = join(import.meta.dirname, '../../../scripts/stack');
+const LABEL = 'kith.stack-build';
+const LOOK_MS = 1_000;
+/** The installer waits for the helper image. */
+const HELPERS_LOOK_MS = 250;
+/** Removing the container deletes 50,000 files, perhaps on an SD card. */
+const ASK_MS = 5 * 60_000;
+/** The files (1.5 GB), the tar that the Engine keeps while it imports them, and the blob. */
+const ROOM_GB = 4;
+/** A quarter of the default, so that apps come first. */
+const CPU_SHARES = 256;
+const PROXY_KEY = /^(?:https?|no)_proxy$/i;
+
+export type BuildJob = {
+  /** A container of the same order and suite is continued. */
+  readonly order: string;
+  readonly suite: string;
+  /** The repository of Debian's base image. */
+  readonly base: string;
+};
+
+/** The container that `scripts/stack` turns into a stack. It keeps running while the agent restarts. */
+export class BuildContainer {
+  readonly #engine: Engine;
+  readonly #name: string;
+  readonly #container: Container;
+
+  /** @param owner tells apart the peers that share an Engine */
+  constructor(engine: Engine, owner: string) {
+    this.#engine = engine;
+    this.#name = `kith-stack-${owner}`;
+    this.#container = engine.getContainer(this.#name);
+  }
+
+  /**
+   * @returns the stack as a `.tar.zst`
+   * @throws Error with a lowercase clause for users
+   */
+  async run(job: BuildJob, report: (step: string) => void, signal: AbortSignal): Promise<Readable> {
+    if ((await this.#inspect())?.Config.Labels[LABEL] !== labelOf(job)) {
+      await this.remove();
+      await this.#mustHaveRoom();
+      report("fetching Debian's base image");
+      await this.#create(job, '--in-container', signal);
+    }
+    report('reading package lists');
+    await this.#finish(report, LOOK_MS, signal);
+    report(packProgress(0));
+    const files = (await this.#container.export({ abortSignal: signal })) as Readable;
+    async function* counted(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+      let bytes = 0;
+      for await (const chunk of chunks) {
+        bytes += chunk.length;
+        report(packProgress(bytes));
+        yield chunk;
+      }
+      report('checking the image');
+    }
+    return (files.compose(counted, { signal }) as Readable).compose(createZstdCompress(LARGE_CHUNKS), {
+      signal,
+    }) as Readable;
+  }
+
+  async makeHelperImage(job: BuildJob, tag: string, signal: AbortSignal): Promise<void> {
+    await this.remove();
+    await this.#mustHaveRoom();
+    await this.#create(job, '--helpers', signal);
+    await this.#finish(() => {}, HELPERS_LOOK_MS, signal);
+    // A proxy's address may hold a password.
+    const changes = [`LABEL ${HELPER_LABEL}=yes`, 'CMD ["bash"]', 'ENV http_proxy="" https_proxy=""'];
+    await ask(this.#container.commit({ repo: HELPER_REPOSITORY, tag, changes }));
+  }
+
+  async remove(): Promise<void> {
+    await ask(unlessGone(this.#container.remove({ force: true, v: true })));
+  }
+
+  async #mustHaveRoom(): Promise<void> {
+    const dir = await imageFolderOf(await storeFactsOf(this.#engine));
+    // The folder may be hidden from this user.
+    const freeGB = (await freeBytesOf(dir).catch(() => Infinity)) / 1e9;
+    if (freeGB < ROOM_GB)
+      throw new Error(`it needs ${ROOM_GB} GB in "${dir}", which has ${freeGB.toFixed(1)} GB free`);
+  }
+
+  async #create(job: BuildJob, mode: '--in-container' | '--helpers', signal: AbortSignal): Promise<void> {
+    const image = `${job.base}:${job.suite}`;
+    const images = new StackEngine(this.#engine);
+    // An old base image will do, because the script upgrades its packages.
+    if ((await images.image(image)) === null) {
+      await images.pull(image, signal).catch((cause: unknown) => {
+        throw new Error(`Docker cannot fetch "${image}" (${reasonOf(cause).trim()})`, { cause });
+      });
+    }
+    const script = await readFile(SCRIPT, 'utf8');
+    await ask(
+      this.#engine.createContainer({
+        name: this.#name,
+        Image: image,
+        Cmd: ['nice', 'sh', '-c', script, 'stack', mode, '--suite', job.suite],
+        // apt reads only the lower-case names.
+        Env: Object.entries(process.env).flatMap(([key, value = '']) =>
+          PROXY_KEY.test(key) ? `${key.toLowerCase()}=${value}` : [],
+        ),
+        // The log is then plain text instead of frames.
+        Tty: true,
+        Labels: { [LABEL]: labelOf(job) },
+        HostConfig: { Init: false, CpuShares: CPU_SHARES, LogConfig: { Type: 'json-file', Config: {} } },
+      }),
+    );
+  }
+
+  async #finish(report: (step: string) => void, everyMs: number, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const state = (await this.#inspect())?.State;
+      if (state === undefined) throw new Error('its container was removed');
+      const output = String(await ask(this.#container.logs({ stdout: true, stderr: true, tail: 30 })));
+      if (state.Status === 'created') await ask(this.#container.start());
+      else if (!state.Running && state.ExitCode === 0) return;
+      else if (!state.Running)
+        throw new Error(
+          state.OOMKilled ? 'the host ran out of memory' : buildFailure(output, state.ExitCode),
+        );
+      const step = buildProgress(output);
+      if (step !== null) report(step);
+      await sleep(everyMs, undefined, { signal });
+    }
+  }
+
+  async #inspect(): Promise<ContainerInspectInfo | null> {
+    return await ask(this.#container.inspect()).catch(nullIfNotFound);
+  }
+}
+
+function labelOf({ order, suite }: BuildJob): string {
+  return `${order}/${suite}`;
+}
+
+function ask<T>(request: Promise<T>): Promise<T> {
+  return within(ASK_MS, 'a request about the build of the stack', request);
+}

@@ -1,0 +1,29 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { totalmem } from 'node:os';
+import type { OwnLimits } from '../../../src/lib/limits/own-limits.ts';
+import type { DynoSize } from '../../../src/dyno-sizes.ts';
+
+export function hostMiB(): number {
+  return Math.floor(totalmem() / 2 ** 20);
+}
+
+/** The quota of a dyno without a limit is the host's memory, as in `docker stats`. */
+export function quotaMiBOf(limits: OwnLimits | null, size: DynoSize): number {
+  return limits === null ? size.memoryMiB : (limits.memoryMiB ?? hostMiB());
+}
+
+/** Memory and swap that programs can still get. */
+export function availableMiB(proc: string = '/proc'): number {
+  const text = readFileSync(`${proc}/meminfo`, 'utf8');
+  const kib = (name: string): number =>
+    Number(new RegExp(`^${name}: +(\\d+)`, 'm').exec(text)?.[1] ?? Infinity);
+  return (kib('MemAvailable') + kib('SwapFree')) / 1_024 + zfsCacheMiB(`${proc}/spl/kstat/zfs/arcstats`);
+}
+
+/** ZFS gives its cache back on demand, down to a minimum. The kernel counts it as used. */
+function zfsCacheMiB(file: string): number {
+  const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  const bytes = (name: string): number =>
+    Number(new RegExp(`^${name} +\\d+ +(\\d+)`, 'm').exec(text)?.[1] ?? 0);
+  return Math.max(0, bytes('size') - bytes('c_min')) / 2 ** 20;
+}

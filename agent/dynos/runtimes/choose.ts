@@ -1,0 +1,97 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Logger } from 'pino';
+import { messageOf, PlatformError } from '../../../src/errors.ts';
+import { STACK_IMAGE } from '../../../src/api/stack.ts';
+import type { Runtime } from '../../../src/interfaces/runtime.ts';
+import { findEngine } from '../../lib/docker/engine.ts';
+import type { HostFolders } from '../../../src/interfaces/host-folders.ts';
+import { lastRuntime, noteRuntime } from './last-runtime.ts';
+import { countLeftRunning } from './process/left-running.ts';
+import { openProcessRuntime } from './process/process-runtime.ts';
+import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
+
+/** At boot the agent and the Engine start together, and an Engine with many containers starts slowly. */
+const ENGINE_WAIT_MS = 30_000;
+const LOOK_EVERY_MS = 250;
+
+export type RuntimeOptions = {
+  /** The peer's data directory. Must exist. */
+  readonly dir: string;
+  readonly log: Logger;
+  readonly setbacks?: Setbacks;
+  /** Base image for containers. */
+  readonly stackImage?: string;
+  /** The image for slugs that include no stack, if the Engine has it. Otherwise they run on `stackImage`. */
+  readonly slugImage?: string;
+  /** Disk limit per dyno, if the Engine can enforce one. 0 or absent means unlimited. */
+  readonly dynoDiskMiB?: number;
+  readonly folders?: HostFolders;
+  /** How long `auto` waits for the Engine if this peer last used Docker. */
+  readonly engineWaitMs?: number;
+  /** Receives the error that makes `auto` fall back to processes. */
+  readonly onFallback?: (cause: unknown) => void;
+};
+
+/** Opens the requested runtime. `auto` picks Docker if an Engine responds and has the stack, otherwise processes. */
+export async function openRuntime(
+  choice: 'auto' | 'docker' | 'process',
+  options: RuntimeOptions,
+): Promise<Runtime> {
+  const runtime = await openChosen(choice, options);
+  await noteRuntime(options.dir, runtime.kind);
+  return runtime;
+}
+
+async function openChosen(
+  choice: 'auto' | 'docker' | 'process',
+  { stackImage = STACK_IMAGE, engineWaitMs = ENGINE_WAIT_MS, ...options }: RuntimeOptions,
+): Promise<Runtime> {
+  const { dir, log } = options;
+  if (choice === 'process') return await openProcessRuntime(options);
+  if (choice === 'auto' && (await countLeftRunning(dir)) > 0) {
+    const reason =
+      'dynos from a previous agent still run as processes; to use containers, restart the agent after they stop';
+    return await openProcesses(reason, options);
+  }
+  const hadDocker = (await lastRuntime(dir)) === 'docker';
+  if (choice === 'auto' && hadDocker) await awaitEngine(log, engineWaitMs);
+  try {
+    // Imported lazily, so that peers that do not use Docker spend no memory on its client library.
+    const { openDockerRuntime } = await import('./docker/docker-runtime.ts');
+    const runtime = await openDockerRuntime({ ...options, stackImage, isTried: false });
+    log.info({ runtime: 'docker', isolation: runtime.isolation }, 'dynos run in containers');
+    return runtime;
+  } catch (cause) {
+    if (choice === 'docker') throw mustBeDocker(cause);
+    options.onFallback?.(cause);
+    const reason = messageOf(cause);
+    const runtime = await openProcesses(reason, options);
+    if (hadDocker) log.warn({ reason }, "this peer's previous dynos may still be running in containers");
+    return runtime;
+  }
+}
+
+async function openProcesses(reason: string, options: RuntimeOptions): Promise<Runtime> {
+  const runtime = await openProcessRuntime(options);
+  options.log.info({ runtime: 'process', isolation: runtime.isolation, reason }, 'dynos run as processes');
+  return runtime;
+}
+
+/** The previous agent's dynos are still in the Engine. Without waiting, this peer would run each of them twice. */
+export async function awaitEngine(log: Logger, waitMs: number = ENGINE_WAIT_MS): Promise<void> {
+  const deadline = performance.now() + waitMs;
+  if ((await findEngine()) !== null) return;
+  log.info({ waitMs }, "waiting for the Docker Engine that last ran this peer's dynos");
+  while (performance.now() < deadline) {
+    await sleep(LOOK_EVERY_MS);
+    if ((await findEngine()) !== null) return;
+  }
+}
+
+function mustBeDocker(cause: unknown): PlatformError {
+  if (cause instanceof PlatformError) return cause;
+  return new PlatformError('unavailable', `Cannot run dynos with "docker": ${messageOf(cause)}`, {
+    hint: 'Use --runtime process or --runtime auto',
+    cause,
+  });
+}

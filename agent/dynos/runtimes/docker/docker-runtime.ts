@@ -1,0 +1,414 @@
+/*
+ * The Docker runtime. "The Engine" is the host's Docker daemon (agent/lib/docker/engine.ts). The life of a container:
+ *
+ * 1. agent/dynos/runtimes/choose.ts picks Docker if an Engine responds and has the stack image. It waits for an Engine that
+ *    this peer used before, and stays with processes while a previous agent's process dynos are running.
+ * 2. parts.ts sets up the shared network (network.ts) and the rules that isolate dynos from each other and from the
+ *    host (firewall.ts). Internal ports and the router are the exception (port-gate.ts), as are service names
+ *    (docker-groups.ts) and the ports in host-access/. firewall-check/ restores these rules, and finds other firewalls
+ *    that are in the way.
+ * 3. slug-images.ts builds an image from the stack, the shared layers and the slug, once per Engine. A release that
+ *    is already an image is loaded unchanged (load-image.ts).
+ * 4. dyno-maker.ts takes a spare network (network-holders.ts) and creates the container (container-spec.ts), with a
+ *    disk limit if the Engine supports one (disk-quota.ts, quota-watch.ts). Slugs read config vars from a file, hidden
+ *    from `docker inspect` (wrapper.ts). Images have no wrapper and get them from the Engine.
+ *    Pulled images and container settings change the defaults (image-run.ts, image-volumes.ts).
+ * 5. This file starts the container, and docker-dyno.ts follows its log, port and exit. Labels record its owner
+ *    (labels.ts), so that the next agent can adopt it (adopt.ts).
+ * 6. engine-watch.ts reports exits and Engine outages. After an outage, housekeeping.ts restores the firewall, reports
+ *    missed exits and removes stray containers.
+ */
+import type { Duplex, Readable } from 'node:stream';
+import { argsOf, hideArgs } from '../../../../src/lib/settings/sealed-words.ts';
+import { PlatformError } from '../../../../src/errors.ts';
+import type { DynoId } from '../../../../src/ids.ts';
+import type {
+  DynoRuntimeEvent,
+  DynoSpec,
+  DynoStats,
+  ExecSession,
+  ExecSpec,
+  FoundDyno,
+  IsolatedSpec,
+  RouterPort,
+  Runtime,
+  RuntimeEvent,
+  SlugDoubt,
+} from '../../../../src/interfaces/runtime.ts';
+import type { SlugFiles } from '../../../../src/interfaces/slug-files.ts';
+import { isAlive } from '../../../lib/docker/docker.ts';
+import { engineError, unlessGone, within } from '../../../lib/docker/engine.ts';
+import { containerWriter, writableFolders } from '../freezing/container-writer.ts';
+import { DynoFreezer } from '../freezing/dyno-freezer.ts';
+import { MapsHelper } from '../freezing/maps-helper.ts';
+import { adoptDynos, dynoIdOf } from './adopt.ts';
+import { NetworkHolders } from './networks/network-holders.ts';
+import { copyOutOf } from './copy-out.ts';
+import type { DockerDyno } from './docker-dyno.ts';
+import { DynoMaker } from './dyno-maker.ts';
+import { mustHaveItsFolders, stopOutdated } from './folder-mounts.ts';
+import { filledSpec } from './filled-spec.ts';
+import { EngineWatch, type ContainerEvent } from './engine-watch.ts';
+import { FirewallWatch } from './firewall-check/firewall-watch.ts';
+import { execIn, type EnteredDyno } from './exec.ts';
+import type { GroupNetwork } from '../../../../src/interfaces/group-network.ts';
+import { Housekeeping } from './housekeeping.ts';
+import { signalInside } from './inside.ts';
+import { KnownDynos } from './known-dynos.ts';
+import { LABEL } from './labels.ts';
+import { discardDyno, leaveEngine, ownContainers, removeContainer } from './own-containers.ts';
+import { countQuotas, hasLostCount } from './quotas/btrfs-quota.ts';
+import { describeIsolation } from './isolation.ts';
+import { openParts, type DockerParts, type DockerRuntimeOptions } from './parts.ts';
+import { watchQuotas } from './quotas/quota-watch.ts';
+import { SlugImages } from './images/slug-images.ts';
+import { measure } from './stats.ts';
+import { tryDyno } from './trial.ts';
+import { Sidecars } from './networks/sidecars.ts';
+import type { Problem } from '../../../../src/monitoring/problems/problem-types.ts';
+import type { Place } from '../../../../src/place.ts';
+import { runInIsolatedContainer } from './run-isolated.ts';
+import { LogPositions } from './output/log-positions.ts';
+
+const START_MS_MAX = 60_000;
+/** Allows for a disk with many terabytes and snapshots. */
+const RECOUNT_MS_MAX = 24 * 3_600_000;
+
+/**
+ * Runs dynos as containers in this host's Docker Engine.
+ * @throws PlatformError if no Engine responds, the stack image is missing, the firewall cannot be set up, or the trial
+ * container fails
+ */
+export async function openDockerRuntime(options: DockerRuntimeOptions): Promise<Runtime> {
+  return await DockerRuntime.open(await openParts(options), options);
+}
+
+class DockerRuntime implements Runtime {
+  readonly kind = 'docker';
+  readonly freezer = new DynoFreezer();
+  readonly #maps: MapsHelper;
+  readonly #parts: DockerParts;
+  readonly #dynos = new KnownDynos();
+  readonly #images: SlugImages;
+  readonly #networkHolders: NetworkHolders;
+  readonly #sidecars: Sidecars;
+  readonly #maker: DynoMaker;
+  readonly #housekeeping: Housekeeping;
+  readonly #firewall: FirewallWatch;
+  readonly #watch: EngineWatch;
+  readonly #positions: LogPositions;
+  #handler: (event: RuntimeEvent) => void = () => {};
+  #isDiskBound: boolean;
+
+  private constructor(parts: DockerParts) {
+    const images = new SlugImages(parts);
+    const networkHolders = new NetworkHolders(parts);
+    this.#parts = parts;
+    this.#maps = new MapsHelper(parts);
+    this.#images = images;
+    this.#networkHolders = networkHolders;
+    this.#sidecars = new Sidecars(parts, this.#dynos);
+    this.#maker = new DynoMaker({
+      sidecars: this.#sidecars,
+      parts,
+      images,
+      networkHolders,
+      emit: this.#emit,
+    });
+    this.#housekeeping = new Housekeeping({ parts, dynos: this.#dynos, images, networkHolders });
+    this.#firewall = new FirewallWatch({ parts, networkHolders });
+    this.#watch = new EngineWatch({
+      ...parts,
+      onEvent: (event) => this.#onContainer(event),
+      onConnected: async () => {
+        await this.#housekeeping.reconcile();
+        this.#firewall.tidy();
+      },
+      onAvailable: (on, reason) => this.#handler({ tag: 'available', on, reason }),
+    });
+    this.#isDiskBound = parts.isolation.disk.holds;
+    this.#watchQuotas();
+    this.#positions = new LogPositions(this.#dynos, parts);
+  }
+
+  static async open(
+    parts: DockerParts,
+    { dir, isTried = true }: DockerRuntimeOptions,
+  ): Promise<DockerRuntime> {
+    const runtime = new DockerRuntime(parts);
+    try {
+      await within(START_MS_MAX, 'a request for events', runtime.#watch.connected());
+      await runtime.#adoptWriters();
+      parts.folders?.onFound((name, found) => stopOutdated(parts, name, found));
+      if (!isTried) await tryDyno(parts, dir, runtime.#networkHolders);
+      return runtime;
+    } catch (error) {
+      await runtime[Symbol.asyncDispose]();
+      await leaveEngine(parts);
+      throw error;
+    }
+  }
+
+  get isolation(): string {
+    return describeIsolation(this.#parts.isolation, this.#isDiskBound);
+  }
+
+  get internalHost(): string {
+    return this.#parts.network.gateway;
+  }
+
+  get dynoNetworks(): readonly string[] {
+    return this.#parts.network.subnets;
+  }
+
+  get groups(): GroupNetwork {
+    return this.#parts.groups;
+  }
+
+  pausedMs(dyno: DynoId): number {
+    return this.freezer.pausedMs(dyno);
+  }
+
+  onEvent(handler: (event: RuntimeEvent) => void): void {
+    this.#handler = handler;
+  }
+
+  async list(lastSeq: (dyno: DynoId) => number): Promise<readonly FoundDyno[]> {
+    const parts = this.#parts;
+    const isKnown = (dyno: DynoId): boolean => this.#dynos.has(dyno);
+    const infos = await ownContainers(parts);
+    const adopted = await adoptDynos(infos, { parts, isKnown, lastSeq, emit: this.#emit });
+    this.#dynos.adopt(adopted);
+    parts.groups.adopt(infos);
+    parts.hostAccess.adopt(infos);
+    // Deferred, so that the caller receives the list before any event about these dynos.
+    for (const dyno of adopted) setImmediate(() => this.#follow(dyno));
+    return this.#dynos.all().map((dyno) => ({
+      dyno: dyno.parts.dyno,
+      labels: dyno.parts.labels,
+      address: dyno.address,
+      listening: dyno.isListening,
+      exited: dyno.exited,
+    }));
+  }
+
+  async prepare(slug: SlugFiles, doubt?: SlugDoubt): Promise<void> {
+    await this.#images.prepare(slug, doubt === 'crashing');
+  }
+
+  async start(spec: DynoSpec): Promise<void> {
+    const { dyno, name } = spec;
+    this.#dynos.begin(dyno, name);
+    let made: DockerDyno | null = null;
+    try {
+      made = await this.#maker.make(filledSpec(spec));
+      this.#dynos.add(made);
+      const { container } = made.parts;
+      const folders = spec.volumes
+        .filter(({ isReadOnly }) => isReadOnly !== true)
+        .map(({ source }) => source);
+      await this.freezer.starting(folders, async () => {
+        await within(START_MS_MAX, 'a request to start a dyno', container.start());
+        await mustHaveItsFolders(container, spec, this.#parts);
+        this.freezer.add(dyno, folders, () => containerWriter(container, this.#maps));
+      });
+      const { warnings = [] } = made.parts;
+      this.#emit({
+        tag: 'started',
+        dyno,
+        address: made.address,
+        ...(warnings.length === 0 ? {} : { warnings }),
+      });
+      this.#follow(made);
+    } catch (cause) {
+      this.#dynos.delete(dyno);
+      if (made !== null) await this.#discard(made);
+      const error = engineError(`Cannot start "${name}"`, cause);
+      // The Engine quotes a program that it cannot find.
+      const message = hideArgs(error.message, argsOf(spec.env));
+      throw message === error.message ? error : new PlatformError(error.code, message);
+    } finally {
+      this.#dynos.begun(dyno);
+    }
+  }
+
+  async signal(dyno: DynoId, signal: 'SIGTERM' | 'SIGKILL' | 'SIGHUP' | 'SIGINT'): Promise<void> {
+    const running = this.#dynos.running(dyno);
+    if (running === null) return;
+    const { container, stopSignal } = running.parts;
+    await this.#sidecars.stopAll(dyno, signal === 'SIGKILL' ? 'now' : 'gently').catch((err: unknown) => {
+      // A killed lender cannot remove its routes, and the guard then cuts the network.
+      if (signal !== 'SIGKILL') throw err;
+      this.#parts.log.warn({ dyno, err }, 'could not stop the sidecars of a killed dyno');
+    });
+    await this.freezer.whileThawed(dyno, () =>
+      signal === 'SIGTERM' && stopSignal !== undefined
+        ? unlessGone(container.kill({ signal: stopSignal }))
+        : signalInside(container, signal),
+    );
+    if (signal === 'SIGHUP' || signal === 'SIGKILL') running.expectEnd();
+  }
+
+  async attach(dyno: DynoId): Promise<Duplex> {
+    return this.#dynos.mustAttach(dyno).attach();
+  }
+
+  async resize(dyno: DynoId, columns: number, rows: number): Promise<void> {
+    const running = this.#dynos.running(dyno);
+    if (running !== null) await unlessGone(running.parts.container.resize({ w: columns, h: rows }));
+  }
+
+  async remove(dyno: DynoId): Promise<void> {
+    const known = this.#dynos.get(dyno);
+    if (known === undefined) return;
+    known.close();
+    this.#dynos.delete(dyno);
+    await this.freezer.whileThawed(dyno, () => this.#discard(known));
+    this.freezer.forget(dyno);
+  }
+
+  async collect(keepSlugs: ReadonlySet<string>): Promise<void> {
+    await this.#images.collect(keepSlugs);
+  }
+
+  async stats(dyno: DynoId): Promise<DynoStats | null> {
+    const running = this.#dynos.running(dyno);
+    return running === null ? null : await measure(running.parts);
+  }
+
+  async exec(dyno: DynoId, spec: ExecSpec): Promise<ExecSession> {
+    return await execIn(this.#enter(dyno), spec, this.#parts.tasks);
+  }
+
+  async copyOut(dyno: DynoId, path: string): Promise<Readable> {
+    return await copyOutOf(this.#enter(dyno), path, this.#parts.tasks);
+  }
+
+  async runIsolated(spec: IsolatedSpec, signal: AbortSignal): Promise<string> {
+    const { engine, peer } = this.#parts;
+    const image = spec.slug === null ? await this.#images.stackId() : await this.#images.prepare(spec.slug);
+    return await runInIsolatedContainer({ engine, peer, image }, spec, signal);
+  }
+
+  async allowPorts(numbers: readonly number[], router: readonly RouterPort[] = []): Promise<void> {
+    await this.#parts.portGate.allow(numbers, router);
+  }
+
+  allowApi(place: Place): void {
+    this.#parts.hostAccess.allowApi(place);
+  }
+
+  async nameApps(names: readonly string[], address: string): Promise<void> {
+    await this.#parts.groups.nameApps(names, address);
+  }
+
+  examine(host: string): Promise<readonly Problem[]> {
+    return this.#firewall.examine(host);
+  }
+
+  knownProblems(host: string): readonly Problem[] {
+    return this.#firewall.knownProblems(host);
+  }
+
+  async shutdown(): Promise<void> {
+    await this[Symbol.asyncDispose]();
+    for (const { Id } of await ownContainers(this.#parts)) await removeContainer(this.#parts.engine, Id);
+    await this.#parts.files.removeOthers(() => false);
+    await Promise.all([
+      this.allowPorts([]),
+      this.#parts.groups.clear(),
+      this.#parts.hostAccess.clear(),
+    ]).catch((err: unknown) =>
+      this.#parts.log.warn({ err }, 'could not close internal ports in the firewall'),
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#parts.closing.signal.aborted) return;
+    this.#parts.closing.abort();
+    this.#images.close();
+    this.#maps.close();
+    this.#parts.groups.close();
+    await Promise.all([this.#watch.close(), this.#firewall.close(), this.#parts.hostAccess.close()]);
+    for (const dyno of this.#dynos.all()) dyno.close();
+    await this.#parts.chores.settled();
+    await this.#parts.tasks.settled();
+    await this.#positions.save();
+  }
+
+  readonly #emit = (event: DynoRuntimeEvent): void => {
+    if (event.tag === 'output') this.#positions.onOutput();
+    if (event.tag === 'exited') {
+      const stopping = this.#sidecars.stopAll(event.dyno, 'gently');
+      this.#parts.tasks.run('stop sidecars', () => stopping);
+      this.#parts.groups.leave(event.dyno);
+      this.#parts.tasks.run('close ports of the host', () => this.#parts.hostAccess.leave(event.dyno));
+      this.freezer.forget(event.dyno);
+    }
+    this.#handler(event);
+  };
+
+  async #adoptWriters(): Promise<void> {
+    const { engine, log } = this.#parts;
+    for (const info of await ownContainers(this.#parts)) {
+      if (info.Labels[LABEL.role] !== 'dyno' || !isAlive(info.State)) continue;
+      const container = engine.getContainer(info.Id);
+      this.freezer.add(dynoIdOf(info.Labels), writableFolders(info), () =>
+        containerWriter(container, this.#maps),
+      );
+    }
+    await this.freezer.releaseAll((err) => log.warn({ err }, 'could not thaw a dyno'));
+  }
+
+  #enter(dyno: DynoId): EnteredDyno {
+    return {
+      ...this.#dynos.mustRun(dyno).parts,
+      whileThawed: (work) => this.freezer.whileThawed(dyno, work),
+    };
+  }
+
+  #watchQuotas(): void {
+    const { engine, peer, stackImage, isolation, log } = this.#parts;
+    const { btrfs, holds } = isolation.disk;
+    if (btrfs === null) return;
+    watchQuotas({
+      hasLostCount: () => hasLostCount(btrfs),
+      recount: () => countQuotas({ engine, peer, image: stackImage }, 'recount', RECOUNT_MS_MAX),
+      onChange: (isBound) => {
+        this.#isDiskBound = isBound;
+        this.#handler({ tag: 'isolation', sentence: this.isolation });
+      },
+      holds,
+      chores: this.#parts.chores,
+      log,
+    });
+  }
+
+  #follow(dyno: DockerDyno): void {
+    this.#parts.tasks.run('follow dyno', () => dyno.run());
+  }
+
+  async #discard({ parts: { dyno, container, networkHolder } }: DockerDyno): Promise<void> {
+    // The holder goes first. Left alone it would be reused, with any changes that root made to its /etc/hosts.
+    await discardDyno(this.#parts, dyno, [networkHolder, container.id]);
+  }
+
+  #onContainer({ container, what, labels }: ContainerEvent): void {
+    if (labels[LABEL.role] === 'berth') {
+      this.#networkHolders.forget(container);
+      if (what === 'die')
+        this.#parts.tasks.run('kill dyno that lost its network', () => this.#endOf(container));
+      return;
+    }
+    const dyno = this.#dynos.get(dynoIdOf(labels));
+    if (what === 'oom') dyno?.onOom();
+    else dyno?.onDie();
+  }
+
+  /** Kills the dyno of a dead network holder. It is still running but unreachable. */
+  async #endOf(networkHolder: string): Promise<void> {
+    const dyno = this.#dynos.ofNetworkHolder(networkHolder);
+    if (dyno !== null) this.#parts.groups.leave(dyno.parts.dyno);
+    if (dyno !== null && dyno.exited === null) await signalInside(dyno.parts.container, 'SIGKILL');
+  }
+}

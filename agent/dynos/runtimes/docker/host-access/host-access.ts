@@ -1,0 +1,183 @@
+/*
+ * The bridge's firewall hides a host from its own dynos, whereas the dynos of other hosts see it as any device does. So
+ * that placement does not matter, these exceptions leave the decision to the host's own firewall:
+ *
+ * - The API, which also serves the dashboard.
+ * - The ports of dynos in the host's network. Such programs declare none, so a helper looks for their sockets.
+ * - Every port, for a dyno with the privilege `host_ports`. The rule names its address, so it must go before another
+ *   dyno starts with that address.
+ */
+import { isIPv6 } from 'node:net';
+import { dequal } from 'dequal';
+import type { ContainerInfo } from 'dockerode';
+import { readScript } from '../../../../../outside/read-script.ts';
+import type { HostListener } from '../../../../../src/dynos/containers/host-listeners.ts';
+import type { RouterPort } from '../../../../../src/interfaces/runtime.ts';
+import { isLoopback, type Place } from '../../../../../src/place.ts';
+import { isAlive } from '../../../../lib/docker/docker.ts';
+import { oneAtATime } from '../../../../lib/waiting/one-at-a-time.ts';
+import type { ExpectedRule } from '../firewall-check/ruleset.ts';
+import { runHostScript, type HostHelper } from '../host-script.ts';
+import { LABEL } from '../labels.ts';
+import { networkHolderIdOf, networkHolderOf, type NetworkHolder } from '../networks/network-holders.ts';
+import type { DynoNetwork } from '../networks/network.ts';
+import { isIn, portMatch } from '../networks/port-gate.ts';
+import { ListenerHelper } from './listener-helper.ts';
+import type { KeptChore } from '../../../../lib/chores/chore-types.ts';
+import type { Chores } from '../../../../lib/chores/chores.ts';
+
+const SCRIPT = readScript(import.meta.dirname, 'host-rules.sh');
+const LOOK_EVERY_MS = 3_000;
+const RETRY = { firstMs: LOOK_EVERY_MS, maxMs: 15_000 };
+
+type Rules = readonly { readonly family: ExpectedRule['family']; readonly matches: readonly string[] }[];
+
+export class HostAccess {
+  readonly #network: DynoNetwork;
+  readonly #helper: HostHelper;
+  readonly #updating: KeptChore;
+  readonly #chain: string;
+  readonly #finder: ListenerHelper;
+  /** The containers in the host's network, by dyno. */
+  readonly #onHost = new Map<string, string>();
+  /** The addresses that have `host_ports`, by dyno. */
+  readonly #trusted = new Map<string, readonly string[]>();
+  readonly #inTurn = oneAtATime();
+  #api: readonly RouterPort[] = [];
+  #listeners: readonly HostListener[] = [];
+  /** Null while the rules in the firewall are unknown. */
+  #applied: Rules | null = null;
+  /** The addresses that may have a rule. */
+  #written: ReadonlySet<string> = new Set();
+  /** The previous agent's rules stay until its dynos are known. */
+  #state: 'new' | 'open' | 'closed' = 'new';
+
+  constructor(network: DynoNetwork, helper: HostHelper, chores: Chores) {
+    this.#network = network;
+    this.#helper = helper;
+    this.#chain = `KITH-OWN-${helper.peer}`;
+    this.#finder = new ListenerHelper(helper);
+    this.#updating = chores.keep({
+      name: 'update the ports that dynos reach on this host',
+      isDue: () => this.#state === 'open',
+      everyMs: () => (this.#onHost.size > 0 ? LOOK_EVERY_MS : Infinity),
+      retry: RETRY,
+      run: () => this.#update(),
+    });
+  }
+
+  allowApi({ host, port }: Place): void {
+    this.#api = isLoopback(host) ? [] : [{ host, port, protocol: 'tcp' }];
+    this.#updating.wake();
+  }
+
+  /** Adds the running dynos among this peer's containers. */
+  adopt(infos: readonly ContainerInfo[]): void {
+    const holders = new Map(infos.map((info) => [info.Id, networkHolderOf(info, this.#network.name)]));
+    for (const { Id, Labels, State } of infos) {
+      const holder = holders.get(networkHolderIdOf(Labels));
+      if (Labels[LABEL.role] === 'dyno' && isAlive(State) && holder != null)
+        this.#add(Labels[LABEL.dyno] ?? '', Id, holder);
+    }
+    if (this.#state === 'new') this.#state = 'open';
+    this.#updating.wake();
+  }
+
+  /** Adds a dyno, which must not start before this resolves. */
+  async enter(dyno: string, container: string, holder: NetworkHolder): Promise<void> {
+    this.#add(dyno, container, holder);
+    this.#updating.wake();
+    await this.#apply().catch((err: unknown) => {
+      // Otherwise, outdated rules only keep some ports closed.
+      if (holder.hosts.some((address) => this.#written.has(address))) throw err;
+    });
+  }
+
+  /** Never rejects. After a failure, the rules are written again later. */
+  async leave(dyno: string): Promise<void> {
+    if (this.#onHost.delete(dyno) || this.#trusted.delete(dyno)) this.#updating.wake();
+    else if (this.#applied !== null) return;
+    if (this.#state === 'open') await this.#apply().catch(this.#updating.wake);
+  }
+
+  /** Empty while a change is under way. */
+  expectedRules(): readonly ExpectedRule[] {
+    const chain = `KITH-IN-${this.#network.bridge}`;
+    return (this.#applied ?? [])
+      .filter(({ matches }) => matches.length > 0)
+      .map(({ family }) => ({ family, chain, words: [`-g ${this.#chain}`] }));
+  }
+
+  /** Writes the rules again, after the host may have lost them. */
+  async restore(): Promise<void> {
+    if (this.expectedRules().length === 0) return;
+    this.#applied = null;
+    this.#updating.wake();
+    await this.#apply();
+  }
+
+  /** Leaves the rules for the next agent. */
+  async close(): Promise<void> {
+    this.#state = 'closed';
+    await this.#updating.stop();
+    this.#finder.stop();
+  }
+
+  /** Removes all rules. */
+  async clear(): Promise<void> {
+    this.#api = [];
+    this.#onHost.clear();
+    this.#trusted.clear();
+    await this.#apply();
+  }
+
+  #add(dyno: string, container: string, { hosts, isGuest, hasHostPorts }: NetworkHolder): void {
+    if (isGuest === true) {
+      if (hosts[0] === this.#network.gateway) this.#onHost.set(dyno, container);
+      return;
+    }
+    // The Engine may have given out an address again before it reported the end of its dyno.
+    for (const [other, addresses] of this.#trusted)
+      if (addresses.some((address) => hosts.includes(address))) this.#trusted.delete(other);
+    if (hasHostPorts === true) this.#trusted.set(dyno, hosts);
+  }
+
+  async #update(): Promise<void> {
+    try {
+      this.#listeners = await this.#finder.portsOf([...this.#onHost.values()]);
+    } finally {
+      await this.#apply();
+    }
+  }
+
+  #wanted(): Rules {
+    const running = new Set(this.#onHost.values());
+    const ports = [...this.#api, ...this.#listeners.filter(({ container }) => running.has(container))];
+    const sources = [...this.#trusted.values()].flat();
+    const families = this.#network.hasIpv6 ? (['ipv4', 'ipv6'] as const) : (['ipv4'] as const);
+    return families.map((family) => ({
+      family,
+      matches: [
+        ...new Set(ports.filter((port) => isIn(family, port)).map((port) => portMatch(port).join(' '))),
+        ...sources.filter((each) => isIPv6(each) === (family === 'ipv6')).map((each) => `-s ${each}`),
+      ],
+    }));
+  }
+
+  #apply(): Promise<void> {
+    return this.#inTurn(async () => {
+      const wanted = this.#wanted();
+      if (dequal(wanted, this.#applied)) return;
+      this.#applied = null;
+      const sources = [...this.#trusted.values()].flat();
+      this.#written = new Set([...this.#written, ...sources]);
+      const args = wanted.flatMap(({ family, matches }) => [
+        family === 'ipv4' ? 'iptables' : 'ip6tables',
+        matches.join('\n'),
+      ]);
+      await runHostScript(SCRIPT, [this.#network.bridge, this.#chain, ...args], this.#helper);
+      this.#applied = wanted;
+      this.#written = new Set(sources);
+    });
+  }
+}

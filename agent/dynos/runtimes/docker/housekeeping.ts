@@ -1,0 +1,136 @@
+import type { ContainerInfo } from 'dockerode';
+import type { DynoId } from '../../../../src/ids.ts';
+import { isAlive } from '../../../lib/docker/docker.ts';
+import { dynoIdOf } from './adopt.ts';
+import type { NetworkHolders } from './networks/network-holders.ts';
+import { guardBridge } from './networks/firewall.ts';
+import type { KnownDynos } from './known-dynos.ts';
+import { hostNameServers } from './networks/name-servers.ts';
+import { ownContainers, removeContainer } from './own-containers.ts';
+import type { DockerParts } from './parts.ts';
+import type { SlugImages } from './images/slug-images.ts';
+import { sortContainers, type SortedContainers } from './sort-containers.ts';
+import type { KeptChore } from '../../../lib/chores/chore-types.ts';
+
+const SWEEP_AGAIN_MS = 2_000;
+/** The files are polled, because they get replaced and are often symlinks. */
+const SERVERS_EVERY_MS = 15_000;
+const LIMITS = { retry: { firstMs: 1_000, maxMs: 60_000 }, withinMs: 600_000 };
+
+type Options = {
+  readonly parts: DockerParts;
+  readonly dynos: KnownDynos;
+  readonly images: SlugImages;
+  readonly networkHolders: NetworkHolders;
+};
+
+/** Reconciles the Engine's containers with the dynos that this agent knows. */
+export class Housekeeping {
+  readonly #options: Options;
+  readonly #restoring: KeptChore;
+  readonly #sweeping: KeptChore;
+  #lacksRules = false;
+  #isSweepPutOff = false;
+  #servers = hostNameServers().join();
+
+  constructor(options: Options) {
+    this.#options = options;
+    const { chores } = options.parts;
+    this.#restoring = chores.keep({
+      ...LIMITS,
+      name: 'restore firewall rules for internal ports',
+      isDue: () => this.#lacksRules,
+      run: () => this.#restoreRules(),
+    });
+    this.#sweeping = chores.keep({
+      ...LIMITS,
+      name: 'remove stray containers',
+      isDue: () => this.#isSweepPutOff,
+      firstMs: SWEEP_AGAIN_MS,
+      everyMs: SWEEP_AGAIN_MS,
+      run: () => this.reconcile(),
+    });
+    chores.keep({
+      ...LIMITS,
+      name: 'update name servers',
+      everyMs: SERVERS_EVERY_MS,
+      run: () => this.#followServers(),
+    });
+  }
+
+  /** Runs after each (re)connection: restores the firewall, reports missed exits and removes stray containers. */
+  async reconcile(): Promise<void> {
+    const { parts, dynos, networkHolders } = this.#options;
+    const { engine, network, stackImage, peer, files } = parts;
+    await guardBridge(network, { engine, image: stackImage, peer });
+    // Without these rules dynos still run, but cannot reach internal ports.
+    await this.#restoreRules().catch(() => {
+      this.#lacksRules = true;
+      this.#restoring.wake();
+    });
+    const infos = await ownContainers(parts);
+    this.#tellEnded(infos);
+    const sorted = sortContainers(infos, {
+      network: network.name,
+      isWanted: (info) => this.#isWanted(info),
+      isSpare: (id) => networkHolders.has(id),
+    });
+    if (!dynos.hasListed)
+      for (const networkHolder of sorted.idleNetworkHolders) networkHolders.adopt(networkHolder);
+    await this.#sweep(sorted);
+    const inEngine = new Set<string>(sorted.dynos.map(({ Labels }) => dynoIdOf(Labels)));
+    await files.removeOthers((id) => inEngine.has(id) || dynos.isStarting(id as DynoId));
+    networkHolders.fill();
+  }
+
+  async #restoreRules(): Promise<void> {
+    const { portGate, groups, hostAccess } = this.#options.parts;
+    for (const rules of [portGate, groups, hostAccess]) await rules.restore();
+    this.#lacksRules = false;
+  }
+
+  /** Only dynos started from now on use the new name servers. */
+  async #followServers(): Promise<void> {
+    const servers = hostNameServers().join();
+    if (servers === this.#servers) return;
+    const { network, engine, stackImage, peer } = this.#options.parts;
+    await guardBridge(network, { engine, image: stackImage, peer });
+    await this.#options.networkHolders.renew();
+    this.#servers = servers;
+  }
+
+  #tellEnded(infos: readonly ContainerInfo[]): void {
+    const { dynos } = this.#options;
+    const running = new Set(infos.filter(({ State }) => isAlive(State)).map(({ Id }) => Id));
+    for (const dyno of dynos.all()) {
+      const { dyno: id, container } = dyno.parts;
+      if (!dynos.isStarting(id) && !running.has(container.id)) dyno.onDie();
+    }
+  }
+
+  async #sweep({ strays, idleNetworkHolders }: SortedContainers): Promise<void> {
+    const { parts, dynos, images, networkHolders } = this.#options;
+    // A container that is still being set up looks like a stray, so try again later.
+    if (dynos.isAnyStarting || images.isBusy || networkHolders.isBusy) return this.#sweepSoon();
+    const left = [
+      ...strays.map(({ Id }) => Id),
+      ...(dynos.hasListed ? idleNetworkHolders.map(({ id }) => id) : []),
+    ];
+    for (const id of left) await removeContainer(parts.engine, id);
+    this.#isSweepPutOff = false;
+  }
+
+  #sweepSoon(): void {
+    if (this.#isSweepPutOff) return;
+    this.#isSweepPutOff = true;
+    this.#sweeping.wake();
+  }
+
+  /** Until the first `list`, any dyno that was ever started may still be adopted. */
+  #isWanted({ Labels, State }: ContainerInfo): boolean {
+    const { dynos } = this.#options;
+    const id = dynoIdOf(Labels);
+    if (dynos.has(id) || dynos.isStarting(id)) return true;
+    return !dynos.hasListed && State !== 'created';
+  }
+}

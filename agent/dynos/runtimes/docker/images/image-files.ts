@@ -1,0 +1,86 @@
+import { posix } from 'node:path';
+import { pipeline, type Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import type { Container } from 'dockerode';
+import { extract } from 'tar-stream';
+import { statusOf, within } from '../../../../lib/docker/engine.ts';
+import { ownedBy } from '../labels.ts';
+import { removeContainer } from '../own-containers.ts';
+import type { DockerParts } from '../parts.ts';
+import { STALL_MS } from './send-archive.ts';
+import { helperName } from '../../../../lib/docker/helper-name.ts';
+
+const TEXT_BYTES_MAX = 2 ** 20;
+const LINKS_MAX = 8;
+
+type Parts = Pick<DockerParts, 'engine' | 'peer'>;
+
+/** Reads an image's files through a container that is created at the first read and never started. */
+export class ImageFiles implements AsyncDisposable {
+  readonly #parts: Parts;
+  readonly #image: string;
+  #container: Container | null = null;
+
+  constructor(parts: Parts, image: string) {
+    this.#parts = parts;
+    this.#image = image;
+  }
+
+  /** A tar of the folder as `.`, or null if the image lacks it. */
+  folder(path: string): Promise<Readable | null> {
+    return this.#archive(`${path}/.`);
+  }
+
+  /** A small file's content. Empty if the image lacks it. */
+  async text(path: string, linksLeft: number = LINKS_MAX): Promise<string> {
+    const archive = await this.#archive(path);
+    if (archive === null) return '';
+    let [content, link] = ['', ''];
+    // A failure of the pipeline also ends the loop with that error.
+    for await (const entry of pipeline(archive, extract(), () => {})) {
+      const { type, linkname, size } = entry.header;
+      if (type === 'symlink') link = linkname ?? '';
+      if (type === 'file' && size <= TEXT_BYTES_MAX) content = await text(entry);
+      else entry.resume();
+    }
+    if (link === '' || linksLeft === 0) return content;
+    return await this.text(posix.resolve(posix.dirname(path), link), linksLeft - 1);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#container === null) return;
+    await within(
+      STALL_MS,
+      'a request to remove a container',
+      removeContainer(this.#parts.engine, this.#container.id),
+    );
+  }
+
+  async #archive(path: string): Promise<Readable | null> {
+    const { engine, peer } = this.#parts;
+    const options = {
+      Image: this.#image,
+      Cmd: ['true'],
+      name: helperName('image-reader'),
+      Labels: ownedBy(peer, 'image'),
+      NetworkDisabled: true,
+    };
+    this.#container ??= await within(
+      STALL_MS,
+      'a request to create a container',
+      engine.createContainer(options),
+    );
+    try {
+      return (await within(
+        STALL_MS,
+        'a request to copy files',
+        this.#container.getArchive({ path }),
+      )) as Readable;
+    } catch (error) {
+      if (statusOf(error) !== 404) throw error;
+      // The status is the same if the container was removed, which must not pass for a missing file.
+      await within(STALL_MS, 'a request to inspect a container', this.#container.inspect());
+      return null;
+    }
+  }
+}

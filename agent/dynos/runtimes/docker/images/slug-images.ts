@@ -1,0 +1,317 @@
+import { createHash, randomUUID } from 'node:crypto';
+import { access } from 'node:fs/promises';
+import type { Readable } from 'node:stream';
+import type { ImageInspectInfo } from 'dockerode';
+import { PlatformError } from '../../../../../src/errors.ts';
+import type { SlugFile, SlugFiles } from '../../../../../src/interfaces/slug-files.ts';
+import { STACKS } from '../../../../../src/stacks.ts';
+import { followAnswer } from '../../../../lib/docker/docker.ts';
+import { HELPER_LABEL, STACK_LABEL } from '../../../../lib/docker/stack-engine.ts';
+import { appTar, folderTar } from '../../../../../src/dynos/containers/app-tar.ts';
+import {
+  engineError,
+  nullIfNotFound,
+  statusOf,
+  unlessGone,
+  within,
+  type Engine,
+} from '../../../../lib/docker/engine.ts';
+import { matchesId, mustMatchId } from '../../../../lib/files/blob-hash.ts';
+import { unlessAborted } from '../../../../lib/waiting/unless-aborted.ts';
+import { LABEL, ownedBy } from '../labels.ts';
+import { readZstd } from '../../../../lib/archives/zstd-files.ts';
+import { loadImage } from './load-image.ts';
+import { sendArchive, STALL_MS } from './send-archive.ts';
+import type { DockerParts } from '../parts.ts';
+
+type Kind = 'slug' | 'layer' | 'image';
+
+type Options = Pick<DockerParts, 'engine' | 'peer' | 'stackImage' | 'slugImage'>;
+
+/**
+ * Builds images from slugs: the stack, then shared layers, then the slug. Each image is built once per Engine. Every
+ * peer that needs it adds its own tag, so no peer can remove an image that another uses.
+ *
+ * Only a tag tells what an image is. Labels pass to every image that is built on top, and pulled images bring their own.
+ */
+export class SlugImages {
+  readonly #engine: Engine;
+  readonly #peer: string;
+  readonly #stackImage: string;
+  readonly #slugImage: string;
+  readonly #making = new Map<string, Promise<string>>();
+  /** The latest image of each slug. */
+  readonly #latest = new Map<string, string>();
+  /** Slugs that this agent has unpacked, so no power cut came after. */
+  readonly #fresh = new Set<string>();
+  readonly #closing = new AbortController();
+
+  constructor({ engine, peer, stackImage, slugImage = stackImage }: Options) {
+    this.#engine = engine;
+    this.#peer = peer;
+    this.#stackImage = stackImage;
+    this.#slugImage = slugImage;
+  }
+
+  /** Whether the Engine may contain temporary containers for an image being built. */
+  get isBusy(): boolean {
+    return this.#making.size > 0;
+  }
+
+  /** Returns the id of a slug's image, building it if necessary. */
+  async prepare(slug: SlugFiles, isDoubted: boolean = false): Promise<string> {
+    const running = this.#making.get(slug.id) ?? this.#make(slug, isDoubted);
+    this.#making.set(slug.id, running);
+    try {
+      const image = await unlessAborted(running, this.#closing.signal);
+      this.#latest.set(slug.id, image);
+      return image;
+    } catch (cause) {
+      throw slugError(slug, cause);
+    } finally {
+      this.#making.delete(slug.id);
+    }
+  }
+
+  /**
+   * The image from the last `prepare`, even if the stack has changed since. A dyno's time to start is already running,
+   * and another image can take minutes.
+   */
+  async prepared(slug: SlugFiles): Promise<string> {
+    const latest = this.#latest.get(slug.id);
+    // If the Engine fails, `prepare` reports why.
+    const found = latest === undefined ? null : await this.#idOf(latest).catch(() => null);
+    return found ?? (await this.prepare(slug));
+  }
+
+  /** Gives up on images in progress, which can take many minutes. The next agent makes them again. */
+  close(): void {
+    this.#closing.abort();
+  }
+
+  /** Derives an image with a mount point for a volume at each path, regardless of what the slug has there. */
+  async withFolders(image: string, slug: SlugFiles, paths: readonly string[]): Promise<string> {
+    if (paths.length === 0) return image;
+    const made = hashOf([image, ...paths.toSorted()]);
+    const below = layersOf(slug).join(',');
+    const labels = { [LABEL.slug]: slug.id, [LABEL.made]: made, [LABEL.layers]: below };
+    const tag = this.#tag('slug', made);
+    return (await this.#idOf(tag)) ?? (await this.#commit(image, folderTar(paths), tag, labels));
+  }
+
+  /** Removes this peer's tags from images that `keep` does not need. Removing the last tag deletes an image. */
+  async collect(keep: ReadonlySet<string>): Promise<void> {
+    const kinds: readonly Kind[] = ['slug', 'image', 'layer'];
+    const images = await this.#engine.listImages({
+      filters: { reference: kinds.map((kind) => `kith/${kind}:${this.#peer}.*`) },
+    });
+    const isKept = (id: string | undefined): boolean =>
+      id !== undefined && (keep.has(id) || this.#making.has(id));
+    for (const id of this.#fresh) if (!isKept(id)) this.#fresh.delete(id);
+    for (const id of this.#latest.keys()) if (!isKept(id)) this.#latest.delete(id);
+    const layers = new Set(
+      images
+        .filter(({ Labels }) => isKept(Labels?.[LABEL.slug]))
+        .flatMap(({ Labels }) => Labels[LABEL.layers]?.split(',') ?? []),
+    );
+    for (const { RepoTags, Labels } of images) {
+      for (const tag of RepoTags ?? []) {
+        const [, kind, name] = /^kith\/(\w+):\w+\.(\w+)$/.exec(tag) ?? [];
+        if (!tag.includes(`:${this.#peer}.`)) continue;
+        const id = kind === 'image' ? name : Labels?.[LABEL.slug];
+        const isNeeded = kind === 'layer' ? layers.has(id ?? '') || this.#making.size > 0 : isKept(id);
+        if (!isNeeded) await this.#untag(tag);
+      }
+    }
+  }
+
+  async #make(slug: SlugFiles, isDoubted: boolean): Promise<string> {
+    if (slug.format === 'image') return await this.#load(slug);
+    let base = await this.#baseOf(slug);
+    const below = layersOf(slug);
+    for (const layer of slug.layers) base = await this.#onTop(base, layer, 'layer', []);
+    const image = await this.#onTop(base, slug, 'slug', below);
+    return isDoubted && !this.#fresh.has(slug.id) ? await this.#remake(base, slug, image) : image;
+  }
+
+  /** Unpacks the slug and its layers again, because the Engine never checks the files of an image that it has. */
+  async #remake(base: string, slug: SlugFiles, old: string): Promise<string> {
+    this.#fresh.add(slug.id);
+    const files = [...slug.layers, slug];
+    for (const file of files) if (!(await matchesId(file))) return old;
+    const made = hashOf([base, slug.id]);
+    const labels = { [LABEL.slug]: slug.id, [LABEL.made]: made, [LABEL.layers]: layersOf(slug).join(',') };
+    // Containers may still use the old image. Collection finds it by this tag.
+    await this.#engine.getImage(old).tag(parts(this.#tag('slug', hashOf([old]))));
+    // The Engine would reuse the damaged layers, unless a new one lies below them.
+    const draft = this.#tag('slug', hashOf([old, 'draft']));
+    let image = await this.#commit(base, folderTar([`/.kith-${randomUUID()}`]), draft, labels);
+    for (const file of files) {
+      const content = readZstd(file.path);
+      image = await this.#commit(
+        image,
+        appTar(content),
+        file === slug ? this.#tag('slug', made) : draft,
+        labels,
+      );
+    }
+    await this.#untag(draft);
+    return image;
+  }
+
+  /** A slug's base image: the root file system shipped with the slug, or else this host's stack image. */
+  async #baseOf({ root }: SlugFiles): Promise<string> {
+    if (root !== undefined) return await this.#import(root);
+    return await this.stackId(this.#slugImage);
+  }
+
+  /** @throws PlatformError if the Engine has no stack, or only the helper image */
+  async stackId(preferred: string = this.#stackImage): Promise<string> {
+    const base = (await this.#inspect(preferred)) ?? (await this.#inspect(this.#stackImage));
+    if (base?.Config.Labels?.[HELPER_LABEL] !== undefined)
+      throw new PlatformError('unavailable', 'this host has no stack yet', { hint: 'See `kith stack`' });
+    if (base !== null) return base.Id;
+    throw new PlatformError(
+      'not_found',
+      `the stack image "${this.#stackImage}" is missing from the Docker Engine`,
+      {
+        hint: 'kith stack:import FILE',
+      },
+    );
+  }
+
+  /** Imports a root file system as an image, once for all slugs that use it. */
+  async #import(root: SlugFile): Promise<string> {
+    const tag = this.#tag('layer', hashOf([root.id]));
+    const found = await this.#idOf(tag);
+    if (found !== null) return found;
+    // A peer that has built on this stack already has the image.
+    for (const { image } of STACKS) {
+      const stack = await this.#inspect(image);
+      if (stack?.Config.Labels?.[STACK_LABEL] === root.id) return stack.Id;
+    }
+    await mustMatchId(root);
+    const labels = { [LABEL.slug]: root.id, [LABEL.made]: hashOf([root.id]) };
+    const changes = Object.entries(labels).map(([name, value]) => `LABEL ${name}=${value}`);
+    const files = readZstd(root.path);
+    await sendArchive(files, async (body) =>
+      followAnswer(await this.#engine.importImage(body, { ...parts(tag), changes })),
+    );
+    const made = await this.#idOf(tag);
+    if (made === null) throw new Error('the stack image is missing after the import');
+    return made;
+  }
+
+  /** @param below ids of the shared layers under `file` */
+  async #onTop(base: string, file: SlugFile, kind: Kind, below: readonly string[]): Promise<string> {
+    const made = hashOf([base, file.id]);
+    const tag = this.#tag(kind, made);
+    const found = await this.#idOf(tag);
+    if (found !== null) return found;
+    const [twin] = await this.#engine.listImages({ filters: { reference: [`kith/${kind}:*.${made}`] } });
+    if (twin !== undefined) {
+      await this.#engine.getImage(twin.Id).tag(parts(tag));
+      return twin.Id;
+    }
+    await mustMatchId(file);
+    this.#fresh.add(file.id);
+    const labels = { [LABEL.slug]: file.id, [LABEL.made]: made, [LABEL.layers]: below.join(',') };
+    const files = readZstd(file.path);
+    return await this.#commit(base, appTar(files), tag, labels);
+  }
+
+  async #commit(
+    base: string,
+    content: Readable,
+    tag: string,
+    labels: Readonly<Record<string, string>>,
+  ): Promise<string> {
+    const creating = this.#engine.createContainer({
+      name: `kith-${this.#peer}-image-${randomUUID()}`,
+      Image: base,
+      Cmd: ['true'],
+      Labels: { ...ownedBy(this.#peer, 'image'), ...labels },
+      NetworkDisabled: true,
+    });
+    const container = await within(STALL_MS, 'a request to create a container', creating);
+    try {
+      return await sendArchive(content, async (body) => {
+        await container.putArchive(body, { path: '/' });
+        return ((await container.commit({ ...parts(tag), pause: false })) as { Id: string }).Id;
+      });
+    } finally {
+      await within(
+        STALL_MS,
+        'a request to remove a container',
+        unlessGone(container.remove({ force: true, v: true })),
+      );
+    }
+  }
+
+  async #load(slug: SlugFiles): Promise<string> {
+    const tag = this.#tag('image', slug.id);
+    const found = await this.#idOf(tag);
+    if (found !== null) return found;
+    await Promise.all([slug, ...slug.layers].map(({ path }) => access(path)));
+
+    await loadImage({ engine: this.#engine, slug, tag, signal: AbortSignal.any([this.#closing.signal]) });
+    const loaded = await this.#idOf(tag);
+    if (loaded === null) throw new Error('the image is missing after it was loaded');
+    return loaded;
+  }
+
+  #tag(kind: Kind, name: string): string {
+    return `kith/${kind}:${this.#peer}.${name}`;
+  }
+
+  async #idOf(name: string): Promise<string | null> {
+    return (await this.#inspect(name))?.Id ?? null;
+  }
+
+  async #inspect(name: string): Promise<ImageInspectInfo | null> {
+    const inspecting = this.#engine.getImage(name).inspect().catch(nullIfNotFound);
+    return await within(STALL_MS, 'a request to inspect an image', inspecting);
+  }
+
+  /** An image that a container still uses stays until the next collection. */
+  async #untag(tag: string): Promise<void> {
+    try {
+      await unlessGone(this.#engine.getImage(tag).remove());
+    } catch (error) {
+      if (statusOf(error) !== 409) throw error;
+    }
+  }
+}
+
+/** Blob ids of a slug's root file system and layers, lowest first. */
+function layersOf({ root, layers }: SlugFiles): readonly string[] {
+  return [...(root === undefined ? [] : [root]), ...layers].map(({ id }) => id);
+}
+
+function hashOf(parts: readonly string[]): string {
+  return createHash('sha256').update(parts.join('\n')).digest('hex');
+}
+
+function parts(name: string): { repo: string; tag: string } {
+  const [repo = '', tag = ''] = name.split(':');
+  return { repo, tag };
+}
+
+function slugError(slug: SlugFiles, cause: unknown): PlatformError {
+  if ((cause as { code?: unknown }).code === 'ENOENT' && !isSocketError(cause)) {
+    const { path } = cause as { path?: string };
+    return new PlatformError(
+      'not_found',
+      `Cannot unpack slug "${slug.id}": "${path}" is missing on this peer`,
+      {
+        hint: 'Deploy the app again',
+        cause,
+      },
+    );
+  }
+  return engineError(`Cannot create an image from slug "${slug.id}"`, cause);
+}
+
+function isSocketError(error: unknown): boolean {
+  return (error as { syscall?: string }).syscall === 'connect';
+}

@@ -1,0 +1,56 @@
+import type { Container } from 'dockerode';
+import type { DynoStats } from '../../../../src/interfaces/runtime.ts';
+import { engineError, statusOf, within } from '../../../lib/docker/engine.ts';
+import type { DockerDynoParts } from './docker-dyno.ts';
+import { findCounters, readCounters, type Counters, type EngineStats } from './cgroup-counters.ts';
+
+const ASK_MS_MAX = 15_000;
+const MIB = 2 ** 20;
+
+const countersOf = new WeakMap<Container, Counters | null>();
+
+/** A dyno's current resource usage, or null if it is no longer running. */
+export async function measure({
+  container,
+  name,
+}: Pick<DockerDynoParts, 'container' | 'name'>): Promise<DynoStats | null> {
+  try {
+    const counted = await askKernel(container);
+    if (counted !== null) return parseStats(counted);
+    const options = { stream: false, 'one-shot': true } as const;
+    const answer = await within(ASK_MS_MAX, 'a request for container statistics', container.stats(options));
+    // The Engine omits the usage of a stopped container.
+    return answer.memory_stats?.usage === undefined ? null : parseStats(answer);
+  } catch (error) {
+    if (statusOf(error) === 404 || statusOf(error) === 409) return null;
+    throw engineError(`Cannot read the resource usage of "${name}"`, error);
+  }
+}
+
+async function askKernel(container: Container): Promise<EngineStats | null> {
+  if (!countersOf.has(container)) {
+    const { State } = await within(ASK_MS_MAX, 'a request to inspect a container', container.inspect());
+    if (State.Running) countersOf.set(container, findCounters(State.Pid, container.id));
+  }
+  const counters = countersOf.get(container);
+  return counters ? readCounters(counters) : null;
+}
+
+function parseStats(answer: unknown): DynoStats | null {
+  const { memory_stats: memory, cpu_stats: cpu, pids_stats: pids } = answer as EngineStats;
+  const stats = memory?.stats;
+  if (stats === undefined) return null;
+  // cgroup v1 reports rss, cache (including tmpfs) and swap. v2 reports anon and file (including shmem), but no swap.
+  const shared = stats['shmem'] ?? 0;
+  const isV1 = stats['rss'] !== undefined;
+  const rss = isV1 ? (stats['total_rss'] ?? stats['rss'] ?? 0) : (stats['anon'] ?? 0) + shared;
+  const cache = isV1 ? (stats['total_cache'] ?? stats['cache'] ?? 0) : (stats['file'] ?? 0) - shared;
+  const swap = stats['total_swap'] ?? stats['swap'] ?? 0;
+  return {
+    rssMiB: rss / MIB,
+    swapMiB: swap / MIB,
+    cacheMiB: Math.max(0, cache) / MIB,
+    cpuSeconds: (cpu?.cpu_usage?.total_usage ?? 0) / 1e9,
+    processes: pids?.current ?? 0,
+  };
+}

@@ -1,0 +1,60 @@
+import { z } from 'zod';
+import { metricsRange } from '../../../src/api/endpoints/metrics.ts';
+import type { PeerId } from '../../../src/ids.ts';
+import type { Mesh } from '../../../src/interfaces/mesh.ts';
+import type { Metrics } from '../../../src/interfaces/metrics.ts';
+import { samplesIn, sampleShape, type Samples } from '../../../src/monitoring/metrics/history.ts';
+import { readingShape, type Reading } from '../../../src/monitoring/metrics/reading.ts';
+import { askPeer } from '../../lib/peer-service/ask.ts';
+import { serve } from '../../lib/peer-service/serve.ts';
+import type { PeerService } from '../../lib/peer-service/service.ts';
+import type { Recorder } from './recorder.ts';
+import type { MetricsRange } from '../../../src/monitoring/metrics/series-types.ts';
+
+/** Well within the 10 s that Prometheus waits by default. */
+const ANSWER_MS = 3_000;
+
+const readingService: PeerService<object, Reading> = {
+  name: 'metrics',
+  request: z.object({}),
+  reply: readingShape,
+};
+
+const historyService: PeerService<
+  { readonly range: MetricsRange; readonly apps: readonly string[] },
+  Samples
+> = {
+  name: 'metrics-history',
+  request: z.object({ range: metricsRange, apps: z.array(z.string()).max(1_000) }),
+  reply: z.array(sampleShape.nullable()),
+};
+
+type Parts = {
+  readonly mesh: Pick<Mesh, 'self' | 'open' | 'nameOf' | 'serve'>;
+  readonly others: () => readonly PeerId[];
+};
+
+/** Offers this peer's measurements to the others, and collects theirs on demand. */
+export function shareMetrics(parts: Parts, recorder: Recorder): Omit<Metrics, 'errorRates'> {
+  const readings = share(parts, readingService, () => recorder.read());
+  const history = share(parts, historyService, ({ range, apps }) => samplesIn(recorder.history, range, apps));
+  return { readings: () => readings({}), history: (range, apps) => history({ range, apps }) };
+}
+
+function share<Request, Reply>(
+  { mesh, others }: Parts,
+  service: PeerService<Request, Reply>,
+  answer: (request: Request) => NoInfer<Reply> | Promise<NoInfer<Reply>>,
+): (request: Request) => Promise<ReadonlyMap<PeerId, Reply>> {
+  serve(mesh, service, answer);
+  return async (request) => {
+    const replies = new Map<PeerId, Reply>();
+    const ask = async (peer: PeerId): Promise<void> => {
+      const reply =
+        peer === mesh.self ? answer(request) : askPeer(mesh, peer, service, request, { withinMs: ANSWER_MS });
+      replies.set(peer, await reply);
+    };
+    await Promise.allSettled([mesh.self, ...others()].map(ask));
+    return replies;
+  };
+}

@@ -1,0 +1,129 @@
+import { randomUUID } from 'node:crypto';
+import { z } from 'zod';
+import { peerRef } from '../../../src/api/peer-names.ts';
+import { explain } from '../../../src/errors.ts';
+import type { PeerId } from '../../../src/ids.ts';
+import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
+import type { Mesh } from '../../../src/interfaces/mesh.ts';
+import type { Notifications } from '../../../src/interfaces/notifications.ts';
+import { CHANNEL_URL_KEY, parseChannelUrl } from '../../../src/lib/names/channel-url.ts';
+import { sendersAmong } from '../../../src/monitoring/notifications/senders.ts';
+import { DELIVERY_MS_MAX } from '../../../src/monitoring/notifications/step-notifier.ts';
+import { plainLine } from '../../../src/lib/text/plain-text.ts';
+import { askPeer } from '../../lib/peer-service/ask.ts';
+import { serve } from '../../lib/peer-service/serve.ts';
+import type { PeerService } from '../../lib/peer-service/service.ts';
+import { deliver, isForPrograms, probe } from './deliver.ts';
+import type { Message } from '../../../src/monitoring/notifications/alarm.ts';
+
+const names = z.array(z.string()).exactOptional();
+
+/** The reply is the reason for a failure, or null. */
+const notifyService: PeerService<
+  { readonly channel: string; readonly message: Message; readonly isProbe?: boolean },
+  string | null
+> = {
+  name: 'notify',
+  request: z.object({
+    channel: z.string(),
+    message: z.object({
+      id: z.string(),
+      event: z.string(),
+      title: z.string(),
+      text: z.string(),
+      isProblem: z.boolean(),
+      apps: names,
+      hosts: names,
+      covers: names,
+    }),
+    isProbe: z.boolean().exactOptional(),
+  }),
+  reply: z.string().nullable(),
+};
+
+const RELAY_MS_MAX = DELIVERY_MS_MAX + 3_000;
+/** A test tries no further peer after this long, because a user is waiting. */
+const TEST_MS = 5_000;
+const TEST = {
+  event: 'test',
+  title: 'Test message from Kith',
+  text: 'This channel works.',
+  isProblem: false,
+};
+
+type Parts = { readonly localPeer: LocalPeer; readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'> };
+
+/** Delivers messages from this host or through another peer. */
+export class Courier implements Notifications {
+  readonly #parts: Parts;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    serve(parts.mesh, notifyService, ({ channel, message, isProbe }) =>
+      this.send(parts.localPeer.self, channel, message, isProbe),
+    );
+  }
+
+  /** Resolves with the reason for a failure, or null. */
+  async send(
+    via: PeerId,
+    channel: string,
+    message: Message,
+    isProbe: boolean = false,
+  ): Promise<string | null> {
+    const { localPeer, mesh } = this.#parts;
+    const signal = AbortSignal.timeout(DELIVERY_MS_MAX);
+    try {
+      if (via !== localPeer.self)
+        return await askPeer(
+          mesh,
+          via,
+          notifyService,
+          { channel, message, isProbe },
+          { withinMs: RELAY_MS_MAX },
+        );
+      const view = localPeer.view();
+      const sealed = view.channels.get(channel)?.url;
+      if (sealed === undefined) return 'The peer does not know this channel';
+      const target = parseChannelUrl(localPeer.open('cluster', CHANNEL_URL_KEY, sealed));
+      const letter = { ...message, cluster: view.clusterName, peer: peerRef(view, via).name };
+      const rules = { allowed: view.allowedNetworks, trustsProxy: true };
+      await (isProbe ? probe(target, rules, signal) : deliver(target, letter, rules, signal));
+      return null;
+    } catch (error) {
+      return signal.aborted
+        ? `No answer within ${DELIVERY_MS_MAX / 1_000} seconds`
+        : plainLine(explain(error), 300);
+    }
+  }
+
+  /** The channels that get each event separately. */
+  separateChannels(): ReadonlySet<string> {
+    const { localPeer } = this.#parts;
+    const { safeguards, channels } = localPeer.view();
+    if (safeguards.has('merge-events')) return new Set();
+    const separate = channels.values().filter(({ url }) => {
+      try {
+        return isForPrograms(parseChannelUrl(localPeer.open('cluster', CHANNEL_URL_KEY, url)));
+      } catch {
+        // Another peer may have the key, and deliver the message.
+        return true;
+      }
+    });
+    return new Set(separate.map(({ id }) => id));
+  }
+
+  async test(channel: string): Promise<string | null> {
+    const { localPeer } = this.#parts;
+    const message = { ...TEST, id: randomUUID() };
+    const deadline = performance.now() + TEST_MS;
+    let first: string | null = null;
+    for (const via of new Set([localPeer.self, ...sendersAmong(localPeer.peers())])) {
+      const failure = await this.send(via, channel, message);
+      if (failure === null) return null;
+      first ??= failure;
+      if (performance.now() > deadline) break;
+    }
+    return first;
+  }
+}

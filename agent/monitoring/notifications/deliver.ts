@@ -1,0 +1,85 @@
+import { dial } from '../../../outside/dial.ts';
+import { openLink } from '../../../outside/open-link.ts';
+import { send } from '../../../outside/send.ts';
+import type { UrlRules } from '../../../src/lib/outside/url-rules.ts';
+import type { HttpTarget, Target } from '../../../src/lib/names/channel-url.ts';
+import type { Message } from '../../../src/monitoring/notifications/alarm.ts';
+
+const DISCORD_URL =
+  /^https:\/\/(?:\w+\.)?discord(?:app)?\.com\/api\/(?:v\d+\/)?webhooks\/\d+\/[\w-]+\/?(?:\?|$)/;
+const DISCORD_LENGTH_MAX = 2_000;
+
+/** A message, with the names of its cluster and of the peer that sends it. */
+export type Letter = Message & { readonly cluster: string; readonly peer: string };
+
+/** Makes one attempt. Rejects unless the receiver accepts the message. */
+export async function deliver(
+  target: Target,
+  letter: Letter,
+  rules: UrlRules,
+  signal: AbortSignal,
+): Promise<void> {
+  const text = `${letter.text}\nSent by "${letter.peer}" of the cluster "${letter.cluster}"`.trim();
+  if (target.kind === 'email') {
+    const { sendMail } = await import('./send-mail.ts');
+    return await sendMail(target, { ...letter, text }, rules, signal);
+  }
+  const { status, body } = await send(new URL(target.url), {
+    rules,
+    method: 'POST',
+    headers: { 'Content-Type': 'application/json', 'Idempotency-Key': letter.id },
+    body: JSON.stringify(bodyFor(target, { ...letter, text })),
+    signal,
+  });
+  body.destroy();
+  if (status < 200 || status >= 300) throw new Error(`The server answered with status ${status}`);
+}
+
+/** Connects to the receiver, and sends nothing. */
+export async function probe(target: Target, rules: UrlRules, signal: AbortSignal): Promise<void> {
+  const socket =
+    target.kind === 'email'
+      ? await dial(target.host, target.port, rules, signal)
+      : (await openLink(new URL(target.url), { rules, signal })).socket;
+  socket.destroy();
+}
+
+export function isForPrograms(target: Target): boolean {
+  return target.kind === 'webhook' && chatBody(target.url, '') === null;
+}
+
+export function bodyFor(
+  target: HttpTarget,
+  { id, event, isProblem, title, text, cluster, peer, apps, hosts, covers }: Letter,
+): object {
+  if (target.kind === 'webhook') {
+    const whole = `${title}\n${text}`;
+    return (
+      chatBody(target.url, whole) ?? {
+        id,
+        event,
+        problem: isProblem,
+        cluster,
+        peer,
+        title,
+        text: whole,
+        apps,
+        hosts,
+        covers,
+      }
+    );
+  }
+  // https://docs.ntfy.sh/publish/#publish-as-json
+  const urgency = isProblem
+    ? { priority: 4, tags: ['warning'] }
+    : { priority: 3, tags: ['heavy_check_mark'] };
+  return { topic: target.topic, title, message: text, ...urgency };
+}
+
+/** Discord rejects a message without `content`. In both services, quoted text must not mention anyone. */
+function chatBody(url: string, text: string): object | null {
+  if (DISCORD_URL.test(url))
+    return { content: text.slice(0, DISCORD_LENGTH_MAX), allowed_mentions: { parse: [] } };
+  if (!url.startsWith('https://hooks.slack.com/services/')) return null;
+  return { text: text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;') };
+}

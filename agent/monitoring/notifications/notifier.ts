@@ -1,0 +1,144 @@
+import type { Logger } from 'pino';
+import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
+import type { ToldRecord } from '../../../src/ledger/notifications/notify-types.ts';
+import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
+import {
+  CALM_LOOK_MS,
+  isCalm,
+  LOOK_EVERY_MS,
+  NEW_NOTIFIER,
+  settleSend,
+  stepNotifier,
+} from '../../../src/monitoring/notifications/step-notifier.ts';
+import type {
+  NotifierEffect,
+  NotifierState,
+  Send,
+} from '../../../src/monitoring/notifications/step-notifier.ts';
+import type { Step } from '../../../src/step.ts';
+import { Tasks } from '../../lib/waiting/tasks.ts';
+import type { Courier } from './courier.ts';
+import { RoutineDoctor } from './routine-doctor.ts';
+import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
+import { alarmsIn } from '../../../src/monitoring/problems/alarms.ts';
+import type { OwnSight } from '../../../src/monitoring/problems/sight.ts';
+import type { KeptChore } from '../../lib/chores/chore-types.ts';
+import type { Chores } from '../../lib/chores/chores.ts';
+import { pause } from '../../lib/waiting/pause.ts';
+
+/** A timer on the grid may fire half a second early. */
+const GAP_MS_MIN = LOOK_EVERY_MS - 500;
+
+type Parts = {
+  readonly localPeer: LocalPeer;
+  readonly courier: Courier;
+  readonly sight: () => OwnSight;
+  readonly clusterNews: () => readonly unknown[];
+  readonly chores: Chores;
+  readonly setbacks: Setbacks;
+  readonly log: Logger;
+};
+
+/** Performs what `stepNotifier` decides. Disposing waits for deliveries and their records, so a restart repeats nothing. */
+export class Notifier implements AsyncDisposable {
+  readonly #parts: Parts;
+  readonly #doctor: RoutineDoctor;
+  readonly #tasks: Tasks;
+  readonly #looking: KeptChore;
+  readonly #examining: KeptChore;
+  #state = NEW_NOTIFIER;
+
+  constructor(parts: Parts) {
+    const { localPeer, chores } = parts;
+    this.#parts = parts;
+    this.#doctor = new RoutineDoctor(localPeer, parts.sight);
+    this.#tasks = new Tasks(parts.log, parts.setbacks);
+    this.#looking = chores.keep({
+      name: 'watch for trouble',
+      watch: () => (localPeer.view().channels.size === 0 ? [] : parts.clusterNews()),
+      firstMs: LOOK_EVERY_MS,
+      everyMs: () => (isCalm(this.#state) ? CALM_LOOK_MS : LOOK_EVERY_MS),
+      retry: { firstMs: LOOK_EVERY_MS, maxMs: CALM_LOOK_MS },
+      run: async (signal) => {
+        // A look reads all apps, so a burst of changes shares one.
+        const sinceMs = performance.now() - this.#state.lookedAt;
+        if (sinceMs < GAP_MS_MIN) await pause(LOOK_EVERY_MS - sinceMs, signal);
+        if (!signal.aborted) this.#look();
+      },
+    });
+    this.#examining = chores.keep({
+      name: 'run the doctor',
+      isDue: () => this.#isSender() && this.#doctor.isDue(isCalm(this.#state)),
+      retry: { firstMs: CALM_LOOK_MS, maxMs: CALM_LOOK_MS },
+      run: async () => {
+        if (await this.#doctor.refresh()) this.#looking.wake();
+      },
+    });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.#looking.stop(), this.#examining.stop()]);
+    await this.#tasks.settled();
+  }
+
+  #isSender(): boolean {
+    return this.#parts.localPeer.view().channels.size > 0 && this.#state.senderSince !== null;
+  }
+
+  #look(): void {
+    const { localPeer } = this.#parts;
+    // The copy of a data directory has left the mesh, so all other hosts look down.
+    if (localPeer.twins().copyOf !== null) return;
+    const view = localPeer.view();
+    if (isRehearsal(view)) return;
+    const { channels } = view;
+    const statuses = localPeer.peers();
+    if (this.#isSender()) this.#examining.wake();
+    else this.#doctor.forget();
+    const alarms = channels.size === 0 ? [] : alarmsIn(this.#parts.sight(), this.#doctor.diagnosis);
+    const separate = this.#parts.courier.separateChannels();
+    this.#perform(
+      stepNotifier(
+        this.#state,
+        { self: localPeer.self, statuses, channels, alarms, separate },
+        performance.now(),
+      ),
+    );
+    // No message is due any more. The ledger reports one that was given up.
+    if (!this.#isSender() || this.#state.retries.size === 0)
+      for (const key of channels.keys()) this.#parts.setbacks.succeeded({ kind: 'channel', key });
+  }
+
+  #perform({ state, effects }: Step<NotifierState, NotifierEffect>): void {
+    this.#state = state;
+    for (const effect of effects) {
+      this.#tasks.run('notify', () =>
+        effect.tag === 'send' ? this.#send(effect) : this.#record(effect.record),
+      );
+    }
+  }
+
+  async #send(send: Send): Promise<void> {
+    const { channel, subject } = send.record;
+    const error = await this.#parts.courier.send(send.via, channel, send.message, send.isProbe);
+    if (error === null)
+      this.#parts.log.info({ channel, subject }, send.isProbe ? 'receiver reached' : 'notification sent');
+    else this.#parts.log.warn({ channel, subject, peer: send.via, reason: error }, 'notification failed');
+    // Only admins may see the reason, which names the receiver.
+    if (error !== null) this.#parts.setbacks.failed({ kind: 'channel', key: channel }, '');
+    else if (!send.isProbe) this.#parts.setbacks.succeeded({ kind: 'channel', key: channel });
+    this.#perform(settleSend(this.#state, send, error, performance.now()));
+  }
+
+  async #record(record: ToldRecord): Promise<void> {
+    try {
+      await this.#parts.localPeer.command(
+        { type: 'notify.told', ...record },
+        { user: 'kith', request: null },
+      );
+    } catch (err) {
+      // The disk may be full. The next look tries again.
+      this.#parts.log.debug({ err }, 'cannot record a notification');
+    }
+  }
+}

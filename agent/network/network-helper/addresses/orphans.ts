@@ -1,0 +1,49 @@
+/*
+ * A router whose agent stays away has outdated routes, but the address still answers, so no other host takes it. The
+ * helper therefore gives the address up, but only while the agent of a standby accepts connections.
+ */
+import type { Place } from '../../../../src/place.ts';
+import { accepts } from '../../../lib/processes/accepts.ts';
+
+/** The agent names the standbys once a minute. This outlasts one missed turn, and an ordinary restart. */
+const AWAY_MS = 150_000;
+const AGAIN_MS = 15_000;
+const CONNECT_MS = 2_000;
+
+/** Watches for addresses that their agent has stopped looking after. */
+export class Orphans {
+  readonly #timers = new Map<string, NodeJS.Timeout>();
+  readonly #addresses: { readonly held: readonly string[]; abandon(address: string): void };
+  readonly #awayMs: number;
+
+  constructor(
+    addresses: { readonly held: readonly string[]; abandon(address: string): void },
+    awayMs = AWAY_MS,
+  ) {
+    this.#addresses = addresses;
+    this.#awayMs = awayMs;
+  }
+
+  /** Records a sign of life from the agent. */
+  setStandbys(address: string, standbys: readonly Place[]): null {
+    clearTimeout(this.#timers.get(address));
+    this.#timers.delete(address);
+    if (standbys.length > 0 && this.#addresses.held.includes(address))
+      this.#lookAfter(this.#awayMs, address, standbys);
+    return null;
+  }
+
+  #lookAfter(ms: number, address: string, standbys: readonly Place[]): void {
+    const look = async (): Promise<void> => {
+      const isHeld = this.#addresses.held.includes(address);
+      const isUp = (standby: Place): Promise<boolean> => accepts({ ...standby, timeout: CONNECT_MS });
+      const hasHeir = isHeld && (await Promise.all(standbys.map(isUp))).includes(true);
+      if (this.#timers.get(address) !== timer) return;
+      this.#timers.delete(address);
+      if (hasHeir) this.#addresses.abandon(address);
+      else if (isHeld) this.#lookAfter(Math.min(AGAIN_MS, this.#awayMs), address, standbys);
+    };
+    const timer = setTimeout(() => void look(), ms).unref();
+    this.#timers.set(address, timer);
+  }
+}

@@ -1,0 +1,250 @@
+import type { Socket } from 'node:net';
+import type { Logger } from 'pino';
+import { backOffMs, type BackOff } from '../../../../src/back-off.ts';
+import type { AppId, DynoId, PeerId } from '../../../../src/ids.ts';
+import type { RouterCounts } from '../../../../src/monitoring/metrics/request-counts.ts';
+import type { CertTable } from '../../../../src/network/routing/choose-certificate.ts';
+import type { RouteTable } from '../../../../src/network/routing/table.ts';
+import type {
+  PortReport,
+  RouterHandle,
+  RouterLog,
+  UntrustedProxy,
+  WebPortReport,
+} from '../../../../src/interfaces/router.ts';
+import type { PublishedReport } from '../../../../src/network/routing/published/report-types.ts';
+import { pause } from '../../../lib/waiting/pause.ts';
+import type { ListenOptions, RouterMessage } from '../control/control.ts';
+import type { OpenRouterOptions } from './open-options.ts';
+import { connectRouter, leaveRouter, stopRouter } from './router-lifecycle.ts';
+import { RouterOutbox } from './router-outbox.ts';
+import { RouterNews } from './router-news.ts';
+import { openLogServer } from './log-server.ts';
+import type { PageTable } from '../../../../src/network/routing/custom-pages.ts';
+
+const RECONNECT: BackOff = { firstMs: 50, maxMs: 2_000 };
+
+/**
+ * The agent's end of the control socket. Adopts or starts the router process, and does so again whenever the connection
+ * is lost.
+ */
+export class RouterClient implements RouterHandle {
+  httpPort: number;
+  httpsPort: number | null;
+  proxyPort: number;
+  hasFailedReplacement = false;
+  isOtherVersion = false;
+  readonly #options: OpenRouterOptions;
+  readonly #log: Logger;
+  readonly #closed = new AbortController();
+  readonly #news = new RouterNews();
+  #isOldRouterTold = false;
+  /** Null while disconnected. */
+  #socket: Socket | null = null;
+  #pid: number | null = null;
+  readonly #outbox: RouterOutbox;
+  #logServer: Promise<AsyncDisposable> | null = null;
+  #reconnected: Promise<void> = Promise.resolve();
+
+  constructor(options: OpenRouterOptions) {
+    this.#options = options;
+    this.#log = options.log;
+    this.#outbox = new RouterOutbox(options.log);
+    this.#outbox.set({ t: 'proxies', ranges: options.trustProxy });
+    this.httpPort = options.port;
+    this.httpsPort = options.httpsPort;
+    this.proxyPort = options.proxyPort;
+  }
+
+  /** Connects, adopting or starting the process. Throws `conflict` when a port is taken. */
+  async open(mayReplace = true): Promise<void> {
+    const { dir, host, proxyHost, settings, movablePorts = [], processes = 1 } = this.#options;
+    const listen: ListenOptions = {
+      host,
+      port: this.httpPort,
+      httpsPort: this.httpsPort,
+      proxyHost,
+      proxyPort: this.proxyPort,
+      movablePorts: this.#pid === null ? movablePorts : [],
+      processes,
+      ...(settings === undefined ? {} : { settings }),
+    };
+    const { socket, hello, spawned, isOther } = await connectRouter(
+      dir,
+      listen,
+      mayReplace,
+      (connection) => ({
+        log: this.#log,
+        onMessage: (message) => this.#onMessage(message),
+        onLost: () => this.#onLost(connection),
+      }),
+      this.#options.program,
+    );
+    this.hasFailedReplacement = isOther;
+    this.isOtherVersion = isOther || hello.build === undefined;
+    if (this.isOtherVersion)
+      this.#log.warn(
+        { pid: hello.pid },
+        'router of another version keeps running until the agent is stopped with SIGTERM',
+      );
+    this.httpPort = hello.httpPort;
+    // Older routers do not report `httpsPort`.
+    this.httpsPort = hello.httpsPort ?? null;
+    this.proxyPort = hello.proxyPort;
+    this.#pid = hello.pid;
+    this.#log.info({ pid: hello.pid, spawned, port: hello.httpPort }, 'router ready');
+    if (this.#closed.signal.aborted) {
+      socket.destroy();
+      return;
+    }
+    this.#socket = socket;
+    this.#outbox.connect(socket, hello);
+    if (processes === 1) return;
+    this.#logServer ??= openLogServer(dir, this.#log, (batch) => this.#onMessage({ t: 'logs', ...batch }));
+    await this.#logServer;
+  }
+
+  get untrustedProxy(): UntrustedProxy | null {
+    return this.#news.untrustedProxy;
+  }
+
+  get webPorts(): WebPortReport {
+    return this.#news.webPorts;
+  }
+
+  onWebPorts(handler: () => void): void {
+    this.#news.webPortHandlers.push(handler);
+  }
+
+  get published(): PublishedReport | null {
+    return this.#news.published;
+  }
+
+  onPublished(handler: () => void): void {
+    this.#news.publishedHandlers.push(handler);
+  }
+
+  setTable(table: RouteTable): Promise<void> {
+    return this.#outbox.setTable(table);
+  }
+
+  setCerts(table: CertTable): void {
+    this.#outbox.set({ t: 'certs', table });
+  }
+
+  setPages(table: PageTable): void {
+    this.#outbox.set({ t: 'pages', table });
+  }
+
+  counts(): Promise<RouterCounts | null> {
+    if (this.#socket === null) return Promise.resolve(null);
+    this.#outbox.send({ t: 'count' });
+    return this.#news.nextCounts();
+  }
+
+  onLog(handler: (log: RouterLog) => void): void {
+    this.#news.onLog(handler);
+  }
+
+  onLostLogs(handler: (app: AppId, count: number) => void): void {
+    this.#news.onLostLogs(handler);
+  }
+
+  onActivity(handler: (apps: readonly AppId[]) => void): void {
+    this.#news.onActivity(handler);
+  }
+
+  onStrayBytes(handler: (app: AppId) => void): void {
+    this.#news.onStrayBytes(handler);
+  }
+
+  onSuspect(handler: (dyno: DynoId, peer: PeerId) => void): void {
+    this.#news.onSuspect(handler);
+  }
+
+  onPorts(handler: (report: PortReport) => void): void {
+    this.#news.onPorts(handler);
+  }
+
+  drained(dyno: DynoId, signal: AbortSignal, isUrgent: boolean = false): Promise<void> {
+    return this.#outbox.drained(dyno, signal, isUrgent);
+  }
+
+  async shutdown(graceMs: number): Promise<void> {
+    const socket = this.#socket;
+    const pid = this.#pid;
+    this.#close();
+    if (socket === null || pid === null) return;
+    await stopRouter(socket, pid, graceMs, this.#log);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#close();
+    this.#outbox.disconnect();
+    const socket = this.#socket;
+    this.#socket = null;
+    const logServer = this.#logServer?.then((server) => server[Symbol.asyncDispose]());
+    await Promise.all([socket === null ? null : leaveRouter(socket), logServer]);
+    await this.#reconnected;
+  }
+
+  #onMessage(message: Exclude<RouterMessage, { t: 'hello' | 'failed' }>): void {
+    switch (message.t) {
+      case 'served':
+        this.#outbox.onServed(message.n);
+        return this.#warnOfOldRouter();
+      case 'drained':
+        return this.#outbox.onDrained(message.n);
+      case 'logs':
+        if (message.dropped > 0) this.#log.warn({ dropped: message.dropped }, 'router log lines dropped');
+        return this.#news.tell(message);
+      default:
+        return this.#news.tell(message);
+    }
+  }
+
+  /** A current router reports its internal ports before it acknowledges a table. Older routers never report them. */
+  #warnOfOldRouter(): void {
+    const hasPorts = Object.keys(this.#outbox.table?.ports ?? {}).length > 0;
+    if (!hasPorts || this.#news.ports !== null || this.#isOldRouterTold) return;
+    this.#isOldRouterTold = true;
+    this.#log.warn(
+      { pid: this.#pid },
+      'router is running an older version; restart it to enable internal ports',
+    );
+  }
+
+  #onLost(socket: Socket): void {
+    if (this.#socket !== socket || this.#closed.signal.aborted) return;
+    this.#socket = null;
+    this.#outbox.disconnect();
+    this.#log.warn({ pid: this.#pid }, 'lost connection to the router');
+    // No success follows, because a router that starts and dies again must count too.
+    this.#options.setbacks?.failed(
+      { kind: 'router', key: 'exits' },
+      'it has ended more than once in half an hour',
+    );
+    this.#reconnected = this.#reconnect();
+  }
+
+  /** Never rejects. */
+  async #reconnect(): Promise<void> {
+    const { signal } = this.#closed;
+    for (let failures = 1; !signal.aborted; failures += 1) {
+      try {
+        await this.open(false);
+        this.#options.setbacks?.succeeded({ kind: 'router', key: '' });
+        return;
+      } catch (err) {
+        this.#log.error({ err }, 'could not restart the router');
+        this.#options.setbacks?.failed({ kind: 'router', key: '' }, err);
+      }
+      await pause(backOffMs(RECONNECT, failures, Math.random()), signal);
+    }
+  }
+
+  #close(): void {
+    this.#closed.abort();
+    this.#outbox.close();
+  }
+}

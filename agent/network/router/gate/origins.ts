@@ -1,0 +1,92 @@
+import { networkInterfaces } from 'node:os';
+import { visitorOf, type Visitor } from '../../../../src/network/routing/gate/visitor.ts';
+import type { Header } from '../../../../src/network/routing/http1/http-syntax.ts';
+import type { RouteTable } from '../../../../src/network/routing/table.ts';
+import { eventTime } from '../io/event-time.ts';
+import { Networks, NetworksWithoutDynos } from './networks.ts';
+
+/** 100.64.0.0/10 is Tailscale's. */
+const PRIVATE = new Networks(
+  '127.0.0.0/8 10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 169.254.0.0/16 100.64.0.0/10 ::1 fc00::/7 fe80::/10'.split(
+    ' ',
+  ),
+);
+/** Providers change a home's IPv6 prefix. */
+const OWN_NETWORKS_MS = 5_000;
+const REMEMBERED_MAX = 4_096;
+
+/** Tells where a request comes from. Replaced when the dynos' addresses or the trusted proxies change. */
+export class Origins {
+  readonly #dynoRanges: readonly string[];
+  readonly #dynos: Networks;
+  readonly #containers: Networks;
+  readonly #proxies: NetworksWithoutDynos;
+  readonly #allowed = new WeakMap<readonly string[], NetworksWithoutDynos>();
+  readonly #isHome = new Map<string, boolean>();
+  #own: Networks | null = null;
+  #forgetsAt = 0;
+
+  constructor(
+    { dynoNetworks = [], dynoHosts = [] }: Pick<RouteTable, 'dynoNetworks' | 'dynoHosts'>,
+    proxies: readonly string[],
+  ) {
+    // A container also has a link-local address, which the table cannot list.
+    const linkLocal = dynoNetworks.length === 0 ? [] : ['fe80::/10'];
+    this.#dynoRanges = [...dynoNetworks, ...linkLocal, ...dynoHosts];
+    this.#dynos = new Networks(this.#dynoRanges);
+    this.#containers = new Networks(dynoNetworks);
+    this.#proxies = new NetworksWithoutDynos(proxies, this.#dynoRanges);
+  }
+
+  visitorOf(headers: readonly Header[], address: string): Visitor {
+    return visitorOf(headers, address, this.#proxies);
+  }
+
+  /** Whether a client at this address may use private names. Dynos may. */
+  isHome(address: string): boolean {
+    const now = eventTime();
+    if (now >= this.#forgetsAt || this.#isHome.size >= REMEMBERED_MAX) this.#isHome.clear();
+    if (now >= this.#forgetsAt) {
+      this.#own = null;
+      this.#forgetsAt = now + OWN_NETWORKS_MS;
+    }
+    let isHome = this.#isHome.get(address);
+    if (isHome === undefined) {
+      isHome =
+        PRIVATE.includes(address) ||
+        this.#containers.includes(address) ||
+        (this.#own ??= ownNetworks()).includes(address);
+      this.#isHome.set(address, isHome);
+    }
+    return isHome;
+  }
+
+  /** Whether the visitor's address says nothing, because a tunnel or proxy inside the home has hidden the real one. */
+  isHidden({ address, isForwarded }: Visitor): boolean {
+    return isForwarded && this.isHome(address);
+  }
+
+  isDyno(address: string): boolean {
+    return this.#dynos.includes(address);
+  }
+
+  /** @param allow an app's rule `allow` */
+  admits(allow: readonly string[], visitor: Visitor): boolean {
+    if (this.isHidden(visitor)) return false;
+    const { address } = visitor;
+    let networks = this.#allowed.get(allow);
+    if (networks === undefined)
+      this.#allowed.set(allow, (networks = new NetworksWithoutDynos(allow, this.#dynoRanges)));
+    if (networks.includes(address)) return true;
+    if (this.isDyno(address)) return allow.includes('dynos') && !visitor.isForwarded;
+    return allow.includes('home') && this.isHome(address);
+  }
+}
+
+/** This host's addresses, and the IPv6 prefixes of its links. Devices at home have public addresses in those. */
+function ownNetworks(): Networks {
+  const found = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  return new Networks(
+    found.map(({ address, family, cidr }) => (family === 'IPv6' ? (cidr ?? address) : address)),
+  );
+}

@@ -1,0 +1,66 @@
+import { databaseIn } from '../../../../src/data/databases/redis/database-zero.ts';
+import { defineCommand, type Command } from '../../line/command.ts';
+import { addressOf, findDatabase, type POSTGRESQL } from './databases.ts';
+import { ENGINE_NAMES } from '../../../../src/api/servers/engines.ts';
+import { orAbsent } from '../../api/or-absent.ts';
+import { serversOf } from './followers/read-status.ts';
+import { showStatus, statusFacts } from './followers/show-status.ts';
+import { rollbackFact } from './history.ts';
+import { redisFacts } from './redis-facts.ts';
+
+const ARGS = { addon: { is: 'optional', summary: 'add-on name or attachment name' } } as const;
+
+/** Defines `pg:info` and `redis:info`, which show an add-on and its address without the password. */
+export function infoCommand(kind: typeof POSTGRESQL): Command {
+  return defineCommand({
+    ofApp: true,
+    args: ARGS,
+    details: `For a server that Kith runs, also shows its hosts and whether it can fail over. With \`-a ${kind.service}\`, shows only the server.`,
+    async run(context) {
+      const { api, screen, args } = context;
+      const app = await context.app();
+      const own = (args.addon === undefined ? await serversOf(api, app) : []).find(
+        (server) => server.app.name === app && ENGINE_NAMES[server.engine].provider === kind.service,
+      );
+      if (own !== undefined) return showStatus(screen, own);
+      const addon = await findDatabase(api, kind, args.addon, () => context.app());
+      const server = await orAbsent(api.get(`/kith/addons/${addon.id}/server`));
+      if (screen.isJson) return screen.json({ ...addon, server });
+      const url = await addressOf(api, addon, kind);
+      const redis =
+        server?.engine === 'redis' ? await api.get(`/kith/addons/${addon.id}/redis`).catch(() => null) : null;
+      screen.heading(addon.name);
+      screen.facts({
+        Plan: addon.plan.name,
+        State: addon.state,
+        ...(server && statusFacts(server)),
+        ...(redis && redisFacts(redis)),
+        App: addon.app.name,
+        Server: url.host,
+        Database: decodeURIComponent(databaseIn(url)),
+        User: decodeURIComponent(url.username),
+        'Config vars': addon.config_vars.join(', '),
+        ...(await rollbackFact(api, addon)),
+        Created: addon.created_at,
+        Message: addon.provision_message ?? '',
+      });
+    },
+  });
+}
+
+/** Defines `pg:credentials:rotate` and `redis:credentials:rotate`. */
+export function rotateCommand(kind: typeof POSTGRESQL): Command {
+  return defineCommand({
+    ofApp: true,
+    args: ARGS,
+    details:
+      'Each attached app gets a release with the new credentials. The old ones keep working until no dyno uses them, for at most 30 minutes.',
+    async run(context) {
+      const { api, screen, args } = context;
+      const addon = await findDatabase(api, kind, args.addon, () => context.app());
+      await screen.finalStep(`Rotating the credentials of ${screen.paintErr.cyan(addon.name)}`, () =>
+        api.post(`/kith/addons/${addon.id}/actions/rotate`),
+      );
+    },
+  });
+}

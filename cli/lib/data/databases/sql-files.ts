@@ -1,0 +1,98 @@
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { dirname, isAbsolute, resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { pack } from 'tar-stream';
+import { fileError } from '../../line/file-error.ts';
+
+const INCLUDE = /^[ \t]*\\(i|include|ir|include_relative)[ \t]+(?:'([^']+)'|([^\s;]+))/;
+const COPY = /^[ \t]*\\copy\s+[^\s(].*?[\s)]from\s+(?:'([^']+)'|([^\s;]+))/i;
+const WRITE = /^[ \t]*\\(?:copy\s.*[\s)]to|o|out)\s+(?:'([^']+)'|([^\s;]+))/is;
+const NOT_A_FILE = /^(?:p?std(?:in|out)$|program$|\||\/dev\/)/i;
+/** A row of COPY data can be far longer than any command that names a file. */
+const LINE_CHARS_MAX = 8_192;
+
+/** Sizes in bytes by absolute path. */
+export type SqlFiles = ReadonlyMap<string, number>;
+
+/** The file that a command of `psql` reads, or null. */
+export function fileReadBy(command: string): string | null {
+  return fileAmong(INCLUDE.exec(command)?.slice(2) ?? COPY.exec(command)?.slice(1));
+}
+
+/** The file that a command of `psql` writes, or null. */
+export function fileWrittenBy(command: string): string | null {
+  return fileAmong(WRITE.exec(command)?.slice(1));
+}
+
+function fileAmong([quoted, bare]: readonly (string | undefined)[] = []): string | null {
+  const name = quoted ?? bare;
+  return name === undefined || NOT_A_FILE.test(name) ? null : name;
+}
+
+/** A script, after the files that it reads by relative paths with `\i`, `\ir` and `\copy`. `psql` reports missing ones. */
+export async function findSqlFiles(
+  script: string,
+  cwd: string,
+  onCommand?: (line: string) => void,
+): Promise<SqlFiles> {
+  const scripts = new Set([script]);
+  const files = new Map([[script, (await stat(script)).size]]);
+  for (const path of scripts) {
+    for await (const line of commandLines(path)) {
+      onCommand?.(line);
+      const [include, name] = [INCLUDE.exec(line), fileReadBy(line)];
+      if (name === null || isAbsolute(name)) continue;
+      const isBeside = include?.[1] === 'ir' || include?.[1] === 'include_relative';
+      const named = resolve(isBeside ? dirname(path) : cwd, name);
+      const found = await stat(named).catch(() => null);
+      if (found?.isFile() !== true) continue;
+      files.set(named, found.size);
+      if (include !== null) scripts.add(named);
+    }
+  }
+  return new Map([...files].toReversed());
+}
+
+/** A tar archive of the files. Calls `onError` and ends early if one cannot be read, or has changed its size. */
+export function packSqlFiles(files: SqlFiles, onError: (error: Error) => void): Readable {
+  const archive = pack();
+  const fill = async (): Promise<void> => {
+    for (const [path, size] of files) {
+      try {
+        await pipeline(createReadStream(path), archive.entry({ name: path.slice(1), size }));
+      } catch (error) {
+        onError(fileError(path, error));
+        archive.destroy();
+        return;
+      }
+    }
+    archive.finalize();
+  };
+  async function* chunks(): AsyncGenerator<Buffer> {
+    const filled = fill();
+    try {
+      for await (const chunk of archive) yield chunk as Buffer;
+    } catch {
+      await filled;
+    }
+  }
+  return Readable.from(chunks(), { objectMode: false });
+}
+
+async function* commandLines(path: string): AsyncGenerator<string> {
+  // The decoder drops a byte order mark.
+  const decoder = new TextDecoder();
+  let rest = '';
+  try {
+    for await (const chunk of createReadStream(path)) {
+      const lines = (rest + decoder.decode(chunk as Buffer, { stream: true })).split('\n');
+      rest = (lines.pop() ?? '').slice(0, LINE_CHARS_MAX);
+      yield* lines.filter((line) => line.length < LINE_CHARS_MAX && /^[ \t]*\\[ico]/i.test(line));
+    }
+  } catch (error) {
+    throw fileError(path, error);
+  }
+  yield rest;
+}

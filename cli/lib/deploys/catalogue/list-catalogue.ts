@@ -1,0 +1,28 @@
+import type { CatalogueEntryResource } from '../../../../src/api/install.ts';
+import { entryVersion } from '../../../../src/api/updates/entry-version.ts';
+import { Field } from '../compose/file/field.ts';
+import { parseLayers } from '../compose/file/layers.ts';
+import { readLocalText } from '../compose/file/read-local.ts';
+import { entryNames, fileOf, readEntry } from './entries.ts';
+import { exampleFor } from './questions.ts';
+
+export function listCatalogue(): readonly CatalogueEntryResource[] {
+  return entryNames().map((name) => {
+    const { summary, source, asks, caches } = readEntry(name);
+    return {
+      name,
+      summary,
+      source,
+      caches,
+      ...versionOf(name),
+      asks: asks.map((ask) => ({ ...ask, example: exampleFor(ask) })),
+    };
+  });
+}
+
+function versionOf(name: string): Pick<CatalogueEntryResource, 'version' | 'images'> {
+  const text = readLocalText(fileOf(name));
+  const services = new Field(parseLayers(text, name)[0]?.tree).get('services').entries();
+  const images = services.map(([service, field]) => [service, field.get('image').mustText()] as const);
+  return { version: entryVersion(text), images: Object.fromEntries(images) };
+}

@@ -1,0 +1,92 @@
+import { isDeepStrictEqual } from 'node:util';
+import { describeMemory } from '../../../dynos/limits.ts';
+import type { FormationResource } from '../../../../../src/api/dynos/formation.ts';
+import { DEFAULT_SIZE } from '../../../../../src/dyno-sizes.ts';
+import { ONE_OFF_START_MS } from '../../../../../src/dynos/life/timeouts.ts';
+import { CliError } from '../../../line/cli-error.ts';
+import { terminalOf } from '../../../line/terminal.ts';
+import { captureOutput } from '../../../dynos/run/run-attached.ts';
+import { changeIf, type Change, type Comparison } from './change.ts';
+import { hostOf } from './hosts.ts';
+import { COMPLETED_VAR } from '../../../../../src/lib/settings/compose-marker.ts';
+import { printWarnings } from '../../../print/print-warnings.ts';
+import { wantsDevices } from '../plan/devices.ts';
+
+export function unpinChanges({ context, path, service, formation, marker }: Comparison): readonly Change[] {
+  const { type, peer } = service;
+  const isPinned = marker.pinned && formation.some((entry) => entry.type === type && entry.pin !== undefined);
+  return changeIf(isPinned && peer === null && !wantsDevices(service), 'unpin it', () =>
+    context.api.delete(`/kith${path}/formation/${type}/pin`),
+  );
+}
+
+type Scale = {
+  readonly live: FormationResource | undefined;
+  readonly running: number;
+  readonly quantity: number;
+  readonly size: string;
+};
+
+/** A service's formation now, and its quantity and size after the run. */
+export function scaleOf({ service, formation, options }: Comparison): Scale {
+  const live = formation.find((entry) => entry.type === service.type);
+  const running = live?.quantity ?? 0;
+  const earlier = options.restoresScale === true ? live?.stopped_quantity : undefined;
+  const quantity = options.staysStopped === true ? running : (service.quantity ?? (running || earlier || 1));
+  const keepsSize = options.catalogue !== undefined && (running > 0 || live?.size !== DEFAULT_SIZE.name);
+  const size = (keepsSize ? live?.size : null) ?? service.size ?? live?.size ?? DEFAULT_SIZE.name;
+  return { live, running, quantity, size };
+}
+
+/** @param isStopped an earlier step of this run stops the dynos */
+export function formationChanges(comparison: Comparison, isStopped: boolean): readonly Change[] {
+  const {
+    context: { api, screen },
+    path,
+    service,
+  } = comparison;
+  const { type } = service;
+  const { live, running, quantity, size } = scaleOf(comparison);
+  const peer = hostOf(comparison);
+  const devices = [...new Set(service.devices)].sort();
+  const isPinned = live?.pin?.peer.name === peer && isDeepStrictEqual(live.pin.devices, devices);
+  return [
+    ...changeIf(
+      (service.peer !== null || wantsDevices(service)) && !isPinned,
+      [`pin it to ${peer}`, ...devices].join(', with '),
+      async () =>
+        printWarnings(screen, await api.put(`/kith${path}/formation/${type}/pin`, { peer, devices })),
+    ),
+    ...changeIf(
+      isStopped || quantity !== running || size !== live?.size,
+      `scale to ${type}=${quantity}:${size} (${describeMemory(service.settings, size)})`,
+      () => api.patch(`${path}/formation/${type}`, { quantity, size }),
+    ),
+  ];
+}
+
+type Task = Pick<Comparison, 'context' | 'path'> & {
+  readonly service: Pick<Comparison['service'], 'type' | 'size' | 'service'>;
+};
+
+export function setCompleted({ context, path }: Task, value: 'true' | null): Promise<unknown> {
+  return context.api.patch(`${path}/config-vars`, { [COMPLETED_VAR]: value });
+}
+
+/** The dyno is attached, so it ends with this command and never overlaps the next attempt for long. */
+export async function runOnce(comparison: Task): Promise<void> {
+  const {
+    context,
+    path,
+    service: { type, size, service },
+  } = comparison;
+  const body = { attach: true, command: type, type, size, ...terminalOf(context.world, false).params };
+  const dyno = await context.api.post(`${path}/dynos`, body, { timeoutMs: ONE_OFF_START_MS });
+  const { status, output } = await captureOutput(context, dyno);
+  for (const line of output === '' ? [] : output.split('\n')) context.screen.note(`    ${line}`);
+  if (status !== 0)
+    throw new CliError(`The service ${service} exited with status ${status}`, {
+      hint: 'Fix the cause, then repeat the command',
+    });
+  await setCompleted(comparison, 'true');
+}

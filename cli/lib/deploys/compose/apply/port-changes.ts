@@ -1,0 +1,125 @@
+import type { PublishedPortResource } from '../../../../../src/api/routing/published-port.ts';
+import { overlaps, rangeKey, rangeText } from '../../../../../src/ledger/published-ports/port-range.ts';
+import type { PortRange } from '../../../../../src/ledger/published-ports/published-types.ts';
+import { IMAGE_TIMEOUTS } from '../../../../../src/ledger/traffic/image-timeouts.ts';
+import { CliError } from '../../../line/cli-error.ts';
+import type { PublishedPlan } from '../plan/plan-types.ts';
+import { changeIf, readLive, type Change, type Comparison } from './change.ts';
+import type { Marker } from './marker.ts';
+import { printWarnings } from '../../../print/print-warnings.ts';
+
+export type PortChanges = {
+  /** Frees ports, which another service may take in the same run. */
+  readonly early: readonly Change[];
+  readonly late: readonly Change[];
+  /** The running dynos may serve a port that the new rules do not guard. */
+  readonly mustStop: boolean;
+  readonly record: Pick<Marker, 'published' | 'rules'>;
+};
+
+/** A host reports a missing network helper for every port. Each run shows it once. */
+const shownProblems = new WeakMap<Comparison['context']['screen'], Set<string>>();
+
+/** The steps to a service's published ports and routing rules. A legacy plan has no rules, and leaves them all alone. */
+export async function portChanges(comparison: Comparison, isLegacy: boolean): Promise<PortChanges> {
+  const { service, marker } = comparison;
+  const { early, late } = await publishChanges(comparison);
+  const rules = isLegacy ? {} : await changedRules(comparison);
+  const text = Object.entries(rules).map(([key, value]) =>
+    value === null ? `remove ${key}` : `${key}=${value}`,
+  );
+  const { api, screen } = comparison.context;
+  const setRules = async (): Promise<void> =>
+    printWarnings(screen, await api.patch(`/kith${comparison.path}/routing`, { rules }));
+  const hasRules = !isLegacy && (marker.rules !== undefined || Object.keys(service.rules).length > 0);
+  const hasPorts = marker.published !== undefined || service.published.length > 0;
+  return {
+    early,
+    late: [...changeIf(text.length > 0, `routing: ${text.join(' ')}`, setRules), ...late],
+    mustStop: 'allow' in rules && marker.rules?.['allow'] !== undefined,
+    record: {
+      ...(hasPorts ? { published: service.published.map(rangeKey) } : {}),
+      ...(hasRules ? { rules: service.rules } : {}),
+    },
+  };
+}
+
+/** Only what has changed in the file, so that the user's own choice of networks or timeouts stays. */
+async function changedRules(comparison: Comparison): Promise<Readonly<Record<string, string | null>>> {
+  const [before, wanted] = [comparison.marker.rules ?? {}, comparison.service.rules];
+  const keys = Object.keys({ ...before, ...wanted }).filter(
+    (key) => before[key] !== wanted[key] || comparison.marker.changingRules?.includes(key) === true,
+  );
+  if (keys.length === 0) return {};
+  const live = (await readLive(comparison, `/kith${comparison.path}/routing`))?.rules ?? {};
+  const isDue = (key: string): boolean =>
+    key in wanted && !(key in IMAGE_TIMEOUTS) ? live[key] !== wanted[key] : live[key] === before[key];
+  return Object.fromEntries(keys.filter(isDue).map((key) => [key, wanted[key] ?? null]));
+}
+
+async function publishChanges(comparison: Comparison): Promise<Pick<PortChanges, 'early' | 'late'>> {
+  const { context, path, service, marker } = comparison;
+  const recorded = marker.published ?? [];
+  if (recorded.length + service.published.length === 0) return { early: [], late: [] };
+  const all = await context.api.get('/kith/published-ports');
+  const own = all.filter(({ app }) => app.name === service.app);
+  const isSame = (live: PublishedPortResource, port: PublishedPlan): boolean =>
+    rangeText(rangeOf(live)) === rangeText(port);
+  const gone = own.filter(
+    (live) =>
+      recorded.includes(rangeKey(rangeOf(live))) && !service.published.some((port) => isSame(live, port)),
+  );
+  const missing = service.published.filter(
+    (port) =>
+      !own.some((live) => isSame(live, port) && live.inside === port.inside && live.type === service.type),
+  );
+  return {
+    early: gone.map((live) => ({
+      text: `unpublish port ${rangeText(rangeOf(live))}`,
+      apply: () => context.api.delete(`/kith${path}/published-ports/${live.protocol}/${live.port}`),
+    })),
+    late: missing
+      .filter((port) => isFree(comparison, port, all))
+      .map((port) => ({ text: `publish port ${rangeText(port)}`, apply: () => publish(comparison, port) })),
+  };
+}
+
+/** @throws CliError if another project has the port, and the service has no URL in its place */
+function isFree(
+  { context, service, apps, options }: Comparison,
+  port: PublishedPlan,
+  all: readonly PublishedPortResource[],
+): boolean {
+  const rival = all.find(
+    (live) => overlaps(rangeOf(live), port) && !apps.some(({ app }) => app === live.app.name),
+  );
+  if (rival === undefined) return true;
+  const found = `Cannot publish port ${rangeText(port)} for ${service.service}: "${rival.app.name}" has it`;
+  if (!port.hasUrl) {
+    throw new CliError(`${found}. Nothing was changed`, {
+      hint: `Choose another port, or run \`kith ports:unpublish ${rangeText(rangeOf(rival))} -a ${rival.app.name}\``,
+    });
+  }
+  if (options.isRepeated !== true) context.screen.warn(`${found}. Use the port's URL`);
+  return false;
+}
+
+async function publish(
+  { context: { api, screen }, path, service }: Comparison,
+  { protocol, first, count, inside }: PublishedPlan,
+): Promise<void> {
+  const body = { type: service.type, protocol, port: first, count, inside };
+  const { problems } = await api.post(`/kith${path}/published-ports`, body);
+  const shown = shownProblems.get(screen) ?? new Set<string>();
+  shownProblems.set(screen, shown);
+  for (const { severity, message, hint } of problems) {
+    if (shown.has(message)) continue;
+    shown.add(message);
+    if (severity === 'info') screen.note(`${message}. ${hint}`);
+    else screen.warn(`${message}. ${hint}`);
+  }
+}
+
+function rangeOf({ protocol, port, count }: PublishedPortResource): PortRange {
+  return { protocol, first: port, count };
+}

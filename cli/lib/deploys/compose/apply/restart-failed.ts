@@ -1,0 +1,28 @@
+import type { DynoResource } from '../../../../../src/api/dynos/dyno.ts';
+import { failedDynos } from '../../../../../src/api/deploys/steadiness.ts';
+import { poll } from '../../../api/poll.ts';
+import type { Context } from '../../../line/context.ts';
+import { newestReleases } from '../../releases.ts';
+
+const RESTART_MS = 60_000;
+
+/**
+ * Gives dynos that failed before this run a fresh start. The cause, such as a full disk, may be gone, but their next
+ * attempt may be minutes away.
+ */
+export async function restartFailed({ api, screen, world }: Context, app: string): Promise<void> {
+  const path = `/apps/${app}` as const;
+  const [release] = await newestReleases(api, path, 1);
+  const findFailed = async (): Promise<readonly DynoResource[]> =>
+    failedDynos(await api.get(`${path}/dynos`), release?.id ?? '').filter(({ crashes = 0 }) => crashes > 0);
+  for (const { id, name } of await findFailed()) {
+    screen.note(`${screen.app(app)}: restart ${name}, which has crashed`);
+    await api.delete(`${path}/dynos/${name}`);
+    await poll(async () => ((await findFailed()).some((dyno) => dyno.id === id) ? null : true), {
+      everyMs: world.pollMs,
+      withinMs: RESTART_MS,
+      lateMessage: `Timed out waiting for ${name} of "${app}" to restart`,
+      hint: `See \`kith ps -a ${app}\``,
+    });
+  }
+}

@@ -1,0 +1,132 @@
+import { describeCrash } from '../../../../../src/api/outcomes/hopeless-dynos.ts';
+import { fillsGoal } from '../../../../../src/api/deploys/steadiness.ts';
+import { poll } from '../../../api/poll.ts';
+import { CliError } from '../../../line/cli-error.ts';
+import type { Context } from '../../../line/context.ts';
+import {
+  describeWait,
+  hasFinished,
+  isRepeating,
+  lookAgain,
+  printLastLines,
+  startWatch,
+  SUCCESS,
+  type AwaitedService,
+  type ServiceWatch,
+} from './service-watch.ts';
+import { steadyMsOf } from '../../push/steady-time.ts';
+import { LONG_START_MS } from '../../../../../src/dynos/life/timeouts.ts';
+import { waitForVerdict, warnOfErrors } from '../../push/wait-for-verdict.ts';
+
+const WAIT_MS = 15 * 60_000;
+
+type Goal = 'up' | 'starting';
+
+/** Waits for all dynos of the newest release. A dyno is `up` only after its health check has passed. */
+export function waitForApp(context: Context, app: string, goal: Goal = 'up', mayEnd = false): Promise<void> {
+  return waitForAll(context, [{ app, mayEnd }], goal, 0);
+}
+
+/** Waits until all services have stayed up at the same time. Warns of those that answer with errors. */
+export async function waitUntilSteady(context: Context, services: readonly AwaitedService[]): Promise<void> {
+  await waitForAll(context, services, 'up', steadyMsOf(context));
+  for (const release of await Promise.all(services.map(({ app }) => waitForVerdict(context, app))))
+    warnOfErrors(context, release);
+}
+
+async function waitForAll(
+  context: Context,
+  services: readonly AwaitedService[],
+  goal: Goal,
+  steadyMs: number,
+): Promise<void> {
+  const { screen, world } = context;
+  const watches = new Map<string, ServiceWatch>();
+  for (const service of services) watches.set(service.app, await startWatch(context, service, steadyMs));
+  const late = (): readonly ServiceWatch[] => [...watches.values()].filter((each) => !hasReached(each, goal));
+  const look = async (): Promise<void> => {
+    for (const [app, before] of watches) {
+      const watch = await lookAgain(context, before);
+      watches.set(app, watch);
+      if (!hasFinished(watch)) continue;
+      await stopApp(context, app);
+      watches.delete(app);
+    }
+    for (const watch of late()) mustNotHaveFailed(watch);
+  };
+  // Each service has its own time limit. It spans all its turns, so services that crash in turn cannot prolong it.
+  const deadlines = new Map<string, number>();
+  try {
+    await look();
+    for (let [first] = late(); first !== undefined; [first] = late()) {
+      const { app } = first;
+      const deadline = deadlines.get(app) ?? performance.now() + WAIT_MS + steadyMs;
+      deadlines.set(app, deadline);
+      let giveUpAt = Math.max(deadline, performance.now() + WAIT_MS);
+      const limits = {
+        everyMs: world.pollMs,
+        withinMs: deadline + LONG_START_MS - performance.now(),
+        lateMessage: `Timed out waiting for "${app}"`,
+        hint: hintFor(app),
+      };
+      await screen.progress(
+        `Waiting for ${screen.app(app)}`,
+        (update) =>
+          poll(async () => {
+            await look();
+            const watch = late().find((each) => each.app === app);
+            const last = watches.get(app);
+            if (watch === undefined) return last === undefined || isRepeating(last) ? SUCCESS : goal;
+            // Only a dyno that runs can be migrating its data.
+            if (watch.dynos.some(({ state, unreachable }) => state === 'starting' && unreachable !== true))
+              giveUpAt = performance.now() + WAIT_MS + steadyMs;
+            if (performance.now() > giveUpAt) throw new CliError(limits.lateMessage, { hint: limits.hint });
+            update(await describeWait(context, watch), { isLogged: true });
+            return null;
+          }, limits),
+        (state) => state,
+      );
+    }
+  } catch (error) {
+    for (const watch of late()) if (watch.dynos.length > 0) await printLastLines(context, watch);
+    throw error;
+  }
+  for (const { app } of watches.values().filter(isRepeating))
+    screen.warn(`${app} exits with status 0, and Kith keeps restarting it. To run it once, set x-kith.once`);
+  for (const { app } of services)
+    if (!watches.has(app))
+      screen.note(`${screen.app(app)} has finished, so it stays stopped until the next run`);
+}
+
+function hasReached(watch: ServiceWatch, goal: Goal): boolean {
+  if (isRepeating(watch)) return true;
+  const started = watch.dynos.filter(({ state }) => state !== 'crashed');
+  return goal === 'up' ? watch.steadiness.tag === 'steady' : fillsGoal(started, watch.goal);
+}
+
+function mustNotHaveFailed({ app, steadiness }: ServiceWatch): void {
+  if (steadiness.tag !== 'failed') return;
+  throw new CliError(`${app}: ${describeCrash(steadiness.dyno)}`, {
+    hint: steadiness.dyno.last_end === SUCCESS ? 'For a task that ends, set x-kith.once' : hintFor(app),
+  });
+}
+
+function hintFor(app: string): string {
+  return `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`, then repeat the command`;
+}
+
+export async function stopApp({ api, world }: Context, app: string): Promise<void> {
+  const formation = await api.get(`/apps/${app}/formation`);
+  const updates = formation.filter(({ quantity }) => quantity > 0).map(({ type }) => ({ type, quantity: 0 }));
+  if (updates.length === 0) return;
+  await api.patch(`/apps/${app}/formation`, { updates });
+  const look = async (): Promise<true | null> => {
+    const dynos = await api.get(`/apps/${app}/dynos`);
+    return dynos.some((dyno) => updates.some(({ type }) => type === dyno.type)) ? null : true;
+  };
+  await poll(look, {
+    everyMs: world.pollMs,
+    withinMs: WAIT_MS,
+    lateMessage: `Timed out waiting for "${app}" to stop`,
+  });
+}

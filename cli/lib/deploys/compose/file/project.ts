@@ -1,0 +1,147 @@
+import { homedir } from 'node:os';
+import { basename, dirname, join, resolve } from 'node:path';
+import { COMPOSE_FILES } from '../../../../../src/lib/names/compose-files.ts';
+import { UsageError } from '../../../line/cli-error.ts';
+import type { FlagSpecs, FlagValues } from '../../../line/specs.ts';
+import type { World } from '../../../line/world.ts';
+import { Budget } from './budget.ts';
+import { Field } from './field.ts';
+import { interpolate, type Scope } from './interpolate.ts';
+import { loadFiles, withEnvFiles } from './load-files.ts';
+import { readLocalText } from './read-local.ts';
+import { parseLayers } from './layers.ts';
+import type { TreeMap } from './tree.ts';
+import { existsLocally, isConfined } from './confinement.ts';
+import { renameAdvice } from './rename-advice.ts';
+
+export const PROJECT_FLAGS = {
+  file: { kind: 'list', short: 'f', value: 'FILE', summary: 'Compose file; repeat to merge several' },
+  'project-name': { short: 'p', value: 'NAME', summary: "project (default: the folder's name)" },
+  'env-file': { kind: 'list', value: 'FILE', summary: 'file with variables (default: .env)' },
+} as const satisfies FlagSpecs;
+
+/** Overrides what Compose would find by itself. */
+export type ProjectChoice = {
+  readonly name?: string | undefined;
+  readonly files?: readonly string[];
+  readonly envFiles?: readonly string[];
+};
+export type ProjectFiles = Scope & {
+  readonly name: string;
+  readonly dir: string;
+  readonly files: readonly string[];
+  /** The variables of the shell and of `--env-file`. */
+  readonly ofCall?: ReadonlySet<string>;
+  /** Compose would have read `.env`, but there is none. */
+  readonly lacksEnvFile?: boolean;
+};
+export type Project = ProjectFiles & { readonly tree: TreeMap; readonly budget: Budget };
+
+export class NoComposeFile extends UsageError {}
+
+type Place = Pick<World, 'cwd' | 'env'>;
+
+const OVERRIDE_NAMES = ['compose', 'docker-compose'].flatMap((name) => [
+  `${name}.override.yml`,
+  `${name}.override.yaml`,
+]);
+
+export function chosenProject(flags: FlagValues<typeof PROJECT_FLAGS>): ProjectChoice {
+  return { name: flags['project-name'], files: flags.file, envFiles: flags['env-file'] };
+}
+
+/** Finds the files, variables and name of a project as Compose does. */
+export function findProject({ cwd, env: own }: Place, choice: ProjectChoice = {}): ProjectFiles {
+  const env: Place['env'] = isConfined() ? { PWD: '.' } : own;
+  const defined = Object.entries(env).filter((pair): pair is [string, string] => pair[1] !== undefined);
+  const shell: Scope = {
+    variables: new Map(defined),
+    unset: new Set(),
+    budget: new Budget(),
+    pasted: new Map(),
+  };
+  const envFiles = (choice.envFiles?.length ? choice.envFiles : (env['COMPOSE_ENV_FILES']?.split(',') ?? []))
+    .filter(Boolean)
+    .map((file) => resolve(cwd, file));
+  const near = choice.files?.length ? null : withEnvFiles(shell, envFiles, cwd);
+  const separator = near?.variables.get('COMPOSE_PATH_SEPARATOR') || ':';
+  const named = (near?.variables.get('COMPOSE_FILE')?.split(separator) ?? choice.files ?? []).filter(Boolean);
+  const files = named.length > 0 ? named.map((file) => resolve(cwd, file)) : usualFiles(cwd);
+  if (files[0] === undefined)
+    throw new NoComposeFile(
+      `There is no compose.yaml or docker-compose.yml in ${cwd} or above`,
+      renameAdvice(cwd, COMPOSE_FILES) ?? 'Specify a file with -f FILE',
+    );
+  const dir = dirname(files[0]);
+  const scope = withEnvFiles(near ?? shell, envFiles, dir);
+  const given = choice.name ?? (scope.variables.get('COMPOSE_PROJECT_NAME') || nameIn(files, scope));
+  return {
+    ...scope,
+    name: parseProjectName(given ?? basename(dir)),
+    dir,
+    files,
+    ofCall: new Set((envFiles.length > 0 ? scope : shell).variables.keys()),
+    lacksEnvFile:
+      envFiles.length === 0 &&
+      scope === shell &&
+      !env['COMPOSE_DISABLE_ENV_FILE'] &&
+      !existsLocally(join(dir, '.env')),
+  };
+}
+
+/** Needs no file if the name is given. */
+export function projectName(place: Place, choice: ProjectChoice): string {
+  return choice.name === undefined ? findProject(place, choice).name : parseProjectName(choice.name);
+}
+
+export function loadProject(found: ProjectFiles): Project {
+  const project = {
+    ...found,
+    budget: new Budget(),
+    variables: new Map(found.variables).set('COMPOSE_PROJECT_NAME', found.name),
+  };
+  const home = found.variables.get('HOME') ?? (isConfined() ? null : homedir());
+  const templates: Scope['templates'] = new Map();
+  return {
+    ...project,
+    templates,
+    tree: loadFiles(found.files, {
+      ...project,
+      templates,
+      home,
+      trail: [],
+      parsed: new Map(),
+      filled: new Map(),
+    }),
+  };
+}
+
+export function parseProjectName(text: string): string {
+  const name = text
+    .toLowerCase()
+    .replaceAll(/[^\w-]/g, '')
+    .replace(/^[_-]+/, '');
+  if (name !== '') return name;
+  throw new UsageError(
+    `Cannot use "${text}" as a project name`,
+    'Choose a name with the letters a to z: -p NAME',
+  );
+}
+
+function usualFiles(dir: string): readonly string[] {
+  const first = (names: readonly string[]): readonly string[] =>
+    names
+      .map((name) => join(dir, name))
+      .filter(existsLocally)
+      .slice(0, 1);
+  const main = first(COMPOSE_FILES);
+  if (main.length > 0) return [...main, ...first(OVERRIDE_NAMES)];
+  return dirname(dir) === dir ? [] : usualFiles(dirname(dir));
+}
+
+function nameIn(files: readonly string[], scope: Scope): string | undefined {
+  return files
+    .flatMap((file) => parseLayers(readLocalText(file), file))
+    .map(({ tree }) => interpolate(new Field(tree).get('name').text() ?? '', scope, 'name'))
+    .findLast(Boolean);
+}

@@ -1,0 +1,16 @@
+import { nearest } from '../../../line/suggest.ts';
+import type { Field } from '../file/field.ts';
+
+const KITH_KEYS = ['app', 'boot_timeout', 'folders', 'http_port', 'once', 'peer', 'root', 'size', 'tunnel'];
+
+/** Explains a key under `x-kith` that no planner has read. Null for a key elsewhere. */
+export function kithKeyReason({ at }: Field): string | null {
+  const [, key] = /\.x-kith\.([^.]+)$/.exec(at) ?? [];
+  if (key === undefined) return null;
+  if (KITH_KEYS.includes(key)) return 'It has no effect on this service';
+  const typed = key.toLowerCase();
+  const meant = nearest(typed, KITH_KEYS) ?? KITH_KEYS.find((known) => known.split('_').includes(typed));
+  return meant === undefined
+    ? `Unknown key. Available keys: ${KITH_KEYS.join(', ')}`
+    : `Unknown key. Did you mean ${meant}?`;
+}

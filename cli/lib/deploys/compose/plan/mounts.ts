@@ -1,0 +1,212 @@
+import { join, relative } from 'node:path';
+import type { ContainerFiles } from '../../../../../src/api/dynos/container.ts';
+import { privilegeKey } from '../../../../../src/ledger/containers/privilege-rules.ts';
+import { isSystemPath } from '../../../../../src/ledger/containers/system-paths.ts';
+import { isPlainPath, isReservedPath, isWithin } from '../../../../../src/lib/limits/mount-paths.ts';
+import {
+  FILE_BYTES_MAX,
+  FILES_BYTES_MAX,
+  FILES_MAX,
+} from '../../../../../src/ledger/containers/container-types.ts';
+import { fileError } from '../../../line/file-error.ts';
+import type { Field } from '../file/field.ts';
+import { folderAdvice } from './host-folders.ts';
+import { privilegesOf } from '../../../../../src/ledger/containers/privileges.ts';
+import { variablesOf } from '../file/load-files.ts';
+import { ABSOLUTE } from '../file/long-syntax.ts';
+import { readLocal } from '../file/read-local.ts';
+import { shortName } from './names.ts';
+import type { Planning, ServicePlan, VolumePlan } from './plan-types.ts';
+import { systemPathOf } from './privileges.ts';
+import { accessOf, isConfined, statLocal, type LocalStats } from '../file/confinement.ts';
+import { readVariable } from '../file/reading.ts';
+
+type MountedFile = ContainerFiles[string];
+
+/** The system paths that are copied without consent. Other copies would be useless, and could expose the host's secrets. */
+const COPIED = /^\/(?:etc\/(?:machine-id|os-release)$|cgroup(?:\/|$))/;
+
+/** Turns `volumes`, `configs` and `secrets` into volumes and mounted files. */
+export function planMounts(
+  name: string,
+  service: Field,
+  planning: Planning,
+  granted: ServicePlan['privileges'],
+): Pick<ServicePlan, 'volumes' | 'files'> {
+  const volumes = new Map<string, VolumePlan>();
+  const files: Record<string, MountedFile> = {};
+  const folders = new Set(privilegesOf({ privileges: granted }, 'folder').map(({ path }) => path));
+  const held = new Set(granted.map(privilegeKey));
+  for (const kind of ['volumes', 'configs', 'secrets']) {
+    for (const item of service.get(kind).items()) {
+      const path = item.get('target').mustText();
+      if (folders.has(path)) continue;
+      const [system] = systemPathOf(item);
+      if (system !== undefined && held.has(privilegeKey(system))) {
+        item.settle();
+        continue;
+      }
+      const mount = mountOf(kind, item, name, planning);
+      if (typeof mount === 'string') {
+        const reason = system === undefined ? mount : 'an admin can grant it with --allow privileges';
+        const isTmpfs = item.get('type').value === 'tmpfs';
+        planning.note(
+          item,
+          `Nothing is mounted at ${path}: ${reason}`,
+          isTmpfs ? { tag: 'tmpfs' } : undefined,
+        );
+        item.settle();
+      } else if ('content' in mount) {
+        planning.project.budget.spend(item.at, 1, mount.content.length);
+        files[path] = mount;
+      } else {
+        volumes.set(path, mount);
+        if (item.get('type').text() !== 'bind') continue;
+        const advice = folderAdvice(item, service, planning);
+        planning.note(item, copyText(mount) + advice, { tag: 'copied', ...(advice !== '' && { path }) });
+      }
+    }
+  }
+  const sizes = Object.values(files).map(({ content }) => Buffer.byteLength(content, 'base64'));
+  if (sizes.length > FILES_MAX || sizes.reduce((sum, size) => sum + size, 0) > FILES_BYTES_MAX)
+    planning.block(
+      service,
+      `A service can mount ${FILES_MAX} files of ${FILES_BYTES_MAX / 1_024} KiB in all. Mount their folder instead`,
+    );
+  return { volumes: [...volumes.values()], files };
+}
+
+function copyText({ source, seed, isReadOnly }: VolumePlan): string {
+  const place = isConfined() ? 'in the project' : 'on this computer';
+  if (seed === null)
+    return `${source} does not exist ${place}, so a volume takes its place. That volume starts empty, and later runs keep its files`;
+  return isReadOnly
+    ? `${source} is copied into a volume, so the service does not see changes as they happen`
+    : `${source} is copied into a volume once. Later changes on either side do not reach the other`;
+}
+
+/** Returns the reason if nothing can be mounted. */
+function mountOf(
+  kind: string,
+  item: Field,
+  service: string,
+  planning: Planning,
+): VolumePlan | MountedFile | string {
+  const path = item.get('target').mustText();
+  if (!isPlainPath(path) || isReservedPath(path, 'image')) return 'the path is reserved for the system';
+  if (kind !== 'volumes') return grantedFile(item, declared(kind, item, planning), planning);
+  // These tune SELinux and Docker Desktop, or ask for what Kith does anyway.
+  for (const key of ['z', 'Z', 'cached', 'delegated', 'consistent', 'consistency']) item.get(key);
+  for (const key of ['selinux', 'create_host_path']) item.get('bind').get(key);
+  const type = item.get('type').text() ?? 'volume';
+  if (type === 'bind') return bound(item, path, planning);
+  if (type !== 'volume') return `Kith has no mounts of the type "${type}"`;
+  const name = item.get('source').text();
+  if (name) declared(kind, item, planning);
+  const named = name ? join(name, item.get('volume').get('subpath').text() ?? '').replace(/\/$/, '') : null;
+  const isReadOnly = item.get('read_only').flag() === true;
+  if (named === null) return { ...anonymousVolume(service, path), isReadOnly };
+  return { name: shortName(named), path, source: named, key: named, seed: null, isReadOnly };
+}
+
+export function anonymousVolume(service: string, path: string): VolumePlan {
+  // Without slashes, so that no such source lies within another.
+  const source = `${service}:${path.replaceAll('/', '|')}`;
+  return { name: shortName(`at${path}`), path, source, key: source, seed: null, isReadOnly: false };
+}
+
+function bound(item: Field, path: string, planning: Planning): VolumePlan | MountedFile | string {
+  const { project } = planning;
+  const source = item.get('source').mustText();
+  const unreachable = `dynos cannot reach ${source} on their host`;
+  if (isSystemPath(source) && !COPIED.test(source)) return unreachable;
+  const found = statOf(source);
+  if (found?.isFile() === true) return boundFile(item, source, found, planning);
+  if (found !== undefined && !found.isDirectory()) return unreachable;
+  if (found === undefined && /^\/etc\/(?:localtime|timezone)$/.test(source))
+    return `${isConfined() ? 'the project' : 'this computer'} lacks the file. Set TZ instead`;
+  // The name must survive a move of the project, and a run by another user.
+  const home = project.variables.get('HOME') ?? project.dir;
+  const bases = [
+    [project.dir, './'],
+    [home, '~/'],
+  ] as const;
+  const [base, start] = bases.find(([folder]) => isWithin(folder, source)) ?? ['/', '/'];
+  return {
+    name: shortName(`dir/${relative(base, source)}`),
+    path,
+    source,
+    key: start + relative(base, source),
+    seed: found === undefined ? null : source,
+    isReadOnly: item.get('read_only').flag() === true,
+  };
+}
+
+function boundFile(
+  item: Field,
+  source: string,
+  { size }: LocalStats,
+  { note, block, isLegacy }: Planning,
+): MountedFile {
+  const isTooLarge = size > FILE_BYTES_MAX;
+  if (isTooLarge)
+    block(item, `${source} is larger than ${FILE_BYTES_MAX / 1_024} KiB. Mount its folder instead`);
+  if (item.get('read_only').flag() !== true)
+    note(item, 'A single file is mounted read-only. To write to it, mount its folder', { tag: 'copied' });
+  else if (item.get(ABSOLUTE).flag() === true && !source.startsWith('/etc/'))
+    note(item, `${source} is copied at each run. To see changes as they happen, mount its folder`, {
+      tag: 'copied',
+    });
+  return isTooLarge ? { content: '', mode: 0o444, uid: 0, gid: 0 } : localFile(source, isLegacy);
+}
+
+function grantedFile(item: Field, definition: Field, { project, isLegacy }: Planning): MountedFile | string {
+  const file = definition.get('file').text();
+  const variable = definition.get('environment').text();
+  const text =
+    variable === null
+      ? definition.get('content').text()
+      : readVariable(variablesOf(definition, project), variable);
+  if (text === undefined) throw definition.invalid(`the variable ${variable} is not set`);
+  if (file === null && text === null)
+    return 'it has no content. Add the file with `kith ps:file TYPE FILE PATH -a APP`';
+  const access = {
+    mode: modeOf(item.get('mode')),
+    uid: item.get('uid').count() ?? 0,
+    gid: item.get('gid').count() ?? 0,
+  };
+  if (file === null) return { content: Buffer.from(text ?? '').toString('base64'), ...access };
+  // Compose mounts such a file as it is, and ignores the mode and owner that the service asks for.
+  return localFile(file, isLegacy);
+}
+
+/** YAML's numbers are decimal unless they start with 0, but Compose reads a quoted mode as octal. */
+function modeOf(field: Field): number {
+  const text = field.text() ?? '444';
+  const isDecimal = /[89]|^(?:256|365|420|511)$/.test(text);
+  if (/^(?:0o)?\d+$/.test(text)) return Number.parseInt(text.replace('0o', ''), isDecimal ? 10 : 8);
+  throw field.invalid(`expected a mode such as 0440, got "${text}"`);
+}
+
+function localFile(path: string, isLegacy: boolean): MountedFile {
+  return { content: readLocal(path).toString('base64'), ...accessOf(path, isLegacy) };
+}
+
+function declared(kind: string, item: Field, { root }: Planning): Field {
+  const name = item.get('source').mustText();
+  if (Object.hasOwn(root.get(kind).map(), name)) {
+    const definition = root.get(kind).get(name);
+    // Naming the default driver changes nothing.
+    if (definition.map()['driver'] === 'local') definition.get('driver');
+    return definition;
+  }
+  throw item.invalid(`"${name}" is not declared`, `Add it under "${kind}:" at the top level of the file`);
+}
+
+function statOf(path: string): LocalStats | undefined {
+  try {
+    return statLocal(path);
+  } catch (cause) {
+    throw fileError(path, cause);
+  }
+}

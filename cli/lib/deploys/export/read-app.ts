@@ -1,0 +1,157 @@
+import type { AddonResource } from '../../../../src/api/addons/addon.ts';
+import type { ConfigVars } from '../../../../src/api/config-vars.ts';
+import type { ContainerResource } from '../../../../src/api/dynos/container.ts';
+import type { DomainResource } from '../../../../src/api/routing/domain.ts';
+import type { FormationResource } from '../../../../src/api/dynos/formation.ts';
+import type { HealthChecksResource } from '../../../../src/api/dynos/health-check.ts';
+import type { InternalPortResource } from '../../../../src/api/routing/internal-port.ts';
+import type { JobResource } from '../../../../src/api/dynos/job.ts';
+import type { PublishedPortResource } from '../../../../src/api/routing/published-port.ts';
+import type { FolderResource } from '../../../../src/api/data/folder.ts';
+import type { ReleaseResource } from '../../../../src/api/deploys/release.ts';
+import type { ServiceNamesResource } from '../../../../src/api/routing/service-names.ts';
+import type { Client } from '../../api/client.ts';
+import { POSTGRESQL, REDIS } from '../../data/databases/databases.ts';
+import { CliError, UsageError } from '../../line/cli-error.ts';
+import { readShares, volumesPath, type VolumePath } from '../../data/volumes.ts';
+import type { RoutingResource } from '../../../../src/api/routing/routing.ts';
+import { orAbsent } from '../../api/or-absent.ts';
+
+export type AppDatabase = {
+  readonly kind: 'postgresql' | 'redis';
+  readonly addon: AddonResource;
+  /** The config vars that have its URL. */
+  readonly vars: readonly string[];
+};
+
+export type AppVolume = {
+  /** `OWNER.NAME` for another app's volume. */
+  readonly name: string;
+  readonly apiPath: VolumePath;
+  readonly mounts: readonly { readonly type: string; readonly path: string; readonly read_only?: boolean }[];
+};
+
+/** An app as it runs now. */
+export type ExportedApp = {
+  readonly id: string;
+  readonly name: string;
+  readonly release: ReleaseResource;
+  readonly slugId: string;
+  readonly config: ConfigVars;
+  readonly formation: readonly FormationResource[];
+  readonly containers: readonly ContainerResource[];
+  readonly folders?: readonly FolderResource[];
+  readonly checks: readonly HealthChecksResource[];
+  readonly ports: readonly InternalPortResource[];
+  readonly published: readonly PublishedPortResource[];
+  readonly names: ServiceNamesResource;
+  /** The other apps of its group that the user can see. */
+  readonly groupApps?: readonly string[];
+  readonly jobs: readonly JobResource[];
+  readonly domains: readonly DomainResource[];
+  readonly rules: RoutingResource['rules'];
+  readonly volumes: readonly AppVolume[];
+  readonly databases: readonly AppDatabase[];
+  /** Add-ons whose data stays behind. */
+  readonly otherAddons: readonly string[];
+  readonly skippedVolumes: readonly string[];
+};
+
+const KINDS: Readonly<Record<string, AppDatabase['kind']>> = {
+  [POSTGRESQL.service]: 'postgresql',
+  [REDIS.service]: 'redis',
+};
+
+/** @param skip names of volumes and add-ons */
+export async function readApp(api: Client, wanted: string, skip: readonly string[]): Promise<ExportedApp> {
+  const { id, name } = await api.get(`/apps/${encodeURIComponent(wanted)}`);
+  const path = `/apps/${id}` as const;
+  const release = await api.get(`${path}/releases/current`);
+  const config = await api.get(`${path}/releases/${release.id}/config-vars`);
+  if (release.slug === null) {
+    throw new CliError(`Cannot export "${name}": it has not been deployed`, {
+      hint: `To save its config vars, run \`kith config --shell -a ${name}\``,
+    });
+  }
+  const names = await api.get(`/kith${path}/service-names`);
+  const grouped = names.group === null ? [] : await api.get('/kith/service-names');
+  return {
+    id,
+    name,
+    release,
+    slugId: release.slug.id,
+    config,
+    formation: await api.get(`${path}/formation`),
+    domains: await api.get(`${path}/domains`),
+    containers: await api.get(`/kith${path}/containers`),
+    checks: await api.get(`/kith${path}/health-checks`),
+    ports: await api.get(`/kith${path}/ports`),
+    names,
+    groupApps: grouped
+      .filter(({ group, app }) => group === names.group && app.id !== id)
+      .map(({ app }) => app.name),
+    jobs: await api.get(`/kith${path}/jobs`),
+    // An older agent has no such endpoints.
+    folders: (await orAbsent(api.get('/kith/folders'))) ?? [],
+    published: (await orAbsent(api.get(`/kith${path}/published-ports`))) ?? [],
+    rules: (await orAbsent(api.get(`/kith${path}/routing`)))?.rules ?? {},
+    ...(await readData(api, id, skip)),
+  };
+}
+
+async function readVolumes(api: Client, app: string): Promise<readonly AppVolume[]> {
+  const own = await api.get(volumesPath(app));
+  const volumes = new Map<string, AppVolume>(
+    own.map(({ id, name, mount }) => [
+      id,
+      { name, apiPath: volumesPath(app, id), mounts: mount === null ? [] : [mount] },
+    ]),
+  );
+  for (const share of await readShares(api, app)) {
+    if (share.volume === null || share.app.id !== app) continue;
+    const { id, name, app: owner } = share.volume;
+    const volume = volumes.get(id) ?? {
+      name: `${owner.name}.${name}`,
+      apiPath: volumesPath(owner.id, id),
+      mounts: [],
+    };
+    volumes.set(id, { ...volume, mounts: [...volume.mounts, share] });
+  }
+  return [...volumes.values()];
+}
+
+async function readData(
+  api: Client,
+  app: string,
+  skip: readonly string[],
+): Promise<Pick<ExportedApp, 'volumes' | 'databases' | 'otherAddons' | 'skippedVolumes'>> {
+  const path = `/apps/${app}` as const;
+  const volumes = await readVolumes(api, app);
+  const attachments = await api.get(`${path}/addon-attachments`);
+  const addons = [...(await api.get(`${path}/addons`))];
+  // That list lacks the add-ons that other apps own.
+  for (const { addon } of attachments) {
+    if (!addons.some(({ id }) => id === addon.id)) addons.push(await api.get(`/addons/${addon.id}`));
+  }
+  const names = [...volumes, ...addons].map(({ name }) => name);
+  const unknown = skip.find((name) => !names.includes(name));
+  if (unknown !== undefined) {
+    throw new UsageError(
+      `The app has no volume or add-on "${unknown}"`,
+      `It has: ${names.join(', ') || 'none'}`,
+    );
+  }
+  const databases = addons.flatMap((addon): AppDatabase[] => {
+    const kind = KINDS[addon.addon_service.name];
+    const vars = attachments.filter((each) => each.addon.id === addon.id).flatMap((each) => each.config_vars);
+    return kind === undefined || skip.includes(addon.name) ? [] : [{ kind, addon, vars }];
+  });
+  return {
+    databases,
+    volumes: volumes.filter(({ name }) => !skip.includes(name)),
+    skippedVolumes: volumes.map(({ name }) => name).filter((name) => skip.includes(name)),
+    otherAddons: addons
+      .filter((addon) => !databases.some((each) => each.addon === addon))
+      .map(({ name }) => name),
+  };
+}

@@ -1,0 +1,62 @@
+import { FEATURES } from '../../../../src/api/feature.ts';
+import { parseSize } from '../../../../src/dyno-sizes.ts';
+import { ownDatabases } from './addon-steps.ts';
+import { mapConfig } from './map-config.ts';
+import type { Move } from './move.ts';
+
+/** Kith does these without being asked. */
+const BUILT_IN = [
+  'preboot',
+  'runtime-dyno-metadata',
+  'runtime-heroku-exec',
+  'runtime-heroku-metrics',
+  'http-routing-2-dot-0',
+];
+
+/** What has no equivalent here, or needs the user's attention. */
+export function warningsOf(move: Move): readonly string[] {
+  const { app, state } = move;
+  return [
+    ...app.unmatched,
+    ...app.addons
+      .filter(({ data }) => data === null)
+      .map(({ name, plan }) =>
+        /scheduler|^crontogo/.test(plan)
+          ? `The jobs of ${name} cannot be read. Add them with \`kith schedule:add SCHEDULE COMMAND -a APP\`, and remove them at the source before the cutover`
+          : `The add-on ${name} (${plan}) has no equivalent. Its config vars are kept, and work until you destroy it or its app`,
+      ),
+    ...app.features
+      .filter((feature) => !BUILT_IN.includes(feature) && !FEATURES.some(({ name }) => name === feature))
+      .map((feature) => `The feature ${feature} has no equivalent`),
+    ...app.formation.flatMap(({ type, size }) => {
+      const here = state.progress.formation.find((each) => each.type === type)?.size;
+      return size === null || here === parseSize(size)?.name
+        ? []
+        : [`${type} gets the size ${here}, because no host offers ${size}`];
+    }),
+    ...mapConfig(app).warnings,
+    ...situation(move),
+  ];
+}
+
+/** The cutover would notice this only after it has stopped the old app. */
+export async function certificateWarnings({ context, app }: Move): Promise<readonly string[]> {
+  if (!app.hasAutomaticCertificates || app.domains.length === 0) return [];
+  if ((await context.api.get('/kith/acme')).directory_url !== null) return [];
+  return [
+    'This cluster cannot order certificates. Before the cutover, an admin must run `kith certs:issuer:set EMAIL --agree`',
+  ];
+}
+
+function* situation({ app, state, options }: Move): Generator<string> {
+  const hasCopy = Object.keys(state.progress.marks).some((key) => key.startsWith('data:'));
+  if (app.code.length === 0) yield 'The source has no code to download';
+  if (app.isInMaintenance) yield 'The source is in maintenance mode. The app here is not';
+  if (!options.withData && !hasCopy && ownDatabases(app).length + app.volumes.length > 0)
+    yield 'Databases and volumes stay empty without --with-data';
+  if (options.isCutover) return;
+  if (app.volumes.some(({ stopsApp }) => stopsApp === true))
+    yield 'Only --cutover copies volumes, because reading one stops its dynos';
+  if (!options.isStopped && app.formation.some(({ type, quantity }) => type === 'web' && quantity > 0))
+    yield 'Web dynos run here too, with the real credentials of other services. Use --stopped if they do background work';
+}

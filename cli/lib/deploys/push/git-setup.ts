@@ -1,0 +1,109 @@
+import { existsSync } from 'node:fs';
+import { delimiter, join, resolve } from 'node:path';
+import { askHealth } from '../../api/peer-finder.ts';
+import { CliError } from '../../line/cli-error.ts';
+import type { Context } from '../../line/context.ts';
+import { git, isGitRepository, listRemotes, setRemote, type Remote } from './git.ts';
+import { shellQuote } from '../../print/quote.ts';
+
+/**
+ * The `http://HOST:PORT` that git pushes to: the API in use, or the TCP address of the agent behind the Unix socket.
+ * Prefers loopback for a local agent, because the host's address can change.
+ */
+export async function gitBase(context: Context): Promise<string> {
+  if (context.endpoint.kind === 'http') return context.endpoint.base;
+  const peers = await context.api.get('/kith/peers');
+  const address = peers.find((peer) => peer.self)?.addresses.api ?? null;
+  if (address === null) {
+    throw new CliError('The agent did not report its API address', {
+      hint: 'Specify it with --host HOST:PORT',
+    });
+  }
+  const near = `127.0.0.1:${address.slice(address.lastIndexOf(':') + 1)}`;
+  return `http://${(await isOfCluster(near, context)) ? near : address}`;
+}
+
+/** Another program could be listening on that port, so require a certificate from the cluster's CA. */
+async function isOfCluster(host: string, { api }: Context): Promise<boolean> {
+  const { ca_cert: ca } = await api.get('/kith/cluster');
+  if (ca === null) return false;
+  return (await askHealth({ kind: 'http', base: `https://${host}`, token: null, ca })) !== 'silent';
+}
+
+export function gitUrl(base: string, app: string): string {
+  return `${base}/${app}.git`;
+}
+
+/**
+ * The app's git remotes: those that point to the current peer, plus Kith's own remote even if it points to another
+ * peer. Other remotes are excluded because they could be same-named repositories on another service.
+ */
+export async function appRemotes(context: Context, app: string): Promise<readonly Remote[]> {
+  if (context.site !== null) return [];
+  const here = gitUrl(await gitBase(context), app);
+  const isToPeer = (url: string): boolean => url.startsWith('http') && url.endsWith(gitUrl('', app));
+  const remotes = await listRemotes(context.world);
+  return remotes.filter(({ name, url }) => url === here || (name === context.remote && isToPeer(url)));
+}
+
+/**
+ * Adds the remote to the current repository and configures `kith git:credentials` as its credential helper, so that no
+ * URL or repository file contains a token.
+ * @returns false outside a git repository
+ */
+export async function setUpGit(
+  context: Pick<Context, 'world' | 'remote' | 'endpoint'>,
+  base: string,
+  app: string,
+): Promise<boolean> {
+  const { world } = context;
+  if (!(await isGitRepository(world))) return false;
+  await setRemote(world, context.remote, gitUrl(base, app));
+  const key = `credential.${base}.helper`;
+  // The empty entry stops the user's other credential helpers from storing the token.
+  await git(world, 'config', '--local', '--unset-all', key);
+  await git(world, 'config', '--local', '--add', key, '');
+  await git(world, 'config', '--local', '--add', key, credentialHelper(context));
+  await findOthers(context);
+  return true;
+}
+
+/** The git remote helper that fails over to another peer when the remote's peer does not respond. */
+const TRANSPORT = 'git-remote-kith';
+
+/** Since version 2.29, git also finds a remote helper among its aliases. */
+const OLD_GIT = /^git version (1\.|2\.(1?\d|2[0-8])\.)/;
+
+/** Enables the remote helper where git can find it. Otherwise the remote uses plain HTTP, without failover. */
+async function findOthers({
+  world,
+  remote,
+  endpoint,
+}: Pick<Context, 'world' | 'remote' | 'endpoint'>): Promise<void> {
+  const folders = (world.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
+  const isOnPath = folders.some((folder) => existsSync(join(folder, TRANSPORT)));
+  // Only the helper keeps the token of a pinned login on TLS.
+  const isPinned = endpoint.kind === 'http' && endpoint.ca !== undefined;
+  const isAlias = !isOnPath && isPinned && !OLD_GIT.test((await git(world, 'version')) ?? '');
+  if (isAlias) await git(world, 'config', '--local', 'alias.remote-kith', `!${launcher()} git:transport`);
+  const key = `remote.${remote}.vcs`;
+  if (isOnPath || isAlias) await git(world, 'config', '--local', key, 'kith');
+  else await git(world, 'config', '--local', '--unset-all', key);
+}
+
+/** Options for one git command, which then gets its token for `origin` from Kith. */
+export function credentialSettings(context: Pick<Context, 'endpoint'>, origin: string): readonly string[] {
+  // The empty entry stops the user's other credential helpers from storing the token.
+  return ['', credentialHelper(context)].flatMap((helper) => ['-c', `credential.${origin}.helper=${helper}`]);
+}
+
+function launcher(): string {
+  return shellQuote(resolve(import.meta.dirname, '../../../kith'));
+}
+
+/** The command that git runs to get a token. */
+function credentialHelper({ endpoint }: Pick<Context, 'endpoint'>): string {
+  const data =
+    endpoint.kind === 'unix' && endpoint.dataDir !== null ? ` --data ${shellQuote(endpoint.dataDir)}` : '';
+  return `!${launcher()} git:credentials${data}`;
+}

@@ -1,0 +1,84 @@
+import { existsSync } from 'node:fs';
+import { sep } from 'node:path';
+import type { Layout } from '../../../../src/ledger/apps/layout.ts';
+import { orAbsent } from '../../api/or-absent.ts';
+import { CliError, UsageError } from '../../line/cli-error.ts';
+import type { Context } from '../../line/context.ts';
+
+const SETTINGS: readonly string[] = [
+  'folder',
+  'watch',
+  'context',
+  'dockerfile',
+  'procfile',
+] satisfies (keyof Layout)[];
+
+/** Null from an older agent. */
+export async function readLayout(context: Context): Promise<Layout | null> {
+  return await orAbsent(context.api.get(`/kith${await context.appPath('/layout')}`));
+}
+
+/** @param pairs `NAME=VALUE`; an empty value resets the setting */
+export async function changeLayout(context: Context, pairs: readonly string[]): Promise<Layout> {
+  if (pairs.length === 0) throw new UsageError(`Expected settings: ${SETTINGS.join(', ')}`);
+  const body = Object.fromEntries(pairs.map(parsePair));
+  const layout = await orAbsent(context.api.patch(`/kith${await context.appPath('/layout')}`, body));
+  if (layout !== null) return layout;
+  // Fails if it is the app that does not exist.
+  await context.api.get(await context.appPath());
+  throw new CliError('This agent is too old to build a folder of a repository', {
+    hint: 'Upgrade the cluster first',
+  });
+}
+
+/** @returns whether the app had another folder */
+export async function changeFolder(context: Context, folder: string): Promise<boolean> {
+  const before = await readLayout(context);
+  const after = await changeLayout(context, [`folder=${folder}`]);
+  return after.folder !== before?.folder;
+}
+
+export function layoutFacts(layout: Layout | null): Readonly<Record<string, string | undefined>> {
+  return {
+    Folder: layout?.folder ?? undefined,
+    Watch: layout?.watch.join(', ') || undefined,
+    Context: layout?.context ?? undefined,
+    Dockerfile: layout?.dockerfile ?? undefined,
+    Procfile: layout?.procfile ?? undefined,
+  };
+}
+
+export function printChangedLayout({ screen }: Context, layout: Layout): void {
+  if (screen.isJson) return screen.json(layout);
+  screen.facts({ ...layoutFacts(layout), Folder: layout.folder ?? "the repository's root" });
+  screen.note('This applies to the next build. Pushing the same commit again does not start one.');
+}
+
+/** If `dir` is the app's folder in a git repository, returns the repository's root. Otherwise returns `dir`. */
+export function repositoryAround(dir: string, layout: Layout | null): string {
+  const end = `/${layout?.folder}`.replaceAll('/', sep);
+  const root = dir.slice(0, -end.length);
+  const isInside =
+    layout?.folder != null && dir.endsWith(end) && existsSync(`${root}/.git`) && !existsSync(`${dir}/.git`);
+  return isInside ? root : dir;
+}
+
+/** Files that miss their volume are lost at the next restart. */
+export async function warnOfOtherHome(context: Context, mountPath: string): Promise<void> {
+  const layout = await readLayout(context);
+  if (layout?.folder == null || layout.context === 'folder') return;
+  const home = `/app/${layout.folder}`;
+  if (mountPath.startsWith('/app/') && !mountPath.startsWith(`${home}/`))
+    context.screen.note(
+      `If the build says that processes start in ${home}, their relative paths need a volume below that folder.`,
+    );
+}
+
+function parsePair(pair: string): readonly [string, unknown] {
+  const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(pair) ?? [];
+  if (name === undefined)
+    throw new UsageError(`Expected NAME=VALUE, got "${pair}"`, 'For example: folder=apps/web');
+  if (!SETTINGS.includes(name))
+    throw new UsageError(`Unknown setting "${name}"`, `Available settings: ${SETTINGS.join(', ')}`);
+  return [name, name === 'watch' ? value.split(/\s*,\s*/).filter(Boolean) : value || null];
+}

@@ -1,0 +1,173 @@
+import type { ReleaseResource } from '../../../../src/api/deploys/release.ts';
+import type { RestorePointResource, UpdateInfoResource } from '../../../../src/api/updates/update.ts';
+import {
+  defaultTarget,
+  describeDiscarded,
+  describeSkip,
+  fittingPoint,
+  newerCodeWarning,
+  versionsIn,
+} from '../../../../src/api/updates/way-back.ts';
+import { followRelease } from '../push/follow-release.ts';
+import { CliError } from '../../line/cli-error.ts';
+import { askYesOrNo, confirm } from '../../line/confirm.ts';
+import type { Context } from '../../line/context.ts';
+import { newestReleases, releaseName } from '../releases.ts';
+import { goBack } from './go-back.ts';
+import { readUpdates } from './points.ts';
+
+/** A script may have a terminal too, and must still get its rollback. */
+const ASK_MS = 60_000;
+
+export type RollbackWish = {
+  /** A release or a restore point. */
+  readonly to: string | undefined;
+  readonly data: 'restore' | 'leave' | 'offer';
+  readonly backsUp: boolean;
+  readonly confirmed: string | undefined;
+};
+
+type Releases = {
+  readonly target: ReleaseResource | undefined;
+  readonly skipped: readonly ReleaseResource[];
+  readonly current: ReleaseResource | undefined;
+  /** The release that undoes the rollback. */
+  readonly replaced: Pick<ReleaseResource, 'label' | 'office_label'> | undefined;
+};
+
+/** Rolls back the code, and the data only if the user asks for it, names a restore point, or agrees at a terminal. */
+export async function rollBack(context: Context, wish: RollbackWish): Promise<void> {
+  const { screen, world } = context;
+  const app = await context.app();
+  // Code also rolls back through an older agent, which shows no restore points.
+  const info = await readUpdates(context, app).catch((error: unknown) => {
+    if (wish.data === 'restore') throw error;
+    return null;
+  });
+  const named = info?.points.find(({ id }) => id === wish.to);
+  if (info && named && wish.data !== 'leave') return rollBackData(context, info, named, wish);
+  const label = named?.releases.find((each) => [each.app.name, each.app.id].includes(app))?.label;
+  const releases = await findReleases(context, label ?? wish.to);
+  const { current, target = current, skipped } = releases;
+  if (
+    /^v?\d/.test(wish.to ?? '') &&
+    target?.office_label !== undefined &&
+    target.office_label !== target.label
+  )
+    screen.warn(
+      `${target.label} is the site's own number. For the office's ${target.label}, pass office-${target.label}`,
+    );
+  const rollback = current && target && { current, target, skipped, isNamed: wish.to !== undefined };
+  const point = named ?? (info && rollback && fittingPoint(info, rollback));
+  if (wish.data === 'restore') {
+    if (info && point) return rollBackData(context, info, point, wish);
+    throw new CliError(`No restore point has the data of ${target?.label ?? app}. Nothing was changed`, {
+      hint: 'Choose a copy from `kith backups -a APP`, or leave out --with-data',
+    });
+  }
+  const warning = info && rollback && newerCodeWarning(info, rollback);
+  const hasData = info?.has_data === true;
+  const mayAsk =
+    wish.data === 'offer' && world.stdin.isTTY === true && world.stderr.isTTY === true && screen.isForPerson;
+  const asks = mayAsk && hasData && point?.obstacle === null;
+  if (asks) {
+    for (const text of [warning ?? [], info.cautions].flat()) screen.warn(text);
+    const question = 'Without an answer in a minute, only the code goes back.\nBring back the data too?';
+    if (await askYesOrNo(world, `${describeReturn(info, point, wish)}.\n${question}`, ASK_MS))
+      return returnTo(context, info, point, wish);
+  }
+  await rollBackCode(context, releases);
+  if (warning && !asks) screen.warn(warning);
+  if (hasData && point)
+    screen.warn(
+      point.obstacle === null
+        ? `To bring back the data of ${point.created_at} too, run: kith rollback ${point.id} --with-data -a ${app}`
+        : `The restore point ${point.id} cannot bring back the data. ${point.obstacle}`,
+    );
+  else if (warning) screen.warn('No restore point has the data of that time. See `kith backups -a APP`');
+}
+
+async function findReleases(context: Context, wanted: string | undefined): Promise<Releases> {
+  const { api } = context;
+  const appPath = await context.appPath();
+  const canary = (await api.get(`${appPath}/formation`)).find((entry) => entry.canary)?.canary;
+  const eligible = (await newestReleases(api, appPath, 50)).filter(
+    (release) => release.eligible_for_rollback,
+  );
+  // The release before a canary may be an earlier canary.
+  const name = wanted ?? (canary?.release || canary?.percent === 0 ? 'current' : undefined);
+  return {
+    ...(name === undefined
+      ? defaultTarget(eligible)
+      : { target: await api.get(`${appPath}/releases/${encodeURIComponent(name)}`), skipped: [] }),
+    // The newest release may have failed, and so never ran.
+    current: eligible[0],
+    replaced: canary?.stable ?? eligible[0],
+  };
+}
+
+async function rollBackCode(context: Context, { target, skipped, replaced }: Releases): Promise<void> {
+  const { api, screen } = context;
+  const [app, appPath] = [await context.app(), await context.appPath()];
+  if (target === undefined)
+    throw new CliError(`${app} has no release to roll back to`, { hint: 'See `kith releases -a APP`' });
+  if (!screen.isJson && skipped.length > 0) screen.note(describeSkip(skipped));
+  if (!screen.isJson && target.outcome?.state === 'failed')
+    screen.warn(`${target.label} has failed before. For other releases, see \`kith releases -a APP\``);
+  const made = await screen.progress(
+    `Rolling back ${screen.app(app)} to ${screen.paintErr.green(releaseName(screen, target))}`,
+    () => api.post(`${appPath}/releases`, { release: target.id }),
+    (release) => `done, ${releaseName(screen, release)}`,
+  );
+  const ended = await followRelease(context, appPath, made);
+  if (screen.isJson) return screen.json(ended);
+  const undo =
+    replaced === undefined || replaced.label === target.label
+      ? ''
+      : `\nTo undo it, run: kith rollback ${releaseName(screen, replaced)} -a APP`;
+  screen.warn(`Rollback affects code and config vars. Databases and volumes stay as they are.${undo}`);
+}
+
+async function rollBackData(
+  context: Context,
+  info: UpdateInfoResource,
+  point: RestorePointResource,
+  wish: RollbackWish,
+): Promise<void> {
+  if (point.obstacle !== null)
+    throw new CliError(`Cannot roll back to the restore point ${point.id}. ${point.obstacle}`, {
+      hint: 'Nothing was changed. For other copies, see `kith backups -a APP`',
+    });
+  for (const text of info.cautions) context.screen.warn(text);
+  await confirm(
+    context.world,
+    [info.name, await context.app()],
+    wish.confirmed,
+    describeReturn(info, point, wish),
+  );
+  await returnTo(context, info, point, wish);
+}
+
+async function returnTo(
+  context: Context,
+  { name }: UpdateInfoResource,
+  point: RestorePointResource,
+  { backsUp }: RollbackWish,
+): Promise<void> {
+  const { screen } = context;
+  const replaced = await goBack(context, await context.app(), point.id, backsUp);
+  if (screen.isJson) screen.json({ restored: point.id, restore_point: replaced });
+  else screen.line(`${name} is back at ${point.created_at}, with its data: ${versionsIn(point)}`);
+}
+
+function describeReturn(
+  info: UpdateInfoResource,
+  point: RestorePointResource,
+  { backsUp }: RollbackWish,
+): string {
+  return [
+    `The restore point ${point.id} brings back ${versionsIn(point)} with the data of that time`,
+    describeDiscarded(info, point.created_at),
+    backsUp ? 'Kith saves the present data first, so you can undo this' : 'You cannot undo this',
+  ].join('.\n');
+}

@@ -1,0 +1,29 @@
+import { kindOf } from '../../../../src/hosts/upgrades/finish/step-lists.ts';
+import { INSTALLATION_STEPS } from '../../../../src/hosts/upgrades/installation-steps.ts';
+import { SERVER_STEPS } from '../../../../src/hosts/upgrades/server-steps.ts';
+import { orAbsent } from '../../api/or-absent.ts';
+import { UsageError } from '../../line/cli-error.ts';
+import type { Context } from '../../line/context.ts';
+
+/** Tells a mistyped id from that of a step that is done. An office does not know its sites' servers and hosts. */
+export async function checkSubjects(
+  context: Context,
+  unlisted: readonly string[],
+  site: string | null,
+): Promise<void> {
+  for (const id of unlisted.filter((each) => each.includes(':'))) {
+    if (site !== null)
+      context.screen.warn(`${site} lists no step "${id}". It is done, or its name is wrong.`);
+    else if (!(await hasSubject(context, id)))
+      throw new UsageError(`Unknown step "${id}"`, 'See `kith upgrade:finish --dry-run`');
+  }
+}
+
+async function hasSubject({ api }: Context, id: string): Promise<boolean> {
+  const kind = kindOf({ id });
+  const subject = id.slice(kind.length + 1);
+  if (kind in INSTALLATION_STEPS) return (await api.get('/kith/peers')).some(({ name }) => name === subject);
+  if (!(kind in SERVER_STEPS) || subject === '') return false;
+  const servers = await orAbsent(api.get(`/kith/apps/${encodeURIComponent(subject)}/servers`));
+  return servers?.some(({ app }) => app.name === subject) === true;
+}

@@ -1,0 +1,91 @@
+import { PlatformError } from '../../errors.ts';
+import type { PeerId } from '../../ids.ts';
+import type { VolumeRecovery } from '../../interfaces/backups.ts';
+import { copiesOf, isSaved, type Present } from '../../ledger/backups/copies.ts';
+import type { RecordedCopy, SavedCopy } from '../../ledger/backups/copy-types.ts';
+import type { View } from '../../ledger/view.ts';
+import { writerOf } from '../../ledger/volumes/holders.ts';
+import { recoverCommand } from '../../ledger/volumes/recovery.ts';
+import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
+
+export type RecoverySource =
+  /** The mirror has taken over already. */
+  | { readonly tag: 'promoted' }
+  | { readonly tag: 'mirror'; readonly peer: PeerId; readonly at: number }
+  /** The mirror may be newer than any backup, and would be overwritten when its host returns. */
+  | { readonly tag: 'refused'; readonly error: PlatformError }
+  /** `backup` is the newest that surely has the volume and can be read. Null also if the volume's host is alive. */
+  | { readonly tag: 'backup'; readonly backup: SavedCopy | null };
+
+/** Chooses between a volume's mirror and its backups. */
+export function planRecovery(
+  view: View,
+  present: Present,
+  owned: OwnedVolume,
+  asked: Pick<VolumeRecovery, 'backup' | 'replaces'>,
+): RecoverySource {
+  const { app, volume } = owned;
+  const { from, handover, ready } = volume;
+  if (isReachable(present, writerOf(volume))) {
+    const hasTakenOver = handover !== undefined && from !== null && !isReachable(present, from.peer);
+    const wantsMirror = asked.backup === null || asked.backup.startsWith('live-');
+    return hasTakenOver && wantsMirror ? { tag: 'promoted' } : { tag: 'backup', backup: null };
+  }
+  // A failover took it from the replaced host. The user has not given up its new host.
+  if (ready && handover !== undefined && from !== null && asked.replaces === from.peer)
+    return { tag: 'promoted' };
+  if (!ready && from !== null && isReachable(present, from.peer)) return { tag: 'backup', backup: null };
+  const copies = volumeCopies(view, present, owned).filter(({ id }) => id === (asked.backup ?? id));
+  const backup =
+    copies
+      .filter(isSaved)
+      .find((copy) => isReachable(present, copy.peer) && (asked.backup !== null || !mayLack(copy))) ?? null;
+  const { peer = null, at = null } = copies.find(({ kind }) => kind === 'live') ?? {};
+  const holder = peer === null ? undefined : view.members.get(peer);
+  if (holder?.state !== 'member') return { tag: 'backup', backup };
+  const hasReported = present.peers.some((each) => each.peer === peer && each.facts !== null);
+  if (hasReported && isReachable(present, holder.peer))
+    return at !== null && latestInstant(at, present.now) >= (backup?.at ?? 0)
+      ? { tag: 'mirror', peer: holder.peer, at }
+      : { tag: 'backup', backup };
+  // A copy that nobody asked for must not be in the way. If it is newer, it becomes kept data when its host returns.
+  if (volume.mirror?.inherits === 'all' && backup !== null && !isInherited(backup))
+    return { tag: 'backup', backup };
+  const instead =
+    backup === null
+      ? ''
+      : `. To give its data up, run \`${recoverCommand(app, volume)} --from ${backup.id}\``;
+  const message = `Cannot recover volume "${volume.name}" of "${app.name}": its live copy is on "${holder.name}", which is not reachable`;
+  return {
+    tag: 'refused',
+    error: new PlatformError('unavailable', message, {
+      hint: `Start that host, then repeat the command${instead}`,
+    }),
+  };
+}
+
+export function volumeCopies(
+  view: View,
+  present: Present,
+  { app, volume }: OwnedVolume,
+): readonly RecordedCopy[] {
+  return copiesOf(view, { type: 'volume', app: app.id, name: volume.name }, present);
+}
+
+/** A null host stands for a bucket. */
+export function isReachable({ peers }: Present, host: PeerId | null): boolean {
+  return host === null || peers.some(({ peer, verdict }) => peer === host && verdict === 'alive');
+}
+
+export function mayLack(copy: SavedCopy): boolean {
+  return copy.kind === 'scheduled' && copy.mayLack === true;
+}
+
+/** A holder rounds ages over two minutes up to whole minutes, which must not make an older backup win. */
+function latestInstant(at: number, now: number): number {
+  return now - at > 120_000 ? at + 60_000 : at;
+}
+
+function isInherited(copy: SavedCopy): boolean {
+  return copy.kind === 'scheduled' && copy.stored.schedule.isInherited === true;
+}

@@ -1,0 +1,76 @@
+import { PROVIDER_VAR, serverVolume } from '../../lib/databases/servers.ts';
+import { activeBackupSchedules } from '../../ledger/backups/backup-duties.ts';
+import type { BackupRun, BackupSchedule } from '../../ledger/backups/backup-types.ts';
+import { allSnapshots, fileOfSnapshot, repositoryOfFile } from '../../ledger/backups/snapshots.ts';
+import type { View } from '../../ledger/view.ts';
+import { type AppVolume, isAmong, volumesOfSchedule } from './obstacles.ts';
+import { isOfficeTarget } from '../../ledger/backups/backup-sites.ts';
+
+/** A little under a week, so that the check keeps its weekday. */
+const CHECK_EVERY_MS = 6.5 * 24 * 3_600_000;
+/** Downloads from a bucket cost money, so a check reads a part of about this size. */
+const PART_BYTES = 2 * 1024 ** 3;
+/** Even the largest repository is read once a year. */
+const PARTS_MAX = 52;
+
+/** The backups in a repository, newest first. A backup of the cluster appears once for each of its snapshots. */
+export function snapshotsIn({ backups }: Pick<View, 'backups'>, repository: string): readonly BackupRun[] {
+  return backups.runs.flatMap((run) => {
+    const { file } = run;
+    if (file === null || repositoryOfFile(file) !== repository) return [];
+    if (file.snapshots === undefined) return run;
+    return allSnapshots(file.snapshots).map((each) => ({
+      ...run,
+      file: fileOfSnapshot({ ...file, name: repository }, each),
+    }));
+  });
+}
+
+export function isRepositoryInUse(view: View, name: string): boolean {
+  return (
+    snapshotsIn(view, name).length > 0 ||
+    activeBackupSchedules(view).some(({ repository }) => repository === name)
+  );
+}
+
+/** `subset` is the part to read, such as `2/5`, or null if no check is due. A part that failed is read again. */
+export function nextCheck(
+  view: Pick<View, 'backups'>,
+  schedule: string,
+  repository: string,
+  now: number,
+): { readonly subset: string | null; readonly passed: number } {
+  const found = view.backups.checks.get(schedule);
+  const last = found?.repository === repository ? found : undefined;
+  const passed = last?.passed ?? 0;
+  if (last?.error === null && Math.abs(now - last.at) < CHECK_EVERY_MS) return { subset: null, passed };
+  const bytes =
+    view.backups.runs.find(({ file }) => file !== null && repositoryOfFile(file) === repository)?.file
+      ?.bytes ?? 0;
+  const target = view.backups.schedules.get(schedule)?.target;
+  const isOverUplink = target !== undefined && isOfficeTarget(target);
+  const parts = isOverUplink ? PARTS_MAX : Math.min(PARTS_MAX, Math.max(1, Math.ceil(bytes / PART_BYTES)));
+  return { subset: `${(passed % parts) + 1}/${parts}`, passed };
+}
+
+export function isServerVolume({ app, volume }: AppVolume): boolean {
+  return app.config.has(PROVIDER_VAR) && serverVolume(app)?.id === volume.id;
+}
+
+/** A note on each volume that has a restic schedule and is also packed with the cluster, if `changed` is one of the two. */
+export function packedTwice(view: View, changed: BackupSchedule): readonly string[] {
+  const schedules = activeBackupSchedules(view).filter(({ isInherited }) => isInherited !== true);
+  return schedules
+    .filter(({ subject, repository }) => subject.type === 'cluster' && repository === undefined)
+    .flatMap((whole) => {
+      const names = (whole.id === changed.id ? schedules : [changed]).flatMap(({ subject, repository }) =>
+        subject.type === 'volume' && repository !== undefined ? [subject] : [],
+      );
+      return volumesOfSchedule(view, whole)
+        .filter((each) => isAmong(each, names))
+        .map(
+          ({ app, volume }) =>
+            `The cluster's schedule ${whole.id} also packs "${volume.name}" of "${app.name}", which stops its dynos. To leave it to restic, repeat that schedule with --without ${app.name}/${volume.name}`,
+        );
+    });
+}

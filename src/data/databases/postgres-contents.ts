@@ -1,0 +1,52 @@
+import { joined, peek } from '../../lib/collections/peek.ts';
+import { parseArchive, type DumpContents, type DumpEntry } from './postgres-archive.ts';
+import { SOURCE_COMMENT } from './postgres-locale.ts';
+
+export type OpenDump = {
+  /** Null if the dump is damaged or unknown, which PostgreSQL's tools report better. */
+  readonly contents: DumpContents | null;
+  readonly head: Buffer;
+  readonly tail: AsyncIterable<Uint8Array>;
+};
+
+/** The first bytes of a script from `pg_restore`. */
+export const SCRIPT_START = '--\n';
+/** A table takes 1 to 3 kB. */
+const HEAD_BYTES = { first: 1024 ** 2, max: 32 * 1024 ** 2 };
+const SCRIPT_ENTRY = /^-- Name: (.{1,63}); Type: (SCHEMA|EXTENSION); .*\n--\n\n(CREATE .*;\n)/gm;
+/** Schemas and extensions come first. Later text, such as a row, may only look like them. */
+const LATER_ENTRY = /^-- (?:Data for )?Name: .*; Type: (?!SCHEMA;|EXTENSION;|COMMENT;|COLLATION;)/m;
+
+/** Reads enough of an archive or script to know what it creates. */
+export async function openDump(
+  dump: AsyncIterable<Uint8Array>,
+  bytes: number = HEAD_BYTES.first,
+): Promise<OpenDump> {
+  const { head, tail } = await peek(dump, bytes);
+  const isScript = head.toString('latin1', 0, SCRIPT_START.length) === SCRIPT_START;
+  const contents = isScript ? parseScript(head) : parseArchive(head);
+  if (contents !== 'short') return { contents, head, tail };
+  if (head.length < bytes || bytes >= HEAD_BYTES.max) return { contents: null, head, tail };
+  return openDump(joined(head, tail), 2 * bytes);
+}
+
+/** Finds only the database, schemas and extensions. */
+function parseScript(head: Buffer): DumpContents {
+  const [start = ''] = head.toString('latin1').split(LATER_ENTRY, 1);
+  const [, create = ''] = new RegExp(`^${SCRIPT_START}${SOURCE_COMMENT}(.*)`).exec(start) ?? [];
+  const database = { type: 'DATABASE', name: '', schema: '', create, drop: '' };
+  return {
+    entries: [database, ...start.matchAll(SCRIPT_ENTRY).map(scriptEntry)],
+    edited(edit) {
+      const text = start.replace(
+        SCRIPT_ENTRY,
+        (...match: string[]) => edit(scriptEntry(match))?.create ?? '',
+      );
+      return Buffer.concat([Buffer.from(text, 'latin1'), head.subarray(start.length)]);
+    },
+  };
+}
+
+function scriptEntry([, name = '', type = '', create = '']: readonly string[]): DumpEntry {
+  return { type, name, schema: '', create, drop: '' };
+}

@@ -1,0 +1,81 @@
+import { isSameSealed } from '../../ledger/same-sealed.ts';
+import type { PeerId } from '../../ids.ts';
+import { activeBackupSchedules, backupRunsOf } from '../../ledger/backups/backup-duties.ts';
+import { findBackupSite, isOfficeTarget } from '../../ledger/backups/backup-sites.ts';
+import type { BackupSchedule } from '../../ledger/backups/backup-types.ts';
+import { hostOfTarget, isSamePlace } from '../../ledger/backups/describe-backup.ts';
+import { isDistrusted } from '../../ledger/thefts/exposed.ts';
+import type { View } from '../../ledger/view.ts';
+import { holdersOf, writerOf } from '../../ledger/volumes/holders.ts';
+import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
+import { bestFirst } from '../../hosts/nearness/best-first.ts';
+import { areNear, placesOf } from '../../hosts/nearness/places.ts';
+import { fitsNextBackup, type Room } from './room.ts';
+import { liveHost, type Sight } from './sight.ts';
+
+/** The host for a volume's backups. It changes only for a reason, because a new one needs all files again. */
+export function backupHost(
+  sight: Sight,
+  room: Room,
+  owned: OwnedVolume,
+  active: readonly BackupSchedule[],
+): PeerId | null {
+  const { view, peers } = sight;
+  const writer = writerOf(owned.volume);
+  const current = active.find(
+    ({ target }) => target.type === 'peer' && view.members.get(target.peer)?.state === 'member',
+  );
+  const known = current === undefined ? null : hostOfTarget(current.target);
+  if (current !== undefined && known !== null && known !== writer) {
+    const host = liveHost(sight, known);
+    const hasFailed = backupRunsOf(view, current.id)[0]?.error != null;
+    if (
+      !hasFailed ||
+      (host?.disk !== undefined && fitsNextBackup(view, current, host.disk, sight.bytesOf(owned)))
+    )
+      return known;
+  }
+  const places = placesOf(peers);
+  const hosts = peers
+    .flatMap(({ peer }) => liveHost(sight, peer) ?? [])
+    .filter(
+      ({ peer, draining }) =>
+        peer !== known && (peer === writer || !draining) && areNear(places, writer, peer),
+    )
+    .filter((host) => room.fits(host, [owned], 'backup'));
+  const [best] = bestFirst(hosts, [
+    ({ peer }) => peer !== writer,
+    ({ peer }) => !holdersOf(owned.volume).some((each) => each.peer === peer),
+    ({ disk }) => disk?.freeMiB ?? 0,
+  ]);
+  if (best !== undefined) room.promise(best, [owned]);
+  return best ?? known;
+}
+
+/**
+ * The user's schedule whose target and passphrase the policy borrows. There is none if the cluster is backed up to such
+ * a target: that backup has the data, or a user has left it out.
+ */
+export function outsideModel(view: View, active: readonly BackupSchedule[]): BackupSchedule | undefined {
+  const outside = activeBackupSchedules(view).filter(
+    (each) => each.isInherited !== true && isUsable(view, each),
+  );
+  if (outside.some(({ subject }) => subject.type === 'cluster')) return undefined;
+  const away = outside.filter(({ target }) => target.type !== 'directory');
+  const models = away.length > 0 ? away : outside;
+  const used = models.filter(({ target }) => active.some((each) => isSamePlace(each.target, target)));
+  return (
+    used.find(({ passphrase }) =>
+      active.some((each) => passphrase !== null && isSameSealed(passphrase, each.passphrase)),
+    ) ??
+    used[0] ??
+    models[0]
+  );
+}
+
+function isUsable(view: View, { target, passphrase }: BackupSchedule): boolean {
+  if (target.type === 'peer' || passphrase === null || isDistrusted(view, passphrase)) return false;
+  if (target.type === 'site')
+    return !isOfficeTarget(target) && findBackupSite(view, target.name) !== undefined;
+  return target.type === 's3' || view.members.get(target.peer)?.state === 'member';
+}

@@ -1,0 +1,179 @@
+import type { AppId, PeerId, VolumeId } from '../../ids.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { View } from '../../ledger/view.ts';
+import type { Volume } from '../../ledger/volumes/volume-types.ts';
+import { valuesWhere } from '../../lib/collections/from-values.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { holdersOf, mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
+import { seedOf } from '../live-copies/held-mirrors.ts';
+import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
+import { isInTrash } from '../../ledger/apps/trash/trashed-apps.ts';
+import { hasSoundWriter } from '../live-copies/has-sound-writer.ts';
+import { returningPlaces } from '../../ledger/apps/trash/awaited-data.ts';
+
+/**
+ * A copy of a volume on this peer's disk. A `live` copy can be mounted; an `arrived` copy was received and may become
+ * live. A complete mirror counts as arrived.
+ */
+export type HeldCopy = {
+  readonly volume: VolumeId;
+  readonly copy: string;
+  readonly state: 'live' | 'arrived';
+};
+
+/** A folder in this peer's trash. `copy` is null unless it is a whole copy. */
+export type TrashedCopy = { readonly volume: VolumeId; readonly copy: string | null };
+
+/** A volume task for this peer. If a crash interrupts a step, it is planned again after the restart. */
+export type VolumeStep =
+  /** Make the received copy live (or create an empty one for a new volume), then record that it is ready. */
+  | {
+      readonly tag: 'take';
+      readonly app: AppId;
+      readonly volume: VolumeId;
+      readonly copy: string;
+      readonly isNew: boolean;
+    }
+  | { readonly tag: 'return'; readonly app: AppId; readonly volume: VolumeId }
+  /** Turn the previous writer's copy, `source`, into the mirror. */
+  | { readonly tag: 'adopt'; readonly volume: VolumeId; readonly source: string; readonly copy: string }
+  /** Take a restored app's copy out of the trash. */
+  | { readonly tag: 'retrieve'; readonly volume: VolumeId; readonly copy: string }
+  /** Delete all that the trash has of a purged app's volume. */
+  | { readonly tag: 'erase'; readonly volume: VolumeId }
+  /** Release a hold that no running operation uses. */
+  | { readonly tag: 'release'; readonly app: AppId; readonly volume: VolumeId }
+  /** Discard a copy that the ledger no longer needs. An overruled one is set aside for the user. */
+  | {
+      readonly tag: 'discard';
+      readonly volume: VolumeId;
+      readonly copy: string;
+      readonly isOverruled?: true;
+      readonly wasFollower?: true;
+    };
+
+const appsWithVolumes = valuesWhere((app: App) => app.volumes.size > 0 || app.destroyedVolumes.size > 0);
+
+/**
+ * Plans this peer's volume tasks from the ledger and the copies on its disk. A volume's peer is its only writer, so the
+ * local view is authoritative. The last copy of a volume is kept until the ledger shows that another is ready.
+ * @param busy volumes that are being copied on this peer; they are skipped
+ */
+export function planVolumes(
+  view: View,
+  self: PeerId,
+  held: readonly HeldCopy[],
+  busy: ReadonlySet<VolumeId>,
+  trashed: readonly TrashedCopy[] = [],
+): readonly VolumeStep[] {
+  const steps: VolumeStep[] = [];
+  const kept = new Set<string>();
+  const overruled = new Set<string>();
+  const withRoles = new Set<VolumeId>();
+  // Keep copies of unknown volumes, because their ops may not have arrived yet.
+  const known = new Set<VolumeId>();
+  for (const { id: app, volumes, destroyedVolumes, destroyed, fate } of appsWithVolumes(view.apps)) {
+    for (const id of [...volumes.keys(), ...destroyedVolumes.keys()]) {
+      known.add(id);
+      if (fate?.tag === 'purged' && trashed.some(({ volume }) => volume === id))
+        steps.push({ tag: 'erase', volume: id });
+    }
+    if (destroyed) continue;
+    for (const volume of volumes.values()) {
+      for (const copy of copiesToKeep(volume, self)) kept.add(keyOf(volume.id, copy));
+      for (const copy of volume.overruled ?? []) overruled.add(copy);
+      if (volume.roles !== undefined) withRoles.add(volume.id);
+      if (busy.has(volume.id)) continue;
+      const first = fate === undefined ? [] : retrievals(volume, self, held, trashed);
+      steps.push(...(first.length > 0 ? first : stepsFor(view, app, volume, self, held)));
+    }
+  }
+  for (const { volume, copy, state } of held) {
+    // Received copies are ahead of the ledger, so they expire by age instead.
+    if (state === 'arrived' || !known.has(volume) || kept.has(keyOf(volume, copy)) || busy.has(volume))
+      continue;
+    steps.push({
+      tag: 'discard',
+      volume,
+      copy,
+      ...(overruled.has(copy) && { isOverruled: true }),
+      ...(withRoles.has(volume) && { wasFollower: true }),
+    });
+  }
+  return steps;
+}
+
+/**
+ * The volumes whose writer is away, has a failing disk, or has found damage, and those whose mirror is not verified.
+ * @param now wall ms; if omitted, no app leaves the trash
+ */
+export function volumesAtRisk(
+  view: View,
+  peers: readonly PeerStatus[],
+  now: number = 0,
+): readonly VolumeId[] {
+  const isSound = (app: AppId, volume: Volume): boolean => {
+    if (!hasSoundWriter(peers, volume) || mirrorStatus(peers, volume)?.isKnownWhole === false) return false;
+    const facts = peers.find(({ peer }) => peer === writerOf(volume))?.facts;
+    return !facts?.dynos.some((dyno) => dyno.app === app && dyno.replica?.fault === 'damaged');
+  };
+  return appsWithVolumes(view.apps).flatMap((app) =>
+    [...app.volumes.values()]
+      .filter((volume) =>
+        app.destroyed ? isInTrash(app, now) && !hasSoundWriter(peers, volume) : !isSound(app.id, volume),
+      )
+      .map(({ id }) => id),
+  );
+}
+
+function stepsFor(
+  view: View,
+  app: AppId,
+  volume: Volume,
+  self: PeerId,
+  held: readonly HeldCopy[],
+): readonly VolumeStep[] {
+  const { id, place, from, ready, hold } = volume;
+  const isLost = view.members.get(writerOf(volume))?.state === 'removed';
+  if (!ready && isLost && from?.peer === self) return [{ tag: 'return', app, volume: id }];
+  if (writerOf(volume) !== self) return adoptions(volume, self, held);
+  if (ready) return hold === null ? [] : [{ tag: 'release', app, volume: id }];
+  const isHere = held.some((each) => each.volume === id && each.copy === place.copy);
+  if (isHere || from === null)
+    return [{ tag: 'take', app, volume: id, copy: place.copy, isNew: from === null }];
+  return [{ tag: 'return', app, volume: id }];
+}
+
+/** The hold ends only after these. */
+function retrievals(
+  volume: Volume,
+  self: PeerId,
+  held: readonly HeldCopy[],
+  trashed: readonly TrashedCopy[],
+): readonly VolumeStep[] {
+  const { id } = volume;
+  return returningPlaces(volume).flatMap(({ peer, copy }) => {
+    const isIt = (each: TrashedCopy): boolean => each.volume === id && each.copy === copy;
+    return peer === self && trashed.some(isIt) && !held.some(isIt)
+      ? { tag: 'retrieve', volume: id, copy }
+      : [];
+  });
+}
+
+function adoptions(volume: Volume, self: PeerId, held: readonly HeldCopy[]): readonly VolumeStep[] {
+  const mirror = mirrorOf(volume);
+  const seed = held.find(({ copy, state }) => copy === seedOf(volume)?.copy && state === 'live');
+  if (!volume.ready || seed === undefined || mirror?.peer !== self) return [];
+  return [{ tag: 'adopt', volume: volume.id, source: seed.copy, copy: mirror.copy }];
+}
+
+/** A copy that could become the mirror stays until the new writer has chosen another host. */
+function copiesToKeep(volume: Volume, self: PeerId): readonly string[] {
+  const seed = (mirrorOf(volume)?.peer ?? self) === self ? seedOf(volume) : null;
+  const places = holdersOf(volume).concat(seed ?? [], volume.roles?.former ?? []);
+  return places.filter(({ peer }) => peer === self).map(({ copy }) => copy);
+}
+
+function keyOf(volume: VolumeId, copy: string): string {
+  return `${volume}.${copy}`;
+}

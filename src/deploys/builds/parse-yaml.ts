@@ -1,0 +1,73 @@
+import { isScalar, parseDocument, visit, type Document } from 'yaml';
+import { messageOf, PlatformError } from '../../errors.ts';
+
+/** Every scalar is a string, so `1.10` and `yes` stay as written. An empty value is '', and a key whose value is `null` is absent. */
+export type Yaml = string | readonly Yaml[] | { readonly [key: string]: Yaml };
+
+const CHARS_MAX = 100_000;
+/** Limits alias expansion, because a few lines can expand to billions of nodes. */
+const ALIASES_MAX = 100;
+const OPTIONS = {
+  schema: 'failsafe',
+  merge: true,
+  stringKeys: true,
+  prettyErrors: false,
+  logLevel: 'silent',
+} as const;
+
+/**
+ * Parses one YAML document.
+ * @param file the name to use in messages
+ * @throws PlatformError `build_failed` with the number of the invalid line
+ */
+export function parseYaml(text: string, file: string): Yaml {
+  if (text.length > CHARS_MAX) throw refused(file, `it has more than ${CHARS_MAX} characters`);
+  const document = parseWithColons(text);
+  const [error] = document.errors;
+  if (error !== undefined) {
+    const line = text.slice(0, error.pos[0]).split('\n').length;
+    throw new PlatformError('build_failed', `Cannot read line ${line} of ${file}: ${error.message}`, {
+      hint:
+        error.code === 'TAB_AS_INDENT'
+          ? 'Indent with spaces'
+          : 'Put quotes around a value that has a colon or begins with a special character',
+    });
+  }
+  try {
+    visit(document, { Pair: (_, { value }) => (isNull(value) ? visit.REMOVE : undefined) });
+    return (document.toJS({ maxAliasCount: ALIASES_MAX }) ?? '') as Yaml;
+  } catch (cause) {
+    // Too many aliases, or nesting too deep.
+    throw refused(file, messageOf(cause));
+  }
+}
+
+/** `key: value`, where the value has no quotes. */
+const PLAIN_PAIR = /^( *[\w.-]+: +)([^\s"'[{|>&*!#].*)$/;
+
+/** YAML rejects `web: echo a: b`, although the line can mean only one thing. Such values are read as if quoted. */
+function parseWithColons(text: string): Document.Parsed {
+  const document = parseDocument(text, OPTIONS);
+  const faults = document.errors
+    .filter(({ code }) => code === 'BLOCK_AS_IMPLICIT_KEY')
+    .map(({ pos }) => pos[0]);
+  if (faults.length === 0) return document;
+  const starts = new Set(faults);
+  const quoted = text.replaceAll(/^.+$/gm, (line, at: number) => {
+    const [, key = '', rest] = PLAIN_PAIR.exec(line) ?? [];
+    if (rest === undefined || !starts.has(at + key.length)) return line;
+    return key + JSON.stringify((rest.split(' #')[0] ?? '').trimEnd());
+  });
+  const second = parseDocument(quoted, OPTIONS);
+  return second.errors.length === 0 ? second : document;
+}
+
+function isNull(node: unknown): boolean {
+  if (!isScalar(node) || node.type !== 'PLAIN' || node.anchor !== undefined || node.tag !== undefined)
+    return false;
+  return /^(?:~|null|Null|NULL)$/.test(node.source ?? '');
+}
+
+function refused(file: string, reason: string): PlatformError {
+  return new PlatformError('build_failed', `Cannot read ${file}: ${reason}`);
+}

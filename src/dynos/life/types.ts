@@ -1,0 +1,123 @@
+import type { Hlc } from '../../ledger/hlc.ts';
+import type { BlobId, DynoId } from '../../ids.ts';
+import type { DynoAddress } from '../../interfaces/runtime.ts';
+import type { HealthCheck, Outcome } from '../../ledger/health-checks/check-types.ts';
+import type { Now } from '../../step.ts';
+import type { WantedSlot } from '../placement/types.ts';
+import type { ReplicaFact, ServerTrouble } from '../../lib/reports/replica.ts';
+import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
+
+/** The lifecycle state of one dyno on this peer, from claim to `gone`. Times are in mono ms. */
+export type DynoLife = {
+  readonly dyno: DynoId;
+  readonly slot: WantedSlot;
+  readonly claimedAt: Hlc;
+  /** Wall ms of the last phase change. */
+  readonly since: number;
+  /** When the process was launched. `mono` is negative if that was before the agent started. */
+  readonly launchedAt: Now;
+  /** The dyno is due for its daily replacement; see `cycling.ts`. */
+  readonly isCycling: boolean;
+  /** Consecutive crashes before this start. */
+  readonly crashes: number;
+  /** The cause of the last crash, such as `exited with status 1`; absent before the first crash. */
+  readonly lastEnd?: string;
+  /** Why a health check does not pass now. */
+  readonly checkProblem?: string | null;
+  /** Where our router connects to the dyno; null if it does not listen. */
+  readonly address: DynoAddress | null;
+  /** A singleton's fencing token, once it has a lease. */
+  readonly token?: number;
+  /** The published use of an unsized dyno. A new dyno starts with the figure of the one before. */
+  readonly usedMiB?: number;
+  readonly replica?: ReplicaFact;
+  readonly next?: NextSlug;
+  readonly trouble?: ServerTrouble | null;
+  readonly state: DynoState;
+};
+
+/** The slug of a replacement that waits for this dyno to exit. `problem` is why the latest attempt failed. */
+export type NextSlug = { readonly slug: BlobId; readonly failures: number; readonly problem?: string } & (
+  | { readonly stage: 'due' | 'preparing' | 'prepared' }
+  | { readonly stage: 'failed'; readonly retryAt: number }
+);
+
+export type DynoState =
+  | { readonly tag: 'fetching'; readonly deadline: number }
+  /** The dyno has its slug and waits for a lease. `why` is null until a request has failed. */
+  | { readonly tag: 'leasing'; readonly why: LeaseWait | null }
+  | { readonly tag: 'starting'; readonly deadline: number; readonly isChecking?: true }
+  | { readonly tag: 'up'; readonly at: number }
+  /** Removed from all route tables, and waiting for open requests to finish. */
+  | { readonly tag: 'draining'; readonly deadline: number; readonly isUrgent?: true }
+  /** SIGTERM was sent. SIGKILL follows at `killAt`, sets `killed`, and repeats every 5 s until the dyno exits. */
+  | {
+      readonly tag: 'stopping';
+      readonly killAt: number;
+      readonly killed: boolean;
+      /** The dyno has failed a health check, and is `crashed` once it exits. */
+      readonly isUnhealthy?: true;
+    }
+  | { readonly tag: 'crashed'; readonly retryAt: number }
+  | { readonly tag: 'gone' };
+
+/** A dyno that cannot start until the old one has exited. `isHere`: it then starts on this peer, at once. */
+export type Replacement = { readonly slot: WantedSlot; readonly isHere: boolean };
+
+export type LeaseEvent =
+  /** The dyno's leases were granted or renewed. `until` is the host's uptime in ms. Only a singleton has a token. */
+  | { readonly tag: 'leased'; readonly token?: number; readonly until: number }
+  | { readonly tag: 'leaseEnding'; readonly why: string };
+
+export type DynoEvent =
+  /** The slug is still being fetched or unpacked. */
+  | { readonly tag: 'preparing' }
+  | { readonly tag: 'slug'; readonly ok: boolean; readonly reason?: string }
+  | { readonly tag: 'started'; readonly address: DynoAddress | null }
+  /** The dyno accepts connections at this address. */
+  | { readonly tag: 'ready'; readonly address: DynoAddress }
+  | {
+      readonly tag: 'exited';
+      readonly status: number | null;
+      readonly signal: string | null;
+      readonly outOfMemory: boolean;
+    }
+  /** The dyno could not start, for example because of a missing slug, lack of memory or a runtime error. */
+  | { readonly tag: 'failed'; readonly reason: string }
+  | LeaseEvent
+  | { readonly tag: 'leaseDenied'; readonly why: LeaseWait }
+  /** The answer to a `probe` effect. `src/peer/dynos/health-part.ts` turns such answers into the next three events. */
+  | { readonly tag: 'probed'; readonly index: number; readonly outcome: Outcome }
+  | { readonly tag: 'checkProblem'; readonly problem: string | null }
+  | { readonly tag: 'healthy' }
+  | { readonly tag: 'unhealthy'; readonly why: string }
+  | { readonly tag: 'measured'; readonly memoryMiB: number }
+  | { readonly tag: 'replica'; readonly fact: ReplicaFact | null }
+  | { readonly tag: 'trouble'; readonly trouble: ServerTrouble | null }
+  | { readonly tag: 'stop'; readonly next?: Replacement }
+  | { readonly tag: 'nextPrepared'; readonly slug: BlobId; readonly problem?: string }
+  /** Placement no longer stops the dyno, for example after a rollback. */
+  | { readonly tag: 'spared' }
+  /** The dyno is due for its daily replacement. */
+  | { readonly tag: 'cycle' }
+  /** The router has no more open requests for the dyno. */
+  | { readonly tag: 'drained' }
+  | { readonly tag: 'tick' };
+
+export type DynoEffect =
+  /** `isAwaited`: the app is waking, so a request may be waiting for this dyno. */
+  | { readonly tag: 'fetchSlug'; readonly isAwaited?: true }
+  /** Tell the dyno's guard when to kill it, as the host's uptime in ms. */
+  | { readonly tag: 'guard'; readonly until: number }
+  | { readonly tag: 'start' }
+  /** Run a health check once, and answer with exactly one `probed` event. */
+  | { readonly tag: 'probe'; readonly index: number; readonly check: HealthCheck }
+  /** Tell the next agent whether it may adopt the dyno as `up`. */
+  | { readonly tag: 'saveHealth'; readonly isHealthy: boolean }
+  /** Ask the router to report when the last request has finished. With `isUrgent`, it ends streams. */
+  | { readonly tag: 'drain'; readonly isUrgent?: true }
+  /** Fetch and unpack the replacement's slug. Answer with `nextPrepared`, which has a `problem` after a failure. */
+  | { readonly tag: 'prepareNext'; readonly slot: WantedSlot }
+  | { readonly tag: 'signal'; readonly signal: 'SIGTERM' | 'SIGKILL' }
+  /** A `heroku[web.1]` log line, in Heroku's wording. */
+  | { readonly tag: 'log'; readonly text: string };

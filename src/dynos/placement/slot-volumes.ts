@@ -1,0 +1,94 @@
+import { isHeldByJob, runningJob } from '../../ledger/restore-points/points.ts';
+import type { PeerId } from '../../ids.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { digest } from '../../ledger/codec.ts';
+import type { View } from '../../ledger/view.ts';
+import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
+import { lostVolumeText, lostWith, mirrorHostName } from '../../ledger/volumes/lost-volume.ts';
+import { mountedBy, shareKey, sharesFrom } from '../../ledger/volumes/shares.ts';
+import type { Volume, VolumeShare } from '../../ledger/volumes/volume-types.ts';
+import type { SlotVolume } from './types.ts';
+import { isRestoring } from '../../ledger/images/image-trial.ts';
+
+type Apps = Pick<View, 'members' | 'apps'>;
+
+/** The `SlotVolume.stopped` text for each kind of hold. */
+const HOLDS = { move: 'is being moved', backup: 'is being backed up', restore: 'is being restored' } as const;
+
+/** The volumes that a process type's dynos mount, including its one-off dynos. */
+export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolume[] {
+  return mountedBy(view, app, type)
+    .flatMap(({ owner, volume, path, share }): readonly SlotVolume[] => {
+      if (owner === null || volume === null) return share === null ? [] : [missing(share)];
+      const { id, name, place } = volume;
+      return [
+        {
+          volume: id,
+          name,
+          ...place,
+          host: view.members.get(place.peer)?.name,
+          path,
+          ...(sharesFrom(view, owner.id, id).length > 0 && { isShared: true }),
+          ...(share?.isReadOnly === true && { isReadOnly: true }),
+          ...(owner.id !== app.id && { owner: owner.name }),
+          ...(volume.from !== null && volume.from.peer !== writerOf(volume) && { left: volume.from.peer }),
+          ...(volume.replication === undefined && { isGuarded: true }),
+          ...(failsOver(volume) && { isLeased: true }),
+          ...(volume.hold === 'backup' && lostWith(view, volume) === null && { isInBackup: true }),
+          // A job that ran between two tries of the restore would lose its writes.
+          stopped: whyStopped(view, owner, volume) ?? whyAppIsHeld(app),
+        },
+      ];
+    })
+    .sort((a, b) => (`${a.volume}${a.path}` < `${b.volume}${b.path}` ? -1 : 1));
+}
+
+/** A command such as `kith volumes:info data -a notes`. */
+export function volumeCommand(verb: 'info' | 'recover', { name, owner = 'APP' }: SlotVolume): string {
+  return `kith volumes:${verb} ${name} -a ${owner}`;
+}
+
+/** Extends a slot's generation, so that a changed share or a restored volume replaces its dyno. See also `followMode`. */
+export function sharesMark(
+  view: Apps,
+  app: App,
+  type: string,
+  isLeased: (volume: Volume) => boolean = failsOver,
+): string {
+  const marks = mountedBy(view, app, type).flatMap(({ share, volume }) => [
+    ...(share === null ? [] : [`${share.by}/${volume?.place.copy}`]),
+    ...(volume !== null && isLeased(volume) ? [`lease/${volume.id}`] : []),
+  ]);
+  return marks.length === 0 ? '' : `.${digest(marks.sort().join(' ')).slice(0, 8)}`;
+}
+
+/** Keeps the dynos stopped, because they would otherwise write to a folder that is deleted with them. */
+function missing(share: VolumeShare): SlotVolume {
+  const { volume, path } = share;
+  const stopped = `no longer exists. Run \`kith volumes:unshare ${shareKey(share)} -a APP\``;
+  return { volume, name: path, peer: '' as PeerId, copy: '', path, isShared: true, stopped };
+}
+
+function whyStopped(view: Apps, app: App, volume: Volume): string | null {
+  const host = lostWith(view, volume);
+  if (host !== null) {
+    // The slot of a server with a follower sees only its own copy of the volume.
+    const whole = view.apps.get(app.id)?.volumes.get(volume.id) ?? volume;
+    if (lostWith(view, whole) === null) return `was on the removed host "${host}", but has a second copy`;
+    const { found, hint } = lostVolumeText(app.name, volume.name, host, mirrorHostName(view, volume));
+    return `${found}. ${hint}`;
+  }
+  const taker = volume.mirror?.roles?.primary ?? volume.place;
+  if (taker.copy !== volume.place.copy) {
+    const stay = `kith volumes:replicate ${volume.name} --failover manual -a ${app.name}`;
+    return `is failing over to "${view.members.get(taker.peer)?.name}". If that host is dead, run \`${stay}\``;
+  }
+  if (volume.hold !== null) return HOLDS[volume.hold];
+  return volume.ready ? null : 'is not on its peer yet';
+}
+
+function whyAppIsHeld(app: App): string | null {
+  const job = runningJob(app);
+  if (isRestoring(app) || job?.stage === 'restoring') return HOLDS.restore;
+  return isHeldByJob(app) ? HOLDS.backup : null;
+}

@@ -1,0 +1,106 @@
+import type { BlobId } from '../../ids.ts';
+import { findAddonById } from '../../ledger/addons/attachments.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { targetsLeft } from '../../ledger/pipelines/pipeline-duties.ts';
+import {
+  backupsInReach,
+  dumpsInReach,
+  latestSlugs,
+  pointDumps,
+  slugsInReach,
+  uploadsInReach,
+} from '../../ledger/reach.ts';
+import { blobsOfSlug, bundlesOfSlug } from '../../ledger/releases/blobs-of-slug.ts';
+import { blobsOfTags } from '../../ledger/registry/fold-registry.ts';
+import { latestPush } from '../../ledger/releases/latest-push.ts';
+import { blobsForSites } from '../../ledger/rollouts/rollouts.ts';
+import type { View } from '../../ledger/view.ts';
+import { OUTPUTS_IN_REACH } from '../../ledger/releases/recent.ts';
+import { newestReleases } from '../../ledger/releases/release-history.ts';
+import { isInTrash } from '../../ledger/apps/trash/trashed-apps.ts';
+import { wasReady } from '../../ledger/apps/trash/heirs.ts';
+
+/**
+ * Blobs that the ledger still needs ("in reach"): stack images, slugs available for rollback, git bundles, build
+ * output, backups, dumps of destroyed add-ons, and the inputs of unfinished promotions and app setups.
+ * @param now wall ms; if omitted, nothing expires by age
+ * @param isKept whether a destroyed app's blobs count
+ */
+export function blobsInReach(view: View, now = 0, isKept: typeof isInTrash = isInTrash): ReadonlySet<BlobId> {
+  const inReach = new Set<BlobId>([...view.stacks.values()].map(({ blob }) => blob));
+  for (const blob of Object.values(view.upgrade?.bundles ?? {})) inReach.add(blob);
+  for (const { blob } of Object.values(view.upgrade?.signed?.files ?? {})) inReach.add(blob);
+  for (const blob of blobsForSites(view)) inReach.add(blob);
+  for (const app of view.apps.values()) {
+    for (const blob of dumps(view, app, now)) inReach.add(blob);
+    if (app.destroyed && !isKept(app, now)) continue;
+    const slugs = slugsInReach(app).flatMap(blobsOfSlug);
+    const backups = backupsInReach(app)
+      .map(({ archive }) => archive)
+      .concat(pointDumps(app));
+    const sources = app.setup?.settled === null ? [app.setup.source] : [];
+    const uploads = uploadsInReach(app)
+      .concat(app.ordered?.staged?.slug ?? [])
+      .flatMap(blobsOfSlug);
+    const pushed = blobsOfTags(app.imageTags).map(({ id }) => id);
+    const variants = app.recent.variants.flatMap(({ variant }) => blobsOfSlug(variant));
+    const archives = latestSlugs(app)
+      .slice(0, 1)
+      .flatMap(({ recipe }) => recipe?.archive ?? []);
+    const all = [slugs, variants, archives, bundles(app), outputs(app), backups, sources, uploads, pushed];
+    for (const blob of all.flat()) inReach.add(blob);
+  }
+  for (const blob of [...promotedBlobs(view), ...failedSetupOutputs(view)]) inReach.add(blob);
+  for (const { file } of view.backups.runs) if (file?.name === null) inReach.add(file.sha256);
+  return inReach;
+}
+
+/** Maps each slug and git bundle that was released after `since` (wall ms) to the newest slug of its app. */
+export function successorsOf(view: View, since = 0): ReadonlyMap<BlobId, BlobId> {
+  const successors = new Map<BlobId, BlobId>();
+  for (const app of view.apps.values()) {
+    const [newest] = latestSlugs(app);
+    if (newest === undefined) continue;
+    for (const { slug, createdAt } of newestReleases(app)) {
+      if (createdAt < since) break;
+      if (slug === null || slug.id === newest.id) continue;
+      for (const blob of [slug.id, ...bundlesOfSlug(slug)]) successors.set(blob, newest.id);
+    }
+  }
+  return successors;
+}
+
+/** Unexpired dumps of the app's destroyed add-ons, plus dumps of any age that new add-ons are or may be restored from. */
+function dumps(view: View, app: App, now: number): readonly BlobId[] {
+  const sources = [...app.addons.values()].flatMap((addon) => {
+    const isUnfilled = addon.isHeir === true && !wasReady(addon) && isInTrash(app, now);
+    const from = addon.state === 'provisioning' || isUnfilled ? addon.from : null;
+    return (from && findAddonById(view, from)) ?? [];
+  });
+  return [...dumpsInReach(app, now), ...sources].flatMap(({ dump }) => dump?.stored?.archive ?? []);
+}
+
+/** A promoted slug is kept until every target has a release of it, even if the source app is destroyed. */
+function promotedBlobs(view: View): readonly BlobId[] {
+  return [...view.promotions.values()]
+    .filter((promotion) => targetsLeft(view, promotion).length > 0)
+    .flatMap(({ slug }) => blobsOfSlug(slug));
+}
+
+/** Build output of failed app setups. Their apps are destroyed, but the output explains the failure. */
+function failedSetupOutputs(view: View): readonly BlobId[] {
+  return [...view.apps.values()]
+    .filter(({ destroyed, setup }) => destroyed && setup?.settled?.status === 'failed')
+    .sort((a, b) => (b.setup?.createdAt ?? 0) - (a.setup?.createdAt ?? 0))
+    .slice(0, OUTPUTS_IN_REACH)
+    .flatMap(({ builds }) => [...builds.values()].flatMap(({ output }) => output ?? []));
+}
+
+function bundles(app: App): readonly BlobId[] {
+  // Rollbacks put older slugs first, but the branch stays at the latest push.
+  return [latestPush(app)?.bundles ?? [], ...app.recent.bundles.map(({ chain }) => chain)].flat();
+}
+
+function outputs({ recent }: App): readonly BlobId[] {
+  return [...recent.buildOutputs, ...recent.releaseOutputs].map(({ id }) => id);
+}

@@ -1,0 +1,23 @@
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { revisionOf, sleepsAfterMs } from '../../ledger/apps/autosleep.ts';
+import { isAsleep, laterNap, NEVER_SLEPT, type Nap } from './nap.ts';
+import type { Verdict } from '../../facts.ts';
+
+/** The app's sleep according to the peers' facts. Null if it is awake, or a change is about to wake it. */
+export function reportedSleep(app: App, statuses: readonly PeerStatus[]): Nap | null {
+  if (sleepsAfterMs(app) === null) return null;
+  const nap = statuses
+    .flatMap(({ facts }) => facts?.sleep?.[app.id] ?? [])
+    .reduce<Nap>(laterNap, NEVER_SLEPT);
+  return isAsleep(nap) && nap.revision >= revisionOf(app) ? nap : null;
+}
+
+/** Whether the peer's agent or router is too old to wake apps. No app sleeps while such a peer takes requests. */
+export function preventsSleep({ facts, verdict }: Pick<PeerStatus, 'facts' | 'verdict'>): boolean {
+  return facts !== null && facts.sleep === undefined && !isLost(verdict);
+}
+
+export function isLost(verdict: Verdict): boolean {
+  return verdict === 'down' || verdict === 'gone';
+}

@@ -1,0 +1,183 @@
+import { isInTouch } from '../../../deploys/images/may-update.ts';
+import { isHeldByJob } from '../../../ledger/restore-points/points.ts';
+import { liveApps } from '../../../api/app.ts';
+import { slotDyno } from '../../../api/dynos/slot-dyno.ts';
+import { peerRef } from '../../../api/peer-names.ts';
+import { hostCount } from '../../../api/survival/live-copy.ts';
+import type { PeerFacts } from '../../../facts.ts';
+import { parseSlotKey, type SlotKey } from '../../../ids.ts';
+import type { PeerStatus } from '../../../interfaces/local-peer.ts';
+import { describeRun } from '../../../dynos/jobs/describe-run.ts';
+import { latestResult } from '../../../dynos/jobs/history.ts';
+import type { App } from '../../../ledger/apps/app-types.ts';
+import { isSingleton, quantityOf } from '../../../ledger/apps/placement-rules.ts';
+import { jobsOf } from '../../../ledger/jobs/jobs-of.ts';
+import type { View } from '../../../ledger/view.ts';
+import { mountedBy } from '../../../ledger/volumes/shares.ts';
+import type { Volume } from '../../../ledger/volumes/volume-types.ts';
+import { CRASHES_FORGIVEN_MS } from '../../../lib/limits/crashes.ts';
+import { NORMAL_WAIT_MS_MAX } from '../../../lib/limits/lease-waits.ts';
+import { processHealth } from '../../metrics/process-health.ts';
+import type { Unplaced } from '../../../dynos/placement/types.ts';
+import { DOWN_MS, REPAIR_MS } from '../alarm-rules.ts';
+import { hadOutage } from '../host-effects.ts';
+import type { NamedDyno } from '../kinds/apps.ts';
+import type { Problem } from '../problem-types.ts';
+import { problem } from '../problem.ts';
+import { liveFacts, type OwnSight } from '../sight.ts';
+import { jobName } from '../../../lib/text/job-name.ts';
+
+const SLOW_START_MS = 60_000;
+const ERRORS_COUNT_MS = 3_600_000;
+
+/** A peer may report 100 problems in all. */
+const SLOW_STARTS_MAX = 10;
+
+export function* appOutages(
+  { view, statuses, runsOf, errorRates, now }: OwnSight,
+  app: App,
+): Generator<Problem> {
+  const { id, name } = app;
+  for (const { type, wanted, up, dynos } of processHealth(app, statuses)) {
+    if (app.maintenance || wanted === 0 || up > 0) continue;
+    const isExpected =
+      (isHeldByJob(app) && isInTouch(view, app, statuses)) ||
+      dynos.some(({ phase, crashes }) => phase !== 'crashed' && crashes === 0) ||
+      mountedBy(view, app, type).some(({ volume }) => volume && isMoving(volume, now));
+    yield problem('app_down', { app: name, type, process: `${id}/${type}`, isExpected });
+  }
+  for (const job of jobsOf(app)) {
+    const last = latestResult(runsOf(job.id));
+    if (last === undefined || last.state === 'succeeded') continue;
+    const why = describeRun(job, last);
+    yield problem('job_failed', { app: name, appId: id, id: job.id, name: jobName(job), why });
+  }
+  const rate = errorRates.get(id);
+  if (rate?.tag !== 'failing') return;
+  const found = problem('app_errors', { ...rate, app: name, id });
+  // The errors of an outage remain an app's latest answers until someone visits it again.
+  yield hadOutage(view, now - ERRORS_COUNT_MS, now)
+    ? { ...found, holdMs: 2 * REPAIR_MS, isMuted: rate.isPaused === true }
+    : found;
+}
+
+/** Includes the time that its dynos need to follow it. */
+function isMoving({ hold, ready, handover }: Volume, now: number): boolean {
+  return hold !== null || !ready || (handover !== undefined && Math.abs(now - handover.at) < DOWN_MS);
+}
+
+/** Reports crashing dynos with their last exit, and dynos that cannot be placed for another reason. */
+export function dynoProblems(
+  view: View,
+  statuses: readonly PeerStatus[],
+  unplaced: readonly Unplaced[],
+  now: number,
+): readonly Problem[] {
+  const live = liveFacts(statuses);
+  const crashing = new Map(live.flatMap((facts) => [...crashesAt(view, facts, now)]));
+  const moved = new Map(
+    live.flatMap((facts) => movedFrom(view, facts)).filter(([slot]) => !crashing.has(slot)),
+  );
+  return [
+    ...crashing.values(),
+    ...moved.values(),
+    ...live.flatMap((facts) => [...unreadyDynos(view, facts)]),
+    ...unplaced
+      .filter(({ slot }) => !crashing.has(slot))
+      .map((each) => unplacedProblem(view, live, each, now)),
+    ...liveApps(view).flatMap((app) => fragileSingletons(view, app)),
+  ];
+}
+
+/** Reports dynos that take long to come up. Each peer checks its own, because `since` is by its clock. */
+export function slowStarts(view: View, { name, dynos, waits }: PeerFacts, now: number): readonly Problem[] {
+  return dynos
+    .filter(
+      ({ phase, since }) => (phase === 'fetching' || phase === 'starting') && now - since > SLOW_START_MS,
+    )
+    .filter(({ slot }) => waits?.[slot] === undefined)
+    .slice(0, SLOW_STARTS_MAX)
+    .map(({ slot, phase, since }) => {
+      const [isFetching, seconds] = [phase === 'fetching', Math.round((now - since) / 1_000)];
+      return problem('dyno_slow_start', { ...namedDyno(view, slot), host: name, isFetching, seconds });
+    });
+}
+
+/** Warns about the app's singletons if the cluster has exactly two hosts. */
+export function fragileSingletons(view: View, app: App): readonly Problem[] {
+  return [...app.formation.keys()]
+    .filter((type) => isSingleton(app, type) && quantityOf(app, type) > 0 && hostCount(view) === 2)
+    .map((type) => problem('singleton_needs_both_hosts', { app: app.name, type }));
+}
+
+/**
+ * Ignores a single crash that a restart fixed. Reports a dyno that is down or has crashed repeatedly, until it has
+ * stayed up for `CRASHES_FORGIVEN_MS`.
+ */
+function* crashesAt(
+  view: View,
+  { peer, dynos, ends }: PeerFacts,
+  now: number,
+): Generator<[SlotKey, Problem]> {
+  for (const { slot, crashes, phase, since } of dynos) {
+    const isForgiven = crashes <= 1 || (phase === 'up' && now - since >= CRASHES_FORGIVEN_MS);
+    if (phase !== 'crashed' && isForgiven) continue;
+    const host = peerRef(view, peer).name;
+    yield [slot, problem('dyno_crashing', { ...namedDyno(view, slot), host, crashes, end: ends?.[slot] })];
+  }
+}
+
+/**
+ * The next host counts crashes from zero. Without this, a dyno that crashes everywhere would look healthy after each
+ * move, and never cause an alarm. See `src/dynos/placement/resting.ts`.
+ */
+function movedFrom(view: View, { peer, shy, dynos }: PeerFacts): readonly [SlotKey, Problem][] {
+  return shy
+    .filter((slot) => !dynos.some((dyno) => dyno.slot === slot))
+    .map((slot) => [
+      slot,
+      problem('dyno_crashing', {
+        ...namedDyno(view, slot),
+        host: peerRef(view, peer).name,
+        crashes: 'moved',
+      }),
+    ]);
+}
+
+function* unreadyDynos(
+  view: View,
+  { name: host, dynos, checkProblems, slugWaits }: PeerFacts,
+): Generator<Problem> {
+  for (const { slot, dyno } of dynos) {
+    const [check, slug = ''] = [checkProblems?.[dyno], slugWaits?.[dyno]];
+    if (check !== undefined)
+      yield problem('health_check_failing', { ...namedDyno(view, slot), host, why: check });
+    if (slug !== '') yield problem('release_not_fetched', { ...namedDyno(view, slot), host, why: slug });
+  }
+}
+
+function unplacedProblem(
+  view: View,
+  live: readonly PeerFacts[],
+  { slot, tag, reason, peers }: Unplaced,
+  now: number,
+): Problem {
+  const isOverdue =
+    tag === 'normal-wait' &&
+    !live.some(({ dynos }) =>
+      dynos.some((dyno) => dyno.slot === slot && now - dyno.since < NORMAL_WAIT_MS_MAX),
+    );
+  return problem('dyno_unplaced', {
+    ...namedDyno(view, slot),
+    type: parseSlotKey(slot).type,
+    isFollower: slotDyno(view, slot).isFollower,
+    tag: isOverdue ? 'lease' : tag,
+    reason,
+    hosts: peers.map((peer) => peerRef(view, peer).name),
+  });
+}
+
+function namedDyno(view: View, slot: SlotKey): NamedDyno {
+  const { app, type, index } = slotDyno(view, slot);
+  return { dyno: `${type}.${index}`, app: view.apps.get(app)?.name ?? app, process: `${app}/${type}` };
+}

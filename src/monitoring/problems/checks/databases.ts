@@ -1,0 +1,135 @@
+import { peerRef } from '../../../api/peer-names.ts';
+import { ENGINE_NAMES } from '../../../api/servers/engines.ts';
+import { mayReturnUnaided, planSwitch } from '../../../api/servers/plan-switch.ts';
+import { isScaledToZero } from '../../../api/servers/server-status.ts';
+import type { WatchedServer } from '../../../api/servers/watched-servers.ts';
+import { hostCount } from '../../../api/survival/live-copy.ts';
+import type { ScriptsVerdict } from '../../../data/databases/setup/judge-scripts.ts';
+import type { PeerStatus } from '../../../interfaces/local-peer.ts';
+import type { App } from '../../../ledger/apps/app-types.ts';
+import type { View } from '../../../ledger/view.ts';
+import type { Roles } from '../../../ledger/volumes/roles-types.ts';
+import type { NamedServer, WayOut } from '../kinds/databases.ts';
+import type { Problem } from '../problem-types.ts';
+import { problem } from '../problem.ts';
+import { sharingAddons } from '../../../data/databases/redis/sharing-addons.ts';
+import type { ServerScripts } from '../../../interfaces/servers.ts';
+
+/** Reports database servers that are down, or would not survive the loss of a host. */
+export function serverProblems(
+  view: View,
+  peers: readonly PeerStatus[],
+  servers: readonly WatchedServer[],
+  scripts?: Pick<ServerScripts, 'known'>,
+): readonly Problem[] {
+  return servers.flatMap((server) => [
+    ...flawsOf(server),
+    ...leftoversOf(view, peers, server, scripts?.known(server) ?? null),
+    ...outageOf(server, peers),
+    ...gapsOf(server, hostCount(view) <= 1),
+  ]);
+}
+
+/** The latest change of primary, unless it was planned. */
+export function* promotedServers(view: View, app: App): Generator<Problem> {
+  for (const { roles, replication } of app.volumes.values()) {
+    if (replication === undefined || (roles?.cause !== 'failover' && roles?.cause !== 'forced')) continue;
+    yield problem('database_promoted', {
+      ...ENGINE_NAMES[replication.engine],
+      app: app.name,
+      host: peerRef(view, roles.primary.peer).name,
+      id: promotionId(roles),
+      isForced: roles.cause === 'forced',
+    });
+  }
+}
+
+export function promotionId({ founder, term, epoch }: Roles): string {
+  return `${founder}/${term}/${epoch}`;
+}
+
+function* flawsOf(server: WatchedServer): Generator<Problem> {
+  const { primary, follower, epoch } = server.status;
+  if (primary.fault === 'damaged') {
+    const isWhole = follower !== null && follower.state !== 'empty' && follower.fault !== 'damaged';
+    const whole = isWhole ? { host: follower.peer.name, isInSync: follower.in_sync } : null;
+    const copy = `${server.volume.place.copy}/${epoch}`;
+    yield problem('database_damaged', { ...named(server), copy, why: primary.problem, whole });
+  }
+}
+
+/** What the upgrade steps `server-scripts` and `separate-redis` would mend, under the ids that scripts know. */
+function* leftoversOf(
+  view: View,
+  peers: readonly PeerStatus[],
+  server: WatchedServer,
+  scripts: ScriptsVerdict | null,
+): Generator<Problem> {
+  const flaw = scripts?.tag === 'other' ? scripts.flaw : null;
+  const isOffered = (kind: string): boolean =>
+    view.steps?.get(`${kind}:${server.app.name}`)?.tag !== 'declined';
+  if (flaw === 'no-tls' && isOffered('server-scripts')) yield problem('database_scripts_old', named(server));
+  // A refusal does not silence this one, because it loses data.
+  if (flaw === 'drops-transactions') yield problem('database_scripts_unsafe', named(server));
+  const addons = sharingAddons(view, peers, server).map(({ id }) => id);
+  if (addons.length > 0 && isOffered('separate-redis'))
+    yield problem('redis_shared', { app: server.app.name, addons });
+}
+
+/** A restart, a switch or a deliberate stop is not an error, because scripts rely on the exit status of `doctor`. */
+function* outageOf(server: WatchedServer, peers: readonly PeerStatus[]): Generator<Problem> {
+  const { app, volume, status, users } = server;
+  const { primary, follower } = status;
+  const isStopped = isScaledToZero(server);
+  if (status.accepts_writes || (isStopped && users.length === 0)) return;
+  const verdict = peers.find(({ peer }) => peer === primary.peer.id)?.verdict ?? 'gone';
+  const isStuck = follower === null ? verdict === 'down' || verdict === 'gone' : !mayReturnUnaided(status);
+  const isBroken = primary.problem !== null && primary.fault !== 'too_many_clients';
+  yield problem('database_down', {
+    ...named(server),
+    volume: volume.name,
+    why: status.why_down,
+    users: users.map(({ name }) => name),
+    fault: primary.fault ?? '',
+    wayOut: isStopped ? { tag: 'scale' } : wayOutOf(server),
+    rejectsWrites: status.rejects_writes === true,
+    needsHelp: !isStopped && (isStuck || isBroken),
+    isCopied: (volume.hold !== null || !volume.ready) && primary.state !== 'unreachable',
+    isMuted: app.maintenance,
+  });
+}
+
+function wayOutOf({ status }: WatchedServer): WayOut {
+  const plan = planSwitch(status, null);
+  if (plan.tag === 'force') return { tag: 'force', to: plan.to.name, mayReturn: mayReturnUnaided(status) };
+  return { tag: status.primary.state === 'unreachable' ? 'recover' : 'wait' };
+}
+
+/** What keeps the server from surviving the loss of its host. */
+function* gapsOf(server: WatchedServer, isAlone: boolean): Generator<Problem> {
+  const { volume, status } = server;
+  const { primary, follower, witness, survives, follows, reason: why } = status;
+  const isDown = !status.accepts_writes;
+  if (volume.replication?.isOn === false || (isDown && follower?.in_sync === true)) return;
+  const given = { ...named(server), why, isDown, isAlone, hosts: follower ? [follower.peer.name] : [] };
+  if (follower === null)
+    yield problem('database_no_follower', { ...given, follows, hasRoles: volume.roles !== undefined });
+  else if (survives === 'no') yield problem('database_follower_behind', given);
+  else if (!isDown && !isAlone) {
+    for (const copy of primary.fault === 'damaged' ? [follower] : [primary, follower])
+      if (copy.problem !== null)
+        yield problem('database_problem', { ...named(server), host: copy.peer.name, why: copy.problem });
+    if (survives !== 'automatic')
+      yield problem('database_no_witness', { ...given, hosts: witness ? [witness.peer.name] : [] });
+  }
+}
+
+function named({ app, engine, status }: WatchedServer): NamedServer {
+  return {
+    ...ENGINE_NAMES[engine],
+    app: app.name,
+    id: app.id,
+    host: status.primary.peer.name,
+    ...(status.extra && { provider: app.name, flag: ` -a ${app.name}` }),
+  };
+}

@@ -1,0 +1,92 @@
+import { liveApps } from '../../../api/app.ts';
+import { acmStanding } from '../../../api/certificates/acm.ts';
+import { httpsResource } from '../../../api/certificates/https.ts';
+import type { PeerStatus } from '../../../interfaces/local-peer.ts';
+import { whyNotOrdered } from '../../../ledger/domains/certificate-duties.ts';
+import { FORMAT_WITH_SAFEGUARDS } from '../../../ledger/format.ts';
+import { pairInUse } from '../../../ledger/https/cluster-domain.ts';
+import type { View } from '../../../ledger/view.ts';
+import { heldNameHint } from '../../../ledger/zones/must-not-be-reserved.ts';
+import { ReservedNames } from '../../../ledger/zones/reserved-names.ts';
+import type { Responder } from '../../../network/local-names/responder-state.ts';
+import { DASHBOARD_NAME } from '../../../lib/names/local-name.ts';
+import { olderAgents } from './older-agents.ts';
+import type { Given, Problem } from '../problem-types.ts';
+import { problem } from '../problem.ts';
+
+/** Leaves time to get a replacement. A 90-day certificate is normally renewed 30 days before it expires. */
+const EXPIRES_SOON_MS = 21 * 24 * 3_600_000;
+
+const CLUSTER_SOON_MS_MAX = 60 * 24 * 3_600_000;
+const NAMES_MAX = 20;
+
+export function* expiryProblems(view: View, now: number): Generator<Problem> {
+  const idAt = (expiresAt: number): 'certificate_expired' | 'certificate_expires' =>
+    expiresAt <= now ? 'certificate_expired' : 'certificate_expires';
+  for (const { name: app, certs } of liveApps(view))
+    for (const { name, acm, facts } of certs.values()) {
+      const { startsAt, expiresAt } = facts;
+      // Automatic certificates may last only a few days, and are renewed after two thirds of their lifetime.
+      const soonMs = acm === null ? EXPIRES_SOON_MS : (expiresAt - startsAt) / 6;
+      if (expiresAt <= now + soonMs)
+        yield problem(idAt(expiresAt), { app, name, isAutomatic: acm !== null, expiresAt });
+    }
+  const pair = pairInUse(view.https);
+  if (pair === null) return;
+  const { startsAt, expiresAt } = pair;
+  if (expiresAt - now < Math.min(CLUSTER_SOON_MS_MAX, (expiresAt - startsAt) / 6))
+    yield problem(idAt(expiresAt), { ...domainOf(view), expiresAt });
+}
+
+/** Certificates that could not be ordered, or need replacing. */
+export function* orderProblems(view: View): Generator<Problem> {
+  const { hook } = view.https;
+  for (const app of liveApps(view))
+    for (const each of app.domains.values()) {
+      const { status, reason } = acmStanding(app, each, hook);
+      if (status !== 'failing' && status !== 'failed') continue;
+      const [domain, isHopeless] = [each.hostname, whyNotOrdered(app, each, hook) === 'wildcard'];
+      yield problem('certificate_not_ordered', { app: app.name, domain, why: reason ?? '', isHopeless });
+    }
+  const { failure, exposed_to: exposed } = httpsResource(view);
+  for (const host of exposed) yield problem('https_key_exposed', { ...domainOf(view), host });
+  if (failure !== null) yield problem('certificate_not_ordered', { ...domainOf(view), why: failure });
+}
+
+/** Names that apps hold in reserved zones, and the ways in which users could still take more. */
+export function* reservedNameProblems(
+  view: View,
+  statuses: readonly PeerStatus[],
+  hostDomain: string | null,
+): Generator<Problem> {
+  const reserved = new ReservedNames(view, hostDomain);
+  if (reserved.zones().length === 0) return;
+  for (const held of reserved.held()) {
+    const { app, hostname: domain, reason: why } = held;
+    yield problem('reserved_name_held', {
+      app: app.name,
+      owner: app.owner,
+      domain,
+      why,
+      steps: heldNameHint(held),
+    });
+  }
+  if (view.users.values().every(({ role }) => role === 'admin')) return;
+  if (view.safeguards.has('reserve-names'))
+    yield* olderAgents(view, statuses, 'reserved names', FORMAT_WITH_SAFEGUARDS, 'minor');
+}
+
+/** The names that other devices have. Every peer on a network knows them, so only the first reports them. */
+export function takenNames({ claims, wish }: Responder, host: string): readonly Problem[] {
+  if (wish.turn !== 0) return [];
+  const problems = claims.entries().flatMap(([name, { phase }]): Problem[] => {
+    if (phase.tag !== 'taken') return [];
+    const app = name === DASHBOARD_NAME ? undefined : name.replace(/\.local$/, '');
+    return [problem('local_name_taken', { host, name, by: phase.by, app })];
+  });
+  return problems.take(NAMES_MAX).toArray();
+}
+
+function domainOf({ https: { domain } }: View): Given<'domain', { isPublic: boolean }> {
+  return { domain: domain?.name ?? '', isPublic: domain?.authority === null };
+}

@@ -1,0 +1,50 @@
+import type { PeerStatus } from '../../../interfaces/local-peer.ts';
+import {
+  deployCommand,
+  firstSitesOf,
+  liveRollouts,
+  planOf,
+  subjectName,
+  targetsOf,
+} from '../../../ledger/rollouts/rollouts.ts';
+import { findLink } from '../../../ledger/sites/links.ts';
+import type { View } from '../../../ledger/view.ts';
+import { wantedAtSites } from '../../../sites/rollouts/wanted.ts';
+import type { Problem } from '../problem-types.ts';
+import { problem } from '../problem.ts';
+
+const DAY_MS = 86_400_000;
+
+export function rolloutProblems(
+  view: View,
+  statuses: readonly PeerStatus[],
+  now: number,
+): readonly Problem[] {
+  return liveRollouts(view).flatMap(({ subject, current }) => {
+    const plan = planOf(view, subject);
+    if (targetsOf(view, plan).every(({ id }) => plan.holds?.[id] !== undefined)) return [];
+    const [name, command] = [subjectName(view, subject), deployCommand(view, subject)];
+    const blocked = (why: string, hint: string): Problem => problem('rollout_blocked', { name, why, hint });
+    if (firstSitesOf(view, plan).length === 0)
+      return blocked('it has no first site', `Run \`${command} --first SITE\``);
+    const wanted = wantedAtSites(view, statuses, subject);
+    if (wanted.tag === 'refused') return blocked(wanted.why, 'Undo the change that caused this');
+    if (current === null) return [];
+    const {
+      progress,
+      edition: { id, label },
+    } = current;
+    if (progress.tag === 'halted') {
+      const site = findLink(view, progress.site)?.name;
+      const isOnlyFirst = firstSitesOf(view, plan).every((first) => first.id === progress.site);
+      return site === undefined
+        ? []
+        : problem('rollout_halted', { id, name, label, site, why: progress.reason, command, isOnlyFirst });
+    }
+    // Sites may be allowed to switch only once a week.
+    const patienceMs = plan.waitSeconds * 1_000 + (plan.at === null ? 1 : 8) * DAY_MS;
+    return progress.tag === 'rolling' && now - current.at > patienceMs
+      ? blocked(`${label} has waited for one wave for more than a day`, 'See `kith sites`')
+      : [];
+  });
+}

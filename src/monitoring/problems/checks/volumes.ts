@@ -1,0 +1,197 @@
+import { isStuck } from '../../../api/addons/addon-trash.ts';
+import { ownedVolumes } from '../../../api/data/volume.ts';
+import { peerRef } from '../../../api/peer-names.ts';
+import { ENGINE_NAMES } from '../../../api/servers/engines.ts';
+import type { WatchedServer } from '../../../api/servers/watched-servers.ts';
+import { describeFiles, describeLiveCopy } from '../../../api/survival/describe-live-copy.ts';
+import { listNames } from '../../../api/survival/describe-loss.ts';
+import { hostLosses } from '../../../api/survival/host-losses.ts';
+import { hostCount, isAlive, liveCopyOf } from '../../../api/survival/live-copy.ts';
+import { takeoverOf } from '../../../api/survival/takeover.ts';
+import { followCommand, PROVIDER_VAR } from '../../../lib/databases/servers.ts';
+import type { PeerStatus } from '../../../interfaces/local-peer.ts';
+import { findAddonById } from '../../../ledger/addons/attachments.ts';
+import type { App } from '../../../ledger/apps/app-types.ts';
+import { activeBackupSchedules, backupRunsOf } from '../../../ledger/backups/backup-duties.ts';
+import type { BackupRun, BackupSchedule } from '../../../ledger/backups/backup-types.ts';
+import { backupSubjectText, backupTargetText } from '../../../ledger/backups/describe-backup.ts';
+import { failedCheck } from '../../../ledger/backups/failed-backups.ts';
+import { keepsHistory } from '../../../ledger/wal-history/history-duties.ts';
+import { isRehearsal } from '../../../ledger/safeguards/standing.ts';
+import type { View } from '../../../ledger/view.ts';
+import { writerOf, mirrorOf } from '../../../ledger/volumes/holders.ts';
+import { lostWith, mirrorHostName } from '../../../ledger/volumes/lost-volume.ts';
+import { recoverCommand, unfinishedRecoveries } from '../../../ledger/volumes/recovery.ts';
+import type { OwnedVolume } from '../../../ledger/volumes/tied-volumes.ts';
+import { mirrorStatus } from '../../../lib/reports/mirror-status.ts';
+import { mirroredIn } from '../../../data/live-copies/plan-feeds.ts';
+import type { Problem } from '../problem-types.ts';
+import { problem } from '../problem.ts';
+import { findBackupSite } from '../../../ledger/backups/backup-sites.ts';
+import { ATTEMPTS_MAX } from '../../../data/backups/next-backup.ts';
+import { hadOutage } from '../host-effects.ts';
+import { forecastOf } from '../takeover-forecast.ts';
+import { proofProblems } from './proofs.ts';
+import { awaitedDatabases } from '../../../api/data/awaited-databases.ts';
+
+/** A server that no provider uses after this time may hold data from elsewhere. */
+const SETUP_MS = 30 * 60_000;
+
+const MENDED_SHOWN_MS = 7 * 24 * 3_600_000;
+
+export function* lostDataProblems(view: View, peers: readonly PeerStatus[]): Generator<Problem> {
+  for (const { app, volume } of ownedVolumes(view)) {
+    const facts = peers.find(({ peer }) => peer === mirrorOf(volume)?.peer)?.facts;
+    // A destruction deletes the live copy, but the ledger still names it.
+    const isGone = app.fate !== undefined && facts != null && facts.mirrors?.[volume.id] === undefined;
+    const [host, holder] = [lostWith(view, volume), isGone ? null : mirrorHostName(view, volume)];
+    if (host !== null) yield problem('volume_lost', { app: app.name, volume: volume.name, host, holder });
+  }
+  for (const { app, volume, recovery } of unfinishedRecoveries(view)) {
+    const closed = recovery.databases.filter(({ stage }) => stage !== 'open');
+    const names = closed.map(({ addon }) => findAddonById(view, addon)?.name ?? addon);
+    const command = recoverCommand(app, volume);
+    yield problem('recovery_unfinished', { app: app.name, volume: volume.name, command, names });
+  }
+  for (const app of view.apps.values())
+    for (const { name, obstacle } of awaitedDatabases(view, peers, app))
+      if (obstacle !== null && !app.destroyed)
+        yield problem('restore_blocked', { app: app.name, name, ...obstacle });
+  // This includes destroyed apps, whose add-ons are destroyed with them.
+  for (const app of view.apps.values())
+    for (const { id, name, dump } of app.addons.values().filter(isStuck))
+      yield problem('addon_not_stored', { app: app.name, id, name, why: dump?.fault ?? '' });
+}
+
+/** Reports data that depends on one host. This is not an error, because scripts rely on the exit status of `doctor`. */
+export function* uncopiedProblems(
+  view: View,
+  peers: readonly PeerStatus[],
+  servers: readonly WatchedServer[],
+  now: number,
+): Generator<Problem> {
+  const uncopied = Map.groupBy(
+    hostLosses(view, peers, servers, now).flatMap(({ data }) => data.filter(({ copy }) => copy === null)),
+    ({ volume }) => volume,
+  );
+  const hasOtherHosts = hostCount(view) > 1;
+  for (const { app, volume } of ownedVolumes(view)) {
+    const data = uncopied.get(volume.id);
+    if (data === undefined || volume.isSilenced === true || !isAlive(peers, writerOf(volume))) continue;
+    // A follower or live copy that is behind has its own warning.
+    if (volume.roles?.follower != null || (volume.mirror?.isOn === true && hasOtherHosts)) continue;
+    const server = servers.find((each) => each.volume.id === volume.id);
+    const given = {
+      app: app.name,
+      volume: volume.name,
+      host: peerRef(view, writerOf(volume)).name,
+      canCopy: hasOtherHosts && server?.status.obstacle == null,
+      isRehearsal: isRehearsal(view),
+    };
+    if (server !== undefined) {
+      const databases = listNames(data.map(({ name }) => `"${name}"`));
+      const command = followCommand(server.engine, app);
+      yield problem('database_no_copy', { ...ENGINE_NAMES[server.engine], ...given, databases, command });
+    } else if (!isNewServer({ app, volume }, now)) yield problem('volume_no_copy', given);
+  }
+}
+
+/** A server's setup creates the volume early, and tells the provider last. Until then, it holds no database. */
+function isNewServer({ app, volume }: OwnedVolume, now: number): boolean {
+  return app.config.has(PROVIDER_VAR) && now - volume.createdAt < SETUP_MS;
+}
+
+/** Live copies that do not do what the user asked for, or that could take over. */
+export function liveCopyProblems(view: View, peers: readonly PeerStatus[]): readonly Problem[] {
+  return ownedVolumes(view).flatMap(({ app, volume }) => {
+    const copy = liveCopyOf(view, peers, { app, volume });
+    if (copy === null) return [];
+    const { isDamaged = false, hasLostRounds = false, isAhead = false } = mirrorStatus(peers, volume) ?? {};
+    const [host, holder] = [peerRef(view, writerOf(volume)).name, copy.peer?.name ?? ''];
+    const given = {
+      app: app.name,
+      volume: volume.name,
+      id: volume.id,
+      host,
+      hosts: [holder],
+      state: describeLiveCopy(copy),
+    };
+    if (!isAlive(peers, writerOf(volume))) {
+      const forecast = forecastOf(view, peers, { app, volume });
+      if (copy.age_seconds === null || forecast === null) return [];
+      const ageMs = copy.age_seconds * 1_000;
+      return problem('live_copy_available', { ...given, holder, ageMs, isDamaged, hasLostRounds, forecast });
+    }
+    // On a single host, the wish for a live copy only waits.
+    if (hostCount(view) <= 1) return [];
+    if (copy.problem !== null) return problem('live_copy_failing', { ...given, why: copy.problem, isAhead });
+    if (copy.state === 'stale' || copy.state === 'unreachable') return problem('live_copy_stale', given);
+    if (copy.state !== 'current')
+      return problem('live_copy_incomplete', { ...given, isCopying: copy.state === 'copying' });
+    const why = copy.why_no_failover;
+    return why === null ? [] : problem('live_copy_no_failover', { ...given, why });
+  });
+}
+
+/** The latest move of each volume, if it may have lost writes. */
+export function* takeoverProblems(view: View, peers: readonly PeerStatus[], app: App): Generator<Problem> {
+  for (const volume of app.volumes.values()) {
+    const takeover = takeoverOf(view, { app, volume });
+    if (takeover === null) continue;
+    const { peer } = takeover.from;
+    // Once the previous host is back, it lists the takeover itself, with the path of its files.
+    const isUnlisted = isAlive(peers, peer) || view.members.get(peer)?.state !== 'member';
+    const given = { id: `${volume.id}/${volume.place.copy}`, app: app.name, takeover, isUnlisted };
+    yield problem('volume_taken_over', given);
+  }
+}
+
+/** Reports what the verification of live copies has found. */
+export function* damageProblems(view: View, peers: readonly PeerStatus[], now: number): Generator<Problem> {
+  for (const { app, volume } of mirroredIn(view.apps)) {
+    const { mended = [], damaged = [] } = mirrorStatus(peers, volume)?.verification ?? {};
+    const recent = mended.filter(({ at }) => now - at < MENDED_SHOWN_MS);
+    const names = { app: app.name, volume: volume.name };
+    if (damaged.length > 0) yield problem('volume_damaged', { ...names, files: describeFiles(damaged) });
+    if (recent.length > 0) yield problem('volume_mended', { ...names, files: describeFiles(recent) });
+  }
+}
+
+/** Judges each schedule by its latest backup and check, and each rollback history. */
+export function* backupProblems(view: View, peers: readonly PeerStatus[] = []): Generator<Problem> {
+  for (const schedule of activeBackupSchedules(view)) {
+    const { id, target } = schedule;
+    const [last] = backupRunsOf(view, id);
+    const holder = 'peer' in target ? view.members.get(target.peer) : undefined;
+    const app = 'app' in schedule.subject ? view.apps.get(schedule.subject.app)?.name : undefined;
+    const given = { id, app, backup: scheduleText(view, schedule), hosts: holder ? [holder.name] : [] };
+    const damage = failedCheck(view, schedule);
+    if (holder?.state === 'removed') yield problem('backup_target_removed', given);
+    if (target.type === 'site' && findBackupSite(view, target.name) === undefined)
+      yield problem('backup_site_removed', { id, backup: given.backup, site: target.name });
+    if (last?.error != null)
+      yield problem('backup_failed', {
+        ...given,
+        why: last.error,
+        mayMend: damage === null && mayMend(view, peers, last),
+      });
+    if (damage !== null) yield problem('backup_check_failed', { ...given, why: damage });
+    if (last?.file?.isVersioned === true) yield problem('bucket_versioned', given);
+  }
+  yield* proofProblems(view);
+  for (const [id, { problem: why }] of view.histories)
+    if (why !== null && keepsHistory(view, id))
+      yield problem('history_incomplete', { app: view.apps.get(id)?.name ?? id, id, why });
+}
+
+/** Whether the next attempt is likely to work: this was the first, or a host was away. */
+function mayMend(view: View, peers: readonly PeerStatus[], { attempts, at }: BackupRun): boolean {
+  if (attempts >= ATTEMPTS_MAX) return false;
+  // A backup that could not begin counts as no attempt.
+  const awaitsHost = attempts === 0 && peers.some(({ verdict }) => verdict !== 'alive');
+  return attempts === 1 || awaitsHost || hadOutage(view, at, at);
+}
+
+export function scheduleText(view: View, { subject, target }: BackupSchedule): string {
+  return `The backup of ${backupSubjectText(view, subject)} to ${backupTargetText(view, target)}`;
+}

@@ -1,0 +1,281 @@
+import { twoHostsWarning } from '../../../api/hosts/two-hosts.ts';
+import { CRASHES_FORGIVEN_MS } from '../../../lib/limits/crashes.ts';
+import type { UnplacedTag } from '../../../dynos/placement/types.ts';
+import { CLUSTER_ALARM, DOWN_MS, EXPECTED_MS, HOST_ALARM, REPAIR_MS } from '../alarm-rules.ts';
+import { DISK_FAULTS } from './shared.ts';
+import type { Description, Given, Kinds } from '../problem-types.ts';
+import type { Remedy } from '../remedy.ts';
+import { assertNever } from '../../../step.ts';
+import { nameApp } from '../../../lib/text/name-app.ts';
+
+/** `process` is `APP_ID/TYPE`. */
+export type NamedDyno = Given<'app' | 'dyno' | 'process'>;
+type UnplacedDyno = NamedDyno &
+  Given<'type' | 'reason', { tag: UnplacedTag; hosts: readonly string[]; isFollower: boolean }>;
+type AppDown = Given<'app' | 'type' | 'process', { isExpected: boolean }>;
+type DynoCrashing = Given<
+  'app' | 'dyno' | 'process' | 'host',
+  { crashes: number | 'moved'; end?: string | undefined }
+>;
+type DynoSlowStart = Given<'app' | 'dyno' | 'host', { isFetching: boolean; seconds: number }>;
+type LackedArch = Given<'app' | 'release' | 'arch' | 'why' | 'hint', { hasFailed: boolean }>;
+type RootDevice = Given<'app' | 'devices', { isLocked: boolean; advisesLock: boolean }>;
+type RootShare = Given<'app' | 'user' | 'kind' | 'other', { advisesLock: boolean }>;
+type LinkWithoutRight = Given<'app' | 'use' | 'owner' | 'needs' | 'other' | 'command', { remedy: Remedy }>;
+
+const DYNO_CAUSES = [
+  ...DISK_FAULTS,
+  'release_failed',
+  'database_down',
+  'database_no_follower',
+  'database_follower_behind',
+] as const;
+
+export const APP_KINDS = {
+  app_down: {
+    subject: 'process',
+    severity: 'error',
+    alarm: { event: 'app.down', topic: 'app', holdMs: DOWN_MS },
+    explainedBy: ['dyno_crashing', 'dyno_unplaced', 'health_check_failing', 'release_not_fetched'],
+    describe: ({ app, type, process, isExpected }: AppDown) => ({
+      about: process,
+      isUnlisted: true,
+      ...(isExpected && { holdMs: EXPECTED_MS }),
+      what: `App "${app}" is down (${type})`,
+      hint: `No ${type} dyno is up. See \`kith doctor\` and \`kith logs -a ${app}\``,
+    }),
+  },
+  app_errors: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'app.errors', topic: 'errors', holdMs: 0 },
+    explainedBy: ['release_failed'],
+    describe: ({ app, id, all, errors }: Given<'app' | 'id', { all: number; errors: number }>) => ({
+      about: id,
+      what: `App "${app}" answers mostly 5xx: ${errors} of its last ${all} requests failed`,
+      hint: `See \`kith logs -a ${app}\` and \`kith releases -a ${app}\``,
+    }),
+  },
+  dyno_crashing: {
+    subject: 'process',
+    severity: 'error',
+    alarm: {
+      event: 'app.degraded',
+      hidesOutput: true,
+      // A dyno that has recovered is listed until its crashes are forgiven.
+      holdMs: CRASHES_FORGIVEN_MS + REPAIR_MS,
+    },
+    explainedBy: [...DYNO_CAUSES, 'firewall_blocks_dynos'],
+    describe: ({ app, dyno, process, host, crashes, end }: DynoCrashing) => ({
+      about: process,
+      hint: `See why: \`kith logs -a ${app} --dyno ${dyno}\``,
+      ...(crashes === 'moved'
+        ? {
+            severity: 'warning',
+            what: `${dyno} of "${app}" kept crashing on "${host}", and has left that host`,
+          }
+        : {
+            what: `${dyno} of "${app}" is crashing on "${host}"`,
+            why: `${end === undefined ? '' : `it ${end}, `}${crashes === 1 ? 'once' : `${crashes} times`} in a row`,
+          }),
+    }),
+  },
+  dyno_unplaced: {
+    subject: 'process',
+    severity: 'error',
+    alarm: { event: 'app.degraded', holdMs: REPAIR_MS },
+    explainedBy: [
+      ...DYNO_CAUSES,
+      'peer_not_alive',
+      'peer_drained',
+      'runtime_down',
+      'disk_nearly_full',
+      'folder_unavailable',
+      'volume_lost',
+    ],
+    describe: (given: UnplacedDyno) => ({
+      about: given.process,
+      what: `${given.dyno} of "${given.app}" ${given.tag === 'outgrown' ? 'cannot be updated' : 'is not running'}`,
+      detail: nameApp(given.reason, given.app),
+      ...unplacedAdvice(given),
+    }),
+  },
+  health_check_failing: {
+    subject: 'process',
+    severity: 'warning',
+    alarm: { event: 'app.degraded', hidesOutput: true, holdMs: 5 * DOWN_MS },
+    explainedBy: DYNO_CAUSES,
+    describe: ({ app, dyno, process, host, why }: Given<'app' | 'dyno' | 'process' | 'host' | 'why'>) => ({
+      about: process,
+      what: `${dyno} of "${app}" does not pass its health check on "${host}"`,
+      why,
+      hint: `See \`kith checks -a ${app}\` and \`kith logs -a ${app} --dyno ${dyno}\``,
+    }),
+  },
+  release_not_fetched: {
+    subject: 'process',
+    severity: 'warning',
+    alarm: { event: 'app.degraded', hidesOutput: true, holdMs: EXPECTED_MS },
+    explainedBy: [...DYNO_CAUSES, 'disk_nearly_full'],
+    describe: ({ app, dyno, process, host, why }: Given<'app' | 'dyno' | 'process' | 'host' | 'why'>) => ({
+      about: process,
+      what: `${dyno} of "${app}" runs an earlier release, because the next one is not on "${host}" yet`,
+      why,
+      hint: "Kith keeps trying. Check that host's free space, and its links with `kith peers`",
+    }),
+  },
+  dyno_slow_start: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { ...HOST_ALARM, holdMs: 4 * EXPECTED_MS },
+    explainedBy: ['disk_slow', 'runtime_down'],
+    describe: ({ app, dyno, host, isFetching, seconds }: DynoSlowStart) => ({
+      about: [app, host],
+      what: `${dyno} of "${app}" has been ${isFetching ? 'waiting to start' : 'starting'} on "${host}" for ${seconds} seconds`,
+      hint: `See \`kith logs -a ${app} --dyno ${dyno}\`, and the host's load in \`kith peers\``,
+    }),
+  },
+  release_lacks_architecture: {
+    subject: 'app',
+    severity: 'info',
+    describe: ({ app, release, arch, why, hint, hasFailed }: LackedArch) => ({
+      ...(hasFailed && { severity: 'warning' }),
+      what: `Release ${release} of "${app}" cannot run on ${arch} hosts`,
+      why,
+      hint,
+    }),
+  },
+  singleton_needs_both_hosts: {
+    subject: 'app',
+    severity: 'warning',
+    describe: ({ app, type }: Given<'app' | 'type'>) => ({
+      what: twoHostsWarning(type, app).message,
+      hint: twoHostsWarning(type, app).hint,
+    }),
+  },
+  job_failed: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'job.failed', topic: 'job', holdMs: 0 },
+    describe: ({ app, appId, id, name, why }: Given<'app' | 'appId' | 'id' | 'name' | 'why'>) => ({
+      about: `${appId}/${id}`,
+      what: `App "${app}"`,
+      why,
+      hint: `Fix the cause, then run \`kith schedule:run ${id} --tail -a ${app}\``,
+      remedy: { type: 'run_job', app, id },
+      notice: {
+        title: `Job ${name} of "${app}" failed`,
+        text: `${why}. See \`kith schedule ${id} -a ${app}\``,
+      },
+    }),
+  },
+  app_name_taken_twice: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: CLUSTER_ALARM,
+    describe: ({ app, wantedName }: Given<'app' | 'wantedName'>) => ({
+      about: [wantedName],
+      what: `"${wantedName}" was created twice during a network partition`,
+      why: `the newer app is shown as "${app}"`,
+      hint: `Rename it: \`kith apps:rename NEW --app ${app}\``,
+      remedy: { type: 'rename_app', app },
+    }),
+  },
+  addon_name_taken_twice: {
+    subject: 'app',
+    severity: 'info',
+    describe: ({ app, id, name, wantedName }: Given<'app' | 'id' | 'name' | 'wantedName'>) => ({
+      what: `Two add-ons were named "${wantedName}" at the same time`,
+      why: `the newer one, on "${app}", is shown as "${name}"`,
+      hint: `Rename it: \`kith addons:rename ${name} NEW\``,
+      remedy: { type: 'rename_addon', app, id },
+    }),
+  },
+  releases_unmerged: {
+    subject: 'app',
+    severity: 'info',
+    describe: ({ app, count }: Given<'app', { count: number }>) => ({
+      what: `"${app}" has ${count} concurrent releases, created during a network partition`,
+      hint: "The app's home peer will merge them automatically",
+    }),
+  },
+  link_without_right: {
+    subject: 'app',
+    severity: 'info',
+    describe: ({ app, use, owner, needs, other, command, remedy }: LinkWithoutRight) => ({
+      what: `"${app}" ${use}, but its owner ${owner} may not ${needs} "${other}"`,
+      hint: `If that is not intended, run \`${command}\``,
+      remedy,
+    }),
+  },
+  links_not_ended: {
+    subject: 'cluster',
+    severity: 'info',
+    describe: () => ({
+      what: "When a user loses access to an app, the user's own apps keep their links to it",
+      hint: 'To end such links from now on, run `kith cluster:set end-links=on`',
+      remedy: { type: 'set_safeguard', safeguard: 'end-links' },
+    }),
+  },
+  device_equals_root: {
+    subject: 'app',
+    severity: 'warning',
+    describe: ({ app, devices, isLocked, advisesLock }: RootDevice) => ({
+      what: `"${app}" can use ${devices}, which may equal root on its host`,
+      severity: isLocked ? 'info' : 'warning',
+      ...lockAdvice(
+        `If it does not need that, remove the device from its Compose file or pin. For a serial adapter, use its path in /dev/serial/by-id${isLocked ? '. Only admins can change the app' : ''}`,
+        advisesLock && !isLocked,
+      ),
+    }),
+  },
+  privileged_volume_shared: { subject: 'app', severity: 'warning', describe: sharedText },
+  privileged_folder_shared: { subject: 'app', severity: 'warning', describe: sharedText },
+} as const satisfies Kinds;
+
+function sharedText({ app, user, kind, other, advisesLock }: RootShare): Description {
+  return {
+    what: `"${app}" equals root on its host, and ${user} can write to one of its ${kind}s through "${other}"`,
+    ...lockAdvice(`End the share, or that user's access: see \`kith access -a ${other}\``, advisesLock),
+  };
+}
+
+/** The way to root stays a problem if an admin declines `strict-root`. Only this advice ends. */
+function lockAdvice(hint: string, isAdvised: boolean): Omit<Description, 'what'> {
+  if (!isAdvised) return { hint };
+  return {
+    hint: `${hint}. To let only admins change such apps, run \`kith cluster:set strict-root=on\``,
+    remedy: { type: 'set_safeguard', safeguard: 'strict-root' },
+  };
+}
+
+function unplacedAdvice({ tag, app, type, isFollower }: UnplacedDyno): Omit<Description, 'what'> {
+  if (tag === 'outgrown')
+    return { hint: `Give a host what it needs, or remove that setting: see \`kith ps:settings -a ${app}\`` };
+  if (tag === 'backup')
+    return { severity: 'info', hint: 'It starts when the files are packed. See `kith backups`' };
+  if (isFollower)
+    return { severity: 'warning', hint: 'It is the follower. Kith replaces it if another host suits' };
+  switch (tag) {
+    case 'normal-wait':
+      return { severity: 'info', hint: 'It starts when the wait is over' };
+    case 'pinned':
+      return {
+        hint: `Check that host in \`kith peers\`, or run \`kith ps:unpin ${type} -a ${app}\``,
+        remedy: { type: 'unpin', app, process: type },
+      };
+    case 'braked':
+    case 'lease':
+      return {
+        hint: 'If this lasts, see `kith peers`: start the hosts that are down, or remove those that are gone for good',
+      };
+    case 'folder':
+      return { hint: 'See `kith folders`' };
+    case 'volume':
+      return { hint: `See \`kith volumes -a ${app}\`` };
+    case 'no-host':
+      return { hint: 'Scale it down, free up capacity, or add a host' };
+    default:
+      return assertNever(tag);
+  }
+}

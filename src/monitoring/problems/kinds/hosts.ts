@@ -1,0 +1,394 @@
+import type { Harm } from '../../../api/hosts/versioned-features.ts';
+import type { UnsentFact } from '../../../facts.ts';
+import { HELD_BACK, MAKE_REAL, MAY_YIELD, REHEARSAL_HINT } from '../../../ledger/safeguards/standing.ts';
+import { CLUSTER_ALARM, DOWN_MS, EXPECTED_MS, HOST_ALARM, type AlarmRule } from '../alarm-rules.ts';
+import { andMore, DISK_FAULTS } from './shared.ts';
+import type { Description, Given, Kinds } from '../problem-types.ts';
+import { copyText, REMOVED } from '../../../lib/reports/removed.ts';
+import { hostTokenHint, issuedHint, type Origin } from '../../../api/people/describe-passes.ts';
+import { absenceText } from './absence.ts';
+import { WATCH_SETTING, WATCHES_WANTED } from '../../../lib/limits/watch-limit.ts';
+
+type PeerCopied = Readonly<{ original: Given<'name' | 'api'>; copy: Given<'name' | 'api'> | 'self' }>;
+type CheckFailed = Given<'host', { check: Given<'name' | 'why'> | null; isLate: boolean }>;
+type UpgradeFailed = Given<'host' | 'peer' | 'id' | 'version', { why: string | null }>;
+type MessageUnsent = Given<'host' | 'peer' | 'to', { unsent: Omit<UnsentFact, 'to'> }>;
+
+const DISK: AlarmRule = { event: 'disk.full', topic: 'disk', holdMs: DOWN_MS };
+const NOTICE_ENDS = 'This notice disappears after a day';
+
+type Disk = Given<'host' | 'peer' | 'trouble', { isVolumesOnly: boolean }>;
+
+type Secrets = { readonly names: readonly string[] };
+
+const SECRETS_NAMED_MAX = 10;
+
+function someOf(names: readonly string[]): string {
+  return `${names.slice(0, SECRETS_NAMED_MAX).join(', ')}${andMore(names.length - SECRETS_NAMED_MAX)}`;
+}
+
+export const HOST_KINDS = {
+  peer_not_alive: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: { event: 'host.down', topic: 'host', holdMs: DOWN_MS, isGrouped: true },
+    describe: absenceText,
+  },
+  peer_joining: {
+    subject: 'host',
+    severity: 'info',
+    describe: ({ host }: Given<'host'>) => ({
+      what: `The peer "${host}" is joining`,
+      hint: 'Its agent is starting. Check again in a moment',
+    }),
+  },
+  peer_drained: {
+    subject: 'host',
+    severity: 'warning',
+    describe: ({ host, peer }: Given<'host' | 'peer'>) => ({
+      what: `The peer "${host}" is draining: it accepts only dynos that are pinned to it or have a volume there`,
+      hint: `A drained host stays empty, even after a reboot, until you run \`kith peers:drain ${host} --off\`. If its agent is only shutting down, do nothing`,
+      remedy: { type: 'end_drain', peer },
+    }),
+  },
+  peer_removed: {
+    subject: 'host',
+    severity: 'error',
+    describe: () => ({ what: REMOVED.message, hint: REMOVED.hint }),
+  },
+  removed_host_token: {
+    subject: 'cluster',
+    severity: 'warning',
+    describe: ({ name, token }: Given<'name' | 'token'>) => ({
+      what: `The admin token on the disk of the removed host "${name}" still works`,
+      hint: hostTokenHint(token),
+      remedy: { type: 'revoke_token', token },
+    }),
+  },
+  issuer_removed: {
+    subject: 'cluster',
+    severity: 'info',
+    describe: ({ origin, passes }: Given<'passes', { origin: Origin }>) => ({
+      what: `Access that came from the removed ${origin.kind === 'peer' ? 'host' : 'user'} "${origin.name}" still works`,
+      why: passes,
+      hint: issuedHint(origin),
+      remedy: { type: 'revoke_issued', ...origin },
+    }),
+  },
+  revoked_invite_used: {
+    subject: 'host',
+    severity: 'warning',
+    describe: ({ host }: Given<'host'>) => ({
+      what: `"${host}" joined with a revoked invite, through a peer that did not know of the revocation`,
+      hint: `If you do not know this host, run \`kith peers:remove ${host} --stolen\``,
+    }),
+  },
+  theft_unfinished: {
+    subject: 'cluster',
+    severity: 'error',
+    alarm: CLUSTER_ALARM,
+    describe: ({ name, what }: Given<'name' | 'what'>) => ({
+      about: name,
+      what,
+      hint: `Repeat \`kith peers:remove ${name} --stolen\`, or choose Finish under Hosts in the dashboard`,
+    }),
+  },
+  secrets_not_replaced: {
+    subject: 'cluster',
+    severity: 'error',
+    alarm: CLUSTER_ALARM,
+    describe: ({ names, obstacle }: Secrets & { readonly obstacle: string | null }) => ({
+      about: 'theft',
+      what: 'Kith has not yet replaced all secrets of a stolen host',
+      why: someOf(names),
+      hint: obstacle ?? 'See what it waits for with `kith exposed`',
+    }),
+  },
+  secrets_exposed: {
+    subject: 'cluster',
+    severity: 'warning',
+    describe: ({ names }: Secrets) => ({
+      what: 'A stolen host has secrets that only you can change',
+      why: someOf(names),
+      hint: 'See the step for each with `kith exposed`, or under Hosts in the dashboard',
+    }),
+  },
+  peer_copied: {
+    subject: 'host',
+    severity: 'error',
+    describe: ({ original, copy }: PeerCopied) =>
+      copy === 'self'
+        ? { what: copyText(original).message, hint: copyText(original).hint }
+        : {
+            what: `Two hosts run on copies of one data directory: "${original.name}" at ${original.api} and "${copy.name}" at ${copy.api}`,
+            hint: 'The one that started later stops automatically. To add it as a separate host, run `kith invite` on a member, then `kith join TOKEN` on the copy',
+          },
+  },
+  peer_restored: {
+    subject: 'host',
+    severity: 'info',
+    describe: ({ host, app, more }: Given<'host', { app: string | undefined; more: number }>) => ({
+      what: `"${host}" started from an old copy of its data directory, such as a backup`,
+      hint: `No action is needed: it catches up from the other peers. ${NOTICE_ENDS}`,
+      ...(app !== undefined && {
+        severity: 'warning',
+        why: `its volumes may be outdated (app "${app}"${andMore(more)})`,
+        hint: `Look for a newer backup with \`kith backups -a ${app}\`. Everything else catches up from the other peers. ${NOTICE_ENDS}`,
+        remedy: { type: 'choose', app, what: 'backup' },
+      }),
+    }),
+  },
+  check_failed: {
+    subject: 'host',
+    severity: 'warning',
+    explainedBy: DISK_FAULTS,
+    describe: ({ host, check, isLate }: CheckFailed) => ({
+      ...(isLate && { severity: 'info' }),
+      ...(check === null
+        ? {
+            what: `Host "${host}" did not answer its self-check in time`,
+            hint: 'A problem there may be missing from this list. Run `kith doctor` on that host',
+          }
+        : {
+            what: `Cannot check ${check.name} on "${host}"`,
+            why: check.why,
+            hint: 'A problem there may be missing from this list. If this lasts, fix the cause on that host',
+          }),
+    }),
+  },
+  clock_wrong: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: { ...HOST_ALARM, holdMs: EXPECTED_MS },
+    describe: ({ host, offMs }: Given<'host', { offMs: number }>) => ({
+      about: [host],
+      what: `The clock of "${host}" is ${durationOf(Math.abs(offMs))} ${offMs > 0 ? 'ahead of' : 'behind'} the others`,
+      hint: `Enable time synchronization: \`sudo timedatectl set-ntp true\` on "${host}"`,
+    }),
+  },
+  version_old: {
+    subject: 'host',
+    severity: 'warning',
+    describe: ({ host, runs, canUpgrade }: Given<'host' | 'runs', { canUpgrade: boolean }>) => ({
+      what: `"${host}" runs ${runs}`,
+      hint: `${canUpgrade ? 'See `kith upgrade:status`' : 'Upgrade it'}. A cluster with mixed versions works, but new features are unavailable`,
+      ...(canUpgrade && { remedy: { type: 'upgrade' } }),
+    }),
+  },
+  placement_rules_ignored: {
+    subject: 'host',
+    severity: 'error',
+    alarm: HOST_ALARM,
+    explainedBy: ['version_old'],
+    describe: ({ host, rules, harm }: Given<'host' | 'rules', { harm: Harm }>) => ({
+      ...olderAgentText(host, rules),
+      about: [host, harm],
+      ...(harm === 'minor' && { severity: 'warning', isMuted: true }),
+      ...(harm === 'own-dynos' && {
+        hint: 'Upgrade Kith on that host. Until then, move its dynos away with `kith peers:drain`',
+      }),
+    }),
+  },
+  upgrade_unfinished: {
+    subject: 'cluster',
+    severity: 'info',
+    describe: ({
+      count,
+      renewal,
+    }: Readonly<{ count: number; renewal: Given<'text' | 'host' | 'note'> | null }>) => ({
+      what: `${count} upgrade ${count === 1 ? 'step is' : 'steps are'} left until this cluster equals a new one`,
+      hint: `Review and apply upgrade steps in the dashboard, or with \`kith upgrade:finish\`. If your kith lacks that command, ${renewal === null ? "install the cluster's version on this computer" : `first run \`${renewal.text}\` on ${renewal.host}. ${renewal.note}`}`,
+    }),
+  },
+  upgrade_failed: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: { event: 'upgrade.failed', holdMs: 0 },
+    describe: ({ host, peer, id, version, why }: UpgradeFailed) => ({
+      about: `${id} ${peer}`,
+      what: `The upgrade to Kith ${version} failed on "${host}"`,
+      why,
+      hint: 'See `kith upgrade:status`. Fix the cause, then run `kith upgrade:retry`',
+      remedy: { type: 'upgrade' },
+    }),
+  },
+  disk_hung: { subject: 'host', severity: 'error', alarm: DISK, describe: brokenDisk },
+  disk_failing: { subject: 'host', severity: 'error', alarm: DISK, describe: brokenDisk },
+  disk_read_only: {
+    subject: 'host',
+    severity: 'error',
+    alarm: DISK,
+    describe: (disk: Disk) => ({
+      ...brokenDisk(disk),
+      hint: `The kernel remounts a disk read-only after errors. Check \`dmesg\` on "${disk.host}", back up the data, then repair or replace the disk`,
+    }),
+  },
+  disk_full: {
+    subject: 'host',
+    severity: 'error',
+    alarm: DISK,
+    describe: (disk: Disk) => ({
+      ...brokenDisk(disk),
+      // The data directory may not be on the system disk.
+      hint: `Free some space there: \`df -h\` on "${disk.host}" shows which disk is full (\`df -i\` if it has run out of inodes), and \`kith peers:collect ${disk.host}\` removes what Kith does not need`,
+      remedy: { type: 'free_space', peer: disk.peer },
+    }),
+  },
+  disk_nearly_full: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: DISK,
+    describe: ({
+      host,
+      peer,
+      freeMiB,
+      hasReserve,
+    }: Given<'host' | 'peer', { freeMiB: number; hasReserve: boolean }>) => ({
+      about: peer,
+      what: `The disk of "${host}" has ${freeMiB} MiB free, too little for new slugs`,
+      hint: `Free some space there; \`kith peers:collect ${host}\` removes what Kith does not need${hasReserve ? '' : '. To keep copies and backups from filling a disk, run `kith cluster:set keep-reserve=on`'}`,
+      remedy: { type: 'free_space', peer },
+    }),
+  },
+  disk_slow: {
+    subject: 'host',
+    severity: 'warning',
+    describe: ({ host, took }: Given<'host' | 'took'>) => ({
+      what: `The disk of "${host}" is slow`,
+      why: `it took ${took} to write a small file`,
+      hint: `This delays every write. If the disk is an SD card, move the agent's data to another disk (--data)`,
+    }),
+  },
+  watches_used_up: {
+    subject: 'host',
+    severity: 'warning',
+    describe: ({ host, limit }: Given<'host', { limit: number }>) => ({
+      what: `Live copies from "${host}" must scan folders, so they pause their apps for longer`,
+      why: `all ${limit} watches of ${WATCH_SETTING} are in use`,
+      hint: `On "${host}", run: echo ${WATCH_SETTING}=${Math.max(WATCHES_WANTED, 2 * limit)} | sudo tee /etc/sysctl.d/99-watches.conf && sudo sysctl -p /etc/sysctl.d/99-watches.conf. For an LXC container, run it on the computer that runs LXC`,
+    }),
+  },
+  blob_damaged: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: { ...HOST_ALARM, holdMs: 2 * EXPECTED_MS },
+    explainedBy: DISK_FAULTS,
+    describe: ({ host, path, more }: Given<'host' | 'path', { more: number }>) => ({
+      about: [host],
+      what: `"${host}" has a damaged slug or backup that no peer has replaced yet`,
+      why: `"${path}"${andMore(more)}`,
+      hint: "Check that host's disk. If no other host has a copy, deploy your apps again and make new backups",
+    }),
+  },
+  store_damaged: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: HOST_ALARM,
+    explainedBy: DISK_FAULTS,
+    describe: ({ host }: Given<'host'>) => ({
+      about: [host],
+      what: `The ledger on the disk of "${host}" has lost changes`,
+      hint: `Check that host's disk. To copy the changes back, restart its agent while another host is up. If no other host is left, see "The store and the keys" in docs/trouble/bad-disk.md`,
+    }),
+  },
+  store_repaired: {
+    subject: 'host',
+    severity: 'info',
+    describe: ({ host, path }: Given<'host' | 'path'>) => ({
+      what: `The store of "${host}" was damaged, and has been repaired`,
+      hint: `Check that host's disk. Then delete "${path}"`,
+    }),
+  },
+  link_cut: {
+    subject: 'cluster',
+    severity: 'warning',
+    describe: ({ a, b, by }: Given<'a' | 'b' | 'by'>) => ({
+      what: `"${a}" and "${b}" reach each other only through "${by}"`,
+      hint: 'If this is unintended, open the mesh port (6001) and the router port (7001) between them',
+    }),
+  },
+  message_unsent: {
+    subject: 'host',
+    severity: 'error',
+    alarm: {
+      event: 'message.unsent',
+      topic: 'messages',
+      // Longer than a host reports a queue that was full once.
+      holdMs: 2 * DOWN_MS,
+    },
+    describe: ({ host, peer, to, unsent }: MessageUnsent) => ({
+      about: peer,
+      what: `"${host}" could not send a message (${unsent.kind}) to "${to}": ${causeOf(unsent)}`,
+      hint: `Upgrade Kith on both hosts. If this continues, report it with the agent's log from "${host}"`,
+      ...(unsent.reason === 'queue_full' && {
+        severity: 'warning',
+        hint: `Check the load on "${to}" and the network between them`,
+      }),
+    }),
+  },
+  ops_quarantined: {
+    subject: 'cluster',
+    severity: 'error',
+    alarm: CLUSTER_ALARM,
+    describe: ({ count }: Readonly<{ count: number }>) => ({
+      what: `${count} ledger ops could not be applied`,
+      hint: 'They are stored but skipped. A newer version of Kith may be able to apply them',
+    }),
+  },
+  ops_waiting: {
+    subject: 'cluster',
+    severity: 'info',
+    alarm: CLUSTER_ALARM,
+    describe: ({ count, isAlone }: Readonly<{ count: number; isAlone: boolean }>) => ({
+      what: `${count} ledger ops are waiting for earlier ops`,
+      hint: 'The missing ops will sync automatically once this peer reaches a peer that has them',
+      ...(isAlone && {
+        severity: 'warning',
+        hint: 'No other host can send the missing ops. Check for damage with `kith releases:verify -a APP`, and restore a backup if there is any',
+      }),
+    }),
+  },
+  rehearsal: {
+    subject: 'cluster',
+    severity: 'warning',
+    describe: () => ({
+      what: `This cluster is a rehearsal, so it holds back ${HELD_BACK}`,
+      hint: REHEARSAL_HINT,
+    }),
+  },
+  restore_provisional: {
+    subject: 'cluster',
+    severity: 'info',
+    describe: () => ({
+      what: `This cluster was restored from a backup. ${MAY_YIELD}`,
+      hint: `If they are gone for good, run ${MAKE_REAL}`,
+    }),
+  },
+} as const satisfies Kinds;
+
+export function olderAgentText(host: string, rules: string): Description {
+  return { what: `"${host}" runs an older agent, which ignores ${rules}`, hint: 'Upgrade Kith on that host' };
+}
+
+function brokenDisk({ host, peer, trouble, isVolumesOnly }: Disk): Description {
+  return {
+    about: peer,
+    what: isVolumesOnly
+      ? `The disk with the volumes of "${host}" ${trouble}: no volume or database can be written there`
+      : `The disk of "${host}" ${trouble}: nothing can be written or started there`,
+    hint: `Check \`dmesg\` on "${host}", and the disk's cable and power. Kith uses the disk again once it works`,
+  };
+}
+
+function causeOf({ reason, bytes }: Omit<UnsentFact, 'to'>): string {
+  if (reason === 'queue_full') return 'too much is waiting to be sent';
+  if (reason === 'too_large') return `it has ${Math.ceil(bytes / 1024)} KiB, and the limit is 1024`;
+  return 'it could not be encoded';
+}
+
+function durationOf(ms: number): string {
+  const seconds = Math.round(ms / 1_000);
+  if (seconds < 120) return `${seconds} seconds`;
+  if (seconds < 7_200) return `${Math.round(seconds / 60)} minutes`;
+  return seconds < 172_800 ? `${Math.round(seconds / 3_600)} hours` : `${Math.round(seconds / 86_400)} days`;
+}

@@ -1,0 +1,417 @@
+import { measuredSpanText } from '../../../ledger/events/lost-writes.ts';
+import type { Takeover } from '../../../api/survival/takeover.ts';
+import { VERSIONS_HINT } from '../../../ledger/backups/failed-backups.ts';
+import { lostVolumeText } from '../../../ledger/volumes/lost-volume.ts';
+import { CLUSTER_ALARM, EXPECTED_MS, HOST_ALARM, type AlarmRule } from '../alarm-rules.ts';
+import { HOST_FAULTS } from './shared.ts';
+import type { Description, Given, Kinds } from '../problem-types.ts';
+import type { Remedy } from '../remedy.ts';
+import { forecastText, type Forecast } from '../takeover-forecast.ts';
+import { formatDuration, preciseDuration } from '../../../lib/text/duration.ts';
+import { FULL_HINT } from '../../../data/backup-sites/quota.ts';
+
+/** `id` is the volume's, and `hosts` has the holder of its live copy. */
+type LiveCopy<More = unknown> = Given<'app' | 'volume' | 'id' | 'state', { hosts: readonly string[] } & More>;
+type Uncopied<More = unknown> = Given<
+  'app' | 'volume' | 'host',
+  { canCopy: boolean; isRehearsal: boolean } & More
+>;
+/** Null if the volume was destroyed. */
+type KnownVolume = Given<'app' | 'volume'> | null;
+type VolumeLost = Given<'app' | 'volume' | 'host', { holder: string | null }>;
+type VolumeTakenOver = Given<
+  'id',
+  {
+    takeover: Omit<Takeover, 'from'>;
+    isUnlisted: boolean;
+    kept?: Given<'host' | 'path', { isTrashed: boolean }>;
+  }
+>;
+type VolumeChangeUnclear = Given<'host' | 'path', { known: KnownVolume }>;
+
+/** The hold outlasts the replacement of a lost holder. */
+const UNPROTECTED: AlarmRule = { event: 'volume.unprotected', topic: 'mirror', holdMs: EXPECTED_MS };
+const KEPT: AlarmRule = { ...HOST_ALARM, isGrouped: true };
+/** Outlasts all further attempts at a backup. It matters only if they never come. */
+const RETRIES_MS = 4 * 3_600_000;
+const BACKUP: AlarmRule = { event: 'backup.failed', topic: 'backup', holdMs: 0 };
+const BACKUP_SITE: AlarmRule = { event: 'backup.failed', holdMs: 10 * 60_000, isShared: true };
+
+export const VOLUME_KINDS = {
+  volume_lost: {
+    subject: 'app',
+    severity: 'error',
+    alarm: CLUSTER_ALARM,
+    describe: ({ app, volume, host, holder }: VolumeLost) => {
+      const { found, hint } = lostVolumeText(app, volume, host, holder);
+      return {
+        about: [volume, app, host, ...(holder === null ? [] : [holder])],
+        what: `The volume "${volume}" of "${app}" ${found}`,
+        hint,
+        remedy: { type: 'recover_volume', app, volume },
+      };
+    },
+  },
+  restore_blocked: {
+    subject: 'app',
+    severity: 'error',
+    alarm: CLUSTER_ALARM,
+    describe: ({ app, name, why, hint }: Given<'app' | 'name' | 'why' | 'hint'>) => ({
+      about: [app, name],
+      what: `The restored app "${app}" waits for the database "${name}": ${why}`,
+      hint,
+    }),
+  },
+  volume_no_copy: {
+    subject: 'app',
+    severity: 'warning',
+    describe: ({ app, volume, ...given }: Uncopied) => ({
+      what: `The volume "${volume}" of "${app}" has no copy outside "${given.host}"`,
+      ...copyAdvice({ app, volume, ...given }, `kith volumes:replicate ${volume} -a ${app}`, {
+        type: 'replicate_volume',
+        app,
+        volume,
+      }),
+    }),
+  },
+  database_no_copy: {
+    subject: 'app',
+    severity: 'warning',
+    describe: (given: Uncopied<Given<'databases' | 'command' | 'provider'>>) => ({
+      what: `The data in ${given.databases} has no copy outside "${given.host}"`,
+      ...copyAdvice(given, given.command, { type: 'add_follower', provider: given.provider }),
+    }),
+  },
+  live_copy_failing: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: UNPROTECTED,
+    explainedBy: HOST_FAULTS,
+    describe: (given: LiveCopy<{ why: string; isAhead: boolean }>) => ({
+      ...liveCopyText(given, 'is failing'),
+      why: given.why,
+      // A change of host would delete the copy's newer files.
+      ...(given.isAhead && { hint: `See ${infoCommand(given)}`, remedy: undefined }),
+    }),
+  },
+  live_copy_stale: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: UNPROTECTED,
+    explainedBy: HOST_FAULTS,
+    describe: (given: LiveCopy) => liveCopyText(given, 'is not current'),
+  },
+  live_copy_incomplete: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: UNPROTECTED,
+    describe: (given: LiveCopy<{ isCopying: boolean }>) => ({
+      ...liveCopyText(given, 'is not complete yet'),
+      // A first copy can take days.
+      isMuted: given.isCopying,
+      hint: `Follow it with ${infoCommand(given)}`,
+      remedy: undefined,
+    }),
+  },
+  live_copy_no_failover: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: UNPROTECTED,
+    describe: ({ app, volume, id, why }: Given<'app' | 'volume' | 'id' | 'why'>) => ({
+      about: id,
+      what: `The volume "${volume}" of "${app}" would not fail over, because ${why}`,
+      hint: `See "Automatic failover" in docs/data/failover.md. To do without it, run \`kith volumes:replicate ${volume} --failover manual -a ${app}\``,
+      remedy: { type: 'replicate_volume', app, volume },
+    }),
+  },
+  live_copy_available: {
+    subject: 'app',
+    severity: 'warning',
+    explainedBy: ['peer_not_alive'],
+    describe: strandedText,
+  },
+  volume_taken_over: {
+    subject: 'app',
+    severity: 'info',
+    alarm: { event: 'volume.failover', topic: 'takeover', holdMs: 0, isGrouped: true },
+    describe: ({ id, takeover, isUnlisted, kept }: VolumeTakenOver) => ({
+      about: id,
+      isUnlisted,
+      what: takeover.title,
+      detail: takeover.loss,
+      hint:
+        kept === undefined
+          ? takeover.whereabouts
+          : `Copy what you need from ${kept.path} on "${kept.host}"${kept.isTrashed ? '. Kith deletes that folder after a week' : ''}`,
+      notice: { event: `volume.${takeover.cause}` },
+    }),
+  },
+  volume_copy_kept: { subject: 'host', severity: 'warning', alarm: KEPT, describe: keptText },
+  database_copy_kept: { subject: 'host', severity: 'warning', alarm: KEPT, describe: keptText },
+  volume_damaged: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: CLUSTER_ALARM,
+    describe: ({ app, volume, files }: Given<'app' | 'volume' | 'files'>) => ({
+      about: [volume, app],
+      what: `Kith cannot mend damaged files of ${volumeText({ app, volume })}`,
+      why: files,
+      hint: `See "Damage that remains" in docs/trouble/bad-disk.md. Afterwards, run \`kith volumes:replicate ${volume} --verify -a ${app}\``,
+    }),
+  },
+  volume_mended: {
+    subject: 'app',
+    severity: 'info',
+    describe: ({ app, volume, files }: Given<'app' | 'volume' | 'files'>) => ({
+      what: `Kith mended damaged files of ${volumeText({ app, volume })} from the other host`,
+      why: files,
+      hint: 'If this happens again, replace the disk that had the damage',
+    }),
+  },
+  volume_change_unclear: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: HOST_ALARM,
+    describe: ({ host, path, known }: VolumeChangeUnclear) => ({
+      about: known === null ? [] : [known.volume, known.app],
+      what: `Files of ${volumeText(known)} changed or vanished, and the cause may be damage`,
+      why: `"${host}" keeps the earlier versions in ${path}`,
+      hint: `Compare them with the volume. \`kith backups${known === null ? '' : ` -a ${known.app}`}\` lists them. Restore what you need, and then delete the copy. See "Unclear changes" in docs/trouble/bad-disk.md`,
+    }),
+  },
+  volume_took_over_damaged: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: HOST_ALARM,
+    describe: ({ host, path, known }: Given<'host' | 'path', { known: KnownVolume }>) => ({
+      about: known === null ? [host] : [known.volume, known.app, host],
+      what: `The live copy of ${volumeText(known)} had damaged files when it took over. "${host}" lists them in ${path}`,
+      hint: 'Restore them from a backup, or from the folder that the former host keeps (`kith backups`). Then delete the list. See "Put a file back" in docs/trouble/lost-data.md',
+    }),
+  },
+  volume_indexes_foreign: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: HOST_ALARM,
+    describe: ({
+      app,
+      volume,
+      dyno,
+      mark,
+      why,
+    }: Given<'app' | 'volume' | 'dyno' | 'mark', { why: string | null }>) => ({
+      about: [volume, app],
+      what: `Searches may miss rows in the volume "${volume}" of "${app}", because PostgreSQL's indexes may come from another architecture`,
+      detail: why === null ? 'Kith is rebuilding them' : `Kith could not rebuild them: ${why}`,
+      hint:
+        why === null
+          ? 'Wait for the rebuild'
+          : `Kith keeps trying. To do it yourself, run REINDEX DATABASE in each database, and then \`kith ps:exec -a ${app} -d ${dyno} ${mark}\``,
+    }),
+  },
+  backup_target_removed: {
+    subject: 'host',
+    severity: 'warning',
+    describe: ({ id, backup }: Given<'id' | 'backup', { hosts: readonly string[] }>) => ({
+      what: `${backup} has lost its target, because that host was removed`,
+      hint: `Schedule it to another target, then run \`kith backups:unschedule ${id}\``,
+      remedy: { type: 'end_schedule', schedule: id },
+    }),
+  },
+  backup_site_removed: {
+    subject: 'cluster',
+    severity: 'warning',
+    describe: ({ id, backup, site }: Given<'id' | 'backup' | 'site'>) => ({
+      what: `${backup} has lost its target, because that site was removed`,
+      hint: `Link its box again with \`kith sites:add ${site} --for backups\`, or run \`kith backups:unschedule ${id}\``,
+      remedy: { type: 'end_schedule', schedule: id },
+    }),
+  },
+  site_backup_overdue: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: BACKUP_SITE,
+    describe: ({ sites }: Given<'sites'>) => ({
+      about: 'sites/backups',
+      what: `The office has no recent backup of ${sites}`,
+      hint: 'See `kith sites`. A site needs its link, restic and Kith 0.9 or newer',
+    }),
+  },
+  site_not_restored: {
+    subject: 'cluster',
+    severity: 'error',
+    alarm: BACKUP_SITE,
+    describe: ({ site, why }: Given<'site' | 'why'>) => ({
+      about: `site/${site}/restore`,
+      what: `The new box of "${site}" cannot restore its backup`,
+      why,
+      hint: `It keeps trying. To use an older backup, move the newest .tar.age file out of the site's folder backups-site.ID at the office. To open without the data, run \`kith sites:add ${site} --empty\``,
+    }),
+  },
+  backup_site_full: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: BACKUP_SITE,
+    describe: ({ site, usage }: Given<'site' | 'usage'>) => ({
+      about: `site/${site}/full`,
+      what: `The backup site "${site}" is running out of space`,
+      why: usage,
+      hint: FULL_HINT,
+    }),
+  },
+  backup_site_failing: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: BACKUP_SITE,
+    describe: ({ site, why }: Given<'site' | 'why'>) => ({
+      about: `site/${site}/failing`,
+      what: `The backup site "${site}" cannot store backups`,
+      why,
+      hint: 'Check the disk of its box, and the setting backup-dir there',
+    }),
+  },
+  backup_failed: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: BACKUP,
+    explainedBy: [...HOST_FAULTS, 'backup_target_removed'],
+    describe: ({
+      id,
+      backup,
+      why,
+      mayMend,
+    }: Given<'id' | 'backup' | 'why', { hosts: readonly string[]; mayMend?: boolean }>) => ({
+      about: id,
+      ...(mayMend === true && { holdMs: RETRIES_MS }),
+      what: `${backup} failed`,
+      why,
+      hint: `Fix the cause, then run \`kith backups:run ${id}\``,
+      remedy: { type: 'run_backup', schedule: id },
+    }),
+  },
+  backup_check_failed: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: BACKUP,
+    describe: ({ id, backup, why }: Given<'id' | 'backup' | 'why'>) => ({
+      about: id,
+      what: `${backup} failed its check`,
+      why,
+      hint: `Check again with \`kith backups:run ${id}\`. To start a new repository, run \`kith backups:unschedule ${id}\` and schedule it again`,
+      remedy: { type: 'run_backup', schedule: id },
+    }),
+  },
+  backup_proof_failed: {
+    subject: 'cluster',
+    severity: 'warning',
+    alarm: BACKUP,
+    describe: ({ id, key, backup, why }: Given<'id' | 'key' | 'backup' | 'why'>) => ({
+      about: `proof/${key}`,
+      what: `${backup} failed its test restore`,
+      why,
+      hint: `Make a new backup with \`kith backups:run ${id}\`, and test it with \`kith backups:run ${id} --verify\`. If that fails too, the live data or the repository may be damaged`,
+      remedy: { type: 'run_backup', schedule: id },
+    }),
+  },
+  backup_unproven: {
+    subject: 'cluster',
+    severity: 'info',
+    describe: ({ id, backup, why, isLasting }: Given<'id' | 'backup' | 'why', { isLasting: boolean }>) => ({
+      ...(isLasting && { severity: 'warning' }),
+      what: `${backup} could not be tested`,
+      why,
+      hint: `This does not mean that it is damaged. Fix the cause, then run \`kith backups:run ${id} --verify\``,
+    }),
+  },
+  bucket_versioned: {
+    subject: 'cluster',
+    severity: 'info',
+    describe: ({ backup }: Given<'backup'>) => ({
+      what: `${backup} is in a bucket that keeps deleted files, so --keep frees no space`,
+      hint: VERSIONS_HINT,
+    }),
+  },
+  no_restic: {
+    subject: 'host',
+    severity: 'info',
+    describe: ({ host, isUsed, hasVolume }: Given<'host', { isUsed: boolean; hasVolume: boolean }>) => ({
+      ...(isUsed && { severity: 'warning' }),
+      what: `"${host}" lacks restic 0.12 or newer, so ${hasVolume ? 'its volumes are backed up as whole archives, which stops their dynos' : "it cannot restore restic's backups"}`,
+      hint: `On "${host}": sudo apt install restic${isUsed ? '' : '. Then repeat each schedule with --engine restic'}`,
+    }),
+  },
+} as const satisfies Kinds;
+
+function volumeText(known: KnownVolume): string {
+  return known === null ? 'a destroyed volume' : `volume "${known.volume}" of "${known.app}"`;
+}
+
+function infoCommand({ app, volume }: LiveCopy): string {
+  return `\`kith volumes:info ${volume} -a ${app}\``;
+}
+
+function liveCopyText(given: LiveCopy, verdict: string): Description {
+  const { app, volume, id, state } = given;
+  return {
+    about: id,
+    what: `The live copy of "${volume}" of "${app}" ${verdict} (${state})`,
+    hint: `Kith keeps trying. See ${infoCommand(given)}, or choose another host with \`kith volumes:replicate ${volume} --peer HOST -a ${app}\``,
+    remedy: { type: 'replicate_volume', app, volume },
+  };
+}
+
+/** `command` and `remedy` make a copy on another host. */
+function copyAdvice(given: Uncopied, command: string, remedy: Remedy): Omit<Description, 'what'> {
+  const { app, volume, canCopy } = given;
+  if (!canCopy && given.isRehearsal)
+    return { hint: 'A rehearsal cannot write to backup targets, so keep no new data in it' };
+  const mend = canCopy
+    ? `Keep a copy on another host with \`${command}\``
+    : `Back it up elsewhere with \`kith backups:schedule volume ${volume} --to https://HOST/BUCKET -a ${app}\``;
+  return {
+    hint: `${mend}. To accept the risk, run \`kith volumes:set ${volume} warn=off -a ${app}\``,
+    remedy: canCopy ? remedy : { type: 'schedule_backups', app, volume },
+  };
+}
+
+function strandedText(
+  given: Given<
+    'app' | 'volume' | 'host' | 'holder',
+    { ageMs: number; isDamaged: boolean; hasLostRounds: boolean; forecast: Forecast }
+  >,
+): Description {
+  const { app, volume, host, holder, isDamaged } = given;
+  const flaws = [
+    isDamaged ? '. The copy has damaged files' : '',
+    given.hasLostRounds ? ". The copy's disk has lost writes" : '',
+  ].join('');
+  return {
+    what: `The volume "${volume}" of "${app}" is on "${host}", which is not reachable. Its live copy on "${holder}" is ${formatDuration(given.ageMs)} old${flaws}`,
+    hint: `The copy ${forecastText(given.forecast)}. Start "${host}", which loses nothing. To go on with the copy, run \`kith volumes:recover ${volume} -a ${app}\``,
+    remedy: { type: 'recover_volume', app, volume },
+  };
+}
+
+function keptText(
+  given: Given<
+    'host' | 'id' | 'path',
+    { app: string | undefined; database: Given<'app' | 'name'> | null; lostMs?: number | null }
+  >,
+): Description {
+  const { host, app, id, database, lostMs } = given;
+  const writes = lostMs ? `has ${preciseDuration(lostMs)} of writes` : 'may have writes';
+  const finding =
+    lostMs === 0
+      ? `The current copy lacks ${measuredSpanText(0)}. Check the earlier one before you delete it`
+      : `It ${writes} that the current copy lacks`;
+  const howToRead =
+    database === null
+      ? `Browse it in the dashboard, or restore a file with \`kith backups:restore ${id} --path PATH\``
+      : `Open each app's part as a new database, for example with \`kith backups:restore ${id} --database ${database.name} -a ${database.app}\``;
+  return {
+    about: app === undefined ? [host] : [host, app],
+    what: `"${host}" keeps an earlier copy of the data of ${app === undefined ? 'a volume' : `"${app}"`}`,
+    detail: `${finding}: ${given.path}`,
+    hint: `${howToRead}. To delete it: \`kith backups:destroy ${id}\``,
+  };
+}

@@ -1,0 +1,77 @@
+import { watchedServers, type ServerApps, type WatchedServer } from '../../api/servers/watched-servers.ts';
+import type { PeerFacts } from '../../facts.ts';
+import type { AppId, PeerId } from '../../ids.ts';
+import type { LocalPeer, PeerStatus, Twins } from '../../interfaces/local-peer.ts';
+import type { RunsOf } from '../../dynos/jobs/run-types.ts';
+import type { View } from '../../ledger/view.ts';
+import type { ErrorRate } from '../metrics/error-rate.ts';
+import type { Unplaced } from '../../dynos/placement/types.ts';
+import type { AppUrls } from '../../lib/names/app-urls.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import type { SiteLinks } from '../../interfaces/site-links.ts';
+import type { Servers, ServerScripts } from '../../interfaces/servers.ts';
+
+/** What every peer knows without asking the others. */
+export type OwnSight = {
+  readonly self: PeerId;
+  readonly view: View;
+  readonly statuses: readonly PeerStatus[];
+  readonly unplaced: readonly Unplaced[];
+  readonly twins: Twins;
+  readonly servers: readonly WatchedServer[];
+  readonly scripts?: Pick<ServerScripts, 'known'>;
+  readonly runsOf: RunsOf;
+  readonly hostDomain: string | null;
+  /** The latest that this peer has collected. */
+  readonly errorRates: ReadonlyMap<AppId, ErrorRate>;
+  readonly siteLinks?: Pick<SiteLinks, 'contact' | 'reportOf'> | undefined;
+  /** Wall-clock ms. */
+  readonly now: number;
+  /** Notifications leave it out, because it leads only to advice. */
+  readonly programs?: ProgramSight;
+};
+
+/** Where apps are, and what their programs were told. */
+export type ProgramSight = {
+  readonly urlsOf: (app: App) => AppUrls;
+  /** Null if it is not set, or cannot be decrypted. */
+  readonly configVar: (app: App, key: string) => string | null;
+};
+
+/** The parts of an agent that `kith doctor` and notifications both read. */
+export type SightSources = {
+  readonly localPeer: LocalPeer;
+  readonly siteLinks?: OwnSight['siteLinks'];
+  readonly addons: ServerApps;
+  readonly servers: Pick<Servers, 'scripts'>;
+  readonly jobs: { readonly runsOf: RunsOf };
+  readonly hostDomain: string | null;
+};
+
+export function ownSight(
+  { localPeer, addons, servers: { scripts }, jobs: { runsOf }, hostDomain, siteLinks }: SightSources,
+  errorRates: OwnSight['errorRates'],
+  now: number,
+): OwnSight {
+  const [view, statuses] = [localPeer.view(), localPeer.peers()];
+  const servers = watchedServers(view, statuses, addons);
+  const [unplaced, twins] = [localPeer.unplaced(), localPeer.twins()];
+  return {
+    self: localPeer.self,
+    view,
+    statuses,
+    unplaced,
+    twins,
+    servers,
+    scripts,
+    runsOf,
+    hostDomain,
+    siteLinks,
+    errorRates,
+    now,
+  };
+}
+
+export function liveFacts(statuses: readonly PeerStatus[]): readonly PeerFacts[] {
+  return statuses.flatMap(({ verdict, facts }) => (verdict === 'alive' ? (facts ?? []) : []));
+}

@@ -1,0 +1,14 @@
+import { DASHBOARD_NAME } from '../../lib/names/local-name.ts';
+import { hostName } from './match-hostname.ts';
+import type { RequestHead } from './http1/request-head.ts';
+import type { RouteTable } from './table.ts';
+
+/** Where to send a request for `kith.local` that came to a port for apps. Null for other requests. */
+export function dashboardLocation(
+  { dashboardPort }: RouteTable,
+  { host, target }: Pick<RequestHead, 'host' | 'target'>,
+  protocol: 'http' | 'https',
+): string | null {
+  if (dashboardPort === undefined || hostName(host) !== DASHBOARD_NAME) return null;
+  return `${protocol}://${DASHBOARD_NAME}:${dashboardPort}${target.startsWith('/') ? target : '/'}`;
+}

@@ -1,0 +1,404 @@
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test, vi } from 'vitest';
+import { answerKept, listReply } from '../../../agent/data/backups/kept/kept-service.ts';
+import { FolderAges } from '../../../agent/data/lib/folder-ages.ts';
+import { moveLive } from '../../../agent/data/volumes/live-move.ts';
+import { verifyTarget } from '../../../agent/data/volumes/verify-move.ts';
+import { VolumeCopying } from '../../../agent/data/volumes/volume-copying.ts';
+import { VolumeFolders } from '../../../agent/data/volumes/volume-folders.ts';
+import { testChores } from '../../helpers/chores.ts';
+import { VolumeKeeper } from '../../../agent/data/volumes/volume-keeper.ts';
+import { VolumeRestoring } from '../../../agent/data/volumes/volume-restoring.ts';
+import { VolumeWork } from '../../../agent/data/volumes/volume-work.ts';
+import type { PeerFacts, Verdict } from '../../../src/facts.ts';
+import type { OpId, VolumeId } from '../../../src/ids.ts';
+import { handOver } from '../../../src/ledger/volumes/decide-mirror.ts';
+import { firstRoles } from '../../../src/ledger/volumes/roles.ts';
+import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
+import { withFollower } from '../../../src/data/roles/changes.ts';
+import { planVolumes } from '../../../src/data/volumes/plan-volumes.ts';
+import { FileBlobs } from '../../api/file-blobs.ts';
+import {
+  A,
+  AT_A,
+  AT_B,
+  AT_C,
+  B,
+  IN_SYNC,
+  mirrorWith,
+  REF,
+  testDir,
+  VOLUME,
+  volumeStage,
+} from './volume-stage.ts';
+import { restoreApp } from '../../ledger/builders.ts';
+import type { Command } from '../../../src/ledger/command.ts';
+import { mustBeSpare } from '../../../src/api/data/other-copy.ts';
+import { volumesAtRisk } from '../../../src/data/volumes/plan-volumes.ts';
+
+const DAY_MS = 86_400_000;
+const LIVE = { volume: VOLUME, copy: AT_A.copy, state: 'live' } as const;
+const FOLLOWED_BY_A = withFollower(firstRoles(AT_B), AT_A);
+const fail = () => Promise.reject(new Error('It failed'));
+const fill = async (dir: string) => writeFileSync(join(dir, 'file'), 'new');
+
+/** Host A, whose volume has one file. */
+async function host() {
+  const [stage, dir] = [volumeStage(), await testDir()];
+  const root = join(dir, 'volumes');
+  const live = join(root, `${VOLUME}.${AT_A.copy}`);
+  for (const each of [live, join(dir, 'blobs')]) mkdirSync(each, { recursive: true });
+  writeFileSync(join(live, 'file'), 'old');
+  const folders = await VolumeFolders.open(root);
+  const round = vi.fn(async (_isStopped: boolean) => {});
+  const verifyCopy = vi.fn(async () => {});
+  const parts = {
+    ...stage.parts,
+    folders,
+    blobs: new FileBlobs(join(dir, 'blobs')),
+    busy: new Set<VolumeId>(),
+    stored: async () => {},
+    send: async () => {},
+    give: async () => {},
+    onlineBackup: async () => null,
+    isUsed: (): boolean => false,
+    oneOffWith: (): object | null => null,
+    keep: () => {},
+    mirrorEngine: { held: (): object[] => [] },
+    mirrors: {
+      barFailover: async (): Promise<boolean> => true,
+      prepare: async () => {},
+      verifierOf: () => ({ verifyCopy }),
+      feed: () => ({ round, sentBytes: () => 0, [Symbol.asyncDispose]: async () => {} }),
+    },
+  };
+  const work = new VolumeWork(parts as never, parts.busy);
+  const reconcile = async () => {
+    const end = new AbortController();
+    const chores = testChores({ closing: end.signal });
+    new VolumeKeeper({ ...parts, chores } as never).start();
+    await chores.settled();
+    end.abort();
+  };
+  return {
+    ...stage,
+    parts,
+    dir,
+    live,
+    folders,
+    work,
+    round,
+    verifyCopy,
+    restores: new VolumeRestoring(parts, work),
+    copying: new VolumeCopying(parts as never, parts.busy),
+    move: () => moveLive(parts as never, work, [REF], B),
+    content: () => readFileSync(join(folders.path(VOLUME, stage.volume().place.copy), 'file'), 'utf8'),
+    count: (folder: string) => readdirSync(join(root, folder)).length,
+    reconcile,
+    sweepAfter: async (days: number) => {
+      await folders.sweep(performance.now() - days * DAY_MS);
+      // Only the sweep is under test.
+      parts.busy.add(VOLUME);
+      await reconcile();
+      parts.busy.delete(VOLUME);
+    },
+  };
+}
+type Host = Awaited<ReturnType<typeof host>>;
+
+test('a folder goes to the trash only once the op for that is on disk', async () => {
+  const { ledger, parts, live, reconcile, count } = await host();
+  ledger.run({ type: 'volume.destroy', ...REF });
+  parts.stored = fail;
+  await reconcile();
+  expect(existsSync(live)).toBe(true);
+  parts.stored = async () => {};
+  await reconcile();
+  expect([existsSync(live), count('.trash')]).toEqual([false, 1]);
+});
+
+test('a folder stays if work on its volume begins after the plan', async () => {
+  const { ledger, parts, folders, reconcile } = await host();
+  await folders.take(VOLUME, AT_B.copy, true);
+  ledger.run({ type: 'volume.destroy', ...REF });
+  parts.stored = async () => void parts.busy.add(VOLUME);
+  await reconcile();
+  expect(folders.held()).toMatchObject([{ copy: AT_B.copy }]);
+});
+
+test('the folder of a writer that lost a failover becomes kept data, which goes only by its name', async () => {
+  const { ledger, dir, folders, reconcile, count } = await host();
+  const part = {
+    ...REF,
+    source: AT_A.copy,
+    copy: AT_B.copy,
+    handover: { cause: 'failover', asOf: 0 },
+  } as const;
+  ledger.run({ type: 'volume.handOver', to: B, parts: [part] });
+  ledger.run({ type: 'volume.ready', ...REF, by: B, copy: AT_B.copy });
+  await reconcile();
+  expect([count('.trash'), count('.kept')]).toEqual([0, 1]);
+  mkdirSync(await folders.keptPath(VOLUME, AT_C.copy));
+  const list = async () => listReply.parse((await answerKept(dir, { do: 'list' })).reply);
+  const [first, second] = await list();
+  await answerKept(dir, { do: 'destroy', id: second!.id });
+  expect(await list()).toEqual([first]);
+});
+
+test.for<[string, Partial<Volume>]>([
+  ['the source of an unconfirmed move', { from: AT_A, ready: false }],
+  ['the follower', { roles: FOLLOWED_BY_A }],
+  ['the last complete follower', { roles: { ...withFollower(FOLLOWED_BY_A, AT_C), former: AT_A } }],
+  [
+    'about to become the live copy',
+    { from: AT_A, handover: { cause: 'switch', at: 0 }, mirror: mirrorWith(firstRoles(AT_B)) },
+  ],
+])('a folder stays while it is %s', ([, change]) => {
+  expect(planVolumes(volumeStage().show({ place: AT_B, ...change }), A, [LIVE], new Set())).toEqual([]);
+});
+
+test('a folder that the ledger does not name stays if it is busy, just received, or of an unknown volume', () => {
+  const view = volumeStage().show({ place: AT_B });
+  expect(planVolumes(view, A, [LIVE], new Set())).toMatchObject([{ tag: 'discard' }]);
+  expect(planVolumes(view, A, [LIVE], new Set([VOLUME]))).toEqual([]);
+  expect(
+    planVolumes(
+      view,
+      A,
+      [
+        { ...LIVE, state: 'arrived' },
+        { ...LIVE, volume: 'new' as VolumeId },
+      ],
+      new Set(),
+    ),
+  ).toEqual([]);
+});
+
+test.for([false, true])(
+  "a former writer's folder becomes the live copy only if the new writer is ready: %s",
+  (ready) => {
+    const view = volumeStage().show({
+      place: AT_B,
+      from: AT_A,
+      ready,
+      handover: { cause: 'switch', at: 0 },
+      mirror: mirrorWith(FOLLOWED_BY_A),
+    });
+    expect(planVolumes(view, A, [LIVE], new Set())).toHaveLength(Number(ready));
+  },
+);
+
+test('a host gives back a volume of which it has only an incomplete copy', async () => {
+  const { ledger, parts, volume, reconcile } = await host();
+  const [hold] = ledger.run({ type: 'volume.hold', ...REF, by: A, why: 'restore' });
+  ledger.run({ type: 'volume.move', ...REF, by: A, hold: hold!.id, to: { ...AT_B, peer: A } });
+  parts.mirrorEngine.held = () => [{ volume: VOLUME, copy: AT_B.copy, instant: {} }];
+  Object.assign(parts.mirrorEngine, { take: fail });
+  await reconcile();
+  expect(volume().ready).toBe(false);
+  parts.mirrorEngine.held = () => [{ volume: VOLUME, copy: AT_B.copy, instant: null }];
+  await reconcile();
+  expect(volume()).toMatchObject({ place: AT_A, ready: true });
+});
+
+test.for<{
+  when: string;
+  left: number;
+  days?: number;
+  facts?: Partial<PeerFacts>;
+  verdict?: Verdict;
+  change?: Partial<Volume>;
+}>([
+  { when: 'after a week', left: 0 },
+  { when: 'within a week', left: 1, days: 6.9 },
+  { when: 'while the writer is away', left: 1, verdict: 'unreachable' },
+  { when: "while the writer's disk fails", left: 1, facts: { disk: { trouble: 'failing' } as never } },
+  {
+    when: 'while the database is damaged',
+    left: 1,
+    facts: { dynos: [{ app: REF.app, replica: { fault: 'damaged' } } as never] },
+  },
+  { when: 'until the live copy is verified', left: 1, change: { mirror: mirrorWith(FOLLOWED_BY_A) } },
+])('the trash keeps $left of 1 folders $when', async ({ left, days = 7.1, facts, verdict, change }) => {
+  const { show, report, folders, sweepAfter, count } = await host();
+  mkdirSync(folders.replacedPath(VOLUME));
+  show({ place: AT_B, ...change });
+  report(B, facts, verdict);
+  await sweepAfter(days);
+  expect(count('.trash')).toBe(left);
+});
+
+test('a folder does not age before it appears', async () => {
+  const ages = new FolderAges(join(await testDir(), 'ages'));
+  await ages.advance(['old'], DAY_MS);
+  expect([...(await ages.advance(['old', 'new'], 2 * DAY_MS)).values()]).toEqual([DAY_MS, 0]);
+});
+
+test.for<[string, number, number, (host: Host) => unknown]>([
+  ['goes after a day', 1.1, 0, () => {}],
+  ['stays for a day', 0.9, 1, () => {}],
+  ['stays if the ledger names it', 1.1, 1, ({ show }) => show({ place: AT_B })],
+  [
+    'stays while a cluster is restored',
+    1.1,
+    1,
+    ({ ledger }) => ledger.run({ type: 'app.destroy', app: REF.app }),
+  ],
+])('a received copy %s', async ([, days, left, arrange]) => {
+  const here = await host();
+  await here.folders.receive(VOLUME, AT_B.copy, fill);
+  arrange(here);
+  await here.sweepAfter(days);
+  expect(here.count('.arrived')).toBe(left);
+});
+
+test("a follower's copy pushes only other followers of its volume out of the trash", async () => {
+  const { dir, folders, count } = await host();
+  for (const name of [`1-${VOLUME}.${AT_B.copy}`, '1-other.follower'])
+    mkdirSync(join(dir, 'volumes/.trash', name));
+  await folders.discardFollower(VOLUME, AT_A.copy);
+  expect(count('.trash')).toBe(3);
+});
+
+describe.for<[string, (host: Host) => Promise<void>]>([
+  ['a whole restore', ({ restores }) => restores.replaceAll(REF, '', fill)],
+  [
+    'the restore of a path',
+    ({ restores }) => restores.replacePaths(REF, '', (dir) => fill(dir).then(() => ['file'])),
+  ],
+  ['a move', ({ move }) => move()],
+])('%s', ([, change]) => {
+  test.for<[string, string, (host: Host) => unknown]>([
+    ['a dyno runs', 'did not stop', ({ parts }) => (parts.isUsed = () => true)],
+    ['a one-off dyno runs', 'is using it', ({ parts }) => (parts.oneOffWith = () => REF)],
+    [
+      'the live copy may take over',
+      'too few hosts',
+      ({ parts }) => (parts.mirrors.barFailover = async () => false),
+    ],
+    ['the follower may take over', 'did not stop', ({ show }) => show({ roles: IN_SYNC })],
+  ])('changes nothing while %s', async ([, message, arrange]) => {
+    const here = await host();
+    arrange(here);
+    await expect(change(here)).rejects.toThrow(message);
+    expect([here.volume().place, here.content()]).toEqual([AT_A, 'old']);
+  });
+});
+
+test('a restore replaces nothing if its source fails at the end', async () => {
+  const { restores, content } = await host();
+  await expect(restores.replaceAll(REF, '', (dir) => fill(dir).then(fail))).rejects.toThrow('It failed');
+  await expect(restores.replacePaths(REF, '', (dir) => fill(dir).then(fail))).rejects.toThrow('It failed');
+  expect(content()).toBe('old');
+});
+
+test('a restore that fails after its op keeps both copies, and is finished later', async () => {
+  const { restores, folders, content, reconcile, count } = await host();
+  vi.spyOn(folders, 'take').mockImplementationOnce(fail);
+  await expect(restores.replaceAll(REF, '', fill)).rejects.toThrow('It failed');
+  await reconcile();
+  expect([content(), count('.trash')]).toEqual(['new', 1]);
+});
+
+test('work on a volume keeps its hold, and excludes other work', async () => {
+  const { work, restores, volume, reconcile } = await host();
+  const hold = await work.alone(REF, 'move', () =>
+    work.held(REF, 'move', async () => {
+      await expect(restores.replaceAll(REF, '', fill)).rejects.toThrow('already being copied');
+      await reconcile();
+      return volume().hold;
+    }),
+  );
+  expect(hold).toBe('move');
+});
+
+test('a move hands over only a verified copy, after a last round with stopped dynos', async () => {
+  const { move, round, verifyCopy, volume } = await host();
+  verifyCopy.mockImplementationOnce(fail);
+  await expect(move()).rejects.toThrow('It failed');
+  round.mockImplementation(async (isStopped) => (isStopped && volume().hold === 'move' ? fail() : undefined));
+  await expect(move()).rejects.toThrow('It failed');
+  expect(volume().place).toEqual(AT_A);
+  round.mockResolvedValue();
+  await move();
+  expect(volume().place.peer).toBe(B);
+});
+
+test('the ledger refuses a handover under another hold, from another copy, or to a used one', () => {
+  const { ledger } = volumeStage();
+  const hold = ledger.run({ type: 'volume.hold', ...REF, by: A, why: 'move' })[0]!.id;
+  const part = { ...REF, source: AT_A.copy, copy: AT_B.copy, hold, handover: { cause: 'switch' } } as const;
+  for (const change of [{ hold: 'ended' as OpId }, { source: AT_C.copy }, { copy: AT_A.copy }])
+    expect(() =>
+      handOver(ledger.fold, { type: 'volume.handOver', to: B, parts: [{ ...part, ...change }] }),
+    ).toThrow('Cannot move');
+});
+
+test('neither a move nor a backup is recorded unless the other host has the archive', async () => {
+  const { ledger, parts, report, copying, volume } = await host();
+  report(B, { format: 1 });
+  Object.assign(parts, { send: fail, give: fail });
+  await expect(copying.move(REF, B)).rejects.toThrow('It failed');
+  await expect(copying.store(REF, B)).rejects.toThrow('It failed');
+  expect([volume().place, ledger.app().backups.size]).toEqual([AT_A, 0]);
+});
+
+test('a stored backup outlives its restore, and the end of a download with the same bytes', async () => {
+  const { ledger, parts, copying } = await host();
+  const backup = await copying.store(REF, A);
+  const { archive } = ledger.app().backups.get(backup)!;
+  await copying.restore(REF, archive, []);
+  await copying.drop(archive);
+  expect(parts.blobs.has(archive)).toBe(true);
+});
+
+test.for([
+  { isSwap: true, draining: false },
+  { isSwap: false, draining: true },
+])(
+  'a failed verification ends a move, unless the host is in a hurry and keeps its files: %o',
+  async ({ isSwap, draining }) => {
+    const { parts, work, show, report, verifyCopy } = await host();
+    show(isSwap ? { mirror: mirrorWith() } : {});
+    report(A, { draining });
+    verifyCopy.mockImplementation(fail);
+    await expect(
+      verifyTarget(parts as never, work, { ...REF, source: AT_A.copy, copy: AT_B.copy }),
+    ).rejects.toThrow('It failed');
+  },
+);
+
+test("a destroyed app's files return with it, and only a purge erases them early", async () => {
+  const { ledger, reconcile, count, content, volume } = await host();
+  const after = async (command: Command) => {
+    ledger.run(command);
+    await reconcile();
+    return count('.trash');
+  };
+  expect(await after({ type: 'app.destroy', app: REF.app })).toBe(1);
+  expect(await after(restoreApp(ledger.app()))).toBe(0);
+  expect([content(), volume().hold]).toEqual(['old', null]);
+  expect(await after({ type: 'app.destroy', app: REF.app })).toBe(1);
+  expect(await after({ type: 'app.purge', apps: [REF.app] })).toBe(0);
+});
+
+test("older copies of a destroyed app's volume do not expire while its host is away and it can return", () => {
+  const { ledger, parts } = volumeStage();
+  ledger.run({ type: 'app.destroy', app: REF.app });
+  expect(volumesAtRisk(ledger.view, parts.localPeer.peers(), ledger.wall)).toEqual([]);
+  expect([6, 8].map((days) => volumesAtRisk(ledger.view, [], ledger.wall + days * DAY_MS))).toEqual([
+    [VOLUME],
+    [],
+  ]);
+});
+
+test('the source of a move that a destruction interrupted cannot be deleted alone', () => {
+  const { ledger, show } = volumeStage();
+  ledger.run({ type: 'app.destroy', app: REF.app });
+  const copy = { folder: `.trash/1-${VOLUME}.${AT_A.copy}` } as never;
+  const check = (ready: boolean) => () =>
+    mustBeSpare(show({ place: AT_B, from: AT_A, ready }), { peers: [], now: ledger.wall }, copy);
+  expect(check(false)).toThrow('needs it');
+  expect(check(true)).not.toThrow();
+});

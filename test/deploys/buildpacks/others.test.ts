@@ -1,0 +1,140 @@
+import { execFile, spawn } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { openBuildPeer, tarFolder, writeFiles } from '../builds/build-peer.ts';
+import { eventually } from '../../helpers/eventually.ts';
+import { tempDir } from '../../helpers/temp-dir.ts';
+import { inDyno } from './in-dyno.ts';
+import { freePort } from '../../helpers/free-port.ts';
+import { makeWheel } from './wheels.ts';
+
+const PACK_MS = 300_000;
+
+test('serves a static folder, except links and dotfiles', { timeout: PACK_MS }, async () => {
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('site');
+  const { outcome, output } = await peer.build(app, {
+    'public/index.html': '<h1>Hi</h1>',
+    'public/about/index.html': 'About',
+    'public/.secret': 'x',
+    'public/404.html': 'Lost',
+  });
+  expect(outcome.status, output).toBe('succeeded');
+  const { slug } = peer.localPeer.current(app.id);
+  expect(slug?.buildpack).toBe('Static site');
+  const port = await freePort();
+  const dyno = spawn(...inDyno(await peer.slug(app), slug!.processTypes['web']!, { PORT: String(port) }));
+  try {
+    const get = async (path: string) => {
+      const response = await fetch(`http://127.0.0.1:${port}${path}`);
+      return [response.status, await response.text()];
+    };
+    await eventually(() => get('/'), { withinMs: 60_000 });
+    expect(await get('/')).toEqual([200, '<h1>Hi</h1>']);
+    expect(await get('/about')).toEqual([200, 'About']);
+    expect(await get('/.secret')).toEqual([404, 'Lost']);
+    expect(await get('/%2e%2e/%2e%2e/Procfile')).toEqual([404, 'Lost']);
+    expect(await get('/%')).toEqual([400, 'Bad request\n']);
+  } finally {
+    dyno.kill('SIGTERM');
+  }
+});
+
+test('uses the root from static.json and rejects a missing folder', { timeout: PACK_MS }, async () => {
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('site');
+  const { output } = await peer.build(app, { 'static.json': '{"root":"dist"}' });
+  expect(output).toContain('static.json sets root to "dist", but there is no such folder.');
+});
+
+async function wheelApp(dir: string): Promise<void> {
+  await writeFiles(dir, {
+    'requirements.txt': 'tiny==1.0\n',
+    'app.py': 'import tiny\nprint(tiny.WORD)\n',
+    Procfile: 'worker: python3 app.py\n',
+    'vendor/.keep': '',
+  });
+  await makeWheel(join(dir, 'vendor'), 'tiny', { 'tiny.py': 'WORD = "from the wheel"\n' });
+}
+
+test('installs Python requirements from vendored wheels', { timeout: PACK_MS, tags: ['pip'] }, async () => {
+  await using peer = await openBuildPeer();
+  await using dir = await tempDir();
+  await wheelApp(dir.path);
+  const app = peer.localPeer.createApp('snake');
+  const { outcome, output } = await peer.build(app, await tarFolder(dir.path));
+  expect(outcome.status, output).toBe('succeeded');
+  expect(output).toContain('Installing offline from vendored wheels');
+  expect(peer.localPeer.current(app.id).slug).toMatchObject({ arch: 'any', buildpack: 'Python' });
+  const [file, args, options] = inDyno(await peer.slug(app), 'python3 app.py', {});
+  const { stdout } = await promisify(execFile)(file, args, { cwd: options.cwd, env: options.env });
+  expect(stdout).toBe('from the wheel\n');
+});
+
+test(
+  'provides the python command to an app without packages',
+  { timeout: PACK_MS, tags: ['pip'] },
+  async () => {
+    await using peer = await openBuildPeer();
+    const app = peer.localPeer.createApp('snake');
+    const { outcome, output } = await peer.build(app, {
+      'app.py': 'print("hi")\n',
+      Procfile: 'web: python app.py\n',
+    });
+    expect(outcome.status, output).toBe('succeeded');
+    const [file, args, { cwd, env }] = inDyno(await peer.slug(app), 'python app.py', {});
+    expect((await promisify(execFile)(file, args, { cwd, env })).stdout).toBe('hi\n');
+  },
+);
+
+test(
+  'reports an unavailable Python version or a missing server by name',
+  { timeout: PACK_MS, tags: ['pip'] },
+  async () => {
+    await using peer = await openBuildPeer();
+    const app = peer.localPeer.createApp('snake');
+    const { output } = await peer.build(app, { 'requirements.txt': '', 'runtime.txt': 'python-2.7.18\n' });
+    expect(output).toContain(' !     This app requires Python 2.7.18, but the stack has 3.');
+    const bare = await peer.build(app, { 'requirements.txt': '', Procfile: 'web: hypercorn app:app\n' });
+    expect(bare.output).toContain('The Procfile runs "hypercorn", which this app does not install.');
+    expect(bare.outcome.status).toBe('failed');
+    const worker = await peer.build(app, { 'requirements.txt': '', Procfile: 'admin: hypercorn app:app\n' });
+    expect(worker.output).toContain('The Procfile runs "hypercorn"');
+    expect(worker.outcome.status).toBe('succeeded');
+  },
+);
+
+test(
+  'a failed collectstatic fails the push only if pages need its manifest',
+  { timeout: PACK_MS, tags: ['pip'] },
+  async () => {
+    await using peer = await openBuildPeer();
+    const app = peer.localPeer.createApp('snake');
+    // The buildpack looks only for the package's folder.
+    const files = {
+      'manage.py': 'raise KeyError("SECRET_KEY")\n',
+      'bin/pre_compile': '#!/bin/sh\nmkdir "$(python -m site --user-site)/django"\n',
+    };
+    const plain = await peer.build(app, files);
+    expect(plain.output).toContain('Django could not collect the static files');
+    expect(plain.outcome.status).toBe('succeeded');
+    const settings = 'STORAGE = "whitenoise.storage.CompressedManifestStaticFilesStorage"\n';
+    const hashed = await peer.build(app, { ...files, 'shop/settings.py': settings });
+    expect(hashed.output).toContain('Django could not collect the static files');
+    expect(hashed.outcome.status).toBe('failed');
+  },
+);
+
+test('scripts of the bundled buildpacks have no syntax errors', async () => {
+  const root = join(import.meta.dirname, '../../../buildpacks');
+  const { stdout } = await promisify(execFile)('bash', [
+    '-c',
+    'cd "$1" && for f in */bin/* lib/*.sh */lib/*.sh; do bash -n "$f" || echo "$f"; done',
+    'bash',
+    root,
+  ]);
+  expect(stdout).toBe('');
+  expect(await readFile(join(root, 'lib', 'output.sh'), 'utf8')).toContain('fail()');
+});

@@ -1,0 +1,296 @@
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { makeHostTools } from '../../../agent/deploys/builds/host-tools.ts';
+import { writeFiles, type Files } from '../builds/build-peer.ts';
+import { tempDir } from '../../helpers/temp-dir.ts';
+
+const LIB = join(import.meta.dirname, '../../../buildpacks/nodejs/lib');
+const json = (value: unknown): string => JSON.stringify(value);
+
+async function plan(script: string, files: Files, ...args: readonly string[]): Promise<string[]> {
+  await using dir = await tempDir();
+  await writeFiles(dir.path, files);
+  const { stdout } = await promisify(execFile)(process.execPath, [join(LIB, script), ...args], {
+    cwd: dir.path,
+  });
+  return stdout.trimEnd().split('\n');
+}
+
+const scripts = (all: Readonly<Record<string, string>>, more = {}) => ({
+  'package.json': json({ name: 'x', scripts: all, ...more }),
+});
+
+/** Apps from project generators, with the build output files that identify them. */
+const APPS: readonly (readonly [string, Files, string])[] = [
+  [
+    'Vite',
+    { ...scripts({ dev: 'vite', build: 'vite build' }), 'dist/index.html': '' },
+    'site\tdist\tindex.html',
+  ],
+  [
+    'Astro',
+    { ...scripts({ build: 'astro build' }), 'dist/index.html': '', 'dist/about/index.html': '' },
+    'site\tdist\t',
+  ],
+  [
+    'Astro with a server',
+    { ...scripts({ build: 'astro build' }), 'dist/server/entry.mjs': '', 'dist/client/index.html': '' },
+    'command\tHOST=0.0.0.0 node dist/server/entry.mjs',
+  ],
+  [
+    'Create React App',
+    { ...scripts({ start: 'react-scripts start' }), 'build/index.html': '', 'public/index.html': '' },
+    'site\tbuild\tindex.html',
+  ],
+  [
+    'Angular',
+    { ...scripts({ start: 'ng serve' }), 'dist/x/browser/index.html': '' },
+    'site\tdist/x/browser\tindex.html',
+  ],
+  ['Next.js', { ...scripts({ start: 'next start' }), '.next/BUILD_ID': '' }, 'command\tnpm start'],
+  [
+    'Nuxt',
+    { ...scripts({ build: 'nuxt build' }), '.output/server/index.mjs': '' },
+    'command\tnode .output/server/index.mjs',
+  ],
+  [
+    'SvelteKit with adapter-node',
+    { ...scripts({ build: 'vite build' }), 'build/index.js': '', 'build/handler.js': '' },
+    'command\tnode build',
+  ],
+  [
+    'SvelteKit with adapter-static',
+    { ...scripts({ build: 'vite build' }), 'build/200.html': '', 'build/about.html': '' },
+    'site\tbuild\t200.html',
+  ],
+  [
+    'NestJS',
+    { ...scripts({ start: 'nest start', 'start:prod': 'node dist/main' }), 'dist/main.js': '' },
+    'command\tnpm run start:prod',
+  ],
+  ['Express', { ...scripts({ start: 'node ./bin/www' }), 'public/index.html': '' }, 'command\tnpm start'],
+  ['a server.js', { ...scripts({}), 'server.js': '', 'dist/index.html': '' }, 'command\tnpm start'],
+  [
+    'a server that is started after a build',
+    { ...scripts({ start: 'vite build && node server.js' }), 'dist/index.html': '' },
+    'command\tnpm start',
+  ],
+  [
+    "a server that Vite's own runner starts",
+    { ...scripts({ start: 'vite-node src/server.ts' }), 'dist/index.html': '' },
+    'command\tnpm start',
+  ],
+  [
+    'a preview after a build',
+    { ...scripts({ start: 'npm run build && vite preview' }), 'dist/index.html': '' },
+    'site\tdist\tindex.html',
+  ],
+  ['a development server only', scripts({ start: 'vite' }), 'command\tnpm start'],
+  [
+    'a monorepo with one package that runs',
+    {
+      ...scripts({ build: 'x' }, { workspaces: ['packages/*'] }),
+      'packages/api/package.json': json({ name: '@x/api', scripts: { start: 'node .' } }),
+      'packages/ui/package.json': json({ name: '@x/ui', scripts: { build: 'x' } }),
+    },
+    'command\tnpm start --workspace=@x/api',
+  ],
+];
+
+test('finds a web process for generated apps without a Procfile', async () => {
+  const found = await Promise.all(APPS.map(([, files]) => plan('plan-web.cjs', files, 'npm')));
+  expect(found.map((lines, index) => [APPS[index]?.[0], lines.at(-1)])).toEqual(
+    APPS.map(([name, , line]) => [name, line.trimEnd()]),
+  );
+});
+
+test('explains why an app cannot run and how to fix it', async () => {
+  const auto = { devDependencies: { '@sveltejs/adapter-auto': '6' } };
+  expect(await plan('plan-web.cjs', scripts({ build: 'vite build' }, auto))).toEqual([
+    expect.stringMatching(/^nothing\t.*adapter-auto.*\t.*@sveltejs\/adapter-node/),
+  ]);
+  const two: Files = {
+    ...scripts({}),
+    'pnpm-workspace.yaml': "packages:\n  - 'apps/*'\n",
+    'apps/api/package.json': json({ name: 'api', scripts: { start: 'node .' } }),
+    'apps/web/package.json': json({ name: 'web', scripts: { build: 'vite build' } }),
+    'apps/web/dist/index.html': '',
+  };
+  expect(await plan('plan-web.cjs', two, 'pnpm')).toEqual([
+    'nothing\tSeveral packages in this repository can run: apps/api, apps/web.\tChoose one in a Procfile: `web: pnpm --filter api start`',
+  ]);
+});
+
+test('the lockfile chooses the package manager, and package.json its version', async () => {
+  const chosen = async (files: Files, manifest = {}) => {
+    const lines = await plan('plan-install.cjs', { 'package.json': json(manifest), ...files });
+    return lines.slice(2);
+  };
+  const modern = '__metadata:\n  version: 8\n';
+  expect(await chosen({})).toEqual(['npm']);
+  expect(await chosen({ 'yarn.lock': '# yarn lockfile v1\n' })).toEqual([
+    'yarn',
+    'yarn@1.22.22',
+    'yarn.lock',
+  ]);
+  expect(await chosen({ 'yarn.lock': modern })).toEqual(['modern-yarn', '@yarnpkg/cli-dist@4', 'yarn.lock']);
+  expect(await chosen({ 'yarn.lock': modern }, { packageManager: 'yarn@4.9.4+sha512.abc' })).toEqual([
+    'modern-yarn',
+    '@yarnpkg/cli-dist@4.9.4',
+    'yarn.lock',
+  ]);
+  expect(await chosen({ 'pnpm-lock.yaml': "lockfileVersion: '6.0'\n" })).toEqual([
+    'pnpm',
+    'pnpm@8',
+    'pnpm-lock.yaml',
+  ]);
+  const devEngines = { packageManager: { name: 'pnpm', version: '^11.0.0', onFail: 'download' } };
+  expect(await chosen({ 'pnpm-lock.yaml': '', 'package-lock.json': '' }, { devEngines })).toEqual([
+    'pnpm',
+    'pnpm@^11.0.0',
+    'pnpm-lock.yaml',
+    'Found several lockfiles. Using pnpm-lock.yaml: delete package-lock.json, or delete pnpm-lock.yaml to use another.',
+  ]);
+  expect(await chosen({ 'bun.lock': '' })).toEqual(['bun', 'bun@1', 'bun.lock']);
+});
+
+test('selects a pnpm version that satisfies engines.pnpm', async () => {
+  await using dir = await tempDir();
+  const { targets } = await makeHostTools(dir.path, process.env['PATH'] ?? '');
+  const chosen = async (pnpm: string) => {
+    const files = {
+      'package.json': json({ engines: { pnpm } }),
+      'pnpm-lock.yaml': "lockfileVersion: '9.0'\n",
+    };
+    return (await plan('plan-install.cjs', files, targets[1] ?? ''))[3];
+  };
+  expect(await chosen('9.x')).toBe('pnpm@9.x');
+  expect(await chosen('>=9')).toBe('pnpm@10');
+  expect(await chosen('9 || ~10.5.1')).toBe('pnpm@10 >=9.0.0 <10.0.0-0 || 10 >=10.5.1 <10.6.0-0');
+  expect(await chosen('please use npm')).toBe('pnpm@10');
+});
+
+test('finds the development dependencies that start commands use through scripts and options', async () => {
+  const devDependencies = { 'cross-env': '7', nodemon: '3', 'ts-node': '10', tsx: '4', typescript: '7' };
+  const kept = async (all: Readonly<Record<string, string>>, files: Files = {}, web = 'npm start') =>
+    (await plan('kept-tools.cjs', { ...scripts(all, { devDependencies }), ...files }, web))[0];
+  expect(await kept({ start: 'node server.js', dev: 'nodemon server.js' })).toBe('');
+  expect(await kept({ start: 'npm run serve', serve: 'cross-env NODE_ENV=production node .' })).toBe(
+    'cross-env',
+  );
+  expect(await kept({ start: 'node --import=tsx server.ts' })).toBe('tsx');
+  expect(await kept({}, { Procfile: 'worker: node -r ts-node/register job.ts\n' }, '')).toBe('ts-node');
+  const compiler = { 'node_modules/typescript/package.json': json({ bin: { tsc: 'bin/tsc' } }) };
+  expect(await kept({ prestart: 'tsc', start: 'node dist' }, compiler)).toBe('typescript');
+});
+
+test.for<[string, string, Files?]>([
+  ['node server.js && bun main.ts', ''],
+  ['npm run serve', ''],
+  ['node config/server.js', ''],
+  ['./node_modules/.bin/serve', 'serve'],
+  ['sh start.sh', 'serve', { 'start.sh': '# node -r config\nexec serve dist' }],
+  ['(cd api && node b) && node a', 'config', { 'a.js': "module.exports = require('config');" }],
+  ['cd $HOME/api && node a', 'config', { 'api/a.js': '__exportStar(require("config"), exports);' }],
+  ['cd "$(dirname "$0")" && node a', 'config', { 'a.js': "app.use('/', require('config'));" }],
+  ['node a', 'config', { 'a.js': "const { a } = await import('config');" }],
+  ['NODE_OPTIONS="--require config" node a', 'config'],
+  ['node a', 'config', { 'a.js': "import {\n b } from './b.js';", 'b.js': "const b = require('config');" }],
+  ['node a.ts', '', { 'a.ts': "import type { A } from 'config';\nif (isDev) {\n  require('serve');\n}" }],
+  [
+    'npm start -w api',
+    'tsx',
+    { 'api/package.json': json({ scripts: { start: 'tsx .' }, devDependencies: { tsx: '4' } }) },
+  ],
+  ['babel-node a', '@babel/node', { 'yarn.lock': '"@babel/node@npm:7":\n  bin:\n    babel-node: a.js\n' }],
+])('for the start script `%s`, keeps "%s"', async ([start, expected, files]) => {
+  const devDependencies = {
+    '@types/node': '1',
+    '@types/bun': '1',
+    '@babel/node': '7',
+    serve: '1',
+    config: '1',
+  };
+  const app = {
+    ...scripts({ start, serve: 'node .' }, { devDependencies, workspaces: ['api'] }),
+    'node_modules/@types/node/package.json': '{}',
+    'node_modules/config/package.json': '{}',
+    'node_modules/serve/package.json': json({ bin: 'main.js' }),
+  };
+  expect(await plan('kept-tools.cjs', { ...app, ...files }, 'npm start')).toEqual([expected]);
+});
+
+test.for<[string, Files]>([
+  [
+    'bun needed bun@1.2.x',
+    scripts({ start: 'npm run dev', dev: 'A=1 bun main.ts' }, { engines: { bun: '1.2.x' } }),
+  ],
+  ['bun needed bun@1', scripts({ build: 'run-s check:*', 'check:a': 'tsc && bunx vite build' })],
+  ['bun needed bun@1', { Procfile: 'web: ./main.ts', 'main.ts': '#!/usr/bin/env bun' }],
+  ['pnpm needed pnpm@10', { Procfile: 'web: bin/web', 'bin/web': '#!/bin/sh\ncd api && pnpm start' }],
+  ['yarn optional yarn', scripts({ migrate: 'yarn knex migrate:latest' })],
+  ['deno needed deno@2.5.0', { ...scripts({ start: 'deno run main.ts' }), '.tool-versions': 'deno 2.5.0' }],
+  ['', scripts({ test: 'bun test', build: 'echo use yarn && nitro build --preset bun', start: 'node bun' })],
+  ['', scripts({ start: 'bun main.ts' }, { dependencies: { bun: '1' } })],
+])('finds the tool "%s" in %j', async ([expected, files]) => {
+  expect(await plan('named-tools.cjs', files)).toEqual([expected]);
+});
+
+test("orders the tasks that Turborepo runs before an app's build", async () => {
+  const tasks = Object.entries({
+    'web#build': ['ui#build', 'db#generate'],
+    'ui#build': ['ui#styles', 'db#generate'],
+    'ui#styles': [],
+    'db#generate': [],
+  }).map(([taskId, dependencies]) => {
+    const [directory, task] = taskId.split('#');
+    return { taskId, directory, task, dependencies };
+  });
+  const lines = await plan('turbo-tasks.cjs', { plan: json({ tasks }) }, 'plan', 'web');
+  expect(lines.join().replaceAll('\t', ' ')).toBe('styles ui,generate db,build ui');
+});
+
+test.for([
+  ['npm run migrate --workspace db', 'knex'],
+  ['pnpm --filter db exec knex migrate:latest', 'knex'],
+  ['yarn workspace db knex migrate:latest', 'knex'],
+  ['pnpm -w run setup', 'knex'],
+  ['cd /app/packages/db && npm run migrate', 'knex'],
+  ['npm run seed --workspace db', ''],
+])('for `%s` in one package of a workspace, keeps "%s"', async ([command = '', expected]) => {
+  await using dir = await tempDir();
+  await writeFiles(dir.path, {
+    ...scripts({ setup: 'pnpm -r migrate' }, { workspaces: ['packages/*'] }),
+    'packages/web/package.json': '{}',
+    'packages/db/package.json': json({
+      scripts: { migrate: 'knex migrate:latest', seed: 'node seed.js' },
+      devDependencies: { knex: '3' },
+    }),
+  });
+  const { stdout } = await promisify(execFile)(process.execPath, [join(LIB, 'kept-tools.cjs'), command], {
+    cwd: join(dir.path, 'packages/web'),
+    env: { KITH_NODE_WORKSPACE: dir.path },
+  });
+  expect(stdout.trim()).toBe(expected);
+});
+
+test.for<[string, Files, RegExp]>([
+  ['@sveltejs/adapter-auto', { 'vite.config.js': "{ envPrefix: 'MY_' }" }, /^default\tPROTOCOL_HEADER/],
+  [
+    '@sveltejs/adapter-node',
+    { 'svelte.config.js': "adapter: node({ envPrefix: 'MY_' })" },
+    /\tMY_PROTOCOL_HEADER/,
+  ],
+  ['@astrojs/node', {}, /^warn.*allowedDomains/],
+  ['@astrojs/node', { 'astro.config.ts': 'allowedDomains: [{}]' }, /^$/],
+  ['@astrojs/node', { 'node_modules/astro/package.json': json({ version: '5.9.0' }) }, /^$/],
+  ['@react-router/serve', {}, /^warn.*allowedActionOrigins/],
+])('prepares %s with %j for the router', async ([name, files, expected]) => {
+  const lines = await plan('plan-router.cjs', {
+    ...scripts({}, { dependencies: { [name]: '*' } }),
+    ...files,
+  });
+  expect(lines.join('\n')).toMatch(expected);
+});

@@ -1,0 +1,130 @@
+import { execFile } from 'node:child_process';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { bundledOrder } from '../../../src/deploys/builds/bundled-order.ts';
+import { openBuildPeer, type Files } from '../builds/build-peer.ts';
+import { tempDir } from '../../helpers/temp-dir.ts';
+import { serveGems } from './gems.ts';
+import { inDyno } from './in-dyno.ts';
+
+const PACK_MS = 300_000;
+
+async function ask(ruby: string): Promise<string> {
+  return (await promisify(execFile)('ruby', ['-e', ruby])).stdout;
+}
+
+/** Repackages Debian's rake as a gem. */
+async function rake(): Promise<Files> {
+  const lib = await ask('require "rake"; print File.dirname($".grep(%r{/rake.rb$}).first)');
+  const names = await readdir(join(lib, 'rake'), { recursive: true });
+  const paths = ['rake.rb', ...names.filter((name) => name.endsWith('.rb')).map((name) => `rake/${name}`)];
+  const files = await Promise.all(
+    paths.map(async (path) => [`lib/${path}`, await readFile(join(lib, path), 'utf8')] as const),
+  );
+  return {
+    ...Object.fromEntries(files),
+    'exe/rake': '#!/usr/bin/env ruby\nrequire "rake"\nRake.application.run\n',
+  };
+}
+
+/** An app whose lockfile comes from a different Ruby, Bundler and platform. */
+function appOf(url: string, ruby: string, gems: readonly string[]): Files {
+  return {
+    Gemfile: `\uFEFFsource "${url}"\r\nruby "${ruby}"\r\n${gems.map((gem) => `gem "${gem}"\r\n`).join('')}`,
+    'Gemfile.lock': `GEM
+  remote: ${url}/
+  specs:
+${gems.map((gem) => `    ${gem} (1.0)\n`).join('')}
+PLATFORMS
+  arm64-darwin-23
+
+DEPENDENCIES
+${gems.map((gem) => `  ${gem}\n`).join('')}
+RUBY VERSION
+   ruby ${ruby}p0
+
+BUNDLED WITH
+   2.5.6
+`.replaceAll('\n', '\r\n'),
+  };
+}
+
+test(
+  "installs a Ruby app's gems, compiles its assets and sets a default web process",
+  { timeout: PACK_MS, tags: ['ruby'] },
+  async () => {
+    await using gems = await serveGems({
+      rake: await rake(),
+      puma: {
+        'lib/puma.rb': 'WORD = "from the gem"\n',
+        'exe/puma':
+          '#!/usr/bin/env ruby\nrequire "puma"\nputs WORD, ENV["RACK_ENV"], Encoding.default_external\n',
+      },
+    });
+    await using peer = await openBuildPeer();
+    const app = peer.localPeer.createApp('gem');
+    // Heroku sets this locale for Ruby apps, but not every host has it.
+    const config = { LANG: 'en_US.UTF-8' };
+    peer.localPeer.setConfig(app.id, config);
+    const [major, minor] = (await ask('print RUBY_VERSION')).split('.');
+    const { outcome, output } = await peer.build(app, {
+      ...appOf(gems.url, `${major}.${minor}.99`, ['puma', 'rake']),
+      'config.ru': 'run ->(env) { [200, {}, []] }\n',
+      Rakefile:
+        'task("assets:precompile") { File.write("made", ENV.fetch("RAILS_ENV") + " in #{Encoding.default_external}") }\n',
+      '.bundle/config': '---\nBUNDLE_WITHOUT: "default"\n',
+    });
+    expect(outcome.status, output).toBe('succeeded');
+    const { slug } = peer.localPeer.current(app.id);
+    expect(slug).toMatchObject({ buildpack: 'Ruby', processTypes: { web: 'bundle exec puma -p $PORT' } });
+    const dir = await peer.slug(app);
+    expect(await readFile(join(dir, 'made'), 'utf8')).toBe('production in UTF-8');
+    for (const command of [slug!.processTypes['web']!, 'puma']) {
+      const [file, args, { cwd, env }] = inDyno(dir, command, { PORT: '1', ...config });
+      expect((await promisify(execFile)(file, args, { cwd, env, timeout: 60_000 })).stdout).toBe(
+        'from the gem\nproduction\nUTF-8\n',
+      );
+    }
+  },
+);
+
+test('explains why a Ruby app cannot run', { timeout: PACK_MS, tags: ['ruby'] }, async () => {
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('gem');
+  const said = async (files: Files) => (await peer.build(app, files)).output;
+  expect(await said({ Gemfile: '' })).toContain('There is no Gemfile.lock.');
+  const ruby = await ask('print RUBY_VERSION');
+  const files = appOf('http://127.0.0.1:1', '2.1.0', []);
+  expect(await said(files)).toContain(`This app requires Ruby 2.1.0, but the stack has ${ruby}.`);
+  const bare = { ...appOf('http://127.0.0.1:1', ruby, []), Procfile: 'web: bundle exec unicorn\n' };
+  expect(await said(bare)).toContain('The Procfile runs "unicorn", which no installed gem provides.');
+  const task = await peer.build(app, { ...bare, Procfile: 'web: ruby app.rb\ndocs: bundle exec yard' });
+  expect(task.output).toContain('The Procfile runs "yard"');
+  expect(task.outcome.status).toBe('succeeded');
+});
+
+test('adds Node.js to an app that uses the execjs gem', async () => {
+  await using dir = await tempDir();
+  const layers = join(import.meta.dirname, '../../../buildpacks/ruby/bin/layers');
+  const wished = async (gem: string) => {
+    const specs = `GEM\n  specs:\n    ${gem} (2.9.1)\n    uglifier (4.2.0)\n      execjs (>= 0.3.0)\n`;
+    await writeFile(join(dir.path, 'Gemfile.lock'), specs);
+    return (await promisify(execFile)('bash', [layers, dir.path, dir.path])).stdout;
+  };
+  expect(await wished('execjs')).toMatch(/^\.kith\/node node-24\.\S+\n$/);
+  expect(await wished('rake')).toBe('');
+});
+
+test("detects web frameworks before Node.js, and other languages' tooling after it", () => {
+  const order = (...names: readonly string[]) => {
+    const { ask: asked, hasScripts } = bundledOrder(names);
+    return [asked[0], hasScripts];
+  };
+  expect(order('Gemfile', 'config.ru', 'package.json')).toEqual(['ruby', true]);
+  expect(order('manage.py', 'package.json')).toEqual(['python', true]);
+  expect(order('Gemfile', 'package.json', 'requirements.txt')).toEqual(['nodejs', false]);
+  expect(order('Gemfile', 'config.ru', 'go.mod')).toEqual(['ruby', false]);
+  expect(order('Gemfile', 'go.mod')[0]).not.toBe('ruby');
+});

@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+import { namesIn, parseDockerfile } from '../../../src/deploys/builds/dockerfile.ts';
+import { followsDocker } from '../../../src/deploys/builds/dockerfile-habits.ts';
+import { defaultPortOf, webPortOf } from '../../../src/dynos/containers/image-defaults.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
+
+const DIGEST = `sha256:${'a'.repeat(64)}`;
+const read = (text: string) => namesIn(parseDockerfile(text), { GIVEN: '22' }, 'arm64');
+
+test.each([
+  ['FROM node AS node\nFROM node\nFROM scratch\nCOPY --from=0 a b', ['node:latest']],
+  ['ARG V="3.4"\nfrom \\\n docker.io/library/ruby:$V-slim', ['ruby:3.4-slim']],
+  ['ARG GIVEN=20\nARG BASE=node:${GIVEN}\nFROM ${OTHER:-$BASE}', ['node:22']],
+  ['ARG V=1\nFROM a:$V\nARG V=2\nFROM b:$V-$TARGETARCH', ['a:1', 'b:1-arm64']],
+  ['FROM scratch\nCOPY --from=x.io/a:1 a b\nRUN --mount=type=bind,from=b:1,target=/b c', ['x.io/a:1', 'b:1']],
+  ['FROM a:1\nRUN python <<END\nfrom os import path\nEND\nFROM b:1', ['a:1', 'b:1']],
+  [`FROM nas:5000/a:1@${DIGEST}`, [`nas:5000/a@${DIGEST}`]],
+  [`ARG A=aa\n${'ARG A=$A$A\n'.repeat(40)}FROM a:$A\nFROM`, []],
+])('finds the base images of Dockerfile %#', (text, names) => {
+  expect(read(text).bases.map(({ name }) => name.text)).toEqual(names);
+});
+
+test("names a base image's platform only if it is foreign", () => {
+  const { bases } = read('FROM --platform=$BUILDPLATFORM a\nFROM --platform=linux/amd64 b');
+  expect(bases.map(({ platform }) => platform)).toEqual([null, 'linux/amd64']);
+});
+
+test.each([
+  ['EXPOSE 80', '80/tcp', '', 80],
+  ['ENV P 4000\nEXPOSE $P/tcp', '80/tcp 4000/tcp', '', 4000],
+  ['EXPOSE 22 1883 3000', '22/tcp 1883/tcp 3000/tcp', '', 3000],
+  ['EXPOSE 80 4000', '80/tcp 4000/tcp', 'PORT=4000', 4000],
+  ['EXPOSE 80', '80/tcp', 'PORT=3000', 80],
+  ['EXPOSE 3000\nFROM nginx', '80/tcp', '', 80],
+  ['', '80/tcp', 'PORT=3000', 3000],
+  ['EXPOSE 9000', '9000/tcp', '', 9000],
+  ['', '9000/tcp', '', null],
+  ['EXPOSE 53/udp 22', '53/udp 22/tcp', '', null],
+])('chooses the port for %j in an image with %j and %j', (text, exposed, variable, port) => {
+  const ExposedPorts = Object.fromEntries(exposed.split(' ').map((each) => [each, {}]));
+  expect(webPortOf({ ExposedPorts, Env: [variable] }, read(`FROM a\n${text}`).ports)).toBe(port);
+});
+
+test('the config var PORT replaces the exposed port, but not a random one', () => {
+  expect(defaultPortOf({ isPulled: false, webPort: 80 }, {}, 'web', undefined)).toBe(80);
+  expect(defaultPortOf({ isPulled: false, webPort: 80 }, {}, 'web', '3000')).toBe(3000);
+  expect(defaultPortOf({ isPulled: false }, { ExposedPorts: { '80/tcp': {} } }, 'web', '3000')).toBeNull();
+});
+
+test('only an app whose Dockerfile was built earlier, or its pipeline, keeps the former defaults', () => {
+  const older = { format: 'image', buildpack: 'Dockerfile' };
+  const newer = { ...older, followsDocker: true };
+  const follows = (...pipeline: object[][]): boolean => {
+    const apps = pipeline.map(
+      (slugs, id) =>
+        ({
+          id,
+          coupling: { pipeline: 'p' },
+          recent: { slugs: slugs.map((slug) => ({ slug })) },
+        }) as unknown as App,
+    );
+    return followsDocker({ apps: new Map(apps.map((app) => [app.id, app])) }, apps[0]!);
+  };
+  expect([follows([]), follows([{ buildpack: 'Go' }]), follows([older, newer])]).toEqual([true, true, true]);
+  expect([follows([older]), follows([], [older]), follows([older], [newer])]).toEqual([false, false, false]);
+});

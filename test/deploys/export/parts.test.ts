@@ -1,0 +1,126 @@
+import { spawnSync } from 'node:child_process';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { zstdCompressSync } from 'node:zlib';
+import { pack } from 'tar-stream';
+import { expect, test } from 'vitest';
+import type { Project } from '../../../cli/lib/deploys/export/compose-files.ts';
+import { downloadCode } from '../../../cli/lib/deploys/export/download-code.ts';
+import { ExportFolder } from '../../../cli/lib/deploys/export/export-folder.ts';
+import { dockerfileOf } from '../../../cli/lib/deploys/export/export-images.ts';
+import { healthCheckOf } from '../../../cli/lib/deploys/export/health-check.ts';
+import { ImageFolder } from '../../../cli/lib/deploys/export/image-folder.ts';
+import { processService } from '../../../cli/lib/deploys/export/process-service.ts';
+import { leftBehind } from '../../../cli/lib/deploys/export/readme.ts';
+import { DEFAULT_STACK } from '../../../src/stacks.ts';
+import { servicePorts } from '../../../cli/lib/deploys/export/service-ports.ts';
+import { tempDir } from '../../helpers/temp-dir.ts';
+
+test.each([
+  { fault: 'a wrong hash', bytes: Infinity, message: /damaged/ },
+  { fault: 'a truncated transfer', bytes: 1_540, message: /Cannot save/ },
+])('$fault fails the export and leaves nothing', async ({ bytes, message }) => {
+  await using dir = await tempDir();
+  const id = 'a'.repeat(64);
+  const transfer = pack();
+  transfer.entry({ name: 'slug.json' }, JSON.stringify({ id, source: null, stack: DEFAULT_STACK.name }));
+  transfer.entry({ name: id }, zstdCompressSync(Buffer.alloc(1_024)));
+  transfer.finalize();
+  const sent = Buffer.concat(await Readable.from(transfer).toArray()).subarray(0, bytes);
+  {
+    using folder = await ExportFolder.open(join(dir.path, 'out'));
+    await expect(downloadCode(Readable.from([sent]), new ImageFolder(folder))).rejects.toThrow(message);
+  }
+  expect(await readdir(dir.path)).toEqual([]);
+});
+
+test('lists published ports as Compose writes them, and gives their process its $PORT', () => {
+  const published = [
+    { type: 'dns', protocol: 'udp', port: 53, count: 1, inside: null, proxy_protocol: false },
+    { type: 'dns', protocol: 'tcp', port: 70, count: 2, inside: 90, proxy_protocol: true },
+  ];
+  const none = {
+    formation: [],
+    checks: [],
+    ports: [],
+    domains: [],
+    jobs: [],
+    containers: [],
+    otherAddons: [],
+    skippedVolumes: [],
+  };
+  const release = { version: 1, created_at: '', description: '' };
+  const names = { group: 'blog', services: [] };
+  const project = {
+    app: { ...none, id: '1', name: 'blog', published, names, config: {}, rules: { allow: 'home' }, release },
+    processes: [{ type: 'dns', command: 'serve', defaults: null }],
+    databases: [{ kind: 'redis', service: 'cache', vars: [], password: 'x' }],
+  } as unknown as Project;
+  expect(leftBehind(project)).toEqual([
+    expect.stringMatching(/no TLS.*: cache$/),
+    expect.stringContaining('allow=home'),
+    expect.stringContaining(
+      '"53:5000/udp" for dns, "70-71:90-91/tcp" for dns (Docker sends no PROXY header)',
+    ),
+  ]);
+  expect(processService(project.app, project.processes[0]!)).toMatchObject({ environment: { PORT: '5000' } });
+  expect(processService(project.app, { ...project.processes[0]!, wantsBuffering: true })).toMatchObject({
+    environment: { KITH_OWN_BUFFERING: '1' },
+  });
+});
+
+test("opens an image's published ports, and moves its web ports out of their way", () => {
+  const published = [
+    { type: 'web', protocol: 'tcp', port: 8081, count: 1, inside: 22, proxy_protocol: false },
+  ];
+  const rules = { 'https-port': '443', 'port:81': 'auto' };
+  const app = { published, rules, formation: [] } as unknown as Project['app'];
+  expect(servicePorts(app, { type: 'web', defaults: {} }, 80)).toEqual([
+    '${WEB_ADDRESS:-127.0.0.1:8082}:80',
+    '127.0.0.1:8083:443',
+    '127.0.0.1:8084:81',
+    '8081:22/tcp',
+  ]);
+});
+
+test('Ctrl-C deletes the unfinished folder', async () => {
+  await using dir = await tempDir();
+  const module = new URL('../../../cli/lib/deploys/export/export-folder.ts', import.meta.url).href;
+  const script = `const { ExportFolder } = await import(${JSON.stringify(module)});
+    await (await ExportFolder.open('out')).write('a', 'secret');
+    setTimeout(() => {}, 60_000);
+    process.kill(process.pid, 'SIGINT');`;
+  expect(spawnSync(process.execPath, ['-e', script], { cwd: dir.path }).signal).toBe('SIGINT');
+  expect(await readdir(dir.path)).toEqual([]);
+});
+
+test('never writes into an existing folder', async () => {
+  await using dir = await tempDir();
+  await expect(ExportFolder.open(dir.path)).rejects.toThrow('already exists');
+});
+
+test('combines the checks that outlast the start', () => {
+  const times = { interval: 5, timeout: 2, retries: 3, start_period: 0, start_only: false };
+  const checks = [
+    { command: 'test $A' },
+    { command: ['ping'] },
+    { command: 'warm', start_only: true },
+    { uptime: 3 },
+  ];
+  expect(
+    healthCheckOf(
+      checks.map((check) => ({ ...times, ...check })),
+      80,
+      ['sh', '-c'],
+    ),
+  ).toMatchObject({
+    test: ['CMD', '/bin/sh', '-c', "sh -c 'test $$A' && ping"],
+    timeout: '4s',
+  });
+});
+
+test("without a stack image, a Dockerfile installs the stack's packages", async () => {
+  const text = await dockerfileOf(DEFAULT_STACK, [{ file: 'slug.tar.gz', diffId: '' }]);
+  expect(text).toMatch(/^FROM debian:12\n.* python3 .*\nADD slug.tar.gz \/\n$/s);
+});

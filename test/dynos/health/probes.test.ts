@@ -1,0 +1,85 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { createServer as createHttp2Server } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { Duplex, PassThrough, Readable } from 'node:stream';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { CommandProber } from '../../../agent/dynos/health/command-prober.ts';
+import { frontPageStatus } from '../../../agent/dynos/health/front-page.ts';
+import { SILENCE } from '../../../src/peer/outcomes/step-answers.ts';
+import { probeHttp } from '../../../agent/dynos/health/probe-http.ts';
+import type { DynoId } from '../../../src/ids.ts';
+
+const never = new Promise<never>(() => {});
+
+function answer(
+  { url }: { url?: string | undefined },
+  response: { statusCode: number; end(text: string): unknown },
+): void {
+  if (url === '/hang') return;
+  response.statusCode = Number(url?.slice(1));
+  response.end('\x1b[31mtwo\nlines');
+}
+
+test.each([false, true])('judges status, content and silence (HTTP/2: %s)', async (isHttp2) => {
+  const server = (isHttp2 ? createHttp2Server(answer) : createServer(answer)).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const target = { host: '127.0.0.1', port: (server.address() as AddressInfo).port, isHttp2 };
+  const ask = (path: string, content = '', ms = 60_000) =>
+    probeHttp({ tag: 'http', path, content, headers: [] }, target, ms, new AbortController().signal);
+  expect(await ask('/302', 'two')).toEqual({ tag: 'passed' });
+  expect(await ask('/503')).toEqual({ tag: 'failed', why: 'GET /503 returned 503: two lines' });
+  expect(await ask('/200', 'three')).toMatchObject({ why: 'GET /200 lacks the expected content: two lines' });
+  expect(await ask('/hang', '', 50)).toMatchObject({ why: 'GET /hang timed out after 0.05 s' });
+});
+
+test("a closed connection is the dyno's fault, unless the agent is stopping", async () => {
+  const server = createServer(({ socket }) => socket.destroy()).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const target = { host: '127.0.0.1', port: (server.address() as AddressInfo).port, isHttp2: false };
+  const page = { target, url: 'http://blog.localhost' };
+  expect(await frontPageStatus(page, new AbortController().signal)).toBe(SILENCE);
+  expect(await frontPageStatus(page, AbortSignal.abort())).toBeNull();
+});
+
+test.each([
+  ['a command that cannot be killed fails', Promise.resolve(true), 'failed'],
+  ['a stalled runtime is not blamed on the dyno', never, 'rejected'],
+])('%s, and no second command starts', async (_, isRunning, expected) => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const exec = vi.fn(async () => ({
+    stdio: new PassThrough(),
+    ended: never,
+    resize: () => never,
+    isRunning: () => isRunning,
+  }));
+  const prober = new CommandProber({ exec }, 'dyno' as DynoId);
+  for (let round = 0; round < 3; round += 1) {
+    const outcome = prober.probe({ tag: 'command', command: 'hang' }, 1_000).then(
+      ({ tag }) => tag,
+      () => 'rejected',
+    );
+    await vi.advanceTimersByTimeAsync(20_000);
+    expect(await outcome).toBe(expected);
+  }
+  expect(exec).toHaveBeenCalledOnce();
+});
+
+test('a sealed command gets its values, and its output does not show them', async () => {
+  const stdio = Duplex.from({
+    readable: Readable.from(['denied: hun', 'ter2']),
+    writable: new PassThrough(),
+  });
+  const ended = Promise.resolve({ status: 1, signal: null });
+  const exec = vi.fn(async () => ({ stdio, ended, resize: () => never, isRunning: async () => false }));
+  const outcome = await new CommandProber({ exec }, 'dyno' as DynoId).probe(
+    { tag: 'command', command: ['[sealed]', 'ping', '-a${KITH_COMPOSE_ARG_PW}'] },
+    60_000,
+    { KITH_COMPOSE_ARG_PW: 'hunter2' },
+  );
+  expect(exec).toHaveBeenCalledWith('dyno', expect.objectContaining({ argv: ['ping', '-ahunter2'] }));
+  expect(outcome).toEqual({ tag: 'failed', why: 'the command exited with status 1: denied: ***' });
+});

@@ -1,0 +1,65 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { OneOffLeases } from '../../../agent/dynos/one-offs/one-off-leases.ts';
+import type { DynoId, PeerId, VolumeId } from '../../../src/ids.ts';
+import { app, APP_ID } from '../../api/resources/builders.ts';
+import { openStage, release } from './played-runtime.ts';
+
+const dyno = 'leased' as DynoId;
+const MOUNT = { volume: 'v' as VolumeId, copy: 'c', isLeased: true } as const;
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+async function waitingForLease() {
+  const stage = openStage();
+  stage.volumes = [{ ...MOUNT, peer: '12D3KooWa' as PeerId, name: 'data', path: '/data', stopped: null }];
+  const request = { app: APP_ID, dyno, command: 'bash', env: {}, size: null, attach: null };
+  const starting = stage.oneOffs.start(app(), release, request, 'Basic');
+  await vi.advanceTimersByTimeAsync(0);
+  const grant = () => {
+    stage.oneOffs.onLease(dyno, { tag: 'leased', until: 1 });
+    return starting;
+  };
+  return { ...stage, grant };
+}
+
+test('a new agent takes over the lease of a one-off dyno that still runs', async () => {
+  using adopt = vi.spyOn(OneOffLeases.prototype, 'adopt');
+  const { runtime, grant } = await waitingForLease();
+  await grant();
+  const found = { dyno, labels: runtime.specs[0]?.labels ?? {}, address: null, listening: false };
+  openStage().oneOffs.adopt({ ...found, exited: { status: 0, signal: null, outOfMemory: false } });
+  expect(adopt).not.toHaveBeenCalled();
+  openStage().oneOffs.adopt({ ...found, exited: null });
+  expect(adopt.mock.calls).toEqual([[dyno, [MOUNT]]]);
+});
+
+test('a one-off dyno keeps its lease until it has exited', async () => {
+  using leave = vi.spyOn(OneOffLeases.prototype, 'leave');
+  const { oneOffs, runtime, grant } = await waitingForLease();
+  await grant();
+  oneOffs.stop(dyno);
+  await vi.advanceTimersByTimeAsync(0);
+  expect(leave).not.toHaveBeenCalled();
+  runtime.exit(dyno, 0);
+  await vi.advanceTimersByTimeAsync(0);
+  expect(leave.mock.calls).toEqual([[dyno, true]]);
+});
+
+test('a failed start does not count as an exit, because the dyno may be running', async () => {
+  using leave = vi.spyOn(OneOffLeases.prototype, 'leave');
+  const { runtime, grant } = await waitingForLease();
+  runtime.onStart = () => {
+    throw new Error('No answer');
+  };
+  await expect(grant()).rejects.toThrow('No answer');
+  expect(leave.mock.calls).toEqual([[dyno, false]]);
+});
+
+test('a one-off dyno does not start if its lease is already ending', async () => {
+  const { oneOffs, runtime, grant } = await waitingForLease();
+  const starting = grant();
+  oneOffs.onLease(dyno, { tag: 'leaseEnding', why: 'Not renewed' });
+  await expect(starting).rejects.toThrow('the lease of its volume ended');
+  expect(runtime.specs).toEqual([]);
+});

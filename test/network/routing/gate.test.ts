@@ -1,0 +1,94 @@
+import { expect, test } from 'vitest';
+import { hashPassword } from '../../../agent/lib/password-hash.ts';
+import { Origins } from '../../../agent/network/router/gate/origins.ts';
+import { Passwords } from '../../../agent/network/router/gate/passwords.ts';
+import { headersOf } from '../../../agent/network/router/gate/verdict.ts';
+import { routingRules } from '../../../src/ledger/traffic/routing-rules.ts';
+import { closeGuarded } from '../../../src/network/routing/gate/close-guarded.ts';
+import { isBelow } from '../../../src/network/routing/gate/paths.ts';
+import { APP, routeApp, tableOf } from '../router/helpers/test-router.ts';
+
+test('a path is below a prefix only if no server could read it otherwise', () => {
+  const below = ['', '/', '?a=/../b', '/a%2Fb', '/a..b/.c', '/100%25', '/%C3%A4', '/\xc3\xa4'];
+  expect(below.filter((rest) => !isBelow(`/open${rest}`, '/open'))).toEqual([]);
+  const climbing = [
+    '/..',
+    '/../a',
+    '/%2e%2E/a',
+    '/.%2e%2fa',
+    '/%252e%252e/a',
+    '/%2525252e%2525252e/a',
+    '/..;x/a',
+    '/a\\..\\..\\b',
+  ];
+  const odd = [
+    'ed',
+    ';x',
+    '%2F',
+    '/..%20/a',
+    '/..%00',
+    '/%c0%ae%c0%ae/a',
+    '/%u002e%u002e/a',
+    '/%EF%BC%8E%EF%BC%8E/a',
+  ];
+  expect([...climbing, ...odd].filter((rest) => isBelow(`/open${rest}`, '/open'))).toEqual([]);
+  expect(['/Open', '//open', '/%6fpen', '/a/../open', '*'].filter((path) => isBelow(path, '/open'))).toEqual(
+    [],
+  );
+});
+
+test('the home is private ranges and VPNs, but not addresses that only embed them', () => {
+  const origins = new Origins({}, []);
+  const home = ['192.168.1.9', '172.31.0.1', '100.100.1.1', 'fd7a:115c:a1e0::1', 'fe80::1', '::1'];
+  const outside = ['203.0.113.9', '172.32.0.1', '2001:db8::1', '2002:a00:1::1', '64:ff9b::a00:1', 'unknown'];
+  expect([...home, ...outside].filter((address) => origins.isHome(address))).toEqual(home);
+});
+
+test('a trusted proxy vouches only for its own direct client', () => {
+  const origins = new Origins({ dynoHosts: ['10.0.0.7'] }, ['10.0.0.0/24']);
+  const admits = (fields: Record<string, string>, from = '10.0.0.2'): boolean =>
+    origins.admits(['home', '203.0.113.9'], origins.visitorOf(headersOf(fields), from));
+  const xff = { 'X-Forwarded-For': '192.168.1.9' };
+  expect(
+    admits({ ...xff, 'X-Real-IP': '192.168.1.9', Forwarded: 'for="192.168.1.9:4000"', Via: '1.1 Caddy' }),
+  ).toBe(true);
+  expect(admits({ 'X-Forwarded-For': '1.2.3.4, 203.0.113.9' })).toBe(true);
+  expect(admits({ 'X-Forwarded-For': '203.0.113.9, 192.168.1.9' })).toBe(false);
+  expect(admits({ ...xff, 'CF-Connecting-IP': '198.51.100.1' })).toBe(false);
+  expect(admits({ ...xff, 'Tailscale-Funnel-Request': '?1' })).toBe(false);
+  expect(admits({ 'X-Forwarded-Proto': 'https' })).toBe(false);
+  // The containers of another host arrive from that host's address.
+  expect([admits({}, '10.0.0.7'), admits(xff, '10.0.0.7')]).toEqual([false, false]);
+});
+
+test('a client that guesses passwords must wait, and other clients need not', async () => {
+  const passwords = new Passwords();
+  const [right, wrong] = [Buffer.from('right'), Buffer.from('wrong')];
+  const hash = await hashPassword(right);
+  const atOnce = Array.from({ length: 40 }, async () => await passwords.check(right, hash, 'ada', 0));
+  expect(new Set(await Promise.all(atOnce))).toEqual(new Set(['right']));
+  // These verdicts come at once, so they took no hash.
+  const guesses = Array.from({ length: 11 }, () => passwords.check(wrong, hash, 'eve', 0));
+  expect(guesses.slice(9)).toEqual(['wrong', 'too-many']);
+  expect(passwords.check(right, hash, 'eve', 0)).toBe('too-many');
+  expect(passwords.check(right, hash, 'ada', 0)).toBe('right');
+  expect(passwords.check(right, hash, 'eve', 3_000)).toBe('right');
+});
+
+test('a router that would ignore access rules gets the app in maintenance', () => {
+  const closes = (key: string, value: string): boolean | undefined => {
+    const policy = {
+      canaryPercent: 0,
+      hasAffinity: false,
+      redirect: null,
+      hsts: null,
+      ...routingRules(new Map([[key, value]])),
+    };
+    return closeGuarded(tableOf(routeApp([], { policy }))).apps[APP]?.maintenance;
+  };
+  expect([closes('allow', 'home'), closes('basic-auth:ada', 'x'), closes('idle', '5')]).toEqual([
+    true,
+    true,
+    false,
+  ]);
+});
