@@ -5,8 +5,8 @@
  * `kith service:install` runs this in a checkout, so it may use no development dependency.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
 import { buildOf } from '../outside/build.ts';
 import { bundleCli } from './lib/bundle-cli.ts';
 import { bundleProgram, programs } from './lib/bundle-program.ts';
@@ -16,6 +16,20 @@ type Manifest = { readonly name: string; readonly type: string; readonly depende
 
 /** The agent reads files of these packages: native code, parts loaded on demand, npm for builds, and style sheets. */
 const NOT_BUNDLED = ['level', 'koffi', 'dockerode', 'npm', 'uplot', '@xterm/xterm'];
+
+/**
+ * Where versions up to 0.10.0 look for each program in `agent/`. Their `kith upgrade` refuses a package without these paths,
+ * and their running processes start them after apt or npm has replaced the files.
+ */
+const FORMER_PATHS = {
+  'mirror-engine/files/thread-main.js': 'data/live-copy-engine/files/thread-main.js',
+  'network-helper/main.js': 'network/network-helper/main.js',
+  'router/main.js': 'network/router/main.js',
+  'runtimes/keeper/main.js': 'dynos/runtimes/keeper/main.js',
+  'still-trees/main.js': 'data/volume-snapshots/main.js',
+  'still-trees/watch-main.js': 'data/volume-snapshots/watch-main.js',
+  'upgrades/supervisor.js': 'hosts/upgrades/supervisor.js',
+};
 
 const root = join(import.meta.dirname, '..');
 const dist = resolve(process.argv[2] ?? join(root, 'dist'));
@@ -38,6 +52,10 @@ const ofCli = await bundleCli(join(root, 'cli', 'main.ts'), join(dist, 'cli', 'b
 const modules: string[] = [];
 for (const program of programs()) modules.push(...(await bundleProgram(program, dist)));
 writeFileSync(join(dist, 'LICENSES.txt'), licencesOf(modules));
+for (const [former, path] of Object.entries(FORMER_PATHS)) {
+  mkdirSync(join(dist, 'agent', dirname(former)), { recursive: true });
+  writeFileSync(join(dist, 'agent', former), `import '${relative(dirname(former), path)}';\n`);
+}
 
 const version = buildOf(root);
 const { name, type, dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest;

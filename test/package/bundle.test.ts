@@ -66,6 +66,16 @@ test('the package has the files that older versions check and start', () => {
   expect(paths.filter((path) => !existsSync(join(dist, path)))).toEqual([]);
 });
 
+test('the former path of each program leads to that program', async () => {
+  const former = 'agent/{mirror-engine,network-helper,router,runtimes,still-trees,upgrades}/**/*.js';
+  const targets = globSync(join(dist, former)).map((file) =>
+    join(file, '..', readFileSync(file, 'utf8').split("'")[1] ?? 'none'),
+  );
+  expect(targets.filter((file) => existsSync(file))).toHaveLength(7);
+  const { stderr } = await run(process.execPath, [join(dist, 'agent/router/main.js'), '/dev/null/data']);
+  expect(stderr).toContain('RouterProcess.open');
+});
+
 test('the package has the licences of the libraries in its bundles', () => {
   expect(readFileSync(join(dist, 'LICENSES.txt'), 'utf8')).toMatch(/^==== zod .*\n\nMIT License/m);
 });
