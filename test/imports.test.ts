@@ -6,9 +6,9 @@ import { expect, test } from 'vitest';
 const root = resolve(import.meta.dirname, '..');
 
 /** Every import of our own files, as [from, to] relative to the root. */
-function ownImports(pattern: string): [string, string][] {
+function ownImports(pattern: string, skipped: RegExp | '' = ''): [string, string][] {
   return globSync(pattern, { cwd: root }).flatMap((file) => {
-    const text = readFileSync(join(root, file), 'utf8');
+    const text = readFileSync(join(root, file), 'utf8').replace(skipped, '');
     const found = [...text.matchAll(/(?:from|import)\s*\(?'(\.{1,2}\/[^']+)'/g)];
     return found.map(([, path = '']): [string, string] => [
       file,
@@ -142,11 +142,45 @@ test('the dashboard imports only types from the agent and the CLI', () => {
   expect(wrong).toEqual([]);
 });
 
+/** Which domain may use which, in src/ and agent/. Any of them may report to monitoring, and import another's types. */
+const MAY_USE: Record<string, string[]> = {
+  hosts: [],
+  network: ['hosts'],
+  dynos: ['hosts', 'network'],
+  deploys: ['hosts', 'dynos'],
+  data: ['hosts', 'dynos', 'deploys'],
+  sites: ['hosts', 'network', 'dynos', 'deploys', 'data'],
+  monitoring: ['hosts'],
+};
+/** These examine the whole cluster, so they may use every domain. */
+const SEES_ALL = /^\w+\/(?:monitoring\/problems|hosts\/upgrades)\//;
+
+const domainOf = (file: string): string => file.split('/')[1] ?? '';
+
+test('a domain uses only the domains below it', () => {
+  const wrong = ownImports('{src,agent}/**/*.ts', /^import type [^;]*;/gm).filter(([from, to]) => {
+    const [a, b] = [domainOf(from), domainOf(to)];
+    if (a === b || b === 'monitoring' || !(b in MAY_USE) || SEES_ALL.test(from)) return false;
+    return MAY_USE[a]?.includes(b) === false;
+  });
+  expect(wrong).toEqual([]);
+});
+
+test.each([
+  ['src', ['api', 'interfaces', 'ledger', 'lib', 'peer']],
+  ['agent', ['api', 'boot', 'lib', 'peer']],
+])('a folder of %s is a domain, or serves them all', (top, shared) => {
+  const folders = new Set(globSync(`${top}/*/**/*.ts`, { cwd: root }).map(domainOf));
+  expect(folders).toEqual(new Set([...Object.keys(MAY_USE), ...shared]));
+});
+
 test('agent folders do not import each other, except for the wiring code', () => {
   const wiring = new Set(['agent/agent.ts', 'agent/main.ts', 'agent/boot', 'agent/peer']);
   const wrong = ownImports('agent/**/*.ts').filter(([from, to]) => {
     if (!to.startsWith('agent/') || wiring.has(folderOf(from))) return false;
-    return folderOf(from) !== folderOf(to) && !/^agent\/(?:\w+\/)?lib\//.test(to);
+    // A domain's own lib/ also serves the API.
+    if (to.split('/')[2] === 'lib') return ![domainOf(to), 'api'].includes(domainOf(from));
+    return folderOf(from) !== folderOf(to) && folderOf(to) !== 'agent/lib';
   });
   expect(wrong).toEqual([]);
 });

@@ -7,7 +7,7 @@ import { FRAME, FrameDecoder, parseExit } from '../../src/api/dynos/attach-frame
 import type { BodyOf } from '../../src/api/endpoint.ts';
 import type { dynoEndpoints } from '../../src/api/endpoints/dynos.ts';
 import { primaryDyno, serverAt } from '../../src/lib/databases/servers.ts';
-import { bundledScripts } from '../../src/data/databases/setup/bundled-scripts.ts';
+import { bundledScripts } from '../../src/lib/databases/bundled-scripts.ts';
 import type { LocalPeer, OneOffRequest } from '../../src/interfaces/local-peer.ts';
 import { findAddonById } from '../../src/ledger/addons/attachments.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';

@@ -1,4 +1,4 @@
-import { bundledScripts } from '../../../src/data/databases/setup/bundled-scripts.ts';
+import { bundledScripts } from '../../../src/lib/databases/bundled-scripts.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { OneOffRequest } from '../../../src/interfaces/local-peer.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';

@@ -16,7 +16,7 @@ import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import { slugFor } from '../../ledger/releases/type-images.ts';
-import { bundledScripts } from '../../data/databases/setup/bundled-scripts.ts';
+import { bundledScripts } from '../../lib/databases/bundled-scripts.ts';
 import { isUnderWay, missingVariants } from '../../deploys/variants/plan-variants.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
 

@@ -1,5 +1,6 @@
 import { serverVolume } from '../../lib/databases/servers.ts';
-import { bundledScripts, scriptsObstacle } from '../databases/setup/bundled-scripts.ts';
+import { scriptsObstacle } from '../databases/setup/scripts-build.ts';
+import { bundledScripts } from '../../lib/databases/bundled-scripts.ts';
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { FORMAT_WITH_INDEX_MARKS } from '../../ledger/format.ts';

@@ -39,7 +39,8 @@ import {
   takesOrders,
   isKithServer,
 } from '../../../../src/lib/databases/servers.ts';
-import { bundledScripts, scriptsObstacle } from '../../../../src/data/databases/setup/bundled-scripts.ts';
+import { scriptsObstacle } from '../../../../src/data/databases/setup/scripts-build.ts';
+import { bundledScripts } from '../../../../src/lib/databases/bundled-scripts.ts';
 import { chooseHost, hostBeside, type HostTest } from '../../../../src/data/databases/setup/choose-host.ts';
 import { SETUP_STEPS } from '../../../../src/data/databases/setup/setup-types.ts';
 import { UP_MS } from '../../../../src/data/databases/setup/take-steps.ts';

@@ -40,11 +40,8 @@ import type { Server } from '../../../../src/api/servers/server-status.ts';
 import type { HostSurvey } from './survey-hosts.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
 import { awaitedStack } from '../../../../src/deploys/stack/host-runtimes.ts';
-import {
-  bundledScripts,
-  firstBuild,
-  scriptsObstacle,
-} from '../../../../src/data/databases/setup/bundled-scripts.ts';
+import { firstBuild, scriptsObstacle } from '../../../../src/data/databases/setup/scripts-build.ts';
+import { bundledScripts } from '../../../../src/lib/databases/bundled-scripts.ts';
 import type { OwnedVolume } from '../../../../src/ledger/volumes/tied-volumes.ts';
 import { versionObstacle, versionsOfStack } from '../../../../src/data/databases/data-versions.ts';
 import type { VersionSurvey } from './survey-versions.ts';

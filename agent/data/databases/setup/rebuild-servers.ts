@@ -1,6 +1,6 @@
 import { valuesWhere } from '../../../../src/lib/collections/from-values.ts';
 import { serverVolume } from '../../../../src/lib/databases/servers.ts';
-import { bundledScripts } from '../../../../src/data/databases/setup/bundled-scripts.ts';
+import { bundledScripts } from '../../../../src/lib/databases/bundled-scripts.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
 import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';

@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { scriptsVersion, versionOfFiles } from '../../../../outside/server-scripts.ts';
 import type { Server } from '../../../../src/api/servers/server-status.ts';
-import { bundledScripts } from '../../../../src/data/databases/setup/bundled-scripts.ts';
+import { bundledScripts } from '../../../../src/lib/databases/bundled-scripts.ts';
 import { judgeScripts, type ScriptsVerdict } from '../../../../src/data/databases/setup/judge-scripts.ts';
 import type { AppId } from '../../../../src/ids.ts';
 import type { Blobs } from '../../../../src/interfaces/blobs.ts';

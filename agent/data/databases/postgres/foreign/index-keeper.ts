@@ -9,7 +9,7 @@ import { finished } from 'node:stream/promises';
 import { scriptsVersion } from '../../../../../outside/server-scripts.ts';
 import { backOffMs } from '../../../../../src/back-off.ts';
 import { INDEX_MARK, indexOrigin } from '../../../../../src/data/databases/index-origin.ts';
-import { bundledScripts } from '../../../../../src/data/databases/setup/bundled-scripts.ts';
+import { bundledScripts } from '../../../../../src/lib/databases/bundled-scripts.ts';
 import type { DynoLife } from '../../../../../src/dynos/life/types.ts';
 import { messageOf } from '../../../../../src/errors.ts';
 import type { DynoId } from '../../../../../src/ids.ts';
