@@ -58,6 +58,15 @@ test('docs/hosts/upgrades.md has the steps that scripts/upgrades-doc.ts writes',
   expect(read('docs/hosts/upgrades.md')).toBe(await upgradesPage());
 });
 
+test('ARCHITECTURE.md names every folder of the domains', () => {
+  const folders = globSync('{src,agent}/{hosts,deploys,dynos,network,data,monitoring,sites}/!(lib)', {
+    cwd: root,
+  });
+  const page = read('ARCHITECTURE.md');
+  expect(folders.length).toBeGreaterThan(50);
+  expect(folders.filter((folder) => !page.includes(`\`${folder}/`))).toEqual([]);
+});
+
 test('docs/README.md lists every page once', () => {
   const listed = [...read('docs/README.md').matchAll(/^- \[.+?\]\((.+?)\)/gm)].map(
     ([, page]) => `docs/${page}`,
