@@ -75,6 +75,11 @@ export const PAGES: readonly Page[] = [
     View: lazy(async () => (await import('./people/people-page.tsx')).PeoplePage),
   },
   {
+    path: 'manual',
+    label: 'Manual',
+    View: lazy(async () => (await import('./manual/manual-page.tsx')).ManualPage),
+  },
+  {
     path: 'account',
     View: lazy(async () => (await import('./people/account-page.tsx')).AccountPage),
   },

@@ -59,7 +59,11 @@ export function Shell({ route }: { readonly route: Route }): VNode {
         <Loaded from={resource}>
           {(overview) => (
             <>
-              {isLost ? <LostPeer peers={overview.peers} /> : <Findings overview={overview} />}
+              {isLost ? (
+                <LostPeer peers={overview.peers} />
+              ) : (
+                route.page !== 'manual' && <Findings overview={overview} />
+              )}
               <Page key={route.name} route={route} overview={overview} />
               {route.page === '' && overview.sees_cluster && <RecentEvents />}
               <Announcer overview={overview} />

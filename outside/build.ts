@@ -7,7 +7,17 @@ import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** The folders of a checkout that make up the program. */
-export const SOURCES = ['agent', 'buildpacks', 'cli', 'dashboard', 'outside', 'services', 'src', 'scripts'];
+export const SOURCES = [
+  'agent',
+  'buildpacks',
+  'cli',
+  'dashboard',
+  'docs',
+  'outside',
+  'services',
+  'src',
+  'scripts',
+];
 const INPUTS = [...SOURCES, 'package.json', 'package-lock.json'];
 const GIT_MS = 30_000;
 

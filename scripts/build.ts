@@ -7,15 +7,19 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { buildOf } from '../outside/build.ts';
 import { bundleCli } from './lib/bundle-cli.ts';
 import { bundleProgram, programs } from './lib/bundle-program.ts';
+import { copyManual } from './lib/copy-manual.ts';
 import { licencesOf } from './lib/licences.ts';
 
 type Manifest = { readonly name: string; readonly type: string; readonly dependencies: object };
 
 /** The agent reads files of these packages: native code, parts loaded on demand, npm for builds, and style sheets. */
 const NOT_BUNDLED = ['level', 'koffi', 'dockerode', 'npm', 'uplot', '@xterm/xterm'];
+/** Only the dashboard's scripts contain these, and their licences must ship too. */
+const OF_DASHBOARD = ['marked', 'preact', '@xterm/addon-fit'];
 
 /**
  * Where versions up to 0.10.0 look for each program in `agent/`. Their `kith upgrade` refuses a package without these paths,
@@ -40,6 +44,7 @@ const scripts = globSync('{agent,cli,outside}/**/*.{sh,zsh,pl,py,lua,mjs}', { cw
 for (const path of [...scripts, 'cli/kith', 'scripts/stack', 'buildpacks', 'dashboard', 'services'])
   cpSync(join(root, path), join(dist, path), { recursive: true });
 cpSync(join(root, 'src/api/responses.json'), join(dist, 'src/api/responses.json'));
+copyManual(root, dist);
 const bundler = [join(root, 'agent/api/dashboard/bundle.ts'), join(root, 'dashboard/main.tsx')];
 writeFileSync(
   join(dist, 'dashboard/bundle.json'),
@@ -49,7 +54,7 @@ writeFileSync(
 const ofCli = await bundleCli(join(root, 'cli', 'main.ts'), join(dist, 'cli', 'bundle'), {
   isPackaged: true,
 });
-const modules: string[] = [];
+const modules = OF_DASHBOARD.map((name) => fileURLToPath(import.meta.resolve(name)));
 for (const program of programs()) modules.push(...(await bundleProgram(program, dist)));
 writeFileSync(join(dist, 'LICENSES.txt'), licencesOf(modules));
 for (const [former, path] of Object.entries(FORMER_PATHS)) {

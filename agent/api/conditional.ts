@@ -3,8 +3,8 @@ import type { IncomingMessage } from 'node:http';
 import { PlatformError } from '../../src/errors.ts';
 
 /** The ETag of a response body, for conditional reads and writes. */
-export function etagOf(text: string): string {
-  return `"${createHash('sha256').update(text).digest('base64url').slice(0, 32)}"`;
+export function etagOf(body: string | Buffer): string {
+  return `"${createHash('sha256').update(body).digest('base64url').slice(0, 32)}"`;
 }
 
 /** Whether the client already has this response and should get a 304. */

@@ -1,3 +1,4 @@
+import type { ManualLink } from '../../src/lib/text/manual-links.ts';
 import { Store, useStore } from './store.ts';
 
 /** `#/apps/blog/logs`. Routes are in the fragment, because the paths belong to the API. */
@@ -10,6 +11,15 @@ export function useRoute(): Route {
   const [, page = '', name = '', tab = ''] = useStore(fragment).split('/');
   return { page, name, tab };
 }
+
+/** `#/manual/docs/README.md/ANCHOR` */
+export function useManualRoute(): ManualLink {
+  const [, path = '', anchor = ''] = /^#\/manual\/(.+?\.md)(?:\/(.*))?$/.exec(useStore(fragment)) ?? [];
+  return { path, anchor };
+}
+
+export const manualLink = (path: string, anchor = ''): string =>
+  `#/manual/${path}${anchor === '' ? '' : `/${anchor}`}`;
 
 export const appLink = (name: string, tab = ''): string => `#/apps/${name}${tab === '' ? '' : `/${tab}`}`;
 

@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { buildOf, SOURCES } from '../../outside/build.ts';
+import { TOP_PAGES } from '../../src/lib/text/manual-links.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 const CACHE = join(ROOT, '.cache', 'built');
@@ -64,7 +65,7 @@ function digestOfSources(): string {
   )
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));
-  for (const path of [...paths.toSorted(), join(ROOT, 'package-lock.json')])
-    hash.update(path).update(readFileSync(path));
+  const others = ['package-lock.json', ...TOP_PAGES].map((name) => join(ROOT, name));
+  for (const path of [...paths.toSorted(), ...others]) hash.update(path).update(readFileSync(path));
   return hash.digest('hex').slice(0, 16);
 }

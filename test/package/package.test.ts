@@ -53,11 +53,18 @@ test('the package contains exactly the files needed at run time', () => {
     paths.filter((path) => path.startsWith('dist/')).map((path) => path.split('/')[1] ?? ''),
   );
   expect([...folders].toSorted()).toEqual([
+    'ARCHITECTURE.md',
+    'BENCHMARKS.md',
+    'CHANGELOG.md',
+    'CONTRIBUTING.md',
     'LICENSES.txt',
+    'README.md',
+    'SECURITY.md',
     'agent',
     'buildpacks',
     'cli',
     'dashboard',
+    'docs',
     'outside',
     'package.json',
     'scripts',

@@ -1,6 +1,6 @@
 /*
- * The dashboard's files. Each is made from `dashboard/` at its first request and then kept in memory. Nothing is written
- * to disk, so a read-only installation works too.
+ * The dashboard's files. Each is made from `dashboard/` or the manual at its first request and then kept in memory.
+ * Nothing is written to disk, so a read-only installation works too.
  */
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
@@ -8,6 +8,7 @@ import { createRequire } from 'node:module';
 import { extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
+import { manualFile } from '../../../outside/manual-file.ts';
 import { run } from '../../../outside/run.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { etagOf } from '../conditional.ts';
@@ -24,6 +25,8 @@ const SOURCES = join(import.meta.dirname, '..', '..', '..', 'dashboard');
 const BUNDLER = join(import.meta.dirname, `bundle${extname(import.meta.filename)}`);
 const ENTRY = join(SOURCES, 'main.tsx');
 const SCRIPT_PATH = /^\/dashboard\/([\w.-]+\.js)$/;
+const MANUAL_PATH = '/dashboard/manual/';
+const MANUAL_TYPES: Readonly<Record<string, string>> = { '.png': 'image/png', '.svg': 'image/svg+xml' };
 const LIBRARY_STYLES = ['uplot/dist/uPlot.min.css', '@xterm/xterm/css/xterm.css'];
 /** The other style sheets build on these. */
 const FIRST_STYLES = ['base.css', 'layout.css', 'parts.css', 'data.css'];
@@ -44,6 +47,7 @@ const bundles = new Map<string, Promise<ReadonlyMap<string, string>>>();
 export function dashboardFile(path: string): Promise<DashboardFile> | null {
   const name = SCRIPT_PATH.exec(path)?.[1];
   if (name !== undefined) return script(name);
+  if (path.startsWith(MANUAL_PATH)) return fromManual(path.slice(MANUAL_PATH.length));
   const recipe = RECIPES.get(path);
   return recipe === undefined
     ? null
@@ -59,8 +63,19 @@ function once<T>(made: Map<string, Promise<T>>, key: string, make: () => Promise
   return making;
 }
 
-async function toFile(type: string, text: string): Promise<DashboardFile> {
-  return { type, etag: etagOf(text), plain: Buffer.from(text), gzipped: await promisify(gzip)(text) };
+async function toFile(type: string, body: string | Buffer): Promise<DashboardFile> {
+  return { type, etag: etagOf(body), plain: Buffer.from(body), gzipped: await promisify(gzip)(body) };
+}
+
+async function fromManual(path: string): Promise<DashboardFile> {
+  const file = manualFile(path);
+  if (file === null)
+    throw new PlatformError('not_found', `The manual has no file "${path}"`, {
+      hint: 'Run `kith help docs` to list its pages',
+    });
+  return once(files, file, async () =>
+    toFile(MANUAL_TYPES[extname(file)] ?? 'text/plain', await readFile(file)),
+  );
 }
 
 async function styles(): Promise<string> {

@@ -2,6 +2,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { buildOf, SOURCES } from '../../../../outside/build.ts';
 import { messageOf } from '../../../../src/errors.ts';
+import { TOP_PAGES } from '../../../../src/lib/text/manual-links.ts';
 import { CliError } from '../../line/cli-error.ts';
 import {
   productionModules,
@@ -50,7 +51,7 @@ export async function packInstallation(to: string, options: PackOptions = {}): P
     await build(from, join(to, 'dist')).catch((error: unknown) => {
       options.warn?.(`Cannot bundle Kith: ${messageOf(error)}. ${UNBUNDLED}`);
       rmSync(join(to, 'dist'), { recursive: true, force: true });
-      copy(SOURCES);
+      copy([...SOURCES, ...TOP_PAGES]);
     });
   // The copy of a checkout has no git history to name its build.
   const manifest = {
