@@ -1,5 +1,5 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { findCommand } from '../cli/commands.ts';
 import { CLI_SETTINGS } from '../cli/lib/line/settings.ts';
@@ -7,6 +7,8 @@ import { APP_FLAGS, AT_SITE_FLAGS, GLOBAL_FLAGS } from '../cli/lib/line/specs.ts
 import { commandsPage, settingsPage } from '../scripts/cli-doc.ts';
 import { upgradesPage } from '../scripts/upgrades-doc.ts';
 import { OP_BODIES } from '../src/ledger/areas.ts';
+import { PROBLEM_PAGES } from '../src/monitoring/problems/problem-pages.ts';
+import { brokenLinks, isBroken, namedPages } from './helpers/manual.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const pages = globSync(['*.md', 'docs/**/*.md', 'samples/**/*.md'], { cwd: root }).filter(
@@ -17,23 +19,9 @@ function read(page: string): string {
   return readFileSync(join(root, page), 'utf8');
 }
 
-/** Text without code: neither links nor headings are looked for in it. */
+/** Text without code. */
 function prose(text: string): string {
   return text.replace(/^```[\s\S]*?^```/gm, '').replace(/`[^`\n]*`/g, (code) => ' '.repeat(code.length));
-}
-
-/** What GitHub makes of a heading for `#…`. */
-function anchors(text: string): ReadonlySet<string> {
-  const headings = [...text.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => heading);
-  return new Set(
-    headings.map((heading) =>
-      heading
-        .toLowerCase()
-        .replace(/[^\w\- ]/g, '')
-        .trim()
-        .replace(/ /g, '-'),
-    ),
-  );
 }
 
 test('docs/reference/commands.md is what scripts/cli-doc.ts writes', async () => {
@@ -98,19 +86,12 @@ test('every command that a page tells people to type exists', () => {
 });
 
 test('every relative link leads to a file, and to a heading in it', () => {
-  const wrong = pages.flatMap((page) =>
-    [...prose(read(page)).matchAll(/\]\(([^)\s]+)\)/g)]
-      .map(([, target = '']) => target)
-      .filter((target) => !/^[a-z]+:/.test(target))
-      .filter((target) => {
-        const [path = '', anchor] = target.split('#');
-        const file = path === '' ? page : join(dirname(page), path);
-        if (!existsSync(join(root, file))) return true;
-        return anchor !== undefined && !anchors(read(file)).has(anchor);
-      })
-      .map((target) => `${page}: ${target}`),
-  );
-  expect(wrong).toEqual([]);
+  expect(brokenLinks(root, pages)).toEqual([]);
+});
+
+test('the pages and headings in problem-pages.ts and in messages exist', () => {
+  const named = namedPages(root, globSync('{agent,cli,dashboard,src}/**/*.{ts,tsx}', { cwd: root }));
+  expect([...Object.values(PROBLEM_PAGES), ...named].filter((page) => isBroken(root, page))).toEqual([]);
 });
 
 test('every file and folder that a page or a comment names exists', () => {

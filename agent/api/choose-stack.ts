@@ -48,7 +48,9 @@ export function mustFitStack(
     if (!canUpgrade || !upgradesDatabase) {
       throw refusal(
         'that stack has a different database version, which may not read the existing data',
-        canUpgrade ? 'Run `kith pg:upgrade` instead' : 'See "Server versions" in docs/data/addons.md',
+        canUpgrade
+          ? 'Run `kith pg:upgrade` instead'
+          : 'See "Server versions" in `kith help docs/data/addons.md`',
       );
     }
   }

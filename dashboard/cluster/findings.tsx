@@ -6,6 +6,7 @@ import { counted, namesOf } from '../lib/format.ts';
 import { healthOf } from '../lib/health.ts';
 import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
+import { ProblemLink } from '../manual/problem-link.tsx';
 import { Notice } from '../parts/notice.tsx';
 import { lazy } from '../parts/lazy.tsx';
 import { useSteady } from '../lib/steady.ts';
@@ -44,6 +45,7 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
   if (focus.tag !== 'home' && error === null && problems.length === 0) return null;
   const notice = ({ id, app, severity, message, hint, remedy }: ProblemResource): VNode => (
     <Notice tone={severity} message={message} hint={hint}>
+      <ProblemLink id={id} />
       {(id === 'volume_copy_kept' || id === 'database_copy_kept') && mayAdminister() && (
         <div class="remedy">
           <a class="button" href={apps.some(({ name }) => name === app) ? `#/apps/${app}/files` : '#/files'}>

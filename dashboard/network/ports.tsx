@@ -8,6 +8,7 @@ import { api } from '../lib/api.ts';
 import { counted } from '../lib/format.ts';
 import { type Resource, useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
+import { ProblemLink } from '../manual/problem-link.tsx';
 import { Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Checkbox, Field, More, isChecked, textOf } from '../parts/fields.tsx';
@@ -86,8 +87,10 @@ function Publish({ app }: AppProps): VNode {
       <p>
         {outsideText(port)} goes to {insideText(port)} of {port.type}.
       </p>
-      {port.problems.map(({ severity, message, hint }) => (
-        <Notice tone={severity} message={message} hint={hint} />
+      {port.problems.map(({ id, severity, message, hint }) => (
+        <Notice tone={severity} message={message} hint={hint}>
+          <ProblemLink id={id} />
+        </Notice>
       ))}
     </>
   );

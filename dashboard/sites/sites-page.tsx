@@ -3,6 +3,7 @@ import type { SiteResource } from '../../src/api/sites/site.ts';
 import { counted, formatSize, UNKNOWN } from '../lib/format.ts';
 import { offeredApps } from '../lib/offered-apps.ts';
 import { useResource } from '../lib/resource.ts';
+import { ProblemLink } from '../manual/problem-link.tsx';
 import { Badge, Section, Time, Title } from '../parts/basics.tsx';
 import { List } from '../parts/table.tsx';
 import type { PageProps } from '../props.ts';
@@ -87,8 +88,11 @@ function Problems({ site: { problems } }: Props): VNode {
   return (
     <details>
       <summary>{counted(problems.length, 'problem')}</summary>
-      {problems.map(({ message }) => (
-        <p>{message}</p>
+      {problems.map(({ id, message }) => (
+        <>
+          <p>{message}</p>
+          <ProblemLink id={id} />
+        </>
       ))}
     </details>
   );

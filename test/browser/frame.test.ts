@@ -37,3 +37,21 @@ test('escapes characters that reverse text, but keeps them in a value that is ed
   await ui.act('Edit FILE', {}, 'Save');
   expect(await ui.send('GET', '/apps/framed/config-vars')).toEqual({ FILE });
 });
+
+test('shows the manual with its links, pictures and tables', async () => {
+  await ui.page.getByRole('link', { name: 'Manual', exact: true }).click();
+  await ui.page.locator('.manual a[href$="/start/dashboard.md"]').first().click();
+  await ui.page.waitForFunction("document.querySelector('.manual img')?.naturalWidth > 0");
+  await ui.go('manual/docs/trouble/symptoms.md');
+  await ui.page.locator('.manual a[href$="/router-errors"]').first().click();
+  await ui.sees('Router errors', 'h2:focus');
+  await ui.sees('H10', '.manual td');
+  await ui.audit('manual');
+});
+
+test('serves no file beside those of the manual', async () => {
+  for (const path of ['package.json', 'docs/..%2Fpackage.json', 'docs/trouble'])
+    expect((await fetch(`${ui.ash.api}/dashboard/manual/${path}`)).status, path).toBe(404);
+  await ui.go('manual/docs/gone.md');
+  await ui.sees('The manual has no such page');
+});

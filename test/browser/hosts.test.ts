@@ -56,6 +56,10 @@ test('drains a host, and a token that only reads gets no buttons', async () => {
   await ui.sees('birch runs no dynos');
   await ui.sees('End the drain', '.findings');
   await ui.audit('hosts');
+  const finding = ui.page.locator('.notice', { hasText: 'End the drain' });
+  await finding.getByText('Read more in the manual').dispatchEvent('click');
+  await ui.sees('peers:drain', '.manual');
+  await ui.page.goBack();
   const { access_token: reader } = await ui.send<AuthorizationResource>('POST', '/oauth/authorizations', {
     scope: ['read'],
   });

@@ -6,6 +6,8 @@ import { expect, test } from 'vitest';
 import { AgentProcess } from '../../scripts/lib/agent-process.ts';
 import { builtKith } from '../../scripts/lib/built-kith.ts';
 import { run } from '../../scripts/lib/kith.ts';
+import { PROBLEM_PAGES } from '../../src/monitoring/problems/problem-pages.ts';
+import { brokenLinks, isBroken, namedPages } from '../helpers/manual.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
 const dist = builtKith();
@@ -78,4 +80,26 @@ test('the former path of each program leads to that program', async () => {
 
 test('the package has the licences of the libraries in its bundles', () => {
   expect(readFileSync(join(dist, 'LICENSES.txt'), 'utf8')).toMatch(/^==== zod .*\n\nMIT License/m);
+});
+
+test('the package has the whole manual, and its links lead to files and headings in the package', () => {
+  const filesIn = (cwd: string): string[] => globSync('docs/**/*.*', { cwd }).toSorted();
+  expect(filesIn(dist)).toEqual(filesIn(join(import.meta.dirname, '..', '..')));
+  expect(brokenLinks(dist, globSync(['*.md', 'docs/**/*.md'], { cwd: dist }))).toEqual([]);
+});
+
+test('the package has the pages and headings that messages and problems name', () => {
+  const named = namedPages(dist, globSync('{agent,cli}/**/*.{js,cjs}', { cwd: dist }));
+  expect(named.filter((page) => /#./.test(page)).length).toBeGreaterThan(3);
+  expect([...Object.values(PROBLEM_PAGES), ...named].filter((page) => isBroken(dist, page))).toEqual([]);
+});
+
+test('`kith help` prints the manual without an agent, and opens its links as printed', async () => {
+  const help = (page: string) => run(join(dist, 'cli', 'kith'), ['help', page], { cwd: '/' });
+  expect((await help('docs')).stdout).toContain('(docs/trouble/symptoms.md)');
+  const [link = ''] = /docs\/\S+#[\w-]+/.exec((await help('docs/trouble/symptoms.md')).stdout) ?? [];
+  expect((await help(link)).stdout).toMatch(/^# /);
+  const { status, stderr } = await help('docs/gone.md');
+  expect(status).toBe(2);
+  expect(stderr).toContain('`kith help docs`');
 });

@@ -45,7 +45,7 @@ export async function verifyLiveCopy(
   else screen.facts(verificationFacts(volume, world.now()));
   if (volume.live_copy?.verification?.damaged.length !== 0)
     throw new CliError(`Kith cannot mend some files of "${name}"`, {
-      hint: 'See "Damage that remains" in docs/trouble/bad-disk.md',
+      hint: 'See "Damage that remains" in `kith help docs/trouble/bad-disk.md`',
     });
 }
 

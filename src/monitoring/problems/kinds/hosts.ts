@@ -288,7 +288,7 @@ export const HOST_KINDS = {
     describe: ({ host }: Given<'host'>) => ({
       about: [host],
       what: `The ledger on the disk of "${host}" has lost changes`,
-      hint: `Check that host's disk. To copy the changes back, restart its agent while another host is up. If no other host is left, see "The store and the keys" in docs/trouble/bad-disk.md`,
+      hint: `Check that host's disk. To copy the changes back, restart its agent while another host is up. If no other host is left, see "The store and the keys" in \`kith help docs/trouble/bad-disk.md\``,
     }),
   },
   store_repaired: {

@@ -120,7 +120,7 @@ export const VOLUME_KINDS = {
     describe: ({ app, volume, id, why }: Given<'app' | 'volume' | 'id' | 'why'>) => ({
       about: id,
       what: `The volume "${volume}" of "${app}" would not fail over, because ${why}`,
-      hint: `See "Automatic failover" in docs/data/failover.md. To do without it, run \`kith volumes:replicate ${volume} --failover manual -a ${app}\``,
+      hint: `See "Automatic failover" in \`kith help docs/data/failover.md\`. To do without it, run \`kith volumes:replicate ${volume} --failover manual -a ${app}\``,
       remedy: { type: 'replicate_volume', app, volume },
     }),
   },
@@ -156,7 +156,7 @@ export const VOLUME_KINDS = {
       about: [volume, app],
       what: `Kith cannot mend damaged files of ${volumeText({ app, volume })}`,
       why: files,
-      hint: `See "Damage that remains" in docs/trouble/bad-disk.md. Afterwards, run \`kith volumes:replicate ${volume} --verify -a ${app}\``,
+      hint: `See "Damage that remains" in \`kith help docs/trouble/bad-disk.md\`. Afterwards, run \`kith volumes:replicate ${volume} --verify -a ${app}\``,
     }),
   },
   volume_mended: {
@@ -176,7 +176,7 @@ export const VOLUME_KINDS = {
       about: known === null ? [] : [known.volume, known.app],
       what: `Files of ${volumeText(known)} changed or vanished, and the cause may be damage`,
       why: `"${host}" keeps the earlier versions in ${path}`,
-      hint: `Compare them with the volume. \`kith backups${known === null ? '' : ` -a ${known.app}`}\` lists them. Restore what you need, and then delete the copy. See "Unclear changes" in docs/trouble/bad-disk.md`,
+      hint: `Compare them with the volume. \`kith backups${known === null ? '' : ` -a ${known.app}`}\` lists them. Restore what you need, and then delete the copy. See "Unclear changes" in \`kith help docs/trouble/bad-disk.md\``,
     }),
   },
   volume_took_over_damaged: {
@@ -186,7 +186,7 @@ export const VOLUME_KINDS = {
     describe: ({ host, path, known }: Given<'host' | 'path', { known: KnownVolume }>) => ({
       about: known === null ? [host] : [known.volume, known.app, host],
       what: `The live copy of ${volumeText(known)} had damaged files when it took over. "${host}" lists them in ${path}`,
-      hint: 'Restore them from a backup, or from the folder that the former host keeps (`kith backups`). Then delete the list. See "Put a file back" in docs/trouble/lost-data.md',
+      hint: 'Restore them from a backup, or from the folder that the former host keeps (`kith backups`). Then delete the list. See "Put a file back" in `kith help docs/trouble/lost-data.md`',
     }),
   },
   volume_indexes_foreign: {
