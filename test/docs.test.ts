@@ -111,3 +111,20 @@ test('docs/internals/formats.md lists every kind of op', () => {
   const page = read('docs/internals/formats.md');
   expect(Object.keys(OP_BODIES).filter((kind) => !page.includes(`\`${kind}\``))).toEqual([]);
 });
+
+test('each version in the changelog says what to do, and has its parts in order', () => {
+  const optional = ['Security', 'Fixed'];
+  const versions = read('CHANGELOG.md').split(/^## /m).slice(1);
+  expect(versions).not.toEqual([]);
+  for (const version of versions) {
+    const [name] = version.split('\n');
+    const parts = version.split(/^### /m).slice(1);
+    const titles = parts.map((part) => part.split('\n')[0]);
+    const expected = ['After you upgrade', 'Security', 'New', 'Fixed'].filter(
+      (title) => !optional.includes(title) || titles.includes(title),
+    );
+    expect(titles, name).toEqual(expected);
+    const empty = parts.filter((part) => !part.trim().includes('\n'));
+    expect(empty, name).toEqual([]);
+  }
+});
