@@ -10,6 +10,8 @@ export type Now = {
   readonly wall: number;
   /** Ms since the host booted. Unlike `mono`, it counts while the host is suspended, and other processes can read it. */
   readonly uptime?: number;
+  /** Whether this agent's event loop has hardly rested in the last second or so. */
+  readonly isOverloaded?: boolean;
 };
 
 export function uptimeOf({ uptime, mono }: Now): number {

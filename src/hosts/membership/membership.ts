@@ -75,7 +75,7 @@ export function stepMembership(
   event: MembershipEvent,
   now: Now,
 ): Step<MembershipState, MembershipEffect> {
-  const draft = draftOf(state, now.mono);
+  const draft = draftOf(state, now);
   const lateMs = latenessMs(state, nextMembershipWake(state), now.mono);
   if (lateMs >= STALL_MS) onLag(draft, lateMs);
   start(draft);

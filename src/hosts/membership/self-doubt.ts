@@ -18,11 +18,12 @@ export function onLag(draft: Draft, ms: number): void {
 }
 
 /**
- * Treats it as a stall if most near peers answer late. An agent with a backlog of messages keeps all its deadlines, so
- * it notices no stall. But its probes fail, and each failure adds more messages to every backlog. This holds
- * only while a cluster starts. Later it would delay each failover in a slow network.
+ * Treats it as a stall if we are overloaded and most near peers answer late. An agent with a backlog of messages keeps
+ * all its deadlines, so it notices no stall. But its probes fail, and each failure adds more messages to every backlog.
+ * This delays failovers, so it holds only while a cluster starts, and not if the network alone is slow.
  */
 export function onSlowAck(draft: Draft): void {
+  if (!draft.isOverloaded) return;
   const members = [...draft.members.values()];
   if (members.every(({ linkingUntil }) => draft.now >= (linkingUntil ?? -Infinity) + BACKLOG_MS)) return;
   const recent = members.filter(

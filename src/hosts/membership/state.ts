@@ -2,6 +2,7 @@ import type { ChunkedMap } from '../../lib/collections/chunked-map.ts';
 import type { PeerId } from '../../ids.ts';
 import type { Verdict } from '../../facts.ts';
 import { nextRandom } from '../../prng.ts';
+import type { Now } from '../../step.ts';
 import { CONFIRMATIONS } from './timing.ts';
 import type { Evidence, MembershipEffect, Rumour } from './types.ts';
 
@@ -123,6 +124,7 @@ export type MembershipState = {
  */
 export type Draft = {
   readonly now: number;
+  readonly isOverloaded: boolean;
   readonly self: PeerId;
   incarnation: number;
   left: boolean;
@@ -145,9 +147,10 @@ export type Draft = {
 };
 
 // Both copies name their fields: a spread that adds or omits fields costs more than the rest of a step.
-export function draftOf(state: MembershipState, now: number): Draft {
+export function draftOf(state: MembershipState, now: Now): Draft {
   return {
-    now,
+    now: now.mono,
+    isOverloaded: now.isOverloaded === true,
     self: state.self,
     incarnation: state.incarnation,
     left: state.left,

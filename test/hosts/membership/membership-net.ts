@@ -31,6 +31,7 @@ export class MembershipNet {
   #random: number;
   lossRate = 0;
   latencyMs = 1;
+  isOverloaded = false;
 
   constructor(size: number, seed = 1, linkingMs = 0) {
     this.#random = seed;
@@ -116,7 +117,8 @@ export class MembershipNet {
       this.later(stalledUntil - this.now, () => this.event(peer, event));
       return;
     }
-    const next = stepMembership(state, event, { mono: this.now, wall: this.now });
+    const now = { mono: this.now, wall: this.now, isOverloaded: this.isOverloaded };
+    const next = stepMembership(state, event, now);
     this.#states.set(peer, next.state);
     for (const effect of next.effects) this.#perform(peer, effect);
     this.#schedule(peer);
