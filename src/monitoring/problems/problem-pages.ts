@@ -97,7 +97,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   ops_waiting: 'docs/start/concepts.md#writes-and-network-splits',
   page_failing: 'docs/network/rules.md#maintenance-and-error-pages',
   peer_copied: 'docs/trouble/symptoms.md#problems-that-doctor-reports',
-  peer_drained: 'docs/hosts/hosts.md#host-maintenance',
+  peer_drained: 'docs/hosts/hosts.md#drain-a-host',
   peer_joining: 'docs/hosts/hosts.md#join-a-cluster-with-a-long-history',
   peer_not_alive: 'docs/trouble/dead-host.md',
   peer_removed: 'docs/trouble/symptoms.md#problems-that-doctor-reports',
