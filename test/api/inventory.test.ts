@@ -180,6 +180,24 @@ test.each<[string, Item, boolean]>([
   expect(reason(item, inFolder('pi')) === undefined).toBe(isAwaited);
 });
 
+test.each<[string, Item, Item, boolean]>([
+  ['runs tonight', {}, {}, true],
+  ['runs next month', { schedule: { cron: '0 3 1 * *' } }, {}, false],
+  ['is days late', { run: { at: NOW - 3 * DAY_MS } }, {}, false],
+  ['has failed', { run: { error: 'No room' } }, {}, false],
+  ['runs tonight, but its own has failed', {}, { run: { error: 'No room' } }, false],
+])("the checklist judges new data on a lone host if the cluster's backup %s", (_, all, own, isAwaited) => {
+  const step = backupStep(
+    { ...inFolder('ash'), schedule: { ...OF_CLUSTER, ...all.schedule }, run: { error: null, ...all.run } },
+    {
+      target: { type: 'peer', peer: 'ash' },
+      volume: { createdAt: NOW - 3_600_000 },
+      run: { at: NOW, error: null, ...own.run },
+    },
+  );
+  expect(step?.reason ?? 'done').toMatch(isAwaited ? /^done$/ : /Not covered yet: .*app1/);
+});
+
 test('a test restore of an earlier volume with the same name does not count', () => {
   const proven = { ...ON_PI, proofs: { passed: PROOF } };
   expect(

@@ -1,3 +1,4 @@
+import { nextTick, parseSchedule } from '../../dynos/schedule/schedule.ts';
 import { backupRunsOf } from '../../ledger/backups/backup-duties.ts';
 import type { BackupSubject } from '../../ledger/backups/backup-types.ts';
 import { backupChoice, schedulesOf } from '../../ledger/protection/opt-outs.ts';
@@ -10,6 +11,7 @@ import { holdingsOf, type Holding } from './holdings.ts';
 
 /** The policy schedules backups of new data once it is in use, or after ten minutes. */
 const NEW_MS = 11 * 60_000;
+const DAY_MS = 86_400_000;
 
 /** The data for which no schedule has made a sound backup that may outlive its disk. */
 export function uncoveredData(scene: Scene): readonly Holding[] {
@@ -32,15 +34,20 @@ export function awaitsFirstBackup({ view, now }: Scene, { app, addon, store }: H
   const subjects: BackupSubject[] = [{ type: 'volume', app: store.app.id, name: volume.name }];
   if (addon !== null) subjects.push({ type: 'database', app: app.id, addon: addon.id });
   const own = subjects.flatMap((subject) => schedulesOf(view, subject));
-  const isNew = Math.abs(now - (addon ?? volume).createdAt) < NEW_MS;
+  const { createdAt } = addon ?? volume;
+  const isNew = Math.abs(now - createdAt) < NEW_MS;
   if (isNew && own.length === 0 && policyOf(view).hasBackups) return true;
-  return [...own, ...schedulesOf(view, { type: 'cluster' })].some(
-    ({ id, isEnded, target, without = [] }) =>
-      !isEnded &&
-      !(target.type === 'peer' && target.peer === writerOf(volume)) &&
-      !without.some((each) => each.app === store.app.id && each.name === volume.name) &&
-      backupRunsOf(view, id).length === 0,
-  );
+  const hasFailed = own.some(({ id }) => backupRunsOf(view, id)[0]?.error != null);
+  return [...own, ...schedulesOf(view, { type: 'cluster' })].some((schedule) => {
+    const { id, subject, isEnded, target, cron, zone, without = [] } = schedule;
+    if (isEnded || (target.type === 'peer' && target.peer === writerOf(volume))) return false;
+    if (without.some((each) => each.app === store.app.id && each.name === volume.name)) return false;
+    const [last] = backupRunsOf(view, id);
+    if (last === undefined) return true;
+    // On a lone host, only the next backup of the cluster covers new data.
+    if (subject.type !== 'cluster' || hasFailed || last.error !== null || last.at >= createdAt) return false;
+    return Math.abs((nextTick(parseSchedule(cron, zone), last.at) ?? Infinity) - now) <= DAY_MS;
+  });
 }
 
 /** A cache declines backups from the start. A schedule that ended later says less, because a restore ends them all. */
