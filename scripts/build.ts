@@ -23,11 +23,12 @@ const OF_DASHBOARD = ['marked', 'preact', '@xterm/addon-fit'];
 
 /**
  * Where versions up to 0.10.0 look for each program in `agent/`. Their `kith upgrade` refuses a package without these paths,
- * and their running processes start them after apt or npm has replaced the files.
+ * and their running processes load them after apt or npm has replaced the files.
  */
 const FORMER_PATHS = {
   'mirror-engine/files/thread-main.js': 'data/live-copy-engine/files/thread-main.js',
   'network-helper/main.js': 'network/network-helper/main.js',
+  'router/main.ask-url.js': 'network/router/main.ask-url.js',
   'router/main.js': 'network/router/main.js',
   'runtimes/keeper/main.js': 'dynos/runtimes/keeper/main.js',
   'still-trees/main.js': 'data/volume-snapshots/main.js',
@@ -59,7 +60,7 @@ for (const program of programs()) modules.push(...(await bundleProgram(program, 
 writeFileSync(join(dist, 'LICENSES.txt'), licencesOf(modules));
 for (const [former, path] of Object.entries(FORMER_PATHS)) {
   mkdirSync(join(dist, 'agent', dirname(former)), { recursive: true });
-  writeFileSync(join(dist, 'agent', former), `import '${relative(dirname(former), path)}';\n`);
+  writeFileSync(join(dist, 'agent', former), `export * from '${relative(dirname(former), path)}';\n`);
 }
 
 const version = buildOf(root);

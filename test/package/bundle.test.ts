@@ -73,9 +73,15 @@ test('the former path of each program leads to that program', async () => {
   const targets = globSync(join(dist, former)).map((file) =>
     join(file, '..', readFileSync(file, 'utf8').split("'")[1] ?? 'none'),
   );
-  expect(targets.filter((file) => existsSync(file))).toHaveLength(7);
+  expect(targets.filter((file) => existsSync(file))).toHaveLength(8);
   const { stderr } = await run(process.execPath, [join(dist, 'agent/router/main.js'), '/dev/null/data']);
   expect(stderr).toContain('RouterProcess.open');
+});
+
+test('a running router of 0.10.0 finds the part that it loads for its first auth server', async () => {
+  const code = 'import(process.argv[1]).then(({ askUrl }) => console.log(typeof askUrl))';
+  const { stdout } = await run(process.execPath, ['-e', code, join(dist, 'agent/router/main.ask-url.js')]);
+  expect(stdout).toBe('function\n');
 });
 
 test('the package has the licences of the libraries in its bundles', () => {
