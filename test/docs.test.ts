@@ -28,6 +28,13 @@ test('docs/reference/commands.md is what scripts/cli-doc.ts writes', async () =>
   expect(read('docs/reference/commands.md')).toBe(await commandsPage());
 });
 
+test('no table has a bare | in code, which would cut off the rest of the row', () => {
+  const rows = pages.flatMap((page) => read(page).match(/^ *\| .*/gm) ?? []);
+  expect(rows.flatMap((row) => row.match(/`[^`]*`/g) ?? []).filter((code) => /[^\\]\|/.test(code))).toEqual(
+    [],
+  );
+});
+
 test('docs/reference/settings.md has the tables that scripts/cli-doc.ts writes', async () => {
   expect(read('docs/reference/settings.md')).toBe(await settingsPage());
 });

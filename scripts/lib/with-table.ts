@@ -10,6 +10,7 @@ export function withTable(
 }
 
 export function markdownTable(columns: readonly string[], rows: readonly (readonly string[])[]): string {
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |\n`.replace(/ {2,}/g, ' ');
+  const line = (cells: readonly string[]): string =>
+    `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |\n`.replace(/ {2,}/g, ' ');
   return `${line(columns)}|${'---|'.repeat(columns.length)}\n${rows.map(line).join('')}`;
 }
