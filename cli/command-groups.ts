@@ -250,7 +250,7 @@ export const GROUPS: CommandGroups = {
         catalogue: 'list programs that Kith can install',
         'catalogue:info': 'show what a program needs',
         'catalogue:install': 'install a program, with backups',
-        'catalogue:update': "change a program's settings, and update it",
+        'catalogue:update': "change an installed program's settings",
       },
     },
     {
@@ -491,7 +491,7 @@ export const GROUPS: CommandGroups = {
         'pg:killall': 'close all connections of a PostgreSQL add-on',
         'pg:upgrade': 'upgrade the PostgreSQL server to a new major version',
         'pg:credentials:rotate': 'rotate the credentials of a PostgreSQL add-on',
-        'pg:backups:download': 'dump a PostgreSQL add-on into a file',
+        'pg:backups:download': 'back up a PostgreSQL add-on now, into a file',
         'pg:backups:restore': 'restore a PostgreSQL add-on from a dump',
       },
     },
@@ -575,7 +575,7 @@ export const GROUPS: CommandGroups = {
       page: 'data/backups.md',
       commands: {
         'volumes:backup': 'back up a volume to a local file or another peer',
-        'volumes:restore': 'fill a volume from an archive, or from a backup',
+        'volumes:restore': 'fill a volume from a tar archive',
         'cluster:backup': 'back up the cluster to one sealed file',
         'cluster:restore': 'restore a cluster on a new host',
       },
