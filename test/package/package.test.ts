@@ -42,11 +42,6 @@ test('the package contains exactly the files needed at run time', () => {
     'README.md',
     'cli/kith',
     'docs/grafana.json',
-    'docs/guides/app.md',
-    'docs/guides/homelab.md',
-    'docs/guides/leaving-heroku.md',
-    'docs/guides/sites.md',
-    'docs/trouble/dead-host.md',
     'package.json',
   ]);
   const folders = new Set(
