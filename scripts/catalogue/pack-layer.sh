@@ -21,7 +21,7 @@ find_mirror() {
 debian() {
   mkdir -p "$cache/apt/lists/partial" "$root.apt/archives/partial"
   mirror=$(find_mirror)
-  : "${mirror:?apt knows no Debian mirror. Add one to its sources, and run apt-get update}"
+  : "${mirror:?apt knows no Debian mirror. Run this lab on Debian, after apt-get update}"
   echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror sid main" >"$cache/apt/sources.list"
   if [ "$name" = base ]; then : >"$cache/apt/status"; fi
   apt_get update

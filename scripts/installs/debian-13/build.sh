@@ -3,7 +3,7 @@
 # It runs in a mount namespace of its own. $1 is the text of set-up.sh.
 # shellcheck disable=SC2016 # apt expands this.
 mirror=$(apt-get indextargets --format '$(SITE)' 'Origin: Debian' 'Label: Debian' | head -n 1)
-: "${mirror:?apt knows no Debian mirror. Add one to its sources, and run apt-get update}"
+: "${mirror:?apt knows no Debian mirror. Run this lab on Debian, after apt-get update}"
 mmdebstrap --variant=apt --skip=cleanup/apt/lists --dpkgopt=force-unsafe-io \
   --include='apparmor busybox-static ca-certificates containerd curl dbus git iproute2 iptables libatomic1' \
   --include='linux-image-cloud-amd64 openssh-server procps python3 sudo systemd-sysv tiny-initramfs udev zstd' \
