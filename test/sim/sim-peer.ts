@@ -276,6 +276,8 @@ export class SimPeer implements Endpoint {
     return {
       mono: clock.now - this.#startedAt,
       uptime: this.runtime.guards.uptime,
+      // A stall counts as busy time in the next reading of the load.
+      isOverloaded: this.stalledUntil > this.#startedAt && clock.now < this.stalledUntil + 1_000,
       wall: Math.floor(1_700_000_000_000 + clock.now + this.wallSkewMs),
     };
   }
