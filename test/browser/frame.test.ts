@@ -41,7 +41,8 @@ test('escapes characters that reverse text, but keeps them in a value that is ed
 test('shows the manual with its links, pictures and tables', async () => {
   await ui.page.getByRole('link', { name: 'Manual', exact: true }).click();
   await ui.page.locator('.manual a[href$="/start/dashboard.md"]').first().click();
-  await ui.page.waitForFunction("document.querySelector('.manual img')?.naturalWidth > 0");
+  await ui.page.locator('.manual img').first().waitFor();
+  await ui.page.evaluate('Promise.all([...document.images].map((picture) => picture.decode()))');
   await ui.go('manual/docs/trouble/symptoms.md');
   await ui.page.locator('.manual a[href$="/router-errors"]').first().click();
   await ui.sees('Router errors', 'h2:focus');
