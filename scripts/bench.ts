@@ -21,7 +21,7 @@ import { benchSteady } from './bench/steady.ts';
 import { benchSurviveAddress } from './bench/survive/address.ts';
 import { benchSurviveCommits } from './bench/survive/commits.ts';
 import { benchSurviveDatabase } from './bench/survive/database.ts';
-import { benchSurviveFiles } from './bench/survive/files/files.ts';
+import { benchSurviveFiles, benchSurviveVolume } from './bench/survive/files/files.ts';
 import { machineLine, renderFinding, writeFinding, type Finding } from './bench/report.ts';
 import { benchWake } from './bench/wake.ts';
 import { benchScaleLedger } from './bench/scale/ledger.ts';
@@ -29,7 +29,8 @@ import { benchScaleLedger } from './bench/scale/ledger.ts';
 type Options = { readonly quick: boolean; readonly large: boolean };
 
 /**
- * `npm run bench` runs all benchmarks and updates their pages. `npm run bench -- NAME...` selects benchmarks.
+ * `npm run bench` runs all benchmarks, prints their results, and updates those that a page shows.
+ * `npm run bench -- NAME...` selects benchmarks.
  * `--quick` is a smoke test: it takes a few samples and writes nothing. `--large` gives `survive-files` ten times the
  * data, and also writes nothing.
  */
@@ -44,6 +45,7 @@ const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> 
   'survive-address': benchSurviveAddress,
   'survive-database': benchSurviveDatabase,
   'survive-commits': benchSurviveCommits,
+  'survive-volume': benchSurviveVolume,
   'survive-files': benchSurviveFiles,
   deploy: benchDeploy,
   dashboard: benchDashboard,

@@ -20,8 +20,7 @@ type Round = Readonly<Record<'built' | 'packed' | 'started' | 'own', number>>;
 
 /** Measures how much time a push adds to the language's own build. The two alternate, so that noise affects both. */
 export async function benchDeploy({ quick }: { readonly quick: boolean }): Promise<Finding> {
-  // The push then ends once the new dyno is up, instead of watching it for ten seconds.
-  await using cluster = await BenchCluster.start(1, 'process', { KITH_STEADY_SECONDS: '0' });
+  await using cluster = await BenchCluster.start(1);
   const [agent] = cluster.agents;
   if (agent === undefined) throw new Error('No peer');
   const rows: string[] = [];

@@ -11,7 +11,6 @@ import { openKith } from './kith.ts';
 import { FASTEST } from './patroni-config.ts';
 import { Patroni, patroniName } from './patroni.ts';
 
-const CUTS = 20;
 const CUTS_QUICK = 2;
 const AIM_MS = 12_000;
 const POSTGRESQL = 'Kith, PostgreSQL';
@@ -20,8 +19,8 @@ const REDIS = 'Kith, Redis';
 type Entrant = {
   readonly name: string;
   readonly open: () => Promise<Contender>;
-  /** Slow failovers mostly wait, so several labs share the cuts. */
-  readonly labs: number;
+  /** All labs run at once. Slow ones get fewer cuts, because further labs would overload a small host. */
+  readonly cuts: number;
   /** A cut comes at a random moment within this time, so that it is not in step with heartbeats. */
   readonly phaseMs: number;
 };
@@ -31,20 +30,17 @@ type Cut = Verdict & { readonly name: string; readonly downMs: number; readonly 
 export async function benchSurviveDatabase({ quick }: { readonly quick: boolean }): Promise<Finding> {
   const patroni = patroniName();
   const entrants: readonly Entrant[] = [
-    { name: POSTGRESQL, open: () => openKith('postgresql'), labs: 1, phaseMs: 2_000 },
-    { name: `${patroni}, default timings`, open: () => Patroni.open({}), labs: 4, phaseMs: 10_000 },
-    { name: `${patroni}, fastest timings`, open: () => Patroni.open(FASTEST), labs: 2, phaseMs: 2_000 },
-    { name: REDIS, open: () => openKith('redis'), labs: 1, phaseMs: 2_000 },
+    { name: POSTGRESQL, open: () => openKith('postgresql'), cuts: 12, phaseMs: 2_000 },
+    { name: `${patroni}, default timings`, open: () => Patroni.open({}), cuts: 4, phaseMs: 10_000 },
+    { name: `${patroni}, fastest timings`, open: () => Patroni.open(FASTEST), cuts: 4, phaseMs: 2_000 },
+    { name: REDIS, open: () => openKith('redis'), cuts: 12, phaseMs: 2_000 },
   ];
   await using stack = new AsyncDisposableStack();
-  const plans = entrants.flatMap((entrant) =>
-    Array.from({ length: quick ? 1 : entrant.labs }, () => entrant),
-  );
   const labs = await allEnded(
-    plans.map(async (entrant) => ({ entrant, lab: stack.use(await entrant.open()) })),
+    entrants.map(async (entrant) => ({ entrant, lab: stack.use(await entrant.open()) })),
   );
   const series = labs.map(({ entrant, lab }) =>
-    cutRepeatedly(lab, entrant, quick ? CUTS_QUICK : CUTS / entrant.labs),
+    cutRepeatedly(lab, entrant, quick ? CUTS_QUICK : entrant.cuts),
   );
   return report((await allEnded(series)).flat());
 }
@@ -100,7 +96,7 @@ function report(all: readonly Cut[]): Finding {
     const written = cuts.reduce((sum, cut) => sum + cut.rows, 0);
     const lost = cuts.flatMap((cut) => cut.lost).length;
     const span =
-      lost === 0 ? '' : ` (at most ${seconds(Math.max(...cuts.map(({ lostMs }) => lostMs)))} per cut)`;
+      lost === 0 ? '' : ` (at most ${seconds(Math.max(100, ...cuts.map(({ lostMs }) => lostMs)))} per cut)`;
     return `| ${name} | ${count} | ${[min, median, max].map(seconds).join(' | ')} | ${lost} of ${written}${span} |`;
   });
   const head = [

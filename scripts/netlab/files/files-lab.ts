@@ -132,12 +132,13 @@ export class FilesLab extends FaultLab {
     for (const { name } of hosts) await this.clients.written(name, since);
   }
 
-  async servedBy(host: LabHost): Promise<void> {
+  async servedBy(host: LabHost, withinMs?: number): Promise<void> {
     await until(
       `${host.name} to take the volumes`,
       async () =>
         (await this.volumes(host)).every(({ peer, state }) => peer.id === host.peer && state === 'ready'),
       250,
+      withinMs,
     );
     await this.written([host]);
   }

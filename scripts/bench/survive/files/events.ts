@@ -10,6 +10,7 @@ type Outcome = Verdict & { readonly downMs: number };
 
 /** A cut comes at a random moment within this time, so that it is not in step with the rounds. */
 const PHASE_MS = 5_000;
+const TAKEOVER_MS = 600_000;
 
 const EVENTS: readonly (readonly [name: string, aimMs: number, run: FilesRound['run']])[] = [
   ['Release', 1_000, RELEASE.run],
@@ -32,7 +33,7 @@ export async function measurePlanned(files: FilesLab): Promise<readonly Figure[]
   return figures;
 }
 
-export async function measurePowerCuts(files: FilesLab, count: number): Promise<readonly Figure[]> {
+export async function measurePowerCuts(files: FilesLab, count: number, aimSeconds: number): Promise<readonly Figure[]> {
   const cuts: Outcome[] = [];
   while (cuts.length < count) cuts.push(await measure(files, cutWriter));
   const down = cuts.map(({ downMs }) => downMs / 1_000);
@@ -41,7 +42,7 @@ export async function measurePowerCuts(files: FilesLab, count: number): Promise<
     {
       name: 'Power cut: time without writes, s',
       found: spread(down),
-      aim: { text: '45', isMet: Math.max(...down) <= 45 },
+      aim: { text: `${aimSeconds}`, isMet: Math.max(...down) <= aimSeconds },
     },
     {
       name: 'Power cut: writes lost, s',
@@ -54,7 +55,7 @@ export async function measurePowerCuts(files: FilesLab, count: number): Promise<
 async function cutWriter(files: FilesLab, { writer, holder }: Cast): Promise<void> {
   await files.lab.hold(Math.random() * PHASE_MS);
   await files.cutPower(writer);
-  await files.servedBy(holder);
+  await files.servedBy(holder, TAKEOVER_MS);
 }
 
 async function measure(files: FilesLab, run: FilesRound['run']): Promise<Outcome> {

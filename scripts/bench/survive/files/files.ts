@@ -1,7 +1,7 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FilesLab } from '../../../netlab/files/files-lab.ts';
+import { FilesLab, type Contents } from '../../../netlab/files/files-lab.ts';
 import type { Finding } from '../../report.ts';
 import { measureBackups } from './backups.ts';
 import { measurePlanned, measurePowerCuts } from './events.ts';
@@ -11,6 +11,7 @@ import { measureIdle, measureRounds } from './rounds.ts';
 const USUAL = { files: 10_000, databaseBytes: 200e6, backupBytes: 2e9, watchMs: 60_000, cuts: 3 };
 const LARGE = { files: 100_000, databaseBytes: 2e9, backupBytes: 4e9, watchMs: 180_000, cuts: 1 };
 const QUICK = { files: 1_000, databaseBytes: 20e6, backupBytes: 200e6, watchMs: 20_000, cuts: 1 };
+const AIM_SECONDS = { fast: 45, patient: 315 };
 
 /** Measures a live copy of SQLite and files under steady writes: its cost, moves, power cuts, and then backups. */
 export async function benchSurviveFiles(options: {
@@ -31,7 +32,7 @@ export async function benchSurviveFiles(options: {
     const writers = files.startWriters();
     add(await measureRounds(files, size.watchMs));
     add(await measurePlanned(files));
-    add(await measurePowerCuts(files, size.cuts));
+    add(await measurePowerCuts(files, size.cuts, AIM_SECONDS.fast));
     writers[Symbol.dispose]();
     add(await measureIdle(files, size.watchMs / 2));
     add(await measureBackups(files, size));
@@ -40,6 +41,19 @@ export async function benchSurviveFiles(options: {
     await files.saveLogs(folder);
     throw new Error(`The benchmark failed. Its logs are in ${folder}`, { cause });
   }
+  return report(size, figures);
+}
+
+/** Cuts the power under a volume that only a new cluster's policy protects. Each cut takes over five minutes. */
+export async function benchSurviveVolume({ quick }: { readonly quick: boolean }): Promise<Finding> {
+  await using files = await FilesLab.open({ hosts: 3, seed: 0, usesRealDisk: true });
+  await files.deploy({ ...QUICK, isTied: false });
+  await files.untilProtected();
+  files.startWriters();
+  return report(QUICK, await measurePowerCuts(files, quick ? 1 : 2, AIM_SECONDS.patient));
+}
+
+function report(size: Omit<Contents, 'isTied'>, figures: readonly Figure[]): Finding {
   const rows = figures.map(
     ({ name, found, aim }) =>
       `| ${name} | ${found} | ${aim === undefined ? '' : `${aim.text}: ${aim.isMet ? 'met' : 'missed'}`} |`,
