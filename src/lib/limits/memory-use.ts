@@ -10,7 +10,7 @@ import type { DynoFact } from '../../facts.ts';
 export const HOST_MIB = 448;
 /** What an unsized dyno counts as until it is measured. */
 export const FIRST_GUESS_MIB = 64;
-/** A dyno's cost outside its container: two shims of the Engine and the network holder. See `idle` in BENCHMARKS.md. */
+/** A dyno's cost outside its container: two shims of the Engine and the network holder. See the benchmark `idle`. */
 export const OVERHEAD_MIB = 16;
 const STEP_MIB = 16;
 const HEADROOM = 1.1;

@@ -33,7 +33,11 @@ export async function measurePlanned(files: FilesLab): Promise<readonly Figure[]
   return figures;
 }
 
-export async function measurePowerCuts(files: FilesLab, count: number, aimSeconds: number): Promise<readonly Figure[]> {
+export async function measurePowerCuts(
+  files: FilesLab,
+  count: number,
+  aimSeconds: number,
+): Promise<readonly Figure[]> {
   const cuts: Outcome[] = [];
   while (cuts.length < count) cuts.push(await measure(files, cutWriter));
   const down = cuts.map(({ downMs }) => downMs / 1_000);
