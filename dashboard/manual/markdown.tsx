@@ -61,6 +61,7 @@ function showToken(page: string, token: MarkedToken): ComponentChildren {
       return inner ?? token.text;
     case 'def':
     case 'space':
+    default:
       return null;
   }
 }
