@@ -109,3 +109,17 @@ test('`kith help` prints the manual without an agent, and opens its links as pri
   expect(status).toBe(2);
   expect(stderr).toContain('`kith help docs`');
 });
+
+test.each([
+  ['trouble/bad-disk', '# A disk is full'],
+  ['./docs/trouble/bad-disk.md', '# A disk is full'],
+  ['docs/grafana.json', '"uid": "kith"'],
+  ['docs/trouble/', 'no page "docs/trouble/"'],
+  ['docs/caches.md', '# The store and the keys'],
+  ['docs/live-copies.md', '# Automatic failover'],
+  ['docs/storage.md', '# Server versions'],
+  ['docs/verification.md', '# Damage that remains'],
+])('`kith help %s` prints %s', async (name, text) => {
+  const { stdout, stderr } = await run(join(dist, 'cli', 'kith'), ['help', name], { cwd: '/' });
+  expect(stdout + stderr).toContain(text);
+});

@@ -1,19 +1,51 @@
 import { readFileSync } from 'node:fs';
 import { manualFile } from '../../../outside/manual-file.ts';
+import { messageOf } from '../../../src/errors.ts';
 import { CONTENTS_PAGE, replaceLinks } from '../../../src/lib/text/manual-links.ts';
-import { UsageError } from './cli-error.ts';
+import { CliError, UsageError } from './cli-error.ts';
+
+/** The hints of agents up to 0.10.0 name these pages. */
+const FORMER_PAGES: ReadonlyMap<string, string> = new Map([
+  ['docs/caches.md', 'docs/trouble/bad-disk.md'],
+  ['docs/live-copies.md', 'docs/data/failover.md'],
+  ['docs/storage.md', 'docs/data/addons.md'],
+  ['docs/verification.md', 'docs/trouble/bad-disk.md'],
+]);
+const REINSTALL_HINT = "Check the permissions of Kith's files, or install Kith again";
 
 export function isPageName(name: string): boolean {
-  return /^docs(?:\/|$)|\.md(?:#|$)/.test(name);
+  return /^docs(?:\/|$)|\.md(?:#|$)/.test(name) || (name.includes('/') && manualFile(pathOf(name)) !== null);
+}
+
+/** A name may leave out `docs/` and `.md`. */
+function pathOf(name: string): string {
+  const bare = name.replaceAll(/^\.\/|\/$|#.*/g, '');
+  if (bare === 'docs') return CONTENTS_PAGE;
+  const path = /\.(?:md|json)$/.test(bare) ? bare : `${bare}.md`;
+  return (
+    FORMER_PAGES.get(path) ?? (manualFile(path) === null && !path.startsWith('docs/') ? `docs/${path}` : path)
+  );
+}
+
+function read(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (cause) {
+    throw new CliError(`Cannot read the manual: ${messageOf(cause)}`, { hint: REINSTALL_HINT, cause });
+  }
 }
 
 /** A page's Markdown. Its links get full paths, so that `kith help` opens each one as printed. */
 export function manualPage(name: string): string {
-  const page = /^docs\/?$/.test(name) ? CONTENTS_PAGE : name.replace(/(?:\.md)?(?:#.*)?$/, '.md');
+  const page = pathOf(name);
   const file = manualFile(page);
   if (file === null)
-    throw new UsageError(`The manual has no page "${page}"`, 'Run `kith help docs` to list its pages');
-  return replaceLinks(page, readFileSync(file, 'utf8'), (label, { path, anchor }) => {
+    throw new UsageError(
+      `The manual has no page "${name}"`,
+      page === CONTENTS_PAGE ? REINSTALL_HINT : 'Run `kith help docs` to list its pages',
+    );
+  if (page.endsWith('.json')) return read(file);
+  return replaceLinks(page, read(file), (label, { path, anchor }) => {
     if (path === page) return null;
     const target = path.endsWith('.md') ? path : (manualFile(path) ?? path);
     return `[${label}](${target}${anchor && `#${anchor}`})`;
