@@ -7,12 +7,20 @@
 import { processWorld } from './lib/line/world.ts';
 import { runCli } from './lib/line/run-cli.ts';
 
-// A closed pipe, as in `kith logs | head`, is not a failure.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => process.exit(error.code === 'EPIPE' ? 0 : 1));
+function exit(status: number, outputError?: NodeJS.ErrnoException | null): never {
+  // A closed pipe, as in `kith logs | head`, is not a failure.
+  if (outputError == null || outputError.code === 'EPIPE') process.exit(status);
+  process.stderr.write(` ›   Cannot write the output: ${outputError.message}\n`);
+  process.exit(status || 1);
+}
+
+process.stdout.on('error', (error: Error) => exit(0, error));
 
 // The bundle is CommonJS, which has no top-level await. This is Node's status for an await that never settles.
 process.exitCode = 13;
 void runCli(process.argv.slice(2), processWorld()).then((status) => {
+  // If the last write has failed, its error event would come too late.
+  const { errored } = process.stdout;
   // Flush stdout, then exit explicitly so that keep-alive sockets do not delay the exit.
-  process.stdout.write('', () => process.exit(status));
+  process.stdout.write('', () => exit(status, errored));
 });

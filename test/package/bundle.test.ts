@@ -123,3 +123,10 @@ test.each([
   const { stdout, stderr } = await run(join(dist, 'cli', 'kith'), ['help', name], { cwd: '/' });
   expect(stdout + stderr).toContain(text);
 });
+
+test('a command fails if a full disk refuses its output', async () => {
+  const script = ['-c', '"$0" help docs >/dev/full', join(dist, 'cli', 'kith')];
+  const { status, stderr } = await run('sh', script, { cwd: '/' });
+  expect(status).toBe(1);
+  expect(stderr).toContain('Cannot write the output: ENOSPC');
+});
