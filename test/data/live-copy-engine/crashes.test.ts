@@ -49,7 +49,7 @@ async function start(volumes = [VOLUME]) {
 
 async function engineOfFormat15(dir: string) {
   const root = await unpackAgent(15, join(dir, 'old'));
-  const module = (await import(join(root, 'agent/data/live-copy-engine/mirror-engine.ts'))) as {
+  const module = (await import(join(root, 'agent/mirror-engine/mirror-engine.ts'))) as {
     openMirrorEngine: typeof openMirrorEngine;
   };
   return module.openMirrorEngine;
