@@ -149,7 +149,8 @@ test(
     expect(said).toContain('tried');
     expect(said).not.toContain('REACHED');
     expect(said).not.toContain(VALUE);
-    expect(said).not.toContain('KITH_');
+    // Kith sets these three for the buildpacks. None of the agent's settings may arrive.
+    expect(said).not.toMatch(/KITH_(?!(?:BUILD_NODE|HAS_WEB|KEEPS_DEFAULTS)=)/);
   },
 );
 
