@@ -1,3 +1,4 @@
+import { mustBeOff } from '../../src/api/hosts/describe-removal.ts';
 import { requestRecovery, warnOfLosses } from '../lib/data/backups.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { serversOf } from '../lib/data/databases/followers/read-status.ts';
@@ -26,7 +27,7 @@ export default defineCommand({
         world,
         args.name,
         flags.confirm,
-        `This continues ${args.name} of ⬢ ${volume.app} without its host`,
+        `This continues ${args.name} of ⬢ ${volume.app} without its host. ${mustBeOff('the host')}`,
       );
     const recovery = await requestRecovery(context, volume, { peer: flags.peer, backup: flags.from });
     if (screen.isJson) screen.json(recovery);

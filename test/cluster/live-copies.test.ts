@@ -125,7 +125,8 @@ test(
       async () => (await ash.peers()).some(({ id, state }) => id === birch.id && state !== 'alive'),
       WITHIN,
     );
-    expect((await ash.tryKith(['peers:recover', 'birch'])).stderr).toMatch(/will be missing.*really off/s);
+    for (const command of ['peers:recover', 'peers:replace'])
+      expect((await ash.tryKith([command, 'birch'])).stderr).toMatch(/will be missing.*really off/s);
     await volumesAre(ash, ({ peer }) => peer.id === birch.id);
     for (const host of [cedar, ash])
       expect(await host.tryKith(recover)).toMatchObject({

@@ -24,9 +24,14 @@ export function describeLostCopies({
 }
 
 export function describeReplacement(host: string): string {
-  return `This permanently removes ${host}, and returns its data to the newest backups, unless a live copy or follower has it`;
+  return `This permanently removes ${host}, and returns its data to the newest backups, unless a live copy or follower has it. ${mustBeOff(host)}`;
 }
 
 export function describeHostRecovery(host: string): string {
-  return `This continues the data of ${host} on other hosts. Make sure that ${host} is really off: if it is only cut off, its apps may go on writing, and those writes are never merged`;
+  return `This continues the data of ${host} on other hosts. ${mustBeOff(host)}`;
+}
+
+/** No lease stops the apps of a volume with manual failover. */
+export function mustBeOff(host: string): string {
+  return `Make sure that ${host} is really off: if it is only cut off or its agent has stopped, its apps may go on writing, and those writes are never merged`;
 }
