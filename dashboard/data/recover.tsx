@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { mustBeOff } from '../../src/api/hosts/describe-removal.ts';
 import type { RecoveryResource } from '../../src/api/data/backup.ts';
 import type { RecoveryPreviewResource } from '../../src/api/data/copy.ts';
 import { promotionWarnings } from '../../src/api/servers/describe-server.ts';
@@ -56,7 +57,7 @@ function RecoverDialog({ app, volume, ...opened }: Props & Opened): VNode {
       <p>
         {isBegun
           ? `This finishes the recovery of ${app}, and opens its databases.`
-          : `This continues the volume ${volume} of ${app} on another host, from a copy. Later writes are lost. If you can start its host again, do that instead.`}
+          : `This continues the volume ${volume} of ${app} on another host, from a copy. Later writes are lost. ${mustBeOff('its host')}. If you can start its host again, do that instead.`}
       </p>
       <Select label="From" name="backup" options={sourcesOf(newest.data)} onChange={setBackup} />
       <Loaded from={preview}>
