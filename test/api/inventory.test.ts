@@ -9,6 +9,7 @@ import { holdingsOf } from '../../src/api/inventory/holdings.ts';
 import { inventoryOf } from '../../src/api/inventory/inventory.ts';
 import { planSpread, volumesToMeasure } from '../../src/data/protection/plan-spread.ts';
 import { sceneOf } from '../../src/api/survival/host-losses.ts';
+import { liveCopyOf } from '../../src/api/survival/live-copy.ts';
 import { proofKey } from '../../src/ledger/backups/fold-proofs.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
 import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
@@ -319,4 +320,14 @@ test('a spread moves only data with a current copy, and is never followed by ano
     expect(spreadOf(after, ROOMY)).toEqual([]);
   });
   fc.assert(holds, { seed: 1 });
+});
+
+test.each([
+  ['is unverified until its writer reports', FORMAT, null],
+  ['has no verification if its holder is too old for that', 12, undefined],
+])('a current live copy %s', (_, format, verifiedAt) => {
+  const { view, peers } = surveyOf([COPIED], { format });
+  const app = [...view.apps.values()][0]!;
+  const copy = liveCopyOf(view, peers, { app, volume: [...app.volumes.values()][0]! });
+  expect([copy?.state, copy?.verification?.verified_at]).toEqual(['current', verifiedAt]);
 });

@@ -12,7 +12,7 @@ import { mirrorStatus, type MirrorStatus } from '../../lib/reports/mirror-status
 import { peerRef } from '../peer-names.ts';
 import type { PeerId } from '../../ids.ts';
 import type { LiveCopyResource, VerificationResource } from './live-copy-types.ts';
-import type { VerificationFact } from '../../lib/reports/mirror.ts';
+import { NOT_VERIFIED, type VerificationFact } from '../../lib/reports/mirror.ts';
 import { isoTime } from '../time.ts';
 import { diskTrouble } from '../../lib/limits/disk-need.ts';
 import { FORMAT_WITH_PLEDGES } from '../../ledger/format.ts';
@@ -37,6 +37,9 @@ export function liveCopyOf(
   const waitMs = volume.mirror.roles?.waitMs;
   const changesWait =
     failsOver(volume) && why === null && waitMs !== undefined && waitMs !== wantedWaitMs(view, owned);
+  // The holder can report a current copy a moment before the writer reports on its verification.
+  const isAwaited = status?.isCurrent === true && !status.isKnownWhole && isAlive(peers, writerOf(volume));
+  const verification = status?.verification ?? (isAwaited ? NOT_VERIFIED : null);
   return {
     state: stateOf(status),
     peer: status && peerRef(view, status.peer),
@@ -49,7 +52,7 @@ export function liveCopyOf(
     fails_over: failsOver(volume) && why === null,
     why_no_failover: why,
     ...((isPreparing || changesWait) && { prepares_failover: true }),
-    ...(status?.verification && { verification: verificationResource(status.verification) }),
+    ...(verification && { verification: verificationResource(verification) }),
   };
 }
 

@@ -44,3 +44,11 @@ export type VerificationFact = {
   /** Why the last step failed. */
   readonly problem: string | null;
 };
+
+export const NOT_VERIFIED: VerificationFact = {
+  verifiedAt: null,
+  isRunning: false,
+  mended: [],
+  damaged: [],
+  problem: null,
+};

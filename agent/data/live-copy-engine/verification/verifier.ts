@@ -13,6 +13,7 @@ import {
   type DamagedFile,
   FILES_LISTED_MAX,
   type VerificationFact,
+  NOT_VERIFIED,
 } from '../../../../src/lib/reports/mirror.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
@@ -67,8 +68,7 @@ export class Verifier implements MirrorVerifier {
   }
 
   get fact(): VerificationFact {
-    if (this.#progress === null)
-      return { verifiedAt: null, isRunning: false, mended: [], damaged: [], problem: null };
+    if (this.#progress === null) return NOT_VERIFIED;
     const { verifiedAt, walk, mended, damaged } = this.#progress;
     return { verifiedAt, isRunning: walk !== null, mended, damaged, problem: this.#problem };
   }
