@@ -11,7 +11,7 @@ import { planSpread, volumesToMeasure } from '../../src/data/protection/plan-spr
 import { sceneOf } from '../../src/api/survival/host-losses.ts';
 import { liveCopyOf } from '../../src/api/survival/live-copy.ts';
 import { proofKey } from '../../src/ledger/backups/fold-proofs.ts';
-import { FORMAT } from '../../src/ledger/format.ts';
+import { FORMAT, FORMAT_WITH_VERIFIED_COPIES } from '../../src/ledger/format.ts';
 import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
 import { clusterWithApp, deploy, type TestPeer } from '../ledger/builders.ts';
 import { peerFacts } from '../dynos/placement/builders.ts';
@@ -324,7 +324,7 @@ test('a spread moves only data with a current copy, and is never followed by ano
 
 test.each([
   ['is unverified until its writer reports', FORMAT, null],
-  ['has no verification if its holder is too old for that', 12, undefined],
+  ['has no verification if its holder is too old for that', FORMAT_WITH_VERIFIED_COPIES - 1, undefined],
 ])('a current live copy %s', (_, format, verifiedAt) => {
   const { view, peers } = surveyOf([COPIED], { format });
   const app = [...view.apps.values()][0]!;
