@@ -1,6 +1,6 @@
 import { loadavg } from 'node:os';
 import { availableMiB } from '../dynos/lib/host-memory.ts';
-import { MemoryGuard } from '../peer/memory-guard.ts';
+import { memoryGuard } from '../peer/memory-guard.ts';
 import { join } from 'node:path';
 import { LOCAL_SUFFIX } from '../../src/lib/names/local-name.ts';
 import { isOut } from '../../src/peer/membership-part.ts';
@@ -34,8 +34,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   openKeyExchange({ ...agent, onFetched: () => loop.changes.announce() });
   await noteStarted(agent.store);
   agent.usage.keep(agent.chores);
-  if (agent.runtime.kind === 'docker')
-    new MemoryGuard({ ...agent, availableMiB }).repeat(agent.chores, agent.loop);
+  if (agent.runtime.kind === 'docker') agent.chores.keep(memoryGuard({ ...agent, availableMiB }));
   agent.disk.watch(loop, closing, (err) => log.error({ err }, 'disk check failed'));
   agent.collector.repeat(agent.chores);
   agent.volumes.keeper.start();

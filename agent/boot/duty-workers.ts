@@ -11,7 +11,7 @@ import { tagFollower } from '../deploys/images/follow-tag.ts';
 import { watchUpdate } from '../deploys/updates/watch-update.ts';
 import { prepareReplacing } from '../hosts/lib/after-theft.ts';
 import { LogDrains } from '../monitoring/log-drains/log-drains.ts';
-import { Duties, type DutyWorkers } from '../peer/duties.ts';
+import { keepDuties, type DutyWorkers } from '../peer/duties.ts';
 import { leadRollout } from '../sites/rollouts/lead-rollout.ts';
 import { takeUpgrades } from '../sites/rollouts/take-upgrades.ts';
 import { pipelineWorkers } from '../deploys/pipelines/workers.ts';
@@ -27,6 +27,7 @@ import { isHttp2Slot } from '../peer/http2-dynos.ts';
 import { portsOfSlot } from '../../src/peer/routes/route-dyno-ports.ts';
 import type { DynoId } from '../../src/ids.ts';
 import { VisitorWatch } from '../deploys/release-phase/visitor-watch.ts';
+import type { Duty } from '../../src/ledger/duty.ts';
 
 /** Gives each kind of duty its worker. A kind without one is a compile error. */
 export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServices): void {
@@ -82,9 +83,13 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
       ),
     repository: openFollower(loggingAs('repositories')),
   };
-  const duties = new Duties(workers, agent.chores);
-  agent.loop.perform('duties', (effect) => duties.follow(effect.duties));
-  parts.defer(() => duties.close());
+  let due: readonly Duty[] = [];
+  const chore = keepDuties(agent.chores, workers, () => due);
+  agent.loop.perform('duties', ({ duties }) => {
+    due = duties;
+    chore.wake();
+  });
+  parts.defer(() => void chore.stop());
 }
 
 function createLogDrains(agent: AllServices): LogDrains {

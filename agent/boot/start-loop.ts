@@ -3,7 +3,7 @@ import { PackedLine } from '../../src/monitoring/logs/packed-lines.ts';
 import { startPeer, type AdoptedDyno } from '../../src/peer/create.ts';
 import { now } from '../peer/clock.ts';
 import { adoptedFrom } from '../peer/dyno-labels.ts';
-import { InternalPortKeeper } from '../peer/internal-port-keeper.ts';
+import { keepInternalPorts } from '../peer/keep-internal-ports.ts';
 import { routerPorts } from '../peer/router-for-dynos.ts';
 import { dispatchMeshEvents } from '../peer/mesh-effects.ts';
 import { streamOps } from '../peer/op-transfer.ts';
@@ -51,13 +51,9 @@ export async function startLoop(parts: AsyncDisposableStack, agent: AllServices)
   dispatchMeshEvents(loop, mesh, log);
   streamOps(loop, agent);
   blobs.onChange(() => loop.dispatch({ tag: 'blobs', held: blobs.list() }));
-  const portKeeper = new InternalPortKeeper({
-    ...agent,
-    routerPorts: () => routerPorts(agent.routerHost, router),
-  });
-  portKeeper.follow(router);
-  router.onWebPorts(() => portKeeper.refresh());
-  router.onPublished(() => portKeeper.refresh());
+  const access = keepInternalPorts({ ...agent, routerPorts: () => routerPorts(agent.routerHost, router) });
+  router.onWebPorts(access.wake);
+  router.onPublished(access.wake);
   router.onActivity((apps) => loop.dispatch({ tag: 'activity', apps }));
   stopReuseOnStrayBytes(agent);
   router.onLostLogs((app, count) => logs.lose(app, count));

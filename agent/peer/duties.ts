@@ -22,30 +22,16 @@ const RETURNING: ReadonlySet<DutyKind> = new Set([
 const STEADY_MS = 30 * 60_000;
 
 /** Runs one worker for each of this peer's duties. A duty only ends when the ledger stops listing it. */
-export class Duties {
-  readonly #chore: KeptChore;
-  #duties: readonly Duty[] = [];
-
-  constructor(workers: DutyWorkers, chores: Chores) {
-    this.#chore = chores.keepEach({
-      name: "do the cluster's duties",
-      due: () => this.#duties,
-      workOf: (duty) => duty,
-      run: (duty, signal) => workers[duty.kind](duty, signal),
-      untilNotDue: true,
-      cancels: true,
-      retry: { firstMs: 1_000, maxMs: 60_000 },
-      withinMs: UNTIL_STUCK,
-      steadyMs: ({ kind }) => (RETURNING.has(kind) ? Infinity : STEADY_MS),
-    });
-  }
-
-  follow(duties: readonly Duty[]): void {
-    this.#duties = duties;
-    this.#chore.wake();
-  }
-
-  close(): void {
-    void this.#chore.stop();
-  }
+export function keepDuties(chores: Chores, workers: DutyWorkers, due: () => readonly Duty[]): KeptChore {
+  return chores.keepEach({
+    name: "do the cluster's duties",
+    due,
+    workOf: (duty) => duty,
+    run: (duty, signal) => workers[duty.kind](duty, signal),
+    untilNotDue: true,
+    cancels: true,
+    retry: { firstMs: 1_000, maxMs: 60_000 },
+    withinMs: UNTIL_STUCK,
+    steadyMs: ({ kind }) => (RETURNING.has(kind) ? Infinity : STEADY_MS),
+  });
 }

@@ -4,8 +4,8 @@ import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { chooseVictim } from '../../src/lib/limits/out-of-memory.ts';
 import type { UsageWatch } from './usage-watch.ts';
-import type { Chores } from '../lib/chores/chores.ts';
 import type { PeerLoop } from './peer-loop.ts';
+import type { Chore } from '../lib/chores/chore-types.ts';
 
 const LOOK_EVERY_MS = 2_000;
 const AVAILABLE_MIB_MIN = 64;
@@ -15,6 +15,7 @@ const LOW_LOOKS = 2;
 const PAUSE_LOOKS = 4;
 
 export type MemoryGuardParts = {
+  readonly loop: Pick<PeerLoop, 'state'>;
   readonly usage: Pick<UsageWatch, 'hasUnsized' | 'unsized'>;
   readonly runtime: Pick<Runtime, 'signal'>;
   readonly logs: Pick<Logs, 'append'>;
@@ -26,46 +27,28 @@ export type MemoryGuardParts = {
  * Kills an unsized dyno shortly before the host runs out of memory. The kernel would first drop the code of all programs
  * from its cache, which can stall a host with a slow disk until it has lost its leases.
  */
-export class MemoryGuard {
-  readonly #parts: MemoryGuardParts;
-  #lowLooks = 0;
-
-  constructor(parts: MemoryGuardParts) {
-    this.#parts = parts;
-  }
-
-  repeat(chores: Chores, loop: Pick<PeerLoop, 'state'>): void {
-    chores.keep({
-      name: 'guard memory',
-      watch: () => [loop.state.dynos, loop.state.oneOffs],
-      isDue: () => this.#parts.usage.hasUnsized(),
-      // The looks are counted to measure time.
-      keepsPace: true,
-      everyMs: LOOK_EVERY_MS,
-      run: () => this.look(),
-    });
-  }
-
-  async look(): Promise<void> {
-    this.#lowLooks = this.#isLow() ? this.#lowLooks + 1 : 0;
-    if (this.#lowLooks < LOW_LOOKS) return;
-    this.#lowLooks = -PAUSE_LOOKS;
-    await this.#killOne();
-  }
-
-  #isLow(): boolean {
-    return this.#parts.availableMiB() < AVAILABLE_MIB_MIN;
-  }
-
-  async #killOne(): Promise<void> {
-    const { usage, runtime, logs, log } = this.#parts;
-    const victim = chooseVictim(await usage.unsized());
-    // The kernel may have been faster.
-    if (victim === undefined || !this.#isLow()) return;
-    const { dyno, app, name, usedMiB } = victim;
-    const text = `${R15} -> The host ran out of memory, and this dyno used ${Math.round(usedMiB)} MiB`;
-    logs.append({ app, source: 'heroku', process: name, text });
-    log.warn({ app, dyno: name, usedMiB }, 'killing a dyno to free memory');
-    await runtime.signal(dyno, 'SIGKILL');
-  }
+export function memoryGuard({ loop, usage, runtime, logs, log, availableMiB }: MemoryGuardParts): Chore {
+  const isLow = (): boolean => availableMiB() < AVAILABLE_MIB_MIN;
+  let lowLooks = 0;
+  return {
+    name: 'guard memory',
+    watch: () => [loop.state.dynos, loop.state.oneOffs],
+    isDue: () => usage.hasUnsized(),
+    // The looks are counted to measure time.
+    keepsPace: true,
+    everyMs: LOOK_EVERY_MS,
+    async run() {
+      lowLooks = isLow() ? lowLooks + 1 : 0;
+      if (lowLooks < LOW_LOOKS) return;
+      lowLooks = -PAUSE_LOOKS;
+      const victim = chooseVictim(await usage.unsized());
+      // The kernel may have been faster.
+      if (victim === undefined || !isLow()) return;
+      const { dyno, app, name, usedMiB } = victim;
+      const text = `${R15} -> The host ran out of memory, and this dyno used ${Math.round(usedMiB)} MiB`;
+      logs.append({ app, source: 'heroku', process: name, text });
+      log.warn({ app, dyno: name, usedMiB }, 'killing a dyno to free memory');
+      await runtime.signal(dyno, 'SIGKILL');
+    },
+  };
 }

@@ -2,7 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { availableMiB, hostMiB } from '../../agent/dynos/lib/host-memory.ts';
-import { MemoryGuard } from '../../agent/peer/memory-guard.ts';
+import { memoryGuard } from '../../agent/peer/memory-guard.ts';
 import type { AppId, DynoId } from '../../src/ids.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
@@ -17,14 +17,15 @@ async function killed(dynos: Record<string, [number, number]>, readings: number[
   }));
   const names: string[] = [];
   let freeMiB = hostMiB();
-  const guard = new MemoryGuard({
+  const guard = memoryGuard({
+    loop: {} as never,
     usage: { hasUnsized: () => true, unsized: async () => uses },
     runtime: { signal: async (dyno) => void names.push(dyno) },
     logs: { append: () => {} },
     log: pino({ level: 'silent' }),
     availableMiB: () => freeMiB,
   });
-  for (freeMiB of readings) await guard.look();
+  for (freeMiB of readings) await guard.run(new AbortController().signal);
   return names;
 }
 

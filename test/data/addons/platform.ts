@@ -5,13 +5,14 @@ import { AgentAddons } from '../../../agent/data/addons/agent-addons.ts';
 import { databaseProviders } from '../../../agent/data/databases/database-providers.ts';
 import { LastDumps } from '../../../agent/data/addons/last-dumps.ts';
 import { testChores } from '../../helpers/chores.ts';
-import { Duties } from '../../../agent/peer/duties.ts';
+import { keepDuties } from '../../../agent/peer/duties.ts';
 import type { DutyWorkers } from '../../../agent/peer/duties.ts';
 import { addonDuties } from '../../../src/ledger/addons/addon-work.ts';
 import type { PeerFacts } from '../../../src/facts.ts';
 import { FORMAT } from '../../../src/ledger/format.ts';
 import { startApi } from '../../api/harness.ts';
 import type { Harness } from '../../api/harness.ts';
+import type { KeptChore } from '../../../agent/lib/chores/chore-types.ts';
 
 /** A single peer with the real API and the real duty worker. */
 export type Platform = Harness & {
@@ -44,20 +45,20 @@ export async function startPlatform(): Promise<Platform> {
     addon: (...given: Parameters<DutyWorkers['addon']>) => worker.work(...given),
   } as unknown as DutyWorkers;
   const chores = testChores();
-  const working: { duties: Duties | null } = { duties: null };
+  const working: { duties: KeptChore | null } = { duties: null };
   const following = (async () => {
     while (!closing.signal.aborted) {
-      working.duties?.follow(addonDuties(api.localPeer.view()));
+      working.duties?.wake();
       await sleep(5);
     }
   })();
   const platform = {
     ...api,
     startWorking() {
-      working.duties = new Duties(workers, chores);
+      working.duties = keepDuties(chores, workers, () => addonDuties(localPeer.view()));
     },
     stopWorking() {
-      working.duties?.close();
+      void working.duties?.stop();
       working.duties = null;
     },
     async [Symbol.asyncDispose]() {

@@ -12,7 +12,7 @@
  * 3. Config vars use the hostname `kith.internal`. src/lib/names/internal-host.ts replaces it with this peer's address
  *    in the environment of dynos and builds.
  * 4. This file opens a listener for each port on that address (`Runtime.internalHost`: the peer's loopback
- *    address or the Docker bridge gateway) and reports them to the agent. agent/peer/internal-port-keeper.ts
+ *    address or the Docker bridge gateway) and reports them to the agent. agent/peer/keep-internal-ports.ts
  *    has the runtime allow dynos to reach only those ports (agent/dynos/runtimes/docker/networks/port-gate.ts).
  * 5. port-connection.ts gets a dyno from src/network/routing/ports/decide-internal-port.ts, or waits for one. A dyno that
  *    refuses the connection is ejected for HTTP too. One that its router rejects for this port is avoided

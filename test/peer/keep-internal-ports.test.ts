@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import { pino } from 'pino';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { InternalPortKeeper } from '../../agent/peer/internal-port-keeper.ts';
+import { keepInternalPorts } from '../../agent/peer/keep-internal-ports.ts';
 import type { PortReport } from '../../src/interfaces/router.ts';
 import { testChores } from '../helpers/chores.ts';
 
@@ -24,9 +24,7 @@ function played() {
     },
   };
   let report = (_report: PortReport): void => {};
-  new InternalPortKeeper({ runtime, chores, log }).follow({
-    onPorts: (handler) => (report = handler),
-  });
+  keepInternalPorts({ runtime, router: { onPorts: (handler) => (report = handler) }, chores, log });
   return { said, allowed, state, chores, report: (latest: PortReport) => report(latest) };
 }
 
