@@ -9,7 +9,7 @@ import { copyText, REMOVED } from '../../src/lib/reports/removed.ts';
 import { CertFeed } from '../network/certificates/cert-feed.ts';
 import { recordServed } from '../deploys/updates/record-served.ts';
 import { openKeyExchange } from '../hosts/keys/key-exchange.ts';
-import { followStack } from '../peer/follow-stack.ts';
+import { followStack } from './stacks/follow-stack.ts';
 import { forgetDestroyed } from '../peer/forget-destroyed.ts';
 import { shareStack } from '../peer/share-stack.ts';
 import { noteStarted } from './poison.ts';
@@ -41,7 +41,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   agent.mirrors.start();
   new UnattendedMoves({ ...agent, state: () => agent.loop.state }).start();
   shareStack(agent);
-  followStack({ ...agent, choice: agent.config.runtime, startOver: () => agent.startOver('stay') });
+  followStack(agent);
   startVariants(agent);
   followHelpers(agent);
   followOrder(agent);

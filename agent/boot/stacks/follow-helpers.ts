@@ -3,7 +3,7 @@ import { planHelpers, type HelperPlan } from '../../../src/deploys/stack/plan-he
 import { DEFAULT_BASE } from '../../../src/deploys/stack/stack-order.ts';
 import { NEWEST_STACK } from '../../../src/stacks.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
-import { isWorking, restartWithContainers } from '../../peer/follow-stack.ts';
+import { isWorking, restartWithContainers } from './follow-stack.ts';
 import { noteRuntime } from '../../dynos/runtimes/last-runtime.ts';
 import type { AllServices } from '../user-services.ts';
 
@@ -56,7 +56,7 @@ async function enter(agent: AllServices, signal: AbortSignal): Promise<boolean> 
   }
   agent.hostDocker.noteHelpers({});
   if (planOf(agent) !== 'enter' || isWorking(agent)) return false;
-  restartWithContainers({ ...agent, startOver: () => agent.startOver('stay') });
+  restartWithContainers(agent);
   return true;
 }
 

@@ -10,7 +10,7 @@ import {
 import { needsDefault } from '../../../src/deploys/stack/host-stack.ts';
 import { DEFAULT_STACK, stackKey, type StackSpec } from '../../../src/stacks.ts';
 import { pause } from '../../lib/waiting/pause.ts';
-import { isWorking, restartWithContainers } from '../../peer/follow-stack.ts';
+import { isWorking, restartWithContainers } from './follow-stack.ts';
 import { publishStack } from '../../peer/share-stack.ts';
 import type { AllServices } from '../user-services.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
@@ -102,7 +102,7 @@ async function switchIfReady(agent: AllServices): Promise<boolean> {
   const keeper = stacks.baseIn(view());
   if (keeper.wanted(view()) === null || !(await keeper.status()).present || isWorking(agent)) return false;
   if (loop.state.dynos.size === 0) {
-    restartWithContainers({ ...agent, startOver: () => agent.startOver('stay') });
+    restartWithContainers(agent);
     return true;
   }
   if (!ordersContainers(view())) return false;

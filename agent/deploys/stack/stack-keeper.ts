@@ -8,7 +8,7 @@
  * 2. On every peer with an Engine, `StackKeeper` fetches and imports the blob (ensure-stack.ts). The image's
  *    `kith.stack` label names the blob, which reveals an outdated image. At startup, a blob already on this host is
  *    imported if dynos cannot run without it (agent/boot/stacks/prepare-stack.ts).
- * 3. When the image arrives, an idle agent that uses processes restarts with Docker (agent/peer/follow-stack.ts).
+ * 3. When the image arrives, an idle agent that uses processes restarts with Docker (agent/boot/stacks/follow-stack.ts).
  * 4. An image that exists only in an Engine is shared with the cluster, so that pruning the Engine cannot lose it
  *    (agent/peer/share-stack.ts).
  *
