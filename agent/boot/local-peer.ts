@@ -6,7 +6,7 @@ import { Inside } from '../dynos/one-offs/inside.ts';
 import type { OneOffs } from '../dynos/one-offs/one-offs.ts';
 import { AgentPeer } from '../peer/agent-peer.ts';
 import { Collector } from '../peer/collector.ts';
-import { Commands } from '../peer/commands.ts';
+import { openCommands } from '../peer/commands.ts';
 import { DiskWatch } from '../peer/disks/disk-watch.ts';
 import type { Examine } from '../peer/examination-calls.ts';
 import { examineHost, runChecks } from '../peer/examine-host.ts';
@@ -58,8 +58,6 @@ export function createLocalPeer(
       loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'measured', memoryMiB } }),
   });
   const disk = new DiskWatch(dir.path, name);
-  const commands = new Commands(disk);
-  loop.perform('answer', ({ id, result }) => commands.answer(id, result));
   const collector = new Collector({
     ...agent,
     trashAges: new FolderAges(join(dir.path, 'trash-ages.json')),
@@ -117,7 +115,7 @@ export function createLocalPeer(
   };
   const localPeer: AgentPeer = new AgentPeer({
     ...agent,
-    commands,
+    write: openCommands(loop, disk),
     oneOffs,
     inside,
     usage,

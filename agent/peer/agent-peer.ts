@@ -3,7 +3,6 @@ import type { Duplex, Readable } from 'node:stream';
 import { notFound, PlatformError } from '../../src/errors.ts';
 import { versionOf } from '../../src/hosts/deltas/delta.ts';
 import type { DynoUsage } from '../../src/lib/reports/dyno-usage.ts';
-import type { AddressCheck } from '../../src/network/floating/must-be-free.ts';
 import type { AppId, OpId, PeerId } from '../../src/ids.ts';
 import type { When } from '../../src/interfaces/when.ts';
 import { decodeOp, mentions } from '../../src/ledger/codec.ts';
@@ -21,8 +20,6 @@ import type {
   DynoPlace,
   OneOff,
   OneOffRequest,
-  Joined,
-  JoinOptions,
   LocalPeer,
   PeerStatus,
   SealOwner,
@@ -34,7 +31,6 @@ import type { ExecSpec } from '../../src/interfaces/runtime.ts';
 import type { Store } from '../../src/interfaces/store.ts';
 import { slugForCommand } from '../../src/ledger/releases/type-images.ts';
 import { containerRulesOf } from '../../src/ledger/containers/container-of.ts';
-import type { FolderCheck } from '../../src/interfaces/host-folders.ts';
 import { DEFAULT_SIZE, parseSize } from '../../src/dyno-sizes.ts';
 import type { DataKeys } from '../hosts/keys/data-keys.ts';
 import { sealIn } from '../hosts/keys/seal-value.ts';
@@ -48,7 +44,6 @@ import { copyRemotely, execRemotely } from '../dynos/one-offs/remote-inside.ts';
 import { hasHeardOf } from '../dynos/one-offs/has-heard-of.ts';
 import { madeBefore } from '../dynos/one-offs/took-one-offs.ts';
 import { startOnFirst, stopOneOffService, type RemoteRequest } from '../dynos/one-offs/remote-one-offs.ts';
-import type { Commands } from './commands.ts';
 import { formatInvite, hashSecret } from '../../src/peer/invite-token.ts';
 import { onceStored } from './once-stored.ts';
 import type { PeerLoop } from './peer-loop.ts';
@@ -73,9 +68,9 @@ const DRAIN_MS_MAX = 10 * 60_000;
 /** How long a follower or mirror has to catch up and take over. On a drained host, it also does so later. */
 const SWITCH_MS = 45_000;
 
-export type AgentPeerParts = {
+export type AgentPeerParts = Pick<LocalPeer, 'join' | 'trashTime' | 'checkAddress' | 'checkFolder'> & {
   readonly loop: PeerLoop;
-  readonly commands: Commands;
+  readonly write: LocalPeer['command'];
   readonly mesh: Mesh;
   readonly store: Store;
   readonly keys: DataKeys;
@@ -83,23 +78,27 @@ export type AgentPeerParts = {
   readonly oneOffs: OneOffs;
   readonly inside: Inside;
   readonly usage: UsageWatch;
-  readonly join: LocalPeer['join'];
-  readonly trashTime: () => number;
   readonly collect: () => Promise<Collected>;
   readonly examine: Examine;
-  readonly checkAddress: LocalPeer['checkAddress'];
-  readonly checkFolder: LocalPeer['checkFolder'];
   readonly closing: AbortSignal;
 };
 
 /** The running peer as seen by the API, git and builds. */
 export class AgentPeer implements LocalPeer {
   readonly when: When;
+  readonly join: LocalPeer['join'];
+  readonly trashTime: LocalPeer['trashTime'];
+  readonly checkAddress: LocalPeer['checkAddress'];
+  readonly checkFolder: LocalPeer['checkFolder'];
   readonly #parts: AgentPeerParts;
 
   constructor(parts: AgentPeerParts) {
     this.#parts = parts;
     this.when = parts.loop.changes.when;
+    this.join = parts.join;
+    this.trashTime = parts.trashTime;
+    this.checkAddress = parts.checkAddress;
+    this.checkFolder = parts.checkFolder;
   }
 
   get self(): PeerId {
@@ -132,8 +131,8 @@ export class AgentPeer implements LocalPeer {
   }
 
   async command(command: Command, context: CommandContext): Promise<readonly OpId[]> {
-    const { loop, commands, logs } = this.#parts;
-    const ops = await commands.run(loop, command, context);
+    const { write, logs } = this.#parts;
+    const ops = await write(command, context);
     if ('app' in command && ops.length > 0) {
       for (const text of apiLogLines(command, this.view(), ops, context.user)) {
         logs.append({ app: command.app, source: 'app', process: 'api', text });
@@ -252,7 +251,7 @@ export class AgentPeer implements LocalPeer {
 
   usage(app: AppId): Promise<readonly DynoUsage[]> {
     const { mesh, usage } = this.#parts;
-    return usageEverywhere(app, { mesh, usage, peers: this.peers(), self: this.self });
+    return usageEverywhere(mesh, this.peers(), usage, app);
   }
 
   async stopDyno(appId: AppId, name: string): Promise<void> {
@@ -311,28 +310,12 @@ export class AgentPeer implements LocalPeer {
     return formatInvite({ cluster: this.view().cluster ?? '', invite, secret, addrs, expiresAt });
   }
 
-  join(token: string, options: JoinOptions): Promise<Joined> {
-    return this.#parts.join(token, options);
-  }
-
   examine(focus: Focus = {}): Promise<readonly Examination[]> {
     const { mesh, loop, examine } = this.#parts;
     const others = livePeersIn(loop.state).filter(
       (peer) => focus.isRoutine !== true || answersRoutinely(loop.state.facts.get(peer)),
     );
     return examineAll(mesh, others, examine, focus);
-  }
-
-  checkFolder(peer: PeerId, path: string): Promise<FolderCheck> {
-    return this.#parts.checkFolder(peer, path);
-  }
-
-  checkAddress(address: string): Promise<readonly AddressCheck[]> {
-    return this.#parts.checkAddress(address);
-  }
-
-  trashTime(): number {
-    return this.#parts.trashTime();
   }
 
   collect(peer: PeerId): Promise<Collected> {

@@ -1,14 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { PlatformError, type ErrorRecord } from '../../src/errors.ts';
-import type { OpId } from '../../src/ids.ts';
-import type { Command, CommandContext, CommandResult } from '../../src/ledger/command.ts';
+import type { Command, CommandResult } from '../../src/ledger/command.ts';
 import type { DiskWatch } from './disks/disk-watch.ts';
 import type { PeerLoop } from './peer-loop.ts';
+import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 
 /** Longer than the state machine's waits combined: first for an unresponsive home peer, then for late ops. */
 const ANSWER_MS = 20_000;
-
-type Waiting = { readonly settle: (result: CommandResult) => void; readonly timer: NodeJS.Timeout };
 
 function cannotStore({ type }: Command, { message }: Error): ErrorRecord {
   return {
@@ -18,48 +16,35 @@ function cannotStore({ type }: Command, { message }: Error): ErrorRecord {
   };
 }
 
-/** Tracks pending commands until the state machine answers them or they time out. */
-export class Commands {
-  readonly #disk: DiskWatch | null;
-  readonly #waiting = new Map<string, Waiting>();
-
-  /** @param disk checked for free space before each write; if null, only store errors are detected */
-  constructor(disk: DiskWatch | null = null) {
-    this.#disk = disk;
-  }
-
-  /** Throws PlatformError. Resolves with the ops that hold the result. */
-  async run(loop: PeerLoop, command: Command, context: CommandContext): Promise<readonly OpId[]> {
-    const full = (await this.#disk?.look()) ?? null;
+/** Returns a function that gives the state machine a command, and waits for its answer. Each call first checks the disk. */
+export function openCommands(loop: PeerLoop, disk: DiskWatch): LocalPeer['command'] {
+  const waiting = new Map<string, (result: CommandResult) => void>();
+  loop.perform('answer', ({ id, result }) => waiting.get(id)?.(result));
+  return async (command, context) => {
+    const full = await disk.look();
     if (full !== null) throw PlatformError.fromRecord(full);
-    const { storeError } = loop;
-    if (storeError !== null) throw PlatformError.fromRecord(cannotStore(command, storeError));
+    if (loop.storeError !== null) throw PlatformError.fromRecord(cannotStore(command, loop.storeError));
     const id = randomUUID();
-    return await new Promise((resolve, reject) => {
-      const settle = (result: CommandResult): void => {
-        clearTimeout(timer);
-        stopWatching();
-        this.#waiting.delete(id);
-        if (result.ok) resolve(result.ops);
-        else reject(PlatformError.fromRecord(result.error));
-      };
-      const message = `The write "${command.type}" was not confirmed in time`;
-      const late = {
-        code: 'timeout',
-        message,
-        hint: 'It may still be applied. Check before you retry',
-      } as const;
-      const timer = setTimeout(() => settle({ ok: false, error: late }), ANSWER_MS);
-      // Report a disk failure immediately instead of waiting for the timeout.
-      const stopWatching = loop.changes.listen(() => {
-        if (loop.storeError !== null) settle({ ok: false, error: cannotStore(command, loop.storeError) });
-      });
-      this.#waiting.set(id, { settle, timer });
-      loop.dispatch({ tag: 'command', id, command, context });
+    const { promise: answer, resolve: settle } = Promise.withResolvers<CommandResult>();
+    using _ = setTimeout(() => settle({ ok: false, error: unconfirmed(command) }), ANSWER_MS);
+    // Report a disk failure immediately instead of waiting for the timeout.
+    const stopWatching = loop.changes.listen(() => {
+      if (loop.storeError !== null) settle({ ok: false, error: cannotStore(command, loop.storeError) });
     });
-  }
+    waiting.set(id, settle);
+    try {
+      loop.dispatch({ tag: 'command', id, command, context });
+      const result = await answer;
+      if (!result.ok) throw PlatformError.fromRecord(result.error);
+      return result.ops;
+    } finally {
+      stopWatching();
+      waiting.delete(id);
+    }
+  };
+}
 
-  answer(id: string, result: CommandResult): void {
-    this.#waiting.get(id)?.settle(result);
-  }
+function unconfirmed({ type }: Command): ErrorRecord {
+  const message = `The write "${type}" was not confirmed in time`;
+  return { code: 'timeout', message, hint: 'It may still be applied. Check before you retry' };
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { DynoUsage } from '../../src/lib/reports/dyno-usage.ts';
-import type { AppId, DynoId, PeerId } from '../../src/ids.ts';
+import type { AppId, DynoId } from '../../src/ids.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../src/interfaces/mesh.ts';
 import { askPeer, type AskingMesh } from '../lib/peer-service/ask.ts';
@@ -43,22 +43,14 @@ export function serveUsage(mesh: Pick<Mesh, 'serve'>, usage: UsageWatch): void {
 
 /** Collects an app's resource usage from every live peer that runs its dynos. Omits peers that time out. */
 export async function usageEverywhere(
+  mesh: AskingMesh & Pick<Mesh, 'self'>,
+  peers: readonly PeerStatus[],
+  usage: UsageWatch,
   app: AppId,
-  {
-    mesh,
-    usage,
-    peers,
-    self,
-  }: {
-    readonly mesh: AskingMesh;
-    readonly usage: UsageWatch;
-    readonly peers: readonly PeerStatus[];
-    readonly self: PeerId;
-  },
 ): Promise<readonly DynoUsage[]> {
   const holders = peers.filter(
     ({ peer, verdict, facts }) =>
-      peer !== self &&
+      peer !== mesh.self &&
       verdict === 'alive' &&
       [...(facts?.dynos ?? []), ...(facts?.oneOffs ?? [])].some((dyno) => dyno.app === app),
   );
