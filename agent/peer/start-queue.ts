@@ -1,10 +1,11 @@
-import { randomUUID } from 'node:crypto';
+import { availableParallelism } from 'node:os';
 import type { DynoId } from '../../src/ids.ts';
-import { BootTurns } from './boot-turns.ts';
+import { Semaphore } from '../lib/waiting/semaphore.ts';
 
-/** A download or an unpacking that takes longer stops counting toward its limit. */
+/** A download, an unpacking or a boot that takes longer stops counting toward its limit. */
 const DOWNLOAD_MS = 30_000;
 const UNPACK_MS = 10_000;
+const BOOT_MS = 5_000;
 
 export type Preparation = {
   /** Null if the slug is here already. */
@@ -12,40 +13,54 @@ export type Preparation = {
   readonly unpack: () => Promise<void>;
 };
 
-/** Limits downloads, unpacking and boots separately, so that a slug that is here never waits for the network. */
+/**
+ * Limits how many dynos are in one stage of their start. More would slow down all of them and the agent too. Other peers could
+ * then declare this one dead just as it takes over a lost host's dynos.
+ * Each stage has its own limit, so that a slug that is here never waits for the network.
+ */
 export class StartQueue {
-  readonly #downloads: BootTurns;
-  readonly #unpacks: BootTurns;
-  readonly #boots: BootTurns;
+  readonly #downloads: Semaphore;
+  readonly #unpacks: Semaphore;
+  readonly #boots: Semaphore;
+  readonly #booting = new Map<DynoId, Disposable>();
 
-  constructor(atOnce?: number) {
-    this.#downloads = new BootTurns(atOnce, DOWNLOAD_MS);
-    this.#unpacks = new BootTurns(atOnce, UNPACK_MS);
-    this.#boots = new BootTurns(atOnce);
+  constructor(atOnce: number = Math.max(4, 2 * availableParallelism())) {
+    this.#downloads = new Semaphore(atOnce);
+    this.#unpacks = new Semaphore(atOnce);
+    this.#boots = new Semaphore(atOnce);
   }
 
   async prepare({ download, unpack }: Preparation, signal: AbortSignal): Promise<void> {
-    if (download !== null) await inTurn(this.#downloads, signal, () => download(signal));
-    await inTurn(this.#unpacks, signal, unpack);
+    if (download !== null) {
+      using _ = await takeTurn(this.#downloads, DOWNLOAD_MS, signal);
+      await download(signal);
+    }
+    using _ = await takeTurn(this.#unpacks, UNPACK_MS, signal);
+    await unpack();
   }
 
   /** Resolves when the dyno may start. Call `booted` when it is up or has exited. */
-  boot(dyno: DynoId, signal: AbortSignal): Promise<void> {
-    return this.#boots.begin(dyno, signal);
+  async boot(dyno: DynoId, signal: AbortSignal): Promise<void> {
+    this.#booting.set(dyno, await takeTurn(this.#boots, BOOT_MS, signal));
   }
 
   booted(dyno: DynoId): void {
-    this.#boots.done(dyno);
+    this.#booting.get(dyno)?.[Symbol.dispose]();
+    this.#booting.delete(dyno);
   }
 }
 
-async function inTurn(turns: BootTurns, signal: AbortSignal, work: () => Promise<unknown>): Promise<void> {
-  const key = randomUUID();
+/** Resolves when the turn begins. It ends when it is disposed, or after `turnMs`, so the queue always moves. */
+async function takeTurn(turns: Semaphore, turnMs: number, signal: AbortSignal): Promise<Disposable> {
   signal.throwIfAborted();
-  await turns.begin(key, signal);
-  try {
-    await work();
-  } finally {
-    turns.done(key);
-  }
+  const begun = Promise.withResolvers<Disposable>();
+  const hold = async (): Promise<void> => {
+    const ended = Promise.withResolvers<void>();
+    const timer = setTimeout(ended.resolve, turnMs).unref();
+    begun.resolve({ [Symbol.dispose]: ended.resolve });
+    await ended.promise;
+    clearTimeout(timer);
+  };
+  turns.run(signal, hold).catch(begun.reject);
+  return await begun.promise;
 }

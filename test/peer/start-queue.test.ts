@@ -32,3 +32,23 @@ test('dynos that have waited for minutes still start in turns', async () => {
   await vi.advanceTimersByTimeAsync(299_000);
   expect(started).toBe(120);
 });
+
+test('limits concurrent boots, and starts the next dyno when one is up, exits or is cancelled', async () => {
+  const queue = new StartQueue(2);
+  const begun: string[] = [];
+  const ended = new AbortController();
+  const begin = (dyno: string, signal = open()) =>
+    queue.boot(dyno as DynoId, signal).then(() => begun.push(dyno));
+  const [first, second] = [begin('a'), begin('b')];
+  const third = begin('c', ended.signal);
+  const fourth = begin('d');
+  await Promise.all([first, second]);
+  await vi.advanceTimersByTimeAsync(0);
+  expect(begun).toEqual(['a', 'b']);
+  ended.abort(new Error('told to end'));
+  await expect(third).rejects.toThrow('told to end');
+  queue.booted('b' as DynoId);
+  queue.booted('b' as DynoId);
+  await fourth;
+  expect(begun).toEqual(['a', 'b', 'd']);
+});
