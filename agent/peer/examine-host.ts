@@ -1,10 +1,11 @@
+import { readFileSync } from 'node:fs';
 import { randomUUID } from 'node:crypto';
-import { access, constants, open, readFile, rm, statfs } from 'node:fs/promises';
+import { access, constants, open, rm, statfs } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { connectEngine } from '../lib/docker/engine.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
-import { hasCode } from '../lib/files/system-calls.ts';
+import { hasCode, unless } from '../lib/files/system-calls.ts';
 import { controllerProblems } from '../../src/monitoring/problems/checks/hosts.ts';
 import type { Problem } from '../../src/monitoring/problems/problem-types.ts';
 import { problem } from '../../src/monitoring/problems/problem.ts';
@@ -15,6 +16,7 @@ const SLOW_MS = 1_000;
 const CHECK_MS_MAX = 2_000;
 /** Other peers reject a reply that has a message of more than 2,000 characters. */
 const REASON_LENGTH_MAX = 500;
+const USERNS_SETTING = '/proc/sys/kernel/apparmor_restrict_unprivileged_userns';
 
 type Check = () => Promise<Problem | readonly Problem[] | null>;
 export type HostParts = { readonly dir: string; readonly name: string; readonly runtime: Runtime };
@@ -67,7 +69,8 @@ async function engineLimits({ name }: HostParts): Promise<readonly Problem[]> {
 
 async function sandbox({ name, runtime }: HostParts): Promise<Problem | null> {
   if (runtime.lacksNamespaces !== true) return null;
-  const setting = await readSetting('/proc/sys/kernel/apparmor_restrict_unprivileged_userns');
+  // Some kernels lack this setting, or show it only to root.
+  const setting = unless(['ENOENT', 'EACCES'], () => readFileSync(USERNS_SETTING, 'utf8').trim());
   const steps = sandboxHint(name, {
     isInstalled: await isProgram('bwrap'),
     // Root does not need an unprivileged user namespace.
@@ -124,16 +127,6 @@ async function writeMs(dir: string): Promise<number | null> {
   } catch (error) {
     if (hasCode(error, ['EROFS'])) return null;
     if (hasCode(error, ['ENOSPC']) && (await statfs(dir)).bavail === 0) return null;
-    throw error;
-  }
-}
-
-/** Null on kernels that lack this setting, or show it only to root. */
-async function readSetting(path: string): Promise<string | null> {
-  try {
-    return (await readFile(path, 'utf8')).trim();
-  } catch (error) {
-    if (hasCode(error, ['ENOENT', 'EACCES'])) return null;
     throw error;
   }
 }

@@ -1,7 +1,8 @@
-import { readFileSync } from 'node:fs';
 import type { Logger } from 'pino';
 import { replaceFile } from '../../outside/replace.ts';
 import type { DynoId } from '../../src/ids.ts';
+import { textOrEmpty } from '../lib/files/text-or-empty.ts';
+import { jsonOrNull } from '../../src/lib/text/json-or-null.ts';
 
 /** Longer than logs take to reach the disk, so that a position is never saved before its line. */
 const SAVE_AFTER_MS = 500;
@@ -22,7 +23,8 @@ export class OutputPositions implements AsyncDisposable {
   constructor(path: string, log: Logger) {
     this.#path = path;
     this.#log = log;
-    this.#seqs = new Map(Object.entries(load(path)) as [DynoId, number][]);
+    // If the file is missing or damaged, the ring buffers are read from the beginning.
+    this.#seqs = new Map(Object.entries(jsonOrNull(textOrEmpty(path)) ?? {}) as [DynoId, number][]);
   }
 
   last(dyno: DynoId): number {
@@ -67,14 +69,5 @@ export class OutputPositions implements AsyncDisposable {
     if (this.#timer === null) return;
     clearTimeout(this.#timer);
     await this.#save(Object.fromEntries(this.#seqs));
-  }
-}
-
-function load(path: string): Record<string, number> {
-  try {
-    return JSON.parse(readFileSync(path, 'utf8')) as Record<string, number>;
-  } catch {
-    // The file is missing or damaged, so the ring buffers are read from the beginning.
-    return {};
   }
 }

@@ -1,8 +1,9 @@
 /* Records where the peer's key was made. A copy of the files has other inodes, and a copy of the disk other hardware. */
-import { globSync, readFileSync, statSync } from 'node:fs';
+import { globSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { keepSpare, readSpare } from '../../hosts/lib/spare-file.ts';
+import { textOrEmpty } from '../../lib/files/text-or-empty.ts';
 
 const FILE = 'key-origin';
 const originShape = z.object({ inode: z.string(), hardware: z.array(z.string()) });
@@ -24,18 +25,10 @@ function placeOf(dir: string): z.infer<typeof originShape> {
   // Bridges have no device, and type 1 is an address that the kernel draws at each boot.
   const addresses = globSync('/sys/class/net/*/device')
     .map((device) => dirname(device))
-    .filter((adapter) => readLine(join(adapter, 'addr_assign_type')) !== '1')
-    .map((adapter) => readLine(join(adapter, 'address')));
+    .filter((adapter) => textOrEmpty(join(adapter, 'addr_assign_type')).trim() !== '1')
+    .map((adapter) => textOrEmpty(join(adapter, 'address')).trim());
   return {
     inode: String(statSync(join(dir, 'key'), { bigint: true }).ino),
     hardware: addresses.filter((address) => /[1-9a-f]/.test(address)),
   };
-}
-
-function readLine(path: string): string {
-  try {
-    return readFileSync(path, 'utf8').trim();
-  } catch {
-    return '';
-  }
 }

@@ -7,17 +7,7 @@ import { once } from 'node:events';
  */
 export async function pickPort(host: string, wanted: number, last: number | undefined): Promise<number> {
   if (wanted !== 0 || last === undefined) return wanted;
-  const probe = createServer();
-  try {
-    probe.listen(last, host);
-    await once(probe, 'listening');
-    return last;
-  } catch {
-    // Another process has taken the port.
-    return 0;
-  } finally {
-    probe.close();
-  }
+  return await freePort(host, last);
 }
 
 /** `::` covers both IPv6 and IPv4. Falls back to `0.0.0.0` on hosts without IPv6. */
@@ -26,11 +16,11 @@ export async function listenable(host: string): Promise<string> {
   return (await freePort(host)) === 0 ? '0.0.0.0' : host;
 }
 
-/** Returns an unused port, or 0 if listening on `host` fails. */
-export async function freePort(host: string): Promise<number> {
+/** Returns `port`, or by default any unused one. Returns 0 if listening on `host` fails. */
+export async function freePort(host: string, port: number = 0): Promise<number> {
   const probe = createServer();
   try {
-    probe.listen(0, host);
+    probe.listen(port, host);
     await once(probe, 'listening');
     return (probe.address() as AddressInfo).port;
   } catch {

@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { createHash, randomUUID, type Hash } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { open, readdir, rm, statfs, type FileHandle, writeFile } from 'node:fs/promises';
+import { open, readdir, rm, type FileHandle, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeFolderDurably, moveDurably } from '../../../outside/replace.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { isBlobId } from '../../lib/peer-service/shapes.ts';
+import { freeBytesOf } from '../../lib/files/keep-room.ts';
 
 const TEMP_PREFIX = 'tmp-';
 /** Names an empty file beside a damaged blob. */
@@ -57,8 +58,7 @@ export class BlobFiles {
 
   /** Throws `disk_full` if writing `bytes` would leave less than `freeBytesMin` free. */
   async mustHaveRoom(bytes: number): Promise<void> {
-    const { bavail, bsize } = await statfs(this.dir);
-    const free = bavail * bsize;
+    const free = await freeBytesOf(this.dir);
     if (free - bytes >= this.#freeBytesMin) return;
     const mib = (value: number): number => Math.floor(value / 1024 / 1024);
     throw new PlatformError(

@@ -19,6 +19,7 @@ import { SharedUplink, type Surroundings } from './shared-uplink.ts';
 import { copyTargets } from '../../../src/hosts/blobs/copy-targets.ts';
 import { ONE_PLACE } from '../../../src/hosts/nearness/places.ts';
 import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
+import { Changes } from '../../lib/waiting/changes.ts';
 
 /** Each read of a blob costs a trip to the thread pool. */
 const SEND_BYTES = 256 * 1024;
@@ -56,7 +57,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
   readonly #log: Logger;
   readonly #tasks: Tasks;
   readonly #downloads = new Map<BlobId, BlobDownload>();
-  readonly #handlers = new Set<() => void>();
+  readonly #changes = new Changes();
   readonly #paused: PausedDownloads;
   readonly #surroundings: Surroundings;
   readonly #uplink: SharedUplink;
@@ -108,7 +109,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
     if ((await matchesId(file, pace)) || (await matchesId(file)) || !this.has(id)) return this.has(id);
     this.#log.warn({ blob: id }, 'blob is damaged');
     this.#damaged.add(id);
-    this.#changed();
+    this.#changes.announce();
     await this.#files.markDamaged(id);
     return false;
   }
@@ -205,11 +206,11 @@ export class BlobStore implements Blobs, AsyncDisposable {
     if (!this.#held.delete(id)) return;
     this.#damaged.delete(id);
     await this.#files.remove(id);
-    this.#changed();
+    this.#changes.announce();
   }
 
   onChange(handler: () => void): void {
-    this.#handlers.add(handler);
+    this.#changes.listen(handler);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -223,11 +224,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
   #add(id: BlobId, bytes: number): void {
     if (!this.#damaged.delete(id) && this.#held.has(id)) return;
     this.#held.set(id, bytes);
-    this.#changed();
-  }
-
-  #changed(): void {
-    for (const handler of this.#handlers) handler();
+    this.#changes.announce();
   }
 
   #check(id: BlobId): void {

@@ -83,9 +83,7 @@ export class DataKeys {
 
   open(owner: SealOwner, name: string, sealed: Uint8Array): string {
     const bytes = Buffer.from(sealed);
-    const keyId = keyIdOf(sealed);
-    const key = keyId === null ? undefined : this.#keys.get(keyId);
-    if (key === undefined) throw missing(keyId ?? 'unknown');
+    const key = this.#must(keyIdOf(sealed) ?? 'unknown');
     const nonceAt = 1 + KEY_ID_BYTES;
     const tagAt = nonceAt + NONCE_BYTES;
     const bodyAt = tagAt + TAG_BYTES;
@@ -106,8 +104,10 @@ export class DataKeys {
 
   #must(id: string): Buffer {
     const key = this.#keys.get(id);
-    if (key === undefined) throw missing(id);
-    return key;
+    if (key !== undefined) return key;
+    throw new PlatformError('unavailable', `The data key "${id}" has not reached this peer yet`, {
+      hint: 'The key is fetched automatically from connected peers. Check the connections with `kith peers`',
+    });
   }
 }
 
@@ -128,10 +128,4 @@ function readKeys(path: string, hasSpare: boolean): Record<string, string> {
 
 function contextOf(owner: SealOwner, name: string): Buffer {
   return Buffer.from(`kith-config\0${owner}\0${name}\0`);
-}
-
-function missing(id: string): PlatformError {
-  return new PlatformError('unavailable', `The data key "${id}" has not reached this peer yet`, {
-    hint: 'The key is fetched automatically from connected peers. Check the connections with `kith peers`',
-  });
 }

@@ -3,7 +3,7 @@
  * one file each. A write goes to the store, then to the file, and only then resolves. A whole file therefore always has
  * the last acknowledged value, and a store that is behind the files has lost writes.
  */
-import { mkdir, readdir, rm } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as cbor from '@ipld/dag-cbor';
@@ -12,7 +12,7 @@ import { makeFolderDurably, replaceFile, syncFolder } from '../../../outside/rep
 import type { Store } from '../../../src/interfaces/store.ts';
 import type { StoredOp } from '../../../src/ledger/op.ts';
 import { readSpare, withChecksum } from '../lib/spare-file.ts';
-import { unlessMissing } from '../../lib/files/disk.ts';
+import { unlessMissing, namesOf } from '../../lib/files/disk.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { noteLoss } from './damage-notes.ts';
 
@@ -61,7 +61,7 @@ async function areOutdated(spares: ReadonlyMap<string, unknown>, store: Store): 
 
 async function readSpares(dir: string): Promise<Map<string, unknown>> {
   const spares = new Map<string, unknown>();
-  for (const name of (await unlessMissing(readdir(dir))) ?? []) {
+  for (const name of await namesOf(dir)) {
     const key = name.replaceAll('+', '/');
     const text = SPARED.test(key) ? readSpare(join(dir, name)) : null;
     if (text !== null) spares.set(key, cbor.decode(Buffer.from(text, 'base64')));

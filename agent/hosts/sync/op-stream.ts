@@ -2,7 +2,6 @@
  * Streams many ops from one member, compressed and at the reader's pace. Joining peers (copy-ledger.ts) and
  * peers that are far behind (catch-up.ts) read it.
  */
-import type { Duplex } from 'node:stream';
 import { z } from 'zod';
 import type { PeerId } from '../../../src/ids.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
@@ -14,6 +13,7 @@ import { openStream, type AskingMesh } from '../../lib/peer-service/ask.ts';
 import { serveStream } from '../../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../../lib/peer-service/service.ts';
 import { confirming, paced } from './pacing.ts';
+import { failWhenStalled } from '../../lib/waiting/stall.ts';
 
 const SILENT_MS = 60_000;
 
@@ -42,21 +42,7 @@ export async function* pullOps(
   signal: AbortSignal,
 ): AsyncGenerator<OpBatch> {
   const { channel } = await openStream(mesh, source, opsService, { held }, { withinMs: SILENT_MS, signal });
-  yield* readPacks(confirming(untilSilent(channel), channel));
-}
-
-async function* untilSilent(channel: Duplex): AsyncGenerator<Uint8Array> {
-  let isWaiting = true;
-  using timer = setTimeout(() => {
-    if (isWaiting) channel.destroy(new Error(`No data arrived for ${SILENT_MS / 1_000} s`));
-  }, SILENT_MS);
-  for await (const chunk of channel) {
-    // The time that the reader needs is not the source's silence.
-    isWaiting = false;
-    yield chunk;
-    isWaiting = true;
-    timer.refresh();
-  }
+  yield* readPacks(confirming(failWhenStalled(SILENT_MS, 'No data arrived')(channel), channel));
 }
 
 /** Advances all logs together, so that few ops wait for their parents in the reader's fold. */

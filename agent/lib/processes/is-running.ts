@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { textOrEmpty } from '../files/text-or-empty.ts';
 
 /** The position of `num_threads` in /proc/PID/stat, counted from the state. */
 const THREADS_FIELD = 17;
@@ -8,11 +8,8 @@ const THREADS_FIELD = 17;
  * the others end, for example after a slow `fsync`, the process keeps its locks and ports.
  */
 export function isRunning(pid: number): boolean {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const fromState = stat.slice(stat.lastIndexOf(')') + 2);
-    return !/^[ZX]/.test(fromState) || Number(fromState.split(' ')[THREADS_FIELD]) > 1;
-  } catch {
-    return false;
-  }
+  const stat = textOrEmpty(`/proc/${pid}/stat`);
+  if (stat === '') return false;
+  const fromState = stat.slice(stat.lastIndexOf(')') + 2);
+  return !/^[ZX]/.test(fromState) || Number(fromState.split(' ')[THREADS_FIELD]) > 1;
 }
