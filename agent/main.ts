@@ -15,13 +15,7 @@ import { greeting, readableLog } from './boot/terminal.ts';
 import { explainDenied } from './deploys/lib/foreign-files.ts';
 import { explainNoSpace } from './lib/files/no-space.ts';
 import { keepReturningMemory } from './lib/processes/return-memory.ts';
-import {
-  AGENT_USAGE,
-  findDataDir,
-  defaultDataDir,
-  readConfig,
-  type AgentConfig,
-} from './boot/config/config.ts';
+import { AGENT_USAGE, findDataDir, defaultDataDir, readConfig } from './boot/config/config.ts';
 import { startChosenVersion, switchVersion } from './hosts/upgrades/launch.ts';
 
 const FLUSH_MS = 1_000;
@@ -66,7 +60,7 @@ async function main(): Promise<void> {
   const stopping = new AbortController();
   void stop.then(() => stopping.abort());
   for (let isFirst = true; ; isFirst = false) {
-    const agent = await openAgent(isFirst ? config : withoutJoin(config), log, stopping.signal).catch(
+    const agent = await openAgent(isFirst ? config : { ...config, join: null }, log, stopping.signal).catch(
       async (error: unknown) => {
         if (stopping.signal.aborted && error instanceof Error && error.name === 'AbortError') process.exit(0);
         throw (
@@ -94,10 +88,6 @@ async function main(): Promise<void> {
     switchVersion(config.dir);
   }
   process.exit(0);
-}
-
-function withoutJoin(config: AgentConfig): AgentConfig {
-  return { ...config, join: null };
 }
 
 function onSignals(): Promise<CloseMode> {

@@ -3,9 +3,7 @@
  * they take over its dynos. So a slow start runs the failure detector and renews leases, on a temporary mesh.
  */
 import { randomInt } from 'node:crypto';
-import type { Logger } from 'pino';
 import type { PeerId } from '../../src/ids.ts';
-import type { Store } from '../../src/interfaces/store.ts';
 import { createMembership, stepMembership } from '../../src/hosts/membership/membership.ts';
 import type { MembershipEvent, SwimMessage } from '../../src/hosts/membership/types.ts';
 import { readAddressRecords } from '../../src/peer/address-book.ts';
@@ -14,19 +12,14 @@ import { openMesh } from '../hosts/mesh/mesh.ts';
 import { now } from '../peer/clock.ts';
 import { decodeMessage, encodeMessage } from '../peer/wire.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
-import type { DataDir } from './data-dir.ts';
 import { keepLeases, readLeases, type SavedLeases } from './keep-leases.ts';
+import type { JoinParts } from './joining/finish-join.ts';
 
 const SLOW_START_MS = 8_000;
 /** Leases have been running out since the last agent closed. */
 const SLOW_START_WITH_LEASES_MS = 2_000;
 
-type Parts = {
-  readonly store: Store;
-  readonly dir: DataDir;
-  readonly seed: Uint8Array;
-  readonly log: Logger;
-};
+type Parts = Pick<JoinParts, 'store' | 'dir' | 'seed' | 'log'>;
 
 export async function answeringProbes<Loaded>(parts: Parts, load: () => Promise<Loaded>): Promise<Loaded> {
   const { store, log } = parts;

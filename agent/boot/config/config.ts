@@ -255,16 +255,12 @@ function parsePort(setting: Setting, text: string): number {
 
 function parseMiB(setting: Setting, text: string): number {
   if (/^\d{1,12}$/.test(text)) return Number(text);
-  throw new PlatformError('bad_request', `Invalid value "${text}" for ${setting}`, {
-    hint: 'Use a whole number of MiB, such as 10240',
-  });
+  throw invalidValue(setting, text, 'Use a whole number of MiB, such as 10240');
 }
 
 function parseBackupDir(text: string | null): string | null {
   if (text === null || text.startsWith('/')) return text;
-  throw new PlatformError('bad_request', `Invalid value "${text}" for backup-dir`, {
-    hint: 'Use an absolute path, such as /mnt/disk/kith',
-  });
+  throw invalidValue('backup-dir', text, 'Use an absolute path, such as /mnt/disk/kith');
 }
 
 function parseBackupQuota(text: string | null): number | null {
@@ -272,24 +268,18 @@ function parseBackupQuota(text: string | null): number | null {
   const [, count, unit] = /^(\d{1,6}(?:\.\d{1,3})?) ?([MGT])(?:I?B)?$/.exec(text.toUpperCase()) ?? [];
   const quotaMiB = Math.floor(Number(count) * 1024 ** 'MGT'.indexOf(unit ?? ''));
   if (Number.isSafeInteger(quotaMiB * 1024 ** 2)) return quotaMiB;
-  throw new PlatformError('bad_request', `Invalid value "${text}" for backup-quota`, {
-    hint: 'Use a size with the unit M, G or T, such as 500G',
-  });
+  throw invalidValue('backup-quota', text, 'Use a size with the unit M, G or T, such as 500G');
 }
 
 function parseUpgradeWait(text: string): number {
   if (/^[1-9]\d{0,3}$/.test(text)) return Number(text) * 1_000;
-  throw new PlatformError('bad_request', `Invalid value "${text}" for upgrade-wait`, {
-    hint: 'Use a number of seconds from 1 to 9999',
-  });
+  throw invalidValue('upgrade-wait', text, 'Use a number of seconds from 1 to 9999');
 }
 
 function parseSteadySeconds(text: string | null): number {
   if (text === null) return STEADY_MS;
   if (/^\d{1,4}$/.test(text)) return Number(text) * 1_000;
-  throw new PlatformError('bad_request', `Invalid value "${text}" for steady-seconds`, {
-    hint: 'Use a number of seconds from 0 to 9999',
-  });
+  throw invalidValue('steady-seconds', text, 'Use a number of seconds from 0 to 9999');
 }
 
 function parseRuntime(text: string): RuntimeChoice {
@@ -311,4 +301,8 @@ function parseLogLevel(text: string): string {
   throw new PlatformError('bad_request', `Unknown log level "${text}"`, {
     hint: 'Use trace, debug, info, warn, error or silent',
   });
+}
+
+function invalidValue(setting: Setting, text: string, hint: string): PlatformError {
+  return new PlatformError('bad_request', `Invalid value "${text}" for ${setting}`, { hint });
 }

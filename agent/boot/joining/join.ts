@@ -27,6 +27,17 @@ import { useStagedLedger } from './staged-ledger.ts';
 const JOIN_MS = 30_000;
 export const ANSWER_FIRST_MS = 200;
 
+type RejoinParts = {
+  readonly localPeer: LocalPeer;
+  readonly mesh: Mesh;
+  readonly store: Store;
+  readonly dir: DataDir;
+  readonly name: string;
+  readonly startOver: (how: 'leave' | 'stay') => void;
+  readonly log: Logger;
+  readonly hasLogin?: boolean;
+};
+
 /** Requests admission from the peer that created the invite token. */
 export async function askToJoin(mesh: Mesh, token: string, name: string): Promise<JoinGrant> {
   const { addrs, invite, secret } = parseInvite(token);
@@ -59,28 +70,8 @@ export async function applyGrant(grant: JoinGrant, store: Store, keys: DataKeys)
  * Joins a running peer to the token's cluster. The peer must be alone and have no apps, unless it is returning to a
  * cluster that removed it or found it to be a copy. A copied card joins with a new key. Calls `startOver` after admission.
  */
-export async function rejoinWith(
-  token: string,
-  {
-    localPeer,
-    mesh,
-    store,
-    dir,
-    name,
-    startOver,
-    log,
-    hasLogin = false,
-  }: {
-    localPeer: LocalPeer;
-    mesh: Mesh;
-    store: Store;
-    dir: DataDir;
-    name: string;
-    startOver: (how: 'leave' | 'stay') => void;
-    log: Logger;
-    hasLogin?: boolean;
-  },
-): Promise<Joined> {
+export async function rejoinWith(token: string, parts: RejoinParts): Promise<Joined> {
+  const { localPeer, mesh, store, dir, name, startOver, log, hasLogin = false } = parts;
   const view = localPeer.view();
   const isCopy = localPeer.twins().copyOf !== null;
   const isOut = isCopy || view.members.get(localPeer.self)?.state === 'removed';
@@ -125,7 +116,7 @@ export async function rejoinWith(
 export async function adoptCluster(
   grant: JoinGrant,
   staged: string,
-  { store, dir, startOver }: { store: Store; dir: DataDir; startOver: (how: 'stay') => void },
+  { store, dir, startOver }: Pick<RejoinParts, 'store' | 'dir' | 'startOver'>,
 ): Promise<void> {
   saveGrant(dir.grant, { grant, staged, ports: (await store.getRecord('ports')) ?? {} });
   setTimeout(() => startOver('stay'), ANSWER_FIRST_MS);
@@ -192,8 +183,7 @@ function saveGrant(path: string, saved: SavedGrant): void {
 }
 
 export async function takeSavedGrant(dir: DataDir): Promise<SavedGrant | null> {
-  const text = readSecretFile(dir.grant);
-  const saved = text === null ? null : decodeGrant(dir.grant, text);
+  const saved = readGrant(dir.grant);
   // The cluster that this peer founded had no apps, so its whole store can be discarded.
   if (saved?.staged !== undefined) await useStagedLedger(dir, saved.staged);
   else if (saved !== null && saved.isReturning !== true)
@@ -207,8 +197,7 @@ export async function takeSavedGrant(dir: DataDir): Promise<SavedGrant | null> {
  */
 export async function takeNewIdentity(dir: DataDir): Promise<void> {
   const { path, grant } = dir;
-  const text = readSecretFile(grant);
-  const { seed = null, card }: Partial<SavedGrant> = text === null ? {} : decodeGrant(grant, text);
+  const { seed = null, card }: Partial<SavedGrant> = readGrant(grant) ?? {};
   if (seed === null) return;
   if (card !== undefined) await eraseIdentity(dir, card);
   writeSeed(path, seed);
@@ -223,7 +212,9 @@ export function freshRecords(): Readonly<Record<string, unknown>> {
   return { epoch: randomId(16), incarnation: 0, copyOf: null, nextKey: null, draining: false };
 }
 
-function decodeGrant(path: string, text: string): SavedGrant {
+function readGrant(path: string): SavedGrant | null {
+  const text = readSecretFile(path);
+  if (text === null) return null;
   try {
     return decode<SavedGrant>(Buffer.from(text, 'base64'));
   } catch (cause) {
