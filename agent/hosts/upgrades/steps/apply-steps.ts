@@ -5,9 +5,9 @@ import type { FoundStep } from '../../../../src/hosts/upgrades/upgrade-steps.ts'
 import { stepSight } from '../../../lib/step-sight.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import { catchUp, CutOff, type MajorityParts, untilRejoined } from './majority.ts';
-import { type PerformerParts, PERFORMERS } from './performers.ts';
+import { PERFORMERS, type ServerParts } from './server-performers.ts';
 
-type Parts = PerformerParts &
+type Parts = ServerParts &
   MajorityParts & { readonly reconnected: Promise<void>; readonly closing: AbortSignal };
 
 const AS_AGENT = { user: 'kith', request: null } as const;

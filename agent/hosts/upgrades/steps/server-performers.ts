@@ -23,7 +23,7 @@ import {
   type FindWait,
 } from '../../../../src/hosts/upgrades/server-waits.ts';
 import type { StepServer } from '../../../../src/hosts/upgrades/step-types.ts';
-import type { FoundStep } from '../../../../src/hosts/upgrades/upgrade-steps.ts';
+import type { FoundStep, StepKind } from '../../../../src/hosts/upgrades/upgrade-steps.ts';
 import { stepSight, type SightParts } from '../../../lib/step-sight.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import { CutOff } from './majority.ts';
@@ -35,6 +35,11 @@ export type ServerParts = SightParts & {
   readonly redisServers: Pick<RedisServers, 'separate' | 'describe'>;
 };
 
+/**
+ * Returns once the step is done, and throws if it has failed. It must bound its waits, finish what an interrupted run
+ * began, and be safe to run on two hosts at once.
+ */
+type Performer = (parts: ServerParts, step: FoundStep, signal: AbortSignal) => Promise<void>;
 type AskWait = (...seen: Parameters<FindWait>) => Promise<ReturnType<FindWait>>;
 
 /** A start may rebuild indexes, and a follower or a move copies all data. That work goes on after the limit. */
@@ -42,7 +47,15 @@ const SETTLE_MS = 60 * 60_000;
 const LOOK_MS = 1_000;
 const BY_KITH = { user: SERVER_OWNER, request: null } as const;
 
-export async function updateScripts(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
+/** For the steps that take more than a write to the ledger. */
+export const PERFORMERS: Readonly<Partial<Record<StepKind, Performer>>> = {
+  'server-scripts': updateScripts,
+  'server-follower': addFollower,
+  'server-history': startHistory,
+  'separate-redis': separateRedis,
+};
+
+async function updateScripts(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
   const [server, sight] = [await mustServer(parts, step), await stepSight(parts)];
   if (server.scripts?.tag !== 'current') {
     // The list shows no obstacles for edited scripts, which an admin can replace by naming the step.
@@ -57,7 +70,7 @@ export async function updateScripts(parts: ServerParts, step: FoundStep, signal:
     );
 }
 
-export async function addFollower(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
+async function addFollower(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
   const server = mustTakeOrders(await mustServer(parts, step));
   const { app, volume, engine } = server;
   if (volume.replication === undefined)
@@ -69,7 +82,7 @@ export async function addFollower(parts: ServerParts, step: FoundStep, signal: A
   await untilSettled(parts, server, waitForFollower, signal);
 }
 
-export async function startHistory(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
+async function startHistory(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
   const server = mustTakeOrders(await mustServer(parts, step));
   const { app } = server;
   if (!parts.localPeer.view().histories.has(app.id))
@@ -79,7 +92,7 @@ export async function startHistory(parts: ServerParts, step: FoundStep, signal: 
   await untilSettled(parts, server, waitForCopy, signal);
 }
 
-export async function separateRedis(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
+async function separateRedis(parts: ServerParts, step: FoundStep, signal: AbortSignal): Promise<void> {
   const { localPeer, redisServers } = parts;
   const server = await mustServer(parts, step);
   // The add-on's worker carries out a move, so one that an interrupted run began goes on.
