@@ -66,8 +66,6 @@ export interface RouterHandle extends AsyncDisposable {
   onPorts(handler: (report: PortReport) => void): void;
   /** Calls `handler` after `webPorts` has changed. */
   onWebPorts(handler: () => void): void;
-  /** `published` has changed. */
-  onPublished(handler: () => void): void;
   /** Resolves when the router has no requests in flight to this local dyno. With `isUrgent`, it ends streams. */
   drained(dyno: DynoId, signal: AbortSignal, isUrgent?: boolean): Promise<void>;
   /** Waits up to `graceMs` for requests to finish, then stops the router. Disposing the handle leaves it running. */

@@ -82,6 +82,13 @@ export type RouterPort = {
   readonly lastPort?: number;
 };
 
+type DynoExit = {
+  readonly status: number | null;
+  readonly signal: string | null;
+  /** The kernel killed the dyno for using too much memory. */
+  readonly outOfMemory: boolean;
+};
+
 export type RuntimeEvent =
   | {
       readonly tag: 'started';
@@ -91,14 +98,7 @@ export type RuntimeEvent =
     }
   /** The dyno accepts connections. The address family may differ from the one reported by `started`. */
   | { readonly tag: 'listening'; readonly dyno: DynoId; readonly address: DynoAddress }
-  | {
-      readonly tag: 'exited';
-      readonly dyno: DynoId;
-      readonly status: number | null;
-      readonly signal: string | null;
-      /** The kernel killed the dyno for using too much memory. */
-      readonly outOfMemory: boolean;
-    }
+  | ({ readonly tag: 'exited'; readonly dyno: DynoId } & DynoExit)
   /** Whether dynos can be started. `on` is false while the Engine is down or the keeper is frozen, and `reason` explains it to users. */
   | { readonly tag: 'available'; readonly on: boolean; readonly reason: string }
   /** The new value of `Runtime.isolation`. */
@@ -120,11 +120,7 @@ export type FoundDyno = {
   readonly labels: Readonly<Record<string, string>>;
   readonly address: DynoAddress | null;
   readonly listening: boolean;
-  readonly exited: null | {
-    readonly status: number | null;
-    readonly signal: string | null;
-    readonly outOfMemory: boolean;
-  };
+  readonly exited: DynoExit | null;
 };
 
 /**
