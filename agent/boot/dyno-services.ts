@@ -131,7 +131,6 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
   const { mesh, keys, loop, view } = agent;
   return new OneOffs({
     ...agent,
-    view,
     self: mesh.self,
     environment: (app, release, name) => dynoEnvironment(app, release, name, keys),
     container: (app, type, slug) => withLocalLender(loop.state, dynoContainer(app, type, slug, keys)),

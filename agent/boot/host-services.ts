@@ -33,7 +33,6 @@ export type HostServices = RouteFeed & {
   readonly runtime: Runtime;
   readonly hostDocker: HostDocker;
   readonly router: RouterHandle;
-  readonly networkHelper: NetworkHelper;
   readonly forwards: ForwardKeeper;
   readonly floating: Floating;
   readonly hostFolders: FolderServices;
@@ -49,17 +48,11 @@ export async function openHostServices(
   parts: AsyncDisposableStack,
   context: AgentContext,
 ): Promise<HostServices> {
-  const { config, dir, mesh, others, log } = context;
+  const { config, dir, others, log } = context;
   const { stackImage, dynoDiskMiB } = config;
   const surroundings = blobSurroundings(context.loop, context.when);
   const blobs = parts.use(
-    await openBlobs({
-      dir: dir.blobs,
-      mesh,
-      surroundings,
-      setbacks: context.setbacks,
-      log: log.child({ component: 'blobs' }),
-    }),
+    await openBlobs({ ...context, dir: dir.blobs, surroundings, log: log.child({ component: 'blobs' }) }),
   );
   const stacks = await openHostStacks(parts, context, blobs);
   const hostFolders = await openFolders(parts, context, stacks.image);
@@ -96,19 +89,12 @@ export async function openHostServices(
   const sharesNetwork = runtime.groups === undefined;
   const wantsShortcuts = !isLoopback(routerHost);
   const forwards = parts.use(
-    new ForwardKeeper({
-      helper: networkHelper,
-      router,
-      sharesNetwork,
-      wantsShortcuts,
-      chores: context.chores,
-      log,
-    }),
+    new ForwardKeeper({ ...context, helper: networkHelper, router, sharesNetwork, wantsShortcuts }),
   );
   const routeFeed = feedRoutes(context, router, runtime, routerHost, forwards);
   const logsLog = log.child({ component: 'logs' });
   const logs = parts.use(
-    await openLogs({ ...context, dir: dir.logs, mesh, members: others, log: logsLog, now: Date.now }),
+    await openLogs({ ...context, dir: dir.logs, members: others, log: logsLog, now: Date.now }),
   );
   // Dispose of the router handle before the logs, so that its last lines are stored. Disposing twice is harmless.
   parts.use(router);
@@ -122,7 +108,6 @@ export async function openHostServices(
     router,
     routerHost,
     ...routeFeed,
-    networkHelper,
     forwards,
     floating,
     hostFolders,
