@@ -5,6 +5,7 @@ import { blobService } from './blob-service.ts';
 import { PartialBlob } from './partial-blob.ts';
 import type { PausedDownloads } from './paused-downloads.ts';
 import { RangeFetcher, type FetchParts } from './range-fetcher.ts';
+import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
 
 // A home's downlink is a few times as fast as its uplink.
 const PEERS_MAX = 4;
@@ -46,19 +47,14 @@ export class BlobDownload {
   /** Waits for the download. It is cancelled when the last waiting caller aborts. */
   async wait(signal: AbortSignal = this.#stop.signal): Promise<void> {
     this.#waiters += 1;
-    const { promise, reject } = Promise.withResolvers<never>();
-    const giveUp = (): void =>
-      reject(
-        new PlatformError('timeout', `Gave up fetching blob "${this.#id}": ${this.#lastReason}`, {
-          cause: signal.reason,
-        }),
-      );
-    if (signal.aborted) giveUp();
-    signal.addEventListener('abort', giveUp, { once: true });
     try {
-      await Promise.race([this.done, promise]);
+      await unlessAborted(this.done, signal);
+    } catch (cause) {
+      if (cause !== signal.reason) throw cause;
+      throw new PlatformError('timeout', `Gave up fetching blob "${this.#id}": ${this.#lastReason}`, {
+        cause,
+      });
     } finally {
-      signal.removeEventListener('abort', giveUp);
       this.#waiters -= 1;
       if (this.#waiters === 0) this.#stop.abort();
     }

@@ -13,14 +13,13 @@ import type { Store } from '../../../src/interfaces/store.ts';
 import type { StoredOp } from '../../../src/ledger/op.ts';
 import { readSpare, withChecksum } from '../lib/spare-file.ts';
 import { unlessMissing, namesOf } from '../../lib/files/disk.ts';
-import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { noteLoss } from './damage-notes.ts';
+import { oneAtATime } from '../../lib/waiting/one-at-a-time.ts';
 
 const SPARED =
   /^(?:votes\/[^.]+|jobs(?:\/.+\/ballot)?|fences|cluster|addresses|ports|copyOf|draining|incarnation|volumeWrites)$/;
 /** These only grow. `volumeWrites` counts the writes of ops about volumes, whose loss would make a live folder look obsolete. */
 const COUNTERS = ['incarnation', 'volumeWrites'];
-const NEVER = new AbortController().signal;
 
 type Paths = { readonly store: string; readonly spareRecords: string };
 type Records = Readonly<Record<string, unknown>>;
@@ -82,7 +81,7 @@ class SparedStore implements Store {
   readonly logs: Store['logs'];
   readonly all: Store['all'];
   readonly #parts: Parts;
-  readonly #turn = new Semaphore(1);
+  readonly #inTurn = oneAtATime();
   #volumeWrites: number;
 
   constructor(parts: Parts, volumeWrites: number) {
@@ -100,7 +99,7 @@ class SparedStore implements Store {
     // The store resolves its writes in order.
     await this.#parts.store.append(ops, records);
     const spared = Object.entries(records).filter(([key]) => SPARED.test(key));
-    await Promise.all(spared.map(([key, value]) => this.#turn.run(NEVER, () => this.#keep(key, value))));
+    await Promise.all(spared.map(([key, value]) => this.#inTurn(() => this.#keep(key, value))));
   }
 
   putRecord(key: string, value: unknown): Promise<void> {
@@ -110,7 +109,7 @@ class SparedStore implements Store {
   getRecord(key: string): Promise<unknown> {
     const { store, spares } = this.#parts;
     if (!SPARED.test(key)) return store.getRecord(key);
-    return this.#turn.run(NEVER, async () => {
+    return this.#inTurn(async () => {
       const value = spares.has(key) ? spares.get(key) : await store.getRecord(key);
       await this.#keep(key, value);
       return value;
@@ -119,7 +118,7 @@ class SparedStore implements Store {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#parts.store[Symbol.asyncDispose]();
-    await this.#turn.run(NEVER, () => Promise.resolve());
+    await this.#inTurn(() => Promise.resolve());
   }
 
   async #keep(key: string, value: unknown): Promise<void> {

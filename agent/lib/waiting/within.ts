@@ -5,19 +5,12 @@ export async function within<T>(
   errorOf: () => Error,
   onLate?: (value: T) => void,
 ): Promise<T> {
-  let isLate = false;
   const { promise, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(() => {
-    isLate = true;
     reject(errorOf());
+    // A late error has nobody left to hear it.
+    void work.then(onLate, () => undefined);
   }, ms);
-  void work.then(
-    (value) => {
-      if (isLate) onLate?.(value);
-    },
-    // The race below reports this error, unless it has already timed out.
-    () => undefined,
-  );
   try {
     return await Promise.race([work, promise]);
   } finally {
