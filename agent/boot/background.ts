@@ -20,7 +20,6 @@ import { UnattendedMoves } from '../data/volumes/unattended-moves.ts';
 import { endStaleSessions } from './end-stale-sessions.ts';
 import { followHelpers } from './stacks/follow-helpers.ts';
 import { followOrder } from './stacks/follow-order.ts';
-import { readScripts } from '../data/databases/setup/read-scripts.ts';
 import { rebuildServers } from '../data/databases/setup/rebuild-servers.ts';
 import { followVariants, type VariantParts } from '../deploys/builds/variants/follow-variants.ts';
 import { commitReader } from '../deploys/git/commit-reader.ts';
@@ -46,7 +45,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   followHelpers(agent);
   followOrder(agent);
   endStaleSessions(agent);
-  agent.backups.resumeRestore(agent.chores);
+  agent.backups.restores.resume(agent.chores);
   followUpgrades(agent);
   feedCertificates(agent);
   new PageFeed(agent, join(agent.config.dir, 'pages.json')).start();
@@ -62,7 +61,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
     follow();
   }
   rebuildServers(agent);
-  readScripts(agent);
+  agent.servers.scripts.keep(agent.chores, agent.addons);
   agent.indexes.keep(() => loop.state.dynos);
 }
 

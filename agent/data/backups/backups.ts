@@ -33,7 +33,6 @@ import { BackupRunner } from './backup-runner.ts';
 import { backupService, type BackupRequest, askBackupPeer } from './backup-service.ts';
 import { mustKeepKeysSafe } from '../../../src/data/backups/keep-keys-safe.ts';
 import { packCluster, blobGaps } from './cluster-archive.ts';
-import type { Chores } from '../../lib/chores/chores.ts';
 import { ClusterRestores } from './cluster/cluster-restores.ts';
 import { snapshotHere } from './cluster/snapshot-cluster.ts';
 import { DirectoryStorage } from './directory-storage.ts';
@@ -62,17 +61,17 @@ import { Proofs } from './test-restores/proofs.ts';
 const ARRIVAL_MS = 10_000;
 
 export class AgentBackups implements Backups {
+  readonly restores: ClusterRestores;
   readonly #parts: BackupParts;
   readonly #runner: BackupRunner;
   readonly #recoveries: Recoveries;
-  readonly #restores: ClusterRestores;
   readonly #proofs: Proofs;
 
   constructor(parts: BackupParts) {
     this.#parts = parts;
     this.#proofs = new Proofs(parts);
     this.#recoveries = new Recoveries(parts);
-    this.#restores = new ClusterRestores(parts, this.#recoveries);
+    this.restores = new ClusterRestores(parts, this.#recoveries);
     this.#runner = new BackupRunner(parts, (schedule) => dispatchBackup(parts, this.#runner, schedule, true));
   }
 
@@ -192,19 +191,15 @@ export class AgentBackups implements Backups {
   }
 
   restoreCluster(restore: ClusterRestore): Promise<readonly string[]> {
-    return this.#restores.begin(restore);
+    return this.restores.begin(restore);
   }
 
   restoreStep(): string | null {
-    return this.#restores.step();
+    return this.restores.step();
   }
 
   finishRestore(source: string): Promise<readonly string[] | null> {
-    return this.#restores.finish(source);
-  }
-
-  resumeRestore(chores: Chores): void {
-    this.#restores.resume(chores);
+    return this.restores.finish(source);
   }
 
   async #answer(asked: BackupRequest): Promise<StreamReply<unknown>> {

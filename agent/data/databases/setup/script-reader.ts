@@ -9,8 +9,10 @@ import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
 import type { ServerScripts } from '../../../../src/interfaces/servers.ts';
 import type { SlugRef } from '../../../../src/ledger/releases/release-types.ts';
 import type { Engine } from '../../../../src/ledger/volumes/roles-types.ts';
+import { watchedServers, type ServerApps } from '../../../../src/api/servers/watched-servers.ts';
 import { unpackEntries } from '../../lib/tar-entries.ts';
 import { readZstd } from '../../../lib/archives/zstd-files.ts';
+import type { Chores } from '../../../lib/chores/chores.ts';
 
 export type ReaderParts = { readonly localPeer: LocalPeer; readonly blobs: Pick<Blobs, 'fetch' | 'path'> };
 
@@ -25,6 +27,24 @@ export class ScriptReader implements ServerScripts {
 
   constructor(parts: ReaderParts) {
     this.#parts = parts;
+  }
+
+  /** Reads the servers' scripts in advance, because a diagnosis cannot wait for files. */
+  keep(chores: Chores, addons: ServerApps): void {
+    const { localPeer } = this.#parts;
+    chores.keepEach({
+      name: "read database servers' scripts",
+      watch: () => [localPeer.view().apps, localPeer.view().providers],
+      due: () =>
+        watchedServers(localPeer.view(), localPeer.peers(), addons).filter(
+          (server) => this.known(server) === null,
+        ),
+      workOf: ({ app }) => `read the scripts of ${app.name}`,
+      run: (server) => this.read(server),
+      // The hosts that store them may be off, which other problems report.
+      everyMs: 10_000,
+      atOnce: 1,
+    });
   }
 
   known({ app }: Server): ScriptsVerdict | null {

@@ -4,7 +4,7 @@ import { Connection } from './connection.ts';
 const CHECKPOINT_MS_MAX = 600_000;
 
 /** Runs checkpoints in the background, because they can take much longer than a step. */
-export class Checkpoints implements Disposable {
+export class Checkpoints {
   readonly #dyno: ReplicaDyno;
   #connection: Connection | null = null;
   #position: number | null = null;
@@ -33,10 +33,6 @@ export class Checkpoints implements Disposable {
     this.#connection?.[Symbol.dispose]();
     this.#connection = null;
     this.#position = null;
-  }
-
-  [Symbol.dispose](): void {
-    this.reset();
   }
 }
 

@@ -93,7 +93,8 @@ class PostgresReplica implements ReplicaDriver {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    for (const part of [this.#control, this.#connection, this.#primary]) part[Symbol.dispose]();
+    for (const part of [this.#control, this.#connection]) part[Symbol.dispose]();
+    this.#primary.reset();
     return Promise.resolve();
   }
 

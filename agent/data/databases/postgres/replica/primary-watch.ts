@@ -11,7 +11,7 @@ import { Checkpoints } from './checkpoints.ts';
 import { segmentStart } from '../../../../../src/data/wal-history/wal.ts';
 
 /** Turns a primary's answers into observations. */
-export class PrimaryWatch implements Disposable {
+export class PrimaryWatch {
   readonly #flush: Checkpoints;
   /**
    * Commits begin to wait only once the checkpointer has read the setting, which can be long after the follower shows as
@@ -37,14 +37,10 @@ export class PrimaryWatch implements Disposable {
     return { tag: 'leading', link: this.#linkOf(follower, row, isWaiting), isFlushed };
   }
 
-  /** Call when the order changes, since the server may stop waiting. */
+  /** Call when the order changes, since the server may stop waiting, and at the end. */
   reset(): void {
     this.#flush.reset();
     this.#barrier.reset();
-  }
-
-  [Symbol.dispose](): void {
-    this.reset();
   }
 
   #linkOf(follower: string | null, row: PrimaryRow, isWaiting: boolean): FollowerLink | null {
