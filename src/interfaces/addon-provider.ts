@@ -18,20 +18,18 @@ export type ProvisionRequest = {
   readonly callbackUrl: string;
   /** The options that the user gave after `addons:create SERVICE`. */
   readonly options: Readonly<Record<string, string>>;
-  /** Null for built-in providers, which need no token. */
-  readonly oauthGrant: { readonly code: string; readonly expiresAt: number } | null;
-  /** The URL and token with which the provider can send log lines. Null if the app does not accept them. */
-  readonly logInputUrl: string | null;
-  readonly logDrainToken: string | null;
-  /** The app that the add-on is created for. */
-  readonly app: { readonly id: string; readonly name: string };
+  /** The provider exchanges it for its tokens. */
+  readonly oauthGrant: { readonly code: string; readonly expiresAt: number };
+  /** The URL and token with which the provider can send log lines. */
+  readonly logInputUrl: string;
+  readonly logDrainToken: string;
 };
 
 /** Config vars as named in the manifest. An attachment named `CACHE` exposes `REDIS_URL` as `CACHE_URL`. */
 export type AddonConfig = Readonly<Record<string, string>>;
 
 export type ProvisionReply = {
-  /** After `provisioning`, the provider reports completion through `callbackUrl`. Built-in providers are polled. */
+  /** After `provisioning`, the provider reports completion through `callbackUrl`. */
   readonly state: 'provisioned' | 'provisioning';
   /** The provider's id for the add-on, usually the uuid. */
   readonly id: string;
@@ -43,14 +41,14 @@ export type ProvisionReply = {
   readonly logDrainUrl: string | null;
 };
 
-export type PlanChange = { readonly uuid: AddonId; readonly providerId: string; readonly plan: string };
+export type PlanChange = { readonly uuid: AddonId; readonly plan: string };
 export type PlanChangeReply = {
   /** The config vars that changed, or null if none did. */
   readonly config: AddonConfig | null;
   readonly message: string | null;
 };
 
-export type Deprovision = { readonly uuid: AddonId; readonly providerId: string | null };
+export type Deprovision = { readonly uuid: AddonId };
 
 export type Rotation = {
   readonly uuid: AddonId;
@@ -69,7 +67,6 @@ export type ConnectionEnding = {
 
 export type SsoRequest = {
   readonly uuid: AddonId;
-  readonly providerId: string;
   readonly app: string;
   readonly email: string;
   readonly timestampSeconds: number;
@@ -83,10 +80,7 @@ export type SsoRequest = {
  * sees the message. `gone` means that the add-on does not exist. All other errors are retried.
  */
 export interface AddonProvider {
-  /** If `asksAgain` is set, this is called again as long as it returns `provisioning`. */
   provision(request: ProvisionRequest, signal: AbortSignal): Promise<ProvisionReply>;
-  /** Built-in providers are polled every few seconds while `provisioning`. Others call back. */
-  readonly asksAgain: boolean;
   changePlan(request: PlanChange, signal: AbortSignal): Promise<PlanChangeReply>;
   /** Also removes a partly provisioned add-on. Succeeds if the add-on is already gone. */
   deprovision(request: Deprovision, signal: AbortSignal): Promise<void>;

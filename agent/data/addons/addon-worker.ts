@@ -226,13 +226,12 @@ export class AddonWorker {
     const filled = provider.refill({ uuid: addon.id, config }, dump, signal).then(() => ({}));
     const answer = await orRefusal<object>(filled);
     if (!('refused' in answer)) return null;
-    await provider.deprovision({ uuid: addon.id, providerId: null }, within(CALL_MS, signal));
+    await provider.deprovision({ uuid: addon.id }, within(CALL_MS, signal));
     return answer.refused;
   }
 
   #provisionRequest(addon: Addon): ProvisionRequest {
-    const { addons } = this.#parts;
-    const localPeer = this.#parts.localPeer;
+    const { addons, localPeer } = this.#parts;
     const self = localPeer.peers().find(({ peer }) => peer === localPeer.self);
     const api = self?.facts?.addrs.api ?? '127.0.0.1';
     const code = addons.tokens.make('code', addon.id, Date.now());
@@ -243,19 +242,18 @@ export class AddonWorker {
       region: 'amazon-web-services::us-east-1',
       callbackUrl: `http://${api}/addons/${addon.id}`,
       options: options.parse(JSON.parse(localPeer.open(addon.id, ADDON_OPTIONS_KEY, addon.options))),
-      oauthGrant: addons.isBuiltIn(addon.service) ? null : { code: code.text, expiresAt: code.until },
+      oauthGrant: { code: code.text, expiresAt: code.until },
       logInputUrl: logInputUrl(localPeer, addon.id, api),
       logDrainToken: drainToken(addon),
-      app: { id: addon.app, name: localPeer.view().apps.get(addon.app)?.name ?? '' },
     };
   }
 
-  /** Waits for the provider to call back. A provider that cannot call back (`asksAgain`) is polled. */
+  /** Waits for the provider to call back. */
   async #await(addon: Addon, step: AddonStep, signal: AbortSignal): Promise<void> {
     if (isOverdue(addon)) return this.#giveUp(addon);
-    const isAsked = this.#providerOf(addon).asksAgain;
+    // Throws if the provider is no longer registered.
+    this.#providerOf(addon);
     await this.#pause(addon.id, step, ASK_AGAIN_MS, signal);
-    if (isAsked && this.#look(addon.id).step?.do === 'await') await this.#provision(addon, signal);
   }
 
   #refuse(addon: Addon, reason: string): Promise<void> {
@@ -277,7 +275,7 @@ export class AddonWorker {
     { change, plan }: Extract<AddonStep, { do: 'change-plan' }>,
     signal: AbortSignal,
   ): Promise<void> {
-    const request = { uuid: addon.id, providerId: addon.providerId ?? addon.id, plan };
+    const request = { uuid: addon.id, plan };
     const ask = async (): Promise<PlanChangeReply> => {
       await this.#redisServers(addon)?.resize(addon, plan, signal);
       return this.#providerOf(addon).changePlan(request, within(CALL_MS, signal));
@@ -371,7 +369,7 @@ export class AddonWorker {
     if (addon.accepted && !isDumped(addon) && this.#providerOf(addon).lastDump !== undefined) {
       return this.#storeData(addon, signal);
     }
-    const request = { uuid: addon.id, providerId: addon.providerId };
+    const request = { uuid: addon.id };
     const isRemoved = await this.#redisServers(addon)?.remove(addon, within(CALL_MS, signal));
     if (isRemoved !== true) await this.#providerOf(addon).deprovision(request, within(CALL_MS, signal));
     await this.#writes.deprovisioned(addon);

@@ -71,7 +71,8 @@ export class AgentAddons implements Addons {
 
   #isOutside(service: string): boolean {
     return (
-      !this.isBuiltIn(service) || ('server' in this.#settings(service) && this.serverApp(service) === null)
+      !this.#builtIns.has(service) ||
+      ('server' in this.#settings(service) && this.serverApp(service) === null)
     );
   }
 
@@ -93,10 +94,6 @@ export class AgentAddons implements Addons {
       password: () => this.#localPeer.open('cluster', PROVIDER_PASSWORD_KEY, password),
       ssoSalt: () => this.#localPeer.open('cluster', PROVIDER_SALT_KEY, ssoSalt),
     });
-  }
-
-  isBuiltIn(service: string): boolean {
-    return this.#builtIns.has(service);
   }
 
   seal(secrets: { password: string; ssoSalt: string }): { password: Sealed; ssoSalt: Sealed } {
@@ -205,7 +202,6 @@ export class AgentAddons implements Addons {
     return (
       provider.sso?.({
         uuid: addon.id,
-        providerId: addon.providerId ?? addon.id,
         app: app?.name ?? '',
         email,
         timestampSeconds: Math.floor(Date.now() / 1_000),

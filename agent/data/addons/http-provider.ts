@@ -49,7 +49,6 @@ export type HttpProviderOptions = {
 
 /** A provider that speaks the Add-on Partner API v3 over HTTP. */
 export class HttpProvider implements AddonProvider {
-  readonly asksAgain = false;
   readonly #options: HttpProviderOptions;
 
   constructor(options: HttpProviderOptions) {
@@ -66,17 +65,13 @@ export class HttpProvider implements AddonProvider {
       region,
       callback_url: callbackUrl,
       options,
-      ...(oauthGrant === null
-        ? {}
-        : {
-            oauth_grant: {
-              code: oauthGrant.code,
-              type: 'authorization_code',
-              expires_at: new Date(oauthGrant.expiresAt).toISOString(),
-            },
-          }),
-      ...(logInputUrl === null ? {} : { log_input_url: logInputUrl }),
-      ...(logDrainToken === null ? {} : { log_drain_token: logDrainToken }),
+      oauth_grant: {
+        code: oauthGrant.code,
+        type: 'authorization_code',
+        expires_at: new Date(oauthGrant.expiresAt).toISOString(),
+      },
+      log_input_url: logInputUrl,
+      log_drain_token: logDrainToken,
     });
     return {
       state: status === 202 ? 'provisioning' : 'provisioned',

@@ -34,7 +34,6 @@ export function drain(): BuiltInProvider {
 }
 
 const PROVIDER: AddonProvider = {
-  asksAgain: false,
   async provision({ uuid, options }) {
     const logDrainUrl = urlOf(options);
     return { state: 'provisioned', id: uuid, config: {}, message: null, logDrainUrl };

@@ -182,7 +182,7 @@ test.for([
     const remove = vi.fn(async () => true);
     const worker = new AddonWorker({
       ...parts,
-      addons: { providerOf: () => ({ provision }), isBuiltIn: () => true, tokens: { make: () => ({}) } },
+      addons: { providerOf: () => ({ provision }), tokens: { make: () => ({}) } },
       servers: { startsFor: () => false },
       redisServers: { prepare: async () => null, remove },
     } as never);

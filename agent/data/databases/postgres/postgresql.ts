@@ -74,7 +74,6 @@ export function postgresql(
  * right to join it.)
  */
 export class Postgresql implements AddonProvider {
-  readonly asksAgain = false;
   readonly #settings: ProviderSettings;
   readonly #secretFor: SecretMaker;
   readonly #here: AddressHere;

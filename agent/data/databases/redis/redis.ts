@@ -89,7 +89,6 @@ export function redis(
 }
 
 export class Redis implements AddonProvider {
-  readonly asksAgain = false;
   readonly #settings: ProviderSettings;
   readonly #secretFor: SecretMaker;
   readonly #here: AddressHere;
