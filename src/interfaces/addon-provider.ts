@@ -159,11 +159,10 @@ export type AddonPlan = {
 };
 
 /** A provider that is part of the agent. `service` is the same at every peer; its settings are in the ledger. */
-export type BuiltInProvider = {
+export type BuiltInProvider = AddonProvider & {
   readonly service: AddonService;
-  readonly provider: AddonProvider;
   /** Descriptions, by name, of the settings for `kith providers:set ID NAME`. */
-  readonly settings: Readonly<Record<string, string>>;
+  readonly settingHints: Readonly<Record<string, string>>;
 };
 
 /** Returns a built-in provider's decrypted settings. They can change, so they are read on every call. */

@@ -25,7 +25,7 @@ import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { FailedLogins } from './failed-logins.ts';
 import { HttpProvider } from './http-provider.ts';
-import { drain } from './log-drain.ts';
+import { DRAIN_PROVIDER } from './log-drain.ts';
 import { ACCESS_SECONDS, ProviderTokens } from './provider-tokens.ts';
 
 /** Gives access to all add-on providers, whether registered in the ledger or built into the agent. */
@@ -38,7 +38,7 @@ export class AgentAddons implements Addons {
   constructor(localPeer: LocalPeer, databases: (settings: ProviderSettings) => readonly BuiltInProvider[]) {
     this.#localPeer = localPeer;
     this.tokens = new ProviderTokens(localPeer);
-    const all = [...databases((service) => this.#settings(service)), drain()];
+    const all = [...databases((service) => this.#settings(service)), DRAIN_PROVIDER];
     this.#builtIns = new Map(all.map((each) => [each.service.id, each]));
   }
 
@@ -51,7 +51,7 @@ export class AgentAddons implements Addons {
   }
 
   settingsOf(service: string): Readonly<Record<string, string>> | null {
-    return this.#builtIns.get(service)?.settings ?? null;
+    return this.#builtIns.get(service)?.settingHints ?? null;
   }
 
   serverApp(service: string, view: View = this.#localPeer.view()): AppId | null {
@@ -78,22 +78,14 @@ export class AgentAddons implements Addons {
 
   #provider(service: string): AddonProvider {
     const builtIn = this.#builtIns.get(service);
-    if (builtIn !== undefined) return builtIn.provider;
+    if (builtIn !== undefined) return builtIn;
     const { manifest } = this.#localPeer.view().providers.get(service) ?? { manifest: null };
     if (manifest === null) {
       throw new PlatformError('unavailable', `Provider "${service}" is not registered`, {
         hint: 'Register it again with `kith providers:add MANIFEST`',
       });
     }
-    const { baseUrl, ssoUrl, configVars, password, ssoSalt } = manifest;
-    return new HttpProvider({
-      id: service,
-      baseUrl,
-      ssoUrl,
-      configVars,
-      password: () => this.#localPeer.open('cluster', PROVIDER_PASSWORD_KEY, password),
-      ssoSalt: () => this.#localPeer.open('cluster', PROVIDER_SALT_KEY, ssoSalt),
-    });
+    return new HttpProvider(service, manifest, this.#localPeer);
   }
 
   seal(secrets: { password: string; ssoSalt: string }): { password: Sealed; ssoSalt: Sealed } {

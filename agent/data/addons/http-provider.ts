@@ -14,6 +14,12 @@ import type {
   ProvisionRequest,
   SsoRequest,
 } from '../../../src/interfaces/addon-provider.ts';
+import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
+import {
+  PROVIDER_PASSWORD_KEY,
+  PROVIDER_SALT_KEY,
+  type ProviderManifest,
+} from '../../../src/ledger/addons/provider-types.ts';
 
 const ACCEPT = 'application/vnd.heroku-addons+json; version=3';
 // The config in a response must fit into one ledger entry.
@@ -36,23 +42,17 @@ const reply = z.object({
   log_drain_url: z.string().max(2_000).nullish(),
 });
 
-export type HttpProviderOptions = {
-  readonly id: string;
-  readonly baseUrl: string;
-  readonly ssoUrl: string | null;
-  /** The config vars that the provider may set. */
-  readonly configVars: readonly string[];
-  /** Decrypted on each call, because the data key may arrive after the manifest. */
-  readonly password: () => string;
-  readonly ssoSalt: () => string;
-};
-
 /** A provider that speaks the Add-on Partner API v3 over HTTP. */
 export class HttpProvider implements AddonProvider {
-  readonly #options: HttpProviderOptions;
+  readonly #id: string;
+  readonly #manifest: ProviderManifest;
+  /** Decrypts the secrets on each call, because the data key may arrive after the manifest. */
+  readonly #keys: Pick<LocalPeer, 'open'>;
 
-  constructor(options: HttpProviderOptions) {
-    this.#options = options;
+  constructor(id: string, manifest: ProviderManifest, keys: Pick<LocalPeer, 'open'>) {
+    this.#id = id;
+    this.#manifest = manifest;
+    this.#keys = keys;
   }
 
   async provision(request: ProvisionRequest, signal: AbortSignal): Promise<ProvisionReply> {
@@ -97,8 +97,8 @@ export class HttpProvider implements AddonProvider {
 
   /** Builds a link for the `GET` variant of single sign-on. The provider accepts its token for five minutes. */
   sso({ uuid, app, email, timestampSeconds }: SsoRequest): string | null {
-    const { ssoUrl, ssoSalt } = this.#options;
-    const salt = ssoUrl === null ? '' : ssoSalt();
+    const { ssoUrl, ssoSalt } = this.#manifest;
+    const salt = ssoUrl === null ? '' : this.#keys.open('cluster', PROVIDER_SALT_KEY, ssoSalt);
     // Without a salt, anyone could forge the token.
     if (ssoUrl === null || salt === '') return null;
     const token = createHash('sha1').update(`${uuid}:${salt}:${timestampSeconds}`).digest('hex');
@@ -125,7 +125,8 @@ export class HttpProvider implements AddonProvider {
     signal: AbortSignal,
     body?: unknown,
   ): Promise<{ status: number; body: Partial<z.infer<typeof reply>> }> {
-    const { id, baseUrl, password } = this.#options;
+    const [id, { baseUrl }] = [this.#id, this.#manifest];
+    const password = this.#keys.open('cluster', PROVIDER_PASSWORD_KEY, this.#manifest.password);
     const { status, body: stream } = await send(new URL(baseUrl.replace(/\/+$/, '') + path), {
       // Only admins register providers.
       rules: null,
@@ -133,7 +134,7 @@ export class HttpProvider implements AddonProvider {
       signal,
       headers: {
         accept: ACCEPT,
-        authorization: `Basic ${Buffer.from(`${id}:${password()}`).toString('base64')}`,
+        authorization: `Basic ${Buffer.from(`${id}:${password}`).toString('base64')}`,
         ...(body === undefined ? {} : { 'content-type': 'application/json' }),
       },
       body: JSON.stringify(body),
@@ -163,12 +164,11 @@ export class HttpProvider implements AddonProvider {
    * admin, and users are asked before those are overwritten.
    */
   #mustBeDeclared(names: readonly string[]): void {
-    const { id, configVars } = this.#options;
-    const wrong = names.find((name) => !configVars.includes(name));
+    const wrong = names.find((name) => !this.#manifest.configVars.includes(name));
     if (wrong === undefined) return;
     throw new PlatformError(
       'unavailable',
-      `The provider "${id}" tried to set "${wrong}", which its manifest does not declare`,
+      `The provider "${this.#id}" tried to set "${wrong}", which its manifest does not declare`,
       { hint: 'Add the name to `config_vars` in the manifest, then run `kith providers:add MANIFEST` again' },
     );
   }
@@ -182,7 +182,7 @@ export class HttpProvider implements AddonProvider {
     const at = parsed.error.issues[0]?.path.join('.') ?? '';
     throw new PlatformError(
       'unavailable',
-      `The provider "${this.#options.id}" sent an invalid response${at === '' ? '' : ` (field "${at}")`}`,
+      `The provider "${this.#id}" sent an invalid response${at === '' ? '' : ` (field "${at}")`}`,
     );
   }
 }

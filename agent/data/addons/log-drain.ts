@@ -1,7 +1,6 @@
 import { parseLogDrainUrl } from '../../../src/lib/names/log-drain-url.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type {
-  AddonProvider,
   AddonService,
   BuiltInProvider,
   ProvisionRequest,
@@ -29,11 +28,10 @@ const SERVICE: AddonService = {
  * An add-on that only adds a log drain: `addons:create kith-drain -- --url syslog+tls://HOST:PORT`. All of its state is
  * in the ledger, so there is no external resource to create or remove.
  */
-export function drain(): BuiltInProvider {
-  return { service: SERVICE, provider: PROVIDER, settings: {} };
-}
+export const DRAIN_PROVIDER: BuiltInProvider = {
+  service: SERVICE,
+  settingHints: {},
 
-const PROVIDER: AddonProvider = {
   async provision({ uuid, options }) {
     const logDrainUrl = urlOf(options);
     return { state: 'provisioned', id: uuid, config: {}, message: null, logDrainUrl };

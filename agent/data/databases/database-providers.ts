@@ -15,8 +15,8 @@
 import type { BuiltInProvider, ProviderSettings } from '../../../src/interfaces/addon-provider.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { addressHere } from './address-here.ts';
-import { postgresql } from './postgres/postgresql.ts';
-import { redis } from './redis/redis.ts';
+import { Postgresql } from './postgres/postgresql.ts';
+import { Redis } from './redis/redis.ts';
 import { secretMaker } from './secret-maker.ts';
 import { serverDynoAt } from './server-dyno.ts';
 import { extraServerUrl } from './redis/extra-server-url.ts';
@@ -29,7 +29,7 @@ export function databaseProviders(
   const secretFor = secretMaker(localPeer);
   const here = addressHere(internalHost);
   return (settings) => [
-    postgresql(settings, secretFor, here, serverDynoAt(localPeer)),
-    redis(settings, secretFor, here, (uuid, url) => extraServerUrl(localPeer, uuid, url)),
+    new Postgresql(settings, secretFor, here, serverDynoAt(localPeer)),
+    new Redis(settings, secretFor, here, (uuid, url) => extraServerUrl(localPeer, uuid, url)),
   ];
 }

@@ -6,7 +6,6 @@ import { PlatformError } from '../../../../src/errors.ts';
 import type { AddonId } from '../../../../src/ids.ts';
 import type {
   AddonConfig,
-  AddonProvider,
   AddonService,
   BuiltInProvider,
   ConnectionEnding,
@@ -52,28 +51,18 @@ const SERVICE: AddonService = {
   isBuiltIn: true,
 };
 
-/** Gives each add-on a database and roles on a PostgreSQL server that an admin configures. */
-export function postgresql(
-  settings: ProviderSettings,
-  secretFor: SecretMaker,
-  here: AddressHere,
-  dynoAt: ServerDynoAt,
-): BuiltInProvider {
-  return {
-    service: SERVICE,
-    provider: new Postgresql(settings, secretFor, here, dynoAt),
-    settings: {
-      server: 'postgres://ADMIN:PASSWORD@HOST:5432/postgres, for a role that can create roles and databases',
-    },
-  };
-}
-
 /**
+ * Gives each add-on a database and roles on a PostgreSQL server that an admin configures.
+ *
  * The administrator role need not be a superuser: CREATEROLE and CREATEDB are enough. It joins every role it creates,
  * which lets it manage their objects and close their connections. (Since PostgreSQL 16, creating a role grants only the
  * right to join it.)
  */
-export class Postgresql implements AddonProvider {
+export class Postgresql implements BuiltInProvider {
+  readonly service = SERVICE;
+  readonly settingHints = {
+    server: 'postgres://ADMIN:PASSWORD@HOST:5432/postgres, for a role that can create roles and databases',
+  };
   readonly #settings: ProviderSettings;
   readonly #secretFor: SecretMaker;
   readonly #here: AddressHere;

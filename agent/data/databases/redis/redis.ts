@@ -4,7 +4,6 @@ import { PlatformError } from '../../../../src/errors.ts';
 import type { AddonId } from '../../../../src/ids.ts';
 import type {
   AddonConfig,
-  AddonProvider,
   AddonService,
   BuiltInProvider,
   ProviderSettings,
@@ -75,20 +74,9 @@ const RIGHTS = [
 type ExtraUrl = (uuid: AddonId, providerUrl: string) => string | null;
 
 /** Gives each add-on a database and a user on its server, which `agent-redis-servers.ts` has prepared. */
-export function redis(
-  settings: ProviderSettings,
-  secretFor: SecretMaker,
-  here: AddressHere,
-  extraUrl: ExtraUrl,
-): BuiltInProvider {
-  return {
-    service: SERVICE,
-    provider: new Redis(settings, secretFor, here, extraUrl),
-    settings: { server: 'redis://:PASSWORD@HOST:6379, for a user with full permissions' },
-  };
-}
-
-export class Redis implements AddonProvider {
+export class Redis implements BuiltInProvider {
+  readonly service = SERVICE;
+  readonly settingHints = { server: 'redis://:PASSWORD@HOST:6379, for a user with full permissions' };
   readonly #settings: ProviderSettings;
   readonly #secretFor: SecretMaker;
   readonly #here: AddressHere;
