@@ -18,6 +18,11 @@ import { PROVIDER_DOMAIN } from '../../../src/ledger/events/actor.ts';
 const FAULT_LENGTH_MAX = 2_000;
 const NOTHING_YET = { providerId: null, message: null, drainUrl: null } as const;
 
+/** A command about an add-on, without the fields that name it. */
+type AddonChange<Each = Command> = Each extends { type: `addon.${string}` }
+  ? Omit<Each, 'app' | 'addon'>
+  : never;
+
 /** The add-on worker's ledger writes. They are attributed to a user named after the provider. */
 export class AddonWrites {
   readonly #localPeer: LocalPeer;
@@ -63,7 +68,7 @@ export class AddonWrites {
       'refused' in answer
         ? { done: false, message: answer.refused, config: {} }
         : { done: true, message: answer.message, config: this.#seal(addon, answer.config ?? {}) };
-    await this.command(addon, { type: 'addon.answer', app: addon.app, addon: addon.id, change, ...said });
+    await this.#record(addon, { type: 'addon.answer', change, ...said });
   }
 
   async rotated(
@@ -72,15 +77,7 @@ export class AddonWrites {
     stage: 'released' | 'ended',
     config: AddonConfig = {},
   ): Promise<void> {
-    const sealed = this.#seal(addon, config);
-    await this.command(addon, {
-      type: 'addon.rotated',
-      app: addon.app,
-      addon: addon.id,
-      rotation,
-      stage,
-      config: sealed,
-    });
+    await this.#record(addon, { type: 'addon.rotated', rotation, stage, config: this.#seal(addon, config) });
   }
 
   /** @param vars the add-on's config vars, named and sealed for `app` */
@@ -103,34 +100,25 @@ export class AddonWrites {
   }
 
   async givenUp(addon: Addon, reason: string): Promise<void> {
-    await this.command(addon, {
-      type: 'addon.destroy',
-      app: addon.app,
-      addon: addon.id,
-      force: true,
-      reason,
-    });
+    await this.#record(addon, { type: 'addon.destroy', force: true, reason });
   }
 
   /** @param fault why the dump could not be stored */
   async dumped(addon: Addon, stored: StoredDump | null, fault: string | null): Promise<void> {
     const said = fault?.slice(0, FAULT_LENGTH_MAX) ?? null;
-    await this.command(addon, { type: 'addon.dump', app: addon.app, addon: addon.id, stored, fault: said });
+    await this.#record(addon, { type: 'addon.dump', stored, fault: said });
   }
 
   command({ service }: Addon, command: Command): Promise<readonly OpId[]> {
     return this.#localPeer.command(command, { user: service + PROVIDER_DOMAIN, request: null });
   }
 
+  #record(addon: Addon, change: AddonChange): Promise<readonly OpId[]> {
+    return this.command(addon, { ...change, app: addon.app, addon: addon.id });
+  }
+
   #settle(addon: Addon, settlement: AddonSettlement, config: AddonConfig = {}): Promise<readonly OpId[]> {
-    const sealed = this.#seal(addon, config);
-    return this.command(addon, {
-      type: 'addon.settle',
-      app: addon.app,
-      addon: addon.id,
-      ...settlement,
-      config: sealed,
-    });
+    return this.#record(addon, { type: 'addon.settle', ...settlement, config: this.#seal(addon, config) });
   }
 
   #seal(addon: Addon, config: AddonConfig): SealedConfig {
