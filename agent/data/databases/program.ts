@@ -1,4 +1,4 @@
-import { once } from 'node:events';
+import { once, addAbortListener } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
 import { Child, NO_DEADLINE, type RunError } from '../../../outside/run.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -52,15 +52,13 @@ function mustHaveRoom(name: string): void {
 }
 
 /** Supervises a PostgreSQL client program: concurrency limit, idle timeout, cancellation and errors. */
-export class Program {
+export class Program implements Disposable {
   readonly #running: Running;
   readonly #name: string;
   readonly #ended: Promise<PlatformError | null>;
-  readonly #onAbort = (): void => this.kill();
   readonly #signal: AbortSignal;
   #silence: NodeJS.Timeout;
   #isSilent = false;
-  #isOver = false;
   /** Ends a wait for stdin. A race with `#ended` would keep memory for each wait. */
   readonly #over = new AbortController();
   #moves = 0;
@@ -93,14 +91,12 @@ export class Program {
     // The program's error output explains a closed stdin better than EPIPE does.
     this.#running.stdin.on('error', () => {});
     this.#ended = this.#running.ended.then((end) => (end === null ? null : this.#failure(end)));
-    signal.addEventListener('abort', this.#onAbort, { once: true });
-    if (signal.aborted) this.kill();
+    const onAbort = addAbortListener(signal, () => this.#kill());
     void this.#ended.then(() => {
       runningCount -= 1;
-      this.#isOver = true;
       this.#over.abort();
       clearTimeout(this.#silence);
-      signal.removeEventListener('abort', this.#onAbort);
+      onAbort[Symbol.dispose]();
     });
   }
 
@@ -111,23 +107,17 @@ export class Program {
         this.#moved();
         yield chunk as Uint8Array;
       }
-      await this.end();
+      await this.#end();
     } finally {
-      this.kill();
+      this.#kill();
     }
   }
 
-  ignoreOutput(): void {
+  /** Runs the program on `input` until it exits, and ignores its output. */
+  async consume(input: AsyncIterable<Uint8Array>): Promise<void> {
     this.#running.stdout.resume();
-  }
-
-  /** @returns whether the program accepts more input */
-  async #feed(chunk: Uint8Array): Promise<boolean> {
-    this.#moved();
-    const { stdin } = this.#running;
-    if (this.#isOver || stdin.destroyed) return false;
-    if (!stdin.write(chunk)) await once(stdin, 'drain', { signal: this.#over.signal }).catch(() => null);
-    return !this.#isOver;
+    await this.take(input);
+    await this.#end();
   }
 
   #moved(): void {
@@ -137,17 +127,22 @@ export class Program {
 
   /** Writes all of `source` to stdin, unless the program exits first. */
   async take(source: AsyncIterable<Uint8Array>): Promise<void> {
+    const { stdin } = this.#running;
+    const over = this.#over.signal;
     for await (const chunk of source) {
-      if (!(await this.#feed(chunk))) break;
+      this.#moved();
+      if (over.aborted || stdin.destroyed) break;
+      if (!stdin.write(chunk)) await once(stdin, 'drain', { signal: over }).catch(() => null);
+      if (over.aborted) break;
     }
-    this.#running.stdin.end();
+    stdin.end();
   }
 
   /**
    * Closes stdin and waits for the exit.
    * @throws PlatformError with the program's error output if it failed
    */
-  async end(): Promise<void> {
+  async #end(): Promise<void> {
     this.#running.stdin.end();
     // Building indexes can take an hour without output, so only the caller's signal limits this wait.
     this.#moves += 1;
@@ -157,17 +152,21 @@ export class Program {
     if (failure !== null) throw failure;
   }
 
-  kill(): void {
-    if (!this.#isOver) this.#running.kill();
+  [Symbol.dispose](): void {
+    this.#kill();
+  }
+
+  #kill(): void {
+    if (!this.#over.signal.aborted) this.#running.kill();
   }
 
   async #onSilence(): Promise<void> {
     const before = this.#moves;
     const isBusy = await this.#isBusy();
-    if (this.#isOver || this.#moves !== before) return;
+    if (this.#over.signal.aborted || this.#moves !== before) return;
     if (isBusy) return this.#moved();
     this.#isSilent = true;
-    this.kill();
+    this.#kill();
   }
 
   #failure(end: Error | string): PlatformError {

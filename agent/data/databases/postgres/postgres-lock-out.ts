@@ -2,8 +2,8 @@ import { Readable } from 'node:stream';
 import { postgresEnvironment } from '../../../../src/data/databases/postgres-environment.ts';
 import type { AddonId } from '../../../../src/ids.ts';
 import { rolesOf } from './postgres-roles.ts';
-import { Program } from '../program.ts';
 import type { ServerDyno } from '../server-dyno.ts';
+import { startTool } from './postgres-tools.ts';
 
 const PSQL = ['--no-psqlrc', '--no-password', '--quiet', '--set=ON_ERROR_STOP=1', '--file=-'];
 
@@ -20,12 +20,6 @@ export async function lockOutLogins(
     SELECT format('ALTER ROLE %I NOLOGIN PASSWORD NULL', rolname) FROM pg_roles WHERE rolname = ${logins} \\gexec
     SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = ${logins};
   `;
-  const psql = await Program.start(
-    'psql',
-    () => dyno.start('psql', PSQL, postgresEnvironment(admin)),
-    signal,
-  );
-  psql.ignoreOutput();
-  await psql.take(Readable.from([Buffer.from(script)]));
-  await psql.end();
+  using psql = await startTool(dyno, ['psql', PSQL, postgresEnvironment(admin)], signal);
+  await psql.consume(Readable.from([Buffer.from(script)]));
 }

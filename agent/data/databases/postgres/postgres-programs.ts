@@ -4,9 +4,9 @@ import { afterLoad, ARCHIVE_HEAD_BYTES } from '../../../../src/data/databases/po
 import { SCRIPT_START } from '../../../../src/data/databases/postgres-contents.ts';
 import { postgresEnvironment } from '../../../../src/data/databases/postgres-environment.ts';
 import { PlatformError } from '../../../../src/errors.ts';
-import { readerOf, toolsFor, type PostgresTools } from './postgres-tools.ts';
+import { readerOf, toolsFor, ON_PATH, startTool } from './postgres-tools.ts';
 import { isWorking, majorAt, mustSeeAllRows } from './postgres-server.ts';
-import { Program, startHere, type IsBusy } from '../program.ts';
+import type { IsBusy } from '../program.ts';
 import type { ServerDyno } from '../server-dyno.ts';
 import { RestoreTooOld } from '../../../../src/data/databases/postgres-reset-support.ts';
 
@@ -63,10 +63,8 @@ export async function dumpDatabase(
 ): Promise<AsyncIterable<Uint8Array>> {
   const env = postgresEnvironment(url);
   await mustSeeAllRows(url, signal);
-  const tools = dyno === null ? await toolsFor((await majorAt(url, signal)) ?? 0, folder) : null;
-  const start = () =>
-    dyno === null ? startHere(pathOf(tools, 'pg_dump'), DUMP, env) : dyno.start('pg_dump', DUMP, env);
-  const program = await Program.start('pg_dump', start, signal);
+  const tools = dyno ?? (await toolsFor(await majorAt(url, signal), folder));
+  const program = await startTool(tools, ['pg_dump', DUMP, env], signal);
   const { head, tail } = await peek(program.output(), MAGIC.length);
   if (head.toString('latin1', 0, MAGIC.length) === MAGIC) return joined(head, tail);
   // Not an archive, so the program failed. Reading to the end throws its error.
@@ -85,28 +83,19 @@ export async function restoreDatabase(
   resets: boolean = false,
 ): Promise<void> {
   const env = postgresEnvironment(url);
-  const major = (await majorAt(url, signal)) ?? 0;
+  const major = await majorAt(url, signal);
   const { head, tail } = await peek(dump, HEAD_BYTES);
   const whole = joined(head, tail);
   if (resets && head.toString('latin1').startsWith(SCRIPT_START))
     return runScript({ url, dyno }, whole, signal);
   const reader = readerOf(head);
-  const direct = [...RESTORE, `--dbname=${env['PGDATABASE']}`];
-  if (dyno !== null && reader <= major) {
-    if (resets) return restoreByScript(dyno, { url, dump: whole, resets }, signal);
-    return feed(
-      await Program.start('pg_restore', () => dyno.start('pg_restore', direct, env), signal),
-      whole,
-    );
-  }
-  const tools = await toolsFor(Math.max(major, reader), folder);
-  if (resets || (tools !== null && major > 0 && tools.major > major)) {
-    const start: ServerDyno['start'] = (name, args, vars) =>
-      Promise.resolve(startHere(pathOf(tools, name), args, vars));
-    return restoreByScript({ start }, { url, dump: whole, resets }, signal);
-  }
-  const path = pathOf(tools, 'pg_restore');
-  return feed(await Program.start('pg_restore', () => startHere(path, direct, env), signal), whole);
+  const tools =
+    dyno !== null && reader <= major ? { ...dyno, major } : await toolsFor(Math.max(major, reader), folder);
+  if (resets || (major > 0 && tools.major > major))
+    return restoreByScript(tools, { url, dump: whole, resets }, signal);
+  const args = [...RESTORE, `--dbname=${env['PGDATABASE']}`];
+  using program = await startTool(tools, ['pg_restore', args, env], signal);
+  await program.consume(whole);
 }
 
 /** The script's author cannot know the key, so `psql` runs only SQL. A `psql` without `\restrict` stops there. */
@@ -116,9 +105,8 @@ async function runScript(
   signal: AbortSignal,
 ): Promise<void> {
   const { env, isBusy } = watchedSession(url, signal);
-  const call = ['psql', [RESET, ...PSQL], env] as const;
-  const psql = await Program.start('psql', () => dyno?.start(...call) ?? startHere(...call), signal, isBusy);
-  return feed(psql, joined(Buffer.from(`\\restrict ${randomBytes(32).toString('hex')}\n`), script));
+  using psql = await startTool(dyno ?? ON_PATH, ['psql', [RESET, ...PSQL], env], signal, isBusy);
+  await psql.consume(joined(Buffer.from(`\\restrict ${randomBytes(32).toString('hex')}\n`), script));
 }
 
 /** `psql` reads no more of a script while a statement runs, which can take an hour. */
@@ -131,16 +119,6 @@ function watchedSession(
     env: { ...postgresEnvironment(url), PGAPPNAME: name },
     isBusy: () => isWorking(url, name, signal),
   };
-}
-
-async function feed(program: Program, dump: AsyncIterable<Uint8Array>): Promise<void> {
-  program.ignoreOutput();
-  try {
-    await program.take(dump);
-    await program.end();
-  } finally {
-    program.kill();
-  }
 }
 
 /**
@@ -158,22 +136,10 @@ async function restoreByScript(
 ): Promise<void> {
   const { head, tail } = await peek(dump, ARCHIVE_HEAD_BYTES);
   const { env, isBusy } = watchedSession(url, signal);
-  const writes = () => tools.start('pg_restore', [...RESTORE, '--file=-'], {});
-  const writer = await Program.start('pg_restore', writes, signal, isBusy);
-  try {
-    const runs = () => tools.start('psql', resets ? [RESET, ...PSQL] : PSQL, env);
-    const runner = await Program.start('psql', runs, signal, isBusy);
-    runner.ignoreOutput();
-    try {
-      const script = withoutUnknown(writer.output(), resets ? afterLoad(head) : '');
-      await Promise.all([writer.take(joined(head, tail)), runner.take(script)]);
-      await runner.end();
-    } finally {
-      runner.kill();
-    }
-  } finally {
-    writer.kill();
-  }
+  using writer = await startTool(tools, ['pg_restore', [...RESTORE, '--file=-'], {}], signal, isBusy);
+  using runner = await startTool(tools, ['psql', resets ? [RESET, ...PSQL] : PSQL, env], signal, isBusy);
+  const script = withoutUnknown(writer.output(), resets ? afterLoad(head) : '');
+  await Promise.all([writer.take(joined(head, tail)), runner.consume(script)]);
 }
 
 /** @param last SQL to add at the end */
@@ -187,8 +153,4 @@ async function* withoutUnknown(script: AsyncIterable<Uint8Array>, last: string):
   }
   yield* joined(Buffer.from(preamble.replace(UNKNOWN_SETTING, '$1'), 'latin1'), tail);
   yield Buffer.from(last);
-}
-
-function pathOf(tools: PostgresTools | null, program: string): string {
-  return tools?.path(program) ?? program;
 }

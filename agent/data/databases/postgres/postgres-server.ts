@@ -113,29 +113,14 @@ export class PostgresServer {
   }
 }
 
-/** The server's major version, or null on failure. The PostgreSQL tool that runs next reports the cause. */
-export async function majorAt(url: URL, signal: AbortSignal): Promise<number | null> {
+/** The server's major version, or 0 on failure. The PostgreSQL tool that runs next reports the cause. */
+export async function majorAt(url: URL, signal: AbortSignal): Promise<number> {
+  const sql = `SELECT current_setting('server_version_num')::int / 10000 AS major`;
+  const found = await new PostgresServer(url.href, (same) => same, CONNECT_MS)
+    .with(signal, (client) => client.query<{ major: number }>(sql))
+    .catch(() => null);
   signal.throwIfAborted();
-  const driver = await import('pg');
-  const client = new driver.Client({
-    stream: () => new AnsweringSocket(),
-    connectionString: driverAddress(url),
-    connectionTimeoutMillis: CONNECT_MS,
-    query_timeout: CONNECT_MS,
-    application_name: 'kith',
-  });
-  client.on('error', ignore);
-  try {
-    await client.connect();
-    const { rows } = await client.query<{ major: number }>(
-      `SELECT current_setting('server_version_num')::int / 10000 AS major`,
-    );
-    return rows[0]?.major ?? null;
-  } catch {
-    return null;
-  } finally {
-    await client.end().catch(ignore);
-  }
+  return found?.rows[0]?.major ?? 0;
 }
 
 /** Whether the session with this `application_name` runs a statement, and waits for neither a lock nor its client. */

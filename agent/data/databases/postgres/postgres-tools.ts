@@ -1,9 +1,11 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../../../../outside/run.ts';
+import { Program, startHere, type IsBusy } from '../program.ts';
+import type { ServerDyno } from '../server-dyno.ts';
 
 /** The PostgreSQL client programs of one major version. */
-export type PostgresTools = { readonly major: number; path(program: string): string };
+export type PostgresTools = ServerDyno & { readonly major: number };
 
 /** Debian installs each major version in a subdirectory of this one. */
 const DEBIAN = '/usr/lib/postgresql';
@@ -20,26 +22,42 @@ const READERS: ReadonlyMap<number, number> = new Map([
 const READER_OF_LATER = 19;
 const HEAD_BYTES = 8;
 
+/** The programs on the PATH, whose version is unknown. */
+export const ON_PATH: PostgresTools = toolsIn('', 0);
+
+export function startTool(
+  tools: ServerDyno,
+  call: Parameters<ServerDyno['start']>,
+  signal: AbortSignal,
+  isBusy?: IsBusy,
+): Promise<Program> {
+  return Program.start(call[0], () => tools.start(...call), signal, isBusy);
+}
+
 /**
  * Finds the oldest installed tools whose version is at least `major`, in Debian's directories or on the PATH. Returns
- * null if there are none.
+ * `ON_PATH` if there are none, whose failure then names the cause.
  */
-export async function toolsFor(major: number, folder = DEBIAN): Promise<PostgresTools | null> {
+export async function toolsFor(major: number, folder = DEBIAN): Promise<PostgresTools> {
   const installed = (await installedTools(folder)).filter((tools) => tools.major >= major);
-  return installed.toSorted((a, b) => a.major - b.major)[0] ?? null;
+  return installed.toSorted((a, b) => a.major - b.major)[0] ?? ON_PATH;
 }
 
 async function installedTools(folder: string): Promise<readonly PostgresTools[]> {
   const names = await readdir(folder).catch(() => []);
   const found: PostgresTools[] = [];
   for (const major of names.map(Number).filter(Number.isInteger)) {
-    const path = (program: string): string => join(folder, String(major), 'bin', program);
-    if ((await majorOf(path('pg_restore'))) !== null) found.push({ major, path });
+    const bin = join(folder, String(major), 'bin');
+    if ((await majorOf(join(bin, 'pg_restore'))) !== null) found.push(toolsIn(bin, major));
   }
   // On Debian, the programs on the PATH are only wrappers for those directories.
   if (found.length > 0) return found;
   const major = await majorOf('pg_restore');
-  return major === null ? [] : [{ major, path: (program) => program }];
+  return major === null ? [] : [{ ...ON_PATH, major }];
+}
+
+function toolsIn(bin: string, major: number): PostgresTools {
+  return { major, start: async (program, args, env) => startHere(join(bin, program), args, env) };
 }
 
 async function majorOf(program: string): Promise<number | null> {
