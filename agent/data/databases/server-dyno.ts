@@ -5,10 +5,10 @@ import type { AppId } from '../../../src/ids.ts';
 import {
   encodeFrame,
   FRAME,
-  FRAME_BYTES_MAX,
   FrameDecoder,
   parseExit,
   parseRecord,
+  framesOf,
 } from '../../../src/api/dynos/attach-frames.ts';
 import { primaryDyno, serverAt } from '../../../src/lib/databases/servers.ts';
 import type { LocalPeer, OneOffRequest } from '../../../src/interfaces/local-peer.ts';
@@ -84,9 +84,7 @@ function follow(stream: Duplex): Running {
   const stdout = new PassThrough();
   const stdin = new Writable({
     write(chunk: Buffer, _encoding, done) {
-      for (let at = 0; at < chunk.length; at += FRAME_BYTES_MAX) {
-        stream.write(encodeFrame(FRAME.data, chunk.subarray(at, at + FRAME_BYTES_MAX)));
-      }
+      if (chunk.length > 0) stream.write(framesOf(FRAME.data, chunk));
       whenDrained(stream, done);
     },
     final(done) {

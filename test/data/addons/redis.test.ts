@@ -321,7 +321,7 @@ test('rejects a server older than Redis 7 and reports its version', () => {
 });
 
 test('keeps pipelined replies in order, with large values, errors and a lost connection', async () => {
-  const { admin } = await new RedisServer(server.url, addressHere('127.0.0.1')).connect(signal);
+  const admin = await new RedisServer(server.url, addressHere('127.0.0.1')).connect(signal);
   const value = Buffer.alloc(300_000, '00ff0d0a', 'hex');
   const replies = await Promise.allSettled([
     admin.sendBytes('ECHO', value).then((echo) => value.equals(echo as Buffer)),

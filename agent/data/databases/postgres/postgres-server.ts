@@ -1,7 +1,9 @@
+import { addAbortListener } from 'node:events';
 import type { Client } from 'pg';
 import { AnsweringSocket } from '../../../../outside/answering-socket.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { AddonId } from '../../../../src/ids.ts';
+import { unlessAborted } from '../../../lib/waiting/unless-aborted.ts';
 import type { AddressHere } from '../address-here.ts';
 
 const CONNECT_MS = 5_000;
@@ -19,7 +21,7 @@ export class PostgresServer {
 
   /** @throws PlatformError `invalid_params` unless `url` is like `postgres://USER:PASSWORD@HOST[:PORT]/DATABASE` */
   constructor(url: string, here: AddressHere, statementMs: number = STATEMENT_MS) {
-    const parsed = URL.canParse(url) ? new URL(url) : null;
+    const parsed = URL.parse(url);
     if (parsed === null || !/^postgres(ql)?:$/.test(parsed.protocol) || parsed.hostname === '') {
       throw new PlatformError(
         'invalid_params',
@@ -36,11 +38,10 @@ export class PostgresServer {
 
   /** The URL of a database with the given user's credentials. */
   addressOf(user: string, password: string, database: string): string {
-    const url = new URL(this.url);
+    const url = this.urlOf(database);
     url.protocol = 'postgres:';
     url.username = user;
     url.password = password;
-    url.pathname = `/${encodeURIComponent(database)}`;
     return url.href;
   }
 
@@ -58,8 +59,7 @@ export class PostgresServer {
     database: string | null = null,
   ): Promise<T> {
     signal.throwIfAborted();
-    const url = this.#here(this.url);
-    if (database !== null) url.pathname = `/${encodeURIComponent(database)}`;
+    const url = this.#here(database === null ? this.url : this.urlOf(database));
     // Load the driver lazily: most peers never connect to a database.
     const driver = await import('pg');
     signal.throwIfAborted();
@@ -73,23 +73,16 @@ export class PostgresServer {
     });
     // Without a listener, a lost connection would crash the agent. The pending query rejects anyway.
     client.on('error', ignore);
-    const aborted = Promise.withResolvers<never>();
-    aborted.promise.catch(ignore);
-    const onAbort = (): void => {
-      void client.end().catch(ignore);
-      aborted.reject(signal.reason);
-    };
-    signal.addEventListener('abort', onAbort, { once: true });
+    using _ = addAbortListener(signal, () => void client.end().catch(ignore));
     try {
       // `connect()` never settles if the client is closed while connecting.
-      await Promise.race([client.connect(), aborted.promise]);
+      await unlessAborted(client.connect(), signal);
       // A database's owner controls its search path and could use that to make us call their functions.
       await client.query('SET search_path = pg_catalog');
       return await work(client);
     } catch (error) {
       throw readable(error, this.url);
     } finally {
-      signal.removeEventListener('abort', onAbort);
       await client.end().catch(ignore);
     }
   }

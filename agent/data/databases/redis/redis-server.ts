@@ -11,8 +11,6 @@ export type RedisAdmin = {
   sendBytes(...words: readonly Word[]): Promise<unknown>;
 };
 
-export type RedisConnection = { readonly admin: RedisAdmin; close(): void };
-
 /** Administrator access to the configured Redis server. */
 export class RedisServer {
   readonly url: URL;
@@ -20,7 +18,7 @@ export class RedisServer {
 
   /** @throws PlatformError `invalid_params` unless `url` is like `redis://[USER:PASSWORD@]HOST[:PORT]` */
   constructor(url: string, here: AddressHere) {
-    const parsed = URL.canParse(url) ? new URL(url) : null;
+    const parsed = URL.parse(url);
     if (parsed === null || !/^rediss?:$/.test(parsed.protocol) || parsed.hostname === '') {
       throw new PlatformError('invalid_params', 'The "server" setting of kith-redis is not a valid URL', {
         hint: 'Expected redis://:PASSWORD@HOST:6379',
@@ -41,13 +39,11 @@ export class RedisServer {
 
   /** Runs `work` on a new connection, which starts in database 0. */
   async with<T>(signal: AbortSignal, work: (admin: RedisAdmin) => Promise<T>): Promise<T> {
-    const connection = await this.connect(signal);
+    using admin = await this.connect(signal);
     try {
-      return await work(connection.admin);
+      return await work(admin);
     } catch (error) {
       throw readable(error, this.url);
-    } finally {
-      connection.close();
     }
   }
 
@@ -69,18 +65,16 @@ export class RedisServer {
     signal: AbortSignal,
     work: (admin: RedisAdmin) => AsyncIterable<T>,
   ): AsyncGenerator<T, void, undefined> {
-    const connection = await this.connect(signal);
+    using admin = await this.connect(signal);
     try {
-      yield* work(connection.admin);
+      yield* work(admin);
     } catch (error) {
       throw readable(error, this.url);
-    } finally {
-      connection.close();
     }
   }
 
-  /** Opens a connection that lasts until it is closed or `signal` aborts. */
-  async connect(signal: AbortSignal): Promise<RedisConnection> {
+  /** Opens a connection that lasts until it is disposed of or `signal` aborts. */
+  async connect(signal: AbortSignal): Promise<RedisAdmin & Disposable> {
     // Load the driver lazily: most peers never connect to a database.
     const { RedisSocket } = await import('./redis-socket.ts');
     signal.throwIfAborted();
@@ -97,11 +91,9 @@ export class RedisServer {
       throw readable(error, this.url);
     }
     return {
-      admin: {
-        send: (...words) => socket.send(words, false),
-        sendBytes: (...words) => socket.send(words, true),
-      },
-      close,
+      send: (...words) => socket.send(words, false),
+      sendBytes: (...words) => socket.send(words, true),
+      [Symbol.dispose]: close,
     };
   }
 }

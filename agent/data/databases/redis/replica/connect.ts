@@ -11,7 +11,7 @@ export async function connectTo(
   signal: AbortSignal,
 ): Promise<RedisAdmin> {
   const url = `redis://${encodeURIComponent(user)}:${encodeURIComponent(password)}@${isIPv6(host) ? `[${host}]` : host}:${port}`;
-  const { admin } = await new RedisServer(url, (address) => new URL(address)).connect(signal);
+  const admin = await new RedisServer(url, (address) => new URL(address)).connect(signal);
   await admin.send('SELECT', BOOKS_DATABASE);
   return admin;
 }
