@@ -11,7 +11,7 @@ import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups
 import { notInBackup, plainTar } from '../../lib/volume-tar.ts';
 import { readCopy, snapshotIn, VolumeAbsent } from '../copies/read-copy.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
-import { withRestic } from '../restic/restic.ts';
+import { withRestic, locateSnapshot } from '../restic/restic.ts';
 import { unpackEntries } from '../../lib/tar-entries.ts';
 import type { OnFound } from './find-entries.ts';
 
@@ -30,12 +30,6 @@ const TYPES: Readonly<Record<string, RawEntry['type']>> = {
   symlink: 'link',
 };
 
-const nodeShape = z.object({
-  path: z.string(),
-  type: z.string(),
-  size: z.number().default(0),
-  mtime: z.string().default(''),
-});
 const paxShape = z.object({ pax: z.record(z.string(), z.string()).nullish() });
 
 /** Lists the folders of backups without unpacking them. An archive has no index, so the last one's entries are remembered. */
@@ -122,30 +116,23 @@ export async function* archiveEntries(archive: Chunks, signal: AbortSignal): Asy
 
 async function listSnapshot(
   parts: BackupParts,
-  { schedule, file }: StoredBackup,
+  backup: StoredBackup,
   path: string | null,
   onEntry: OnEntry,
   signal: AbortSignal,
 ): Promise<void> {
-  const { name, passphrase, restic: snapshot } = file;
-  if (name === null || snapshot === undefined) throw new Error('The backup is not a restic snapshot');
-  const root = join('/', snapshot.folder);
-  const onLine = (line: string): boolean => {
-    const node = line.startsWith('{') ? nodeShape.safeParse(JSON.parse(line)).data : undefined;
-    if (node === undefined) return false;
-    onEntry({
-      ...placeOf(node.path.slice(root.length)),
-      type: TYPES[node.type] ?? 'other',
-      bytes: node.size,
-      modifiedAt: Date.parse(node.mtime),
-    });
-    return true;
-  };
-  await withRestic(parts, { target: schedule.target, name, passphrase }, signal, (restic) =>
+  const { repository, id, folder } = locateSnapshot(backup);
+  const root = join('/', folder);
+  await withRestic(parts, repository, signal, (restic) =>
     // A lock would need a writable target, and could make a prune fail.
-    restic.run(['ls', '--json', '--no-lock', file.sha256, ...(path === null ? [] : [join(root, path)])], {
-      onLine,
-    }),
+    restic.list(['--no-lock', id, ...(path === null ? [] : [join(root, path)])], (node) =>
+      onEntry({
+        ...placeOf(node.path.slice(root.length)),
+        type: TYPES[node.type] ?? 'other',
+        bytes: node.size,
+        modifiedAt: Date.parse(node.mtime),
+      }),
+    ),
   );
 }
 

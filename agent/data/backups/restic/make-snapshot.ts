@@ -120,8 +120,8 @@ async function backUp(
       return beforeWrite(file, bytes);
     },
     onLine(line) {
-      const data = parseReport(line);
-      if (data === null) return false;
+      const { data } = report.safeParse(jsonOrNull(line));
+      if (data === undefined) return false;
       const before = seen.progress;
       seen.progress = data.files_done + data.bytes_done;
       if (data.total_bytes_processed !== undefined) seen.bytes = data.total_bytes_processed;
@@ -131,8 +131,4 @@ async function backUp(
   });
   if (seen.id === undefined) throw new PlatformError('unavailable', 'restic ended without a snapshot');
   return { id: seen.id, bytes: seen.bytes ?? 0, tree };
-}
-
-function parseReport(line: string): z.infer<typeof report> | null {
-  return report.safeParse(jsonOrNull(line)).data ?? null;
 }

@@ -1,3 +1,4 @@
+import { z } from 'zod';
 /*
  * restic runs on the host that has the files, and talks only to a server in the agent (rest-server.ts). The agent passes
  * each file on to a directory, another host or a bucket, in restic's own layout. So restic never sees a bucket's key,
@@ -7,6 +8,7 @@
  */
 import { PlatformError } from '../../../../src/errors.ts';
 import { BACKUP_SECRETS } from '../../../../src/interfaces/backups.ts';
+import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
 import { resticVersion } from '../../lib/restic-version.ts';
 import { type BackupParts, isReadOnly, mustBeWritable } from '../parts.ts';
 import { openFiles } from './open-files.ts';
@@ -27,6 +29,15 @@ const IMPATIENT_VERSION = 17;
 /** Earlier versions can fail for as long as a damaged file is in their cache. */
 const VERSION_WITH_CACHE_REPAIR = 17;
 
+const nodeShape = z.object({
+  path: z.string(),
+  type: z.string(),
+  size: z.number().default(0),
+  mtime: z.string().default(''),
+});
+
+type SnapshotPlace = { readonly repository: Repository; readonly id: string; readonly folder: string };
+
 export type RunOptions = {
   readonly cwd?: string;
   readonly signal?: AbortSignal;
@@ -36,6 +47,13 @@ export type RunOptions = {
   readonly beforeWrite?: (file: string, bytes: number) => Promise<void>;
   readonly afterRead?: (bytes: number) => void;
 };
+
+/** Where a restic backup is. `folder` is the snapshot's top folder, which has the volume's files. */
+export function locateSnapshot({ schedule, file }: StoredBackup): SnapshotPlace {
+  const { name, passphrase, restic, sha256: id } = file;
+  if (name === null || restic === undefined) throw new Error('The backup is not a restic snapshot');
+  return { repository: { target: schedule.target, name, passphrase }, id, folder: restic.folder };
+}
 
 export async function withRestic<T>(
   parts: BackupParts,
@@ -81,6 +99,17 @@ export class Restic {
       if (!(error instanceof RepositoryLocked && (await this.#removeStaleLocks()))) throw error;
       await this.#runOnce(args, options);
     }
+  }
+
+  /** Reports the entries of a snapshot. Each folder comes just before its contents. */
+  list(args: readonly string[], onNode: (node: z.infer<typeof nodeShape>) => void): Promise<void> {
+    return this.run(['ls', '--json', ...args], {
+      onLine(line) {
+        const node = line.startsWith('{') ? nodeShape.safeParse(JSON.parse(line)).data : undefined;
+        if (node !== undefined) onNode(node);
+        return true;
+      },
+    });
   }
 
   async #runOnce(args: readonly string[], options: RunOptions): Promise<void> {

@@ -6,7 +6,7 @@ import { disarm } from '../../../lib/archives/folder-tar.ts';
 import { notInBackup } from '../../lib/volume-tar.ts';
 import { RoomKeeper } from '../../../lib/files/keep-room.ts';
 import type { BackupParts } from '../parts.ts';
-import { type Restic, withRestic } from './restic.ts';
+import { type Restic, withRestic, locateSnapshot } from './restic.ts';
 import { ResticDamage } from './run-restic.ts';
 
 const VERSION_WITH_SPARSE = 15;
@@ -23,26 +23,24 @@ export type SnapshotRestore = {
 /** Restores a restic backup on this host, and syncs it to disk. It may take days, and fails only if it stalls. */
 export async function restoreSnapshot(
   parts: BackupParts,
-  { schedule, file }: StoredBackup,
+  backup: StoredBackup,
   { into, path, onBytes }: SnapshotRestore,
 ): Promise<void> {
-  const { name, passphrase, restic: snapshot } = file;
-  if (name === null || snapshot === undefined) throw new Error('The backup is not a restic snapshot');
-  const wanted = join('/', snapshot.folder, join('/', path ?? ''));
+  const { repository, id, folder } = locateSnapshot(backup);
+  const wanted = join('/', folder, join('/', path ?? ''));
   let fetched = 0;
   const afterRead = (bytes: number): void => {
     fetched += bytes;
     onBytes?.(fetched);
   };
   const restore = async (restic: Restic, signal: AbortSignal): Promise<void> => {
-    const args = ['restore', file.sha256, `--target=${into}`];
+    const args = ['restore', id, `--target=${into}`];
     if (path !== null) args.push(includeFlag(wanted));
     if (restic.version >= VERSION_WITH_SPARSE) args.push('--sparse');
     try {
       await restic.run(args, { afterRead });
     } catch (error) {
-      if (signal.aborted || error instanceof ResticDamage || (await exists(join(into, snapshot.folder))))
-        throw error;
+      if (signal.aborted || error instanceof ResticDamage || (await exists(join(into, folder)))) throw error;
       // A full, read-only or locked target must not prevent a restore. restic verifies all that it reads.
       await restic.run([...args, '--no-lock'], { afterRead });
     }
@@ -50,12 +48,10 @@ export async function restoreSnapshot(
   // Data is compressed and stored once, so the bytes fetched say little about the bytes written.
   await new RoomKeeper(into).watch((full) => {
     const signal = AbortSignal.any([parts.closing, full]);
-    return withRestic(parts, { target: schedule.target, name, passphrase }, signal, (restic) =>
-      restore(restic, signal),
-    );
+    return withRestic(parts, repository, signal, (restic) => restore(restic, signal));
   });
   if (!(await exists(join(into, wanted)))) throw notInBackup(path ?? '/');
-  await lift(into, snapshot.folder);
+  await lift(into, folder);
   await disarm(into);
   await syncFileSystem(into);
 }

@@ -8,12 +8,11 @@ import { type FoundDatabase, Survey } from '../../../../src/data/backups/test-re
 import { scheduledCopy } from '../../../../src/ledger/backups/copies.ts';
 import type { FileAmount } from '../../../../src/ledger/backups/proof-types.ts';
 import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
-import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 import { disarm, unpackFolder } from '../../../lib/archives/folder-tar.ts';
 import { plainTar } from '../../lib/volume-tar.ts';
 import { readCopy, snapshotIn } from '../copies/read-copy.ts';
 import type { BackupParts } from '../parts.ts';
-import { withRestic } from '../restic/restic.ts';
+import { withRestic, locateSnapshot } from '../restic/restic.ts';
 import { includeFlag } from '../restic/restore-snapshot.ts';
 
 export type Room = { readonly scratch: string; readonly bytes: number; readonly signal: AbortSignal };
@@ -31,7 +30,6 @@ export type Restored = {
 /** The rest of the budget is for what the servers write. */
 const FILES_SHARE = 0.8;
 const BLOCK_BYTES = 4_096;
-const listedFile = z.object({ type: z.literal('file'), path: z.string(), size: z.number().default(0) });
 const sparseFile = z.object({ pax: z.object({ 'GNU.sparse.name': z.string() }) });
 
 /** Lists a volume's backup. Then restores all of it, or its databases and a sample if it exceeds the room. */
@@ -49,48 +47,30 @@ export async function restoreFiles(
   );
 }
 
-async function fromSnapshot(
-  parts: BackupParts,
-  { schedule, file }: StoredBackup,
-  room: Room,
-): Promise<Restored> {
-  const { name, passphrase, restic: snapshot } = file;
-  if (name === null || snapshot === undefined) throw new Error('The backup is not a restic snapshot');
-  const [target, cache, root] = [
-    join(room.scratch, 'files'),
-    join(room.scratch, 'cache'),
-    `/${snapshot.folder}/`,
-  ];
+async function fromSnapshot(parts: BackupParts, backup: StoredBackup, room: Room): Promise<Restored> {
+  const { repository, id, folder: top } = locateSnapshot(backup);
+  const [target, cache, root] = [join(room.scratch, 'files'), join(room.scratch, 'cache'), `/${top}/`];
   // The host's cache could hide damage in the repository.
-  const flags = [file.sha256, `--cache-dir=${cache}`];
-  return await withRestic(
-    parts,
-    { target: schedule.target, name, passphrase },
-    room.signal,
-    async (restic) => {
-      const survey = new Survey(room.scratch);
-      await restic.run(['ls', '--json', ...flags], {
-        onLine(line) {
-          const { data } = listedFile.safeParse(jsonOrNull(line));
-          if (data !== undefined) survey.add({ path: data.path.slice(root.length), bytes: data.size });
-          return true;
-        },
-      });
-      const { paths, sample } = choose(survey, room);
-      const folder = join(target, snapshot.folder);
-      await mkdir(folder, { recursive: true });
-      if (paths?.length !== 0)
-        await restic.run([
-          'restore',
-          ...flags,
-          `--target=${target}`,
-          ...(paths ?? []).map((path) => includeFlag(root + path)),
-        ]);
-      await rm(cache, { recursive: true, force: true });
-      await disarm(folder);
-      return { folder, sample };
-    },
-  );
+  const flags = [id, `--cache-dir=${cache}`];
+  return await withRestic(parts, repository, room.signal, async (restic) => {
+    const survey = new Survey(room.scratch);
+    await restic.list(flags, ({ type, path, size }) => {
+      if (type === 'file') survey.add({ path: path.slice(root.length), bytes: size });
+    });
+    const { paths, sample } = choose(survey, room);
+    const folder = join(target, top);
+    await mkdir(folder, { recursive: true });
+    if (paths?.length !== 0)
+      await restic.run([
+        'restore',
+        ...flags,
+        `--target=${target}`,
+        ...(paths ?? []).map((path) => includeFlag(root + path)),
+      ]);
+    await rm(cache, { recursive: true, force: true });
+    await disarm(folder);
+    return { folder, sample };
+  });
 }
 
 /** The listing reads the archive to its end, and so verifies its checksum. */
