@@ -5,14 +5,20 @@ import { repositoryOfFile } from '../../../src/ledger/backups/snapshots.ts';
 import { type StoredBackup, keeperOfBackup } from '../../../src/ledger/backups/stored-backups.ts';
 import { allSnapshots } from '../../../src/ledger/backups/snapshots.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
-import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
 import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
 import { openStream } from '../../lib/peer-service/ask.ts';
 import { anyReply } from '../../lib/peer-service/service.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { unsealStream, damagedBackup } from './age.ts';
 import { backupService, askBackupPeer, mustReachPeer } from './backup-service.ts';
-import { type BackupParts, type Chunks, AS_AGENT, backupDeadline, mustBeWritable } from './parts.ts';
+import {
+  type BackupParts,
+  type Chunks,
+  AS_AGENT,
+  backupDeadline,
+  mustBeWritable,
+  openPassphrase,
+} from './parts.ts';
 import type { BackupStorage } from './storage.ts';
 import { readBlob } from './temporary-blob.ts';
 import { openStorage } from './open-storage.ts';
@@ -81,7 +87,7 @@ export function readUnsealed(parts: BackupParts, backup: StoredBackup): Chunks {
   const { passphrase } = backup.file;
   const stored = readBackup(parts, backup);
   if (passphrase === null) return stored;
-  return unsealStream(stored, parts.localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase));
+  return unsealStream(stored, openPassphrase(parts, passphrase));
 }
 
 async function openBackup(parts: BackupParts, backup: StoredBackup): Promise<Chunks> {

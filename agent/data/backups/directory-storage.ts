@@ -5,7 +5,9 @@ import { userInfo } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { makeFolderDurably, replaceFile, syncFolder } from '../../../outside/replace.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 import { spending } from '../../lib/processes/spent-buffers.ts';
+import { namesOf, unlessMissing } from '../../lib/files/disk.ts';
 import { inParts } from './in-parts.ts';
 import { type Chunks, BACKUP_MS } from './parts.ts';
 import {
@@ -90,9 +92,9 @@ export class DirectoryStorage implements BackupStorage {
     await this.check();
     const root = join(this.#path, repository, folder);
     const files: ListedFile[] = [];
-    for (const path of (await readdir(root, { recursive: true }).catch(nullIfAbsent)) ?? []) {
+    for (const path of (await unlessMissing(readdir(root, { recursive: true }))) ?? []) {
       const name = basename(path);
-      const found = FILE_ID.test(name) ? await stat(join(root, path)).catch(nullIfAbsent) : null;
+      const found = FILE_ID.test(name) ? await unlessMissing(stat(join(root, path))) : null;
       if (found?.isFile() === true) files.push({ name, size: found.size });
     }
     return files;
@@ -100,7 +102,7 @@ export class DirectoryStorage implements BackupStorage {
 
   async size(path: string): Promise<number | null> {
     await this.check();
-    return (await stat(this.#placeOf(path)).catch(nullIfAbsent))?.size ?? null;
+    return (await unlessMissing(stat(this.#placeOf(path))))?.size ?? null;
   }
 
   async *read(path: string, range: ByteRange | null = null): Chunks {
@@ -129,7 +131,7 @@ export class DirectoryStorage implements BackupStorage {
   async remove(path: string): Promise<void> {
     await this.check();
     // `rm` reports a protected file as "not a directory".
-    await unlink(this.#placeOf(path)).catch(nullIfAbsent);
+    await unlessMissing(unlink(this.#placeOf(path)));
   }
 
   removeFolder(repository: string): Promise<void> {
@@ -141,7 +143,7 @@ export class DirectoryStorage implements BackupStorage {
       repository === undefined
         ? [this.#path, BACKUP_MS]
         : [join(this.#path, repository, DRAFTS), ABANDONED_MS];
-    for (const name of (await readdir(folder).catch(nullIfAbsent)) ?? []) {
+    for (const name of await namesOf(folder)) {
       if (repository === undefined && !name.endsWith(UNFINISHED)) continue;
       const path = join(folder, name);
       const found = await stat(path).catch(() => null);
@@ -161,13 +163,8 @@ export async function roomIn(path: string, keptMiB: number = 0): Promise<number 
   return blocks === 0 ? null : Math.max(0, bavail * bsize - keptMiB * 1024 ** 2);
 }
 
-export function nullIfAbsent(error: unknown): null {
-  if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
-  throw error;
-}
-
 export function unwritableHint(path: string, code: string | undefined): string {
-  const word = /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+  const word = /^[\w./-]+$/.test(path) ? path : shellQuote(path);
   const install = `\`sudo install -d -o ${agentUser()} ${word}\``;
   const places = 'The systemd service can write only below /mnt, /media, /srv and /var/backups';
   // The unit in cli/lib/hosts/service/unit.ts hides other paths or makes them read-only.

@@ -6,7 +6,6 @@ import { mustFindVolume } from '../../../src/api/data/volume.ts';
 import { allVolumes, isAmong } from '../../../src/data/backups/obstacles.ts';
 import { joined, peek } from '../../../src/lib/collections/peek.ts';
 import type { BlobId } from '../../../src/ids.ts';
-import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
 import { isOfficeTarget } from '../../../src/ledger/backups/backup-sites.ts';
 import type { BackupFile, BackupSchedule, BackupSubject } from '../../../src/ledger/backups/backup-types.ts';
 import { snapshotBytes } from '../../../src/ledger/backups/snapshots.ts';
@@ -14,7 +13,7 @@ import type { View } from '../../../src/ledger/view.ts';
 import { timeAfter } from '../../../src/data/backup-sites/newest-backup.ts';
 import { sealStream } from './age.ts';
 import { type PackOptions, packCluster, type TakenSnapshots } from './cluster-archive.ts';
-import { type BackupParts, type Chunks, backupDeadline } from './parts.ts';
+import { type BackupParts, type Chunks, backupDeadline, openPassphrase } from './parts.ts';
 import type { BackupStorage } from './storage.ts';
 import { packedVolume, spool } from './temporary-blob.ts';
 import type { BackupJob } from './running-backups.ts';
@@ -54,10 +53,7 @@ export async function makeBackup(
   // A dump may wait for its server. Its name must have a time after that of its rows, which its first byte proves.
   const begun = subject.type === 'database' ? await peek(lazy, 1) : null;
   const plain = begun === null ? lazy : joined(begun.head, begun.tail);
-  const content =
-    passphrase === null
-      ? plain
-      : sealStream(plain, localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase));
+  const content = passphrase === null ? plain : sealStream(plain, openPassphrase(parts, passphrase));
   const sum = createHash('sha256');
   let bytes = 0;
   async function* measured(): Chunks {

@@ -8,7 +8,7 @@ import type { Histories } from '../../../src/interfaces/history.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Mesh, JoinGrant } from '../../../src/interfaces/mesh.ts';
 import type { Store } from '../../../src/interfaces/store.ts';
-import type { Volumes, VolumeRestores } from '../../../src/interfaces/volumes.ts';
+import type { Volumes, VolumeRestores, VolumeRef } from '../../../src/interfaces/volumes.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
 import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
 import type { Ledger } from '../../../src/ledger/ledger.ts';
@@ -25,6 +25,9 @@ import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import type { Servers } from '../../../src/interfaces/servers.ts';
 import type { SiteLinks } from '../../../src/interfaces/site-links.ts';
 import type { Runtime } from '../../../src/interfaces/runtime.ts';
+import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
+import { mustFindApp } from '../../../src/api/app.ts';
+import { mustFindVolume } from '../../../src/api/data/volume.ts';
 
 export type Chunks = AsyncIterable<Uint8Array>;
 
@@ -120,6 +123,11 @@ export function serversIn({ addons }: BackupParts, view: View): ServerServices {
       return app === null ? [] : [[app, service] as const];
     }),
   );
+}
+
+export function ownedVolume({ localPeer }: BackupParts, ref: VolumeRef): OwnedVolume {
+  const app = mustFindApp(localPeer.view(), ref.app);
+  return { app, volume: mustFindVolume(app, ref.volume) };
 }
 
 export function presentOf({ localPeer }: BackupParts): Present {

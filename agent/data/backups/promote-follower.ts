@@ -1,13 +1,11 @@
-import { mustFindApp } from '../../../src/api/app.ts';
 import { planSwitch } from '../../../src/api/servers/plan-switch.ts';
 import { serverStatus } from '../../../src/api/servers/server-status.ts';
 import type { ServerStatus } from '../../../src/api/servers/status-types.ts';
-import { mustFindVolume } from '../../../src/api/data/volume.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { VolumeRecovery } from '../../../src/interfaces/backups.ts';
 import { settledStatus } from '../lib/settled-status.ts';
-import { isPeerAlive, type BackupParts } from './parts.ts';
+import { isPeerAlive, type BackupParts, ownedVolume } from './parts.ts';
 import { serverCommand } from '../../../src/api/servers/engines.ts';
 
 /**
@@ -21,16 +19,12 @@ export async function promoteFollower(
   asked: VolumeRecovery,
 ): Promise<readonly string[] | null> {
   const { localPeer, replicas } = parts;
-  const { name, place, roles, replication } = mustFindVolume(
-    mustFindApp(localPeer.view(), asked.app),
-    asked.volume,
-  );
+  const { name, place, roles, replication } = ownedVolume(parts, asked).volume;
   if (asked.backup !== null || replication === undefined || roles?.follower == null) return null;
   // With `replaces`, the follower may have taken over since the client listed the dead host's volumes.
   if (isPeerAlive(parts, place.peer) && asked.replaces !== roles.follower.peer) return null;
   const status = await settledStatus(parts, (): ServerStatus => {
-    const app = mustFindApp(localPeer.view(), asked.app);
-    const server = { app, volume: mustFindVolume(app, asked.volume), engine: replication.engine };
+    const server = { ...ownedVolume(parts, asked), engine: replication.engine };
     return serverStatus(localPeer.view(), localPeer.peers(), server);
   });
   const { app, primary, follower } = status;

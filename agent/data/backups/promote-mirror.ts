@@ -5,8 +5,8 @@ import { explain, PlatformError } from '../../../src/errors.ts';
 import type { VolumeRecovery } from '../../../src/interfaces/backups.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { tiedVolumes } from '../../../src/ledger/volumes/tied-volumes.ts';
-import { type BackupParts, presentOf } from './parts.ts';
-import { ownedVolume, recoveryWarnings, untilReady } from './recover-volume.ts';
+import { type BackupParts, presentOf, ownedVolume } from './parts.ts';
+import { recoveryWarnings, untilReady } from './recover-volume.ts';
 
 /**
  * Recovers a dead host's volume from its mirror.

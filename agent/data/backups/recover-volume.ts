@@ -1,7 +1,5 @@
-import { mustFindApp } from '../../../src/api/app.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { isoTime } from '../../../src/api/time.ts';
-import { mustFindVolume } from '../../../src/api/data/volume.ts';
 import type { AppVolume } from '../../../src/data/backups/obstacles.ts';
 import { databaseBackups } from '../../../src/ledger/backups/stored-backups.ts';
 import { explain, notFound, PlatformError } from '../../../src/errors.ts';
@@ -10,13 +8,12 @@ import { type RecoveryPlan, FROM_HISTORY } from '../../../src/ledger/volumes/rec
 import { restoredNote } from '../../../src/data/backups/recovery-notes.ts';
 import { remainingWork } from '../../../src/data/backups/remaining-work.ts';
 import { readUnsealed } from './backup-files.ts';
-import { type BackupParts, AS_AGENT, isPeerAlive, presentOf } from './parts.ts';
+import { type BackupParts, AS_AGENT, isPeerAlive, presentOf, ownedVolume } from './parts.ts';
 import { hostedDatabases, mustReadAnyDump, skippedDumps, usedDump } from './recover-databases.ts';
 import { finishRecovery } from './finish-recovery.ts';
 import type { SavedCopy } from '../../../src/ledger/backups/copy-types.ts';
 import { isSaved } from '../../../src/ledger/backups/copies.ts';
 import { volumeCopies } from '../../../src/data/backups/plan-recovery.ts';
-import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import { recoverCommand } from '../../../src/ledger/volumes/recovery.ts';
 import { VolumeAbsent } from './copies/read-copy.ts';
 import { filesOf } from './copies/unpack-copy.ts';
@@ -100,11 +97,6 @@ async function recoverFiles(
     await takeOver(parts, lost, empty, plan);
   } else throw noBackup(lost, asked.backup, notes);
   return plan;
-}
-
-export function ownedVolume({ localPeer }: BackupParts, ref: VolumeRef): AppVolume {
-  const app = mustFindApp(localPeer.view(), ref.app);
-  return { app, volume: mustFindVolume(app, ref.volume) };
 }
 
 /** Fails on a damaged backup. Only the user may decide to fall back to older data. */

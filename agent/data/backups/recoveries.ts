@@ -10,11 +10,11 @@ import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import { scheduledCopy } from '../../../src/ledger/backups/copies.ts';
 import { repositoryOfFile } from '../../../src/ledger/backups/snapshots.ts';
 import { askBackupPeer, mustReachPeer } from './backup-service.ts';
-import { type BackupParts, RESTIC_MS, isPeerAlive, presentOf } from './parts.ts';
+import { type BackupParts, RESTIC_MS, isPeerAlive, presentOf, ownedVolume } from './parts.ts';
 import { promoteFollower } from './promote-follower.ts';
 import { promoteMirror } from './promote-mirror.ts';
 import { hostedDatabases } from './recover-databases.ts';
-import { ownedVolume, recoverFromBackup } from './recover-volume.ts';
+import { recoverFromBackup } from './recover-volume.ts';
 import { resticVersionOn } from './restic/restic-hosts.ts';
 
 type Notes = Promise<readonly string[]>;

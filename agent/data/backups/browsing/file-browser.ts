@@ -3,8 +3,6 @@
  * one whose disk has the files, or for a restore the one that gets them. Content is streamed, and never stored on the way.
  */
 import type { Readable } from 'node:stream';
-import { mustFindApp } from '../../../../src/api/app.ts';
-import { mustFindVolume } from '../../../../src/api/data/volume.ts';
 import {
   type DiskSource,
   type FileSource,
@@ -32,7 +30,7 @@ import { serveStream, type StreamReply } from '../../../lib/peer-service/serve.t
 import { within } from '../../../lib/waiting/within.ts';
 import { mustReachPeer } from '../backup-service.ts';
 import { snapshotIn } from '../copies/read-copy.ts';
-import { BACKUP_MS, isPeerAlive } from '../parts.ts';
+import { BACKUP_MS, isPeerAlive, ownedVolume } from '../parts.ts';
 import { resticVersionOn } from '../restic/restic-hosts.ts';
 import { type BrowserParts, FileHost } from './file-host.ts';
 import {
@@ -122,7 +120,7 @@ export class AgentFileBrowser implements FileBrowser {
   }
 
   async restore({ id }: FileSource, path: string | null, into: VolumeRef): Promise<FileChangeResource> {
-    const writer = writerOf(mustFindVolume(mustFindApp(this.#parts.localPeer.view(), into.app), into.volume));
+    const writer = writerOf(ownedVolume(this.#parts, into).volume);
     return changeReply.parse(
       (await this.#ask(writer, { do: 'restore', source: id, path, into }, TRANSFER_MS)).reply,
     );

@@ -6,9 +6,9 @@ import type { VolumeId } from '../../../../src/ids.ts';
 import { scheduledCopy } from '../../../../src/ledger/backups/copies.ts';
 import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
 import { disarm } from '../../../lib/archives/folder-tar.ts';
+import { unlessMissing } from '../../../lib/files/disk.ts';
 import { filesOf } from '../copies/unpack-copy.ts';
 import type { BackupParts } from '../parts.ts';
-import { nullIfAbsent } from '../directory-storage.ts';
 import { type Restic, withRestic, locateSnapshot } from '../restic/restic.ts';
 import { includeFlag } from '../restic/restore-snapshot.ts';
 
@@ -66,7 +66,7 @@ async function moveMissing(from: Buffer | string, into: Buffer | string): Promis
   for (const entry of await readdir(from, { withFileTypes: true, encoding: 'buffer' })) {
     const below = (folder: Buffer | string): Buffer =>
       Buffer.concat([Buffer.from(folder), Buffer.from('/'), entry.name]);
-    const found = await lstat(below(into)).catch(nullIfAbsent);
+    const found = await unlessMissing(lstat(below(into)));
     if (found === null && !TRANSIENT.test(String(entry.name))) await rename(below(from), below(into));
     else if (found?.isDirectory() === true && entry.isDirectory())
       await moveMissing(below(from), below(into));

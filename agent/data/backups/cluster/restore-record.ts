@@ -2,8 +2,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { replaceFile } from '../../../../outside/replace.ts';
+import { unlessMissing } from '../../../lib/files/disk.ts';
 import type { BackupParts } from '../parts.ts';
-import { nullIfAbsent } from '../directory-storage.ts';
 import { hostsShape } from './unpack-cluster.ts';
 
 const FILE = 'restored.json';
@@ -28,7 +28,7 @@ export async function writeRestoreRecord({ dir }: BackupParts, record: RestoreRe
 
 /** Null unless this host has restored its present cluster. */
 export async function readRestoreRecord({ dir, localPeer }: BackupParts): Promise<RestoreRecord | null> {
-  const text = await readFile(join(dir.path, FILE), 'utf8').catch(nullIfAbsent);
+  const text = await unlessMissing(readFile(join(dir.path, FILE), 'utf8'));
   const record = text === null ? null : shape.parse(JSON.parse(text));
   return record?.cluster === localPeer.view().cluster ? record : null;
 }

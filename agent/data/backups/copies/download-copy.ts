@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { BACKUP_SECRETS, type CopyPart, type DataSource } from '../../../../src/interfaces/backups.ts';
+import type { CopyPart, DataSource } from '../../../../src/interfaces/backups.ts';
 import { packedFolder } from '../../lib/volume-tar.ts';
 import { entryIn } from '../../lib/entry-in.ts';
 import { sealStream } from '../age.ts';
 import { readBackup } from '../backup-files.ts';
 import { wholeArchive } from '../cluster/whole-archive.ts';
-import type { BackupParts, Chunks } from '../parts.ts';
+import { type BackupParts, type Chunks, openPassphrase } from '../parts.ts';
 import { readCopy } from './read-copy.ts';
 import { pathOf } from './unpack-copy.ts';
 
@@ -20,9 +20,7 @@ export function downloadCopy(parts: BackupParts, source: DataSource, part: CopyP
   if (restic === undefined && snapshots === undefined) return readBackup(parts, source.stored);
   const archive =
     snapshots === undefined ? readCopy(parts, source, null) : wholeArchive(parts, source.stored);
-  return passphrase === null
-    ? archive
-    : sealedOnceReadable(archive, parts.localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase));
+  return passphrase === null ? archive : sealedOnceReadable(archive, openPassphrase(parts, passphrase));
 }
 
 /** The seal's header would start the response, and a failure of restic could then no longer be reported. */

@@ -1,6 +1,4 @@
-import { mustFindApp } from '../../../../src/api/app.ts';
 import { peerRef } from '../../../../src/api/peer-names.ts';
-import { mustFindVolume } from '../../../../src/api/data/volume.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { DataSource } from '../../../../src/interfaces/backups.ts';
 import type { VolumeRef } from '../../../../src/interfaces/volumes.ts';
@@ -10,7 +8,7 @@ import { type MirrorStatus, mirrorStatus } from '../../../../src/lib/reports/mir
 import { pause } from '../../../lib/waiting/pause.ts';
 import { anyReply } from '../../../lib/peer-service/service.ts';
 import { askBackupPeer } from '../backup-service.ts';
-import { type BackupParts, RESTIC_MS, isPeerAlive } from '../parts.ts';
+import { type BackupParts, RESTIC_MS, isPeerAlive, ownedVolume } from '../parts.ts';
 import { spool } from '../temporary-blob.ts';
 import { readCopy } from './read-copy.ts';
 import { filesOf, pathOf } from './unpack-copy.ts';
@@ -28,8 +26,7 @@ export async function restoreVolume(
   path: string | null,
 ): Promise<void> {
   const { localPeer, volumes, closing } = parts;
-  const app = mustFindApp(localPeer.view(), ref.app);
-  const volume = mustFindVolume(app, ref.volume);
+  const { app, volume } = ownedVolume(parts, ref);
   const writer = writerOf(volume);
   if (writer === localPeer.self) return restoreHere(parts, source, ref, path);
   const host = peerRef(localPeer.view(), writer).name;

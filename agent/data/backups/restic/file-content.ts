@@ -1,6 +1,7 @@
 import type { Readable, Writable } from 'node:stream';
 import { PlatformError } from '../../../../src/errors.ts';
 import { noteSpentBuffers } from '../../../lib/processes/spent-buffers.ts';
+import { whenDrained } from '../../../lib/waiting/when-drained.ts';
 
 /**
  * The bytes of a file in transit. `chunks` can be read once, and throws unless it has exactly `bytes` bytes.
@@ -56,9 +57,6 @@ export async function gather(
 
 /** Writes the content at the pace of `to`, and ends `to`. Stops if `to` closes, and rejects only if the content fails. */
 export async function sendContent({ chunks }: FileContent, to: Writable): Promise<void> {
-  let wake: (() => void) | undefined;
-  const onChange = (): void => wake?.();
-  to.on('drain', onChange).on('close', onChange);
   const batch: Uint8Array[] = [];
   let batchBytes = 0;
   for await (const chunk of chunks) {
@@ -67,7 +65,8 @@ export async function sendContent({ chunks }: FileContent, to: Writable): Promis
     batchBytes += chunk.length;
     if (batchBytes < BATCH_BYTES) continue;
     batchBytes = 0;
-    if (!writeAll(to, batch.splice(0))) await new Promise<void>((resolve) => (wake = resolve));
+    writeAll(to, batch.splice(0));
+    await new Promise<void>((resolve) => whenDrained(to, resolve));
     if (to.destroyed) return;
   }
   if (to.destroyed) return;
@@ -75,11 +74,8 @@ export async function sendContent({ chunks }: FileContent, to: Writable): Promis
   to.end();
 }
 
-/** Returns whether `to` has room for more. */
-function writeAll(to: Writable, chunks: readonly Uint8Array[]): boolean {
-  let hasRoom = true;
+function writeAll(to: Writable, chunks: readonly Uint8Array[]): void {
   to.cork();
-  for (const chunk of chunks) hasRoom = to.write(chunk);
+  for (const chunk of chunks) to.write(chunk);
   to.uncork();
-  return hasRoom;
 }

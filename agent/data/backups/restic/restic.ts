@@ -7,10 +7,9 @@ import { z } from 'zod';
  * restic's locks keep a prune away from a backup, also during a split. The ledger says which snapshots are backups.
  */
 import { PlatformError } from '../../../../src/errors.ts';
-import { BACKUP_SECRETS } from '../../../../src/interfaces/backups.ts';
 import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
 import { resticVersion } from '../../lib/restic-version.ts';
-import { type BackupParts, isReadOnly, mustBeWritable } from '../parts.ts';
+import { type BackupParts, isReadOnly, mustBeWritable, openPassphrase } from '../parts.ts';
 import { openFiles } from './open-files.ts';
 import { type Repository, type RepositoryFiles, STALE_LOCK_MS } from './repository-files.ts';
 import { type ServedFiles, startRestServer } from './rest-server.ts';
@@ -147,14 +146,11 @@ export class Restic {
   }
 
   #env(url: string): Record<string, string> {
-    const { localPeer, resticWorkspace } = this.#parts;
+    const { resticWorkspace } = this.#parts;
     const { passphrase } = this.#repository;
     return {
       RESTIC_REPOSITORY: url,
-      RESTIC_PASSWORD:
-        passphrase === null
-          ? OPEN_PASSWORD
-          : localPeer.open('cluster', BACKUP_SECRETS.passphrase, passphrase),
+      RESTIC_PASSWORD: passphrase === null ? OPEN_PASSWORD : openPassphrase(this.#parts, passphrase),
       RESTIC_CACHE_DIR: resticWorkspace.cache,
       RESTIC_PROGRESS_FPS: '1',
       ...(this.version === IMPATIENT_VERSION && { RESTIC_FEATURES: 'backend-error-redesign=false' }),

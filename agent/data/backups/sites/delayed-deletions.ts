@@ -5,8 +5,8 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { moveDurably, replaceFile } from '../../../../outside/replace.ts';
-import { nullIfAbsent } from '../directory-storage.ts';
-import { filesBelow, moveFile, namesIn, sizeOf } from './folder-tree.ts';
+import { namesOf, unlessMissing } from '../../../lib/files/disk.ts';
+import { filesBelow, moveFile, sizeOf } from './folder-tree.ts';
 
 export const DELETED = '.deleted';
 export const DELAY_HOURS = 7 * 24;
@@ -67,7 +67,7 @@ export class DelayedDeletions {
   }
 
   async #hours(): Promise<readonly number[]> {
-    const names = await namesIn(this.#folder);
+    const names = await namesOf(this.#folder);
     return names
       .filter((name) => HOUR.test(name))
       .map(Number)
@@ -75,7 +75,7 @@ export class DelayedDeletions {
   }
 
   async #now(): Promise<number> {
-    const text = await readFile(join(this.#folder, 'hour'), 'utf8').catch(nullIfAbsent);
+    const text = await unlessMissing(readFile(join(this.#folder, 'hour'), 'utf8'));
     return Math.max(HOUR.test(text ?? '') ? Number(text) : 0, ...(await this.#hours()));
   }
 }

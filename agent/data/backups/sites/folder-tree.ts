@@ -1,19 +1,15 @@
 import { readdir, stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { makeFolderDurably, moveDurably, syncFolder } from '../../../../outside/replace.ts';
-import { nullIfAbsent } from '../directory-storage.ts';
+import { unlessMissing } from '../../../lib/files/disk.ts';
 
 export async function sizeOf(path: string): Promise<number | null> {
-  return (await stat(path).catch(nullIfAbsent))?.size ?? null;
-}
-
-export async function namesIn(folder: string): Promise<readonly string[]> {
-  return (await readdir(folder).catch(nullIfAbsent)) ?? [];
+  return (await unlessMissing(stat(path)))?.size ?? null;
 }
 
 /** Relative to `folder`. */
 export async function filesBelow(folder: string): Promise<readonly string[]> {
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch(nullIfAbsent);
+  const entries = await unlessMissing(readdir(folder, { recursive: true, withFileTypes: true }));
   return (entries ?? [])
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => relative(folder, join(parentPath, name)));

@@ -17,14 +17,15 @@ import type { BackupUsage } from '../../../../src/data/backup-sites/usage-types.
 import { largeSize } from '../../../../src/lib/text/large-size.ts';
 import { isNoSpace } from '../../../lib/files/no-space.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
-import { DirectoryStorage, nullIfAbsent, unwritableHint } from '../directory-storage.ts';
+import { namesOf, unlessMissing } from '../../../lib/files/disk.ts';
+import { DirectoryStorage, unwritableHint } from '../directory-storage.ts';
 import { BACKUP_MS } from '../parts.ts';
 import { STALE_LOCK_MS } from '../restic/repository-files.ts';
 import { sumOf } from '../restic/workspace.ts';
 import { type ListedFile, FOLDERS, MARKER_NAME, MARKER_TEXT, storedPath } from '../storage.ts';
 import { DelayedDeletions, DELETED } from './delayed-deletions.ts';
 import type { FileRequest, Piece } from './file-service.ts';
-import { filesBelow, moveFile, namesIn, sizeOf } from './folder-tree.ts';
+import { filesBelow, moveFile, sizeOf } from './folder-tree.ts';
 
 const UPLOADS = '.uploads';
 /** An upload that has paused for this long was probably cut off, and gives way to one that needs its room. */
@@ -134,7 +135,7 @@ export class OfficeFolder {
   /** Leaves out the empty folders of deleted repositories. */
   async #names(): Promise<readonly ListedFile[]> {
     const found: ListedFile[] = [];
-    for (const name of await namesIn(this.#path)) {
+    for (const name of await namesOf(this.#path)) {
       if (!/^kith-[\w.-]+\.(age|restic)$/.test(name)) continue;
       const isArchive = name.endsWith('.age');
       const size = await sizeOf(join(this.#path, name, isArchive ? '' : 'config'));
@@ -144,7 +145,7 @@ export class OfficeFolder {
   }
 
   async #read(path: string, offset: number, bytes: number): Promise<Buffer> {
-    await using file = await open(join(this.#path, path)).catch(nullIfAbsent);
+    await using file = await unlessMissing(open(join(this.#path, path)));
     if (file === null) throw new PlatformError('not_found', `It lacks the file "${path}"`);
     const piece = Buffer.alloc(bytes);
     let filled = 0;
@@ -222,7 +223,7 @@ export class OfficeFolder {
   async #undelete(): Promise<number> {
     for (const name of await this.#repositories()) {
       const locks = join(this.#path, name, 'locks');
-      for (const lock of await namesIn(locks))
+      for (const lock of await namesOf(locks))
         if ((await ageMsOf(join(locks, lock))) < STALE_LOCK_MS)
           throw new PlatformError('conflict', `restic is working on "${name}"`, {
             hint: 'Try again when it has finished. The lock of a dead process expires after 30 minutes',
@@ -241,12 +242,12 @@ export class OfficeFolder {
   }
 
   async #repositories(): Promise<readonly string[]> {
-    return (await namesIn(this.#path)).filter((name) => /^kith-.*\.restic$/.test(name));
+    return (await namesOf(this.#path)).filter((name) => /^kith-.*\.restic$/.test(name));
   }
 
   async #draftsIdleFor(ms: number): Promise<readonly string[]> {
     const idle: string[] = [];
-    for (const name of await namesIn(join(this.#path, UPLOADS))) {
+    for (const name of await namesOf(join(this.#path, UPLOADS))) {
       const draft = join(this.#path, UPLOADS, name);
       if ((await ageMsOf(draft)) > ms) idle.push(draft);
     }
@@ -283,7 +284,7 @@ export class OfficeFolder {
 
   async #room(): Promise<Room> {
     const { blocks, bavail, bsize } =
-      (await statfs(this.#path).catch(nullIfAbsent)) ?? (await statfs(dirname(this.#path)));
+      (await unlessMissing(statfs(this.#path))) ?? (await statfs(dirname(this.#path)));
     const disk = { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
     return roomAtSite(
       (await this.#counted()).usedBytes,
