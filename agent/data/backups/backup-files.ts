@@ -6,11 +6,10 @@ import { type StoredBackup, keeperOfBackup } from '../../../src/ledger/backups/s
 import { allSnapshots } from '../../../src/ledger/backups/snapshots.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
-import { openStream } from '../../lib/peer-service/ask.ts';
 import { anyReply } from '../../lib/peer-service/service.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { unsealStream, damagedBackup } from './age.ts';
-import { backupService, askBackupPeer, mustReachPeer } from './backup-service.ts';
+import { askBackupPeer, OPEN_MS, readFromPeer } from './backup-service.ts';
 import {
   type BackupParts,
   type Chunks,
@@ -29,7 +28,6 @@ import { locationOfRun } from '../../../src/ledger/backups/describe-backup.ts';
 
 /** A longer prune goes on without its client. */
 const PRUNE_MS = 15_000;
-const OPEN_MS = 30_000;
 
 /** The place for archives. Null for a peer, which keeps them as blobs. Call it on the target's host. */
 export function storageOf(
@@ -93,12 +91,8 @@ export function readUnsealed(parts: BackupParts, backup: StoredBackup): Chunks {
 async function openBackup(parts: BackupParts, backup: StoredBackup): Promise<Chunks> {
   const { schedule, run, file } = backup;
   const keeper = keeperOfBackup(backup);
-  if (keeper !== null && keeper !== parts.localPeer.self) {
-    mustReachPeer(parts, keeper);
-    const options = { withinMs: OPEN_MS, signal: backupDeadline(parts) };
-    return (await openStream(parts.mesh, keeper, backupService, { do: 'read', run: run.id }, options))
-      .channel;
-  }
+  if (keeper !== null && keeper !== parts.localPeer.self)
+    return readFromPeer(parts, keeper, { do: 'read', run: run.id });
   const storage = storageOf(parts, schedule.target);
   return storage === null || file.name === null ? readBlob(parts, file.sha256) : storage.read(file.name);
 }

@@ -3,11 +3,13 @@ import { peerRef } from '../../../src/api/peer-names.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AddonId, AppId, VolumeId, PeerId } from '../../../src/ids.ts';
 import { proofSubjectShape, snapshotShape } from '../../../src/ledger/backups/backup-bodies.ts';
-import { askPeer } from '../../lib/peer-service/ask.ts';
+import { askPeer, openStream } from '../../lib/peer-service/ask.ts';
 import { type PeerService, anyReply, withReply } from '../../lib/peer-service/service.ts';
 import { idShape, blobIdShape } from '../../lib/peer-service/shapes.ts';
-import { type BackupParts, BACKUP_MS, isPeerAlive } from './parts.ts';
+import { type BackupParts, BACKUP_MS, isPeerAlive, backupDeadline, type Chunks } from './parts.ts';
 import { volumePathShape } from '../../../src/api/endpoints/backups.ts';
+
+export const OPEN_MS = 30_000;
 
 const request = z.discriminatedUnion('do', [
   z.object({ do: z.literal('prepare'), path: z.string().nullable() }),
@@ -83,6 +85,13 @@ export function askBackupPeer<Reply>(
     signal: parts.closing,
     host: peerRef(parts.localPeer.view(), peer).name,
   });
+}
+
+/** For requests that are answered with bytes. */
+export async function readFromPeer(parts: BackupParts, peer: PeerId, asked: BackupRequest): Promise<Chunks> {
+  mustReachPeer(parts, peer);
+  const options = { withinMs: OPEN_MS, signal: backupDeadline(parts) };
+  return (await openStream(parts.mesh, peer, backupService, asked, options)).channel;
 }
 
 export function mustReachPeer(parts: BackupParts, peer: PeerId): void {

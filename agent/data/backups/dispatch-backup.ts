@@ -57,13 +57,7 @@ export async function dispatchBackup(
   const asksMax = peer === self ? 0 : ASKS_MAX;
   for (let asks = 0; asks < asksMax && isPeerAlive(parts, peer); asks += 1) {
     try {
-      const asked = {
-        do: 'run',
-        schedule: id,
-        isManual,
-        usesRestic,
-        ...(point !== undefined && { point }),
-      } as const;
+      const asked = { do: 'run', schedule: id, isManual, usesRestic, point } as const;
       return await askBackupPeer(
         parts,
         peer,

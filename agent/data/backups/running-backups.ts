@@ -4,7 +4,7 @@ import type { PeerId } from '../../../src/ids.ts';
 import type { RunningBackup } from '../../../src/interfaces/backups.ts';
 import { FORMAT_WITH_MIRRORS } from '../../../src/ledger/format.ts';
 import { idShape } from '../../lib/peer-service/shapes.ts';
-import { askBackupPeer } from './backup-service.ts';
+import { askBackupPeer, type BackupRequest } from './backup-service.ts';
 import type { BackupParts } from './parts.ts';
 
 /** Short because a user is waiting for the list. */
@@ -70,9 +70,7 @@ export class RunningBackups {
   }
 
   async everywhere(): Promise<readonly RunningBackup[]> {
-    const lists = await this.#askOthers((peer) =>
-      askBackupPeer(this.#parts, peer, { do: 'running' }, listed, LIST_MS),
-    );
+    const lists = await this.#askOthers({ do: 'running' }, listed, LIST_MS);
     return [...this.here(), ...lists.flat()];
   }
 
@@ -84,13 +82,11 @@ export class RunningBackups {
 
   async cancel(schedule: string): Promise<boolean> {
     const wasHere = this.cancelHere(schedule);
-    const answers = await this.#askOthers((peer) =>
-      askBackupPeer(this.#parts, peer, { do: 'cancel', schedule }, z.boolean(), CANCEL_MS),
-    );
+    const answers = await this.#askOthers({ do: 'cancel', schedule }, z.boolean(), CANCEL_MS);
     return wasHere || answers.includes(true);
   }
 
-  async #askOthers<T>(ask: (peer: PeerId) => Promise<T>): Promise<readonly T[]> {
+  async #askOthers<T>(asked: BackupRequest, reply: z.ZodType<T>, withinMs: number): Promise<readonly T[]> {
     const { localPeer } = this.#parts;
     const others = localPeer
       .peers()
@@ -98,7 +94,8 @@ export class RunningBackups {
         ({ peer, verdict, facts }) =>
           peer !== localPeer.self && verdict === 'alive' && (facts?.format ?? 1) >= FORMAT_WITH_MIRRORS,
       );
-    const results = await Promise.allSettled(others.map(({ peer }) => ask(peer)));
+    const answers = others.map(({ peer }) => askBackupPeer(this.#parts, peer, asked, reply, withinMs));
+    const results = await Promise.allSettled(answers);
     return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
   }
 }

@@ -7,18 +7,15 @@ import type { DataSource } from '../../../../src/interfaces/backups.ts';
 import { snapshotsOf } from '../../../../src/ledger/backups/snapshots.ts';
 import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
 import { packedFolder } from '../../lib/volume-tar.ts';
-import { openStream } from '../../../lib/peer-service/ask.ts';
 import { damagedBackup } from '../age.ts';
 import { readUnsealed } from '../backup-files.ts';
-import { backupService, mustReachPeer } from '../backup-service.ts';
+import { readFromPeer } from '../backup-service.ts';
 import { volumeEntry } from '../cluster-archive.ts';
 import { type BackupParts, type Chunks, backupDeadline, isPeerAlive, presentOf } from '../parts.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
 import { unpackEntries } from '../../lib/tar-entries.ts';
 import { readBlob } from '../temporary-blob.ts';
 import { copiesOf, isSaved } from '../../../../src/ledger/backups/copies.ts';
-
-const OPEN_MS = 30_000;
 
 /** A backup of the cluster lacks the volume. */
 export class VolumeAbsent extends PlatformError {}
@@ -64,12 +61,8 @@ export function packedMirror(parts: BackupParts, volume: VolumeId): Readable {
 }
 
 async function* readMirror(parts: BackupParts, volume: VolumeId, holder: PeerId): Chunks {
-  mustReachPeer(parts, holder);
-  const options = { withinMs: OPEN_MS, signal: backupDeadline(parts) };
   if (holder === parts.localPeer.self) yield* packedMirror(parts, volume);
-  else
-    yield* (await openStream(parts.mesh, holder, backupService, { do: 'readMirror', volume }, options))
-      .channel;
+  else yield* await readFromPeer(parts, holder, { do: 'readMirror', volume });
 }
 
 async function* packedSnapshot(parts: BackupParts, backup: StoredBackup): Chunks {
