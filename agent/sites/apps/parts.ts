@@ -1,4 +1,3 @@
-import type { Logger } from 'pino';
 import type { BlobId, DynoId, PeerId } from '../../../src/ids.ts';
 import type { Addons } from '../../../src/interfaces/addons.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
@@ -10,6 +9,7 @@ import type { SiteFiles } from '../../../src/interfaces/site-files.ts';
 import type { SiteLinks } from '../../../src/interfaces/site-links.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import { ORDER_USER } from '../../../src/ledger/ordered-apps/ordered-types.ts';
+import type { Chores } from '../../lib/chores/chores.ts';
 
 export type OrderParts = {
   readonly localPeer: Pick<
@@ -25,7 +25,7 @@ export type OrderParts = {
   readonly releases: Pick<Releases, 'finish'>;
   readonly logs: Pick<Logs, 'append'>;
   readonly setbacks: Setbacks;
-  readonly log: Logger;
+  readonly chores: Chores;
   /** The pause before a failed release command runs again. */
   readonly retryMs?: number;
 };

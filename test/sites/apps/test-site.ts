@@ -1,4 +1,3 @@
-import { pino } from 'pino';
 import { onTestFinished, vi } from 'vitest';
 import { Changes } from '../../../agent/lib/waiting/changes.ts';
 import { followOrders } from '../../../agent/sites/apps/follow-orders.ts';
@@ -21,6 +20,7 @@ import {
 import { freezeApp } from '../../../src/sites/apps/freeze-app.ts';
 import { localIdOf } from '../../../src/ledger/ordered-apps/local-app.ts';
 import { orderApp } from '../../../src/sites/apps/order-app.ts';
+import { testChores } from '../../helpers/chores.ts';
 import { appId, cluster, sealed, slugOf, unsealed, type TestPeer } from '../../ledger/builders.ts';
 import { peerFacts } from '../../dynos/placement/builders.ts';
 
@@ -69,6 +69,10 @@ export class TestSite {
     const members = cluster(hosts);
     this.ledger = members[0] as TestPeer;
     this.peers = members.map(({ id }) => ({ peer: id, verdict: 'alive', facts: peerFacts(id) }));
+    const setbacks: OrderParts['setbacks'] = {
+      failed: (_work, cause) => void this.setbacks.push(messageOf(cause)),
+      succeeded: () => {},
+    };
     this.#parts = {
       localPeer: {
         self: this.ledger.id,
@@ -106,8 +110,8 @@ export class TestSite {
       },
       releases: { finish: () => Promise.resolve({ isReleased: true, postdeploy: null }) },
       logs: { append: () => {} },
-      setbacks: { failed: (_work, cause) => void this.setbacks.push(messageOf(cause)), succeeded: () => {} },
-      log: pino({ level: 'silent' }),
+      setbacks,
+      chores: testChores({ setbacks }),
     };
     this.startWorker();
     onTestFinished(() => this.#stop.abort());
