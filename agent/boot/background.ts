@@ -36,7 +36,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   if (agent.runtime.kind === 'docker') agent.chores.keep(memoryGuard({ ...agent, availableMiB }));
   agent.disk.watch(loop, closing, (err) => log.error({ err }, 'disk check failed'));
   agent.collector.repeat(agent.chores);
-  agent.volumes.keeper.start();
+  agent.volumes.start();
   agent.mirrors.start();
   new UnattendedMoves({ ...agent, state: () => agent.loop.state }).start();
   shareStack(agent);

@@ -68,7 +68,7 @@ async function openServices() {
   /** Returns whether the volume's folder has stayed. */
   const destroy = async () => {
     ledger.run({ type: 'volume.destroy', ...REF });
-    services.volumes.keeper.start();
+    services.volumes.start();
     await parts.chores.settled();
     return existsSync(disk.at(FOLDER));
   };

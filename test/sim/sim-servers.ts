@@ -226,7 +226,7 @@ export class SimServers {
     if (lost !== undefined) throw new Error(`${copy.host.name} destroyed the acknowledged commit ${lost}`);
   }
 
-  /** Mirrors `agent/data/volumes/volume-keeper.ts`. */
+  /** Mirrors `agent/data/volumes/keep-volumes.ts`. */
   #discard(): void {
     for (const [name, copy] of this.copies) {
       const { host, life, fate } = copy;

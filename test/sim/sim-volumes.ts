@@ -96,7 +96,7 @@ export class SimVolumes {
     return new Set(copying === undefined ? [] : [copying.volume]);
   }
 
-  /** Mirrors `agent/data/volumes/volume-keeper.ts`. */
+  /** Mirrors `agent/data/volumes/keep-volumes.ts`. */
   #keep(peer: SimPeer, step: VolumeStep): void {
     const disk = this.#disk(peer);
     if (step.tag === 'adopt') throw new Error('These volumes have no mirrors');

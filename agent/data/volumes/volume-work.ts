@@ -24,7 +24,7 @@ export type VolumeWorkParts = {
   readonly isUsed: (volume: VolumeId) => boolean;
   /** A local one-off dyno that uses the volume, or null. */
   readonly oneOffWith: (volume: VolumeId) => { readonly app: AppId; readonly name: string } | null;
-  /** Called after each operation, so that `VolumeKeeper` finishes any cleanup. */
+  /** Called after each operation, so that `keepVolumes` finishes any cleanup. */
   readonly keep: () => void;
   readonly closing: AbortSignal;
 };
@@ -32,7 +32,7 @@ export type VolumeWorkParts = {
 /** Coordinates operations on this peer's volumes: allows one per volume at a time, stops dynos, and tracks progress. */
 export class VolumeWork {
   readonly #parts: VolumeWorkParts;
-  /** Volumes with an operation in progress. `VolumeKeeper` skips them. */
+  /** Volumes with an operation in progress. `keepVolumes` skips them. */
   readonly #busy: Set<VolumeId>;
   readonly #running = new Map<VolumeId, { readonly key: string; readonly done: Promise<unknown> }>();
   readonly #doing = new Map<VolumeId, string>();

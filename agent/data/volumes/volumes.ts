@@ -14,7 +14,7 @@
  *
  * After a crash at any point, src/data/volumes/plan-volumes.ts derives the remaining steps from the ledger and the
  * disk: activate a received copy, return a volume whose copy is missing, or release an abandoned hold.
- * volume-keeper.ts runs them.
+ * keep-volumes.ts runs them.
  *
  * A restore unpacks a copy, then moves the volume to that copy on the same peer. A backup only holds and packs, and
  * a running database server needs no hold (agent/data/databases/online-backup.ts). A
@@ -39,13 +39,14 @@ import type {
   VolumeStatus,
   VolumeRestores,
 } from '../../../src/interfaces/volumes.ts';
+import type { KeptChore } from '../../lib/chores/chore-types.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import { anyReply, withReply, type PeerService } from '../../lib/peer-service/service.ts';
 import { blobIdShape, idShape } from '../../lib/peer-service/shapes.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { COPY_MS, VolumeCopying, type VolumeCopyingParts } from './volume-copying.ts';
-import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
+import { keepVolumes, type KeeperParts } from './keep-volumes.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 
 /** Short because a user is waiting for the response. */
@@ -87,7 +88,7 @@ const volumeService: PeerService<Request> = {
 };
 
 type Parts = Omit<VolumeCopyingParts, 'send' | 'give' | 'keep'> &
-  Pick<VolumeKeeperParts, 'stored' | 'chores' | 'log' | 'mirrorEngine'> & {
+  Pick<KeeperParts, 'stored' | 'chores' | 'log' | 'mirrorEngine'> & {
     readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve' | 'self' | 'isConnected'>;
     readonly tasks: Tasks;
     /** Other live peers that hold a blob. */
@@ -96,15 +97,13 @@ type Parts = Omit<VolumeCopyingParts, 'send' | 'give' | 'keep'> &
 
 /** Forwards each volume operation to the peer that has the volume. */
 export class AgentVolumes implements Volumes {
-  readonly keeper: VolumeKeeper;
   readonly #parts: Parts;
   readonly #copying: VolumeCopying;
   readonly #busy = new Set<VolumeId>();
+  #keeper: KeptChore | undefined;
 
   constructor(parts: Parts) {
-    const busy = this.#busy;
     this.#parts = parts;
-    this.keeper = new VolumeKeeper({ ...parts, busy });
     const send = async (
       to: PeerId,
       { app, volume }: VolumeRef,
@@ -116,8 +115,12 @@ export class AgentVolumes implements Volumes {
     const give = async (to: PeerId, { app, volume }: VolumeRef, blob: BlobId): Promise<void> => {
       await this.#ask(to, { do: 'keep', app, volume, archive: blob }, COPY_MS, anyReply);
     };
-    const keep = (): void => this.keeper.look();
-    this.#copying = new VolumeCopying({ ...parts, send, give, keep }, busy);
+    const keep = (): void => this.#keeper?.wake();
+    this.#copying = new VolumeCopying({ ...parts, send, give, keep }, this.#busy);
+  }
+
+  start(): void {
+    this.#keeper = keepVolumes({ ...this.#parts, busy: this.#busy });
   }
 
   /** Starts serving other peers. Call once the agent is ready for requests. */

@@ -8,7 +8,7 @@ import { verifyTarget } from '../../../agent/data/volumes/verify-move.ts';
 import { VolumeCopying } from '../../../agent/data/volumes/volume-copying.ts';
 import { VolumeFolders } from '../../../agent/data/volumes/volume-folders.ts';
 import { testChores } from '../../helpers/chores.ts';
-import { VolumeKeeper } from '../../../agent/data/volumes/volume-keeper.ts';
+import { keepVolumes } from '../../../agent/data/volumes/keep-volumes.ts';
 import { VolumeRestoring } from '../../../agent/data/volumes/volume-restoring.ts';
 import { VolumeWork } from '../../../agent/data/volumes/volume-work.ts';
 import type { PeerFacts, Verdict } from '../../../src/facts.ts';
@@ -77,7 +77,7 @@ async function host() {
   const reconcile = async () => {
     const end = new AbortController();
     const chores = testChores({ closing: end.signal });
-    new VolumeKeeper({ ...parts, chores } as never).start();
+    keepVolumes({ ...parts, chores } as never);
     await chores.settled();
     end.abort();
   };

@@ -43,7 +43,7 @@ class Host {
     );
   }
 
-  /** Runs one step like `VolumeKeeper`. With `isCut`, crashes between changing the disk and writing to the ledger. */
+  /** Runs one step like `keepVolumes`. With `isCut`, crashes between changing the disk and writing to the ledger. */
   keep(isCut = false): void {
     const [step] = this.steps();
     if (step === undefined) return;
