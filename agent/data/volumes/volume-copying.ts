@@ -10,7 +10,7 @@ import type { VolumeBackup, VolumeRef, VolumeStatus, FillFolder } from '../../..
 import { packVolume, storeTar, unpackVolume } from './volume-archive.ts';
 import type { VolumeFolders } from './volume-folders.ts';
 import { VolumeRestoring } from './volume-restoring.ts';
-import { VolumeWork, type VolumeWorkParts } from './volume-work.ts';
+import type { VolumeWorkParts, VolumeWork } from './volume-work.ts';
 import type { Replicas } from '../../../src/interfaces/replicas.ts';
 import { moveVolume } from './move-volume.ts';
 import { movedTogether } from '../../../src/data/volumes/move-rules.ts';
@@ -25,16 +25,17 @@ const SEND_AGAIN_MS = 2_000;
 /** The author of commands that the agent issues itself. */
 const SELF = { user: 'kith', request: null } as const;
 
+/** Asks another peer to fetch an archive from this peer, and to store it or unpack it as `copy`. */
+export type Delivery = VolumeRef & { readonly archive: BlobId } & Purpose;
+type Purpose = { readonly do: 'keep' } | { readonly do: 'receive'; readonly copy: string };
+
 export type VolumeCopyingParts = VolumeWorkParts & {
   readonly folders: VolumeFolders;
   readonly blobs: Blobs;
   /** A consistent tar archive that needs no hold. Null if the volume's dynos cannot make one. */
   readonly onlineBackup: (ref: VolumeRef, signal: AbortSignal) => Promise<AsyncIterable<Uint8Array> | null>;
   readonly replicas: Pick<Replicas, 'switchTo'>;
-  /** Asks another peer to fetch an archive from this peer and unpack it. */
-  readonly send: (to: PeerId, ref: VolumeRef, copy: string, archive: BlobId) => Promise<void>;
-  /** Asks another peer to fetch an archive from this peer and store it. */
-  readonly give: (to: PeerId, ref: VolumeRef, archive: BlobId) => Promise<void>;
+  readonly send: (to: PeerId, request: Delivery) => Promise<unknown>;
 };
 
 /**
@@ -49,10 +50,10 @@ export class VolumeCopying {
   readonly #backups = new Map<VolumeId, AbortController>();
   readonly #receiving = new Map<string, Promise<string>>();
 
-  constructor(parts: VolumeCopyingParts, busy: Set<VolumeId>) {
+  constructor(parts: VolumeCopyingParts, work: VolumeWork) {
     this.#parts = parts;
-    this.#work = new VolumeWork(parts, busy);
-    this.restores = new VolumeRestoring(parts, this.#work);
+    this.#work = work;
+    this.restores = new VolumeRestoring(parts, work);
   }
 
   move(ref: VolumeRef, to: PeerId, mustBeDue?: () => Promise<void>): Promise<void> {
@@ -73,16 +74,11 @@ export class VolumeCopying {
   }
 
   async #movePacked(ref: VolumeRef, to: PeerId): Promise<void> {
-    const { localPeer, send } = this.#parts;
+    const { localPeer } = this.#parts;
     const copy = newCopy();
     await this.#work.held(ref, 'move', async (volume, hold) => {
-      const archive = await this.#pack(volume);
-      try {
-        this.#work.say(ref.volume, 'sending');
-        await this.#send(() => send(to, ref, copy, archive.archive));
-      } finally {
-        await this.drop(archive.archive);
-      }
+      const { archive } = await this.#pack(volume);
+      await this.#send(to, { do: 'receive', ...ref, copy, archive }).finally(() => this.drop(archive));
       const place = { peer: to, copy };
       await localPeer.command({ type: 'volume.move', ...ref, by: localPeer.self, hold, to: place }, SELF);
     });
@@ -108,17 +104,11 @@ export class VolumeCopying {
   /** Creates a backup and stores it on the peer `to`. The hold on the dynos is released before the transfer. */
   store(ref: VolumeRef, to: PeerId): Promise<BackupId> {
     return this.#work.alone(ref, `store ${to}`, async () => {
-      const { localPeer, give } = this.#parts;
+      const { localPeer } = this.#parts;
       await this.#work.reached(to, `Cannot back up volume "${this.#work.must(ref).volume.name}"`);
       const { archive, bytes } = await this.#backUp(ref);
-      if (to !== localPeer.self) {
-        try {
-          this.#work.say(ref.volume, 'sending');
-          await this.#send(() => give(to, ref, archive));
-        } finally {
-          await this.drop(archive);
-        }
-      }
+      if (to !== localPeer.self)
+        await this.#send(to, { do: 'keep', ...ref, archive }).finally(() => this.drop(archive));
       const backup = randomBytes(4).toString('hex') as BackupId;
       const kept = { peer: to, archive, bytes };
       await localPeer.command({ type: 'volume.backup', ...ref, backup, kept }, SELF);
@@ -138,16 +128,11 @@ export class VolumeCopying {
   }
 
   /** Fetches and unpacks a copy in preparation for a move. Duplicate requests share one transfer. */
-  async receive(
-    { volume }: Pick<VolumeRef, 'volume'>,
-    copy: string,
-    archive: BlobId,
-    from: readonly PeerId[],
-  ): Promise<void> {
+  async receive(volume: VolumeId, copy: string, archive: BlobId, from: PeerId): Promise<void> {
     const done =
       this.#receiving.get(copy) ??
       this.restores
-        .stage(volume, this.#filesIn(archive, from), copy)
+        .stage(volume, this.#filesIn(archive, [from]), copy)
         .finally(() => this.#receiving.delete(copy));
     this.#receiving.set(copy, done);
     await done;
@@ -218,10 +203,11 @@ export class VolumeCopying {
    * Retries the request after a broken connection, so that the volume need not be packed again. The receiver keeps a
    * copy that has already arrived.
    */
-  async #send(send: () => Promise<void>): Promise<void> {
+  async #send(to: PeerId, request: Delivery): Promise<void> {
+    this.#work.say(request.volume, 'sending');
     for (let attempt = 1; ; attempt += 1) {
       try {
-        await send();
+        await this.#parts.send(to, request);
         return;
       } catch (error) {
         const isBroken = error instanceof PlatformError && error.code === 'unavailable';

@@ -24,22 +24,22 @@ export type VolumeWorkParts = {
   readonly isUsed: (volume: VolumeId) => boolean;
   /** A local one-off dyno that uses the volume, or null. */
   readonly oneOffWith: (volume: VolumeId) => { readonly app: AppId; readonly name: string } | null;
-  /** Called after each operation, so that `keepVolumes` finishes any cleanup. */
-  readonly keep: () => void;
   readonly closing: AbortSignal;
 };
 
 /** Coordinates operations on this peer's volumes: allows one per volume at a time, stops dynos, and tracks progress. */
 export class VolumeWork {
-  readonly #parts: VolumeWorkParts;
   /** Volumes with an operation in progress. `keepVolumes` skips them. */
-  readonly #busy: Set<VolumeId>;
+  readonly busy = new Set<VolumeId>();
+  readonly #parts: VolumeWorkParts;
+  readonly #onDone: () => void;
   readonly #running = new Map<VolumeId, { readonly key: string; readonly done: Promise<unknown> }>();
   readonly #doing = new Map<VolumeId, string>();
 
-  constructor(parts: VolumeWorkParts, busy: Set<VolumeId>) {
+  /** @param onDone is called after each operation, so that `keepVolumes` finishes any cleanup */
+  constructor(parts: VolumeWorkParts, onDone: () => void) {
     this.#parts = parts;
-    this.#busy = busy;
+    this.#onDone = onDone;
   }
 
   /** The progress text of the volume's current operation, or null. */
@@ -73,7 +73,7 @@ export class VolumeWork {
         hint: `Try again when \`kith volumes:info ${name} -a APP\` shows that the copy has finished`,
       });
     }
-    this.#busy.add(ref.volume);
+    this.busy.add(ref.volume);
     const done = work();
     this.#running.set(ref.volume, { key, done });
     try {
@@ -81,9 +81,9 @@ export class VolumeWork {
     } finally {
       this.#running.delete(ref.volume);
       this.say(ref.volume, null);
-      this.#busy.delete(ref.volume);
+      this.busy.delete(ref.volume);
       // Clean up any unreleased hold or obsolete copy.
-      this.#parts.keep();
+      this.#onDone();
     }
   }
 

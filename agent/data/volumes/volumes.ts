@@ -28,7 +28,6 @@
 import { addAbortListener } from 'node:events';
 import { z } from 'zod';
 import { peerRef } from '../../../src/api/peer-names.ts';
-import { notFound } from '../../../src/errors.ts';
 import type { AppId, BackupId, BlobId, PeerId, VolumeId } from '../../../src/ids.ts';
 import { assertNever } from '../../../src/step.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
@@ -45,9 +44,10 @@ import { serve } from '../../lib/peer-service/serve.ts';
 import { anyReply, withReply, type PeerService } from '../../lib/peer-service/service.ts';
 import { blobIdShape, idShape } from '../../lib/peer-service/shapes.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
-import { COPY_MS, VolumeCopying, type VolumeCopyingParts } from './volume-copying.ts';
+import { COPY_MS, VolumeCopying, type VolumeCopyingParts, type Delivery } from './volume-copying.ts';
 import { keepVolumes, type KeeperParts } from './keep-volumes.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { VolumeWork } from './volume-work.ts';
 
 /** Short because a user is waiting for the response. */
 const STATUS_MS = 5_000;
@@ -87,7 +87,7 @@ const volumeService: PeerService<Request> = {
   reply: anyReply,
 };
 
-type Parts = Omit<VolumeCopyingParts, 'send' | 'give' | 'keep'> &
+type Parts = Omit<VolumeCopyingParts, 'send'> &
   Pick<KeeperParts, 'stored' | 'chores' | 'log' | 'mirrorEngine'> & {
     readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve' | 'self' | 'isConnected'>;
     readonly tasks: Tasks;
@@ -98,29 +98,20 @@ type Parts = Omit<VolumeCopyingParts, 'send' | 'give' | 'keep'> &
 /** Forwards each volume operation to the peer that has the volume. */
 export class AgentVolumes implements Volumes {
   readonly #parts: Parts;
+  readonly #work: VolumeWork;
   readonly #copying: VolumeCopying;
-  readonly #busy = new Set<VolumeId>();
   #keeper: KeptChore | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    const send = async (
-      to: PeerId,
-      { app, volume }: VolumeRef,
-      asCopy: string,
-      blob: BlobId,
-    ): Promise<void> => {
-      await this.#ask(to, { do: 'receive', app, volume, copy: asCopy, archive: blob }, COPY_MS, anyReply);
-    };
-    const give = async (to: PeerId, { app, volume }: VolumeRef, blob: BlobId): Promise<void> => {
-      await this.#ask(to, { do: 'keep', app, volume, archive: blob }, COPY_MS, anyReply);
-    };
-    const keep = (): void => this.#keeper?.wake();
-    this.#copying = new VolumeCopying({ ...parts, send, give, keep }, this.#busy);
+    const send = (to: PeerId, request: Delivery): Promise<unknown> =>
+      this.#ask(to, request, COPY_MS, anyReply);
+    this.#work = new VolumeWork(parts, () => this.#keeper?.wake());
+    this.#copying = new VolumeCopying({ ...parts, send }, this.#work);
   }
 
   start(): void {
-    this.#keeper = keepVolumes({ ...this.#parts, busy: this.#busy });
+    this.#keeper = keepVolumes({ ...this.#parts, busy: this.#work.busy });
   }
 
   /** Starts serving other peers. Call once the agent is ready for requests. */
@@ -129,9 +120,7 @@ export class AgentVolumes implements Volumes {
   }
 
   async move({ app, volume }: VolumeRef, to: PeerId): Promise<void> {
-    const owner = this.#owner({ app, volume });
-    if (owner === null) await this.#copying.moveForUser({ app, volume }, to);
-    else await this.#ask(owner, { do: 'move', app, volume, to }, MOVE_MS, anyReply);
+    await this.#askOwner({ do: 'move', app, volume, to }, MOVE_MS, anyReply);
   }
 
   /**
@@ -143,7 +132,7 @@ export class AgentVolumes implements Volumes {
   }
 
   isBusy(volume: VolumeId): boolean {
-    return this.#busy.has(volume);
+    return this.#work.busy.has(volume);
   }
 
   async backup({ app, volume }: VolumeRef, cancelled = new AbortController().signal): Promise<VolumeBackup> {
@@ -166,39 +155,23 @@ export class AgentVolumes implements Volumes {
   }
 
   async restore({ app, volume }: VolumeRef, blob: BlobId): Promise<void> {
-    const owner = this.#owner({ app, volume });
-    if (owner === null) await this.#copying.restore({ app, volume }, blob, [this.#parts.mesh.self]);
-    else await this.#ask(owner, { do: 'restore', app, volume, archive: blob }, COPY_MS, anyReply);
+    await this.#askOwner({ do: 'restore', app, volume, archive: blob }, COPY_MS, anyReply);
   }
 
   async store({ app, volume }: VolumeRef, to: PeerId): Promise<BackupId> {
-    const owner = this.#owner({ app, volume });
-    if (owner === null) return this.#copying.store({ app, volume }, to);
-    return (await this.#ask(owner, { do: 'store', app, volume, to }, COPY_MS, storedShape)).backup;
+    return (await this.#askOwner({ do: 'store', app, volume, to }, COPY_MS, storedShape)).backup;
   }
 
   async restoreBackup({ app, volume }: VolumeRef, blob: BlobId): Promise<void> {
-    const owner = this.#owner({ app, volume });
-    if (owner === null) await this.#copying.restore({ app, volume }, blob, this.#parts.holders(blob));
-    else
-      await this.#ask(
-        owner,
-        { do: 'restore', app, volume, archive: blob, from: 'holders' },
-        COPY_MS,
-        anyReply,
-      );
+    await this.#askOwner({ do: 'restore', app, volume, archive: blob, from: 'holders' }, COPY_MS, anyReply);
   }
 
-  async status({ app, volume }: VolumeRef): Promise<VolumeStatus> {
-    const owner = this.#owner({ app, volume });
-    if (owner === null) return this.#copying.status({ app, volume });
-    return this.#ask(owner, { do: 'status', app, volume }, STATUS_MS, statusShape);
+  status({ app, volume }: VolumeRef): Promise<VolumeStatus> {
+    return this.#askOwner({ do: 'status', app, volume }, STATUS_MS, statusShape);
   }
 
-  async hasFiles({ app, volume }: VolumeRef): Promise<boolean> {
-    const owner = this.#owner({ app, volume });
-    if (owner === null) return this.#copying.hasFiles({ app, volume });
-    return this.#ask(owner, { do: 'has-files', app, volume }, STATUS_MS, z.boolean());
+  hasFiles({ app, volume }: VolumeRef): Promise<boolean> {
+    return this.#askOwner({ do: 'has-files', app, volume }, STATUS_MS, z.boolean());
   }
 
   get restores(): VolumeRestores {
@@ -230,7 +203,7 @@ export class AgentVolumes implements Volumes {
         return this.#copying.restore({ app, volume }, asked.archive, givers);
       }
       case 'receive':
-        return this.#copying.receive({ volume }, asked.copy, asked.archive, [from]);
+        return this.#copying.receive(volume, asked.copy, asked.archive, from);
       case 'status':
         return this.#copying.status({ app, volume });
       default:
@@ -250,6 +223,12 @@ export class AgentVolumes implements Volumes {
     return made;
   }
 
+  async #askOwner<T>(request: Request & VolumeRef, withinMs: number, reply: z.ZodType<T>): Promise<T> {
+    const owner = this.#owner(request);
+    if (owner !== null) return this.#ask(owner, request, withinMs, reply);
+    return reply.parse(await this.#answer(request, this.#parts.mesh.self));
+  }
+
   async #ask<Reply>(
     owner: PeerId,
     request: Request,
@@ -264,11 +243,8 @@ export class AgentVolumes implements Volumes {
   }
 
   /** The peer that has the volume; null for this one. */
-  #owner({ app, volume }: VolumeRef): PeerId | null {
-    const found = this.#parts.localPeer.view().apps.get(app)?.volumes.get(volume);
-    if (found === undefined) {
-      throw notFound('volume', "Couldn't find that volume.");
-    }
-    return writerOf(found) === this.#parts.mesh.self ? null : writerOf(found);
+  #owner(volume: VolumeRef): PeerId | null {
+    const writer = writerOf(this.#work.must(volume).volume);
+    return writer === this.#parts.mesh.self ? null : writer;
   }
 }

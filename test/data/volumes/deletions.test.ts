@@ -57,14 +57,11 @@ async function host() {
     ...stage.parts,
     folders,
     blobs: new FileBlobs(join(dir, 'blobs')),
-    busy: new Set<VolumeId>(),
     stored: async () => {},
     send: async () => {},
-    give: async () => {},
     onlineBackup: async () => null,
     isUsed: (): boolean => false,
     oneOffWith: (): object | null => null,
-    keep: () => {},
     mirrorEngine: { held: (): object[] => [] },
     mirrors: {
       barFailover: async (): Promise<boolean> => true,
@@ -73,11 +70,11 @@ async function host() {
       feed: () => ({ round, sentBytes: () => 0, [Symbol.asyncDispose]: async () => {} }),
     },
   };
-  const work = new VolumeWork(parts as never, parts.busy);
+  const work = new VolumeWork(parts as never, () => {});
   const reconcile = async () => {
     const end = new AbortController();
     const chores = testChores({ closing: end.signal });
-    keepVolumes({ ...parts, chores } as never);
+    keepVolumes({ ...parts, busy: work.busy, chores } as never);
     await chores.settled();
     end.abort();
   };
@@ -91,7 +88,7 @@ async function host() {
     round,
     verifyCopy,
     restores: new VolumeRestoring(parts, work),
-    copying: new VolumeCopying(parts as never, parts.busy),
+    copying: new VolumeCopying(parts as never, work),
     move: () => moveLive(parts as never, work, [REF], B),
     content: () => readFileSync(join(folders.path(VOLUME, stage.volume().place.copy), 'file'), 'utf8'),
     count: (folder: string) => readdirSync(join(root, folder)).length,
@@ -99,9 +96,9 @@ async function host() {
     sweepAfter: async (days: number) => {
       await folders.sweep(performance.now() - days * DAY_MS);
       // Only the sweep is under test.
-      parts.busy.add(VOLUME);
+      work.busy.add(VOLUME);
       await reconcile();
-      parts.busy.delete(VOLUME);
+      work.busy.delete(VOLUME);
     },
   };
 }
@@ -119,10 +116,10 @@ test('a folder goes to the trash only once the op for that is on disk', async ()
 });
 
 test('a folder stays if work on its volume begins after the plan', async () => {
-  const { ledger, parts, folders, reconcile } = await host();
+  const { work, ledger, parts, folders, reconcile } = await host();
   await folders.take(VOLUME, AT_B.copy, true);
   ledger.run({ type: 'volume.destroy', ...REF });
-  parts.stored = async () => void parts.busy.add(VOLUME);
+  parts.stored = async () => void work.busy.add(VOLUME);
   await reconcile();
   expect(folders.held()).toMatchObject([{ copy: AT_B.copy }]);
 });
@@ -338,7 +335,7 @@ test('the ledger refuses a handover under another hold, from another copy, or to
 test('neither a move nor a backup is recorded unless the other host has the archive', async () => {
   const { ledger, parts, report, copying, volume } = await host();
   report(B, { format: 1 });
-  Object.assign(parts, { send: fail, give: fail });
+  Object.assign(parts, { send: fail });
   await expect(copying.move(REF, B)).rejects.toThrow('It failed');
   await expect(copying.store(REF, B)).rejects.toThrow('It failed');
   expect([volume().place, ledger.app().backups.size]).toEqual([AT_A, 0]);
