@@ -7,7 +7,7 @@ import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import type { VolumeBackup, VolumeRef, VolumeStatus, FillFolder } from '../../../src/interfaces/volumes.ts';
-import { packVolume, storeTar, unpackVolume } from './volume-archive.ts';
+import { storeTar, unpackVolume, volumeTar } from './volume-archive.ts';
 import type { VolumeFolders } from './volume-folders.ts';
 import { VolumeRestoring } from './volume-restoring.ts';
 import type { VolumeWorkParts, VolumeWork } from './volume-work.ts';
@@ -95,12 +95,6 @@ export class VolumeCopying {
     this.#backups.get(volume)?.abort(new PlatformError('conflict', 'The backup was cancelled'));
   }
 
-  /** Throws to end a cancelled backup. */
-  #onPacked(volume: VolumeId, bytes: number): void {
-    this.#backups.get(volume)?.signal.throwIfAborted();
-    this.#work.say(volume, `packing, ${megabytes(bytes)}`);
-  }
-
   /** Creates a backup and stores it on the peer `to`. The hold on the dynos is released before the transfer. */
   store(ref: VolumeRef, to: PeerId): Promise<BackupId> {
     return this.#work.alone(ref, `store ${to}`, async () => {
@@ -183,19 +177,24 @@ export class VolumeCopying {
   }
 
   async #backUp(ref: VolumeRef): Promise<VolumeBackup> {
-    const { onlineBackup, blobs, closing } = this.#parts;
+    const { onlineBackup, closing } = this.#parts;
     const startedAt = performance.now();
     const tar = await onlineBackup(ref, AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]));
     if (tar === null) return this.#work.held(ref, 'backup', (volume) => this.#pack(volume));
-    const onBytes = (bytes: number): void => this.#onPacked(ref.volume, bytes);
-    const { id: archive, bytes } = await storeTar(tar, blobs, onBytes);
-    return { archive, bytes, onlineMs: performance.now() - startedAt };
+    const stored = await this.#storeTar(ref.volume, tar);
+    return { ...stored, onlineMs: performance.now() - startedAt };
   }
 
-  async #pack({ id, place }: Volume): Promise<VolumeBackup> {
-    const { blobs, folders } = this.#parts;
-    const onBytes = (bytes: number): void => this.#onPacked(id, bytes);
-    const { id: archive, bytes } = await packVolume(folders.path(id, place.copy), blobs, onBytes);
+  #pack({ id, place }: Volume): Promise<VolumeBackup> {
+    return this.#storeTar(id, volumeTar(this.#parts.folders.path(id, place.copy)));
+  }
+
+  async #storeTar(volume: VolumeId, tar: AsyncIterable<Uint8Array>): Promise<VolumeBackup> {
+    const { id: archive, bytes } = await storeTar(tar, this.#parts.blobs, (readBytes) => {
+      // Throws to end a cancelled backup.
+      this.#backups.get(volume)?.signal.throwIfAborted();
+      this.#work.say(volume, `packing, ${megabytes(readBytes)}`);
+    });
     return { archive, bytes };
   }
 

@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { packVolume, unpackVolume } from '../../../agent/data/volumes/volume-archive.ts';
+import { unpackVolume, storeTar, volumeTar } from '../../../agent/data/volumes/volume-archive.ts';
 import { VolumeFolders } from '../../../agent/data/volumes/volume-folders.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import { FileBlobs } from '../../api/file-blobs.ts';
@@ -33,7 +33,7 @@ test('an archive preserves owners, modes, links, empty folders and sparse files'
   execFileSync('truncate', ['-s', '64M', join(from, 'sparse')]);
   if (isRoot) execFileSync('chown', ['1900000123:1900000123', join(from, 'count')]);
   const blobs = new FileBlobs(join(dir.path, 'blobs'));
-  const { id, bytes } = await packVolume(from, blobs, () => {});
+  const { id, bytes } = await storeTar(volumeTar(from), blobs, () => {});
   await unpackVolume(blobs.path(id), to, () => {});
   expect(bytes).toBeLessThan(1024 ** 2);
   expect(readFileSync(join(to, 'link'), 'utf8')).toBe('42');
@@ -69,7 +69,7 @@ test('unpacking removes device files and setuid bits', { tags: ['root'] }, async
   writeFileSync(join(from, 'su'), '');
   execFileSync('chmod', ['4755', join(from, 'su')]);
   const blobs = new FileBlobs(store);
-  const { id } = await packVolume(from, blobs, () => {});
+  const { id } = await storeTar(volumeTar(from), blobs, () => {});
   await unpackVolume(blobs.path(id), to, () => {});
   expect(existsSync(join(to, 'null'))).toBe(false);
   expect(statSync(join(to, 'su')).mode & 0o7777).toBe(0o755);
