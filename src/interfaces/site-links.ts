@@ -96,5 +96,5 @@ export interface SiteLinks {
   orderOf<Order>(site: SiteId, part: LinkPart<Order, unknown>): Order | null;
 
   /** Calls `handler` when a link's order, report or connection changes. */
-  onChange(handler: (site: SiteId) => void): Disposable;
+  onChange(handler: () => void): Disposable;
 }

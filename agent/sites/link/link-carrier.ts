@@ -42,7 +42,6 @@ export class LinkCarrier implements Carrier {
   readonly #dialler: Dialler;
   /** Connections that have not proved a key yet, oldest first. */
   readonly #strangers = new Set<TLSSocket>();
-  readonly #changed = new Set<SiteId>();
   readonly #announceSoon = coalesce(() => this.#announce());
   #view: View | null = null;
 
@@ -53,7 +52,7 @@ export class LinkCarrier implements Carrier {
       cert: parts.tlsPair.certPem,
       ...cipherOptions(),
     });
-    this.#notebook = new Notebook(parts, (site) => this.#onChange(site));
+    this.#notebook = new Notebook(parts, this.#announceSoon);
     this.#trust = new Trust(parts, this.#notebook);
     this.#sessions = new Sessions(parts, this.#notebook, this.#trust);
     this.#dialler = new Dialler(parts, this.#notebook, this.#trust, this.#sessions);
@@ -159,24 +158,17 @@ export class LinkCarrier implements Carrier {
   #compare(before: Sites | undefined, after: Sites | undefined): void {
     for (const [site, link] of after?.links ?? []) {
       const was = before?.links.get(site);
-      if (was !== link) this.#onChange(site);
+      if (was !== link) this.#announceSoon();
       // The last refusal was about another invite.
       if (before !== undefined && was?.ticket !== link.ticket && link.side === 'site')
         this.#notebook.write(site, 'attempt', {});
     }
-    for (const site of before?.links.keys() ?? []) if (after?.links.has(site) !== true) this.#onChange(site);
-  }
-
-  #onChange(site: SiteId): void {
-    this.#changed.add(site);
-    this.#announceSoon();
+    for (const site of before?.links.keys() ?? []) if (after?.links.has(site) !== true) this.#announceSoon();
   }
 
   #announce(): void {
     const { siteLinks, tasks, closing } = this.#parts;
-    const sites = closing.aborted ? [] : [...this.#changed];
-    this.#changed.clear();
-    for (const handler of siteLinks.handlers)
-      tasks.run('follow a change of a site', async () => sites.forEach((site) => handler(site)));
+    if (closing.aborted) return;
+    for (const handler of siteLinks.handlers) tasks.run('follow a change of a site', async () => handler());
   }
 }

@@ -34,7 +34,7 @@ const thisMonth = (): string => new Date().toISOString().slice(0, 7);
 
 export class Notebook {
   readonly #parts: LinkParts;
-  readonly #onNews: (site: SiteId) => void;
+  readonly #onNews: () => void;
   readonly #notes = new Map<SiteId, Note>();
   readonly #holders = new Map<SiteId, Map<PeerId, number>>();
   readonly #followers = new Set<(site: SiteId) => void>();
@@ -42,7 +42,7 @@ export class Notebook {
   #saving: KeptChore | null = null;
   #isSaved = true;
 
-  constructor(parts: LinkParts, onNews: (site: SiteId) => void) {
+  constructor(parts: LinkParts, onNews: () => void) {
     this.#parts = parts;
     this.#onNews = onNews;
   }
@@ -118,7 +118,7 @@ export class Notebook {
     const bytes = Object.fromEntries(Object.entries(merged.bytes).filter(([key]) => key >= month));
     this.#notes.set(note.site, { ...merged, bytes });
     this.#isSaved = false;
-    if (merged.report !== before.report) this.#tell(note.site);
+    if (merged.report !== before.report) this.#tell();
   }
 
   #setHolder(site: SiteId, peer: PeerId, since: number | null): void {
@@ -126,13 +126,13 @@ export class Notebook {
     if ((holders.get(peer) ?? null) === since) return;
     if (since === null) holders.delete(peer);
     else this.#holders.set(site, holders.set(peer, since));
-    this.#tell(site);
+    this.#tell();
   }
 
-  #tell(site: SiteId): void {
+  #tell(): void {
     this.#saving?.wake();
     this.#changes.announce();
-    this.#onNews(site);
+    this.#onNews();
   }
 
   /** All notes, and then those that this host changes. A slow reader gets only the newest of each. */

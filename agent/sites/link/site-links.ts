@@ -56,7 +56,7 @@ export class AgentSiteLinks implements SiteLinks {
   readonly services = new Map<string, Served>();
   readonly orderMakers: Maker[] = [];
   readonly reportMakers: Maker[] = [];
-  readonly handlers = new Set<(site: SiteId) => void>();
+  readonly handlers = new Set<() => void>();
   readonly #localPeer: Pick<LocalPeer, 'view' | 'open'>;
   /** The parts of each stored order or report keep their identity. */
   readonly #parsed = new WeakMap<object, Map<AnyPart, unknown>>();
@@ -152,7 +152,7 @@ export class AgentSiteLinks implements SiteLinks {
     });
   }
 
-  onChange(handler: (site: SiteId) => void): Disposable {
+  onChange(handler: () => void): Disposable {
     this.handlers.add(handler);
     return { [Symbol.dispose]: () => void this.handlers.delete(handler) };
   }
