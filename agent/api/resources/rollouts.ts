@@ -4,6 +4,7 @@ import { rolloutEndpoints } from '../../../src/api/endpoints/rollouts.ts';
 import { rolloutResource, type RolloutResource } from '../../../src/api/sites/rollout.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { FORMAT_WITH_SITE_REPAIRS, FORMAT_WITH_SITES } from '../../../src/ledger/format.ts';
+import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import { RELEASE_TYPE } from '../../../src/ledger/releases/release-status.ts';
 import { siteVarName } from '../../../src/ledger/rollouts/rollout-secrets.ts';
 import type { RolloutPlan, Subject } from '../../../src/ledger/rollouts/rollout-types.ts';
@@ -25,7 +26,7 @@ import { SITE_APPS_MAX } from '../../../src/sites/apps/apps-part.ts';
 import { freezeApp } from '../../../src/sites/apps/freeze-app.ts';
 import { typesAtSites } from '../../../src/sites/rollouts/closing.ts';
 import { openSiteVars } from '../../../src/sites/rollouts/orders.ts';
-import { runningRelease, wantedAtSites } from '../../../src/sites/rollouts/wanted.ts';
+import { wantedAtSites } from '../../../src/sites/rollouts/wanted.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -141,7 +142,7 @@ function mustSuitSites(request: ApiRequest): void {
 }
 
 function mustHaveType(request: ApiRequest, type: string): void {
-  const types = Object.keys(runningRelease(request.app())?.slug?.processTypes ?? {}).filter(
+  const types = Object.keys(currentRelease(request.app())?.slug?.processTypes ?? {}).filter(
     (each) => each !== RELEASE_TYPE,
   );
   if (!types.includes(type))
@@ -176,7 +177,7 @@ function varsForSite(request: ApiRequest): ConfigVars {
   const { localPeer } = request.api;
   const [view, app] = [request.view(), request.app()];
   const site = mustRunApps(view, request.param('site'));
-  const release = runningRelease(app);
+  const release = currentRelease(app);
   const leaving = release ? freezeApp(view, app, release).vars : [];
   const config = new Map([...(release?.config ?? [])].filter(([key]) => leaving.includes(key)));
   const all = {

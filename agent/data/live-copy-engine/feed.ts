@@ -1,3 +1,4 @@
+import { addAbortListener } from 'node:events';
 import type { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../../src/errors.ts';
@@ -106,8 +107,7 @@ export class Feed implements MirrorFeed {
     unlessIdle,
   }: RoundOptions): Promise<RoundResult> {
     for (const each of [signal, this.#closing.signal]) each.throwIfAborted();
-    const abort = (): void => this.#link?.wire.close(signal.reason);
-    signal.addEventListener('abort', abort);
+    using _ = addAbortListener(signal, () => this.#link?.wire.close(signal.reason));
     try {
       if (unlessIdle !== undefined && (await this.#beat()))
         return { sentBytes: 0, pauseMs: 0, restMs: restAfter(0, 0) };
@@ -140,7 +140,6 @@ export class Feed implements MirrorFeed {
       if (explained.code === 'disk_full') await this.#giveUpBatches();
       throw explained;
     } finally {
-      signal.removeEventListener('abort', abort);
       this.#roundCount += 1;
       this.#rounds.announce();
     }

@@ -1,8 +1,9 @@
+import { isAlive } from '../../../src/api/survival/live-copy.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { AppId, OpId, PeerId, VolumeId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { VolumeHold, Volume } from '../../../src/ledger/volumes/volume-types.ts';
-import type { LocalPeer, PeerStatus } from '../../../src/interfaces/local-peer.ts';
+import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import type { MirrorMoves } from '../../../src/interfaces/mirrors.ts';
@@ -196,10 +197,9 @@ export class VolumeWork {
 
   /** Waits until `peer` is known to be alive, which takes a moment after this agent starts. */
   async reached(peer: PeerId, what: string): Promise<void> {
-    const status = (): PeerStatus | undefined =>
-      this.#parts.localPeer.peers().find((each) => each.peer === peer);
-    await this.until(REACHED_MS, () => status()?.verdict === 'alive', {
-      what: `${what}: its peer cannot reach "${peerRef(this.#parts.localPeer.view(), peer).name}"`,
+    const { localPeer } = this.#parts;
+    await this.until(REACHED_MS, () => isAlive(localPeer.peers(), peer), {
+      what: `${what}: its peer cannot reach "${peerRef(localPeer.view(), peer).name}"`,
       hint: 'See `kith peers`',
     });
   }

@@ -4,6 +4,7 @@ import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import type { FileRequest } from '../../../src/sites/files/file-service.ts';
 import { encodeFrame } from '../../../src/sites/files/frames.ts';
 import type { SiteFile } from '../../../src/sites/files/shipment.ts';
+import { Counter } from '../../lib/counter.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
 import type { FileCache } from './file-cache.ts';
@@ -23,7 +24,7 @@ export class FileSender {
   readonly #packs = new Map<string, Promise<Pack>>();
   readonly #sends = new Semaphore(SENDS_MAX);
   readonly #packings = new Semaphore(PACKINGS_MAX);
-  readonly #sendsBySite = new Map<SiteId, number>();
+  readonly #sendsBySite = new Counter<SiteId>();
 
   constructor(cache: FileCache) {
     this.#cache = cache;
@@ -32,21 +33,16 @@ export class FileSender {
   /** The site learns of a failure, and shows it in its report. */
   async send(site: SiteId, file: SiteFile, request: FileRequest, channel: Duplex): Promise<void> {
     const writer = new PacedWriter(channel);
-    const count = (change: number): number => {
-      const sends = (this.#sendsBySite.get(site) ?? 0) + change;
-      if (sends === 0) this.#sendsBySite.delete(site);
-      else this.#sendsBySite.set(site, sends);
-      return sends;
-    };
+    this.#sendsBySite.add(site);
     try {
-      if (count(1) > SENDS_PER_SITE_MAX)
+      if (this.#sendsBySite.get(site) > SENDS_PER_SITE_MAX)
         throw new PlatformError('rate_limit', 'this site has too many downloads');
       await this.#send(file, request, writer);
     } catch (err) {
       this.#cache.parts.log.warn({ site, blob: file.blob, err }, 'failed to send a file to a site');
       await writer.write(encodeFrame({ tag: 'failed', body: Buffer.from(messageOf(err)) }));
     } finally {
-      count(-1);
+      this.#sendsBySite.remove(site);
     }
     await writer.end();
   }

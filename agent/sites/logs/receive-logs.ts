@@ -13,6 +13,7 @@ import {
   logsService,
 } from '../../../src/sites/logs/log-service.ts';
 import { visibleText } from '../../../src/lib/text/visible-text.ts';
+import { Counter } from '../../lib/counter.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { unpackBatch } from './batch.ts';
@@ -27,28 +28,20 @@ export type ReceiveParts = { readonly siteLinks: SiteLinks; readonly logs: Logs;
 /** Adds the sites' lines to the office's log of the app, from where its log drains take them. */
 export function receiveLogs({ siteLinks, logs, view }: ReceiveParts): void {
   const turns = new Semaphore(1);
-  const arriving = new Map<SiteId, number>();
-  const count = (site: SiteId, change: number): number => {
-    const batches = (arriving.get(site) ?? 0) + change;
-    arriving.set(site, batches);
-    return batches;
-  };
+  const arriving = new Counter<SiteId>();
   siteLinks.orderWith(logsPart, ({ id }) => appsWithDrains(view(), id));
   siteLinks.serve(logsService, async (request, { id, name }, signal) => {
     const app = appsWithDrains(view(), id).find((each) => each === request.app);
     if (app === undefined) throw new PlatformError('forbidden', 'The office did not ask for this log');
     const stream = async (channel: Duplex): Promise<void> => {
-      try {
-        if (count(id, 1) > BATCHES_PER_SITE_MAX) return;
-        const packed = await readBatch(channel);
-        await turns.run(signal, async () => {
-          const lines = append(logs, app, name, packed);
-          await pause(lines === null ? INVALID_BATCH_MS : lines * MS_PER_LINE, signal);
-          if (lines !== null) channel.write('\n');
-        });
-      } finally {
-        count(id, -1);
-      }
+      using _ = arriving.hold(id);
+      if (arriving.get(id) > BATCHES_PER_SITE_MAX) return;
+      const packed = await readBatch(channel);
+      await turns.run(signal, async () => {
+        const lines = append(logs, app, name, packed);
+        await pause(lines === null ? INVALID_BATCH_MS : lines * MS_PER_LINE, signal);
+        if (lines !== null) channel.write('\n');
+      });
     };
     return { reply: {}, stream };
   });

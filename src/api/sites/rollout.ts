@@ -1,4 +1,5 @@
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { currentRelease } from '../../ledger/releases/current-release.ts';
 import {
   REASON_LENGTH_MAX,
   type Current,
@@ -25,7 +26,7 @@ import { freezeApp } from '../../sites/apps/freeze-app.ts';
 import { leftOut } from '../../sites/apps/left-out.ts';
 import { varsMarkOf } from '../../sites/rollouts/orders.ts';
 import { reportAbout, sightsOf, type Reports } from '../../sites/rollouts/sights.ts';
-import { runningRelease, wantedAtSites } from '../../sites/rollouts/wanted.ts';
+import { wantedAtSites } from '../../sites/rollouts/wanted.ts';
 import { isSettled, mustBegin, type SiteSight } from '../../sites/rollouts/waves.ts';
 import { exactDuration } from '../../lib/text/duration.ts';
 import { plainLine } from '../../lib/text/plain-text.ts';
@@ -90,7 +91,7 @@ export function rolloutResource(
   const plan = planOf(view, subject);
   const sites = sightsOf(view, links, rollout);
   const app = subject === 'kith' ? undefined : view.apps.get(subject);
-  const release = app && runningRelease(app);
+  const release = app && currentRelease(app);
   const names = (ids: readonly SiteId[]): readonly string[] =>
     appSites(view).flatMap(({ id, name }) => (ids.includes(id) ? name : []));
   return {

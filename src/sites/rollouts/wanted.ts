@@ -3,6 +3,7 @@ import { upgradeResource } from '../../api/hosts/upgrade.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { digest } from '../../ledger/codec.ts';
+import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { outcomeOf, wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
 import type { EditionFields, Subject } from '../../ledger/rollouts/rollout-types.ts';
@@ -53,14 +54,10 @@ export function wantedAtSites(view: View, peers: readonly PeerStatus[], subject:
   return { tag: 'kith', label: target.version, mark: digest(`${target.id} ${plan.attempt}`), target };
 }
 
-export function runningRelease({ current, releases }: App): Release | undefined {
-  return current === null ? undefined : releases.get(current);
-}
-
 /** The app as it is now, whether or not it may leave. */
 export function sourceOfApp(view: View, id: AppId): AppSource | Withheld {
   const app = view.apps.get(id);
-  const release = app && runningRelease(app);
+  const release = app && currentRelease(app);
   if (app === undefined || !release?.slug) return { tag: 'refused', why: 'it has no code yet' };
   const why = whyNotForSites(view, app, release);
   if (why !== null) return { tag: 'refused', why };

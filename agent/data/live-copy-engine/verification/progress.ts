@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 import type { SideName } from './pair.ts';
 import { WALK_START } from './spots.ts';
 
@@ -27,16 +28,8 @@ export function newWalk(isUrgent: boolean): NonNullable<Progress['walk']> {
 
 /** Other copies start anew. After a handover that is urgent, because the former writer's host may be about to leave. */
 export function readProgress(text: string, copies: Readonly<Record<SideName, string>>): Progress {
-  const stored = parseProgress(text);
+  const stored = progressShape().safeParse(jsonOrNull(text)).data;
   if (stored?.copies.writer === copies.writer && stored.copies.holder === copies.holder) return stored;
-  const walk = newWalk(stored !== null && stored.copies.writer !== copies.writer);
+  const walk = newWalk(stored !== undefined && stored.copies.writer !== copies.writer);
   return { copies, verifiedAt: null, bytes: 0, walk, mended: stored?.mended ?? [], damaged: [] };
-}
-
-function parseProgress(text: string): Progress | null {
-  try {
-    return progressShape().parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
 }
