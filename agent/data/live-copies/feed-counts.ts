@@ -2,8 +2,7 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId, VolumeId } from '../../../src/ids.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { askPeer, type AskingMesh } from '../../lib/peer-service/ask.ts';
-import { mirrorService, UNEXPECTED } from './mirror-service.ts';
-import type { FeedCount } from './rollback-guard.ts';
+import { mirrorService, UNEXPECTED, type FeedCount } from './mirror-service.ts';
 
 const TELL_MS = 12_000;
 

@@ -17,9 +17,12 @@ const feedCount = z.object({
   volume: refFields.volume.refine((id) => /^[0-9a-f-]{36}$/.test(id)),
   source: z.string(),
   count: z.number().int().min(0),
+  /** A holder whose own disk went back has not caught up with this count yet. */
   isBeforeRound: z.boolean().exactOptional(),
+  /** From before the round. Older agents send none. */
   lineage: lineageShape.exactOptional(),
 });
+export type FeedCount = Readonly<z.infer<typeof feedCount>>;
 
 const request = z.discriminatedUnion('do', [
   voteRequest,

@@ -32,11 +32,17 @@ import { isMadeFrom } from '../../../src/peer/work.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import { rollbackError, tellCounts } from './feed-counts.ts';
-import { RollbackGuard, type FeedCount } from './rollback-guard.ts';
+import { RollbackGuard } from './rollback-guard.ts';
 import { Feeds } from './feeds.ts';
 import type { LostFolders } from './lost-folders.ts';
 import { MirrorKeepers, type MirrorKeepersParts } from './mirror-keepers.ts';
-import { lineageShape, mirrorService, UNEXPECTED, type MirrorRequest } from './mirror-service.ts';
+import {
+  lineageShape,
+  mirrorService,
+  UNEXPECTED,
+  type MirrorRequest,
+  type FeedCount,
+} from './mirror-service.ts';
 import { MirrorUpkeep, type MirrorUpkeepParts } from './mirror-upkeep.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { FORMAT_WITH_VERIFIED_COPIES } from '../../../src/ledger/format.ts';

@@ -17,17 +17,8 @@ import { hasCode } from '../../lib/files/system-calls.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { Lineages, type LineagesParts } from './lineages.ts';
 import type { FedFolder } from './lost-folders.ts';
+import type { FeedCount } from './mirror-service.ts';
 import { readSmall, writeSmall } from './small-files.ts';
-
-export type FeedCount = {
-  readonly volume: VolumeId;
-  readonly source: string;
-  readonly count: number;
-  /** A holder whose own disk went back has not caught up with this count yet. */
-  readonly isBeforeRound?: boolean;
-  /** From before the round. Older agents send none. */
-  readonly lineage?: Lineage;
-};
 
 type Shown = FedFolder & { readonly lineage: Lineage };
 
