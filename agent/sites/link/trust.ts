@@ -111,12 +111,11 @@ export class Trust {
   }
 
   /** The other cluster has ended the link. The office only notes that, because a site has no say in its ledger. */
-  async ended(site: SiteId): Promise<null> {
+  async ended(site: SiteId): Promise<void> {
     const { localPeer } = this.#parts;
     if (findLink(localPeer.view(), site)?.side === 'site')
       await localPeer.command({ type: 'site.set', site, fields: { isEnded: true } }, BY_KITH);
     else this.#notebook.write(site, 'seen', { lastAt: Date.now(), hasLeft: true });
-    return null;
   }
 
   async #judge(link: Link, proven: Proven): Promise<Verdict> {

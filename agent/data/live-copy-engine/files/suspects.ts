@@ -138,15 +138,14 @@ export class Suspects implements Disposable {
     if (this.#polled.size > POLLED_MAX) this.#polled.delete(oldest);
   }
 
-  /** Returns whether the watch is new. */
-  watch({ id, kind }: Node, handle: number): boolean {
+  watch({ id, kind }: Node, handle: number): void {
     const isFolder = kind === 'folder';
-    if (this.#inotify === null || this.#watches.has(id)) return false;
-    if (!isFolder && fileWatches >= FILE_WATCHES_MAX) return false;
+    if (this.#inotify === null || this.#watches.has(id)) return;
+    if (!isFolder && fileWatches >= FILE_WATCHES_MAX) return;
     const watch = this.#inotify.add(handle);
     if (watch === null) {
       if (isFolder) this.#unwatchedFolders.add(id);
-      return false;
+      return;
     }
     this.#unwatchedFolders.delete(id);
     this.#release(watch);
@@ -156,7 +155,6 @@ export class Suspects implements Disposable {
       this.#watchedFiles.add(id);
       fileWatches += 1;
     }
-    return true;
   }
 
   forget(id: number): void {
