@@ -29,6 +29,7 @@ import { areCountsFrozen, inheritsLineage, type Lineage } from '../../../src/dat
 import { mirrorStatus } from '../../../src/lib/reports/mirror-status.ts';
 import { afterFailedPrefetch } from '../../../src/peer/mirror-moves.ts';
 import { isMadeFrom } from '../../../src/peer/work.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import { rollbackError, tellCounts } from './feed-counts.ts';
@@ -55,8 +56,6 @@ import { hasMissedProbe } from '../../../src/hosts/membership/missed-probe.ts';
 const WORK_MS = 3_600_000;
 const VOTE_MS = 15_000;
 const PREPARE_AGAIN = { firstMs: 1_000, maxMs: 30_000 };
-/** The author of commands that the agent issues itself. */
-const SELF = { user: 'kith', request: null } as const;
 
 type Parts = MirrorKeepersParts &
   MirrorUpkeepParts & {
@@ -241,10 +240,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     }
     if (request.do === 'wish') {
       const { do: _, ...fields } = request;
-      return this.#parts.localPeer.command(
-        { type: 'volume.mirror', ...fields },
-        { user: 'kith', request: null },
-      );
+      return this.#parts.localPeer.command({ type: 'volume.mirror', ...fields }, BY_KITH);
     }
     if (request.do === 'reached') return this.#mustHaveReached(request, from);
     if (request.do === 'promote') return this.#promoteHere(request);
@@ -335,7 +331,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     );
     if (!command.parts.some(({ volume }) => volume === ref.volume))
       throw this.#failure(ref, 'its live copy is not complete');
-    await localPeer.command(command, SELF);
+    await localPeer.command(command, BY_KITH);
   }
 
   #find(id: VolumeId): Volume | null {

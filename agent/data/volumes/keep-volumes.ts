@@ -9,6 +9,7 @@ import {
   type VolumeStep,
 } from '../../../src/data/volumes/plan-volumes.ts';
 import { assertNever } from '../../../src/step.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { UNTIL_STUCK, type KeptChore } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import type { VolumeFolders } from './volume-folders.ts';
@@ -16,8 +17,6 @@ import type { MirrorEngine } from '../../../src/interfaces/mirrors.ts';
 
 const AGAIN = { firstMs: 1_000, maxMs: 15_000 };
 const SWEEP_EVERY_MS = 3_600_000;
-/** The author of commands that the agent issues itself. */
-const SELF = { user: 'kith', request: null } as const;
 
 export type KeeperParts = {
   readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers' | 'command' | 'trashTime'>;
@@ -104,16 +103,16 @@ async function perform(parts: KeeperParts, step: VolumeStep): Promise<unknown> {
       if (completeMirrors(parts).some((mirror) => mirror.copy === copy))
         await folders.exchange(volume, copy, (path) => mirrorEngine.take(volume, path));
       else await folders.take(volume, copy, isNew);
-      return localPeer.command({ type: 'volume.ready', app, volume, by: self, copy }, SELF);
+      return localPeer.command({ type: 'volume.ready', app, volume, by: self, copy }, BY_KITH);
     }
     case 'adopt': {
       const { source, copy } = step;
       return folders.exchange(volume, source, (path) => mirrorEngine.adopt({ volume, source, copy }, path));
     }
     case 'return':
-      return localPeer.command({ type: 'volume.return', app: step.app, volume, by: self }, SELF);
+      return localPeer.command({ type: 'volume.return', app: step.app, volume, by: self }, BY_KITH);
     case 'release':
-      return localPeer.command({ type: 'volume.hold', app: step.app, volume, by: self, why: null }, SELF);
+      return localPeer.command({ type: 'volume.hold', app: step.app, volume, by: self, why: null }, BY_KITH);
     case 'retrieve':
       return folders.retrieve(volume, step.copy);
     case 'erase':

@@ -8,6 +8,7 @@ import { mirrorOf } from '../../../src/ledger/volumes/holders.ts';
 import { blobsToRun } from '../../../src/peer/mirror-moves.ts';
 import { mustBeMovable } from '../../../src/data/volumes/move-rules.ts';
 import { PauseError } from '../../../src/interfaces/pause-error.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import type { VolumeWork, VolumeWorkParts } from './volume-work.ts';
 import { verifySource, verifyTarget } from './verify-move.ts';
@@ -25,8 +26,6 @@ const STOPPED_ATTEMPTS = 3;
 const PAUSE_ATTEMPTS = 2;
 const AGAIN_MS = 2_000;
 const SAY_MS = 250;
-/** The author of commands that the agent issues itself. */
-const SELF = { user: 'kith', request: null } as const;
 
 type Rounds = Pick<MoveFeed, 'round' | 'sentBytes'>;
 
@@ -89,7 +88,7 @@ export async function moveLive(
       hold: holdOf(part),
       handover: { cause: 'switch' } as const,
     }));
-    await localPeer.command({ type: 'volume.handOver', to, parts: handed }, SELF);
+    await localPeer.command({ type: 'volume.handOver', to, parts: handed }, BY_KITH);
   });
 }
 

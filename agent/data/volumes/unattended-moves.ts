@@ -20,6 +20,7 @@ import {
   type HomeWatch,
 } from '../../../src/data/volumes/plan-returns.ts';
 import { interruptedApps, type HomeSight } from '../../../src/data/volumes/why-away.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import type { AgentVolumes } from './volumes.ts';
@@ -29,8 +30,6 @@ const AGAIN = { firstMs: 3_000, maxMs: 10 * 60_000 };
 const LOOK_MS = 2_000;
 /** How soon a return looks again for the end of a backup. That asks all peers. */
 const DEFER_MS = 20_000;
-/** The author of commands that the agent issues itself. */
-const SELF = { user: 'kith', request: null } as const;
 
 const drainMovesIn = remembered(drainMoves);
 
@@ -180,7 +179,7 @@ export class UnattendedMoves {
   async #record(command: Command): Promise<void> {
     const { localPeer, log } = this.#parts;
     await localPeer
-      .command(command, SELF)
+      .command(command, BY_KITH)
       .catch((err: unknown) => log.debug({ err }, 'failed to record a home'));
   }
 

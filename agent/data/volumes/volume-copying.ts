@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PlatformError } from '../../../src/errors.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { folderBytes } from '../lib/folder-size.ts';
 import type { BackupId, BlobId, PeerId, VolumeId } from '../../../src/ids.ts';
 import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
@@ -22,8 +23,6 @@ export const COPY_MS = 6 * 3_600_000;
 const MEASURE_MS = 3_000;
 const SEND_ATTEMPTS = 3;
 const SEND_AGAIN_MS = 2_000;
-/** The author of commands that the agent issues itself. */
-const SELF = { user: 'kith', request: null } as const;
 
 /** Asks another peer to fetch an archive from this peer, and to store it or unpack it as `copy`. */
 export type Delivery = VolumeRef & { readonly archive: BlobId } & Purpose;
@@ -68,7 +67,7 @@ export class VolumeCopying {
     } finally {
       for (const owned of movedTogether(localPeer.view(), this.#work.must(ref))) {
         const record = writerOf(owned.volume) === to ? choiceRecord(owned, to) : null;
-        if (record !== null) await localPeer.command(record, SELF);
+        if (record !== null) await localPeer.command(record, BY_KITH);
       }
     }
   }
@@ -80,7 +79,7 @@ export class VolumeCopying {
       const { archive } = await this.#pack(volume);
       await this.#send(to, { do: 'receive', ...ref, copy, archive }).finally(() => this.drop(archive));
       const place = { peer: to, copy };
-      await localPeer.command({ type: 'volume.move', ...ref, by: localPeer.self, hold, to: place }, SELF);
+      await localPeer.command({ type: 'volume.move', ...ref, by: localPeer.self, hold, to: place }, BY_KITH);
     });
   }
 
@@ -105,7 +104,7 @@ export class VolumeCopying {
         await this.#send(to, { do: 'keep', ...ref, archive }).finally(() => this.drop(archive));
       const backup = randomBytes(4).toString('hex') as BackupId;
       const kept = { peer: to, archive, bytes };
-      await localPeer.command({ type: 'volume.backup', ...ref, backup, kept }, SELF);
+      await localPeer.command({ type: 'volume.backup', ...ref, backup, kept }, BY_KITH);
       return backup;
     });
   }

@@ -8,6 +8,7 @@ import type {
   VolumeRef,
   VolumeRestores,
 } from '../../../src/interfaces/volumes.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { mustHaveFolders, swapEntries, ownLike } from './swap-entries.ts';
 import type { VolumeFolders } from './volume-folders.ts';
 import type { VolumeWork } from './volume-work.ts';
@@ -15,9 +16,6 @@ import type { View } from '../../../src/ledger/view.ts';
 import { usersOf } from '../../../src/ledger/volumes/shares.ts';
 import { slugFor } from '../../../src/ledger/releases/type-images.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
-
-/** The author of commands that the agent issues itself. */
-const SELF = { user: 'kith', request: null } as const;
 
 type Parts = { readonly localPeer: LocalPeer; readonly folders: VolumeFolders };
 
@@ -39,9 +37,9 @@ export class VolumeRestoring implements VolumeRestores {
         await this.#work.held(ref, 'restore', async (_volume, hold) => {
           const { self } = localPeer;
           const to = { peer: self, copy };
-          await localPeer.command({ type: 'volume.move', ...ref, by: self, hold, to }, SELF);
+          await localPeer.command({ type: 'volume.move', ...ref, by: self, hold, to }, BY_KITH);
           await folders.take(ref.volume, copy, false);
-          await localPeer.command({ type: 'volume.ready', ...ref, by: self, copy }, SELF);
+          await localPeer.command({ type: 'volume.ready', ...ref, by: self, copy }, BY_KITH);
         });
       } catch (error) {
         if (this.#work.must(ref).volume.place.copy !== copy) await folders.discard(ref.volume, copy);

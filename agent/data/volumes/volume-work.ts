@@ -9,14 +9,13 @@ import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import type { MirrorMoves } from '../../../src/interfaces/mirrors.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { schedulesOf } from '../../../src/ledger/protection/opt-outs.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { within } from '../../lib/waiting/within.ts';
 
 /** Covers draining requests, the 30 s between SIGTERM and SIGKILL, and a margin. */
 const STOPPED_MS = 120_000;
 const BACKUP_WAIT_MS = 3_600_000;
 const REACHED_MS = 15_000;
-/** The author of commands that the agent issues itself. */
-const SELF = { user: 'kith', request: null } as const;
 
 export type VolumeWorkParts = {
   readonly localPeer: LocalPeer;
@@ -115,7 +114,7 @@ export class VolumeWork {
       for (const ref of refs) {
         const [hold] = await localPeer.command(
           { type: 'volume.hold', ...ref, by: localPeer.self, why },
-          SELF,
+          BY_KITH,
         );
         holds.set(ref.volume, hold);
       }
@@ -174,7 +173,7 @@ export class VolumeWork {
     const { localPeer } = this.#parts;
     const volume = localPeer.view().apps.get(ref.app)?.volumes.get(ref.volume);
     if (volume?.ready === true && writerOf(volume) === localPeer.self && volume.hold !== null)
-      await localPeer.command({ type: 'volume.hold', ...ref, by: localPeer.self, why: null }, SELF);
+      await localPeer.command({ type: 'volume.hold', ...ref, by: localPeer.self, why: null }, BY_KITH);
   }
 
   /** @throws PlatformError `timeout` */

@@ -10,6 +10,7 @@ import { archOfKey, findStack, isOwnStack, stackKey } from '../../../src/stacks.
 import { NoVariant } from '../../../src/deploys/variants/no-variant.ts';
 import { isUnderWay, mayGetVariants, missingVariants } from '../../../src/deploys/variants/plan-variants.ts';
 import { appsBehind, deployOf } from '../../../src/deploys/variants/slug-history.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { describeBlob } from './blob-content.ts';
 import type { FileCache } from './file-cache.ts';
 import type { FileParts } from './parts.ts';
@@ -91,10 +92,7 @@ async function pull(
   } = await images.pullVariant({ ...deploy, arch, print, signal });
   const variant = { id, bytes, arch, layers, processTypes };
   for (const blob of blobsOfSlug(variant)) await blobs.replicate(blob, others(), COPIES_ELSEWHERE, signal);
-  await localPeer.command(
-    { type: 'variant.set', app: app.id, key: variantKey(slug), variant },
-    { user: 'kith', request: null },
-  );
+  await localPeer.command({ type: 'variant.set', app: app.id, key: variantKey(slug), variant }, BY_KITH);
 }
 
 /** A slug's own stack comes first, because the site downloads it anyway. Few sites need a stack, so a lost one is left out. */

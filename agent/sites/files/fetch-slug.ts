@@ -20,6 +20,7 @@ import {
   type HostKind,
 } from '../../../src/sites/files/site-hosts.ts';
 import { isOwnStack } from '../../../src/stacks.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import type { FileFetcher } from './file-fetcher.ts';
 import type { FileParts } from './parts.ts';
 
@@ -56,15 +57,12 @@ export async function fetchSlug(
     return found;
   };
   if (isBuildNeedless(localPeer.view(), localPeer.peers(), plan.stacks))
-    await localPeer.command({ type: 'stack.order', order: null }, { user: 'kith', request: null });
+    await localPeer.command({ type: 'stack.order', order: null }, BY_KITH);
   for (const { key, name, blob } of plan.stacks) {
     const { id, bytes } = localOf(blob);
     // The site may have got a stack during the download.
     if (!localPeer.view().stacks.has(key))
-      await localPeer.command(
-        { type: 'stack.set', name, arch: key, blob: id, bytes },
-        { user: 'kith', request: null },
-      );
+      await localPeer.command({ type: 'stack.set', name, arch: key, blob: id, bytes }, BY_KITH);
   }
   await awaitContainers(parts, plan, signal);
   return withLocalBlobs(plan, localOf);

@@ -5,8 +5,8 @@ import { createSigner, type Signer } from '../../../src/ledger/signing.ts';
 import { needsLinkKey, removalsIn } from '../../../src/ledger/sites/link-keys.ts';
 import type { LinkKey } from '../../../src/ledger/sites/site-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 
-export const BY_KITH = { user: 'kith', request: null } as const;
 /** The name under which link keys and invites are sealed. */
 export const SEED_SEAL = 'link key';
 

@@ -6,7 +6,8 @@ import { findLink, linksOf } from '../../../src/ledger/sites/links.ts';
 import type { Link } from '../../../src/ledger/sites/site-types.ts';
 import { parseSiteInvite } from '../../../src/sites/link/invite-token.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
-import { BY_KITH, renewLinkKey, SEED_SEAL } from '../lib/link-keys.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
+import { renewLinkKey, SEED_SEAL } from '../lib/link-keys.ts';
 
 /** Whether the invite may end the link over which the cluster has been getting its apps. */
 export type IsReplaceable = (old: Link) => boolean;

@@ -12,7 +12,7 @@ import {
   PACKED_REPORT_MAX,
   REPORT,
 } from '../../../src/sites/link/messages.ts';
-import { BY_KITH } from '../lib/link-keys.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 import { within } from '../../lib/waiting/within.ts';
 import type { End, LinkParts, Session } from './link-parts.ts';

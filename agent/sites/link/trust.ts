@@ -13,7 +13,8 @@ import {
   type Refusal,
 } from '../../../src/sites/link/judge-greeting.ts';
 import { INTRODUCE, type Greeting, type Speaker, type Verdict } from '../../../src/sites/link/messages.ts';
-import { BY_KITH, mustHaveLinkKey, SEED_SEAL, signerOf } from '../lib/link-keys.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
+import { mustHaveLinkKey, SEED_SEAL, signerOf } from '../lib/link-keys.ts';
 import { exchangeVerdicts, greet } from './handshake.ts';
 import type { LinkParts, Trusted } from './link-parts.ts';
 import type { Notebook } from './notebook.ts';

@@ -18,6 +18,7 @@ import {
   type Watch,
 } from '../../../src/sites/rollouts/waves.ts';
 import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { untilNews } from './until-news.ts';
 
@@ -29,7 +30,6 @@ type Parts = {
   readonly log: Logger;
 };
 
-const BY_KITH = { user: 'kith', request: null };
 /** One command may change several settings, which belong in one edition. This also bounds the work per second. */
 const CALM_MS = 1_000;
 const IDLE_MS = 60_000;

@@ -12,6 +12,7 @@ import { subjectOfDuty } from '../../../src/ledger/rollouts/rollout-duties.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { judgeUpgrade, upgradeIdOf } from '../../../src/sites/upgrades/judge-upgrade.ts';
 import { UPGRADE_PART, type WantedUpgrade } from '../../../src/sites/upgrades/upgrade-part.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { bundleSignedPackages } from '../../lib/signed-package.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { untilNews } from './until-news.ts';
@@ -68,7 +69,7 @@ async function start(parts: Parts, due: Due, signal: AbortSignal): Promise<void>
   const still = dueUpgrade(parts, site);
   if (still?.wanted.edition !== wanted.edition || still.key !== key) return;
   const target = { id: upgradeIdOf(wanted), version: wanted.version, bundles, mayDowngrade: false };
-  await localPeer.command({ type: 'upgrade.set', target }, { user: 'kith', request: null });
+  await localPeer.command({ type: 'upgrade.set', target }, BY_KITH);
 }
 
 /** With a pinned key, the site trusts neither the office's bundle nor the version that the office states. */

@@ -14,7 +14,8 @@ import { keepBackedUp } from '../../../agent/data/backups/sites/keep-backed-up.t
 import { OfficeFolder } from '../../../agent/data/backups/sites/office-folder.ts';
 import { openDataDir } from '../../../agent/boot/data-dir.ts';
 import { takeInviteAtStart } from '../../../agent/boot/joining/take-invite.ts';
-import { BY_KITH, signerOf } from '../../../agent/sites/lib/link-keys.ts';
+import { BY_KITH } from '../../../agent/lib/by-kith.ts';
+import { signerOf } from '../../../agent/sites/lib/link-keys.ts';
 import { acceptInvite } from '../../../agent/sites/link/accept-invite.ts';
 import { Connection } from '../../../agent/sites/link/connection.ts';
 import { exchangeVerdicts, greet, type Credentials } from '../../../agent/sites/link/handshake.ts';

@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
 import { carryLinks } from '../../../agent/boot/carry-links.ts';
-import { BY_KITH } from '../../../agent/sites/lib/link-keys.ts';
+import { BY_KITH } from '../../../agent/lib/by-kith.ts';
 import { Changes } from '../../../agent/lib/waiting/changes.ts';
 import { OfficeEnd } from '../../../agent/sites/link/office-end.ts';
 import { AgentSiteLinks } from '../../../agent/sites/link/site-links.ts';

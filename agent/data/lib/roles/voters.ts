@@ -5,6 +5,7 @@ import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../../../src/interfaces/mesh.ts';
 import type { Command } from '../../../../src/ledger/command.ts';
 import { GAP_MS_MAX } from '../../../../src/data/roles/timing.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
 import { askPeer } from '../../../lib/peer-service/ask.ts';
 import type { PeerService } from '../../../lib/peer-service/service.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
@@ -13,8 +14,6 @@ import { every } from '../../../lib/waiting/timers.ts';
 
 const SEND_MS = 5_000;
 const AGAIN_MS = 1_000;
-/** The author of commands that the agent issues itself. */
-const SELF = { user: 'kith', request: null } as const;
 
 export type VotersParts = {
   readonly localPeer: LocalPeer;
@@ -86,7 +85,7 @@ export class Voters<Keeper extends Runnable> {
     this.#writing.add(key);
     tasks.run('write roles', async () => {
       try {
-        await localPeer.command(command, SELF);
+        await localPeer.command(command, BY_KITH);
         this.#failure = null;
       } catch (err) {
         if (this.#failure !== messageOf(err))
