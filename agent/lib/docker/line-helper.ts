@@ -31,17 +31,6 @@ export async function startLineHelper(engine: Engine, options: ContainerCreateOp
   }
 }
 
-/** Reads up to the line "end". */
-export async function readAnswer(lines: AsyncIterator<string>): Promise<string> {
-  let answer = '';
-  for (;;) {
-    const line = await lines.next();
-    if (line.done === true) throw new Error('the helper container has exited');
-    if (line.value === 'end') return answer;
-    answer += `${line.value}\n`;
-  }
-}
-
 function helperOf(options: ContainerCreateOptions): ContainerCreateOptions {
   // Docker's AppArmor profile hides all processes that have another profile or none, as in a privileged container.
   const profile = options.HostConfig?.PidMode === 'host' ? ['apparmor=unconfined'] : [];

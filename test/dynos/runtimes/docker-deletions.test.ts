@@ -57,7 +57,7 @@ function setUp() {
   const networkHolders = { isBusy: false, has: () => false, fill: () => {} };
   return {
     removed,
-    parts,
+    parts: { ...parts, helper: { engine: parts.engine } },
     networkHolders,
     dynos: new KnownDynos(),
     images: { isBusy: false },

@@ -16,7 +16,10 @@ async function open(): Promise<VolumeWriter> {
   const engine = await connectEngine();
   return await containerWriter(
     engine.getContainer(target),
-    new MapsHelper({ engine, peer: target, stackImage: STACK_IMAGE }),
+    new MapsHelper({
+      helper: { engine, peer: target, image: STACK_IMAGE },
+      closing: new AbortController().signal,
+    }),
   );
 }
 

@@ -14,7 +14,13 @@ async function afterNewStack() {
       return { Id: name === 'stack' ? stack : name, Config: {} };
     },
   });
-  const images = new SlugImages({ engine: { getImage }, peer: 'self', stackImage: 'stack' } as never);
+  const closing = new AbortController().signal;
+  const images = new SlugImages({
+    engine: { getImage },
+    peer: 'self',
+    stackImage: 'stack',
+    closing,
+  } as never);
   const old = await images.prepare(slug);
   stack = 'new';
   return { images, old, pruned };

@@ -137,7 +137,7 @@ class DockerRuntime implements Runtime {
   ): Promise<DockerRuntime> {
     const runtime = new DockerRuntime(parts);
     try {
-      await within(START_MS_MAX, 'a request for events', runtime.#watch.connected());
+      await within(START_MS_MAX, 'a request for events', runtime.#watch.connected);
       await runtime.#adoptWriters();
       parts.folders?.onFound((name, found) => stopOutdated(parts, name, found));
       if (!isTried) await tryDyno(parts, dir, runtime.#networkHolders);
@@ -323,13 +323,11 @@ class DockerRuntime implements Runtime {
     );
   }
 
+  /** Leaves the dynos, their firewall rules and their files for the next agent. */
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#parts.closing.signal.aborted) return;
-    this.#parts.closing.abort();
-    this.#images.close();
-    this.#maps.close();
-    this.#parts.groups.close();
-    await Promise.all([this.#watch.close(), this.#firewall.close(), this.#parts.hostAccess.close()]);
+    if (this.#parts.closing.aborted) return;
+    this.#parts.close();
+    await Promise.all([this.#watch.closed, this.#firewall.close()]);
     for (const dyno of this.#dynos.all()) dyno.close();
     await this.#parts.chores.settled();
     await this.#parts.tasks.settled();
@@ -368,12 +366,12 @@ class DockerRuntime implements Runtime {
   }
 
   #watchQuotas(): void {
-    const { engine, peer, stackImage, isolation, log } = this.#parts;
+    const { helper, isolation, log } = this.#parts;
     const { btrfs, holds } = isolation.disk;
     if (btrfs === null) return;
     watchQuotas({
       hasLostCount: () => hasLostCount(btrfs),
-      recount: () => countQuotas({ engine, peer, image: stackImage }, 'recount', RECOUNT_MS_MAX),
+      recount: () => countQuotas(helper, 'recount', RECOUNT_MS_MAX),
       onChange: (isBound) => {
         this.#isDiskBound = isBound;
         this.#handler({ tag: 'isolation', sentence: this.isolation });

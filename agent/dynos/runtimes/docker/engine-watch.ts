@@ -1,11 +1,12 @@
+import { addAbortListener } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Logger } from 'pino';
 import { backOffMs, type BackOff } from '../../../../src/back-off.ts';
 import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 import { agreeOnApi, reasonOf, within, type Engine } from '../../../lib/docker/engine.ts';
 import { LABEL } from './labels.ts';
+import type { DockerParts } from './parts.ts';
 
 /** Shorter outages, such as an upgrade or a slow response, are not reported. */
 const AWAY_MS = 3_000;
@@ -19,10 +20,7 @@ export type ContainerEvent = {
   readonly labels: Readonly<Record<string, string>>;
 };
 
-type Options = {
-  readonly engine: Engine;
-  readonly peer: string;
-  readonly log: Logger;
+type Options = Pick<DockerParts, 'engine' | 'peer' | 'closing' | 'log'> & {
   readonly onEvent: (event: ContainerEvent) => void;
   /** Called on every (re)connection, to catch up on missed events. */
   readonly onConnected: () => Promise<void>;
@@ -37,32 +35,21 @@ type EngineEvent = {
 /** Subscribes to events about this peer's containers, and reports when the Engine stops responding. */
 export class EngineWatch {
   readonly #options: Options;
-  readonly #closing = new AbortController();
   readonly #first = Promise.withResolvers<void>();
-  #stream: Readable | null = null;
   #awayTimer: NodeJS.Timeout | undefined;
   #isAway = false;
-  readonly #loop: Promise<void>;
+  /** Resolves when the first subscription succeeds. */
+  readonly connected: Promise<void> = this.#first.promise;
+  readonly closed: Promise<void>;
 
   constructor(options: Options) {
     this.#options = options;
-    this.#loop = this.#run();
-  }
-
-  /** Resolves when the first subscription succeeds. */
-  connected(): Promise<void> {
-    return this.#first.promise;
-  }
-
-  async close(): Promise<void> {
-    this.#closing.abort();
-    clearTimeout(this.#awayTimer);
-    this.#stream?.destroy();
-    await this.#loop;
+    options.closing.addEventListener('abort', () => clearTimeout(this.#awayTimer));
+    this.closed = this.#run();
   }
 
   async #run(): Promise<void> {
-    const { signal } = this.#closing;
+    const signal = this.#options.closing;
     let failures = 0;
     while (!signal.aborted) {
       let reason = 'its event stream closed';
@@ -79,7 +66,7 @@ export class EngineWatch {
   }
 
   async #listen(onConnected: () => void): Promise<void> {
-    const { engine, peer } = this.#options;
+    const { engine, peer, closing } = this.#options;
     await agreeOnApi(engine);
     const filters = {
       type: ['container'],
@@ -92,13 +79,12 @@ export class EngineWatch {
       'a request for events',
       engine.getEvents({ filters: JSON.stringify(filters) }),
     )) as Readable;
-    this.#stream = stream;
+    using _ = addAbortListener(closing, () => stream.destroy());
     const closed = Promise.withResolvers<void>();
     stream.once('close', () => closed.resolve());
     stream.on('error', () => {});
     const ping = setInterval(() => void this.#ping(stream), PING_EVERY_MS);
     try {
-      if (this.#closing.signal.aborted) stream.destroy();
       const lines = createInterface({ input: stream });
       // The stream's `close` handler deals with failures.
       lines.on('error', () => {});
@@ -110,7 +96,6 @@ export class EngineWatch {
     } finally {
       clearInterval(ping);
       stream.destroy();
-      this.#stream = null;
     }
   }
 

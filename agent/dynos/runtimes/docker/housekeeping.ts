@@ -46,6 +46,7 @@ export class Housekeeping {
       ...LIMITS,
       name: 'remove stray containers',
       isDue: () => this.#isSweepPutOff,
+      keepsPace: true,
       firstMs: SWEEP_AGAIN_MS,
       everyMs: SWEEP_AGAIN_MS,
       run: () => this.reconcile(),
@@ -61,8 +62,8 @@ export class Housekeeping {
   /** Runs after each (re)connection: restores the firewall, reports missed exits and removes stray containers. */
   async reconcile(): Promise<void> {
     const { parts, dynos, networkHolders } = this.#options;
-    const { engine, network, stackImage, peer, files } = parts;
-    await guardBridge(network, { engine, image: stackImage, peer });
+    const { network, helper, files } = parts;
+    await guardBridge(network, helper);
     // Without these rules dynos still run, but cannot reach internal ports.
     await this.#restoreRules().catch(() => {
       this.#lacksRules = true;
@@ -93,8 +94,8 @@ export class Housekeeping {
   async #followServers(): Promise<void> {
     const servers = hostNameServers().join();
     if (servers === this.#servers) return;
-    const { network, engine, stackImage, peer } = this.#options.parts;
-    await guardBridge(network, { engine, image: stackImage, peer });
+    const { network, helper } = this.#options.parts;
+    await guardBridge(network, helper);
     await this.#options.networkHolders.renew();
     this.#servers = servers;
   }
@@ -111,19 +112,16 @@ export class Housekeeping {
   async #sweep({ strays, idleNetworkHolders }: SortedContainers): Promise<void> {
     const { parts, dynos, images, networkHolders } = this.#options;
     // A container that is still being set up looks like a stray, so try again later.
-    if (dynos.isAnyStarting || images.isBusy || networkHolders.isBusy) return this.#sweepSoon();
+    if (dynos.isAnyStarting || images.isBusy || networkHolders.isBusy) {
+      this.#isSweepPutOff = true;
+      return this.#sweeping.wake();
+    }
     const left = [
       ...strays.map(({ Id }) => Id),
       ...(dynos.hasListed ? idleNetworkHolders.map(({ id }) => id) : []),
     ];
     for (const id of left) await removeContainer(parts.engine, id);
     this.#isSweepPutOff = false;
-  }
-
-  #sweepSoon(): void {
-    if (this.#isSweepPutOff) return;
-    this.#isSweepPutOff = true;
-    this.#sweeping.wake();
   }
 
   /** Until the first `list`, any dyno that was ever started may still be adopted. */

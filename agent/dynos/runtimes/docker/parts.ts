@@ -47,6 +47,7 @@ export type DockerParts = {
   readonly peer: string;
   readonly stackImage: string;
   readonly slugImage?: string | undefined;
+  readonly helper: HostHelper;
   readonly network: DynoNetwork;
   readonly sideEffects: SideEffects;
   readonly portGate: PortGate;
@@ -57,8 +58,9 @@ export type DockerParts = {
   readonly folders?: HostFolders | undefined;
   readonly tasks: Tasks;
   readonly chores: Chores;
-  /** Ends the chores. A runtime that fails its trial closes long before the agent. */
-  readonly closing: AbortController;
+  /** Ends the chores, watches and helpers. A runtime that fails its trial closes long before the agent. */
+  readonly closing: AbortSignal;
+  readonly close: () => void;
   readonly log: Logger;
 };
 
@@ -84,35 +86,32 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
     const facts = await factsOf(engine);
     throw remapsUsers(facts) ? cannotRunDynos(facts, cause) : cause;
   }
-  const portGate = new PortGate(network, helper);
-  const groups = new DockerGroups(
-    network,
-    helper,
-    await HostsFiles.open(dir),
-    new FlowLookups(dir, helper, log),
-  );
+  const hostsFiles = await HostsFiles.open(dir);
   const asked = { peer, image: stackImage, dynoDiskMiB, log };
   const isolation = await isolationOf(engine, network, asked);
   const files = await LaunchFiles.open(dir, peer);
-  const closing = new AbortController();
+  const closer = new AbortController();
+  const closing = closer.signal;
   const setbacks = exceptOutages(options.setbacks);
-  const chores = new Chores({ log, setbacks, closing: closing.signal });
+  const chores = new Chores({ log, setbacks, closing });
   return {
     engine,
     peer,
     stackImage,
     slugImage: options.slugImage,
+    helper,
     network,
     sideEffects,
-    portGate,
-    groups,
-    hostAccess: new HostAccess(network, helper, chores),
+    portGate: new PortGate(network, helper),
+    groups: new DockerGroups(network, helper, hostsFiles, new FlowLookups(dir, { helper, closing, log })),
+    hostAccess: new HostAccess({ network, helper, chores, closing }),
     isolation,
     files,
     folders: options.folders,
     tasks: new Tasks(log, setbacks),
     chores,
     closing,
+    close: () => closer.abort(),
     log,
   };
 }

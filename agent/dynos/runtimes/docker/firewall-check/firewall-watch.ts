@@ -1,10 +1,10 @@
 import { hostname } from 'node:os';
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Place } from '../../../../../src/place.ts';
 import { isAway, reasonOf } from '../../../../lib/docker/engine.ts';
 import { guardBridge, guardRules } from '../networks/firewall.ts';
-import type { HostHelper } from '../host-script.ts';
 import type { NetworkHolders } from '../networks/network-holders.ts';
 import type { DockerParts } from '../parts.ts';
 import { bridgeRuleIn } from '../side-effects/side-effects.ts';
@@ -42,7 +42,6 @@ type Options = {
  */
 export class FirewallWatch {
   readonly #options: Options;
-  readonly #helper: HostHelper;
   readonly #reader: RulesetReader;
   readonly #inTurn = oneAtATime();
   readonly #bridgeWatch: KeptChore;
@@ -53,13 +52,11 @@ export class FirewallWatch {
   #loggedIds: readonly string[] = [];
   #waiting: Promise<void> | null = null;
   #failuresInRow = 0;
-  #isClosed = false;
 
   constructor(options: Options) {
-    const { engine, stackImage, peer, chores, sideEffects } = options.parts;
+    const { helper, chores, sideEffects } = options.parts;
     this.#options = options;
-    this.#helper = { engine, image: stackImage, peer };
-    this.#reader = new RulesetReader(this.#helper);
+    this.#reader = new RulesetReader(helper);
     chores.keep({
       name: 'check the firewall',
       firstMs: CHECK_EVERY_MS,
@@ -69,6 +66,7 @@ export class FirewallWatch {
     this.#bridgeWatch = chores.keep({
       name: 'look at the bridges',
       isDue: () => sideEffects.bridges.length > 0,
+      keepsPace: true,
       firstMs: BRIDGES_EVERY_MS,
       everyMs: BRIDGES_EVERY_MS,
       // The usual check reports failures.
@@ -79,10 +77,7 @@ export class FirewallWatch {
   /** Checks now. A host that is too slow for that reports its previous check. */
   async examine(host: string): Promise<readonly Problem[]> {
     this.#goodHash = '';
-    const late = Promise.withResolvers<void>();
-    const timer = setTimeout(late.resolve, ANSWER_MS_MAX);
-    await Promise.race([this.#checkSoon(), late.promise]);
-    clearTimeout(timer);
+    await Promise.race([this.#checkSoon(), sleep(ANSWER_MS_MAX, null, { ref: false })]);
     return this.knownProblems(host);
   }
 
@@ -98,14 +93,13 @@ export class FirewallWatch {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
     this.#reader.close();
     // A check under way may open the reader again.
     await this.#inTurn(async () => this.#reader.close());
   }
 
   async #lookAtBridges(): Promise<void> {
-    if (this.#isClosed) return;
+    if (this.#options.parts.closing.aborted) return;
     if (this.#failuresInRow > 0 || JSON.stringify(this.#findings).length > QUICK_CHARS_MAX) return;
     if (bridgeRuleIn(await this.#reader.read()) !== 'missing') this.#bridgeMisses = 0;
     else if (this.#bridgeMisses < BRIDGE_MISSES_MAX) {
@@ -124,12 +118,12 @@ export class FirewallWatch {
   }
 
   async #attempt(work: () => Promise<void>): Promise<void> {
+    const { closing, log } = this.#options.parts;
     try {
-      if (!this.#isClosed) await work();
+      if (!closing.aborted) await work();
       this.#failuresInRow = 0;
     } catch (err) {
-      if (this.#failuresInRow === 0 && !this.#isClosed)
-        this.#options.parts.log.warn({ err }, 'could not check the firewall');
+      if (this.#failuresInRow === 0 && !closing.aborted) log.warn({ err }, 'could not check the firewall');
       // An absent Engine has its own alarm.
       this.#failuresInRow = isAway(err) ? 1 : this.#failuresInRow + 1;
     }
@@ -139,9 +133,8 @@ export class FirewallWatch {
     const { network, portGate, sideEffects } = this.#options.parts;
     const { ruleset, failure } = await this.#readAndRestore();
     await this.#deleteOrphans(ruleset);
-    const hadBridges = sideEffects.bridges.length > 0;
     await sideEffects.repair(ruleset);
-    if (!hadBridges) this.#bridgeWatch.wake();
+    this.#bridgeWatch.wake();
     const hostBridges = sideEffects.bridges;
     const hash = createHash('sha256')
       .update(JSON.stringify([ruleset, hostBridges]))
@@ -163,18 +156,18 @@ export class FirewallWatch {
   }
 
   async #deleteOrphans(ruleset: Ruleset): Promise<void> {
-    const { network, log } = this.#options.parts;
-    await deleteOrphanRules(ruleset, network, this.#helper).catch((err: unknown) =>
+    const { network, helper, log } = this.#options.parts;
+    await deleteOrphanRules(ruleset, network, helper).catch((err: unknown) =>
       log.warn({ err }, 'could not delete the firewall rules of an ended agent'),
     );
   }
 
   async #readAndRestore(): Promise<Pick<FirewallFindings, 'ruleset' | 'failure'>> {
-    const { network, portGate, groups, hostAccess, log } = this.#options.parts;
+    const { network, portGate, groups, hostAccess, helper, log } = this.#options.parts;
     const found = await this.#read();
     if (found.missing.length === 0) return { ruleset: found.ruleset, failure: null };
     try {
-      await guardBridge(network, this.#helper);
+      await guardBridge(network, helper);
       await portGate.restore();
       await groups.restore();
       await hostAccess.restore();

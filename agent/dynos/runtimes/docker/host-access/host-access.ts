@@ -17,27 +17,27 @@ import { isLoopback, type Place } from '../../../../../src/place.ts';
 import { isAlive } from '../../../../lib/docker/docker.ts';
 import { oneAtATime } from '../../../../lib/waiting/one-at-a-time.ts';
 import type { ExpectedRule } from '../firewall-check/ruleset.ts';
-import { runHostScript, type HostHelper } from '../host-script.ts';
+import { runHostScript } from '../host-script.ts';
+import { KeptHelper } from '../kept-helper.ts';
 import { LABEL } from '../labels.ts';
 import { networkHolderIdOf, networkHolderOf, type NetworkHolder } from '../networks/network-holders.ts';
-import type { DynoNetwork } from '../networks/network.ts';
 import { isIn, portMatch } from '../networks/port-gate.ts';
-import { ListenerHelper } from './listener-helper.ts';
+import type { DockerParts } from '../parts.ts';
+import { listenerHelper, portsOf } from './listener-helper.ts';
 import type { KeptChore } from '../../../../lib/chores/chore-types.ts';
-import type { Chores } from '../../../../lib/chores/chores.ts';
 
 const SCRIPT = readScript(import.meta.dirname, 'host-rules.sh');
 const LOOK_EVERY_MS = 3_000;
 const RETRY = { firstMs: LOOK_EVERY_MS, maxMs: 15_000 };
 
+type Parts = Pick<DockerParts, 'network' | 'helper' | 'chores' | 'closing'>;
 type Rules = readonly { readonly family: ExpectedRule['family']; readonly matches: readonly string[] }[];
 
 export class HostAccess {
-  readonly #network: DynoNetwork;
-  readonly #helper: HostHelper;
+  readonly #parts: Parts;
   readonly #updating: KeptChore;
   readonly #chain: string;
-  readonly #finder: ListenerHelper;
+  readonly #finder: KeptHelper;
   /** The containers in the host's network, by dyno. */
   readonly #onHost = new Map<string, string>();
   /** The addresses that have `host_ports`, by dyno. */
@@ -50,16 +50,15 @@ export class HostAccess {
   /** The addresses that may have a rule. */
   #written: ReadonlySet<string> = new Set();
   /** The previous agent's rules stay until its dynos are known. */
-  #state: 'new' | 'open' | 'closed' = 'new';
+  #hasAdopted = false;
 
-  constructor(network: DynoNetwork, helper: HostHelper, chores: Chores) {
-    this.#network = network;
-    this.#helper = helper;
-    this.#chain = `KITH-OWN-${helper.peer}`;
-    this.#finder = new ListenerHelper(helper);
-    this.#updating = chores.keep({
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#chain = `KITH-OWN-${parts.helper.peer}`;
+    this.#finder = new KeptHelper(parts, listenerHelper);
+    this.#updating = parts.chores.keep({
       name: 'update the ports that dynos reach on this host',
-      isDue: () => this.#state === 'open',
+      isDue: () => this.#hasAdopted,
       everyMs: () => (this.#onHost.size > 0 ? LOOK_EVERY_MS : Infinity),
       retry: RETRY,
       run: () => this.#update(),
@@ -73,13 +72,13 @@ export class HostAccess {
 
   /** Adds the running dynos among this peer's containers. */
   adopt(infos: readonly ContainerInfo[]): void {
-    const holders = new Map(infos.map((info) => [info.Id, networkHolderOf(info, this.#network.name)]));
+    const holders = new Map(infos.map((info) => [info.Id, networkHolderOf(info, this.#parts.network.name)]));
     for (const { Id, Labels, State } of infos) {
       const holder = holders.get(networkHolderIdOf(Labels));
       if (Labels[LABEL.role] === 'dyno' && isAlive(State) && holder != null)
         this.#add(Labels[LABEL.dyno] ?? '', Id, holder);
     }
-    if (this.#state === 'new') this.#state = 'open';
+    this.#hasAdopted = true;
     this.#updating.wake();
   }
 
@@ -97,12 +96,12 @@ export class HostAccess {
   async leave(dyno: string): Promise<void> {
     if (this.#onHost.delete(dyno) || this.#trusted.delete(dyno)) this.#updating.wake();
     else if (this.#applied !== null) return;
-    if (this.#state === 'open') await this.#apply().catch(this.#updating.wake);
+    if (this.#hasAdopted && !this.#parts.closing.aborted) await this.#apply().catch(this.#updating.wake);
   }
 
   /** Empty while a change is under way. */
   expectedRules(): readonly ExpectedRule[] {
-    const chain = `KITH-IN-${this.#network.bridge}`;
+    const chain = `KITH-IN-${this.#parts.network.bridge}`;
     return (this.#applied ?? [])
       .filter(({ matches }) => matches.length > 0)
       .map(({ family }) => ({ family, chain, words: [`-g ${this.#chain}`] }));
@@ -116,13 +115,6 @@ export class HostAccess {
     await this.#apply();
   }
 
-  /** Leaves the rules for the next agent. */
-  async close(): Promise<void> {
-    this.#state = 'closed';
-    await this.#updating.stop();
-    this.#finder.stop();
-  }
-
   /** Removes all rules. */
   async clear(): Promise<void> {
     this.#api = [];
@@ -133,7 +125,7 @@ export class HostAccess {
 
   #add(dyno: string, container: string, { hosts, isGuest, hasHostPorts }: NetworkHolder): void {
     if (isGuest === true) {
-      if (hosts[0] === this.#network.gateway) this.#onHost.set(dyno, container);
+      if (hosts[0] === this.#parts.network.gateway) this.#onHost.set(dyno, container);
       return;
     }
     // The Engine may have given out an address again before it reported the end of its dyno.
@@ -144,7 +136,7 @@ export class HostAccess {
 
   async #update(): Promise<void> {
     try {
-      this.#listeners = await this.#finder.portsOf([...this.#onHost.values()]);
+      this.#listeners = await portsOf(this.#finder, [...this.#onHost.values()]);
     } finally {
       await this.#apply();
     }
@@ -154,7 +146,7 @@ export class HostAccess {
     const running = new Set(this.#onHost.values());
     const ports = [...this.#api, ...this.#listeners.filter(({ container }) => running.has(container))];
     const sources = [...this.#trusted.values()].flat();
-    const families = this.#network.hasIpv6 ? (['ipv4', 'ipv6'] as const) : (['ipv4'] as const);
+    const families = this.#parts.network.hasIpv6 ? (['ipv4', 'ipv6'] as const) : (['ipv4'] as const);
     return families.map((family) => ({
       family,
       matches: [
@@ -175,7 +167,7 @@ export class HostAccess {
         family === 'ipv4' ? 'iptables' : 'ip6tables',
         matches.join('\n'),
       ]);
-      await runHostScript(SCRIPT, [this.#network.bridge, this.#chain, ...args], this.#helper);
+      await runHostScript(SCRIPT, [this.#parts.network.bridge, this.#chain, ...args], this.#parts.helper);
       this.#applied = wanted;
       this.#written = new Set(sources);
     });

@@ -26,7 +26,7 @@ import type { DockerParts } from '../parts.ts';
 
 type Kind = 'slug' | 'layer' | 'image';
 
-type Options = Pick<DockerParts, 'engine' | 'peer' | 'stackImage' | 'slugImage'>;
+type Options = Pick<DockerParts, 'engine' | 'peer' | 'stackImage' | 'slugImage' | 'closing'>;
 
 /**
  * Builds images from slugs: the stack, then shared layers, then the slug. Each image is built once per Engine. Every
@@ -44,13 +44,15 @@ export class SlugImages {
   readonly #latest = new Map<string, string>();
   /** Slugs that this agent has unpacked, so no power cut came after. */
   readonly #fresh = new Set<string>();
-  readonly #closing = new AbortController();
+  /** Gives up on images in progress, which can take many minutes. The next agent makes them again. */
+  readonly #closing: AbortSignal;
 
-  constructor({ engine, peer, stackImage, slugImage = stackImage }: Options) {
+  constructor({ engine, peer, stackImage, slugImage = stackImage, closing }: Options) {
     this.#engine = engine;
     this.#peer = peer;
     this.#stackImage = stackImage;
     this.#slugImage = slugImage;
+    this.#closing = closing;
   }
 
   /** Whether the Engine may contain temporary containers for an image being built. */
@@ -63,7 +65,7 @@ export class SlugImages {
     const running = this.#making.get(slug.id) ?? this.#make(slug, isDoubted);
     this.#making.set(slug.id, running);
     try {
-      const image = await unlessAborted(running, this.#closing.signal);
+      const image = await unlessAborted(running, this.#closing);
       this.#latest.set(slug.id, image);
       return image;
     } catch (cause) {
@@ -82,11 +84,6 @@ export class SlugImages {
     // If the Engine fails, `prepare` reports why.
     const found = latest === undefined ? null : await this.#idOf(latest).catch(() => null);
     return found ?? (await this.prepare(slug));
-  }
-
-  /** Gives up on images in progress, which can take many minutes. The next agent makes them again. */
-  close(): void {
-    this.#closing.abort();
   }
 
   /** Derives an image with a mount point for a volume at each path, regardless of what the slug has there. */
@@ -254,7 +251,7 @@ export class SlugImages {
     if (found !== null) return found;
     await Promise.all([slug, ...slug.layers].map(({ path }) => access(path)));
 
-    await loadImage({ engine: this.#engine, slug, tag, signal: AbortSignal.any([this.#closing.signal]) });
+    await loadImage({ engine: this.#engine, slug, tag, signal: AbortSignal.any([this.#closing]) });
     const loaded = await this.#idOf(tag);
     if (loaded === null) throw new Error('the image is missing after it was loaded');
     return loaded;

@@ -58,11 +58,6 @@ export class DockerGroups implements GroupNetwork {
     return this.#watcher?.isOpen(app) === true ? [NAME_SERVER, ...upstreamServers().reachable] : undefined;
   }
 
-  /** Leaves the rules and files for the next agent. */
-  close(): void {
-    this.#flows.close();
-  }
-
   watch(watcher: GroupWatcher): void {
     this.#watcher = watcher;
   }

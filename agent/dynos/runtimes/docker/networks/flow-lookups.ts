@@ -1,14 +1,17 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
-import type { Logger } from 'pino';
+import { addAbortSignal } from 'node:stream';
 import { readScript } from '../../../../../outside/read-script.ts';
 import { listenPrivately } from '../../../../lib/processes/listen-privately.ts';
 import { Frames } from '../output/frames.ts';
-import { startAttached, type HostHelper } from '../host-script.ts';
+import { startAttached } from '../host-script.ts';
 import { ownedBy } from '../labels.ts';
 import { helperName } from '../../../../lib/docker/helper-name.ts';
+import type { DockerParts } from '../parts.ts';
 
 export const LOOK_UP_FLOWS: string = readScript(import.meta.dirname, 'flow-lookups.pl');
+
+type Parts = Pick<DockerParts, 'helper' | 'closing' | 'log'>;
 
 /**
  * Tells the router where a UDP flow was going before the firewall redirected it. That needs CAP_NET_ADMIN, so each
@@ -16,35 +19,26 @@ export const LOOK_UP_FLOWS: string = readScript(import.meta.dirname, 'flow-looku
  */
 export class FlowLookups {
   readonly path: string;
-  readonly #helper: HostHelper;
-  readonly #log: Logger;
-  readonly #routers = new Set<Socket>();
+  readonly #parts: Parts;
   readonly #server: Server = createServer((router) => void this.#serve(router)).unref();
-  #isClosed = false;
   /** The router tries again every second. */
   #hasWarned = false;
 
   /** @param dataDir the peer's data directory */
-  constructor(dataDir: string, helper: HostHelper, log: Logger) {
+  constructor(dataDir: string, parts: Parts) {
     this.path = join(dataDir, 'docker', 'flows.sock');
-    this.#helper = helper;
-    this.#log = log;
+    this.#parts = parts;
+    parts.closing.addEventListener('abort', () => this.#server.close());
   }
 
   async listen(): Promise<void> {
-    if (!this.#server.listening && !this.#isClosed) await listenPrivately(this.#server, this.path);
-  }
-
-  close(): void {
-    this.#isClosed = true;
-    this.#server.close();
-    for (const router of this.#routers) router.destroy();
+    if (!this.#server.listening && !this.#parts.closing.aborted)
+      await listenPrivately(this.#server, this.path);
   }
 
   async #serve(router: Socket): Promise<void> {
-    const { engine, image, peer } = this.#helper;
-    this.#routers.add(router);
-    router.on('error', () => {}).once('close', () => this.#routers.delete(router));
+    const { engine, image, peer } = this.#parts.helper;
+    addAbortSignal(this.#parts.closing, router).on('error', () => {});
     try {
       const helper = await startAttached(engine, {
         Image: image,
@@ -67,7 +61,8 @@ export class FlowLookups {
       helper.on('data', (data: Buffer) => frames.push(data)).once('close', () => router.destroy());
       router.once('close', () => helper.destroy()).pipe(helper);
     } catch (err) {
-      if (!this.#hasWarned) this.#log.warn({ err }, 'could not start the helper for UDP between services');
+      if (!this.#hasWarned)
+        this.#parts.log.warn({ err }, 'could not start the helper for UDP between services');
       this.#hasWarned = true;
       router.destroy();
     }
