@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Container } from 'dockerode';
 import type { DynoId } from '../../../../src/ids.ts';
 import type { DynoAddress, DynoRuntimeEvent, FoundDyno } from '../../../../src/interfaces/runtime.ts';
+import { pause } from '../../../lib/waiting/pause.ts';
 import type { HeldStdio } from './output/container-stdio.ts';
 import { AskAgain, DynoLog } from './output/dyno-log.ts';
 import { openLog } from './output/open-log.ts';
@@ -55,7 +56,8 @@ export class DockerDyno {
   readonly parts: DockerDynoParts;
   readonly #log: DynoLog;
   readonly #closing = new AbortController();
-  readonly #died = Promise.withResolvers<void>();
+  /** Resolves when the container has died, or at `close`. */
+  readonly #over = Promise.withResolvers<void>();
   #listening: DynoAddress | null = null;
   #isAlive = false;
   #exited: Exit | null = null;
@@ -121,9 +123,9 @@ export class DockerDyno {
   async run(): Promise<void> {
     const hasEnded = this.#exited !== null;
     if (!hasEnded && !this.isListening) this.#watchPort();
-    if (hasEnded) this.#died.resolve();
+    if (hasEnded) this.#over.resolve();
     const reading = this.parts.isAttached ? Promise.resolve() : this.#readLog();
-    await Promise.race([this.#died.promise, this.#closed()]);
+    await this.#over.promise;
     this.#stopWatch();
     if (this.#closing.signal.aborted) return await reading;
     const exit = this.#exited ?? (await this.#exit());
@@ -139,7 +141,7 @@ export class DockerDyno {
 
   /** Called when the Engine reports that the container has exited or been removed. */
   onDie(): void {
-    this.#died.resolve();
+    this.#over.resolve();
   }
 
   onOom(): void {
@@ -162,6 +164,7 @@ export class DockerDyno {
   /** Stops following the dyno, which keeps running. */
   close(): void {
     this.#closing.abort();
+    this.#over.resolve();
     this.#stopWatch();
     this.#stream?.destroy();
   }
@@ -195,7 +198,7 @@ export class DockerDyno {
   /** Reads the log until the container has exited. Reconnects after interruptions such as an Engine restart. */
   async #readLog(): Promise<void> {
     let isOver = false;
-    void this.#died.promise.then(() => (isOver = true));
+    void this.#over.promise.then(() => (isOver = true));
     while (!this.#closing.signal.aborted && !this.#hasLastOutput) {
       // Only a read that starts after the exit is sure to see the whole log.
       const isLast = isOver;
@@ -203,8 +206,8 @@ export class DockerDyno {
       if (outcome === 'again') continue;
       const isRead = outcome === 'read';
       if (isLast && isRead) break;
-      if (!isOver) await Promise.race([sleep(FOLLOW_AGAIN_MS), this.#died.promise, this.#closed()]);
-      else if (!isRead) await Promise.race([sleep(FOLLOW_AGAIN_MS), this.#closed()]);
+      if (!isOver) await Promise.race([sleep(FOLLOW_AGAIN_MS), this.#over.promise]);
+      else if (!isRead) await pause(FOLLOW_AGAIN_MS, this.#closing.signal);
     }
     if (!this.#closing.signal.aborted && !this.#hasLastOutput) this.#log.end();
   }
@@ -241,17 +244,9 @@ export class DockerDyno {
         return { status: State.ExitCode, signal: null, outOfMemory };
       } catch (error) {
         if (statusOf(error) === 404) break;
-        await Promise.race([sleep(FOLLOW_AGAIN_MS), this.#closed()]);
+        await pause(FOLLOW_AGAIN_MS, this.#closing.signal);
       }
     }
     return { status: KILLED, signal: 'SIGKILL', outOfMemory: this.#hadOom };
-  }
-
-  #closed(): Promise<void> {
-    const { signal } = this.#closing;
-    return new Promise((resolve) => {
-      if (signal.aborted) resolve();
-      else signal.addEventListener('abort', () => resolve(), { once: true });
-    });
   }
 }

@@ -3,10 +3,13 @@ import { Duplex, Transform } from 'node:stream';
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import { FRAME, framesOf } from '../../../../src/api/dynos/attach-frames.ts';
 import { onJsonLines, sendJson } from '../../../lib/processes/json-lines.ts';
+import { within } from '../../../lib/waiting/within.ts';
 import { KEEPER_PROTOCOL, type AttachAnswer, type KeeperRecord, type Request } from '../keeper/protocol.ts';
 import { readLine } from '../keeper/read-line.ts';
 
 const ANSWER_MS_MAX = 30_000;
+const ATTACH_MS_MAX = 10_000;
+const LOST = "lost the connection to this peer's keeper process";
 
 type Waiting = { readonly resolve: (value: unknown) => void; readonly reject: (error: Error) => void };
 export type KeeperEvent = Exclude<KeeperRecord, { tag: 'reply' | 'refused' | 'superseded' }>;
@@ -30,10 +33,7 @@ export class KeeperClient {
     // `close` follows every error and handles it.
     socket.on('error', () => {});
     socket.once('close', () => {
-      const waiting = [...this.#waiting.values()];
-      this.#waiting.clear();
-      for (const { reject } of waiting)
-        reject(new Error("lost the connection to this peer's keeper process"));
+      for (const { reject } of this.#waiting.values()) reject(new Error(LOST));
       onLost(this.#isSuperseded);
     });
     sendJson(socket, { tag: 'agent', protocol: KEEPER_PROTOCOL });
@@ -44,17 +44,13 @@ export class KeeperClient {
   async request(request: Request): Promise<unknown> {
     const id = (this.#lastId += 1);
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
-    const timer = setTimeout(
-      () => reject(new Error(`the keeper did not respond within ${ANSWER_MS_MAX / 1000} s`)),
-      ANSWER_MS_MAX,
-    );
+    const silent = (): Error => new Error(`the keeper did not respond within ${ANSWER_MS_MAX / 1000} s`);
     this.#waiting.set(id, { resolve, reject });
-    if (this.#socket.destroyed) reject(new Error("lost the connection to this peer's keeper process"));
+    if (this.#socket.destroyed) reject(new Error(LOST));
     else sendJson(this.#socket, { ...request, id });
     try {
-      return await promise;
+      return await within(promise, ANSWER_MS_MAX, silent);
     } finally {
-      clearTimeout(timer);
       this.#waiting.delete(id);
     }
   }
@@ -88,12 +84,11 @@ export async function attachToKeeper(
   socketPath: string,
   dyno: string,
   splitsOutput: boolean,
-  withinMs = 10_000,
 ): Promise<Duplex> {
   const socket = connect({ path: socketPath, allowHalfOpen: true });
   socket.write(`${JSON.stringify({ tag: 'attach', dyno })}\n`);
   try {
-    const answer = JSON.parse(await readLine(socket, 4_096, withinMs)) as AttachAnswer;
+    const answer = JSON.parse(await readLine(socket, 4_096, ATTACH_MS_MAX)) as AttachAnswer;
     if (answer.reason !== undefined) throw new Error(answer.reason);
     return splitsOutput && answer.isSplit !== true ? inFrames(socket) : socket;
   } catch (cause) {

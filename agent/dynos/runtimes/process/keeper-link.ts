@@ -6,6 +6,7 @@ import { backOffMs, type BackOff } from '../../../../src/back-off.ts';
 import { ensureSideProcess } from '../../../lib/processes/side-process.ts';
 import type { Tasks } from '../../../lib/waiting/tasks.ts';
 import { every } from '../../../lib/waiting/timers.ts';
+import { within } from '../../../lib/waiting/within.ts';
 import type { DynoRecord, Request } from '../keeper/protocol.ts';
 import { attachToKeeper, KeeperClient, type KeeperEvent } from './keeper-client.ts';
 
@@ -49,11 +50,8 @@ export class KeeperLink implements AsyncDisposable {
 
   /** Rejects with the keeper's reason as the error message, or after 30 s without a keeper. */
   async request(request: Request): Promise<unknown> {
-    const deadline = AbortSignal.timeout(CONNECTED_MS_MAX);
-    const late = new Promise<never>((_, reject) => {
-      deadline.addEventListener('abort', () => reject(new Error("cannot reach this peer's keeper process")));
-    });
-    const client = await Promise.race([this.#client, late]);
+    const unreachable = (): Error => new Error("cannot reach this peer's keeper process");
+    const client = await within(this.#client, CONNECTED_MS_MAX, unreachable);
     return await client.request(request);
   }
 

@@ -8,6 +8,7 @@ import { PlatformError } from '../../../../../src/errors.ts';
 import type { VolumeMount } from '../../../../../src/interfaces/runtime.ts';
 import { mayChangeOwners } from '../../../../lib/processes/capabilities.ts';
 import { unpackFolder } from '../../../../lib/archives/folder-tar.ts';
+import { Turns } from '../../freezing/turns.ts';
 import { isEmpty, mayTakeOver } from '../../lib/volumes.ts';
 import type { ImageFiles } from './image-files.ts';
 import { sendArchive } from './send-archive.ts';
@@ -15,18 +16,13 @@ import { sendArchive } from './send-archive.ts';
 /** Prepares volumes for images that manage the owners of their files themselves. */
 export class ImageVolumes {
   /** By folder. Dynos that share a volume start at the same time, and may have different images. */
-  readonly #preparing = new Map<string, Promise<void>>();
+  readonly #turns = new Turns();
 
   async prepare(volume: VolumeMount, image: ImageFiles, user: Owner): Promise<void> {
     if (volume.isReadOnly === true) return;
-    const start = (): Promise<void> => prepare(volume, image, user);
-    const preparing = this.#preparing.get(volume.source)?.then(start, start) ?? start();
-    this.#preparing.set(volume.source, preparing);
-    try {
-      await preparing;
-    } finally {
-      if (this.#preparing.get(volume.source) === preparing) this.#preparing.delete(volume.source);
-    }
+    using turn = this.#turns.take([volume.source], 'alone');
+    await turn.ready;
+    await prepare(volume, image, user);
   }
 }
 
