@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline';
-import { PassThrough, type Duplex, type Writable } from 'node:stream';
+import { finished, PassThrough, type Duplex, type Writable } from 'node:stream';
 import type { ContainerCreateOptions } from 'dockerode';
 import { unlessGone, within, type Engine } from './engine.ts';
 
@@ -10,21 +10,32 @@ export type LineHelper = { readonly input: Writable; readonly lines: AsyncIterab
 
 /** Runs such a program in a container without a network, which the Engine removes afterwards. */
 export async function startLineHelper(engine: Engine, options: ContainerCreateOptions): Promise<LineHelper> {
+  const input = await startAttached(engine, helperOf(options));
+  const output = new PassThrough();
+  engine.modem.demuxStream(input, output, output);
+  // Unlike a listener for `close`, this also notices a helper that has ended already.
+  finished(input, () => output.end());
+  return { input, lines: createInterface({ input: output })[Symbol.asyncIterator]() };
+}
+
+/** Starts a helper that reads its input, and is removed when the returned connection ends. Its output is in frames. */
+export async function startAttached(engine: Engine, plain: ContainerCreateOptions): Promise<Duplex> {
   const ask = <T>(request: Promise<T>): Promise<T> =>
     within(ASK_MS_MAX, 'a request to start a helper', request);
-  const container = await ask(engine.createContainer(helperOf(options)));
+  const container = await ask(
+    engine.createContainer({
+      ...plain,
+      OpenStdin: true,
+      StdinOnce: true,
+      HostConfig: { AutoRemove: true, LogConfig: { Type: 'none', Config: {} }, ...plain.HostConfig },
+    }),
+  );
   try {
-    const input = (await ask(
-      container.attach({ stream: true, stdin: true, stdout: true, hijack: true }),
-    )) as Duplex;
-    const output = new PassThrough();
-    engine.modem.demuxStream(input, output, output);
-    input.on('error', () => {});
-    input.once('end', () => input.destroy());
-    input.once('close', () => output.end());
-    const lines = createInterface({ input: output })[Symbol.asyncIterator]();
+    const streams = { stream: true, stdin: true, stdout: true, hijack: true };
+    const connection = (await ask(container.attach(streams))) as Duplex;
+    connection.on('error', () => {}).on('end', () => connection.destroy());
     await ask(container.start());
-    return { input, lines };
+    return connection;
   } catch (error) {
     await ask(unlessGone(container.remove({ force: true, v: true })));
     throw error;
@@ -40,16 +51,12 @@ function helperOf(options: ContainerCreateOptions): ContainerCreateOptions {
     User: '0:0',
     AttachStdin: true,
     AttachStdout: true,
-    OpenStdin: true,
-    StdinOnce: true,
     HostConfig: {
-      AutoRemove: true,
       UsernsMode: 'host',
       NetworkMode: 'none',
       ReadonlyRootfs: true,
       CapDrop: ['ALL'],
       SecurityOpt: ['no-new-privileges', 'label=disable', ...profile],
-      LogConfig: { Type: 'none', Config: {} },
       ...options.HostConfig,
     },
   };

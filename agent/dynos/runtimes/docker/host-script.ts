@@ -1,10 +1,8 @@
-import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { ContainerCreateOptions } from 'dockerode';
 import { run, RunError } from '../../../../outside/run.ts';
 import { reasonOf, unlessGone, within, type Engine } from '../../../lib/docker/engine.ts';
-import { ownedBy } from './labels.ts';
-import { helperName } from '../../../lib/docker/helper-name.ts';
+import { helperContainer } from './labels.ts';
 
 const RUN_MS_MAX = 30_000;
 
@@ -36,15 +34,13 @@ export async function runHostScript(
 /** A container that runs the host's shell with the host's file system and network. */
 export function hostContainer(
   argv: readonly string[],
-  { image, peer }: HostHelper,
+  helper: HostHelper,
   files: 'ro' | 'rw',
 ): ContainerCreateOptions {
   return {
-    Image: image,
+    ...helperContainer('firewall-rules', helper),
     Entrypoint: ['/usr/sbin/chroot', '/host', '/bin/sh'],
     Cmd: [...argv],
-    name: helperName('firewall-rules'),
-    Labels: ownedBy(peer, 'image'),
     HostConfig: {
       NetworkMode: 'host',
       Binds: [`/:/host:${files}`],
@@ -65,30 +61,5 @@ async function runInHelper(argv: readonly string[], helper: HostHelper): Promise
     throw new Error((await text(said)).trim() || `the helper container exited with status ${StatusCode}`);
   } finally {
     await unlessGone(container.remove({ force: true }));
-  }
-}
-
-/** Starts a helper that reads its input, and is removed when the returned connection ends. Its output is in frames. */
-export async function startAttached(engine: Engine, plain: ContainerCreateOptions): Promise<Duplex> {
-  const ask = <T>(request: Promise<T>): Promise<T> =>
-    within(RUN_MS_MAX, 'a request to start a helper', request);
-  const container = await ask(
-    engine.createContainer({
-      ...plain,
-      OpenStdin: true,
-      StdinOnce: true,
-      StopSignal: 'SIGKILL',
-      HostConfig: { ...plain.HostConfig, AutoRemove: true, LogConfig: { Type: 'none', Config: {} } },
-    }),
-  );
-  try {
-    const streams = { stream: true, stdin: true, stdout: true, hijack: true };
-    const connection = (await ask(container.attach(streams))) as Duplex;
-    connection.on('error', () => {}).on('end', () => connection.destroy());
-    await ask(container.start());
-    return connection;
-  } catch (error) {
-    await ask(unlessGone(container.remove({ force: true })));
-    throw error;
   }
 }

@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import type { ContainerCreateOptions } from 'dockerode';
+import { helperName } from '../../../lib/docker/helper-name.ts';
 
 /** Identifies a peer within an Engine by the real path of its data directory. */
 export function peerHash(dir: string): string {
@@ -66,7 +68,15 @@ export function ownedBy(peer: string, role: Role): Record<string, string> {
   return { [LABEL.peer]: peer, [LABEL.role]: role };
 }
 
-/** An Engine list filter that matches this peer's objects with the given role. */
-export function ownFilter(peer: string, ...roles: readonly Role[]): { label: string[] } {
-  return { label: [`${LABEL.peer}=${peer}`, ...roles.map((role) => `${LABEL.role}=${role}`)] };
+/** What all temporary containers have in common. Their role lets housekeeping remove one that is left behind. */
+export function helperContainer(
+  purpose: string,
+  { image, peer }: { readonly image: string; readonly peer: string },
+): ContainerCreateOptions {
+  return { name: helperName(purpose), Image: image, Labels: ownedBy(peer, 'image') };
+}
+
+/** An Engine list filter that matches this peer's objects. */
+export function ownFilter(peer: string): { label: string[] } {
+  return { label: [`${LABEL.peer}=${peer}`] };
 }

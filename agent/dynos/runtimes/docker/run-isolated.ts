@@ -2,11 +2,12 @@ import { addAbortSignal } from 'node:stream';
 import type { IsolatedSpec } from '../../../../src/interfaces/runtime.ts';
 import { unlessGone, within } from '../../../lib/docker/engine.ts';
 import { helperName } from '../../../lib/docker/helper-name.ts';
+import { startAttached } from '../../../lib/docker/line-helper.ts';
 import { withSelinuxLabels } from '../../../lib/docker/selinux.ts';
 import { mayChangeOwners } from '../../../lib/processes/capabilities.ts';
 import { ISOLATED_LIMITS, ISOLATED_UID, isolatedPlace } from '../lib/isolated.ts';
 import { bind } from './bind.ts';
-import { type HostHelper, startAttached } from './host-script.ts';
+import type { HostHelper } from './host-script.ts';
 import { LABEL, ownedBy } from './labels.ts';
 import { Frames } from './output/frames.ts';
 
@@ -26,6 +27,7 @@ export async function runInIsolatedContainer(
     Image: image,
     Entrypoint: [...place.argv],
     Cmd: [],
+    StopSignal: 'SIGKILL',
     User: `${uid ?? process.getuid?.()}:${uid ?? process.getgid?.()}`,
     WorkingDir: '/tmp',
     Env: ['HOME=/tmp', 'TMPDIR=/tmp'],

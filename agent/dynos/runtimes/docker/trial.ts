@@ -9,10 +9,9 @@ import type { NetworkHolder, NetworkHolders } from './networks/network-holders.t
 import { containerOf } from './container-spec.ts';
 import { withSelinuxLabels } from '../../../lib/docker/selinux.ts';
 import { cannotRunDynos, factsOf, setupOf } from './engine-facts.ts';
-import { ownedBy } from './labels.ts';
+import { helperContainer } from './labels.ts';
 import type { DockerParts } from './parts.ts';
 import { launchText } from './wrapper.ts';
-import { helperName } from '../../../lib/docker/helper-name.ts';
 
 const RUN_MS_MAX = 60_000;
 const CONNECT_MS_MAX = 5_000;
@@ -72,11 +71,10 @@ async function runOne(
   } as const;
   const { diskMiB } = isolation.disk;
   const place = { peer, image: stackImage, imageUser: '', networkHolder, port: null, launchFile, diskMiB };
-  // With the `image` role, a leftover container is removed at the next start instead of being adopted as a dyno.
+  // As a helper, a leftover container is removed at the next start instead of being adopted as a dyno.
   const made = await withSelinuxLabels(engine, {
     ...containerOf(spec, place),
-    name: helperName('self-test'),
-    Labels: ownedBy(peer, 'image'),
+    ...helperContainer('self-test', place),
   });
   const container = await within(RUN_MS_MAX, 'a request to create a container', engine.createContainer(made));
   try {

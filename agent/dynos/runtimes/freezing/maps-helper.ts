@@ -4,10 +4,9 @@ import { engineError } from '../../../lib/docker/engine.ts';
 import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
 import type { HostHelper } from '../docker/host-script.ts';
 import { KeptHelper, type HelperParts } from '../docker/kept-helper.ts';
-import { ownedBy } from '../docker/labels.ts';
+import { helperContainer } from '../docker/labels.ts';
 import { parseMapped } from './mapped-files.ts';
 import { parseOpened } from './opened-files.ts';
-import { helperName } from '../../../lib/docker/helper-name.ts';
 
 const ASK_MS_MAX = 30_000;
 
@@ -48,13 +47,11 @@ export class MapsHelper {
   }
 }
 
-function helperOf({ image, peer }: HostHelper): ContainerCreateOptions {
+function helperOf(helper: HostHelper): ContainerCreateOptions {
   return {
-    Image: image,
+    ...helperContainer('open-files-reader', helper),
     Entrypoint: ['/bin/bash', '-c', SCRIPT],
     Env: ['LC_ALL=C'],
-    name: helperName('open-files-reader'),
-    Labels: ownedBy(peer, 'image'),
     HostConfig: { PidMode: 'host', CapAdd: ['SYS_PTRACE'] },
   };
 }

@@ -3,19 +3,16 @@ import { readScript } from '../../../../../outside/read-script.ts';
 import { offeredPorts, type HostListener } from '../../../../../src/dynos/containers/host-listeners.ts';
 import type { HostHelper } from '../host-script.ts';
 import type { KeptHelper } from '../kept-helper.ts';
-import { ownedBy } from '../labels.ts';
-import { helperName } from '../../../../lib/docker/helper-name.ts';
+import { helperContainer } from '../labels.ts';
 
 const SCRIPT = readScript(import.meta.dirname, 'list-listeners.pl');
 const ASK_MS_MAX = 15_000;
 
 /** The installed service cannot see the sockets of containers, so another container does. */
-export function listenerHelper({ image, peer }: HostHelper): ContainerCreateOptions {
+export function listenerHelper(helper: HostHelper): ContainerCreateOptions {
   return {
-    Image: image,
+    ...helperContainer('port-watcher', helper),
     Entrypoint: ['/usr/bin/perl', '-e', SCRIPT],
-    name: helperName('port-watcher'),
-    Labels: ownedBy(peer, 'image'),
     StopSignal: 'SIGKILL',
     HostConfig: {
       NetworkMode: 'host',

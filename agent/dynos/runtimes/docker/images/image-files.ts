@@ -4,11 +4,10 @@ import { text } from 'node:stream/consumers';
 import type { Container } from 'dockerode';
 import { extract } from 'tar-stream';
 import { statusOf, within } from '../../../../lib/docker/engine.ts';
-import { ownedBy } from '../labels.ts';
+import { helperContainer } from '../labels.ts';
 import { removeContainer } from '../own-containers.ts';
 import type { DockerParts } from '../parts.ts';
 import { STALL_MS } from './send-archive.ts';
-import { helperName } from '../../../../lib/docker/helper-name.ts';
 
 const TEXT_BYTES_MAX = 2 ** 20;
 const LINKS_MAX = 8;
@@ -59,10 +58,8 @@ export class ImageFiles implements AsyncDisposable {
   async #archive(path: string): Promise<Readable | null> {
     const { engine, peer } = this.#parts;
     const options = {
-      Image: this.#image,
+      ...helperContainer('image-reader', { image: this.#image, peer }),
       Cmd: ['true'],
-      name: helperName('image-reader'),
-      Labels: ownedBy(peer, 'image'),
       NetworkDisabled: true,
     };
     this.#container ??= await within(

@@ -1,17 +1,17 @@
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { addAbortSignal } from 'node:stream';
+import type { Logger } from 'pino';
 import { readScript } from '../../../../../outside/read-script.ts';
+import { startAttached } from '../../../../lib/docker/line-helper.ts';
 import { listenPrivately } from '../../../../lib/processes/listen-privately.ts';
+import type { HelperParts } from '../kept-helper.ts';
 import { Frames } from '../output/frames.ts';
-import { startAttached } from '../host-script.ts';
-import { ownedBy } from '../labels.ts';
-import { helperName } from '../../../../lib/docker/helper-name.ts';
-import type { DockerParts } from '../parts.ts';
+import { helperContainer } from '../labels.ts';
 
 export const LOOK_UP_FLOWS: string = readScript(import.meta.dirname, 'flow-lookups.pl');
 
-type Parts = Pick<DockerParts, 'helper' | 'closing' | 'log'>;
+type Parts = HelperParts & { readonly log: Logger };
 
 /**
  * Tells the router where a UDP flow was going before the firewall redirected it. That needs CAP_NET_ADMIN, so each
@@ -37,15 +37,13 @@ export class FlowLookups {
   }
 
   async #serve(router: Socket): Promise<void> {
-    const { engine, image, peer } = this.#parts.helper;
     addAbortSignal(this.#parts.closing, router).on('error', () => {});
     try {
-      const helper = await startAttached(engine, {
-        Image: image,
+      const helper = await startAttached(this.#parts.helper.engine, {
+        ...helperContainer('udp-lookup', this.#parts.helper),
         Entrypoint: ['/usr/bin/perl', '-e', LOOK_UP_FLOWS],
         Cmd: [],
-        name: helperName('udp-lookup'),
-        Labels: ownedBy(peer, 'image'),
+        StopSignal: 'SIGKILL',
         HostConfig: {
           NetworkMode: 'host',
           UsernsMode: 'host',

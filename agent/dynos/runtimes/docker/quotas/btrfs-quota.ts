@@ -2,38 +2,34 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Container } from 'dockerode';
 import { readScript } from '../../../../../outside/read-script.ts';
-import { unlessGone, within, type Engine } from '../../../../lib/docker/engine.ts';
+import { unlessGone, within } from '../../../../lib/docker/engine.ts';
 import { unlessMissing } from '../../../../lib/files/disk.ts';
-import { ownedBy } from '../labels.ts';
-import { helperName } from '../../../../lib/docker/helper-name.ts';
+import type { HostHelper } from '../host-script.ts';
+import { helperContainer } from '../labels.ts';
 
 const ASK_MS_MAX = 10_000;
 const START_MS_MAX = 60_000;
 
 const SCRIPT = readScript(import.meta.dirname, 'btrfs-quota.pl');
 
-/** Quota commands run in a helper container, because the agent may be unable to see or access the Engine's disk. */
-export type QuotaHelper = { readonly engine: Engine; readonly peer: string; readonly image: string };
-
 /**
  * Ensures that btrfs tracks containers' disk usage, which it needs to enforce their limits. A scan can take under a
  * second or several hours. After `msMax` it continues in the background.
+ * @param helper runs the commands, because the agent may be unable to see or access the Engine's disk
  * @param task `recount` if the quota data is inconsistent
  * @returns the UUID of the file system
  * @throws Error with the helper's error message
  */
 export async function countQuotas(
-  { engine, peer, image }: QuotaHelper,
+  helper: HostHelper,
   task: 'count' | 'recount',
   msMax: number,
 ): Promise<string> {
-  const request = engine.createContainer({
-    Image: image,
+  const request = helper.engine.createContainer({
+    ...helperContainer('disk-usage-scan', helper),
     Entrypoint: ['perl', '-e', SCRIPT, task],
     Cmd: [],
     User: '0:0',
-    name: helperName('disk-usage-scan'),
-    Labels: ownedBy(peer, 'image'),
     HostConfig: {
       NetworkMode: 'none',
       UsernsMode: 'host',

@@ -1,9 +1,9 @@
 import type { Container } from 'dockerode';
 import type { Logger } from 'pino';
 import { reasonOf, statusOf, unlessGone, within, type Engine } from '../../../../lib/docker/engine.ts';
-import { countQuotas, hasLostCount, type QuotaHelper } from './btrfs-quota.ts';
-import { ownedBy } from '../labels.ts';
-import { helperName } from '../../../../lib/docker/helper-name.ts';
+import type { HostHelper } from '../host-script.ts';
+import { countQuotas, hasLostCount } from './btrfs-quota.ts';
+import { helperContainer } from '../labels.ts';
 
 const ASK_MS_MAX = 10_000;
 /** If a quota scan takes longer, dynos start anyway and `watchQuotas` waits for the scan. */
@@ -45,10 +45,8 @@ export async function tryDiskQuota(engine: Engine, info: StorageInfo, trial: Quo
   // Must come before the first container with a limit, or the Engine enables quotas without waiting for the scan.
   const counted = info.Driver === 'btrfs' ? await settleBtrfs({ engine, peer, image }, log) : null;
   const request = {
-    Image: image,
+    ...helperContainer('disk-limit-test', trial),
     Cmd: ['true'],
-    name: helperName('disk-limit-test'),
-    Labels: ownedBy(peer, 'image'),
     HostConfig: diskQuota(diskMiB),
   };
   let container: Container;
@@ -71,7 +69,7 @@ export async function tryDiskQuota(engine: Engine, info: StorageInfo, trial: Quo
   return { diskMiB, ...(counted ?? { btrfs: null, holds: true }) };
 }
 
-async function settleBtrfs(helper: QuotaHelper, log: Logger): Promise<Pick<DiskQuota, 'btrfs' | 'holds'>> {
+async function settleBtrfs(helper: HostHelper, log: Logger): Promise<Pick<DiskQuota, 'btrfs' | 'holds'>> {
   try {
     const btrfs = await countQuotas(helper, 'count', COUNT_MS_MAX);
     if (await hasLostCount(btrfs)) await countQuotas(helper, 'recount', COUNT_MS_MAX);
