@@ -131,6 +131,21 @@ export async function within<T>(ms: number, what: string, request: Promise<T>): 
   return await withinLimit(request, ms, () => new PlatformError('timeout', message));
 }
 
+export function createContainer(
+  engine: Engine,
+  options: Docker.ContainerCreateOptions,
+  withinMs: number,
+): Promise<Docker.Container> {
+  return within(withinMs, 'a request to create a container', engine.createContainer(options));
+}
+
+export function inspectContainer(
+  container: Docker.Container,
+  withinMs: number,
+): Promise<Docker.ContainerInspectInfo> {
+  return within(withinMs, 'a request to inspect a container', container.inspect());
+}
+
 /** For `catch`: null if the Engine has no such object. */
 export function nullIfNotFound(error: unknown): null {
   if (statusOf(error) === 404) return null;

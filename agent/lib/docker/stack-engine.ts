@@ -5,7 +5,7 @@ import { createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type Docker from 'dockerode';
 import { LARGE_CHUNKS } from '../archives/zstd-files.ts';
 import { followAnswer } from './docker.ts';
-import { findEngine, nullIfNotFound, within } from './engine.ts';
+import { findEngine, inspectContainer, nullIfNotFound, within } from './engine.ts';
 import { helperName } from './helper-name.ts';
 
 /** A Docker image. `blob` is the value of its `STACK_LABEL`. */
@@ -38,8 +38,7 @@ export class StackEngine {
 
   /** Gives a container's image this name again, if the container was created from that name. */
   async restoreName(name: string, container: string): Promise<void> {
-    const inspecting = this.#docker.getContainer(container).inspect();
-    const { Config, Image } = await within(ASK_MS_MAX, 'a request to inspect a container', inspecting);
+    const { Config, Image } = await inspectContainer(this.#docker.getContainer(container), ASK_MS_MAX);
     if (Config.Image === name) await this.tag(Image, name);
   }
 
@@ -50,8 +49,7 @@ export class StackEngine {
   }
 
   async tag(image: string, name: string): Promise<void> {
-    const [repo, tag] = splitName(name);
-    await within(ASK_MS_MAX, 'a request to tag an image', this.#docker.getImage(image).tag({ repo, tag }));
+    await within(ASK_MS_MAX, 'a request to tag an image', this.#docker.getImage(image).tag(splitName(name)));
   }
 
   /** Creates an image from a `.tar.zst` of a root file system. */
@@ -67,11 +65,9 @@ export class StackEngine {
     file.on('data', () => onProgress?.(Math.floor((100 * file.bytesRead) / size)));
     const tar = createZstdDecompress(LARGE_CHUNKS);
     file.on('error', (error) => tar.destroy(error));
-    const [repo, tag] = splitName(name);
     try {
       const progress = await this.#docker.importImage(file.pipe(tar), {
-        repo,
-        tag,
+        ...splitName(name),
         changes: [`LABEL ${STACK_LABEL}=${blob}`, 'CMD ["bash"]'],
         abortSignal: signal,
       });
@@ -96,10 +92,8 @@ export class StackEngine {
       const files = (await container.export({ abortSignal: signal })) as Readable;
       const packed = files.compose(createZstdCompress(LARGE_CHUNKS), { signal }) as Readable;
       const stored = await store(packed);
-      const [repo, tag] = splitName(name);
       await container.commit({
-        repo,
-        tag,
+        ...splitName(name),
         changes: [`LABEL ${STACK_LABEL}=${stored.id}`],
         abortSignal: signal,
       });
@@ -145,7 +139,7 @@ export async function findStackEngine(): Promise<StackEngine | null> {
 }
 
 /** `localhost:5000/a/b:c` is the repository `localhost:5000/a/b` and the tag `c`. */
-function splitName(name: string): readonly [string, string] {
+export function splitName(name: string): { readonly repo: string; readonly tag: string } {
   const at = name.indexOf(':', name.lastIndexOf('/') + 1);
-  return at < 0 ? [name, 'latest'] : [name.slice(0, at), name.slice(at + 1)];
+  return at < 0 ? { repo: name, tag: 'latest' } : { repo: name.slice(0, at), tag: name.slice(at + 1) };
 }

@@ -1,14 +1,8 @@
-import type { ContainerInfo } from 'dockerode';
 import type { DynoId } from '../../../../src/ids.ts';
 import type { DynoRuntimeEvent } from '../../../../src/interfaces/runtime.ts';
-import {
-  listeningHosts,
-  networkHolderIdOf,
-  networkHolderOf,
-  type NetworkHolder,
-} from './networks/network-holders.ts';
+import { listeningHosts, type ListedDyno } from './networks/network-holders.ts';
 import { DockerDyno } from './docker-dyno.ts';
-import { within } from '../../../lib/docker/engine.ts';
+import { inspectContainer } from '../../../lib/docker/engine.ts';
 import { LABEL } from './labels.ts';
 import type { DockerParts } from './parts.ts';
 import { acceptingAddress } from '../lib/watch-address.ts';
@@ -21,33 +15,14 @@ const ALIVE_MS = 500;
 
 type AdoptOptions = {
   readonly parts: DockerParts;
-  readonly isKnown: (dyno: DynoId) => boolean;
   /** Number of the last log line that a previous agent reported. */
   readonly lastSeq: (dyno: DynoId) => number;
   readonly emit: (event: DynoRuntimeEvent) => void;
 };
 
-/** Adopts the dynos that a previous agent started, given the Engine's list of this peer's containers. */
-export async function adoptDynos(
-  infos: readonly ContainerInfo[],
-  options: AdoptOptions,
-): Promise<readonly DockerDyno[]> {
-  const networkHolders = new Map(
-    infos.map((info) => [info.Id, networkHolderOf(info, options.parts.network.name)]),
-  );
-  const news = infos.filter(
-    ({ Labels, State }) =>
-      Labels[LABEL.role] === 'dyno' && State !== 'created' && !options.isKnown(dynoIdOf(Labels)),
-  );
-  return await Promise.all(
-    news.map((info) => adoptDyno(info, networkHolders.get(networkHolderIdOf(info.Labels)) ?? null, options)),
-  );
-}
-
-/** @param networkHolder null if the holder is no longer running */
-async function adoptDyno(
-  { Id, Labels }: ContainerInfo,
-  networkHolder: NetworkHolder | null,
+/** Adopts a dyno that a previous agent started. */
+export async function adoptDyno(
+  { Id, Labels, holder }: ListedDyno,
   { parts, lastSeq, emit }: AdoptOptions,
 ): Promise<DockerDyno> {
   const id = dynoIdOf(Labels);
@@ -55,8 +30,8 @@ async function adoptDyno(
   const port = Labels[LABEL.port] ? Number(Labels[LABEL.port]) : null;
   const otherPorts = Labels[LABEL.otherPorts]?.match(/\d+/g)?.map(Number);
   const container = parts.engine.getContainer(Id);
-  const { State } = await within(ASK_MS_MAX, 'a request to inspect a container', container.inspect());
-  const hosts = listeningHosts(networkHolder);
+  const { State } = await inspectContainer(container, ASK_MS_MAX);
+  const hosts = listeningHosts(holder);
   const isLender = Labels[LABEL.lends] === 'yes';
   const dyno = new DockerDyno({
     dyno: id,

@@ -7,7 +7,7 @@ import { pause } from '../../../lib/waiting/pause.ts';
 import type { HeldStdio } from './output/container-stdio.ts';
 import { AskAgain, DynoLog } from './output/dyno-log.ts';
 import { openLog } from './output/open-log.ts';
-import { statusOf, within } from '../../../lib/docker/engine.ts';
+import { inspectContainer, statusOf, within } from '../../../lib/docker/engine.ts';
 import type { LogPosition } from './launch-files.ts';
 import { watchAddress } from '../lib/watch-address.ts';
 
@@ -235,11 +235,7 @@ export class DockerDyno {
   async #exit(): Promise<Exit> {
     while (!this.#closing.signal.aborted) {
       try {
-        const { State } = await within(
-          ASK_MS_MAX,
-          'a request to inspect a container',
-          this.parts.container.inspect(),
-        );
+        const { State } = await inspectContainer(this.parts.container, ASK_MS_MAX);
         const outOfMemory = (State.OOMKilled || this.#hadOom) && State.ExitCode !== 0;
         return { status: State.ExitCode, signal: null, outOfMemory };
       } catch (error) {

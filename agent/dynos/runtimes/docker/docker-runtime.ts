@@ -41,8 +41,8 @@ import { engineError, unlessGone, within } from '../../../lib/docker/engine.ts';
 import { containerWriter, writableFolders } from '../freezing/container-writer.ts';
 import { DynoFreezer } from '../freezing/dyno-freezer.ts';
 import { MapsHelper } from '../freezing/maps-helper.ts';
-import { adoptDynos, dynoIdOf } from './adopt.ts';
-import { NetworkHolders } from './networks/network-holders.ts';
+import { adoptDyno, dynoIdOf } from './adopt.ts';
+import { dynosAmong, NetworkHolders } from './networks/network-holders.ts';
 import { copyOutOf } from './copy-out.ts';
 import type { DockerDyno } from './docker-dyno.ts';
 import { DynoMaker } from './dyno-maker.ts';
@@ -175,12 +175,15 @@ class DockerRuntime implements Runtime {
 
   async list(lastSeq: (dyno: DynoId) => number): Promise<readonly FoundDyno[]> {
     const parts = this.#parts;
-    const isKnown = (dyno: DynoId): boolean => this.#dynos.has(dyno);
-    const infos = await ownContainers(parts);
-    const adopted = await adoptDynos(infos, { parts, isKnown, lastSeq, emit: this.#emit });
+    const all = dynosAmong(await ownContainers(parts), parts.network.name);
+    const news = all.filter(({ Labels, State }) => State !== 'created' && !this.#dynos.has(dynoIdOf(Labels)));
+    const adopted = await Promise.all(
+      news.map((each) => adoptDyno(each, { parts, lastSeq, emit: this.#emit })),
+    );
     this.#dynos.adopt(adopted);
-    parts.groups.adopt(infos);
-    parts.hostAccess.adopt(infos);
+    const running = all.filter(({ State }) => isAlive(State));
+    parts.groups.adopt(running);
+    parts.hostAccess.adopt(running);
     // Deferred, so that the caller receives the list before any event about these dynos.
     for (const dyno of adopted) setImmediate(() => this.#follow(dyno));
     return this.#dynos.all().map((dyno) => ({

@@ -5,7 +5,7 @@ import { DYNO_UID } from '../../../../src/dynos/containers/users.ts';
 import type { DynoRuntimeEvent, DynoSpec } from '../../../../src/interfaces/runtime.ts';
 import type { ImageDefaults } from '../../../../src/dynos/containers/image-defaults.ts';
 import { splitsOutput } from '../../lib/splits-output.ts';
-import { within, type Engine, socketPathOf } from '../../../lib/docker/engine.ts';
+import { createContainer, socketPathOf, within, type Engine } from '../../../lib/docker/engine.ts';
 import { mustBeMountable, ownVolumes } from '../lib/volumes.ts';
 import { listeningHosts, type NetworkHolder, type NetworkHolders } from './networks/network-holders.ts';
 import { containerOf, dynoEnv } from './container-spec.ts';
@@ -173,11 +173,7 @@ export class DynoMaker {
         : withTunDevice(withPrivileges(withImageRun(plain, spec, run), run.settings, socketPathOf(engine)));
     const labelled = await withSelinuxLabels(engine, whole, grantedPaths(spec.container).length > 0);
     const request = await withFolders(labelled, spec, this.#options.parts);
-    const container = await within(
-      MAKE_MS_MAX,
-      'a request to create a container',
-      engine.createContainer(request),
-    );
+    const container = await createContainer(engine, request, MAKE_MS_MAX);
     if (!isSlug) await this.#ping.unmark(container, request, log);
     return container;
   }

@@ -5,6 +5,7 @@ import type { Container, Exec } from 'dockerode';
 import { listedWords } from '../../../../src/dynos/containers/image-command.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { ExecSession, ExecSpec } from '../../../../src/interfaces/runtime.ts';
+import { isGone } from '../../../lib/docker/docker.ts';
 import { splitsOutput } from '../../lib/splits-output.ts';
 import type { Tasks } from '../../../lib/waiting/tasks.ts';
 import { familyOf, listProcesses, signalAll } from '../keeper/process-tree.ts';
@@ -107,8 +108,7 @@ async function begin(
     );
     return { exec, session };
   } catch (cause) {
-    const status = statusOf(cause);
-    if (status === 404 || status === 409) {
+    if (isGone(cause)) {
       const message = `Cannot run a command in "${dyno.name}": the dyno is no longer running`;
       throw new PlatformError('not_found', message, { resource: 'dyno', cause });
     }

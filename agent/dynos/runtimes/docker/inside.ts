@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Container } from 'dockerode';
 import { signalAll } from '../keeper/process-tree.ts';
-import { reasonOf, statusOf, unlessGone, within } from '../../../lib/docker/engine.ts';
+import { inspectContainer, reasonOf, statusOf, unlessGone, within } from '../../../lib/docker/engine.ts';
 
 const ASK_MS_MAX = 10_000;
 
@@ -22,11 +22,7 @@ export async function signalInside(container: Container, signal: Signal): Promis
 /** Host pids of the container's processes except init, verified by cgroup. Null if the Engine cannot list them. */
 async function pidsOnHost(container: Container): Promise<number[] | null> {
   try {
-    const { State, HostConfig } = await within(
-      ASK_MS_MAX,
-      'a request to inspect a container',
-      container.inspect(),
-    );
+    const { State, HostConfig } = await inspectContainer(container, ASK_MS_MAX);
     const top = await within(ASK_MS_MAX, 'a request to list processes', container.top());
     const answer = top as { Titles: string[]; Processes: string[][] | null };
     const column = answer.Titles.indexOf('PID');

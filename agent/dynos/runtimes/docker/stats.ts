@@ -1,6 +1,7 @@
 import type { Container } from 'dockerode';
 import type { DynoStats } from '../../../../src/interfaces/runtime.ts';
-import { engineError, statusOf, within } from '../../../lib/docker/engine.ts';
+import { isGone } from '../../../lib/docker/docker.ts';
+import { engineError, inspectContainer, within } from '../../../lib/docker/engine.ts';
 import type { DockerDynoParts } from './docker-dyno.ts';
 import { findCounters, readCounters, type Counters, type EngineStats } from './cgroup-counters.ts';
 
@@ -22,14 +23,14 @@ export async function measure({
     // The Engine omits the usage of a stopped container.
     return answer.memory_stats?.usage === undefined ? null : parseStats(answer);
   } catch (error) {
-    if (statusOf(error) === 404 || statusOf(error) === 409) return null;
+    if (isGone(error)) return null;
     throw engineError(`Cannot read the resource usage of "${name}"`, error);
   }
 }
 
 async function askKernel(container: Container): Promise<EngineStats | null> {
   if (!countersOf.has(container)) {
-    const { State } = await within(ASK_MS_MAX, 'a request to inspect a container', container.inspect());
+    const { State } = await inspectContainer(container, ASK_MS_MAX);
     if (State.Running) countersOf.set(container, findCounters(State.Pid, container.id));
   }
   const counters = countersOf.get(container);

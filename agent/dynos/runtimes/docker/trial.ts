@@ -4,7 +4,7 @@ import { createConnection } from 'node:net';
 import { join } from 'node:path';
 import { DEFAULT_SIZE } from '../../../../src/dyno-sizes.ts';
 import type { AppId, BlobId, DynoId } from '../../../../src/ids.ts';
-import { socketPathOf, unlessGone, within } from '../../../lib/docker/engine.ts';
+import { createContainer, socketPathOf, unlessGone, within } from '../../../lib/docker/engine.ts';
 import type { NetworkHolder, NetworkHolders } from './networks/network-holders.ts';
 import { containerOf } from './container-spec.ts';
 import { withSelinuxLabels } from '../../../lib/docker/selinux.ts';
@@ -76,16 +76,11 @@ async function runOne(
     ...containerOf(spec, place),
     ...helperContainer('self-test', place),
   });
-  const container = await within(RUN_MS_MAX, 'a request to create a container', engine.createContainer(made));
+  const container = await createContainer(engine, made, RUN_MS_MAX);
   try {
     await within(RUN_MS_MAX, 'a request to start a container', container.start());
-    const { StatusCode } = (await within(
-      RUN_MS_MAX,
-      "a request for a container's exit status",
-      container.wait(),
-    )) as {
-      StatusCode: number;
-    };
+    const exit = container.wait() as Promise<{ StatusCode: number }>;
+    const { StatusCode } = await within(RUN_MS_MAX, "a request for a container's exit status", exit);
     if (StatusCode !== STATUS)
       throw new Error(`containers cannot read files mounted from this host (status ${StatusCode})`);
     const [address] = networkHolder.hosts;

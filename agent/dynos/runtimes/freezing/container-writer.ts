@@ -1,7 +1,7 @@
 import type { Container, ContainerInfo } from 'dockerode';
 import { shellQuote } from '../../../../src/lib/text/shell-quote.ts';
 import { isGone } from '../../../lib/docker/docker.ts';
-import { engineError, within } from '../../../lib/docker/engine.ts';
+import { engineError, inspectContainer, within } from '../../../lib/docker/engine.ts';
 import { CgroupPause } from './cgroup-pause.ts';
 import { pidsIn, readKernelFile } from './kernel-file.ts';
 import { readMapped } from './mapped-files.ts';
@@ -51,7 +51,7 @@ function cgroupOf(pid: number, id: string): string | null {
 
 async function stateOf(container: Container): Promise<{ Pid: number; Paused: boolean; Running: boolean }> {
   try {
-    return (await within(ASK_MS_MAX, 'a request to inspect a container', container.inspect())).State;
+    return (await inspectContainer(container, ASK_MS_MAX)).State;
   } catch (cause) {
     if (isGone(cause)) return { Pid: 0, Paused: false, Running: false };
     throw engineError('Cannot pause a dyno', cause);

@@ -9,20 +9,19 @@
  */
 import { isIPv6 } from 'node:net';
 import { dequal } from 'dequal';
-import type { ContainerInfo } from 'dockerode';
 import { readScript } from '../../../../../outside/read-script.ts';
 import type { HostListener } from '../../../../../src/dynos/containers/host-listeners.ts';
 import type { RouterPort } from '../../../../../src/interfaces/runtime.ts';
 import { isLoopback, type Place } from '../../../../../src/place.ts';
-import { isAlive } from '../../../../lib/docker/docker.ts';
+import type { Chores } from '../../../../lib/chores/chores.ts';
 import { oneAtATime } from '../../../../lib/waiting/one-at-a-time.ts';
 import type { ExpectedRule } from '../firewall-check/ruleset.ts';
 import { runHostScript } from '../host-script.ts';
-import { KeptHelper } from '../kept-helper.ts';
+import { KeptHelper, type HelperParts } from '../kept-helper.ts';
 import { LABEL } from '../labels.ts';
-import { networkHolderIdOf, networkHolderOf, type NetworkHolder } from '../networks/network-holders.ts';
+import type { ListedDyno, NetworkHolder } from '../networks/network-holders.ts';
+import type { DynoNetwork } from '../networks/network.ts';
 import { isIn, portMatch } from '../networks/port-gate.ts';
-import type { DockerParts } from '../parts.ts';
 import { listenerHelper, portsOf } from './listener-helper.ts';
 import type { KeptChore } from '../../../../lib/chores/chore-types.ts';
 
@@ -30,7 +29,7 @@ const SCRIPT = readScript(import.meta.dirname, 'host-rules.sh');
 const LOOK_EVERY_MS = 3_000;
 const RETRY = { firstMs: LOOK_EVERY_MS, maxMs: 15_000 };
 
-type Parts = Pick<DockerParts, 'network' | 'helper' | 'chores' | 'closing'>;
+type Parts = HelperParts & { readonly network: DynoNetwork; readonly chores: Chores };
 type Rules = readonly { readonly family: ExpectedRule['family']; readonly matches: readonly string[] }[];
 
 export class HostAccess {
@@ -70,14 +69,10 @@ export class HostAccess {
     this.#updating.wake();
   }
 
-  /** Adds the running dynos among this peer's containers. */
-  adopt(infos: readonly ContainerInfo[]): void {
-    const holders = new Map(infos.map((info) => [info.Id, networkHolderOf(info, this.#parts.network.name)]));
-    for (const { Id, Labels, State } of infos) {
-      const holder = holders.get(networkHolderIdOf(Labels));
-      if (Labels[LABEL.role] === 'dyno' && isAlive(State) && holder != null)
-        this.#add(Labels[LABEL.dyno] ?? '', Id, holder);
-    }
+  /** Adds the dynos of the previous agent. */
+  adopt(running: readonly ListedDyno[]): void {
+    for (const { Id, Labels, holder } of running)
+      if (holder !== null) this.#add(Labels[LABEL.dyno] ?? '', Id, holder);
     this.#hasAdopted = true;
     this.#updating.wake();
   }

@@ -3,7 +3,7 @@ import { pipeline, type Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { Container } from 'dockerode';
 import { extract } from 'tar-stream';
-import { statusOf, within } from '../../../../lib/docker/engine.ts';
+import { createContainer, inspectContainer, statusOf, within } from '../../../../lib/docker/engine.ts';
 import { helperContainer } from '../labels.ts';
 import { removeContainer } from '../own-containers.ts';
 import type { DockerParts } from '../parts.ts';
@@ -62,11 +62,7 @@ export class ImageFiles implements AsyncDisposable {
       Cmd: ['true'],
       NetworkDisabled: true,
     };
-    this.#container ??= await within(
-      STALL_MS,
-      'a request to create a container',
-      engine.createContainer(options),
-    );
+    this.#container ??= await createContainer(engine, options, STALL_MS);
     try {
       return (await within(
         STALL_MS,
@@ -76,7 +72,7 @@ export class ImageFiles implements AsyncDisposable {
     } catch (error) {
       if (statusOf(error) !== 404) throw error;
       // The status is the same if the container was removed, which must not pass for a missing file.
-      await within(STALL_MS, 'a request to inspect a container', this.#container.inspect());
+      await inspectContainer(this.#container, STALL_MS);
       return null;
     }
   }

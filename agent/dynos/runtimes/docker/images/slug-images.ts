@@ -6,9 +6,10 @@ import { PlatformError } from '../../../../../src/errors.ts';
 import type { SlugFile, SlugFiles } from '../../../../../src/interfaces/slug-files.ts';
 import { STACKS } from '../../../../../src/stacks.ts';
 import { followAnswer } from '../../../../lib/docker/docker.ts';
-import { HELPER_LABEL, STACK_LABEL } from '../../../../lib/docker/stack-engine.ts';
+import { HELPER_LABEL, splitName, STACK_LABEL } from '../../../../lib/docker/stack-engine.ts';
 import { appTar, folderTar } from '../../../../../src/dynos/containers/app-tar.ts';
 import {
+  createContainer,
   engineError,
   nullIfNotFound,
   statusOf,
@@ -139,7 +140,7 @@ export class SlugImages {
     const made = hashOf([base, slug.id]);
     const labels = { [LABEL.slug]: slug.id, [LABEL.made]: made, [LABEL.layers]: layersOf(slug).join(',') };
     // Containers may still use the old image. Collection finds it by this tag.
-    await this.#engine.getImage(old).tag(parts(this.#tag('slug', hashOf([old]))));
+    await this.#engine.getImage(old).tag(splitName(this.#tag('slug', hashOf([old]))));
     // The Engine would reuse the damaged layers, unless a new one lies below them.
     const draft = this.#tag('slug', hashOf([old, 'draft']));
     let image = await this.#commit(base, folderTar([`/.kith-${randomUUID()}`]), draft, labels);
@@ -192,7 +193,7 @@ export class SlugImages {
     const changes = Object.entries(labels).map(([name, value]) => `LABEL ${name}=${value}`);
     const files = readZstd(root.path);
     await sendArchive(files, async (body) =>
-      followAnswer(await this.#engine.importImage(body, { ...parts(tag), changes })),
+      followAnswer(await this.#engine.importImage(body, { ...splitName(tag), changes })),
     );
     const made = await this.#idOf(tag);
     if (made === null) throw new Error('the stack image is missing after the import');
@@ -207,7 +208,7 @@ export class SlugImages {
     if (found !== null) return found;
     const [twin] = await this.#engine.listImages({ filters: { reference: [`kith/${kind}:*.${made}`] } });
     if (twin !== undefined) {
-      await this.#engine.getImage(twin.Id).tag(parts(tag));
+      await this.#engine.getImage(twin.Id).tag(splitName(tag));
       return twin.Id;
     }
     await mustMatchId(file);
@@ -223,18 +224,18 @@ export class SlugImages {
     tag: string,
     labels: Readonly<Record<string, string>>,
   ): Promise<string> {
-    const creating = this.#engine.createContainer({
+    const request = {
       name: `kith-${this.#peer}-image-${randomUUID()}`,
       Image: base,
       Cmd: ['true'],
       Labels: { ...ownedBy(this.#peer, 'image'), ...labels },
       NetworkDisabled: true,
-    });
-    const container = await within(STALL_MS, 'a request to create a container', creating);
+    };
+    const container = await createContainer(this.#engine, request, STALL_MS);
     try {
       return await sendArchive(content, async (body) => {
         await container.putArchive(body, { path: '/' });
-        return ((await container.commit({ ...parts(tag), pause: false })) as { Id: string }).Id;
+        return ((await container.commit({ ...splitName(tag), pause: false })) as { Id: string }).Id;
       });
     } finally {
       await within(
@@ -287,11 +288,6 @@ function layersOf({ root, layers }: SlugFiles): readonly string[] {
 
 function hashOf(parts: readonly string[]): string {
   return createHash('sha256').update(parts.join('\n')).digest('hex');
-}
-
-function parts(name: string): { repo: string; tag: string } {
-  const [repo = '', tag = ''] = name.split(':');
-  return { repo, tag };
 }
 
 function slugError(slug: SlugFiles, cause: unknown): PlatformError {

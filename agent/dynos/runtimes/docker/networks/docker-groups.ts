@@ -1,4 +1,3 @@
-import type { ContainerInfo } from 'dockerode';
 import type { AppId, DynoId } from '../../../../../src/ids.ts';
 import type {
   GroupLinks,
@@ -8,12 +7,11 @@ import type {
 } from '../../../../../src/interfaces/group-network.ts';
 import { oneAtATime } from '../../../../lib/waiting/one-at-a-time.ts';
 import type { ExpectedRule } from '../firewall-check/ruleset.ts';
-import { isAlive } from '../../../../lib/docker/docker.ts';
 import { expectedGroupRules, groupRules, setGroupRules } from './group-rules.ts';
 import type { HostHelper } from '../host-script.ts';
 import type { HostsFile, HostsFiles, NamedDyno } from './hosts-files.ts';
 import { LABEL } from '../labels.ts';
-import { networkHolderIdOf, networkHolderOf, type NetworkHolder } from './network-holders.ts';
+import type { ListedDyno, NetworkHolder } from './network-holders.ts';
 import type { DynoNetwork } from './network.ts';
 import { NAME_SERVER } from '../../../../../src/network/routing/ports/open-services.ts';
 import type { OpenLookups } from '../../../../../src/network/routing/table.ts';
@@ -62,12 +60,10 @@ export class DockerGroups implements GroupNetwork {
     this.#watcher = watcher;
   }
 
-  /** Adds the running dynos among this peer's containers. */
-  adopt(infos: readonly ContainerInfo[]): void {
-    const holders = new Map(infos.map((info) => [info.Id, networkHolderOf(info, this.#network.name)]));
-    for (const { Labels, State } of infos) {
-      const holder = holders.get(networkHolderIdOf(Labels));
-      if (Labels[LABEL.role] !== 'dyno' || !isAlive(State) || holder?.hosts[0] === undefined) continue;
+  /** Adds the dynos of the previous agent. */
+  adopt(running: readonly ListedDyno[]): void {
+    for (const { Labels, holder } of running) {
+      if (holder?.hosts[0] === undefined) continue;
       const dyno = Labels[LABEL.dyno] as DynoId;
       this.#dynos.set(dyno, localDynoOf({ dyno, app: Labels[LABEL.app] as AppId }, holder));
     }

@@ -185,6 +185,16 @@ export function networkHolderOf(info: ContainerInfo, network: string): NetworkHo
   return info.State === 'running' && isConnected ? holderOf(info.Id, info.Labels, own) : null;
 }
 
+/** An entry of the Engine's container list. `holder` is null if that is no longer running. */
+export type ListedDyno = ContainerInfo & { readonly holder: NetworkHolder | null };
+
+export function dynosAmong(infos: readonly ContainerInfo[], network: string): readonly ListedDyno[] {
+  const holders = new Map(infos.map((info) => [info.Id, networkHolderOf(info, network)]));
+  return infos
+    .filter(({ Labels }) => Labels[LABEL.role] === 'dyno')
+    .map((info) => ({ ...info, holder: holders.get(networkHolderIdOf(info.Labels)) ?? null }));
+}
+
 /** Where the holder's dyno may listen, best first. */
 export function listeningHosts(holder: NetworkHolder | null): readonly string[] {
   return holder?.hosts.concat(holder.linkLocal ?? []) ?? [];

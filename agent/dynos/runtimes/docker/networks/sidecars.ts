@@ -12,7 +12,7 @@ import { PlatformError } from '../../../../../src/errors.ts';
 import type { DynoSpec } from '../../../../../src/interfaces/runtime.ts';
 import { lenderOf } from '../../../../../src/ledger/containers/network-mode.ts';
 import { isAlive } from '../../../../lib/docker/docker.ts';
-import { statusOf, unlessGone, within } from '../../../../lib/docker/engine.ts';
+import { inspectContainer, statusOf, unlessGone, within } from '../../../../lib/docker/engine.ts';
 import type { KnownDynos } from '../known-dynos.ts';
 import { LABEL } from '../labels.ts';
 import { Frames } from '../output/frames.ts';
@@ -43,11 +43,7 @@ export class Sidecars {
   async lendingFor(spec: DynoSpec): Promise<Lending | null> {
     if (lenderOf(spec.container) === undefined) return null;
     const { dyno, container, hosts } = this.#mustLend(spec).parts;
-    const { State, Config, HostConfig, Mounts } = await within(
-      ASK_MS_MAX,
-      'a request to inspect a container',
-      container.inspect(),
-    );
+    const { State, Config, HostConfig, Mounts } = await inspectContainer(container, ASK_MS_MAX);
     const [address] = hosts;
     const hostsFile = Mounts.find(({ Destination }) => Destination === '/etc/hosts')?.Source;
     if (!State.Running || address === undefined || hostsFile === undefined) throw notUp();

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Container } from 'dockerode';
 import { readScript } from '../../../../../outside/read-script.ts';
-import { unlessGone, within } from '../../../../lib/docker/engine.ts';
+import { createContainer, unlessGone, within } from '../../../../lib/docker/engine.ts';
 import { unlessMissing } from '../../../../lib/files/disk.ts';
 import type { HostHelper } from '../host-script.ts';
 import { helperContainer } from '../labels.ts';
@@ -25,7 +25,7 @@ export async function countQuotas(
   task: 'count' | 'recount',
   msMax: number,
 ): Promise<string> {
-  const request = helper.engine.createContainer({
+  const request = {
     ...helperContainer('disk-usage-scan', helper),
     Entrypoint: ['perl', '-e', SCRIPT, task],
     Cmd: [],
@@ -38,8 +38,8 @@ export async function countQuotas(
       SecurityOpt: ['no-new-privileges'],
       LogConfig: { Type: 'local', Config: {} },
     },
-  });
-  const container = await within(START_MS_MAX, 'a request to create a container', request);
+  };
+  const container = await createContainer(helper.engine, request, START_MS_MAX);
   try {
     await within(START_MS_MAX, 'a request to start a container', container.start());
     const status = await statusWithin(container, msMax);
