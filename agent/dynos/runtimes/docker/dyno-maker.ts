@@ -95,7 +95,25 @@ export class DynoMaker {
       await parts.hostAccess.enter(spec.dyno, container.id, networkHolder);
       if (guard?.idFile !== undefined) await parts.files.writeId(spec.dyno, container.id);
       const stdio = spec.attach === null ? null : await attachTo(container, spec.attach);
-      return this.#dynoOf(spec, { container, networkHolder, port, stdio, run });
+      return new DockerDyno({
+        dyno: spec.dyno,
+        name: spec.name,
+        container,
+        networkHolder: networkHolder.id,
+        hosts: listeningHosts(networkHolder),
+        port,
+        otherPorts: spec.otherPorts,
+        isUdpOnly: spec.isUdpOnly === true,
+        isLender: spec.isLender === true,
+        isSlug: spec.slug.format === 'slug',
+        labels: spec.labels,
+        stdio,
+        isAttached: stdio !== null,
+        ...(run === null ? {} : { stopSignal: stopSignalOf(run), warnings: warningsOf(spec, run) }),
+        position: LOG_START,
+        toldSeq: 0,
+        emit: this.#options.emit,
+      });
     } catch (error) {
       await discardDyno(parts, spec.dyno, [container?.id, networkHolder?.id]);
       throw error;
@@ -176,39 +194,6 @@ export class DynoMaker {
     const container = await createContainer(engine, request, MAKE_MS_MAX);
     if (!isSlug) await this.#ping.unmark(container, request, log);
     return container;
-  }
-
-  #dynoOf(
-    spec: DynoSpec,
-    made: {
-      container: Container;
-      networkHolder: NetworkHolder;
-      port: number | null;
-      stdio: HeldStdio | null;
-      run: ImageRun | null;
-    },
-  ): DockerDyno {
-    const { dyno, name, slug, labels } = spec;
-    const { container, networkHolder, port, stdio, run } = made;
-    return new DockerDyno({
-      dyno,
-      name,
-      container,
-      networkHolder: networkHolder.id,
-      hosts: listeningHosts(networkHolder),
-      port,
-      otherPorts: spec.otherPorts,
-      isUdpOnly: spec.isUdpOnly === true,
-      isLender: spec.isLender === true,
-      isSlug: slug.format === 'slug',
-      labels,
-      stdio,
-      isAttached: stdio !== null,
-      ...(run === null ? {} : { stopSignal: stopSignalOf(run), warnings: warningsOf(spec, run) }),
-      position: LOG_START,
-      toldSeq: 0,
-      emit: this.#options.emit,
-    });
   }
 }
 

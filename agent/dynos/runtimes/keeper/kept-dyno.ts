@@ -11,7 +11,7 @@ import { LogSink } from './log-sink.ts';
 import { exceedsMemory, forbidForks } from './memory-use.ts';
 import { dynoProcesses, killTargets, signalAll, type ProcessEntry } from './process-tree.ts';
 import type { DynoRecord, Exit, Launch } from './protocol.ts';
-import { openStdio, type Stdio } from './stdio.ts';
+import { closeChildEnds, openStdio, type Stdio } from './stdio.ts';
 
 /** Dynos share the host's network. */
 const LOOPBACK = ['127.0.0.1', '::1'];
@@ -87,7 +87,7 @@ export class KeptDyno {
       stdio.input?.destroy();
       throw error;
     } finally {
-      stdio.closeChildEnds();
+      closeChildEnds(stdio);
     }
   }
 
@@ -210,7 +210,7 @@ export class KeptDyno {
   }
 
   resize(columns: number, rows: number): void {
-    if (!this.#isEnding) this.#stdio.resize(columns, rows);
+    if (!this.#isEnding) this.#stdio.resize?.(columns, rows);
   }
 
   get #pid(): number {

@@ -12,7 +12,8 @@ export class SplitOutput extends Readable {
     for (const source of this.#sources) {
       const type = source === stdout ? FRAME.data : FRAME.stderr;
       source.on('data', (data: Buffer) => {
-        if (!this.destroyed && !this.push(framesOf(type, data))) this.#each((each) => each.pause());
+        if (!this.destroyed && !this.push(framesOf(type, data)))
+          this.#sources.forEach((each) => each.pause());
       });
       // `close` follows.
       source.on('error', () => {});
@@ -24,15 +25,11 @@ export class SplitOutput extends Readable {
   }
 
   override _read(): void {
-    this.#each((source) => source.resume());
+    this.#sources.forEach((source) => source.resume());
   }
 
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
-    this.#each((source) => source.destroy());
+    this.#sources.forEach((source) => source.destroy());
     done(error);
-  }
-
-  #each(act: (source: Readable) => void): void {
-    for (const source of this.#sources) act(source);
   }
 }

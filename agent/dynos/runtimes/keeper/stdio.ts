@@ -15,9 +15,8 @@ export type Stdio = {
   readonly output: Readable;
   /** Null for dynos without a client. */
   readonly input: Writable | null;
-  resize(columns: number, rows: number): void;
-  /** Call after the child has inherited its descriptors. */
-  closeChildEnds(): void;
+  /** Only a terminal has a size. */
+  resize?(columns: number, rows: number): void;
 };
 
 const READ_BUFFER = Buffer.allocUnsafeSlow(64 * 1024);
@@ -29,6 +28,11 @@ export function openStdio({ stdio, ownUid }: Launch, onLog: (data: Buffer) => vo
   return stdio.tag === 'tty' ? openTerminal(stdio, ownUid) : openPipes(stdio, onLog);
 }
 
+/** Call after the child has inherited its descriptors. */
+export function closeChildEnds({ childIn, childOut, childErr }: Stdio): void {
+  for (const fd of new Set([childOut, childErr, childIn])) if (fd !== 'ignore') closeSync(fd);
+}
+
 /**
  * Uses FIFOs, because programs such as nginx reopen /dev/stdout, which fails on the socket pairs that Node creates for
  * children. stdout and stderr share a FIFO to preserve line order, unless the client wants them separate.
@@ -37,19 +41,10 @@ function openPipes(stdio: Exclude<Launch['stdio'], TtyStdio>, onLog: (data: Buff
   const { O_RDONLY, O_WRONLY, O_RDWR, O_NONBLOCK } = constants;
   const outReader = openSync(stdio.outPath, O_RDONLY | O_NONBLOCK);
   const childOut = openSync(stdio.outPath, O_WRONLY);
-  const resize = (): void => {};
   if (stdio.tag === 'log') {
     const output = new Socket({ ...reading(outReader), onread: intoOneBuffer(onLog) });
     output.resume();
-    return {
-      childOut,
-      childErr: childOut,
-      output,
-      resize,
-      childIn: 'ignore',
-      input: null,
-      closeChildEnds: () => closeSync(childOut),
-    };
+    return { childIn: 'ignore', childOut, childErr: childOut, output, input: null };
   }
   // Hold the FIFO open read-write, so that neither of the next two opens has to wait for the other.
   const both = openSync(stdio.inPath, O_RDWR);
@@ -61,15 +56,11 @@ function openPipes(stdio: Exclude<Launch['stdio'], TtyStdio>, onLog: (data: Buff
   });
   closeSync(both);
   const stdout = new Socket(reading(outReader));
-  if (stdio.errPath === undefined) {
-    const closeChildEnds = (): void => [childOut, childIn].forEach((fd) => closeSync(fd));
-    return { childOut, childErr: childOut, output: stdout, resize, childIn, input, closeChildEnds };
-  }
+  if (stdio.errPath === undefined) return { childIn, childOut, childErr: childOut, output: stdout, input };
   const errReader = openSync(stdio.errPath, O_RDONLY | O_NONBLOCK);
   const childErr = openSync(stdio.errPath, O_WRONLY);
   const output = new SplitOutput(stdout, new Socket(reading(errReader)));
-  const closeChildEnds = (): void => [childOut, childErr, childIn].forEach((fd) => closeSync(fd));
-  return { childOut, childErr, output, resize, childIn, input, closeChildEnds };
+  return { childIn, childOut, childErr, output, input };
 }
 
 function reading(fd: number): { fd: number; readable: boolean; writable: boolean } {
@@ -96,6 +87,5 @@ function openTerminal({ columns, rows }: TtyStdio, ownUid: number | null): Stdio
     output: stream,
     input: stream,
     resize: (columns, rows) => resizePty(master, columns, rows),
-    closeChildEnds: () => closeSync(slave),
   };
 }

@@ -107,18 +107,15 @@ export async function vacate(group: string, isRoot: boolean = process.getuid?.()
   // The host's top cgroup is exempt. It alone has no type.
   const isTop = (await readWords(join(group, 'cgroup.type'))).length === 0;
   if (isTop || (await readWords(join(group, 'cgroup.procs'))).length === 0) return true;
-  return !isRoot && maySplit(group) && (await stepAside(group));
+  return !isRoot && maySplit(group) && (await resolves(stepAside(group)));
 }
 
-async function stepAside(base: string): Promise<boolean> {
+async function stepAside(base: string): Promise<void> {
   const leaf = join(base, LEAF);
-  const move = async (): Promise<void> => {
-    await mkdir(leaf, { recursive: true });
-    for (const pid of await readWords(join(base, 'cgroup.procs'))) {
-      await resolves(writeFile(join(leaf, 'cgroup.procs'), pid));
-    }
-  };
-  return await resolves(move());
+  await mkdir(leaf, { recursive: true });
+  for (const pid of await readWords(join(base, 'cgroup.procs'))) {
+    await resolves(writeFile(join(leaf, 'cgroup.procs'), pid));
+  }
 }
 
 /**

@@ -13,20 +13,21 @@ import type { Cgroups } from './cgroups.ts';
 import { COPY_COMMAND, COPY_PATH, tarStream } from './copy-out.ts';
 import { makeFifos, type DynoFiles } from './dyno-files.ts';
 import { enterDyno } from './enter.ts';
-import { ExecSessions } from './exec-sessions.ts';
 import type { KeeperEvent } from './keeper-client.ts';
 import type { KeeperLink } from './keeper-link.ts';
 import { DEFAULT_PATH } from './launch.ts';
 import { wrapperInput } from './wrapper.ts';
 
 type Profiles = 'profiles' | 'bare';
+type Ended = Awaited<ExecSession['ended']>;
 
 /** Runs additional commands inside running dynos. Like dynos, they are children of the keeper. */
 export class Inside {
   readonly #link: KeeperLink;
   readonly #cgroups: Cgroups | null;
   readonly #tasks: Tasks;
-  readonly #sessions = new ExecSessions();
+  /** The commands whose exit the keeper has yet to report. */
+  readonly #running = new Map<string, (ended: Ended) => void>();
 
   constructor(link: KeeperLink, cgroups: Cgroups | null, tasks: Tasks) {
     this.#link = link;
@@ -35,11 +36,15 @@ export class Inside {
   }
 
   onEvent(event: KeeperEvent): void {
-    this.#sessions.onEvent(event);
+    if (event.tag !== 'exited') return;
+    this.#running.get(event.dyno)?.({ status: event.status, signal: event.signal });
+    this.#running.delete(event.dyno);
   }
 
+  /** Ends all commands with an unknown status, after the connection to the keeper is lost. */
   onLost(): void {
-    this.#sessions.closeAll();
+    for (const end of this.#running.values()) end({ status: null, signal: null });
+    this.#running.clear();
   }
 
   async exec(
@@ -56,28 +61,30 @@ export class Inside {
       inPath: at('in'),
       ...(isSplit ? { errPath: at('err') } : {}),
     };
-    const ended = this.#sessions.open(id);
+    const { promise: ended, resolve } = Promise.withResolvers<Ended>();
+    // Before the request, because the keeper may report the exit immediately.
+    this.#running.set(id, resolve);
     try {
       const launch = this.#launchOf(id, { record, files, spec, fifos, profiles });
       if (spec.tty === null) await makeFifos(Object.values(fifos), record.ownUid);
       await this.#link.request({ tag: 'exec', dyno: record.dyno, launch });
       const stdio = await this.#link.attach(id, isSplit);
       stdio.on('error', () => {});
-      this.#endWith(stdio, id, ended);
+      this.#endWith(stdio, id);
       return {
         stdio,
         ended,
         isRunning: async () => {
           // A keeper that has stalled gets to report the exit first.
           await this.#link.list();
-          return this.#sessions.isOpen(id);
+          return this.#running.has(id);
         },
         resize: async (columns, rows) => {
           await this.#link.request({ tag: 'resize', dyno: id, columns, rows });
         },
       };
     } catch (cause) {
-      this.#sessions.close(id);
+      this.#running.delete(id);
       if (cause instanceof PlatformError) throw cause;
       const reason = messageOf(cause);
       if (reason === NOT_RUNNING) throw notRunning(record.dyno);
@@ -104,11 +111,9 @@ export class Inside {
   }
 
   /** Kills the command when its client disconnects. The keeper would not notice until its next write. */
-  #endWith(stdio: Duplex, id: string, ended: ExecSession['ended']): void {
-    let isOver = false;
-    void ended.then(() => (isOver = true));
+  #endWith(stdio: Duplex, id: string): void {
     stdio.once('close', () => {
-      if (isOver || stdio.readableEnded) return;
+      if (!this.#running.has(id) || stdio.readableEnded) return;
       // A keeper that has lost the link ends its commands itself.
       this.#tasks.run('stop a command', () =>
         this.#link.request({ tag: 'signal', dyno: id, signal: 'SIGKILL' }).catch(() => {}),
