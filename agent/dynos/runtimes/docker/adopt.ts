@@ -5,13 +5,11 @@ import { DockerDyno } from './docker-dyno.ts';
 import { inspectContainer } from '../../../lib/docker/engine.ts';
 import { LABEL } from './labels.ts';
 import type { DockerParts } from './parts.ts';
-import { acceptingAddress } from '../lib/watch-address.ts';
+import { acceptingAddress, ALIVE_MS } from '../lib/watch-address.ts';
 
 const ASK_MS_MAX = 15_000;
 /** Generous because the agent is busy at startup. A healthy dyno that misses this timeout would get no requests. */
 const ACCEPT_MS_MAX = 2_000;
-/** A dyno without a port counts as up after running this long. */
-const ALIVE_MS = 500;
 
 type AdoptOptions = {
   readonly parts: DockerParts;

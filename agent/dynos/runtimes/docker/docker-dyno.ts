@@ -9,10 +9,8 @@ import { AskAgain, DynoLog } from './output/dyno-log.ts';
 import { openLog } from './output/open-log.ts';
 import { inspectContainer, statusOf, within } from '../../../lib/docker/engine.ts';
 import type { LogPosition } from './launch-files.ts';
-import { watchAddress } from '../lib/watch-address.ts';
+import { ALIVE_MS, watchAddress } from '../lib/watch-address.ts';
 
-/** A dyno without a port counts as up after running this long, so one that crashes immediately never does. */
-const ALIVE_MS = 500;
 const FOLLOW_AGAIN_MS = 500;
 /** Maximum wait for more of an exited container's log, in case the stream is broken. */
 const LAST_OUTPUT_MS = 5_000;

@@ -6,6 +6,7 @@ import type { DynoRuntimeEvent, DynoSpec } from '../../../../src/interfaces/runt
 import type { ImageDefaults } from '../../../../src/dynos/containers/image-defaults.ts';
 import { splitsOutput } from '../../lib/splits-output.ts';
 import { createContainer, socketPathOf, within, type Engine } from '../../../lib/docker/engine.ts';
+import { launchText } from '../lib/launch-text.ts';
 import { mustBeMountable, ownVolumes } from '../lib/volumes.ts';
 import { listeningHosts, type NetworkHolder, type NetworkHolders } from './networks/network-holders.ts';
 import { containerOf, dynoEnv } from './container-spec.ts';
@@ -32,7 +33,6 @@ import { discardDyno } from './own-containers.ts';
 import type { DockerParts } from './parts.ts';
 import { hasOwnProfile, withPrivileges } from './privileges.ts';
 import type { SlugImages } from './images/slug-images.ts';
-import { launchText } from './wrapper.ts';
 import { findDevices } from '../lib/devices.ts';
 import { isGuardedFromHost, type GuardFiles } from './networks/guarding-holder.ts';
 import { holderShapeOf } from './networks/holder-shapes.ts';

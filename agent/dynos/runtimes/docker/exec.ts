@@ -11,7 +11,7 @@ import type { Tasks } from '../../../lib/waiting/tasks.ts';
 import { familyOf, listProcesses, signalAll } from '../keeper/process-tree.ts';
 import { holdStdio, type HeldStdio } from './output/container-stdio.ts';
 import { engineError, statusOf, unlessGone, within } from '../../../lib/docker/engine.ts';
-import { isIn } from './inside.ts';
+import { onlyInside } from './inside.ts';
 import { execEnv, wrapperArgv } from './wrapper.ts';
 
 const BEGIN_MS_MAX = 30_000;
@@ -165,19 +165,13 @@ async function endCommand({ container, whileThawed }: EnteredDyno, exec: Exec, m
     });
     return;
   }
-  const family = familyOf(pid, listProcesses());
-  const own = await Promise.all(family.map((pid) => isIn(container.id, pid)));
-  const pids = family.filter((_, index) => own[index]);
+  const pids = await onlyInside(container, familyOf(pid, listProcesses()));
   signalAll(pids, 'SIGHUP');
   for (let waited = 0; waited < HANG_UP_MS; waited += STATUS_EVERY_MS) {
     await sleep(STATUS_EVERY_MS);
     if (!(await exec.inspect()).Running) break;
   }
-  const left = await Promise.all(pids.map((pid) => isIn(container.id, pid)));
-  signalAll(
-    pids.filter((_, index) => left[index]),
-    'SIGKILL',
-  );
+  signalAll(await onlyInside(container, pids), 'SIGKILL');
 }
 
 /**

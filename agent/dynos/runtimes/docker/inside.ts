@@ -29,13 +29,9 @@ async function pidsOnHost(container: Container): Promise<number[] | null> {
     const pids = (answer.Processes ?? [])
       .map((row) => Number(row[column]))
       .filter((pid) => pid !== State.Pid);
-    const own = await Promise.all(pids.map((pid) => isIn(container.id, pid)));
     // A leased dyno runs without an init. Its wrapper must get the signal before the wrapper's children do.
-    const first =
-      (HostConfig.Init !== true || HostConfig.PidMode === 'host') && (await isIn(container.id, State.Pid))
-        ? [State.Pid]
-        : [];
-    return [...first, ...pids.filter((_, index) => own[index])];
+    const first = HostConfig.Init !== true || HostConfig.PidMode === 'host' ? [State.Pid] : [];
+    return await onlyInside(container, [...first, ...pids]);
   } catch (error) {
     const status = statusOf(error);
     if (status === null) throw error;
@@ -45,12 +41,11 @@ async function pidsOnHost(container: Container): Promise<number[] | null> {
 }
 
 /** Checks the cgroup, because pids are reused and the Engine may be in a different pid namespace. */
-export async function isIn(containerId: string, pid: number): Promise<boolean> {
-  try {
-    return (await readFile(`/proc/${pid}/cgroup`, 'utf8')).includes(containerId);
-  } catch {
-    return false;
-  }
+export async function onlyInside({ id }: Container, pids: readonly number[]): Promise<number[]> {
+  const cgroups = await Promise.all(
+    pids.map((pid) => readFile(`/proc/${pid}/cgroup`, 'utf8').catch(() => '')),
+  );
+  return pids.filter((_, index) => cgroups[index]?.includes(id) === true);
 }
 
 async function signalFromInside(container: Container, signal: Signal): Promise<void> {

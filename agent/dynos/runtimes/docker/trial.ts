@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { DEFAULT_SIZE } from '../../../../src/dyno-sizes.ts';
 import type { AppId, BlobId, DynoId } from '../../../../src/ids.ts';
 import { createContainer, socketPathOf, unlessGone, within } from '../../../lib/docker/engine.ts';
+import { launchText } from '../lib/launch-text.ts';
 import type { NetworkHolder, NetworkHolders } from './networks/network-holders.ts';
 import { containerOf } from './container-spec.ts';
 import { withSelinuxLabels } from '../../../lib/docker/selinux.ts';
 import { cannotRunDynos, factsOf, setupOf } from './engine-facts.ts';
 import { helperContainer } from './labels.ts';
 import type { DockerParts } from './parts.ts';
-import { launchText } from './wrapper.ts';
 
 const RUN_MS_MAX = 60_000;
 const CONNECT_MS_MAX = 5_000;

@@ -1,4 +1,5 @@
 import { readScript } from '../../../../outside/read-script.ts';
+import { launchText } from '../lib/launch-text.ts';
 
 /** Where a dyno reads its config vars and command. This host file is mounted only into that dyno's container. */
 export const LAUNCH_PATH = '/run/kith-launch';
@@ -15,14 +16,6 @@ export type WrapperOptions = {
 export function wrapperArgv({ tty, ending, isSplit }: WrapperOptions): string[] {
   const size = tty === null ? ['0', '0'] : [String(tty.rows), String(tty.columns)];
   return ['/bin/bash', '-c', WRAPPER, 'bash', ...size, ending, isSplit ? 'split' : 'joined'];
-}
-
-/** Contents of the launch file. NUL is a safe separator, because names and values cannot contain it. */
-export function launchText(env: Readonly<Record<string, string>>, command: string): string {
-  return Object.entries(env)
-    .map(([name, value]) => `${name}=${value}\0`)
-    .join('')
-    .concat(command);
 }
 
 /** The environment that passes an exec command and its variables to the wrapper. */

@@ -4,7 +4,7 @@ import { constants } from 'node:os';
 import type { Duplex, Readable, Writable } from 'node:stream';
 import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
 import { FrameDecoder } from '../../../../src/api/dynos/attach-frames.ts';
-import { watchAddress } from '../lib/watch-address.ts';
+import { ALIVE_MS, watchAddress } from '../lib/watch-address.ts';
 import { Attachment } from './attachment.ts';
 import type { LogRing } from './log-ring.ts';
 import { LogSink } from './log-sink.ts';
@@ -17,8 +17,6 @@ import { closeChildEnds, openStdio, type Stdio } from './stdio.ts';
 const LOOPBACK = ['127.0.0.1', '::1'];
 
 const READY_MS_MAX = 20_000;
-/** A dyno without a port counts as up after running this long, so one that crashes immediately never does. */
-const ALIVE_MS = 500;
 /** Maximum wait for the output to close, since an escaped process may hold it open. */
 const LAST_OUTPUT_MS = 1_000;
 const KILL_ROUNDS_MAX = 100;

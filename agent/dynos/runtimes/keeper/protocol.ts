@@ -36,7 +36,7 @@ export type Launch = {
   readonly uid: number | null;
   /** The dedicated user that the dyno ends up running as. Null if it shares the keeper's user. */
   readonly ownUid: number | null;
-  /** Written to file descriptor 4, where the wrapper reads config vars and command; see `process/wrapper.ts`. */
+  /** Written to file descriptor 4, where the wrapper reads config vars and command; see `lib/launch-text.ts`. */
   readonly secrets: string;
   readonly stdio:
     /** Output goes to the log ring. `outPath` and `inPath` are FIFOs. */

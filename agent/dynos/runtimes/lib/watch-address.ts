@@ -1,6 +1,8 @@
 import type { DynoAddress } from '../../../../src/interfaces/runtime.ts';
 import { accepts } from '../../../lib/processes/accepts.ts';
 
+/** A dyno without a port counts as up after running this long, so one that crashes immediately never does. */
+export const ALIVE_MS = 500;
 const FIRST_POLL_MS = 5;
 /** A request may be waiting for the dyno. Polling adds at most this share to its boot time. */
 const POLL_GROWTH = 0.04;

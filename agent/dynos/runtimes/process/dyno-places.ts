@@ -91,20 +91,11 @@ export class DynoPlaces {
 
 /** Rejects releases that can run only in containers. */
 export function mustBeSlug(slug: SlugFiles): SlugFiles {
-  if (slug.format !== 'slug') {
-    throw new PlatformError(
-      'unavailable',
-      'Cannot run a container image: this peer runs dynos as processes',
-      {
-        hint: 'Use a peer with Docker. `kith peers` shows the runtime of each peer',
-      },
-    );
-  }
-  if (slug.root !== undefined) {
-    throw new PlatformError('unavailable', 'Cannot run this app: its stack runs in containers only', {
-      hint: 'Use a peer with Docker. `kith peers` shows the runtime of each peer',
-    });
-  }
+  const hint = 'Use a peer with Docker. `kith peers` shows the runtime of each peer';
+  const refusal = (message: string): PlatformError => new PlatformError('unavailable', message, { hint });
+  if (slug.format !== 'slug')
+    throw refusal('Cannot run a container image: this peer runs dynos as processes');
+  if (slug.root !== undefined) throw refusal('Cannot run this app: its stack runs in containers only');
   for (const { id } of [slug, ...slug.layers]) mustBePathPart(id);
   return slug;
 }

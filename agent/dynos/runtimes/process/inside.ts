@@ -1,14 +1,15 @@
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Duplex, Readable } from 'node:stream';
 import { messageOf, notFound, PlatformError } from '../../../../src/errors.ts';
 import type { ExecSession, ExecSpec } from '../../../../src/interfaces/runtime.ts';
+import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
 import { splitsOutput } from '../../lib/splits-output.ts';
 import type { Tasks } from '../../../lib/waiting/tasks.ts';
 import { familyOf, listProcesses } from '../keeper/process-tree.ts';
 import { NOT_RUNNING, type DynoRecord, type Launch } from '../keeper/protocol.ts';
+import { launchText } from '../lib/launch-text.ts';
 import type { Cgroups } from './cgroups.ts';
 import { COPY_COMMAND, COPY_PATH, tarStream } from './copy-out.ts';
 import { makeFifos, type DynoFiles } from './dyno-files.ts';
@@ -16,7 +17,6 @@ import { enterDyno } from './enter.ts';
 import type { KeeperEvent } from './keeper-client.ts';
 import type { KeeperLink } from './keeper-link.ts';
 import { DEFAULT_PATH } from './launch.ts';
-import { wrapperInput } from './wrapper.ts';
 
 type Profiles = 'profiles' | 'bare';
 type Ended = Awaited<ExecSession['ended']>;
@@ -141,7 +141,7 @@ export class Inside {
       ...way,
       dyno: id,
       labels: {},
-      secrets: wrapperInput({ ...env, ...(tty === null ? {} : { TERM: tty.term }) }, command),
+      secrets: launchText({ ...env, ...(tty === null ? {} : { TERM: tty.term }) }, command),
       stdio: tty === null ? { tag: 'pipes', ...fifos } : { tag: 'tty', columns: tty.columns, rows: tty.rows },
       ownUid: record.ownUid,
       containment: { tag: 'family' },
@@ -157,11 +157,6 @@ export function notRunning(dyno: string): PlatformError {
 /** The process limit that the dyno was started with, or null for none. */
 function processesMaxOf(leader: number): number | null {
   const last = familyOf(leader, listProcesses()).at(-1) ?? leader;
-  try {
-    const limits = readFileSync(`/proc/${last}/limits`, 'latin1');
-    const soft = /^Max processes +(\d+)/m.exec(limits)?.[1];
-    return soft === undefined ? null : Number(soft);
-  } catch {
-    return null;
-  }
+  const soft = /^Max processes +(\d+)/m.exec(textOrEmpty(`/proc/${last}/limits`))?.[1];
+  return soft === undefined ? null : Number(soft);
 }

@@ -2,10 +2,10 @@ import { MEMORY_VARIABLE } from '../../../../src/dyno-sizes.ts';
 import type { DynoSpec } from '../../../../src/interfaces/runtime.ts';
 import { splitsOutput } from '../../lib/splits-output.ts';
 import type { CgroupFiles, Launch } from '../keeper/protocol.ts';
+import { launchText } from '../lib/launch-text.ts';
 import { MEMORY_HARD_FACTOR } from './cgroups.ts';
 import type { DynoFiles } from './dyno-files.ts';
 import type { Sandbox } from './sandbox.ts';
-import { wrapperInput } from './wrapper.ts';
 import type { Device } from '../lib/devices.ts';
 
 export const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin';
@@ -55,7 +55,7 @@ export function launchOf(
     ...confinement,
     dyno,
     labels: spec.labels,
-    secrets: wrapperInput(env, spec.command),
+    secrets: launchText(env, spec.command),
     stdio: stdioOf(spec, files),
     ownUid: uid,
     port,

@@ -4,6 +4,7 @@ import { isIPv4 } from 'node:net';
 import { run, UNTIL_STUCK } from '../../../../../outside/run.ts';
 import { PlatformError } from '../../../../../src/errors.ts';
 import { reasonOf, statusOf, type Engine } from '../../../../lib/docker/engine.ts';
+import { textOrEmpty } from '../../../../lib/files/text-or-empty.ts';
 import { suitsIpv6 } from '../side-effects/host-settings.ts';
 
 /** Linux limits interface names to 15 characters. */
@@ -31,7 +32,7 @@ export async function ensureNetwork(engine: Engine, name: string): Promise<DynoN
   if (found !== null) return found;
   const hasIpv6 = suitsIpv6() && (await canIpv6());
   const made = await makeNetwork(engine, name, bridge, hasIpv6);
-  if (!made.hasIpv6 || (await isFiltered())) return made;
+  if (!made.hasIpv6 || isFiltered()) return made;
   await engine.getNetwork(name).remove();
   return await makeNetwork(engine, name, bridge, false);
 }
@@ -88,7 +89,7 @@ async function findNetwork(engine: Engine, name: string): Promise<DynoNetwork | 
       throw new PlatformError('unavailable', message, { hint: `docker network rm ${name}` });
     }
     const subnets = (found.IPAM?.Config ?? []).flatMap(({ Subnet }) => Subnet ?? []);
-    const hasLinkLocal = !found.EnableIPv6 && (await isFiltered()) && (await canIpv6());
+    const hasLinkLocal = !found.EnableIPv6 && isFiltered() && (await canIpv6());
     return { name, bridge, gateway, subnets, hasIpv6: found.EnableIPv6, hasLinkLocal };
   } catch (error) {
     if (statusOf(error) === 404) return null;
@@ -111,7 +112,7 @@ function localPrefix(name: string): string {
 async function canIpv6(): Promise<boolean> {
   try {
     const disabled = await readFile('/proc/sys/net/ipv6/conf/all/disable_ipv6', 'utf8');
-    if (disabled.trim() !== '0' || !(await isFiltered(true))) return false;
+    if (disabled.trim() !== '0' || !isFiltered(true)) return false;
     if (process.getuid?.() === 0) await run('ip6tables', ['-w', '10', '-S'], UNTIL_STUCK);
     return true;
   } catch {
@@ -124,10 +125,7 @@ async function canIpv6(): Promise<boolean> {
  * Whether ip6tables rules apply between containers on the same bridge.
  * @param unknown the result if br_netfilter is not loaded. Since 27.3 the Engine loads it only when a network needs it.
  */
-async function isFiltered(unknown = false): Promise<boolean> {
-  try {
-    return (await readFile('/proc/sys/net/bridge/bridge-nf-call-ip6tables', 'utf8')).trim() === '1';
-  } catch {
-    return unknown;
-  }
+function isFiltered(unknown = false): boolean {
+  const setting = textOrEmpty('/proc/sys/net/bridge/bridge-nf-call-ip6tables').trim();
+  return setting === '' ? unknown : setting === '1';
 }

@@ -12,7 +12,7 @@ import { PlatformError } from '../../../../../src/errors.ts';
 import type { DynoSpec } from '../../../../../src/interfaces/runtime.ts';
 import { lenderOf } from '../../../../../src/ledger/containers/network-mode.ts';
 import { isAlive } from '../../../../lib/docker/docker.ts';
-import { inspectContainer, statusOf, unlessGone, within } from '../../../../lib/docker/engine.ts';
+import { inspectContainer, unlessGone, within } from '../../../../lib/docker/engine.ts';
 import type { KnownDynos } from '../known-dynos.ts';
 import { LABEL } from '../labels.ts';
 import { Frames } from '../output/frames.ts';
@@ -26,7 +26,6 @@ const POLL_MS = 200;
 const REASON_LINES_MAX = 3;
 /** Docker's default. It counts towards the lender's own time to stop. */
 const STOP_SECONDS = 10;
-const ALREADY_STOPPED = 304;
 
 export class Sidecars {
   readonly #parts: DockerParts;
@@ -102,11 +101,7 @@ export class Sidecars {
 
   async #stop(id: string, seconds: number): Promise<void> {
     const stopping = this.#parts.engine.getContainer(id).stop({ t: seconds });
-    await within(ASK_MS_MAX, 'a request to stop a container', unlessGone(stopping)).catch(
-      (error: unknown) => {
-        if (statusOf(error) !== ALREADY_STOPPED) throw error;
-      },
-    );
+    await within(ASK_MS_MAX, 'a request to stop a container', unlessGone(stopping));
   }
 
   #mustLend({ lender }: DynoSpec): ReturnType<KnownDynos['mustRun']> {
