@@ -4,28 +4,18 @@ import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { STACK_IMAGE } from '../../../src/api/stack.ts';
 import type { Runtime } from '../../../src/interfaces/runtime.ts';
 import { findEngine } from '../../lib/docker/engine.ts';
-import type { HostFolders } from '../../../src/interfaces/host-folders.ts';
+import type { DockerRuntimeOptions } from './docker/parts.ts';
 import { lastRuntime, noteRuntime } from './last-runtime.ts';
 import { countLeftRunning } from './process/left-running.ts';
 import { openProcessRuntime } from './process/process-runtime.ts';
-import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 
 /** At boot the agent and the Engine start together, and an Engine with many containers starts slowly. */
 const ENGINE_WAIT_MS = 30_000;
 const LOOK_EVERY_MS = 250;
 
-export type RuntimeOptions = {
-  /** The peer's data directory. Must exist. */
-  readonly dir: string;
-  readonly log: Logger;
-  readonly setbacks?: Setbacks;
+export type RuntimeOptions = Omit<DockerRuntimeOptions, 'stackImage' | 'host' | 'network' | 'isTried'> & {
   /** Base image for containers. */
   readonly stackImage?: string;
-  /** The image for slugs that include no stack, if the Engine has it. Otherwise they run on `stackImage`. */
-  readonly slugImage?: string;
-  /** Disk limit per dyno, if the Engine can enforce one. 0 or absent means unlimited. */
-  readonly dynoDiskMiB?: number;
-  readonly folders?: HostFolders;
   /** How long `auto` waits for the Engine if this peer last used Docker. */
   readonly engineWaitMs?: number;
   /** Receives the error that makes `auto` fall back to processes. */

@@ -1,13 +1,11 @@
 import { within, type Engine } from '../../../lib/docker/engine.ts';
-import { tryDiskQuota, type DiskQuota, type QuotaTrial } from './quotas/disk-quota.ts';
+import { tryDiskQuota, type DiskQuota, type QuotaTrial, type StorageInfo } from './quotas/disk-quota.ts';
 import type { DynoNetwork } from './networks/network.ts';
 
 const ASK_MS_MAX = 10_000;
 
-export type EngineInfo = {
+export type EngineInfo = StorageInfo & {
   readonly ServerVersion: string;
-  readonly Driver: string;
-  readonly DriverStatus: readonly (readonly string[])[] | null;
   readonly SecurityOptions: readonly string[] | null;
   /** False if the kernel lacks the cgroup controller, as on a Raspberry Pi by default. */
   readonly MemoryLimit?: boolean;

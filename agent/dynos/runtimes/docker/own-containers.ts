@@ -36,13 +36,7 @@ export async function leaveEngine(parts: Pick<DockerParts, 'engine' | 'peer' | '
  * returns.
  */
 export async function discardDyno(
-  {
-    engine,
-    files,
-    groups,
-    hostAccess,
-    log,
-  }: Pick<DockerParts, 'engine' | 'files' | 'groups' | 'hostAccess' | 'log'>,
+  { engine, files, groups, hostAccess, log }: DockerParts,
   dyno: DynoId,
   containers: readonly (string | undefined)[],
 ): Promise<void> {

@@ -15,8 +15,9 @@ import type { SlugStore } from './slug-store.ts';
 import type { Users } from './users.ts';
 import { placeVolumes, volumeUid } from './volumes.ts';
 
-type Parts = {
+export type ProcessParts = {
   /** The peer's data directory. */ readonly dir: string;
+  /** Hash of the data directory. Identifies the keeper in the environment of dynos without a namespace. */
   readonly owner: string;
   readonly dynosDir: string;
   readonly sandbox: Sandbox;
@@ -27,10 +28,10 @@ type Parts = {
 
 /** Manages each dyno's user, files and cgroup on this host. */
 export class DynoPlaces {
-  readonly #parts: Parts;
+  readonly #parts: ProcessParts;
   readonly #inTurn = oneAtATime();
 
-  constructor(parts: Parts) {
+  constructor(parts: ProcessParts) {
     this.#parts = parts;
   }
 

@@ -1,45 +1,34 @@
 import { MEMORY_VARIABLE } from '../../../../src/dyno-sizes.ts';
 import type { DynoSpec } from '../../../../src/interfaces/runtime.ts';
 import { splitsOutput } from '../../lib/splits-output.ts';
-import type { CgroupFiles, Launch } from '../keeper/protocol.ts';
+import type { Launch } from '../keeper/protocol.ts';
 import { launchText } from '../lib/launch-text.ts';
 import { MEMORY_HARD_FACTOR } from './cgroups.ts';
+import type { ConfineOptions } from './confinement.ts';
 import type { DynoFiles } from './dyno-files.ts';
 import type { Sandbox } from './sandbox.ts';
-import type { Device } from '../lib/devices.ts';
 
 export const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin';
 const TMP = '/tmp';
 
-type Place = {
-  readonly files: DynoFiles;
-  readonly uid: number | null;
+type Place = Pick<ConfineOptions, 'files' | 'uid' | 'owner' | 'devices' | 'cgroup'> & {
   readonly port: number | null;
   readonly sandbox: Sandbox;
-  readonly owner: string;
-  readonly devices: readonly Device[];
-  readonly cgroup: CgroupFiles | null;
 };
 
 /** Everything the keeper needs to run a dyno. */
-export function launchOf(
-  spec: DynoSpec,
-  { files, uid, port, sandbox, owner, cgroup, devices }: Place,
-): Launch {
+export function launchOf(spec: DynoSpec, { port, sandbox, ...place }: Place): Launch {
   const tty = spec.attach?.tty ?? null;
   const { dyno, volumes, size } = spec;
-  const confined = {
+  const { home, tmp, ...confinement } = sandbox.confine({
+    ...place,
     dyno,
-    files,
-    uid,
+    volumes,
     tty: tty !== null,
     isAttached: spec.attach !== null,
     processesMax: size.processes,
-    owner,
-    devices,
     leaseFile: spec.leaseFile,
-  };
-  const { home, tmp, ...confinement } = sandbox.confine({ ...confined, cgroup, volumes });
+  });
   const env = {
     PATH: DEFAULT_PATH,
     ...(tmp === TMP ? {} : { TMPDIR: tmp }),
@@ -56,11 +45,11 @@ export function launchOf(
     dyno,
     labels: spec.labels,
     secrets: launchText(env, spec.command),
-    stdio: stdioOf(spec, files),
-    ownUid: uid,
+    stdio: stdioOf(spec, place.files),
+    ownUid: place.uid,
     port,
     ...(spec.isUdpOnly === true ? { isUdpOnly: true } : {}),
-    cgroup,
+    cgroup: place.cgroup,
     memoryMiBMax: size.memoryMiB * MEMORY_HARD_FACTOR,
   };
 }

@@ -32,7 +32,7 @@ import { DynoFreezer } from '../freezing/dyno-freezer.ts';
 import { foldersOf, processWriter } from '../freezing/process-writer.ts';
 import type { DynoRecord } from '../keeper/protocol.ts';
 import { Cgroups } from './cgroups.ts';
-import { DynoPlaces, mustBeSlug } from './dyno-places.ts';
+import { DynoPlaces, mustBeSlug, type ProcessParts } from './dyno-places.ts';
 import { makeDynosDir, removeDynosDirs } from './dynos-dir.ts';
 import type { KeeperClient } from './keeper-client.ts';
 import { KeeperLink } from './keeper-link.ts';
@@ -41,7 +41,7 @@ import { addressOf, KnownDynos } from './known-dynos.ts';
 import { launchOf } from './launch.ts';
 import { ownLoopback } from './own-loopback.ts';
 import { DynoPorts } from './dyno-ports.ts';
-import { limitsSentence, openSandbox, ownerMarker, type Sandbox } from './sandbox.ts';
+import { limitsSentence, openSandbox, ownerMarker } from './sandbox.ts';
 import { SlugStore } from './slug-store.ts';
 import { StatsReader } from './stats.ts';
 import { SLUG_UID, Users } from './users.ts';
@@ -81,16 +81,7 @@ export async function openProcessRuntime(options: ProcessRuntimeOptions): Promis
   );
 }
 
-type Parts = {
-  readonly dir: string;
-  /** Hash of the data directory. Identifies the keeper in the environment of dynos without a namespace. */ readonly owner: string;
-  readonly dynosDir: string;
-  readonly sandbox: Sandbox;
-  readonly cgroups: Cgroups | null;
-  readonly slugs: SlugStore;
-  readonly users: Users | null;
-  readonly log: Logger;
-};
+type Parts = ProcessParts & { readonly log: Logger };
 
 class ProcessRuntime implements Runtime {
   readonly kind = 'process';

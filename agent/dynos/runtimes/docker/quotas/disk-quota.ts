@@ -9,7 +9,7 @@ const ASK_MS_MAX = 10_000;
 /** If a quota scan takes longer, dynos start anyway and `watchQuotas` waits for the scan. */
 const COUNT_MS_MAX = 30_000;
 
-type StorageInfo = {
+export type StorageInfo = {
   readonly Driver: string;
   readonly DriverStatus: readonly (readonly string[])[] | null;
 };
