@@ -16,14 +16,10 @@ export type RingLine = readonly [seq: number, timeUs: number, text: string];
  */
 export class LogRing {
   readonly #chunks: Chunk[] = [];
+  /** Number that the next line will get. */
   #next = 1;
   /** The first line that the reader has yet to get. */
   #wanted = Infinity;
-
-  /** Number that the next line will get. */
-  get next(): number {
-    return this.#next;
-  }
 
   /** Appends the range `start` to `end` as a line: at most 10,000 bytes, without a line ending. */
   append(bytes: Buffer, start: number, end: number, timeUs: number): void {
