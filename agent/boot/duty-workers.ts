@@ -14,7 +14,9 @@ import { LogDrains } from '../monitoring/log-drains/log-drains.ts';
 import { keepDuties, type DutyWorkers } from '../peer/duties.ts';
 import { leadRollout } from '../sites/rollouts/lead-rollout.ts';
 import { takeUpgrades } from '../sites/rollouts/take-upgrades.ts';
-import { pipelineWorkers } from '../deploys/pipelines/workers.ts';
+import { carryPromotion } from '../deploys/pipelines/promote.ts';
+import { setUp } from '../deploys/pipelines/set-up.ts';
+import { watchReviewApp } from '../deploys/pipelines/watch-review-app.ts';
 import { applyPolicy } from '../data/protection/apply-policy.ts';
 import { openFollower } from '../deploys/repositories/open-follower.ts';
 import type { AllServices } from './user-services.ts';
@@ -38,7 +40,9 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
   const askFrontPage = shareFrontPages(agent.mesh, (dyno) => frontPageOf(agent, dyno), agent.closing);
   const visitors = new VisitorWatch(agent);
   const workers: DutyWorkers = {
-    ...pipelineWorkers(loggingAs('pipelines')),
+    promotion: (duty, signal) => carryPromotion(loggingAs('pipelines'), duty, signal),
+    setup: (duty, signal) => setUp(loggingAs('pipelines'), duty, signal),
+    review: (duty) => watchReviewApp(loggingAs('pipelines'), duty),
     addon: (duty, signal) => addons.work(duty, signal),
     backup: (duty, signal) => agent.backups.work(duty, signal),
     proof: (duty, signal) => agent.backups.work(duty, signal),
