@@ -50,8 +50,6 @@ export type FollowParts = {
   readonly statuses: Pick<CommitStatuses, 'tell' | 'tellLater' | 'isOutdated'>;
   readonly reports: Pick<RepositoryReports, 'find' | 'write'>;
   readonly log: Logger;
-  /** Returns a random number from 0 to 1. */
-  readonly chance?: () => number;
 };
 
 /** Limits concurrent checks, because each briefly runs several processes. */
@@ -70,7 +68,6 @@ export class RepositoryFollower {
 
   /** Runs until the repository is disconnected or the duty moves to another peer. */
   async follow(duty: Duty, signal: AbortSignal): Promise<void> {
-    const { chance = Math.random } = this.#parts;
     let failures = 0;
     while (!signal.aborted) {
       const found = this.#parts.reports.find(duty);
@@ -91,7 +88,7 @@ export class RepositoryFollower {
       const isHooked =
         after?.asked?.by === 'webhook' && after.asked.commit === (after.skipped ?? after.deploy)?.commit;
       const owesStatus = after?.statusTrouble != null || this.#replaced.has(duty.key);
-      const waitMs = nextLookMs(failures, isHooked && !owesStatus, chance());
+      const waitMs = nextLookMs(failures, isHooked && !owesStatus, Math.random());
       await untilNextCheck(this.#parts.localPeer, waitMs, signal, () => {
         const now = this.#parts.reports.find(duty);
         if (now === null || now.repository.asked?.op !== asked?.op) return true;

@@ -94,9 +94,19 @@ export class GitHostClient {
     return location === null ? null : movedApi(api, location);
   }
 
-  async #send(call: GitHostCall, signal: AbortSignal): Promise<Answer> {
+  async #send({ method, url, headers, body: sent = '' }: GitHostCall, signal: AbortSignal): Promise<Answer> {
+    const within = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]);
+    const asked = { rules: this.#rules(), method, headers, body: sent, signal: within };
     try {
-      return await sendCall(call, this.#rules(), signal);
+      const { status, body } = await send(new URL(url), asked);
+      const bytes = await readAtMost(body, ANSWER_BYTES_MAX);
+      if (bytes === null) throw new Error("The git host's response is too large");
+      return {
+        status,
+        body: bytes.toString('utf8'),
+        location: body.headers.location ?? null,
+        hasNext: /\brel="?next\b/i.test(String(body.headers['link'] ?? '')),
+      };
     } catch (cause) {
       if (cause instanceof PlatformError || signal.aborted) throw cause;
       throw new PlatformError('unavailable', `The git host did not respond: ${messageOf(cause)}`, {
@@ -104,23 +114,6 @@ export class GitHostClient {
       });
     }
   }
-}
-
-async function sendCall(
-  { method, url, headers, body: sent = '' }: GitHostCall,
-  rules: UrlRules,
-  signal: AbortSignal,
-): Promise<Answer> {
-  const within = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]);
-  const { status, body } = await send(new URL(url), { rules, method, headers, body: sent, signal: within });
-  const bytes = await readAtMost(body, ANSWER_BYTES_MAX);
-  if (bytes === null) throw new Error("The git host's response is too large");
-  return {
-    status,
-    body: bytes.toString('utf8'),
-    location: body.headers.location ?? null,
-    hasNext: /\brel="?next\b/i.test(String(body.headers['link'] ?? '')),
-  };
 }
 
 function refusalOf(status: number, body: string): string {

@@ -3,15 +3,14 @@ import { repositoryOfDuty } from '../../../src/ledger/repositories/repository-du
 import type { FoundRepository } from '../../../src/ledger/repositories/repository-duties.ts';
 import type { RepositoryReport } from '../../../src/ledger/repositories/repository-types.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
-import { Semaphore } from '../../lib/waiting/semaphore.ts';
+import { oneAtATime } from '../../lib/waiting/one-at-a-time.ts';
 
 const REASON_CHARS_MAX = 2_000;
-const NEVER = new AbortController().signal;
 
 /** Reads and writes repository status in the ledger. A report replaces every field, so writes are serialized. */
 export class RepositoryReports {
   readonly #localPeer: Pick<LocalPeer, 'view' | 'command'>;
-  readonly #turns = new Semaphore(1);
+  readonly #inTurn = oneAtATime();
 
   constructor(localPeer: Pick<LocalPeer, 'view' | 'command'>) {
     this.#localPeer = localPeer;
@@ -23,19 +22,11 @@ export class RepositoryReports {
   }
 
   async write(duty: Duty, news: Partial<RepositoryReport>): Promise<void> {
-    await this.#turns.run(NEVER, async () => {
+    await this.#inTurn(async () => {
       const found = this.find(duty);
       if (found === null) return;
-      const {
-        repository,
-        deploy,
-        trouble,
-        answered,
-        hostKeys,
-        statusTrouble = null,
-        skipped = null,
-        user,
-      } = found.repository;
+      const { repository, user } = found.repository;
+      const { deploy, trouble, answered, hostKeys, statusTrouble = null, skipped = null } = found.repository;
       const before = { deploy, trouble, answered, hostKeys, statusTrouble, skipped };
       const report = { ...before, ...news };
       if (isSame(before, report)) return;
