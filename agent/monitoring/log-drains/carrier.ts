@@ -40,7 +40,7 @@ export async function carryLogDrain(
   parts: CarrierParts,
   signal: AbortSignal,
 ): Promise<void> {
-  const { logs, cursor, onResult, log, answerMs, finishMs } = parts;
+  const { logs, cursor, onResult } = parts;
   const target = parseLogDrainUrl(drain.url);
   const queue = new LogDrainQueue(cursor);
   const { app, token, rules } = drain;
@@ -58,7 +58,7 @@ export async function carryLogDrain(
   const end = (): void => over.abort();
   await Promise.all([
     fill(queue, drain, parts, within).finally(end),
-    send(target, { queue, token, rules, onFailure, onResult, answerMs, finishMs, log }, within).finally(end),
+    send(target, { ...parts, queue, token, rules, onFailure }, within).finally(end),
   ]);
 }
 

@@ -5,11 +5,12 @@ import {
   type LogDrainLine,
 } from '../../../src/monitoring/logs/drain-buffer.ts';
 import type { LogDrainCursor } from '../../../src/monitoring/logs/drain-cursor.ts';
+import { Changes } from '../../lib/waiting/changes.ts';
 
 /** A log drain's buffer between the log reader and the sender. Each can wait for the other. */
 export class LogDrainQueue {
   readonly #buffer: LogDrainBuffer;
-  readonly #waiters = new Set<() => void>();
+  readonly #changes = new Changes();
   #isReceiverUp = true;
 
   constructor(cursor: LogDrainCursor) {
@@ -77,28 +78,12 @@ export class LogDrainQueue {
 
   /** Makes waiters recheck their conditions. */
   wake(): void {
-    for (const waiter of this.#waiters) waiter();
+    this.#changes.announce();
   }
 
   async #until(isSo: () => boolean, signal: AbortSignal, withinMs = Infinity): Promise<void> {
-    const deadline = performance.now() + withinMs;
-    while (!isSo() && !signal.aborted && performance.now() < deadline) {
-      await this.#woken(signal, deadline - performance.now());
-    }
-  }
-
-  #woken(signal: AbortSignal, withinMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = withinMs === Infinity ? null : setTimeout(() => wake(), Math.max(1, withinMs)).unref();
-      const wake = (): void => {
-        if (timer !== null) clearTimeout(timer);
-        signal.removeEventListener('abort', wake);
-        this.#waiters.delete(wake);
-        resolve();
-      };
-      this.#waiters.add(wake);
-      signal.addEventListener('abort', wake, { once: true });
-    });
+    // Only an abort rejects, and the callers check their signal.
+    await this.#changes.when(isSo, { withinMs, signal }).catch(() => undefined);
   }
 }
 

@@ -84,8 +84,6 @@ export class LogDrains implements AsyncDisposable {
   /** The duty's worker: forwards one log drain until `signal` aborts. Rejects on failure. */
   async work(duty: Duty, signal: AbortSignal): Promise<void> {
     const drain = logDrainOfDuty(duty);
-    // This peer's previous worker for the log drain may still be stopping.
-    await this.#carried.get(drain)?.ended;
     await this.#claim(drain);
     while (!signal.aborted) {
       const found = this.#parts.find(drain);
@@ -97,12 +95,12 @@ export class LogDrains implements AsyncDisposable {
 
   /** @returns whether another peer has claimed it */
   async #carry(duty: Duty, { app, drain }: FoundLogDrain, signal: AbortSignal): Promise<boolean> {
-    const { logs, log, open, find, rules, setbacks, answerMs, finishMs } = this.#parts;
+    const { log, open, find, rules, setbacks } = this.#parts;
     const { token, createdAt } = drain;
     const url = open(app.id, DRAIN_URL_KEY, drain.url);
     const stop = new AbortController();
     const changed = new AbortController();
-    const watch = setInterval(() => {
+    using _ = setInterval(() => {
       this.#cursors.tell(drain.id);
       if (find(drain.id)?.drain.url !== drain.url) changed.abort();
     }, TELL_MS).unref();
@@ -115,9 +113,8 @@ export class LogDrains implements AsyncDisposable {
       const carried = { app: app.id, url, token, createdAt, rules: drain.hasRules ? rules : null };
       const onResult: OnResult = (cause, areLinesLost) =>
         cause === null ? setbacks?.succeeded(duty) : setbacks?.failed(duty, cause, areLinesLost);
-      await carryLogDrain(carried, { logs, cursor, onResult, answerMs, finishMs, log }, until);
+      await carryLogDrain(carried, { ...this.#parts, cursor, onResult }, until);
     } finally {
-      clearInterval(watch);
       this.#cursors.tell(drain.id);
       this.#carried.delete(drain.id);
       log.info({ app: app.id, drain: drain.id }, 'log drain stopped');

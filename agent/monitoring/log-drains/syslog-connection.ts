@@ -1,8 +1,11 @@
+import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { connectLimit, dial } from '../../../outside/dial.ts';
 import { secured } from '../../../outside/open-link.ts';
 import type { UrlRules } from '../../../src/lib/outside/url-rules.ts';
 import type { LogDrainTarget } from '../../../src/lib/names/log-drain-url.ts';
+import { resolves } from '../../../outside/resolves.ts';
+import { within } from '../../lib/waiting/within.ts';
 
 export type SyslogTarget = Extract<LogDrainTarget, { readonly via: 'syslog' }>;
 
@@ -44,9 +47,9 @@ export class SyslogConnection implements Disposable {
   ): Promise<SyslogConnection> {
     const { host, port, isSecure } = target;
     using limit = connectLimit(CONNECT_MS);
-    const within = AbortSignal.any([signal, limit.signal]);
-    const plain = await dial(host, port, rules, within);
-    const socket = isSecure ? await secured(plain, host, {}, within) : plain;
+    const until = AbortSignal.any([signal, limit.signal]);
+    const plain = await dial(host, port, rules, until);
+    const socket = isSecure ? await secured(plain, host, {}, until) : plain;
     socket.setNoDelay(true).setKeepAlive(true, 30_000);
     return new SyslogConnection(socket, onOver);
   }
@@ -59,20 +62,16 @@ export class SyslogConnection implements Disposable {
   /** Resolves once the kernel has accepted all bytes. Rejects on a timeout or a closed connection. */
   async write(frames: string): Promise<void> {
     if (this.isOver) throw this.gone();
-    await new Promise<void>((resolve, reject) => {
-      const timer = setTimeout(
-        () => reject(new Error(`Sending to the receiver timed out after ${SEND_MS} ms`)),
-        SEND_MS,
-      );
+    const written = new Promise<void>((resolve, reject) => {
       const close = (): void => reject(this.gone());
       this.#socket.once('close', close);
       this.#socket.write(frames, (error) => {
-        clearTimeout(timer);
         this.#socket.off('close', close);
         if (error == null) resolve();
         else reject(error);
       });
     });
+    await within(written, SEND_MS, () => new Error(`Sending to the receiver timed out after ${SEND_MS} ms`));
   }
 
   /**
@@ -81,14 +80,8 @@ export class SyslogConnection implements Disposable {
    */
   async end(withinMs: number): Promise<boolean> {
     if (this.isOver) return false;
-    return new Promise((resolve) => {
-      const timer = setTimeout(() => resolve(false), withinMs);
-      this.#socket.once('close', () => {
-        clearTimeout(timer);
-        resolve(this.#failure === null);
-      });
-      this.#socket.end();
-    });
+    this.#socket.end();
+    return await resolves(once(this.#socket, 'close', { signal: AbortSignal.timeout(withinMs) }));
   }
 
   /** The reason why the connection ended. */
