@@ -69,7 +69,8 @@ export type LogsOptions = SpoolLimits & {
 export async function openLogs(options: LogsOptions): Promise<Logs> {
   const { dir, mesh, log, now } = options;
   let logs: PeerLogs | null = null;
-  const spool: LogSpool = new LogSpool(join(dir, '.spool'), log, (app) => logs?.readSeqOf(app) ?? 0, options);
+  const readSeqOf = (app: AppId): number => logs?.readSeqOf(app) ?? 0;
+  const spool = new LogSpool({ ...options, dir: join(dir, '.spool'), readSeqOf });
   await spool.clear();
   const watched = new Map<AppId, Watched>();
   const onEvicted = (app: AppId, page: LogPage): void => {
@@ -245,7 +246,7 @@ class PeerLogs implements Logs {
     await this.#asker.close();
     await this.#rings[Symbol.asyncDispose]();
     await this.#tasks.settled();
-    await this.#spool[Symbol.asyncDispose]();
+    await this.#spool.clear();
   }
 
   get #self(): PeerId {

@@ -1,13 +1,13 @@
-import { mkdir, readFile, rm, statfs, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { FLOOR_MIB } from '../../../src/lib/limits/disk-need.ts';
 import type { AppId } from '../../../src/ids.ts';
 import { PAGE_BYTES, type LogPage } from '../../../src/monitoring/logs/page.ts';
-import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import type { KeptChore } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import { Tasks } from '../../lib/waiting/tasks.ts';
+import { freeBytesOf } from '../../lib/files/keep-room.ts';
 
 const SEGMENT_BYTES = 8 * PAGE_BYTES;
 /** For all apps together: about ten seconds of 100,000 lines a second. */
@@ -23,7 +23,13 @@ const SWEEP_MS = 10_000;
 /** Tests override these. */
 export type SpoolLimits = { readonly segmentsMax?: number; readonly freeMiBMin?: number };
 
-type SpoolParts = SpoolLimits & { readonly chores: Chores; readonly setbacks?: Setbacks };
+type SpoolParts = SpoolLimits & {
+  readonly dir: string;
+  /** The last line that all of an app's readers have. */
+  readonly readSeqOf: (app: AppId) => number;
+  readonly chores: Chores;
+  readonly log: Logger;
+};
 
 type Segment = {
   readonly path: string;
@@ -38,14 +44,10 @@ type Segment = {
  * Keeps the pages that left the rings of watched apps, so that a reader can fall behind a flood without loss. The
  * newest segments are in memory. An older one goes to disk only if a reader may still need it.
  */
-export class LogSpool implements AsyncDisposable {
-  readonly #dir: string;
-  readonly #log: Logger;
-  readonly #segmentsMax: number;
-  readonly #freeMiBMin: number;
+export class LogSpool {
+  readonly #parts: SpoolParts;
   readonly #tasks: Tasks;
   readonly #apps = new Map<AppId, Segment[]>();
-  readonly #readSeqOf: (app: AppId) => number;
   /** Oldest first. */
   readonly #held = new Map<Segment, AppId>();
   /** Reused, because the garbage collector frees large buffers late. */
@@ -55,20 +57,10 @@ export class LogSpool implements AsyncDisposable {
   #isFailing = false;
   readonly #sweeper: KeptChore;
 
-  /** @param readSeqOf the last line that all of an app's readers have */
-  constructor(
-    dir: string,
-    log: Logger,
-    readSeqOf: (app: AppId) => number,
-    { segmentsMax = SEGMENTS_MAX, freeMiBMin = FLOOR_MIB, chores, setbacks }: SpoolParts,
-  ) {
-    this.#dir = dir;
-    this.#log = log;
-    this.#readSeqOf = readSeqOf;
-    this.#segmentsMax = segmentsMax;
-    this.#freeMiBMin = freeMiBMin;
-    this.#tasks = new Tasks(log, setbacks);
-    this.#sweeper = chores.keep({
+  constructor(parts: SpoolParts) {
+    this.#parts = parts;
+    this.#tasks = new Tasks(parts.log);
+    this.#sweeper = parts.chores.keep({
       name: 'drop old spooled log lines',
       isDue: () => this.#apps.size > 0 || this.#spares.length > 0,
       firstMs: SWEEP_MS,
@@ -105,12 +97,7 @@ export class LogSpool implements AsyncDisposable {
     for (const app of this.#apps.keys()) this.remove(app);
     this.#sweep();
     await this.#tasks.settled();
-    await rm(this.#dir, { recursive: true, force: true }).catch((err: unknown) => this.#warn(err));
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#sweeper.stop();
-    await this.clear();
+    await rm(this.#parts.dir, { recursive: true, force: true }).catch((err: unknown) => this.#warn(err));
   }
 
   async #pagesOf(segment: Segment, seq: number): Promise<readonly Buffer[]> {
@@ -121,7 +108,7 @@ export class LogSpool implements AsyncDisposable {
       const bytes = await readFile(path);
       return wanted.map(({ start, end }) => bytes.subarray(start, end));
     } catch (err) {
-      this.#log.debug({ err }, 'cannot read spooled log lines');
+      this.#parts.log.debug({ err }, 'cannot read spooled log lines');
       return [];
     }
   }
@@ -131,7 +118,7 @@ export class LogSpool implements AsyncDisposable {
     this.#makeRoom();
     this.#opened += 1;
     const buffer = this.#spares.pop() ?? Buffer.allocUnsafeSlow(SEGMENT_BYTES);
-    const path = join(this.#dir, String(this.#opened));
+    const path = join(this.#parts.dir, String(this.#opened));
     const segment: Segment = { path, pages: [], openedAt: performance.now(), buffer, written: null };
     this.#apps.set(app, [...(this.#apps.get(app) ?? []), segment]);
     if (wasEmpty) this.#sweeper.wake();
@@ -140,8 +127,9 @@ export class LogSpool implements AsyncDisposable {
 
   /** The app that holds the most gives way, so that a flood does not displace other apps' lines. */
   #makeRoom(): void {
+    const { segmentsMax = SEGMENTS_MAX } = this.#parts;
     const all = [...this.#apps];
-    if (all.reduce((sum, [, segments]) => sum + segments.length, 0) < this.#segmentsMax) return;
+    if (all.reduce((sum, [, segments]) => sum + segments.length, 0) < segmentsMax) return;
     const [app, [oldest]] = all.reduce((a, b) => (b[1].length > a[1].length ? b : a));
     if (oldest !== undefined) this.#drop(app, oldest);
   }
@@ -151,20 +139,20 @@ export class LogSpool implements AsyncDisposable {
     for (const [segment, owner] of this.#held) {
       if (this.#held.size <= HELD_MAX) return;
       this.#held.delete(segment);
-      if (lastSeqOf(segment) <= this.#readSeqOf(owner)) this.#drop(owner, segment);
+      if (lastSeqOf(segment) <= this.#parts.readSeqOf(owner)) this.#drop(owner, segment);
       else if (this.#writes >= WRITES_MAX) this.#drop(owner, segment);
       else segment.written = this.#write(owner, segment);
     }
   }
 
   async #write(app: AppId, segment: Segment): Promise<void> {
+    const { dir, freeMiBMin = FLOOR_MIB } = this.#parts;
     const { buffer } = segment;
     if (buffer === null) return;
     this.#writes += 1;
     try {
-      await mkdir(this.#dir, { recursive: true, mode: 0o700 });
-      const { bavail, bsize } = await statfs(this.#dir);
-      if (bavail * bsize < this.#freeMiBMin * 1024 ** 2) throw new Error('The disk is nearly full');
+      await mkdir(dir, { recursive: true, mode: 0o700 });
+      if ((await freeBytesOf(dir)) < freeMiBMin * 1024 ** 2) throw new Error('The disk is nearly full');
       await writeFile(segment.path, buffer.subarray(0, sizeOf(segment)), { mode: 0o600 });
       this.#isFailing = false;
     } catch (err) {
@@ -203,7 +191,7 @@ export class LogSpool implements AsyncDisposable {
 
   /** Warns once per series of failures. */
   #warn(err: unknown): void {
-    if (!this.#isFailing) this.#log.warn({ err }, 'cannot spool log lines');
+    if (!this.#isFailing) this.#parts.log.warn({ err }, 'cannot spool log lines');
     this.#isFailing = true;
   }
 }
