@@ -84,16 +84,10 @@ export async function askForLogs(
   const options = { withinMs: patienceMs(request), ...(signal === undefined ? {} : { signal }) };
   const { channel } = await openStream(mesh, peer, logsService, request, options);
   const giveUp = (): void => void channel.destroy(new Error('Stopped waiting for log lines'));
-  const timer = setTimeout(giveUp, signal?.aborted === true ? 0 : replyMs(mesh, peer, request));
-  signal?.addEventListener('abort', giveUp);
-  try {
-    return await pipe(channel, jsonLines(REPLY_LINE_BYTES_MAX), (rows) =>
-      collectReply(rows, request.app, peer),
-    );
-  } finally {
-    clearTimeout(timer);
-    signal?.removeEventListener('abort', giveUp);
-  }
+  using _ = setTimeout(giveUp, replyMs(mesh, peer, request));
+  return await pipe(channel, jsonLines(REPLY_LINE_BYTES_MAX), (rows) =>
+    collectReply(rows, request.app, peer),
+  );
 }
 
 export function serveLogs(

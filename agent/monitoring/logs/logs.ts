@@ -183,25 +183,19 @@ class PeerLogs implements Logs {
   ): AsyncGenerator<readonly LogItem[]> {
     if (signal.aborted) return;
     const session = this.#session(app, filter, this.#options.now() * 1_000);
-    using _ = addAbortListener(signal, () => session.close());
     // Subscribe before requesting the backlog. The session buffers lines that arrive in between.
-    this.#watch(app, session);
-    try {
-      const replies = await this.#collect({
-        app,
-        lines,
-        filter: marks === undefined ? filter : {},
-        after: null,
-      });
-      for (const [peer, reply] of replies) if (reply !== null) session.startAt(peer, reply.position);
-      if (signal.aborted) return;
-      if (marks !== undefined) yield [...gapsSince(marks, replies), ...backlogOf(replies, filter)];
-      else if (lines > 0) yield backlogOf(replies, filter).slice(-lines);
-      yield* this.#live(session);
-    } finally {
-      session.close();
-      this.#unwatch(app, session);
-    }
+    using _ = this.#watch(app, session, signal);
+    const replies = await this.#collect({
+      app,
+      lines,
+      filter: marks === undefined ? filter : {},
+      after: null,
+    });
+    for (const [peer, reply] of replies) if (reply !== null) session.startAt(peer, reply.position);
+    if (signal.aborted) return;
+    if (marks !== undefined) yield [...gapsSince(marks, replies), ...backlogOf(replies, filter)];
+    else if (lines > 0) yield backlogOf(replies, filter).slice(-lines);
+    yield* this.#live(session);
   }
 
   async *follow(
@@ -213,16 +207,10 @@ class PeerLogs implements Logs {
     if (signal.aborted) return;
     const session = this.#session(app, {}, sinceUs);
     for (const [peer, position] of from) session.startAt(peer, position);
-    using _ = addAbortListener(signal, () => session.close());
     // Queue these checks before subscribing, so that each peer's stored lines precede its new ones.
     for (const peer of this.#everybody()) this.#tasks.run('fetch log lines', () => session.check(peer));
-    this.#watch(app, session);
-    try {
-      yield* this.#live(session);
-    } finally {
-      session.close();
-      this.#unwatch(app, session);
-    }
+    using _ = this.#watch(app, session, signal);
+    yield* this.#live(session);
   }
 
   async *#live(session: TailSession): AsyncGenerator<readonly LogItem[]> {
@@ -299,27 +287,31 @@ class PeerLogs implements Logs {
     return new TailSession({ app, filter, startedUs, ask });
   }
 
-  #watch(app: AppId, session: TailSession): void {
-    const watched = this.#watched.get(app);
-    if (watched !== undefined) {
-      watched.sessions.add(session);
-      return this.#asker.refresh();
-    }
-    const unsubscribe = this.#options.mesh.subscribe(logTopic(app), (from, data) => {
+  /** Feeds the session until `signal` aborts or the result is disposed. */
+  #watch(app: AppId, session: TailSession, signal: AbortSignal): Disposable {
+    const watched = this.#watched.get(app) ?? { sessions: new Set(), unsubscribe: this.#subscribe(app) };
+    watched.sessions.add(session);
+    this.#watched.set(app, watched);
+    this.#asker.refresh();
+    const watching = new DisposableStack();
+    watching.use(addAbortListener(signal, () => session.close()));
+    watching.defer(() => {
+      session.close();
+      watched.sessions.delete(session);
+      if (watched.sessions.size > 0) return;
+      watched.unsubscribe();
+      this.#watched.delete(app);
+      this.#asker.refresh();
+    });
+    return watching;
+  }
+
+  #subscribe(app: AppId): () => void {
+    return this.#options.mesh.subscribe(logTopic(app), (from, data) => {
       const batch = parseBatch(data);
       if (batch === null) this.#options.log.debug({ peer: from, app }, 'received an invalid log batch');
       else if (from !== this.#self) this.#deliver(app, from, batch);
     });
-    this.#watched.set(app, { sessions: new Set([session]), unsubscribe });
-    this.#asker.refresh();
-  }
-
-  #unwatch(app: AppId, session: TailSession): void {
-    const watched = this.#watched.get(app);
-    if (watched === undefined || !watched.sessions.delete(session) || watched.sessions.size > 0) return;
-    watched.unsubscribe();
-    this.#watched.delete(app);
-    this.#asker.refresh();
   }
 
   #deliver(app: AppId, from: PeerId, batch: LogBatch): void {
