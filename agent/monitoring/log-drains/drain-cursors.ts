@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
-import { decode, encode } from '@ipld/dag-cbor';
+import { encode } from '@ipld/dag-cbor';
 import type { Logger } from 'pino';
 import { replaceFileSync } from '../../../outside/replace.ts';
 import type { LogDrainId, PeerId } from '../../../src/ids.ts';
 import { LogDrainCursor, parseRows, toRows } from '../../../src/monitoring/logs/drain-cursor.ts';
-import { isRecord } from '../../../src/monitoring/logs/wire.ts';
+import { isRecord, gossipFields } from '../../../src/monitoring/logs/wire.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
 
 const TOPIC = 'kith/drain-cursors';
@@ -64,9 +64,9 @@ export class LogDrainCursors implements Disposable {
   }
 
   #hear(from: PeerId, data: Uint8Array): void {
-    const message = read(data);
-    const drain = message?.['drain'] as LogDrainId | undefined;
-    if (message?.['v'] !== 1 || typeof drain !== 'string') {
+    const message = gossipFields(data);
+    const drain = message['drain'] as LogDrainId | undefined;
+    if (message['v'] !== 1 || typeof drain !== 'string') {
       this.#parts.log.debug({ peer: from }, 'received an invalid log drain cursor');
       return;
     }
@@ -100,15 +100,6 @@ export class LogDrainCursors implements Disposable {
     if (this.#timer === null) return;
     clearTimeout(this.#timer);
     this.#save();
-  }
-}
-
-function read(data: Uint8Array): Readonly<Record<string, unknown>> | null {
-  try {
-    const value: unknown = decode(data);
-    return isRecord(value) ? value : null;
-  } catch {
-    return null; // Gossip is untrusted input.
   }
 }
 

@@ -6,6 +6,7 @@ import type { AppId, PeerId } from '../../../src/ids.ts';
 import { unlessMissing } from '../../lib/files/disk.ts';
 import { removeTree } from '../../lib/files/remove-tree.ts';
 import { RING_BYTES_MAX, RING_LINES, type LogRing } from './ring.ts';
+import { jsonOrNull } from '../../../src/lib/text/json-or-null.ts';
 
 /**
  * The disk copy of one app's ring, with one JSON array per line. Batches are appended to `current.jsonl` until it is as
@@ -34,7 +35,7 @@ export class RingFile {
     this.#currentBytes = Buffer.byteLength(current);
     this.#currentLines = current.split('\n').length - 1;
     const rows = `${previous}\n${current}`.split('\n').filter((row) => row !== '');
-    const lines = rows.flatMap((row) => parseRow(row, app, peer) ?? []);
+    const lines = rows.flatMap((row) => parseNumberedLine(jsonOrNull(row), app, peer) ?? []);
     return { lines: inOrder(lines), corrupt: rows.length - lines.length };
   }
 
@@ -80,14 +81,6 @@ export class RingFile {
     this.#currentLines = 0;
     this.#currentBytes = 0;
     this.#isTorn = false;
-  }
-}
-
-function parseRow(row: string, app: AppId, peer: PeerId): LogLine | null {
-  try {
-    return parseNumberedLine(JSON.parse(row), app, peer);
-  } catch {
-    return null;
   }
 }
 

@@ -8,30 +8,18 @@ import type { LogLine } from './line.ts';
  */
 export function mergeByTime(streams: readonly (readonly LogLine[])[]): readonly LogLine[] {
   const merged: LogLine[] = [];
-  const cursors = streams.flatMap(byProcess).map((lines) => ({ lines, at: 0 }));
-  while (cursors.length > 0) {
-    let first = 0;
-    for (let i = 1; i < cursors.length; i += 1) {
-      if (isBefore(headOf(cursors[i]), headOf(cursors[first]))) first = i;
-    }
-    const cursor = cursors[first];
-    const line = headOf(cursor);
-    if (cursor === undefined || line === undefined) break;
-    merged.push(line);
-    cursor.at += 1;
-    if (cursor.at === cursor.lines.length) cursors.splice(first, 1);
+  // Each stack has its next line on top.
+  const stacks = streams.flatMap(byProcess).map((lines) => lines.toReversed());
+  while (stacks.length > 0) {
+    const first = stacks.reduce((a, b) => (isBefore(b.at(-1), a.at(-1)) ? b : a));
+    merged.push(...first.splice(-1));
+    if (first.length === 0) stacks.splice(stacks.indexOf(first), 1);
   }
   return merged;
 }
 
 function byProcess(lines: readonly LogLine[]): readonly (readonly LogLine[])[] {
   return [...Map.groupBy(lines, ({ source, process }) => `${source}[${process}]`).values()];
-}
-
-function headOf(
-  cursor: { readonly lines: readonly LogLine[]; readonly at: number } | undefined,
-): LogLine | undefined {
-  return cursor?.lines[cursor.at];
 }
 
 function isBefore(a: LogLine | undefined, b: LogLine | undefined): boolean {

@@ -34,16 +34,19 @@ export function encodeBatch(batch: LogBatch): Uint8Array {
 
 /** Returns null for an invalid batch, since gossip is untrusted. Ignores extra fields from newer peers. */
 export function parseBatch(bytes: Uint8Array): LogBatch | null {
-  let value: unknown;
-  try {
-    value = decode(bytes);
-  } catch {
-    return null;
-  }
-  if (!isRecord(value)) return null;
-  const { v, boot, seq, lines } = value;
+  const { v, boot, seq, lines } = gossipFields(bytes);
   if (v !== 1 || !isCount(boot) || !isCount(seq) || !Array.isArray(lines)) return null;
   return lines.every(isWireLine) ? { boot, seq, lines } : null;
+}
+
+/** The unchecked fields of a gossip message. A malformed one has none. */
+export function gossipFields(bytes: Uint8Array): Readonly<Record<string, unknown>> {
+  try {
+    const value: unknown = decode(bytes);
+    return isRecord(value) ? value : {};
+  } catch {
+    return {};
+  }
 }
 
 export function isWireLine(value: unknown): value is WireLine {
