@@ -2,7 +2,7 @@ import { RECONNECT_MS } from '../../notifications/watch.ts';
 import { DOWN_MS, URGENT_MS, type HostEffect } from '../alarm-rules.ts';
 import type { Description, Given } from '../problem-types.ts';
 import { forecastText, type Forecast, type WaitingVolume } from '../takeover-forecast.ts';
-import { andMore } from './shared.ts';
+import { listed } from './shared.ts';
 
 type Absence = Given<
   'host' | 'peer' | 'state',
@@ -15,14 +15,12 @@ type Absence = Given<
   }
 >;
 
-const APPS_NAMED_MAX = 10;
-
 /** Describes a silent host with all that follows from it, in the same words for `doctor` and for notifications. */
 export function absenceText(given: Absence): Description {
   const { host, peer, state, isDown, hasVolumes, effects, waiting } = given;
   const apps = unique([...effects.flatMap((each) => each.apps ?? []), ...waiting.map(({ app }) => app)]);
   const detail = sentences(
-    apps.length > 0 && `This affects ${someOf(apps)}`,
+    apps.length > 0 && `This affects ${listed(apps)}`,
     ...forecastsOf(waiting),
     ...unique(effects.flatMap(({ note }) => note ?? [])),
   );
@@ -73,21 +71,12 @@ function forecastsOf(waiting: readonly WaitingVolume[]): readonly string[] {
   }
   return groups.map(
     ({ forecast, apps }) =>
-      `The live ${apps.length > 1 ? 'copies' : 'copy'} of ${someOf(unique(apps))} ${forecastText(forecast)}`,
+      `The live ${apps.length > 1 ? 'copies' : 'copy'} of ${listed(unique(apps))} ${forecastText(forecast)}`,
   );
 }
 
 function msOf(forecast: Forecast): number {
   return forecast.tag === 'time' ? forecast.inMs : 0;
-}
-
-function someOf(apps: readonly string[]): string {
-  return (
-    apps
-      .slice(0, APPS_NAMED_MAX)
-      .map((app) => `"${app}"`)
-      .join(', ') + andMore(apps.length - APPS_NAMED_MAX)
-  );
 }
 
 function unique(names: readonly string[]): readonly string[] {

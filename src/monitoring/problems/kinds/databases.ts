@@ -1,6 +1,6 @@
 import { SERVER_TYPE } from '../../../lib/databases/servers.ts';
 import { CLUSTER_ALARM, DOWN_MS, EXPECTED_MS, type AlarmRule } from '../alarm-rules.ts';
-import { andMore, DISK_FAULTS, HOST_FAULTS } from './shared.ts';
+import { DISK_FAULTS, HOST_FAULTS, listed } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import type { Remedy } from '../remedy.ts';
 
@@ -39,7 +39,6 @@ type DatabaseNoWitness = Given<
 >;
 type RecoveryUnfinished = Given<'app' | 'volume' | 'command', { names: readonly string[] }>;
 
-const NAMES_MAX = 10;
 /** The hold is longer than a reboot, and than building the follower of a modest database elsewhere. */
 const UNPROTECTED: AlarmRule = { event: 'database.unprotected', topic: 'follower', holdMs: 10 * DOWN_MS };
 
@@ -193,8 +192,7 @@ export const DATABASE_KINDS = {
 } as const satisfies Kinds;
 
 function outageTitle({ title, users }: Outage): string {
-  const names = users.slice(0, NAMES_MAX).map((name) => `"${name}"`);
-  const affected = `, which affects ${names.join(', ')}${andMore(users.length - NAMES_MAX)}`;
+  const affected = `, which affects ${listed(users)}`;
   return `The ${title} server is down${users.length === 0 ? '' : affected}`;
 }
 

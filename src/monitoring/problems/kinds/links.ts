@@ -1,21 +1,11 @@
 import { EXPECTED_MS, REPAIR_MS, type AlarmRule } from '../alarm-rules.ts';
 import type { Given, Kinds } from '../problem-types.ts';
-import { andMore } from './shared.ts';
+import { listed } from './shared.ts';
 
-const NAMES_MAX = 10;
 const SITE_ALARM: AlarmRule = { event: 'site.degraded', holdMs: EXPECTED_MS };
 
 /** One problem can name many sites, so that an outage at the office does not send a message for each. */
 type Names = { readonly names: readonly string[] };
-
-function listed(names: readonly string[]): string {
-  return (
-    names
-      .slice(0, NAMES_MAX)
-      .map((name) => `"${name}"`)
-      .join(', ') + andMore(names.length - NAMES_MAX)
-  );
-}
 
 export const LINK_KINDS = {
   site_away: {
