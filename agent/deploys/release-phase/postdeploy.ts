@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
@@ -36,14 +37,16 @@ export async function runPostdeploy(
 ): Promise<{ readonly status: number | null } | null> {
   const command = release.slug?.setup?.postdeploy ?? null;
   if (command === null) return null;
+  const request = { app: app.id, command, env: {}, size: null, type: TYPE };
+  const by = { user, request: null };
   if (print === null) {
-    const request = { app: app.id, command, env: {}, size: null, attach: null, type: TYPE };
-    await localPeer.runOneOff(request, { user, request: null });
+    await localPeer.runOneOff({ ...request, attach: null }, by);
     return null;
   }
   print('Running postdeploy command...');
   print('');
-  const status = await run(localPeer, app, command, user, print, signal);
+  const { attach } = await localPeer.runOneOff({ ...request, attach: { tty: null } }, by);
+  const status = attach === null ? null : await printOutput(attach, print, signal);
   print('');
   if (status === 0) print('Postdeploy command succeeded.');
   else {
@@ -59,17 +62,11 @@ export async function runPostdeploy(
 }
 
 /** @returns the exit status, or null if it is unknown */
-async function run(
-  localPeer: Pick<LocalPeer, 'runOneOff'>,
-  app: App,
-  command: string,
-  user: UserEmail,
+async function printOutput(
+  attach: Duplex,
   print: (line: string) => void,
   signal: AbortSignal,
 ): Promise<number | null> {
-  const request = { app: app.id, command, env: {}, size: null, attach: { tty: null }, type: TYPE };
-  const { attach } = await localPeer.runOneOff(request, { user, request: null });
-  if (attach === null) return null;
   const stop = (): void => void attach.destroy();
   signal.addEventListener('abort', stop, { once: true });
   const decoder = new FrameDecoder();

@@ -96,37 +96,31 @@ export class ReleaseRunner {
     const slug = release?.slug?.id;
     if (app === undefined || release === undefined || slug === undefined) return;
     const output = this.#open(releaseId);
-    const { status, reason } = await this.#outcome(app, release, output);
+    const reason = await this.#whyFailed(app, release, output);
     output.end();
-    if (!this.#closing.signal.aborted) await this.#settle(appId, releaseId, { slug, status, reason, output });
+    if (!this.#closing.signal.aborted) await this.#settle(appId, releaseId, { slug, reason, output });
     this.#adopted.delete(releaseId);
     this.#outputs.delete(releaseId);
   }
 
-  async #outcome(
-    app: App,
-    release: Release,
-    output: OutputLog,
-  ): Promise<{ status: 'succeeded' | 'failed'; reason: string | null }> {
+  /** Runs the command to its end. Returns null if it succeeds. */
+  async #whyFailed(app: App, release: Release, output: OutputLog): Promise<string | null> {
     try {
       const { dyno, since } = this.#adopted.get(release.id) ?? (await this.#start(app, release, output));
       const leftMs = Math.max(0, since + RELEASE_MS_MAX - Date.now());
       let isLate = false;
-      const limit = setTimeout(() => {
+      using _ = setTimeout(() => {
         isLate = true;
         this.#parts.stop(dyno);
       }, leftMs);
-      const { signal } = this.#closing;
-      const ending = await this.#dynos.ended(dyno, signal).finally(() => clearTimeout(limit));
-      if (isLate) return { status: 'failed', reason: 'it took longer than an hour' };
-      return ending.status === 0
-        ? { status: 'succeeded', reason: null }
-        : { status: 'failed', reason: reasonOf(ending) };
+      const ending = await this.#dynos.ended(dyno, this.#closing.signal);
+      if (isLate) return 'it took longer than an hour';
+      return ending.status === 0 ? null : reasonOf(ending);
     } catch (error) {
       const text = error instanceof PlatformError ? error.message : "see the agent's log for details";
       if (!(error instanceof PlatformError) && !this.#closing.signal.aborted)
         this.#parts.log.error({ app: app.id, err: error }, 'failed to run release command');
-      return { status: 'failed', reason: `it could not be started: ${text}` };
+      return `it could not be started: ${text}`;
     }
   }
 
@@ -156,10 +150,11 @@ export class ReleaseRunner {
   async #settle(
     app: AppId,
     release: ReleaseId,
-    ended: { slug: BlobId; status: 'succeeded' | 'failed'; reason: string | null; output: OutputLog },
+    ended: { slug: BlobId; reason: string | null; output: OutputLog },
   ): Promise<void> {
     const { localPeer, log } = this.#parts;
-    const { slug, status, reason } = ended;
+    const { slug, reason } = ended;
+    const status = reason === null ? 'succeeded' : 'failed';
     const output = await this.#keep(ended.output);
     while (!this.#closing.signal.aborted) {
       const found = localPeer.view().apps.get(app);
