@@ -12,10 +12,10 @@ export class AppLocks {
   }
 
   /**
-   * Waits for the lock and returns the function that releases it.
+   * Waits for the lock. Disposing the result releases it.
    * @throws PlatformError `unavailable` if too many pushes are waiting
    */
-  async acquire(app: string): Promise<() => void> {
+  async acquire(app: string): Promise<Disposable> {
     const entry = this.#tails.get(app) ?? { tail: Promise.resolve(), holders: 0 };
     if (entry.holders > WAITING_MAX) {
       throw new PlatformError(
@@ -32,10 +32,11 @@ export class AppLocks {
     entry.holders += 1;
     this.#tails.set(app, entry);
     await before;
-    return () => {
+    const release = (): void => {
       entry.holders -= 1;
       if (entry.holders === 0) this.#tails.delete(app);
       resolve();
     };
+    return { [Symbol.dispose]: release };
   }
 }

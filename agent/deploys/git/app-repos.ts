@@ -91,6 +91,13 @@ export class AppRepos {
     }
   }
 
+  /** Like `refresh`, but takes the lock. Does nothing while a push holds it. */
+  async refreshIfIdle(app: App): Promise<void> {
+    if (this.locks.isHeld(app.id)) return;
+    using _ = await this.locks.acquire(app.id);
+    await this.refresh(app);
+  }
+
   /** Removes the repositories of apps that have left the trash and tidies the others, except those that are in use. */
   async collect(apps: Iterable<App>, now: number): Promise<void> {
     const names = new Set(await readdir(this.#root));
@@ -99,13 +106,12 @@ export class AppRepos {
       const isGone = app.destroyed && !isInTrash(app, now);
       if (!names.has(`${id}.git`) || this.locks.isHeld(id)) continue;
       if (!isGone && !(await sweepRepo(this.#path(id))).needsGc) continue;
-      const unlock = await this.locks.acquire(id);
       // Git may collect only under the app's lock: see `forgetLocks`.
-      const work = isGone
-        ? rm(this.#path(id), { recursive: true, force: true })
-        : tryGit(this.#path(id), ['gc', '--quiet']);
-      await work.finally(unlock);
-      if (isGone) this.#trusted.delete(id);
+      using _ = await this.locks.acquire(id);
+      if (isGone) {
+        await rm(this.#path(id), { recursive: true, force: true });
+        this.#trusted.delete(id);
+      } else await tryGit(this.#path(id), ['gc', '--quiet']);
     }
   }
 

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import type { AppId } from '../../../src/ids.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
 import { latestPush } from '../../../src/ledger/releases/latest-push.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
@@ -8,22 +7,28 @@ import type { BuildOutcome, Builds } from '../../../src/interfaces/builds.ts';
 import { listSome } from '../../lib/list-some.ts';
 import type { Releases } from '../../../src/interfaces/releases.ts';
 import { archiveOf, DEPLOY_REFS } from './app-repo.ts';
-import { hasWholeHistory, isAncestor, storeHistory, type HistoryStore } from './bundles.ts';
+import { hasWholeHistory, isAncestor, storeHistory } from './bundles.ts';
 import { tryGit } from './git-process.ts';
 import type { Push, RefUpdate } from './push-hook.ts';
 import { sizeRefusal } from './push-limits.ts';
+import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
+import type { Blobs } from '../../../src/interfaces/blobs.ts';
 
-export type DeployParts = HistoryStore & {
-  readonly app: App;
-  readonly user: UserEmail;
+export type DeployParts = {
+  readonly localPeer: Pick<LocalPeer, 'view'>;
+  readonly blobs: Blobs;
   /** Whether every member can read a history that consists of several bundles. */
   readonly canChainBundles: () => boolean;
   readonly builds: Pick<Builds, 'run'>;
   readonly releases: Pick<Releases, 'finish' | 'watch'>;
+};
+
+type Deploy = DeployParts & {
+  readonly repo: string;
+  readonly app: App;
+  readonly user: UserEmail;
   /** Aborts when the client disconnects. Work that has started continues. */
   readonly gone: AbortSignal;
-  /** Looks up the app's current state. */
-  readonly current: (app: AppId) => App | undefined;
   /** Used as the request id, so that a repeated deploy creates only one release. */
   readonly request?: string;
   readonly onOutcome?: (outcome: BuildOutcome) => void;
@@ -36,11 +41,7 @@ const NOBODY = /^0+$/;
  * @param say sends a line to the git client
  * @returns whether git may update the refs
  */
-export async function deployPush(
-  parts: DeployParts,
-  push: Push,
-  say: (line: string) => void,
-): Promise<boolean> {
+export async function deployPush(parts: Deploy, push: Push, say: (line: string) => void): Promise<boolean> {
   const deploys = push.updates.filter(({ ref }) => DEPLOY_REFS.includes(ref));
   const [update] = deploys;
   if (update === undefined) {
@@ -74,7 +75,7 @@ function reject(say: (line: string) => void, reason: string): false {
   return false;
 }
 
-async function refusal(parts: DeployParts, update: RefUpdate, push: Push): Promise<string | null> {
+async function refusal(parts: Deploy, update: RefUpdate, push: Push): Promise<string | null> {
   if (NOBODY.test(update.new)) return `${update.ref} is the deployed branch and cannot be deleted.`;
   const stands = (await tryGit(parts.repo, ['rev-parse', '--verify', '--quiet', update.ref])) ?? '';
   const isAsSeen = NOBODY.test(update.old) ? stands === '' : stands === update.old;
@@ -85,7 +86,7 @@ async function refusal(parts: DeployParts, update: RefUpdate, push: Push): Promi
 }
 
 async function build(
-  parts: DeployParts,
+  parts: Deploy,
   update: RefUpdate,
   push: Push,
   say: (line: string) => void,
@@ -121,7 +122,7 @@ async function build(
       isFolder: true,
       ...(app.setup?.review == null ? {} : { environment: 'review' }),
       refuse: () => {
-        const now = parts.current(app.id);
+        const now = parts.localPeer.view().apps.get(app.id);
         if (now === undefined || now.destroyed) return 'the app was destroyed during the build.';
         if ((latestPush(now)?.source ?? null) === before) return null;
         return 'another push arrived in the meantime: fetch first, then push again.';

@@ -32,102 +32,92 @@ export async function openGit(
   options: GitServerOptions,
 ): Promise<GitServer & { readonly repositories: Repositories; collect(now: number): Promise<void> }> {
   const parts = { ...options, repos: await AppRepos.open(options) };
-  return new SmartHttp(parts, await RemoteRepositories.open(parts, options.dir));
+  return {
+    repositories: await RemoteRepositories.open(parts, options.dir),
+    handle: (request, response, asker) => handle(parts, request, response, asker),
+    collect: (now) => parts.repos.collect(parts.localPeer.view().apps.values(), now),
+  };
 }
 
-class SmartHttp implements GitServer {
-  /** Access to repositories on git hosts. */
-  readonly repositories: Repositories;
-  readonly #parts: PushParts;
-
-  constructor(parts: PushParts, repositories: Repositories) {
-    this.#parts = parts;
-    this.repositories = repositories;
-  }
-
-  collect(now: number): Promise<void> {
-    return this.#parts.repos.collect(this.#parts.localPeer.view().apps.values(), now);
-  }
-
-  async handle(request: IncomingMessage, response: ServerResponse, asker: GitAsker): Promise<void> {
-    const { app, ended } = asker;
-    response.on('error', (err) => this.#parts.log.debug({ app: app.id, err }, 'git client disconnected'));
-    try {
-      ended.throwIfAborted();
-      const url = new URL(request.url ?? '/', 'http://peer');
-      const path = url.pathname.replace(/^.*?\.git(?=\/)/, '');
-      if (request.method === 'GET' && path === '/info/refs') {
-        const service = parseService(url.searchParams.get('service'));
-        return await this.#advertise(service, request, response, asker);
-      }
-      if (request.method === 'POST' && path === '/git-upload-pack')
-        return await this.#fetch(request, response, asker);
-      if (request.method === 'POST' && path === '/git-receive-pack')
-        return await receivePush(this.#parts, request, response, asker);
-      throw new PlatformError('not_found', `Unknown git request "${request.method ?? ''} ${path}"`);
-    } catch (error) {
-      this.#fail(response, error, app);
+async function handle(
+  parts: PushParts,
+  request: IncomingMessage,
+  response: ServerResponse,
+  asker: GitAsker,
+): Promise<void> {
+  const { app, ended } = asker;
+  response.on('error', (err) => parts.log.debug({ app: app.id, err }, 'git client disconnected'));
+  try {
+    ended.throwIfAborted();
+    const url = new URL(request.url ?? '/', 'http://peer');
+    const path = url.pathname.replace(/^.*?\.git(?=\/)/, '');
+    if (request.method === 'GET' && path === '/info/refs') {
+      const service = parseService(url.searchParams.get('service'));
+      return await advertise(parts, service, request, response, asker);
     }
+    if (request.method === 'POST' && path === '/git-upload-pack')
+      return await serveFetch(parts, request, response, asker);
+    if (request.method === 'POST' && path === '/git-receive-pack')
+      return await receivePush(parts, request, response, asker);
+    throw new PlatformError('not_found', `Unknown git request "${request.method ?? ''} ${path}"`);
+  } catch (error) {
+    fail(parts, response, error, app);
   }
+}
 
-  /** Advertises the refs as of the latest push on any peer. Skips the refresh while a local push is in progress. */
-  async #advertise(
-    service: Service,
-    request: IncomingMessage,
-    response: ServerResponse,
-    { app, ended }: GitAsker,
-  ): Promise<void> {
-    const { repos } = this.#parts;
-    const repo = await repos.ensure(app);
-    if (!repos.locks.isHeld(app.id)) {
-      const release = await repos.locks.acquire(app.id);
-      try {
-        await repos.refresh(app);
-      } catch (error) {
-        // A push may bring the missing history. Its hook decides.
-        if (service !== 'receive-pack') throw error;
-      } finally {
-        release();
-      }
-    }
-    const git = spawnGit(repo, [service, '--stateless-rpc', '--advertise-refs', repo], {
-      env: { ...repos.env, ...protocolEnv(request) },
-      stdio: ['ignore', 'pipe', 'ignore'],
-    });
-    start(response, `application/x-git-${service}-advertisement`);
-    const title = `# service=git-${service}\n`;
-    response.write(`${(title.length + 4).toString(16).padStart(4, '0')}${title}0000`);
-    if (git.stdout !== null) await pipeline(git.stdout, response, { signal: ended });
-  }
+/** Advertises the refs as of the latest push on any peer. Skips the refresh while a local push is in progress. */
+async function advertise(
+  { repos }: PushParts,
+  service: Service,
+  request: IncomingMessage,
+  response: ServerResponse,
+  { app, ended }: GitAsker,
+): Promise<void> {
+  const repo = await repos.ensure(app);
+  await repos.refreshIfIdle(app).catch((error: unknown) => {
+    // A push may bring the missing history. Its hook decides.
+    if (service !== 'receive-pack') throw error;
+  });
+  const git = spawnGit(repo, [service, '--stateless-rpc', '--advertise-refs', repo], {
+    env: { ...repos.env, ...protocolEnv(request) },
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  start(response, `application/x-git-${service}-advertisement`);
+  const title = `# service=git-${service}\n`;
+  response.write(`${(title.length + 4).toString(16).padStart(4, '0')}${title}0000`);
+  if (git.stdout !== null) await pipeline(git.stdout, response, { signal: ended });
+}
 
-  /** Serves a fetch. The preceding request for refs has already refreshed the repository. */
-  async #fetch(request: IncomingMessage, response: ServerResponse, { app, ended }: GitAsker): Promise<void> {
-    const { repos } = this.#parts;
-    const repo = await repos.ensure(app);
-    const git = spawnGit(repo, ['upload-pack', '--stateless-rpc', repo], {
-      env: { ...repos.env, ...protocolEnv(request) },
-      stdio: ['pipe', 'pipe', 'ignore'],
-    });
-    git.once('exit', (status) => {
-      if (status !== 0 && status !== null) repos.doubt(app);
-    });
-    response.on('close', () => git.kill('SIGTERM'));
-    addAbortListener(ended, () => response.destroy());
-    start(response, 'application/x-git-upload-pack-result');
-    await exchange(request, response, git.stdin, git.stdout);
-  }
+/** Serves a fetch. The preceding request for refs has already refreshed the repository. */
+async function serveFetch(
+  { repos }: PushParts,
+  request: IncomingMessage,
+  response: ServerResponse,
+  { app, ended }: GitAsker,
+): Promise<void> {
+  const repo = await repos.ensure(app);
+  const git = spawnGit(repo, ['upload-pack', '--stateless-rpc', repo], {
+    env: { ...repos.env, ...protocolEnv(request) },
+    stdio: ['pipe', 'pipe', 'ignore'],
+  });
+  git.once('exit', (status) => {
+    if (status !== 0 && status !== null) repos.doubt(app);
+  });
+  response.on('close', () => git.kill('SIGTERM'));
+  addAbortListener(ended, () => response.destroy());
+  start(response, 'application/x-git-upload-pack-result');
+  await exchange(request, response, git.stdin, git.stdout);
+}
 
-  #fail(response: ServerResponse, error: unknown, app: App): void {
-    const known = error instanceof PlatformError ? error : missingProgram(error);
-    if (known === null || known.status >= 500)
-      this.#parts.log.warn({ app: app.id, err: error }, 'git request failed');
-    if (response.headersSent) {
-      response.destroy();
-      return;
-    }
-    const text = known === null ? 'Internal error on this peer; see its log for details.' : known.message;
-    response
-      .writeHead(known?.status ?? 500, { 'content-type': 'text/plain; charset=utf-8' })
-      .end(`${text}\n${known?.hint === undefined ? '' : `${known.hint}\n`}`);
+function fail({ log }: PushParts, response: ServerResponse, error: unknown, app: App): void {
+  const known = error instanceof PlatformError ? error : missingProgram(error);
+  if (known === null || known.status >= 500) log.warn({ app: app.id, err: error }, 'git request failed');
+  if (response.headersSent) {
+    response.destroy();
+    return;
   }
+  const text = known === null ? 'Internal error on this peer; see its log for details.' : known.message;
+  response
+    .writeHead(known?.status ?? 500, { 'content-type': 'text/plain; charset=utf-8' })
+    .end(`${text}\n${known?.hint === undefined ? '' : `${known.hint}\n`}`);
 }

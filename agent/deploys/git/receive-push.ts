@@ -5,13 +5,10 @@ import { Duplex } from 'node:stream';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import type { Blobs } from '../../../src/interfaces/blobs.ts';
-import type { Builds, GitAsker } from '../../../src/interfaces/builds.ts';
-import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
-import type { Releases } from '../../../src/interfaces/releases.ts';
+import type { GitAsker } from '../../../src/interfaces/builds.ts';
 import { isShallow } from './app-repo.ts';
 import type { AppRepos } from './app-repos.ts';
-import { containsLatest, deployPush, describeError } from './deploy-push.ts';
+import { containsLatest, deployPush, describeError, type DeployParts } from './deploy-push.ts';
 import { hangUp, refuseUpload } from './end-push.ts';
 import { exchange, protocolEnv, start } from './git-http.ts';
 import { exitStatus, spawnGit } from './git-process.ts';
@@ -19,14 +16,8 @@ import { readPush } from './push-hook.ts';
 import { PUSH_BYTES_MAX, whenTooLarge } from './push-limits.ts';
 import { nameApp } from '../../../src/lib/text/name-app.ts';
 
-export type PushParts = {
+export type PushParts = DeployParts & {
   readonly repos: AppRepos;
-  readonly localPeer: Pick<LocalPeer, 'view'>;
-  readonly blobs: Blobs;
-  readonly builds: Pick<Builds, 'run'>;
-  readonly releases: Pick<Releases, 'finish' | 'watch'>;
-  /** Whether every member can read a history that consists of several bundles. */
-  readonly canChainBundles: () => boolean;
   /** Call it before a deploy. Its result then says which sites the deploy changes. */
   readonly watchSites?: (app: App['id']) => () => readonly string[];
   readonly log: Logger;
@@ -62,18 +53,17 @@ export async function receivePush(
   // Access may already have ended while the repository was checked.
   for (const refused of [ended, whenTooLarge(request)])
     addAbortListener(refused, () => refuseUpload(upload, refused));
-  const release = answerHook(parts, { socket, verdict }, repo, asker, () => hangUp(upload));
+  const answered = answerHook(parts, { socket, verdict }, repo, asker, () => hangUp(upload));
   try {
     await exchange(request, response, git.stdin, git.stdout, async () => {
-      if ((await release) !== null) await restoreWhole(parts, repo, app);
+      if ((await answered) !== null) await restoreWhole(parts, repo, app);
     });
     const status = await exit;
     log.info({ app: app.id, user, status }, 'push ended');
   } finally {
     // Unlock only now that git has moved the refs, so that the next push sees them.
     socket.destroy();
-    const unlock = await release;
-    unlock?.();
+    (await answered)?.dispose();
   }
 }
 
@@ -101,16 +91,17 @@ function settings(hooks: string): readonly string[] {
 }
 
 /**
- * Deploys the push, sends the verdict, and returns the function that releases the app's lock.
+ * Deploys the push, sends the verdict, and returns the app's lock for the caller to release.
  * @param leave called after notifying a user who lost access during the build
  */
 async function answerHook(
-  { repos, localPeer, blobs, builds, releases, canChainBundles, watchSites, log }: PushParts,
+  parts: PushParts,
   { socket, verdict }: Hook,
   repo: string,
   { app, user, ended }: GitAsker,
   leave: () => void,
-): Promise<(() => void) | null> {
+): Promise<DisposableStack | null> {
+  const { repos, localPeer, watchSites, log } = parts;
   const push = await readPush(socket);
   if (push === null) {
     // Git may have rejected the pack because an object that it builds on is damaged.
@@ -125,13 +116,12 @@ async function answerHook(
   const say = (line: string): void => {
     if (!gone.signal.aborted) tell(line);
   };
-  const current = (id: App['id']): App | undefined => localPeer.view().apps.get(id);
-  let unlock = (): void => undefined;
+  const held = new DisposableStack();
   let isAccepted = false;
   try {
     if (repos.locks.isHeld(app.id)) say('Waiting for another push to this app to finish...');
-    unlock = await repos.locks.acquire(app.id);
-    const now = current(app.id) ?? app;
+    held.use(await repos.locks.acquire(app.id));
+    const now = localPeer.view().apps.get(app.id) ?? app;
     await repos.refresh(now).catch(async (error: unknown) => {
       if (!(await containsLatest(repo, now, push))) throw error;
     });
@@ -142,19 +132,8 @@ async function answerHook(
       leave();
     };
     ended.addEventListener('abort', end, { once: true });
-    const deploy = {
-      repo,
-      app: now,
-      user,
-      blobs,
-      builds,
-      releases,
-      gone: gone.signal,
-      current,
-      canChainBundles,
-    };
     const siteChanges = watchSites?.(app.id);
-    isAccepted = await deployPush(deploy, push, say);
+    isAccepted = await deployPush({ ...parts, repo, app: now, user, gone: gone.signal }, push, say);
     for (const line of siteChanges?.() ?? []) say(line);
   } catch (err) {
     log.warn({ app: app.id, err }, 'push failed');
@@ -162,5 +141,5 @@ async function answerHook(
   }
   if (!isAccepted) repos.doubt(app);
   tell(`${verdict} ${isAccepted ? 'accept' : 'reject'}`);
-  return unlock;
+  return held;
 }

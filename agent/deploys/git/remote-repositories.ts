@@ -66,45 +66,39 @@ export class RemoteRepositories implements Repositories {
   ): Promise<string | null> {
     const { repos, localPeer } = this.#parts;
     const repo = await repos.ensure(app);
-    const unlock = await repos.locks.acquire(app.id);
     await using home = this.#folder();
-    try {
-      const now = localPeer.view().apps.get(app.id) ?? app;
-      // The git host has the whole history, so a lost bundle only makes the download larger.
-      await repos
-        .refresh(now)
-        .catch((err: unknown) => this.#parts.log.warn({ app: app.id, err }, 'history not available'));
-      const quarantine = { objects: join(home.path, 'objects'), alternates: join(repo, 'objects') };
-      await this.#fetch(remote, branch, { repo, quarantine }, home.path, signal);
-      // The fetched commit extends or replaces the app's current branch.
-      const ref = await mustGit(repo, ['symbolic-ref', 'HEAD']);
-      const old = (await tryGit(repo, ['rev-parse', '--verify', '--quiet', ref])) ?? NOBODY;
-      const outcomes: BuildOutcome[] = [];
-      const lines: string[] = [];
-      const isReleased = await deployPush(
-        {
-          ...this.#parts,
-          repo,
-          app: now,
-          user,
-          request,
-          gone: signal,
-          current: (id) => localPeer.view().apps.get(id),
-          onOutcome: (outcome) => outcomes.push(outcome),
-        },
-        { quarantine, updates: [{ old, new: commit, ref }] },
-        (line) => lines.push(line),
-      );
-      const [outcome] = outcomes;
-      if (outcome?.status === 'failed') return outcome.reason;
-      if (!isReleased)
-        return lines.at(-1)?.replace(/^[\s!]*(?:Push rejected, )?/, '') ?? 'The deploy was rejected';
-      // Update from the release's bundle, as any other peer would.
-      await repos.refresh(localPeer.view().apps.get(app.id) ?? now);
-      return null;
-    } finally {
-      unlock();
-    }
+    using _ = await repos.locks.acquire(app.id);
+    const now = localPeer.view().apps.get(app.id) ?? app;
+    // The git host has the whole history, so a lost bundle only makes the download larger.
+    await repos
+      .refresh(now)
+      .catch((err: unknown) => this.#parts.log.warn({ app: app.id, err }, 'history not available'));
+    const quarantine = await this.#fetch(remote, branch, repo, home.path, signal);
+    // The fetched commit extends or replaces the app's current branch.
+    const ref = await mustGit(repo, ['symbolic-ref', 'HEAD']);
+    const old = (await tryGit(repo, ['rev-parse', '--verify', '--quiet', ref])) ?? NOBODY;
+    const outcomes: BuildOutcome[] = [];
+    const lines: string[] = [];
+    const isReleased = await deployPush(
+      {
+        ...this.#parts,
+        repo,
+        app: now,
+        user,
+        request,
+        gone: signal,
+        onOutcome: (outcome) => outcomes.push(outcome),
+      },
+      { quarantine, updates: [{ old, new: commit, ref }] },
+      (line) => lines.push(line),
+    );
+    const [outcome] = outcomes;
+    if (outcome?.status === 'failed') return outcome.reason;
+    if (!isReleased)
+      return lines.at(-1)?.replace(/^[\s!]*(?:Push rejected, )?/, '') ?? 'The deploy was rejected';
+    // Update from the release's bundle, as any other peer would.
+    await repos.refresh(localPeer.view().apps.get(app.id) ?? now);
+    return null;
   }
 
   async whySkip(question: SkipQuestion, signal: AbortSignal): Promise<string | null> {
@@ -112,24 +106,18 @@ export class RemoteRepositories implements Repositories {
     const { repos, localPeer, log } = this.#parts;
     const repo = await repos.ensure(app);
     // The history only shortens the download, so it is not worth waiting for a build.
-    if (!repos.locks.isHeld(app.id)) {
-      const unlock = await repos.locks.acquire(app.id);
-      await repos
-        .refresh(localPeer.view().apps.get(app.id) ?? app)
-        .catch((err: unknown) => log.warn({ app: app.id, err }, 'history not available'))
-        .finally(unlock);
-    }
+    await repos
+      .refreshIfIdle(localPeer.view().apps.get(app.id) ?? app)
+      .catch((err: unknown) => log.warn({ app: app.id, err }, 'history not available'));
     await using home = this.#folder();
-    const quarantine = { objects: join(home.path, 'objects'), alternates: join(repo, 'objects') };
-    await this.#fetch(remote, branch, { repo, quarantine }, home.path, signal);
+    const quarantine = await this.#fetch(remote, branch, repo, home.path, signal);
     return await whySkip(repo, quarantine, question, signal);
   }
 
   async archive(remote: Remote, branch: string, commit: string, signal: AbortSignal): Promise<BlobId> {
     const repo = await this.#emptyRepo();
     await using home = this.#folder();
-    const quarantine = { objects: join(home.path, 'objects'), alternates: join(repo, 'objects') };
-    await this.#fetch(remote, branch, { repo, quarantine }, home.path, signal);
+    const quarantine = await this.#fetch(remote, branch, repo, home.path, signal);
     // Add a top-level folder, as GitHub does. Otherwise a repository with a single folder would be unwrapped.
     const { id } = await this.#parts.blobs.write(archiveOf(repo, commit, quarantine, `${commit}/`));
     return id;
@@ -138,19 +126,20 @@ export class RemoteRepositories implements Repositories {
   async #fetch(
     remote: Remote,
     branch: string | null,
-    at: GitPlace & { readonly quarantine: Quarantine },
+    repo: string,
     home: string,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<Quarantine> {
+    const quarantine = { objects: join(home, 'objects'), alternates: join(repo, 'objects') };
     const tooLarge = new AbortController();
     const within = AbortSignal.any([signal, AbortSignal.timeout(FETCH_MS), tooLarge.signal]);
-    await mkdir(join(at.quarantine.objects, 'pack'), { recursive: true });
+    await mkdir(join(quarantine.objects, 'pack'), { recursive: true });
     using _ = setInterval(() => {
-      void bytesIn(join(at.quarantine.objects, 'pack')).then((bytes) => {
+      void bytesIn(join(quarantine.objects, 'pack')).then((bytes) => {
         if (bytes > FETCH_BYTES_MAX) tooLarge.abort(tooMuch());
       });
     }, MEASURE_MS);
-    await this.#run(remote, home, within, at, (url) => [
+    await this.#run(remote, home, within, { repo, quarantine }, (url) => [
       'fetch',
       '--quiet',
       '--no-tags',
@@ -160,6 +149,7 @@ export class RemoteRepositories implements Repositories {
       url,
       refOf(branch),
     ]);
+    return quarantine;
   }
 
   /** Runs git, following one redirect if the repository has moved, and returns its output. */
@@ -167,15 +157,25 @@ export class RemoteRepositories implements Repositories {
     remote: Remote,
     home: string,
     signal: AbortSignal,
-    at: GitPlace,
+    { repo, quarantine }: GitPlace,
     args: (url: string) => readonly string[],
   ): Promise<string> {
     const rules: UrlRules = { allowed: this.#parts.localPeer.view().allowedNetworks };
-    const first = await askRemote(remote, home, signal, at, rules, args);
+    const ask = async (place: Remote): Promise<string | RunError> => {
+      const { url, settings, env } = await wayTo(place, home, rules);
+      const options = ['fetch.unpackLimit=1', 'gc.auto=0', ...settings];
+      const words = [...options.flatMap((each) => ['-c', each]), ...args(url)];
+      // The group includes ssh, git-remote-https and index-pack.
+      return await runGit(repo, words, { env, quarantine, signal, isGroup: true }).catch((error: unknown) => {
+        if (error instanceof RunError && error.tag === 'failed') return error;
+        throw error;
+      });
+    };
+    const first = await ask(remote);
     if (typeof first === 'string') return first;
     if (!isRedirect(first.stderr)) throw failed(first.stderr);
     const url = withLoginOf(remote.url, await redirected(remote.url, rules, signal));
-    const again = await askRemote({ ...remote, url }, home, signal, at, rules, args);
+    const again = await ask({ ...remote, url });
     if (typeof again === 'string') return again;
     throw failed(again.stderr);
   }
@@ -200,24 +200,6 @@ export class RemoteRepositories implements Repositories {
 }
 
 type GitPlace = { readonly repo: string; readonly quarantine?: Quarantine };
-
-async function askRemote(
-  remote: Remote,
-  home: string,
-  signal: AbortSignal,
-  { repo, quarantine }: GitPlace,
-  rules: UrlRules,
-  args: (url: string) => readonly string[],
-): Promise<string | RunError> {
-  const { url, settings, env } = await wayTo(remote, home, rules);
-  const options = ['fetch.unpackLimit=1', 'gc.auto=0', ...settings];
-  const words = [...options.flatMap((each) => ['-c', each]), ...args(url)];
-  // The group includes ssh, git-remote-https and index-pack.
-  return await runGit(repo, words, { env, quarantine, signal, isGroup: true }).catch((error: unknown) => {
-    if (error instanceof RunError && error.tag === 'failed') return error;
-    throw error;
-  });
-}
 
 /** Keeps the credentials for a renamed repository, but never sends them to another origin. */
 function withLoginOf(before: string, after: string): string {
@@ -244,13 +226,6 @@ function tooMuch(): PlatformError {
 
 async function bytesIn(dir: string): Promise<number> {
   const names = await readdir(dir).catch(() => []);
-  const sizes = await Promise.all(
-    names.map((name) =>
-      stat(join(dir, name)).then(
-        ({ size }) => size,
-        () => 0,
-      ),
-    ),
-  );
-  return sizes.reduce((sum, size) => sum + size, 0);
+  const files = await Promise.all(names.map((name) => stat(join(dir, name)).catch(() => null)));
+  return files.reduce((sum, file) => sum + (file?.size ?? 0), 0);
 }
