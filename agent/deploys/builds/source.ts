@@ -1,8 +1,12 @@
-import { chmod, copyFile, mkdir, open, realpath, symlink, type FileHandle } from 'node:fs/promises';
+import { chmod, copyFile, mkdir, open, realpath, symlink } from 'node:fs/promises';
 import { dirname, join, posix, sep } from 'node:path';
 import type { Readable } from 'node:stream';
 import { PlatformError } from '../../../src/errors.ts';
-import { SOURCE_BYTES_MAX, SOURCE_ENTRIES_MAX } from '../../../src/deploys/builds/source-limits.ts';
+import {
+  SOURCE_BYTES_MAX,
+  SOURCE_ENTRIES_MAX,
+  sourceTooLarge,
+} from '../../../src/deploys/builds/source-limits.ts';
 import { readTar, type TarEntry } from '../../../src/deploys/builds/read-tar.ts';
 import { gunzipped } from '../lib/gunzipped.ts';
 import { unpackError } from '../lib/unpack-error.ts';
@@ -28,17 +32,12 @@ export async function unpackSource(
 ): Promise<Noticed> {
   const unpacker = new Unpacker(await realpath(dir), bytesMax);
   try {
-    for await (const entry of readTar(await gunzipped(source))) {
-      await unpacker.begin(entry);
-      for await (const chunk of entry.content) await unpacker.write(chunk);
-      await unpacker.end();
-    }
+    for await (const entry of readTar(await gunzipped(source))) await unpacker.add(entry);
     await unpacker.finish();
     return { pointers: unpacker.pointers, windowsScripts: unpacker.windowsScripts };
   } catch (error) {
     throw unpackError(error, dir);
   } finally {
-    await unpacker.end();
     source.destroy();
   }
 }
@@ -59,11 +58,6 @@ class Unpacker {
   /** Sizes in bytes, by path. */
   readonly #files = new Map<string, number>();
   readonly #links = new Map<string, string>();
-  #file: FileHandle | null = null;
-  /** The current file, until its first chunk arrives. */
-  #fresh: string | null = null;
-  /** The current file and its content so far, if it is small enough to be an LFS pointer. */
-  #small: { readonly path: string; text: string } | null = null;
   #bytes = 0;
   #entries = 0;
 
@@ -73,48 +67,22 @@ class Unpacker {
     this.#room = new RoomKeeper(root);
   }
 
-  async begin(entry: TarEntry): Promise<void> {
-    await this.end();
+  async add(entry: TarEntry): Promise<void> {
     // A hard link becomes a copy.
     const bytes = entry.type === 'hardlink' ? (this.#files.get(relativePath(entry.link)) ?? 0) : entry.bytes;
     this.#bytes += bytes;
     this.#entries += 1;
-    if (this.#bytes > this.#bytesMax || this.#entries > SOURCE_ENTRIES_MAX) {
-      throw new PlatformError(
-        'too_large',
-        `Cannot build this source: it unpacks to more than ${Math.floor(this.#bytesMax / 1024 ** 2)} MiB or ${SOURCE_ENTRIES_MAX} files`,
-        { hint: 'Leave large files out of the repository' },
-      );
-    }
+    if (this.#bytes > this.#bytesMax || this.#entries > SOURCE_ENTRIES_MAX)
+      throw sourceTooLarge('build', this.#bytesMax);
     const path = relativePath(entry.path);
     if (path === '.') return;
     await this.#room.take(bytes + DISK_BLOCK_BYTES);
     const target = join(this.#root, path);
     await mkdir(entry.type === 'folder' ? target : dirname(target), { recursive: true });
-    if (entry.type === 'file') {
-      // A later entry of the same name replaces the earlier one's content, as tar does.
-      this.#file = await open(target, 'w', 0o644);
-      if ((entry.mode & 0o111) !== 0) await this.#file.chmod(0o755);
-      this.#files.set(path, bytes);
-      this.#fresh = path;
-      this.#small = entry.bytes > POINTER_BYTES_MAX ? null : { path, text: '' };
-    } else if (entry.type === 'symlink') this.#links.set(path, linkInside(path, entry.link));
+    if (entry.type === 'file') await this.#write(entry, path);
+    else if (entry.type === 'symlink') this.#links.set(path, linkInside(path, entry.link));
     else if (entry.type === 'hardlink') await this.#copy(entry, path, bytes);
     else if (entry.type === 'other') throw refused(entry.path, 'it is not a file, folder or link');
-  }
-
-  async write(chunk: Uint8Array): Promise<void> {
-    await this.#file?.writeFile(chunk);
-    if (this.#fresh !== null && hasWindowsLines(this.#fresh, chunk)) this.windowsScripts.push(this.#fresh);
-    this.#fresh = null;
-    if (this.#small !== null) this.#small.text += Buffer.from(chunk).toString('latin1');
-  }
-
-  async end(): Promise<void> {
-    await this.#file?.close();
-    this.#file = null;
-    if (this.#small?.text.startsWith(POINTER) === true) this.pointers.push(this.#small.path);
-    this.#small = null;
   }
 
   /** Creates symlinks last, so that no file is written through one. */
@@ -130,6 +98,22 @@ class Unpacker {
       const end = await realpath(join(this.#root, path)).catch(() => null);
       if (end !== null && end !== this.#root && !end.startsWith(this.#root + sep)) throw linksOut(path, link);
     }
+  }
+
+  async #write({ bytes, mode, content }: TarEntry, path: string): Promise<void> {
+    // A later entry of the same name replaces the earlier one's content, as tar does.
+    await using file = await open(join(this.#root, path), 'w', 0o644);
+    if ((mode & 0o111) !== 0) await file.chmod(0o755);
+    this.#files.set(path, bytes);
+    let isFirst = true;
+    let smallText = '';
+    for await (const chunk of content) {
+      await file.writeFile(chunk);
+      if (isFirst && hasWindowsLines(path, chunk)) this.windowsScripts.push(path);
+      isFirst = false;
+      if (bytes <= POINTER_BYTES_MAX) smallText += Buffer.from(chunk).toString('latin1');
+    }
+    if (smallText.startsWith(POINTER)) this.pointers.push(path);
   }
 
   async #copy(entry: TarEntry, path: string, bytes: number): Promise<void> {

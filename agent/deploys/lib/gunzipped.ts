@@ -1,7 +1,5 @@
-import type { Readable } from 'node:stream';
+import { pipeline, type Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
-import { asError } from '../../../src/errors.ts';
-import { whenDrained } from '../../lib/waiting/when-drained.ts';
 
 /** Yields the stream's bytes, decompressed if they start with gzip's magic number. The caller destroys the source. */
 export async function gunzipped(source: Readable): Promise<AsyncIterable<Uint8Array>> {
@@ -17,17 +15,6 @@ export async function gunzipped(source: Readable): Promise<AsyncIterable<Uint8Ar
     for (let item = await chunks.next(); item.done !== true; item = await chunks.next()) yield item.value;
   })();
   if (head[0] !== 0x1f || head[1] !== 0x8b) return all;
-  const gunzip = createGunzip();
-  void (async () => {
-    try {
-      for await (const chunk of all) {
-        if (!gunzip.write(chunk)) await new Promise<void>((resolve) => whenDrained(gunzip, resolve));
-        if (gunzip.destroyed) return;
-      }
-      gunzip.end();
-    } catch (error) {
-      gunzip.destroy(asError(error));
-    }
-  })();
-  return gunzip as AsyncIterable<Uint8Array>;
+  // The reader gets the error.
+  return pipeline(all, createGunzip(), () => undefined);
 }

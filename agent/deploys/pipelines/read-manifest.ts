@@ -1,8 +1,11 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { decodeText } from '../../../src/lib/text/decode-text.ts';
-import { PlatformError } from '../../../src/errors.ts';
-import { SOURCE_BYTES_MAX, SOURCE_ENTRIES_MAX } from '../../../src/deploys/builds/source-limits.ts';
+import {
+  SOURCE_BYTES_MAX,
+  SOURCE_ENTRIES_MAX,
+  sourceTooLarge,
+} from '../../../src/deploys/builds/source-limits.ts';
 import { IncompleteTarError, readTar } from '../../../src/deploys/builds/read-tar.ts';
 import { gunzipped } from '../lib/gunzipped.ts';
 import { inFolder, partsOf } from '../../../src/deploys/builds/layout/paths.ts';
@@ -23,13 +26,15 @@ export async function readManifest(
   folder = '',
 ): Promise<string | null> {
   const found = new Map<number, string>();
-  const tops = new Tops();
+  // Two top-level names show that no single folder wraps the repository.
+  const tops = new Set<string>();
   let entries = 0;
   try {
     for await (const entry of readTar(readUnpacked(path, signal, bytesMax))) {
       entries += 1;
-      if (entries > SOURCE_ENTRIES_MAX) throw tooLarge(bytesMax);
-      tops.add(entry.path);
+      if (entries > SOURCE_ENTRIES_MAX) throw sourceTooLarge('read', bytesMax);
+      const [top] = partsOf(entry.path);
+      if (top !== undefined && tops.size < 2) tops.add(top);
       const depth = entry.type === 'file' && entry.bytes <= BYTES_MAX ? depthOf(entry.path, folder) : null;
       if (depth !== null) found.set(depth, decodeText(await buffer(entry.content)));
     }
@@ -37,29 +42,7 @@ export async function readManifest(
     // The build reports an empty or truncated archive.
     if (!(error instanceof IncompleteTarError)) throw error;
   }
-  return found.get(0) ?? (tops.isOne ? found.get(1) : undefined) ?? null;
-}
-
-function tooLarge(bytesMax: number): PlatformError {
-  const miB = Math.floor(bytesMax / 1024 ** 2);
-  return new PlatformError(
-    'too_large',
-    `Cannot read this source: it unpacks to more than ${miB} MiB or ${SOURCE_ENTRIES_MAX} files`,
-    { hint: 'Leave large files out of the repository' },
-  );
-}
-
-/** Tracks whether all entries share one top-level folder. */
-class Tops {
-  isOne = true;
-  #first: string | null = null;
-
-  add(path: string): void {
-    const [top] = partsOf(path);
-    if (top === undefined) return;
-    this.#first ??= top;
-    if (top !== this.#first) this.isOne = false;
-  }
+  return found.get(0) ?? (tops.size === 1 ? found.get(1) : undefined) ?? null;
 }
 
 async function* readUnpacked(
@@ -72,7 +55,7 @@ async function* readUnpacked(
   try {
     for await (const chunk of await gunzipped(source)) {
       bytes += chunk.byteLength;
-      if (bytes > bytesMax) throw tooLarge(bytesMax);
+      if (bytes > bytesMax) throw sourceTooLarge('read', bytesMax);
       yield chunk;
     }
   } finally {
