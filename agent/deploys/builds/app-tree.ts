@@ -21,17 +21,13 @@ export async function readAppFile(
   bytesMax = TEXT_BYTES_MAX,
 ): Promise<string | null> {
   const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-  const file = await open(join(dir, name), flags).catch(() => null);
+  await using file = await open(join(dir, name), flags).catch(() => null);
   if (file === null) return null;
-  try {
-    const found = await file.stat();
-    if (!found.isFile()) return null;
-    const bytes = Math.min(found.size, bytesMax);
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(bytes), 0, bytes, 0);
-    return decodeText(buffer.subarray(0, bytesRead));
-  } finally {
-    await file.close();
-  }
+  const found = await file.stat();
+  if (!found.isFile()) return null;
+  const bytes = Math.min(found.size, bytesMax);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(bytes), 0, bytes, 0);
+  return decodeText(buffer.subarray(0, bytesRead));
 }
 
 export async function readIgnoreFile(dir: string, name: string): Promise<string | null> {

@@ -74,14 +74,10 @@ async function withFile(
   use: (file: FileHandle, bytes: Uint8Array) => Promise<void>,
 ): Promise<boolean> {
   const flags = constants.O_RDWR | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-  const file = await open(path, flags).catch(() => null);
+  await using file = await open(path, flags).catch(() => null);
   if (file === null) return false;
-  try {
-    const stat = await file.stat();
-    if (!stat.isFile() || stat.size > TEXT_BYTES_MAX) return false;
-    await use(file, await file.readFile());
-    return true;
-  } finally {
-    await file.close();
-  }
+  const stat = await file.stat();
+  if (!stat.isFile() || stat.size > TEXT_BYTES_MAX) return false;
+  await use(file, await file.readFile());
+  return true;
 }

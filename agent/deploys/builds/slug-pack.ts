@@ -121,12 +121,8 @@ export async function slugArch(dir: string, hostArch: string): Promise<string> {
 
 /** The processor that an ELF file is for, as its `e_machine`. Null for other files. */
 export async function machineOf(path: string): Promise<number | null> {
-  const file = await open(path, 'r');
-  try {
-    const head = Buffer.alloc(20);
-    await file.read(head, 0, head.length, 0);
-    return head.toString('latin1', 0, 4) === '\x7fELF' ? head.readUInt16LE(18) : null;
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'r');
+  const head = Buffer.alloc(20);
+  await file.read(head, 0, head.length, 0);
+  return head.toString('latin1', 0, 4) === '\x7fELF' ? head.readUInt16LE(18) : null;
 }

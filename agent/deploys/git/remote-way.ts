@@ -8,6 +8,7 @@ import type { Remote } from '../../../src/interfaces/repositories.ts';
 import { parseRepositoryUrl } from '../../../src/lib/names/repository-url.ts';
 import type { RepositoryPlace } from '../../../src/lib/names/repository-url.ts';
 import { addressOfRepository } from '../lib/git-address.ts';
+import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
 
 /** Settings that restrict git to checked addresses and keep secrets off its command line. */
 export type RemoteWay = {
@@ -80,7 +81,7 @@ async function wayBySsh(
   };
   const words = Object.entries(options).flatMap(([key, value]) => ['-o', `${key}=${value}`]);
   // Git passes this command to a shell.
-  const command = ['ssh', '-F', '/dev/null', ...words].map((word) => `'${word.replaceAll("'", `'\\''`)}'`);
+  const command = ['ssh', '-F', '/dev/null', ...words].map(shellQuote);
   return { url, settings: [], env: { ...env, GIT_SSH_COMMAND: command.join(' '), GIT_SSH_VARIANT: 'ssh' } };
 }
 

@@ -16,6 +16,7 @@ import type { GitAddress } from '../../lib/git-address.ts';
 import { runInSandbox } from '../sandbox/run-in-sandbox.ts';
 import type { Sandbox } from '../sandbox/sandbox.ts';
 import { unpackSource } from '../source.ts';
+import { resolves } from '../../../../outside/resolves.ts';
 
 const FETCH_MS = 2 * 60_000;
 const BYTES_MAX = 200 * 1024 * 1024;
@@ -185,14 +186,6 @@ async function fetchTar(url: string, dir: string, rules: UrlRules, signal: Abort
 async function packRoot(dir: string): Promise<string | null> {
   const names = await readdir(dir).catch(() => []);
   const only = names.length === 1 && names[0] !== undefined ? [join(dir, names[0])] : [];
-  for (const root of [dir, ...only]) {
-    try {
-      await access(join(root, 'bin', 'compile'));
-      return root;
-    } catch {
-      // Try the next candidate.
-      continue;
-    }
-  }
+  for (const root of [dir, ...only]) if (await resolves(access(join(root, 'bin', 'compile')))) return root;
   return null;
 }

@@ -9,6 +9,7 @@ import { certificateFiles } from './build-certificates.ts';
 import { hideLentImages } from '../images/base-images.ts';
 import { UNRESERVED_SCORE } from '../../../../src/lib/limits/out-of-memory.ts';
 import { cachedApps, removeCache } from '../images/engine-caches.ts';
+import { removeUnlessUsed } from '../images/cached-steps.ts';
 
 /** The Docker Engine that runs builds, and the settings for their containers. */
 export type BuildEngine = {
@@ -96,10 +97,7 @@ export async function removeOldImages(
     const [app = ''] = tag.slice(prefix.length).split('.');
     if (!tag.startsWith(prefix) || isLive(app as AppId)) continue;
     // An image that is in use stays until the next cleanup.
-    await docker
-      .getImage(tag)
-      .remove()
-      .catch(() => undefined);
+    await removeUnlessUsed(docker, tag);
   }
 }
 
