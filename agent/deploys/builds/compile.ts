@@ -18,7 +18,7 @@ import type { HostTools } from './host-tools.ts';
 import type { Layer, LayerStore } from './buildpacks/layer-store.ts';
 import { parseLayerWish } from './buildpacks/layer-wish.ts';
 import { runInSandbox } from './sandbox/run-in-sandbox.ts';
-import { type Ended } from './sandbox/sandbox.ts';
+import { type Ended, type OnLine } from './sandbox/sandbox.ts';
 import type { Sandbox, SandboxCommand, ShownFolder } from './sandbox/sandbox.ts';
 import { makePlaces, showLayers } from './buildpacks/show-layers.ts';
 import { SLUG_BYTES_MAX } from './slug-pack.ts';
@@ -214,19 +214,9 @@ function choiceFor(job: CompileJob): Choice {
     detect: (name) => detect(job, name, join(job.workDir, 'packs', `try-${name}`)),
     async obstacle({ dir }) {
       const said: string[] = [];
-      const { status } = await run(
-        job,
-        'exec "$1/bin/check" "$2"',
-        [dir, appDir],
-        (line) => said.push(line),
-        offline,
-      );
-      return status === 0
-        ? null
-        : said
-            .map((line) => line.replace(/^ !/, '').trim())
-            .join(' ')
-            .trim();
+      const hear = (line: string): void => void said.push(line.replace(/^ !/, '').trim());
+      const { status } = await run(job, 'exec "$1/bin/check" "$2"', [dir, appDir], hear, offline);
+      return status === 0 ? null : said.join(' ').trim();
     },
     async isInstalled(program) {
       const { status } = await run(job, 'command -v "$1"', [program], () => {}, offline);
@@ -238,31 +228,17 @@ function choiceFor(job: CompileJob): Choice {
 async function detect(job: CompileJob, text: string, dir: string): Promise<Pack | null> {
   await job.store.copyTo(text, dir, job.rules, job.signal, (line) => job.print(` !     ${line}`));
   await ownAll(job, [dir]);
-  const said: string[] = [];
-  const { status } = await run(
-    job,
-    'exec "$1/bin/detect" "$2"',
-    [dir, job.appDir],
-    (line, from) => {
-      if (from === 'stdout') said.push(line);
-    },
-    { isOffline: isOurs(text) },
-  );
-  return status === 0 ? { text, dir, name: said[0]?.trim() || shownUrl(text) } : null;
+  const said = await ask(job, [join(dir, 'bin', 'detect'), job.appDir], () => {}, isOurs(text));
+  return said && { text, dir, name: said[0]?.trim() || shownUrl(text) };
 }
 
 /** Gets the layers that a bundled buildpack's `bin/layers` requests on stdout. Its stderr goes to the build output. */
 async function layersOf(job: CompileJob, pack: Pack): Promise<readonly Layer[]> {
   const source = parseBuildpack(pack.text);
-  if (source.tag !== 'bundled' || !(await exists(join(pack.dir, 'bin', 'layers')))) return [];
-  const lines: string[] = [];
-  const { status } = await run(
-    job,
-    'exec "$1/bin/layers" "$2" "$3" "$4"',
-    [pack.dir, job.appDir, job.cacheDir, join(job.workDir, 'env')],
-    (line, from) => (from === 'stdout' ? lines.push(line) : job.print(line)),
-  );
-  if (status !== 0) throw new PlatformError('build_failed', `failed to compile ${pack.name} app.`);
+  const program = join(pack.dir, 'bin', 'layers');
+  if (source.tag !== 'bundled' || !(await exists(program))) return [];
+  const lines = await ask(job, [program, job.appDir, job.cacheDir, join(job.workDir, 'env')], job.print);
+  if (lines === null) throw new PlatformError('build_failed', `failed to compile ${pack.name} app.`);
   const layers: Layer[] = [];
   for (const line of lines) {
     const wish = parseLayerWish(source.name, line);
@@ -301,16 +277,23 @@ async function release(
   pack: Pack,
   print: (line: string) => void,
 ): Promise<ReleaseDefaults | null> {
-  if (!(await exists(join(pack.dir, 'bin', 'release')))) return { defaults: {}, configVars: {} };
+  const program = join(pack.dir, 'bin', 'release');
+  if (!(await exists(program))) return { defaults: {}, configVars: {} };
+  const said = await ask(job, [program, job.appDir], print, isOurs(pack.text));
+  return said && parseReleaseDefaults(said.join('\n'));
+}
+
+/** Runs a buildpack's program, and returns the lines of its stdout, or null if it fails. */
+async function ask(
+  job: CompileJob,
+  argv: readonly string[],
+  onStderr: (line: string) => void,
+  isOffline: boolean = false,
+): Promise<readonly string[] | null> {
   const said: string[] = [];
-  const { status } = await run(
-    job,
-    'exec "$1/bin/release" "$2"',
-    [pack.dir, job.appDir],
-    (line, from) => (from === 'stdout' ? said.push(line) : print(line)),
-    { isOffline: isOurs(pack.text) },
-  );
-  return status === 0 ? parseReleaseDefaults(said.join('\n')) : null;
+  const onLine: OnLine = (line, from) => (from === 'stdout' ? said.push(line) : onStderr(line));
+  const { status } = await run(job, 'exec "$@"', argv, onLine, { isOffline });
+  return status === 0 ? said : null;
 }
 
 /** Whether the buildpack is bundled. If so, its detect and release scripts need no network. */
@@ -322,7 +305,7 @@ function run(
   job: CompileJob,
   script: string,
   args: readonly string[],
-  onLine: (line: string, from: 'stdout' | 'stderr') => void,
+  onLine: OnLine,
   more: Partial<Pick<SandboxCommand, 'shown' | 'isOffline'>> = {},
 ): Promise<Ended> {
   const inWork = (name: string): string => join(job.workDir, name);
