@@ -25,7 +25,7 @@ export class BuildQueue {
    */
   async run<T>(
     work: () => Promise<T>,
-    onPlace: (ahead: number) => void,
+    onPlace: (ahead: number) => void = () => undefined,
     isUrgent = false,
     cancelled?: AbortSignal,
   ): Promise<T> {

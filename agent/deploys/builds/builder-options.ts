@@ -28,6 +28,7 @@ export type BuilderOptions = {
   readonly internalHost: string;
   /** The app's URL on this peer: `http://NAME.DOMAIN:PORT/`. */
   readonly webUrl: (app: App) => string;
+  /** The app's URL in multicast DNS, or null if this host does not answer for it. */
   readonly localUrl?: (app: App) => string | null;
   readonly bestUrl?: (app: App) => string;
   /** The progress of a stack that builds must wait for, or null. */

@@ -145,10 +145,7 @@ export class Builder implements Builds, VariantBuilder {
   }
 
   buildVariant(job: VariantJob, open: () => Readable): Promise<SlugRef> {
-    return this.#queue.run(
-      () => buildVariant(this.#site, job, open),
-      () => undefined,
-    );
+    return this.#queue.run(() => buildVariant(this.#site, job, open));
   }
 
   pending(app: AppId): ReturnType<Builds['pending']> {
@@ -198,10 +195,7 @@ export class Builder implements Builds, VariantBuilder {
   async collect(): Promise<void> {
     for (const app of await staleEntries(this.#site.root, /^[^.]/, CACHE_KEPT_MS)) {
       if (this.#running.size > 0) return;
-      await this.#queue.run(
-        () => this.purgeCache(app as AppId),
-        () => undefined,
-      );
+      await this.#queue.run(() => this.purgeCache(app as AppId));
     }
   }
 

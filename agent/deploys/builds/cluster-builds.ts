@@ -1,4 +1,3 @@
-import type { Readable } from 'node:stream';
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import { PlatformError } from '../../../src/errors.ts';
@@ -75,7 +74,9 @@ export function openClusterBuilds(parts: ClusterBuildsParts): ClusterBuilds {
       if (here !== null) return here;
       const elsewhere = await askAll(parts, { ask: 'knows', build }, ASK_MS);
       const holder = elsewhere.find(({ value }) => value === true);
-      return holder === undefined ? null : openOutput(mesh, holder.peer, build, signal);
+      if (holder === undefined) return null;
+      const options = { withinMs: OPEN_MS, signal };
+      return (await openStream(mesh, holder.peer, outputService, { build }, options)).channel;
     },
     async cancel(build, user) {
       if (local.stop(build, user)) return true;
@@ -124,14 +125,4 @@ async function askAll(
     }),
   );
   return answers.flat();
-}
-
-async function openOutput(
-  mesh: ClusterBuildsParts['mesh'],
-  peer: PeerId,
-  build: string,
-  signal: AbortSignal,
-): Promise<Readable> {
-  const { channel } = await openStream(mesh, peer, outputService, { build }, { withinMs: OPEN_MS, signal });
-  return channel;
 }

@@ -12,7 +12,6 @@ import {
   mustKeepTypes,
   processTypes,
 } from '../../../src/deploys/builds/process-types.ts';
-import type { BlobId, PeerId } from '../../../src/ids.ts';
 import { atInternalHost } from '../../../src/lib/names/internal-host.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
@@ -20,13 +19,10 @@ import { nextSlugTimes } from '../../../src/ledger/releases/file-times.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { shownUrl } from '../../../src/lib/names/secret-url.ts';
 import { visibleText } from '../../../src/lib/text/visible-text.ts';
-import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import type { BuildRequest } from '../../../src/interfaces/builds.ts';
-import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { bufferingWish, defaultsMark, readAppFile, routerMark } from './app-tree.ts';
 import type { BuildEngine } from './sandbox/build-engine.ts';
-import { stackOf } from './build-stack.ts';
-import type { BuildpackStore } from './buildpacks/buildpack-store.ts';
+import { stackOf, type BuildStackParts } from './build-stack.ts';
 import { compileApp } from './compile.ts';
 import { openSource } from './layout/open-source.ts';
 import { mustStayInPlace, placeApp } from './layout/place-app.ts';
@@ -34,9 +30,7 @@ import { planBuild } from './plan-build.ts';
 import { folderVariableOf } from '../../../src/deploys/builds/layout/folder-buildpacks.ts';
 import { imageChoices } from './images/image-choices.ts';
 import { makeImage } from './images/make-image.ts';
-import type { HostTools } from './host-tools.ts';
-import type { Layer, LayerStore } from './buildpacks/layer-store.ts';
-import type { Sandbox } from './sandbox/sandbox.ts';
+import type { Layer, LayerStore, LayerParts } from './buildpacks/layer-store.ts';
 import { setMissingConfig, type SetUpPeer } from './set-up-app.ts';
 import { packSlug, slugArch } from './slug-pack.ts';
 import { letScriptsRun } from './unix-scripts.ts';
@@ -45,26 +39,19 @@ import { haveUpgraded } from '../../../src/upgraded.ts';
 import { mustBePortable } from './variants/must-be-portable.ts';
 import { NoVariant } from '../../../src/deploys/variants/no-variant.ts';
 import { latestSlugs } from '../../../src/ledger/reach.ts';
+import type { Part } from '../lib/image-layers.ts';
 
 /** Dependencies shared by all builds on this peer. */
-export type SlugParts = {
-  readonly env: Readonly<Record<string, string>>;
-  readonly sandbox: Sandbox;
-  readonly slugImage?: string | undefined;
-  readonly tools: HostTools;
-  readonly store: BuildpackStore;
-  readonly layers: LayerStore;
-  readonly blobs: Pick<Blobs, 'has' | 'write' | 'fetch' | 'path'>;
-  /** Other peers that may hold a blob. */
-  readonly others: () => readonly PeerId[];
-  readonly localPeer: SetUpPeer & Pick<LocalPeer, 'peers'>;
-  readonly internalHost: string;
-  readonly arch: string;
-  /** Required for Dockerfile builds. */
-  readonly engine: BuildEngine | null;
-  /** The file that maps image layer hashes to blobs. */
-  readonly imageRecord: string;
-};
+export type SlugParts = LayerParts &
+  BuildStackParts & {
+    readonly layers: LayerStore;
+    readonly localPeer: SetUpPeer;
+    readonly internalHost: string;
+    /** Required for Dockerfile builds. */
+    readonly engine: BuildEngine | null;
+    /** The file that maps image layer hashes to blobs. */
+    readonly imageRecord: string;
+  };
 
 export type SlugJob = {
   readonly request: BuildRequest;
@@ -241,8 +228,6 @@ function slugTimes(parts: SlugParts, { app, variantOf }: SlugJob): SlugRef['file
   return app.config.has(PROVIDER_VAR) ? undefined : nextSlugTimes(latestOf(parts, app), Date.now());
 }
 
-type Part = { readonly id: BlobId; readonly bytes: number };
-
 /** Packs the app's files without its layers. New layers have been packing in parallel with the build. */
 async function packParts(
   parts: SlugParts,
@@ -287,10 +272,7 @@ function checksIn(appJson: AppJson | null, print: (line: string) => void): Pick<
 }
 
 /** The app's decrypted config vars, with this peer's address for internal ports, as its dynos see them. */
-function configOf(
-  { localPeer, internalHost }: { readonly localPeer: Pick<LocalPeer, 'open'>; readonly internalHost: string },
-  app: App,
-): ReadonlyMap<string, string> {
+function configOf({ localPeer, internalHost }: SlugParts, app: App): ReadonlyMap<string, string> {
   const config = new Map<string, string>();
   for (const [key, { value }] of app.config) {
     if (value !== null) config.set(key, localPeer.open(app.id, key, value));

@@ -1,28 +1,21 @@
 import { PlatformError } from '../../../src/errors.ts';
-import type { AppId, BlobId, PeerId, ReleaseId } from '../../../src/ids.ts';
+import type { AppId, BlobId, ReleaseId } from '../../../src/ids.ts';
 import { shortDigest } from '../../../src/lib/names/image-name.ts';
-import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { blobsOfSlug, bundlesOfSlug } from '../../../src/ledger/releases/blobs-of-slug.ts';
 import { releaseCommandOf } from '../../../src/ledger/releases/release-status.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
-import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import type { AnyBuildRequest } from '../../../src/interfaces/builds.ts';
-import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { releasesOfOps } from '../../../src/ledger/releases/release-history.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { fragileSingletons } from '../../../src/monitoring/problems/checks/apps.ts';
 import { otherUrlLines, urlToOpen } from '../../../src/lib/names/app-urls.ts';
 import { releaseVolumeWarnings } from '../../../src/deploys/builds/release-volumes.ts';
+import type { BuilderOptions } from './builder-options.ts';
 
-export type ReleaseParts = {
-  readonly localPeer: Pick<LocalPeer, 'view' | 'command'>;
-  readonly blobs: Blobs;
-  readonly peersForReplication: (app?: AppId) => readonly PeerId[];
-  readonly webUrl: (app: App) => string;
-  /** The app's URL in multicast DNS, or null if this host does not answer for it. */
-  readonly localUrl?: (app: App) => string | null;
-  readonly bestUrl?: (app: App) => string;
-};
+export type ReleaseParts = Pick<
+  BuilderOptions,
+  'localPeer' | 'blobs' | 'peersForReplication' | 'webUrl' | 'localUrl' | 'bestUrl'
+>;
 
 // Includes this peer's copy.
 const COPIES = 3;

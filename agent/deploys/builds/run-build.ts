@@ -103,15 +103,7 @@ export async function runBuild(
   }
   running.output.end();
   // Record in the background, so that a push does not wait for the output to be replicated.
-  site.tasks.run('record build', () =>
-    recordBuild(site, {
-      request,
-      startedAt: running.startedAt,
-      output: running.output,
-      buildpacks,
-      outcome,
-    }),
-  );
+  site.tasks.run('record build', () => recordBuild(site, { ...running, buildpacks, outcome }));
   return outcome;
 }
 

@@ -12,6 +12,7 @@ import { readTraces, TRACE_ID } from './buildkit-log.ts';
 import { keepOnlySteps, keepSteps, removeUnlessUsed } from './cached-steps.ts';
 import { idOf } from './base-images.ts';
 import type { ImageBuilder } from './open-builder.ts';
+import type { ImagePlan } from './image-plan.ts';
 
 export type ImageJob = {
   readonly builder: ImageBuilder;
@@ -21,10 +22,8 @@ export type ImageJob = {
   readonly context: Readable;
   /** Without it, all apps on the Engine would share their cache mounts. */
   readonly mountNamespace: string;
-  /** Relative to the context. */
-  readonly dockerfile: string;
+  readonly plan: ImagePlan;
   readonly needs: DockerfileNeeds;
-  readonly args: Readonly<Record<string, string>>;
   readonly env: Readonly<Record<string, string>>;
   readonly print: (line: string) => void;
   readonly signal: AbortSignal;
@@ -38,13 +37,13 @@ export type BuiltImage = { readonly name: string; readonly info: ImageInspectInf
  * @throws PlatformError `build_failed` with Docker's message
  */
 export async function buildImage(job: ImageJob): Promise<BuiltImage> {
-  const { engine, app, context, dockerfile, args, env, print, signal } = job;
+  const { engine, app, context, plan, env, print, signal } = job;
   const { docker, tag } = job.builder;
   const name = buildImageName(engine.owner, app);
   const before = await idOf(docker, name);
   const steps: Steps = { stages: [], last: null };
   try {
-    const what = { t: name, dockerfile, buildargs: { ...proxiesIn(env), ...args } };
+    const what = { t: name, dockerfile: plan.dockerfile, buildargs: { ...proxiesIn(env), ...plan.args } };
     const apart = { ...what.buildargs, BUILDKIT_CACHE_MOUNT_NS: job.mountNamespace };
     // To a confined Engine, the host is its container.
     const network = tag === 'confined' && { networkmode: 'host' };

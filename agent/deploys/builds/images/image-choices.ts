@@ -6,15 +6,14 @@ import {
 } from '../../../../src/deploys/builds/dockerfile-habits.ts';
 import { portOf } from '../../../../src/dynos/containers/image-defaults.ts';
 import type { ProcessType } from '../../../../src/ids.ts';
-import type { BuildRequest } from '../../../../src/interfaces/builds.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
 import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import { FORMAT_WITH_EXPOSED_PORTS } from '../../../../src/ledger/format.ts';
-import type { SlugRef } from '../../../../src/ledger/releases/release-types.ts';
 import { haveUpgraded } from '../../../../src/upgraded.ts';
 import { registryWay } from '../../lib/registry-way.ts';
 import { readAppFile } from '../app-tree.ts';
 import type { BaseJob } from './base-images.ts';
+import type { ChoiceJob } from '../../../../src/deploys/builds/choose-builder.ts';
 
 /** What the ledger decides about a Dockerfile build. */
 export type ImageChoices = Pick<BaseJob, 'loginFor'> & {
@@ -28,11 +27,7 @@ export type ImageChoices = Pick<BaseJob, 'loginFor'> & {
 
 export async function imageChoices(
   localPeer: Pick<LocalPeer, 'view' | 'open' | 'peers'>,
-  {
-    app,
-    request,
-    variantOf,
-  }: { readonly app: App; readonly request: BuildRequest; readonly variantOf?: SlugRef },
+  { app, request, variantOf }: ChoiceJob,
   appDir: string,
   config: ReadonlyMap<string, string>,
 ): Promise<ImageChoices> {

@@ -85,10 +85,11 @@ async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<Sl
   const needs = readDockerfileNeeds(file);
   const { bases, ports } = namesIn(file, plan.args, (await engine.docker.version()).Arch);
   const app = request.app;
-  await using builder = await openBuilder({ ...job, engine, app }, needs);
+  const common = { ...job, engine, app };
+  await using builder = await openBuilder(common, needs);
   const used = builder.tag === 'classic' ? 'classic builder' : 'BuildKit';
   print(`-----> Building ${join(plan.contextDir, plan.dockerfile)} with Docker's ${used}`);
-  await using _ = await prepareBases({ ...job, engine, app }, builder, bases, file.syntax);
+  await using _ = await prepareBases(common, builder, bases, file.syntax);
   if (builder.tag === 'confined') await dropMissingSyntax(builder, file.syntax, context, job);
   const ownList = job.builder === 'buildkit' ? `${plan.dockerfile}.dockerignore` : null;
   const times = nextImageTimes(job.history, Date.now());
@@ -96,22 +97,8 @@ async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<Sl
   const timeMs = variantTime(job, hasMounts) ?? times.givenMs;
   const pack = (): Promise<Readable> => buildContext(context, plan.dockerfile, timeMs, ownList);
   const build = async (mountNamespace: string): Promise<BuiltImage> =>
-    await buildImage({
-      engine,
-      builder,
-      app,
-      context: await pack(),
-      mountNamespace,
-      dockerfile: plan.dockerfile,
-      needs,
-      args: plan.args,
-      env: job.env,
-      print,
-      signal,
-    });
-  const { name, info } = await (hasMounts
-    ? withCacheMounts({ ...job, app }, await pack(), build)
-    : build(app));
+    await buildImage({ ...common, builder, context: await pack(), mountNamespace, needs });
+  const { name, info } = await (hasMounts ? withCacheMounts(common, await pack(), build) : build(app));
   print('-----> Build succeeded!');
   const types = processTypes(commandsOf(plan, job.procfile), commandOfImage(info, plan.main));
   print('-----> Discovering process types');
