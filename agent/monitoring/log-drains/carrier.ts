@@ -9,7 +9,7 @@ import type { LogDrainCursor } from '../../../src/monitoring/logs/drain-cursor.t
 import type { Logs } from '../../../src/interfaces/logs.ts';
 import { LogDrainQueue } from './drain-queue.ts';
 import { sendByHttp } from './http-sender.ts';
-import type { OnResult, Patience, SenderParts } from './sender.ts';
+import type { OnResult, Patience } from './sender.ts';
 import { sendBySyslog } from './syslog-sender.ts';
 
 /** Minimum interval between delivery errors in the app's log. Otherwise every retry would add one. */
@@ -52,14 +52,15 @@ export async function carryLogDrain(
     saidAt = performance.now();
     logs.append({ app, source: 'heroku', process: 'logplex', text });
   };
-  // If either `fill` or `send` fails, stop the other.
+  // If either filling or sending fails, stop the other.
   const over = new AbortController();
   const within = AbortSignal.any([signal, over.signal]);
   const end = (): void => over.abort();
-  await Promise.all([
-    fill(queue, drain, parts, within).finally(end),
-    send(target, { ...parts, queue, token, rules, onFailure }, within).finally(end),
-  ]);
+  const sender = { ...parts, queue, token, rules, onFailure };
+  const filling = fill(queue, drain, parts, within);
+  const sending =
+    target.via === 'syslog' ? sendBySyslog(target, sender, within) : sendByHttp(target, sender, within);
+  await Promise.all([filling.finally(end), sending.finally(end)]);
 }
 
 async function fill(
@@ -75,11 +76,6 @@ async function fill(
       else await queue.add(item, signal);
     }
   }
-}
-
-async function send(target: LogDrainTarget, parts: SenderParts, signal: AbortSignal): Promise<void> {
-  if (target.via === 'syslog') await sendBySyslog(target, parts, signal);
-  else await sendByHttp(target, parts, signal);
 }
 
 /** Describes an error for the app's log if users can fix it; otherwise null. */

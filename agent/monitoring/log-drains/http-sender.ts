@@ -9,7 +9,7 @@ import type { LogDrainBatch } from '../../../src/monitoring/logs/drain-buffer.ts
 import { DRAIN_CONTENT_TYPE, batchFrame } from '../../../src/monitoring/logs/drain-frame.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { VERSION } from '../../lib/version.ts';
-import { FINISH_MS, type SenderParts } from './sender.ts';
+import { FINISH_MS, type SenderParts, type Patience } from './sender.ts';
 
 export type HttpTarget = Extract<LogDrainTarget, { readonly via: 'http' }>;
 
@@ -80,15 +80,7 @@ class HttpSender {
   }
 
   async #try(batch: LogDrainBatch, frame: string, signal: AbortSignal): Promise<Outcome> {
-    const {
-      token,
-      rules,
-      log,
-      onFailure,
-      onResult,
-      answerMs = ANSWER_MS,
-      finishMs = FINISH_MS,
-    } = this.#parts;
+    const { token, rules, log, onFailure, onResult } = this.#parts;
     const { url, authorization } = this.#target;
     const { hostname: host } = new URL(url);
     const body = batch.messages.map(batchFrame).join('');
@@ -100,7 +92,7 @@ class HttpSender {
       'User-Agent': `Logplex/kith-${VERSION}`,
       ...(authorization === null ? {} : { Authorization: authorization }),
     };
-    using within = deadline(signal, answerMs, finishMs);
+    using within = deadline(signal, this.#parts);
     try {
       const asked = { rules, method: 'POST', headers, body, signal: within.signal, kept: this.#kept };
       const { status, body: answer } = await send(new URL(url), asked);
@@ -128,8 +120,7 @@ function outcomeOf(status: number): Outcome {
 /** Times a request out after `answerMs`. Once `signal` aborts, the request gets `finishMs` to complete. */
 function deadline(
   signal: AbortSignal,
-  answerMs: number,
-  finishMs: number,
+  { answerMs = ANSWER_MS, finishMs = FINISH_MS }: Patience,
 ): Disposable & { readonly signal: AbortSignal } {
   const over = new AbortController();
   const end = (): void => over.abort(new Error('The receiver did not respond in time'));

@@ -83,6 +83,9 @@ const cronList = z
     all.filter(({ maintenance }) => maintenance !== true).map((job) => toJobSpec(job, 'allow')),
   )
   .transform((jobs) => [...new Map(jobs.map((job) => [jobKey(job), job])).values()]);
+/** Heroku also accepts `{command, size}` instead of a string. */
+const commandObject = z.object({ command: z.string().max(COMMAND_LENGTH_MAX) });
+
 const shape = z.object({
   env: z.record(z.string().regex(CONFIG_KEY_PATTERN, 'is not a valid config var name'), env).nullish(),
   formation: z
@@ -106,7 +109,7 @@ const shape = z.object({
     .max(20)
     .nullish(),
   scripts: z
-    .object({ postdeploy: z.union([z.string().max(COMMAND_LENGTH_MAX), commandObject()]).nullish() })
+    .object({ postdeploy: z.union([z.string().max(COMMAND_LENGTH_MAX), commandObject]).nullish() })
     .nullish(),
   addons: z
     .array(
@@ -204,7 +207,7 @@ function plainIssue(issue: z.core.$ZodIssue): Pick<z.core.$ZodIssue, 'path' | 'm
 function withMaps(json: unknown): unknown {
   const all = asObject(json);
   if (all === null) return json;
-  const mapped = Object.fromEntries(
+  return Object.fromEntries(
     Object.entries(all).map(([field, value]) => {
       if (field === 'environments') {
         const each = Object.entries(asObject(value) ?? {});
@@ -219,7 +222,6 @@ function withMaps(json: unknown): unknown {
       return [field, Object.fromEntries(entries)];
     }),
   );
-  return mapped;
 }
 
 /** Applies an environment's overrides. `env` and `formation` are merged by key, and other fields are replaced. */
@@ -280,11 +282,6 @@ function toAppJson({
     jobs: cron ?? [],
     ...(healthchecks === undefined ? {} : { checks: healthchecks }),
   };
-}
-
-/** Heroku also accepts `{command, size}` instead of a string. */
-function commandObject() {
-  return z.object({ command: z.string().max(COMMAND_LENGTH_MAX) });
 }
 
 function envWish(key: string, wish: z.output<typeof env>): EnvWish {
