@@ -1,18 +1,11 @@
 import type { Socket } from 'node:net';
 import type { Logger } from 'pino';
 import { backOffMs, type BackOff } from '../../../../src/back-off.ts';
-import type { AppId, DynoId, PeerId } from '../../../../src/ids.ts';
+import type { DynoId } from '../../../../src/ids.ts';
 import type { RouterCounts } from '../../../../src/monitoring/metrics/request-counts.ts';
 import type { CertTable } from '../../../../src/network/routing/choose-certificate.ts';
 import type { RouteTable } from '../../../../src/network/routing/table.ts';
-import type {
-  PortReport,
-  RouterHandle,
-  RouterLog,
-  UntrustedProxy,
-  WebPortReport,
-} from '../../../../src/interfaces/router.ts';
-import type { PublishedReport } from '../../../../src/network/routing/published/report-types.ts';
+import type { RouterHandle } from '../../../../src/interfaces/router.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import type { ListenOptions, RouterMessage } from '../control/control.ts';
 import type { OpenRouterOptions } from './open-options.ts';
@@ -28,7 +21,7 @@ const RECONNECT: BackOff = { firstMs: 50, maxMs: 2_000 };
  * The agent's end of the control socket. Adopts or starts the router process, and does so again whenever the connection
  * is lost.
  */
-export class RouterClient implements RouterHandle {
+export class RouterClient extends RouterNews implements RouterHandle {
   httpPort: number;
   httpsPort: number | null;
   proxyPort: number;
@@ -37,7 +30,6 @@ export class RouterClient implements RouterHandle {
   readonly #options: OpenRouterOptions;
   readonly #log: Logger;
   readonly #closed = new AbortController();
-  readonly #news = new RouterNews();
   #isOldRouterTold = false;
   /** Null while disconnected. */
   #socket: Socket | null = null;
@@ -47,6 +39,7 @@ export class RouterClient implements RouterHandle {
   #reconnected: Promise<void> = Promise.resolve();
 
   constructor(options: OpenRouterOptions) {
+    super();
     this.#options = options;
     this.#log = options.log;
     this.#outbox = new RouterOutbox(options.log);
@@ -104,26 +97,6 @@ export class RouterClient implements RouterHandle {
     await this.#logServer;
   }
 
-  get untrustedProxy(): UntrustedProxy | null {
-    return this.#news.untrustedProxy;
-  }
-
-  get webPorts(): WebPortReport {
-    return this.#news.webPorts;
-  }
-
-  onWebPorts(handler: () => void): void {
-    this.#news.webPortHandlers.push(handler);
-  }
-
-  get published(): PublishedReport | null {
-    return this.#news.published;
-  }
-
-  onPublished(handler: () => void): void {
-    this.#news.publishedHandlers.push(handler);
-  }
-
   setTable(table: RouteTable): Promise<void> {
     return this.#outbox.setTable(table);
   }
@@ -139,31 +112,7 @@ export class RouterClient implements RouterHandle {
   counts(): Promise<RouterCounts | null> {
     if (this.#socket === null) return Promise.resolve(null);
     this.#outbox.send({ t: 'count' });
-    return this.#news.nextCounts();
-  }
-
-  onLog(handler: (log: RouterLog) => void): void {
-    this.#news.onLog(handler);
-  }
-
-  onLostLogs(handler: (app: AppId, count: number) => void): void {
-    this.#news.onLostLogs(handler);
-  }
-
-  onActivity(handler: (apps: readonly AppId[]) => void): void {
-    this.#news.onActivity(handler);
-  }
-
-  onStrayBytes(handler: (app: AppId) => void): void {
-    this.#news.onStrayBytes(handler);
-  }
-
-  onSuspect(handler: (dyno: DynoId, peer: PeerId) => void): void {
-    this.#news.onSuspect(handler);
-  }
-
-  onPorts(handler: (report: PortReport) => void): void {
-    this.#news.onPorts(handler);
+    return this.nextCounts();
   }
 
   drained(dyno: DynoId, signal: AbortSignal, isUrgent: boolean = false): Promise<void> {
@@ -197,16 +146,16 @@ export class RouterClient implements RouterHandle {
         return this.#outbox.onDrained(message.n);
       case 'logs':
         if (message.dropped > 0) this.#log.warn({ dropped: message.dropped }, 'router log lines dropped');
-        return this.#news.tell(message);
+        return this.tell(message);
       default:
-        return this.#news.tell(message);
+        return this.tell(message);
     }
   }
 
   /** A current router reports its internal ports before it acknowledges a table. Older routers never report them. */
   #warnOfOldRouter(): void {
     const hasPorts = Object.keys(this.#outbox.table?.ports ?? {}).length > 0;
-    if (!hasPorts || this.#news.ports !== null || this.#isOldRouterTold) return;
+    if (!hasPorts || this.ports !== null || this.#isOldRouterTold) return;
     this.#isOldRouterTold = true;
     this.#log.warn(
       { pid: this.#pid },

@@ -26,17 +26,13 @@ export class RouterNews {
   readonly #strayHandlers: ((app: AppId) => void)[] = [];
   readonly #portHandlers: ((report: PortReport) => void)[] = [];
   readonly #countWaiters = new Set<(counts: RouterCounts | null) => void>();
-  #ports: PortReport | null = null;
+  readonly #publishedHandlers: (() => void)[] = [];
+  readonly #webPortHandlers: (() => void)[] = [];
+  /** Null until the router reports its internal ports. */
+  ports: PortReport | null = null;
   published: PublishedReport | null = null;
-  readonly publishedHandlers: (() => void)[] = [];
   untrustedProxy: UntrustedProxy | null = null;
   webPorts: WebPortReport = { listening: [], failed: [] };
-  readonly webPortHandlers: (() => void)[] = [];
-
-  /** Null until the router reports its internal ports. */
-  get ports(): PortReport | null {
-    return this.#ports;
-  }
 
   onLog(handler: (log: RouterLog) => void): void {
     this.#logHandlers.push(handler);
@@ -63,7 +59,15 @@ export class RouterNews {
 
   onPorts(handler: (report: PortReport) => void): void {
     this.#portHandlers.push(handler);
-    if (this.#ports !== null) handler(this.#ports);
+    if (this.ports !== null) handler(this.ports);
+  }
+
+  onWebPorts(handler: () => void): void {
+    this.#webPortHandlers.push(handler);
+  }
+
+  onPublished(handler: () => void): void {
+    this.#publishedHandlers.push(handler);
   }
 
   /** Resolves with the next counts that the router sends, or with null if none arrive in time. */
@@ -77,23 +81,7 @@ export class RouterNews {
     });
   }
 
-  tell(
-    message: Extract<
-      RouterMessage,
-      {
-        t:
-          | 'logs'
-          | 'suspect'
-          | 'activity'
-          | 'stray-bytes'
-          | 'ports'
-          | 'published'
-          | 'web-ports'
-          | 'proxy'
-          | 'counts';
-      }
-    >,
-  ): void {
+  tell(message: Exclude<RouterMessage, { t: 'hello' | 'failed' | 'served' | 'drained' }>): void {
     switch (message.t) {
       case 'logs':
         for (const [app, count] of message.lost ?? []) this.#lose(app, count);
@@ -117,18 +105,18 @@ export class RouterNews {
         return;
       case 'published':
         this.published = message.report;
-        for (const handler of this.publishedHandlers) handler();
+        for (const handler of this.#publishedHandlers) handler();
         return;
       case 'ports':
-        this.#ports = { listening: message.listening, failed: message.failed, services: message.services };
-        for (const handler of this.#portHandlers) handler(this.#ports);
+        this.ports = { listening: message.listening, failed: message.failed, services: message.services };
+        for (const handler of this.#portHandlers) handler(this.ports);
     }
   }
 
   #tellWebPorts(report: WebPortReport): void {
     if (dequal(report, this.webPorts)) return;
     this.webPorts = report;
-    for (const handler of this.webPortHandlers) handler();
+    for (const handler of this.#webPortHandlers) handler();
   }
 
   #lose(app: AppId, count: number): void {
