@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { ListenOptions, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -29,22 +30,14 @@ export class TrackedServer {
   }
 
   /** @throws PlatformError `unavailable` if it cannot listen, e.g. because the address is in use */
-  listen(where: ListenOptions): Promise<void> {
-    const server = this.#server;
-    return new Promise((resolve, reject) => {
-      const onError = (cause: Error): void => {
-        const place = where.path ?? `${where.host}:${where.port}`;
-        const options = { hint: 'Another agent may be running; choose another address or port', cause };
-        reject(new PlatformError('unavailable', `Cannot listen on "${place}": ${cause.message}`, options));
-      };
-      server.once('error', onError);
-      server.listen(where, () => {
-        server.off('error', onError);
-        // Keep listening after a failed accept, e.g. when file descriptors run out.
-        server.on('error', (err) => this.#log.warn({ err }, 'failed to accept connection'));
-        resolve();
-      });
+  async listen(where: ListenOptions): Promise<void> {
+    await once(this.#server.listen(where), 'listening').catch((cause: Error) => {
+      const place = where.path ?? `${where.host}:${where.port}`;
+      const options = { hint: 'Another agent may be running; choose another address or port', cause };
+      throw new PlatformError('unavailable', `Cannot listen on "${place}": ${cause.message}`, options);
     });
+    // Keep listening after a failed accept, e.g. when file descriptors run out.
+    this.#server.on('error', (err) => this.#log.warn({ err }, 'failed to accept connection'));
   }
 
   async close(): Promise<void> {

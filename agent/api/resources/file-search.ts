@@ -13,6 +13,7 @@ import type { DiskCopies } from '../../../src/interfaces/kept-data.ts';
 import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { olderMembers } from '../../../src/upgraded.ts';
 import { COPIES_MAX, hasSingleFiles, idOfFolder } from '../../lib/files/disk-copies.ts';
+import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import type { ApiRequest } from '../api.ts';
 import { presentOf, queryOf } from './copies.ts';
 
@@ -36,8 +37,7 @@ export async function surveySources(request: ApiRequest): Promise<Survey> {
 
 export async function searchSources(request: ApiRequest, search: Search): Promise<FileSearchResource> {
   const { api, caller, response } = request;
-  const gone = new AbortController();
-  response.once('close', () => gone.abort());
+  const gone = closeSignal(response);
   const survey = await surveySources(request);
   const view = request.view();
   // The files of a database server are of no use singly.
@@ -45,7 +45,7 @@ export async function searchSources(request: ApiRequest, search: Search): Promis
     ({ app }) => !app.config.has(PROVIDER_VAR) && isAllowed(view, caller, 'operate', app),
   );
   const open = wanted.filter((source) => mayBrowse(view, caller, source));
-  const found = await api.fileBrowser.search(open, search, gone.signal);
+  const found = await api.fileBrowser.search(open, search, gone);
   const copies = new Map(open.map((source) => [source.id, copyIdOf(source)]));
   const closed = wanted.length - open.length;
   const forbidden = `Only an admin can search ${closed} more ${closed === 1 ? 'copy' : 'copies'}`;

@@ -20,6 +20,7 @@ import type { PipelineResource, PipelineTransferResource } from '../../../src/ap
 import { mayView } from '../../../src/api/access.ts';
 import type { ConfigVars } from '../../../src/api/config-vars.ts';
 import type { ReleaseResource } from '../../../src/api/deploys/release.ts';
+import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -144,7 +145,7 @@ function latestReleases(request: ApiRequest): Reply<readonly ReleaseResource[]> 
     .map(({ app }) => app);
   return ok(
     apps.flatMap((app) => {
-      const release = app.current === null ? undefined : app.releases.get(app.current);
+      const release = currentRelease(app);
       return release === undefined ? [] : [presentRelease(request, app, release)];
     }),
   );

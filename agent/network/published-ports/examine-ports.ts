@@ -6,6 +6,7 @@ import { rangeKey, rangeText } from '../../../src/ledger/published-ports/port-ra
 import type { PeerState } from '../../../src/peer/state.ts';
 import { agentPortIn, isLoop } from '../../../src/peer/routes/published-routes.ts';
 import type { RangeReport } from '../../../src/network/routing/published/report-types.ts';
+import { isLoopback } from '../../../src/place.ts';
 import { listenerOwner } from '../lib/listener-owner.ts';
 import type { ForwardKeeper } from './forward-keeper.ts';
 import { andMore } from '../../../src/monitoring/problems/kinds/shared.ts';
@@ -101,8 +102,4 @@ async function bindProblem(
   const isKith = isForApps || isAgent;
   const by = { owner, isKith, where: isPartial ? where : null, own, isServedElsewhere, isHarmless };
   return problem('published_port_taken', { ...given, by });
-}
-
-function isLoopback(address: string): boolean {
-  return address.startsWith('127.') || address === '::1';
 }

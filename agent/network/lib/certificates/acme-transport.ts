@@ -5,6 +5,7 @@ import { KeptLinks } from '../../../../outside/kept-links.ts';
 import { readAtMost, send } from '../../../../outside/send.ts';
 import { messageOf } from '../../../../src/errors.ts';
 import { plainLine } from '../../../../src/lib/text/plain-text.ts';
+import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 
 /** Limit for text from a certificate authority: a paragraph or two. */
 const SAID_LENGTH_MAX = 400;
@@ -144,17 +145,12 @@ function refuse(response: IncomingMessage, url: string, status: number, text: st
 }
 
 function problemOf(text: string): { readonly type?: string; readonly detail?: string } {
-  try {
-    const parsed: unknown = JSON.parse(text);
-    if (parsed === null || typeof parsed !== 'object') return {};
-    const { type, detail } = parsed as Record<string, unknown>;
-    return {
-      ...(typeof type === 'string' ? { type: plainLine(type, SAID_LENGTH_MAX) } : {}),
-      ...(typeof detail === 'string' ? { detail: detailText(detail) } : {}),
-    };
-  } catch {
-    return {}; // Probably a proxy's error page. The status code is enough.
-  }
+  // Other text is probably a proxy's error page. The status code is enough.
+  const { type, detail } = (jsonOrNull(text) ?? {}) as Record<string, unknown>;
+  return {
+    ...(typeof type === 'string' ? { type: detailText(type) } : {}),
+    ...(typeof detail === 'string' ? { detail: detailText(detail) } : {}),
+  };
 }
 
 /** Sanitizes untrusted text from a problem document before it is stored in the ledger and shown to users. */

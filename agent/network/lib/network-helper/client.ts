@@ -1,12 +1,12 @@
-import { once } from 'node:events';
 import { existsSync, mkdirSync } from 'node:fs';
-import { connect, type Socket } from 'node:net';
+import { type Socket } from 'node:net';
 import { extname, join } from 'node:path';
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import { NETWORK_HELPER_SOCKET } from '../../../../src/lib/settings/network-helper.ts';
 import { accepts } from '../../../lib/processes/accepts.ts';
 import { onJsonLines, sendJson } from '../../../lib/processes/json-lines.ts';
 import { ensureSideProcess } from '../../../lib/processes/side-process.ts';
+import { tryConnect } from '../../../lib/processes/try-connect.ts';
 import type { HelperMessage, RequestBody, RequestName, Results } from './requests.ts';
 
 const MAIN = join(import.meta.dirname, '..', '..', 'network-helper', `main${extname(import.meta.filename)}`);
@@ -110,10 +110,12 @@ export class NetworkHelper implements Disposable {
   async #open(): Promise<Socket> {
     const socket = await this.#connect().catch((error: unknown) => {
       this.#socket = null;
-      throw this.#ownDir === null
-        ? new HelperError('no-helper', `The network helper is not installed: cannot open "${this.#path}"`)
-        : new HelperError('helper-failed', `The network helper did not start: ${messageOf(error)}`);
+      throw new HelperError('helper-failed', `The network helper did not start: ${messageOf(error)}`);
     });
+    if (socket === null) {
+      this.#socket = null;
+      throw new HelperError('no-helper', `The network helper is not installed: cannot open "${this.#path}"`);
+    }
     onJsonLines(socket, (value) => this.#onMessage(value as HelperMessage));
     socket.on('error', () => {});
     socket.on('close', () => {
@@ -125,9 +127,9 @@ export class NetworkHelper implements Disposable {
     return socket;
   }
 
-  async #connect(): Promise<Socket> {
+  async #connect(): Promise<Socket | null> {
     const dir = this.#ownDir;
-    if (dir === null) return dial(this.#path);
+    if (dir === null) return tryConnect(this.#path);
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     return (await ensureSideProcess(MAIN, [dir, this.#path], this.#path, join(dir, 'helper.log'))).socket;
   }
@@ -143,10 +145,4 @@ function errorOf({ message, isUnknown }: Extract<HelperMessage, { t: 'failed' }>
   return isUnknown
     ? new HelperError('old-helper', `The network helper is older than the agent: ${message}`)
     : new HelperError('helper-failed', `The network helper failed: ${message}`);
-}
-
-async function dial(path: string): Promise<Socket> {
-  const socket = connect(path);
-  await once(socket, 'connect');
-  return socket;
 }

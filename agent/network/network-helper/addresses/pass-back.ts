@@ -5,7 +5,7 @@
  */
 import { isIPv6 } from 'node:net';
 import { messageOf } from '../../../../src/errors.ts';
-import { run } from '../run.ts';
+import { nft } from '../run.ts';
 import { macvlanOf, type Place } from './commands.ts';
 
 const CONNECTIONS_MAX = 262_144;
@@ -24,13 +24,13 @@ table netdev ${macvlanOf(address)} {
   }
 }
 `;
-  await run('nft', ['-f', '-'], rules).catch((error: unknown) =>
+  await nft(rules).catch((error: unknown) =>
     console.error(`Open connections to ${address} will end. ${messageOf(error)}`),
   );
 }
 
 export async function stopPassingBack(address: string): Promise<void> {
-  await run('nft', ['-f', '-'], deletion(address)).catch(() => undefined);
+  await nft(deletion(address)).catch(() => undefined);
 }
 
 /** Succeeds even if the table does not exist. */

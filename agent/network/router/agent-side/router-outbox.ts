@@ -5,6 +5,7 @@ import type { DynoId, PeerId } from '../../../../src/ids.ts';
 import { publicKeyOf } from '../../../../src/ledger/signing.ts';
 import type { RouteTable } from '../../../../src/network/routing/table.ts';
 import { sendJson } from '../../../lib/processes/json-lines.ts';
+import { unlessAborted } from '../../../lib/waiting/unless-aborted.ts';
 import type { AgentMessage, StateMessage } from '../control/control.ts';
 import { DeltaEncoder } from '../control/deltas.ts';
 import type { Hello } from './router-greeting.ts';
@@ -84,17 +85,14 @@ export class RouterOutbox {
 
   async drained(dyno: DynoId, signal: AbortSignal, isUrgent: boolean): Promise<void> {
     signal.throwIfAborted();
+    if (this.#isClosed) throw closedError();
     const n = (this.#count += 1);
-    const stop = new AbortController();
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    this.#drains.set(n, { dyno, isUrgent, resolve, reject });
+    this.send({ t: 'drain', n, dyno, isUrgent });
     try {
-      await new Promise<void>((resolve, reject) => {
-        if (this.#isClosed) return reject(closedError());
-        signal.addEventListener('abort', () => reject(signal.reason), { signal: stop.signal });
-        this.#drains.set(n, { dyno, isUrgent, resolve, reject });
-        this.send({ t: 'drain', n, dyno, isUrgent });
-      });
+      await unlessAborted(promise, signal);
     } finally {
-      stop.abort();
       this.#drains.delete(n);
     }
   }
