@@ -15,7 +15,7 @@ import { shareStack } from '../peer/share-stack.ts';
 import { noteStarted } from './poison.ts';
 import type { AllServices } from './user-services.ts';
 import { followUpgrades } from '../hosts/upgrades/follow-upgrades.ts';
-import { PageFeed } from '../network/pages/page-feed.ts';
+import { feedPages } from '../network/pages/feed-pages.ts';
 import { UnattendedMoves } from '../data/volumes/unattended-moves.ts';
 import { endStaleSessions } from './end-stale-sessions.ts';
 import { followHelpers } from './stacks/follow-helpers.ts';
@@ -48,7 +48,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   agent.backups.restores.resume(agent.chores);
   followUpgrades(agent);
   feedCertificates(agent);
-  new PageFeed(agent, join(agent.config.dir, 'pages.json')).start();
+  feedPages(agent, join(agent.config.dir, 'pages.json'));
   forgetDestroyed(agent.localPeer, agent);
   agent.chores.keep({
     name: 'measure the load',

@@ -11,7 +11,6 @@ import { fetchPage } from './fetch-page.ts';
 import { PageCache } from './page-cache.ts';
 import { valuesWhere } from '../../../src/lib/collections/from-values.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import type { KeptChore } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import { remembered } from '../../../src/lib/collections/remembered.ts';
 
@@ -37,75 +36,62 @@ type Source = {
 };
 
 /** Keeps this peer's router supplied with the apps' maintenance and error pages. Requests never cause a fetch. */
-export class PageFeed {
-  readonly #parts: Parts;
-  readonly #cache: PageCache;
-  #sending: KeptChore | undefined;
+export function feedPages({ localPeer, router, logs, chores }: Parts, cachePath: string): void {
+  const cache = new PageCache(cachePath);
   /** The failures that the apps' logs have shown, by key. */
-  readonly #told = new Map<string, string | null>();
+  const told = new Map<string, string | null>();
+  const sources = (): ReadonlyMap<string, Source> => sourcesIn(localPeer.view());
+  const sending = chores.keep({
+    name: 'save pages',
+    watch: () => [...sources().keys()],
+    run: () => send(sources()),
+  });
+  chores.keepEach({
+    name: 'refresh pages',
+    watch: () => [sources()],
+    due: () => sources().values(),
+    workOf: ({ app, name }) => ({ kind: 'page', key: `page/${app}/${name}` }),
+    inputsOf: ({ key, occasion }) => [key, occasion],
+    everyMs: REFRESH_MS,
+    retry: { firstMs: 5_000, maxMs: REFRESH_MS },
+    atOnce: FETCHES_MAX,
+    cancels: true,
+    run: refresh,
+  });
 
-  constructor(parts: Parts, cachePath: string) {
-    this.#parts = parts;
-    this.#cache = new PageCache(cachePath);
-  }
-
-  start(): void {
-    const { localPeer, chores } = this.#parts;
-    const sources = (): ReadonlyMap<string, Source> => sourcesIn(localPeer.view());
-    this.#sending = chores.keep({
-      name: 'save pages',
-      watch: () => [...sources().keys()],
-      run: () => this.#send(sources()),
-    });
-    chores.keepEach({
-      name: 'refresh pages',
-      watch: () => [sources()],
-      due: () => sources().values(),
-      workOf: ({ app, name }) => ({ kind: 'page', key: `page/${app}/${name}` }),
-      inputsOf: ({ key, occasion }) => [key, occasion],
-      everyMs: REFRESH_MS,
-      retry: { firstMs: 5_000, maxMs: REFRESH_MS },
-      atOnce: FETCHES_MAX,
-      cancels: true,
-      run: (source, signal) => this.#refresh(source, signal),
-    });
-  }
-
-  async #refresh(source: Source, signal: AbortSignal): Promise<void> {
-    const problem = await this.#fetch(source, signal).then(() => null, describe);
+  async function refresh(source: Source, signal: AbortSignal): Promise<void> {
+    const problem = await download(source, signal).then(() => null, describe);
     signal.throwIfAborted();
-    if (problem !== (this.#told.get(source.key) ?? null)) this.#tell(source, problem);
-    this.#told.set(source.key, problem);
+    if (problem !== (told.get(source.key) ?? null)) tell(source, problem);
+    told.set(source.key, problem);
     if (problem !== null) throw new PlatformError('unavailable', problem);
   }
 
-  async #fetch({ key, app, name, sealedUrl }: Source, signal: AbortSignal): Promise<void> {
-    const { localPeer } = this.#parts;
+  async function download({ key, app, name, sealedUrl }: Source, signal: AbortSignal): Promise<void> {
     const url = localPeer.open(app, name, sealedUrl).trim();
     if (url === '') return;
     const page = await fetchPage(url, { allowed: localPeer.view().allowedNetworks }, signal);
-    if (!signal.aborted && this.#cache.set(key, page)) this.#sending?.wake();
+    if (!signal.aborted && cache.set(key, page)) sending.wake();
   }
 
-  #tell({ key, app, name }: Source, problem: string | null): void {
-    const { localPeer, logs } = this.#parts;
+  function tell({ key, app, name }: Source, problem: string | null): void {
     const what = `${name} on ${localPeer.view().members.get(localPeer.self)?.name ?? 'this peer'}`;
-    const fallback = this.#cache.get(key) === undefined ? 'default page' : 'last copy';
+    const fallback = cache.get(key) === undefined ? 'default page' : 'last copy';
     const text =
       problem === null ? `Fetched ${what}` : `Cannot fetch ${what}, so the ${fallback} is used. ${problem}`;
     logs.append({ app, source: 'heroku', process: 'router', text });
   }
 
-  #send(sources: ReadonlyMap<string, Source>): void {
+  function send(sources: ReadonlyMap<string, Source>): void {
     const table: Record<string, AppPages> = {};
     for (const [key, { app, name }] of sources) {
-      const page = this.#cache.get(key);
+      const page = cache.get(key);
       if (page !== undefined) table[app] = { ...table[app], [name]: page };
     }
-    this.#parts.router.setPages(table);
-    this.#cache.keepOnly(sources);
-    for (const key of this.#told.keys()) if (!sources.has(key)) this.#told.delete(key);
-    this.#cache.save();
+    router.setPages(table);
+    cache.keepOnly(sources);
+    for (const key of told.keys()) if (!sources.has(key)) told.delete(key);
+    cache.save();
   }
 }
 
