@@ -35,36 +35,19 @@ export class BuildJobs {
       updatedAt: Date.now(),
     };
     this.#set({ app: request.app, build, reason: null });
+    const end = (result: Partial<AnyBuild>, reason: string | null): void =>
+      this.#set({ app: request.app, build: { ...build, ...result, updatedAt: Date.now() }, reason });
     let outcome: BuildOutcome;
     try {
       // Ignore the output here: clients read it from `builds.output`.
       outcome = await this.#builds.run(request, () => {});
-      const updatedAt = Date.now();
-      if (outcome.status === 'succeeded') {
-        this.#set({
-          app: request.app,
-          build: { ...build, status: 'succeeded', release: outcome.release, updatedAt },
-          reason: null,
-        });
-      } else {
-        this.#set({
-          app: request.app,
-          build: { ...build, status: 'failed', updatedAt },
-          reason: outcome.reason,
-        });
-      }
     } catch (error) {
-      const { message } = toPlatformError(error);
-      this.#set({
-        app: request.app,
-        build: { ...build, status: 'failed', updatedAt: Date.now() },
-        reason: message,
-      });
+      end({ status: 'failed' }, toPlatformError(error).message);
       throw error;
     }
-    if (outcome.status === 'succeeded') {
-      await this.#releases.finish(request.app, outcome.release, request.user, null, this.#closing, outcome);
-    }
+    if (outcome.status !== 'succeeded') return end({ status: 'failed' }, outcome.reason);
+    end({ status: 'succeeded', release: outcome.release }, null);
+    await this.#releases.finish(request.app, outcome.release, request.user, null, this.#closing, outcome);
   }
 
   /** The app's builds, oldest first: recorded in the ledger, running on this peer, or known only to this server. */
