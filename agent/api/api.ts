@@ -7,29 +7,37 @@ import type { Backups } from '../../src/interfaces/backups.ts';
 import type { Histories } from '../../src/interfaces/history.ts';
 import type { KeptData } from '../../src/interfaces/kept-data.ts';
 import type { FileBrowser } from '../../src/interfaces/file-browser.ts';
-import type { OpId } from '../../src/ids.ts';
+import type { AppId, OpId } from '../../src/ids.ts';
 import type { Outages } from '../../src/interfaces/outages.ts';
 import type { Metrics } from '../../src/interfaces/metrics.ts';
 import type { Notifications } from '../../src/interfaces/notifications.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import type { Command, CommandContext } from '../../src/ledger/command.ts';
 import type { View } from '../../src/ledger/view.ts';
-import { mustBeAllowed, mustFindAppFor } from '../../src/api/access.ts';
+import {
+  isAllowed,
+  mustBeAllowed,
+  mustBeInScope,
+  mustFindAppFor,
+  mustHaveRole,
+  visibleApps,
+} from '../../src/api/access.ts';
 import type { Caller } from '../../src/api/access.ts';
 import { mustFindApp } from '../../src/api/app.ts';
 import type { Permission } from '../../src/rights.ts';
-import { grantOf } from '../../src/api/people/grant.ts';
-import type { Grant } from '../../src/api/people/grant.ts';
+import { entryOf, grantOf } from '../../src/api/people/grant.ts';
+import type { Entry, Grant } from '../../src/api/people/grant.ts';
 import { uuidOf } from '../../src/api/ids.ts';
 import { parseParams } from '../../src/api/parse-params.ts';
 import { pageOf, parseRange } from '../../src/api/range.ts';
 import type { Rangeable } from '../../src/api/range.ts';
+import { mustHaveUpgraded } from '../../src/upgraded.ts';
 import type { Pushes } from './registry/pushes.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { Builds, ClusterBuilds } from '../../src/interfaces/builds.ts';
 import type { Jobs } from '../../src/interfaces/jobs.ts';
-import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import type { LocalPeer, PeerStatus } from '../../src/interfaces/local-peer.ts';
 import type { Releases } from '../../src/interfaces/releases.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Servers } from '../../src/interfaces/servers.ts';
@@ -177,10 +185,37 @@ export class ApiRequest {
     return this.api.localPeer.view();
   }
 
+  peers(): readonly PeerStatus[] {
+    return this.api.localPeer.peers();
+  }
+
+  /** @param feature completes "an older agent, which ignores …" */
+  mustHaveUpgraded(format: number, feature: string): void {
+    mustHaveUpgraded(this.peers(), format, feature);
+  }
+
+  isAllowed(permission: Permission, app: App): boolean {
+    return isAllowed(this.view(), this.caller, permission, app);
+  }
+
+  mustBeAllowed(permission: Permission, app: App): void {
+    mustBeAllowed(this.view(), this.caller, permission, app);
+  }
+
+  /** Requires the role, and a token with the scope `global`. */
+  mustBeAdmin(): void {
+    mustHaveRole(this.view(), this.caller, 'admin');
+    mustBeInScope(this.caller, { method: 'POST', scope: 'global', isProtected: false });
+  }
+
+  visibleApps(): readonly App[] {
+    return visibleApps(this.view(), this.caller);
+  }
+
   /** Finds an app that the body refers to by id or name, and checks the caller's permission on it. */
   appNamed(idOrName: string, permission: Permission): App {
     const app = mustFindAppFor(this.view(), this.caller, idOrName);
-    mustBeAllowed(this.view(), this.caller, permission, app);
+    this.mustBeAllowed(permission, app);
     return app;
   }
 
@@ -189,9 +224,14 @@ export class ApiRequest {
     return mustFindApp(this.api.localPeer.view(), this.param('app'));
   }
 
-  /** Records the caller's permission on the app in the path, so that a stream can be closed if they lose it. */
-  grant(permission: Permission): Grant {
-    return grantOf(this.view(), this.caller, permission, this.app().id);
+  /** Records the caller's token, so that a stream can be closed if it ends. */
+  entry(): Entry {
+    return entryOf(this.view(), this.caller);
+  }
+
+  /** Like `entry`, with a permission that the caller must keep. The default app is the one in the path. */
+  grant(permission: Permission, app: AppId = this.app().id): Grant {
+    return grantOf(this.view(), this.caller, permission, app);
   }
 
   /** @returns ids of the ops that hold the result */

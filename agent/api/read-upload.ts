@@ -1,4 +1,3 @@
-import { entryOf } from '../../src/api/people/grant.ts';
 import type { ApiRequest } from './api.ts';
 import { bodyUntil } from './body-until.ts';
 import { limitBytes } from './limit-bytes.ts';
@@ -12,9 +11,9 @@ export async function* readUpload(
   what: string,
   bytesMax: number,
 ): AsyncGenerator<Uint8Array> {
-  const { api, caller, message } = request;
+  const { api, message } = request;
   const { socket } = message;
-  using watch = api.openStreams.watch(entryOf(request.view(), caller));
+  using watch = api.openStreams.watch(request.entry());
   socket.setTimeout(SILENCE_MS, () => socket.destroy());
   try {
     watch.signal.throwIfAborted();

@@ -1,6 +1,5 @@
 import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
-import { isAllowed } from '../../../src/api/access.ts';
 import { findApp } from '../../../src/api/app.ts';
 import { distributionEndpoints as endpoints } from '../../../src/api/endpoints/registry.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -94,8 +93,7 @@ async function startUpload(request: ApiRequest): Promise<null> {
 function mountable(request: ApiRequest, query: URLSearchParams): PushedBlob | undefined {
   const digest = query.get('mount');
   const source = findApp(request.view(), query.get('from')?.split('/')[0] ?? request.param('app'));
-  if (digest === null || source === null || !isAllowed(request.view(), request.caller, 'deploy', source))
-    return undefined;
+  if (digest === null || source === null || !request.isAllowed('deploy', source)) return undefined;
   return findHeldBlob(request.api, source, parseDigest(digest));
 }
 

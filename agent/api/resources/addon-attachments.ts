@@ -2,7 +2,7 @@ import type { AttachmentId } from '../../../src/ids.ts';
 import type { Attachment } from '../../../src/ledger/addons/addon-types.ts';
 import { attachmentsOf, findAddonById, freeAttachmentName } from '../../../src/ledger/addons/attachments.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { isAllowed, mustBeAllowed, mayView } from '../../../src/api/access.ts';
+import { mayView } from '../../../src/api/access.ts';
 import { liveApps } from '../../../src/api/app.ts';
 import { attachmentResource, attachmentsIn } from '../../../src/api/addons/addon.ts';
 import {
@@ -90,8 +90,8 @@ async function create(
 /** Either side may end an attachment. */
 async function destroy(request: ApiRequest): Promise<Reply<AttachmentResource>> {
   const { app, attachment } = found(request, null);
-  const isEviction = !isAllowed(request.view(), request.caller, 'operate', app);
-  if (!lends(request, attachment)) mustBeAllowed(request.view(), request.caller, 'operate', app);
+  const isEviction = !request.isAllowed('operate', app);
+  if (!lends(request, attachment)) request.mustBeAllowed('operate', app);
   const resource = shown(request, { app, attachment });
   await request.command({
     type: 'attachment.remove',
@@ -126,7 +126,7 @@ function found(request: ApiRequest, app: App | null): Found {
 function lends(request: ApiRequest, { addon }: Attachment): boolean {
   const id = findAddonById(request.view(), addon)?.app;
   const owner = id === undefined ? undefined : request.view().apps.get(id);
-  return owner !== undefined && isAllowed(request.view(), request.caller, 'operate', owner);
+  return owner !== undefined && request.isAllowed('operate', owner);
 }
 
 function isVisible(request: ApiRequest, app: App, attachment: Attachment): boolean {

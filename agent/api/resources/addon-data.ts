@@ -3,9 +3,7 @@ import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
 import { nextAddonStep } from '../../../src/ledger/addons/addon-work.ts';
 import { closedBy, recoverCommand } from '../../../src/ledger/volumes/recovery.ts';
-import { mustBeAllowed } from '../../../src/api/access.ts';
 import { addonDataEndpoints } from '../../../src/api/endpoints/addon-data.ts';
-import { grantOf } from '../../../src/api/people/grant.ts';
 import type { Permission } from '../../../src/rights.ts';
 import type { AddonResource } from '../../../src/api/addons/addon.ts';
 import type { ConnectionsResource, EndedConnectionsResource } from '../../../src/api/addons/connection.ts';
@@ -85,7 +83,7 @@ async function separate(request: ApiRequest): Promise<Reply<RedisResource>> {
 async function dump(request: ApiRequest): Promise<null> {
   const { api, response } = request;
   const addon = ownAddon(request, 'deploy');
-  using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'deploy', addon.app));
+  using watch = api.openStreams.watch(request.grant('deploy', addon.app));
   const signal = AbortSignal.any([closeSignal(response), api.closing, watch.signal]);
   const chunks = await api.addons.dump(addon, signal);
   const what = { what: 'dump of an add-on', type: 'application/octet-stream' };
@@ -121,7 +119,7 @@ async function kill(request: ApiRequest, ending: ConnectionEnding): Promise<Repl
 async function restore(request: ApiRequest, resets: boolean): Promise<Reply<AddonResource>> {
   const { api, message, response } = request;
   const addon = ownAddon(request, 'operate');
-  using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'operate', addon.app));
+  using watch = api.openStreams.watch(request.grant('operate', addon.app));
   message.socket.setTimeout(SILENCE_MS, () => message.socket.destroy());
   const chunks = bodyUntil(watch.signal, message);
   try {
@@ -154,7 +152,7 @@ export function ownAddon(
   addon: Addon = seenAddon(request),
 ): Addon {
   const owner = request.view().apps.get(addon.app);
-  if (owner !== undefined) mustBeAllowed(request.view(), request.caller, permission, owner);
+  if (owner !== undefined) request.mustBeAllowed(permission, owner);
   const server = closedBy(request.view(), addon.id);
   if (server !== undefined)
     throw new PlatformError('conflict', `"${addon.name}" is closed until its recovery is finished`, {

@@ -1,7 +1,6 @@
 import { PlatformError } from '../../../src/errors.ts';
 import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
 import { nextAddonStep } from '../../../src/ledger/addons/addon-work.ts';
-import { mustBeAllowed } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { addonEndpoints } from '../../../src/api/endpoints/addons.ts';
 import type { AddonConfigResource, AddonResource } from '../../../src/api/addons/addon.ts';
@@ -27,8 +26,7 @@ export const partnerRoutes = [
 function config(request: ApiRequest): Reply<readonly AddonConfigResource[]> {
   const addon = seenAddon(request);
   const owner = request.view().apps.get(addon.app);
-  if (!isProvider(request, addon) && owner !== undefined)
-    mustBeAllowed(request.view(), request.caller, 'deploy', owner);
+  if (!isProvider(request, addon) && owner !== undefined) request.mustBeAllowed('deploy', owner);
   return ok(configOf(request, addon));
 }
 

@@ -3,7 +3,7 @@ import { ADDON_OPTIONS_KEY, type Addon } from '../../../src/ledger/addons/addon-
 import { liveAddons, takenNames } from '../../../src/ledger/addons/attachments.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { FORMAT_WITH_DUMPS } from '../../../src/ledger/format.ts';
-import { mustBeAllowed, mayView } from '../../../src/api/access.ts';
+import { mayView } from '../../../src/api/access.ts';
 import { mustFindTrashed, trashedAddonResource, trashedAddons } from '../../../src/api/addons/addon-trash.ts';
 import type { TrashedAddonResource } from '../../../src/api/addons/addon-trash.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
@@ -38,7 +38,7 @@ async function restore(
     });
   }
   // If the duty fell to an older agent, it would create the add-on without the data.
-  const alive = request.api.localPeer.peers().filter(({ verdict }) => verdict === 'alive');
+  const alive = request.peers().filter(({ verdict }) => verdict === 'alive');
   mustHaveUpgraded(alive, FORMAT_WITH_DUMPS, 'the data of destroyed add-ons');
   const app = targetOf(request, body, owner);
   const isNameFree = !liveAddons(request.view()).some(({ name }) => name === addon.name);
@@ -92,6 +92,6 @@ function mustFind(request: ApiRequest): { readonly addon: Addon; readonly owner:
   const owner = request.view().apps.get(addon.app);
   if (owner === undefined)
     throw new PlatformError('internal', `Couldn't find the app that owned "${addon.name}"`);
-  mustBeAllowed(request.view(), request.caller, 'operate', owner);
+  request.mustBeAllowed('operate', owner);
   return { addon, owner };
 }

@@ -5,7 +5,7 @@ import type { Addon } from '../../../src/ledger/addons/addon-types.ts';
 import { nextAddonStep } from '../../../src/ledger/addons/addon-work.ts';
 import { findAddonById, freeAttachmentName, liveAddons } from '../../../src/ledger/addons/attachments.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { isAllowed, mustBeAllowed, mayView } from '../../../src/api/access.ts';
+import { mayView } from '../../../src/api/access.ts';
 import { isInScope } from '../../../src/api/people/scopes.ts';
 import { addonResource, addonsOf } from '../../../src/api/addons/addon.ts';
 import { addonNameOf } from '../../../src/api/addons/addon-name.ts';
@@ -246,7 +246,7 @@ function appsWith(request: ApiRequest, addon: Addon): readonly App[] {
 /** Changing an add-on requires `operate` on the app that owns it. */
 export function mustOperate(request: ApiRequest, addon: Addon): void {
   const owner = request.view().apps.get(addon.app);
-  if (owner !== undefined) mustBeAllowed(request.view(), request.caller, 'operate', owner);
+  if (owner !== undefined) request.mustBeAllowed('operate', owner);
 }
 
 export function mustAddon(request: ApiRequest, id: AddonId): Addon {
@@ -265,8 +265,7 @@ export function shown(request: ApiRequest, addon: Addon): AddonResource {
 export function webUrl(request: ApiRequest, addon: Addon): string | null {
   const { caller } = request;
   const owner = findApp(request.view(), addon.app);
-  if (owner === null || addon.state !== 'provisioned' || !isAllowed(request.view(), caller, 'operate', owner))
-    return null;
+  if (owner === null || addon.state !== 'provisioned' || !request.isAllowed('operate', owner)) return null;
   if (!isInScope(caller.scopes, addonEndpoints.sso)) return null;
   try {
     return request.api.addons.ssoUrl(addon, request.context.user);

@@ -25,7 +25,6 @@ import {
 } from './copies.ts';
 import { downloadDiskCopy, restoreDiskCopy, visibleDiskCopies } from './disk-copies.ts';
 import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { visibleTrash } from '../../../src/api/data/app-trash.ts';
 import { appsThenNewest } from '../../../src/api/data/copy-order.ts';
 import { noteAction } from './noted-actions.ts';
@@ -106,7 +105,7 @@ async function destroy(request: ApiRequest, copy: Copy): Promise<unknown> {
   if (copy.kind === 'disk') return request.api.keptData.destroy(copy);
   if (copy.kind === 'scheduled') return request.api.backups.destroy(copy.stored);
   if (copy.kind === 'point') {
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_WAYS_BACK, 'the deletion of restore points');
+    request.mustHaveUpgraded(FORMAT_WITH_WAYS_BACK, 'the deletion of restore points');
     return request.command({ type: 'point.forget', id: copy.id });
   }
   if (copy.kind === 'trash')

@@ -9,7 +9,6 @@ import { appSetupResource, mustFindSetup } from '../../../src/api/pipelines/app-
 import type { AppSetupResource, SetUp } from '../../../src/api/pipelines/app-setup.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { appSetupEndpoints } from '../../../src/api/endpoints/app-setups.ts';
-import { grantOf } from '../../../src/api/people/grant.ts';
 import { isSetupStack, STACK_NAMES } from '../../../src/stacks.ts';
 import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/lib/names/secret-url.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
@@ -109,7 +108,7 @@ async function replicate(api: Api, id: BlobId): Promise<void> {
 async function output(request: ApiRequest): Promise<null> {
   const { api, response } = request;
   const { setup, app } = mustFind(request);
-  using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'view', app.id));
+  using watch = api.openStreams.watch(request.grant('view', app.id));
   const signal = AbortSignal.any([api.closing, closeSignal(response)]);
   const found = await api.clusterBuilds.read(setup.build, signal);
   if (found === null) {

@@ -20,7 +20,6 @@ import type { TrashEntry } from '../../../src/ledger/apps/trash/trashed-apps.ts'
 import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { MARKER_VAR } from '../../../src/lib/settings/compose-marker.ts';
 import { jsonOrNull } from '../../../src/lib/text/json-or-null.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import { route } from '../router.ts';
 import { mustNotTakeName, mustServeNobody } from './apps.ts';
@@ -63,7 +62,7 @@ async function restore(request: ApiRequest, newName: string | null): Promise<App
     throw new PlatformError('forbidden', `You cannot restore "${entry.name}": ${refusal}.`, {
       hint: `Ask an admin to run \`kith apps:restore ${entry.name}\``,
     });
-  mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_WAYS_BACK, 'restored apps');
+  request.mustHaveUpgraded(FORMAT_WITH_WAYS_BACK, 'restored apps');
   const name = newName ?? entry.name;
   const apps = entry.apps.map((app) => returning(localPeer, entry, app, name));
   for (const each of apps) mustNotTakeName(request, each.name);
@@ -130,7 +129,7 @@ async function progress(request: ApiRequest, asked: string): Promise<AppRestoreR
 async function purge(request: ApiRequest): Promise<TrashedAppResource> {
   const entry = findEntry(trashOf(request), request.param('id'));
   if (entry === undefined) throw notInTrash(request.param('id'));
-  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_WAYS_BACK, 'deletions from the trash');
+  request.mustHaveUpgraded(FORMAT_WITH_WAYS_BACK, 'deletions from the trash');
   const resource = trashedAppResource(request.view(), request.caller, entry);
   await request.command({ type: 'app.purge', apps: entry.apps.map(({ id }) => id) });
   return resource;

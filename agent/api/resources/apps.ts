@@ -4,7 +4,6 @@ import { isoTime } from '../../../src/api/time.ts';
 import type { AppId } from '../../../src/ids.ts';
 import { liveAddons } from '../../../src/ledger/addons/attachments.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { mustBeAllowed, visibleApps } from '../../../src/api/access.ts';
 import { appResource } from '../../../src/api/app.ts';
 import { userUuid } from '../../../src/api/ids.ts';
 import { teamRef } from '../../../src/api/people/team.ts';
@@ -37,13 +36,13 @@ export const appRoutes = [
 ];
 
 function list(request: ApiRequest): Reply<readonly AppResource[]> {
-  return listApps(request, visibleApps(request.view(), request.caller));
+  return listApps(request, request.visibleApps());
 }
 
 /** Lists the apps that the caller may view. For another user, keeps only those they own or collaborate on. */
 function listOfUser(request: ApiRequest): Reply<readonly AppResource[]> {
   const asked = request.param('user');
-  const apps = visibleApps(request.view(), request.caller);
+  const apps = request.visibleApps();
   const isSelf =
     asked === '~' || sameUser(asked, request.caller.user) || asked === userUuid(request.caller.user);
   return listApps(request, isSelf ? apps : apps.filter((app) => isOf(app, asked)));
@@ -89,11 +88,10 @@ async function update(
   if (build_stack !== undefined) mustFitStack(request, app, build_stack, upgrade_database);
   // As on Heroku, renaming requires `manage` and other changes `operate`. Neither permission implies the other.
   if (name !== undefined && name !== app.name) {
-    mustBeAllowed(request.view(), request.caller, 'manage', app);
+    request.mustBeAllowed('manage', app);
     mustNotTakeName(request, name);
   }
-  if (maintenance !== undefined || build_stack !== undefined)
-    mustBeAllowed(request.view(), request.caller, 'operate', app);
+  if (maintenance !== undefined || build_stack !== undefined) request.mustBeAllowed('operate', app);
   if (name !== undefined || maintenance !== undefined || build_stack !== undefined) {
     const change = {
       ...(name === undefined ? {} : { name }),
@@ -102,7 +100,7 @@ async function update(
     };
     await request.command({ type: 'app.update', app: app.id, ...change });
   }
-  return ok(presentApp(request, request.api.localPeer.view().apps.get(app.id) ?? app));
+  return ok(presentApp(request, request.view().apps.get(app.id) ?? app));
 }
 
 /** The ledger checks names under the cluster domain, but only this peer knows its own `--domain`. */

@@ -23,7 +23,6 @@ import type {
 import { packedTwice } from '../../../src/data/backups/restic-rules.ts';
 import { VERSIONS_HINT } from '../../../src/ledger/backups/failed-backups.ts';
 import { FORMAT_WITH_MIRRORS } from '../../../src/ledger/format.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { type ApiRequest, created, ok } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { passphraseNotes } from '../../../src/data/backups/keep-keys-safe.ts';
@@ -129,7 +128,7 @@ function leftOut(request: ApiRequest, { subject, without }: Asked): Pick<BackupS
   if (without.length === 0) return {};
   if (subject.type !== 'cluster')
     throw new PlatformError('invalid_params', 'Only backups of the cluster can leave volumes out');
-  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_MIRRORS, 'the volumes that backups leave out');
+  request.mustHaveUpgraded(FORMAT_WITH_MIRRORS, 'the volumes that backups leave out');
   return {
     without: without.map((each) => {
       const app = request.appNamed(each.app, 'operate');

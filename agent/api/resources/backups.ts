@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { basename, dirname, resolve } from 'node:path';
 import { z } from 'zod';
-import { entryOf } from '../../../src/api/people/grant.ts';
 import {
   type BackupResource,
   backupResource,
@@ -132,7 +131,7 @@ async function restoreCluster(request: ApiRequest): Promise<Reply<RecoveryResour
     partial,
   } = parseParams(uploadOptionsShape, uploadOptions(request));
   socket.setTimeout(SILENCE_MS, () => socket.destroy());
-  using watch = request.api.openStreams.watch(entryOf(request.view(), request.caller));
+  using watch = request.api.openStreams.watch(request.entry());
   const file = bodyUntil(watch.signal, message);
   try {
     const notes = await api.backups.restoreCluster({
@@ -195,7 +194,7 @@ async function finishRestore(
 }
 
 async function send(request: ApiRequest, chunks: AsyncIterable<Uint8Array>): Promise<null> {
-  using watch = request.api.openStreams.watch(entryOf(request.view(), request.caller));
+  using watch = request.api.openStreams.watch(request.entry());
   await downloadOnceReadable(request, chunks, () => ({
     what: 'backup',
     type: 'application/octet-stream',

@@ -10,7 +10,6 @@ import type { BuildpackInstallationResource } from '../../../src/api/deploys/bui
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { buildpackEndpoints } from '../../../src/api/endpoints/buildpacks.ts';
 import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/lib/names/secret-url.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -41,7 +40,7 @@ async function setLayout(
   if (body.context !== undefined) change.context = body.context;
   if (body.watch !== undefined) change.watch = body.watch.map(parsePattern);
   if (Object.values(change).some((value) => value !== null && value.length > 0))
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_OUTCOMES, 'the settings for monorepos');
+    request.mustHaveUpgraded(FORMAT_WITH_OUTCOMES, 'the settings for monorepos');
   await request.command({ type: 'layout.set', app: request.app().id, change });
   return showLayout(request);
 }

@@ -12,7 +12,6 @@ import { buildEndpoints } from '../../../src/api/endpoints/builds.ts';
 import { buildsFor } from '../../../src/api/deploys/history-pages.ts';
 import { parseRange } from '../../../src/api/range.ts';
 import type { AnyBuildRequest } from '../../../src/interfaces/builds.ts';
-import { grantOf } from '../../../src/api/people/grant.ts';
 import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/lib/names/secret-url.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { created, ok } from '../api.ts';
@@ -196,9 +195,5 @@ function noSuchBuild(app: App, build: string): PlatformError {
 
 function present(request: ApiRequest, app: App, build: AnyBuild): BuildResource {
   const path = `${request.baseUrl}/apps/${app.id}/builds/${build.build}/output`;
-  return buildResource(
-    app,
-    build,
-    `${path}/${outputSecret(build.build, grantOf(request.view(), request.caller, 'view', app.id))}`,
-  );
+  return buildResource(app, build, `${path}/${outputSecret(build.build, request.grant('view', app.id))}`);
 }

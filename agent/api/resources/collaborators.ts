@@ -1,6 +1,6 @@
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { mustBeAllowed, roleOf } from '../../../src/api/access.ts';
+import { roleOf } from '../../../src/api/access.ts';
 import { userResource } from '../../../src/api/people/account.ts';
 import { appRef } from '../../../src/api/app.ts';
 import { collaboratorsOf, findCollaborator } from '../../../src/api/people/collaborator.ts';
@@ -66,8 +66,7 @@ async function update(
 async function remove(request: ApiRequest): Promise<Reply<CollaboratorResource>> {
   const app = request.app();
   const found = mustFind(request, app);
-  if (!sameUser(found.user.email, request.caller.user))
-    mustBeAllowed(request.view(), request.caller, 'manage', app);
+  if (!sameUser(found.user.email, request.caller.user)) request.mustBeAllowed('manage', app);
   await request.command({
     type: 'collaborator.set',
     app: app.id,

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 import { hasLimitSettings } from '../../../src/lib/limits/own-limits.ts';
-import { mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
 import { containerResource, SETTING_NAMES, type ContainerFiles } from '../../../src/api/dynos/container.ts';
 import type { ContainerResource } from '../../../src/api/dynos/container.ts';
 import { containerEndpoints, type ContainerChange } from '../../../src/api/endpoints/containers.ts';
@@ -40,7 +39,7 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
   const app = request.app();
   const process = typeOf(request);
   const settings = settingsOf(change);
-  const peers = request.api.localPeer.peers();
+  const peers = request.peers();
   const dockerHosts = peers.filter(({ facts }) => facts?.runtime === 'docker');
   // Limits concern hosts without Docker too, because all peers must rank hosts alike.
   if (hasLimitSettings(settings))
@@ -93,8 +92,7 @@ function rootOf(request: ApiRequest, { root }: ContainerChange): Pick<ContainerC
   if (root === undefined) return {};
   if (root !== true) return { mayBeRoot: false };
   if (request.app().containers.get(typeOf(request))?.mayBeRoot === true) return {};
-  mustHaveRole(request.view(), request.caller, 'admin');
-  mustBeInScope(request.caller, { ...containerEndpoints.update, needs: 'admin' });
+  request.mustBeAdmin();
   return { mayBeRoot: true };
 }
 

@@ -7,7 +7,6 @@ import { copyResource, runningBackupResource, unsuitableCopy } from '../../../sr
 import type { CopyResource, RunningBackupResource } from '../../../src/api/data/copy.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { backupEndpoints, volumePathShape } from '../../../src/api/endpoints/backups.ts';
-import { entryOf, grantOf } from '../../../src/api/people/grant.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { mustFindVolume, mustNotBeLost } from '../../../src/api/data/volume.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
@@ -93,7 +92,7 @@ export async function downloadCopy(request: ApiRequest, copy: DataCopy): Promise
     });
   const volume = name === undefined ? null : mustFindVolume(request.appNamed(app, 'operate'), name).id;
   using watch = api.openStreams.watch(
-    subject.type === 'cluster' ? entryOf(view, caller) : grantOf(view, caller, 'operate', subject.app),
+    subject.type === 'cluster' ? request.entry() : request.grant('operate', subject.app),
   );
   let type = 'application/octet-stream';
   const onPacking = (): void => {

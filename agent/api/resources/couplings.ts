@@ -1,5 +1,5 @@
 import { notFound, PlatformError } from '../../../src/errors.ts';
-import { mustBeAllowed, visibleApps, mayView } from '../../../src/api/access.ts';
+import { mayView } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { couplingEndpoints } from '../../../src/api/endpoints/pipelines.ts';
 import {
@@ -91,14 +91,14 @@ async function update(
   { stage }: BodyOf<typeof couplingEndpoints.update>,
 ): Promise<Reply<CouplingResource>> {
   const { app, pipeline } = mustFind(request);
-  mustBeAllowed(request.view(), request.caller, 'operate', app);
+  request.mustBeAllowed('operate', app);
   await request.command({ type: 'coupling.set', app: app.id, coupling: { pipeline: pipeline.id, stage } });
   return ok(couplingResource(mustFindOf(request, app.id)));
 }
 
 async function destroy(request: ApiRequest): Promise<Reply<CouplingResource>> {
   const coupled = mustFind(request);
-  if (!ownsPipeline(request, coupled)) mustBeAllowed(request.view(), request.caller, 'operate', coupled.app);
+  if (!ownsPipeline(request, coupled)) request.mustBeAllowed('operate', coupled.app);
   await request.command({ type: 'coupling.set', app: coupled.app.id, coupling: null });
   return ok(couplingResource(coupled));
 }
@@ -110,9 +110,7 @@ function filterApps(
 ): Reply<readonly AppResource[]> {
   const ids = new Set(body.in.id);
   const names = new Set(body.in.name);
-  const found = visibleApps(request.view(), request.caller).filter(
-    ({ id, name }) => ids.has(id) || names.has(name),
-  );
+  const found = request.visibleApps().filter(({ id, name }) => ids.has(id) || names.has(name));
   return request.list(
     found.map((app) => presentApp(request, app)),
     ['id', 'name', 'updated_at'],

@@ -5,7 +5,6 @@ import type { backupEndpoints } from '../../../src/api/endpoints/backups.ts';
 import { fileEndpoints } from '../../../src/api/endpoints/files.ts';
 import { mayBrowse, sourceOfCopy } from '../../../src/api/files/file-sources.ts';
 import { rawOf } from '../../../src/api/files/raw-path.ts';
-import { entryOf } from '../../../src/api/people/grant.ts';
 import { isInScope } from '../../../src/api/people/scopes.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { DiskCopies } from '../../../src/interfaces/kept-data.ts';
@@ -60,10 +59,10 @@ export async function restoreDiskCopy(
 }
 
 export async function downloadDiskCopy(request: ApiRequest, copy: DiskCopy, path: string): Promise<null> {
-  const { api, caller } = request;
+  const { api } = request;
   const source = sourceOfCopy(request.view(), presentOf(request), copy);
   if (source !== undefined) return sendFiles(request, source, rawOf(path));
-  using watch = api.openStreams.watch({ ...entryOf(request.view(), caller), needsAdmin: true });
+  using watch = api.openStreams.watch({ ...request.entry(), needsAdmin: true });
   const { isArchive, out } = await api.keptData.read(copy, rawOf(path));
   const type = isArchive ? 'application/zstd' : 'application/octet-stream';
   await download(request, out, { what: 'file', type, ended: watch.signal });

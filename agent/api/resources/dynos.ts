@@ -27,8 +27,8 @@ export const dynoRoutes = [
 
 function list(request: ApiRequest): Reply<readonly DynoResource[]> {
   const app = request.app();
-  const view = request.api.localPeer.view();
-  const dynos = shownDynos(view, app, request.api.localPeer.peers(), dynosOf(request, app));
+  const view = request.view();
+  const dynos = shownDynos(view, app, request.peers(), dynosOf(request, app));
   return request.list(dynos, ['name', 'id', 'updated_at']);
 }
 
@@ -36,7 +36,7 @@ function show(request: ApiRequest): Reply<DynoResource> {
   const app = request.app();
   const dyno = findDynos(dynosOf(request, app), request.param('dyno')).at(-1);
   if (dyno === undefined) throw dynoNotFound(app, request.param('dyno'));
-  const [shown] = shownDynos(request.view(), app, request.api.localPeer.peers(), [dyno]);
+  const [shown] = shownDynos(request.view(), app, request.peers(), [dyno]);
   assert(shown !== undefined);
   return ok(shown);
 }

@@ -3,7 +3,6 @@ import type { FeatureResource } from '../../../src/api/feature.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { featureEndpoints } from '../../../src/api/endpoints/features.ts';
 import { FORMAT_WITH_UPKEEP } from '../../../src/ledger/format.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -35,7 +34,7 @@ async function update(
   const app = request.app();
   const feature = mustFindFeature(app, request.param('feature'));
   if (enabled && feature.name === 'http-session-affinity')
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_UPKEEP, 'session affinity');
+    request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'session affinity');
   await request.command({ type: 'app.update', app: app.id, features: { [feature.name]: enabled } });
   return ok(featureResource(request.app(), feature));
 }

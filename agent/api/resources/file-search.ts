@@ -1,4 +1,3 @@
-import { isAllowed } from '../../../src/api/access.ts';
 import {
   type FileSource,
   mayBrowse,
@@ -42,7 +41,7 @@ export async function searchSources(request: ApiRequest, search: Search): Promis
   const view = request.view();
   // The files of a database server are of no use singly.
   const wanted = survey.sources.filter(
-    ({ app }) => !app.config.has(PROVIDER_VAR) && isAllowed(view, caller, 'operate', app),
+    ({ app }) => !app.config.has(PROVIDER_VAR) && request.isAllowed('operate', app),
   );
   const open = wanted.filter((source) => mayBrowse(view, caller, source));
   const found = await api.fileBrowser.search(open, search, gone);
@@ -68,7 +67,7 @@ function copyIdOf(source: FileSource): string | undefined {
 }
 
 function unlisted(request: ApiRequest, { copies, silent }: DiskCopies): readonly UnsearchedResource[] {
-  const older = olderMembers(request.api.localPeer.peers(), FORMAT_WITH_WAYS_BACK);
+  const older = olderMembers(request.peers(), FORMAT_WITH_WAYS_BACK);
   const crowded = [...Map.groupBy(copies, ({ peer, folder }) => `${peer} ${hasSingleFiles(folder)}`).values()]
     .flatMap((group) => group[COPIES_MAX - 1] ?? [])
     .map(({ peer }) => peerRef(request.view(), peer).name);

@@ -30,7 +30,7 @@ import {
 } from '../../../src/api/files/file-types.ts';
 import { decodeRaw, encodeRaw, rawOf, shownOf, splitPath } from '../../../src/api/files/raw-path.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
-import { type Grant, grantOf } from '../../../src/api/people/grant.ts';
+import { type Grant } from '../../../src/api/people/grant.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -204,7 +204,7 @@ function mustFindWritable(request: ApiRequest): DiskSource {
 
 function grantFor(request: ApiRequest, source: FileSource): Grant {
   return {
-    ...grantOf(request.view(), request.caller, 'operate', source.app.id),
+    ...request.grant('operate', source.app.id),
     ...(isForAdmins(source) && { needsAdmin: true }),
   };
 }

@@ -11,13 +11,11 @@ import {
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { formationEndpoints } from '../../../src/api/endpoints/formation.ts';
 import { FORMAT_WITH_UPKEEP } from '../../../src/ledger/format.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { releasePushed } from '../registry/release-pushed.ts';
 import { route } from '../router.ts';
-import { mustBeAllowed, mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
 import { placementRules } from '../../../src/api/dynos/placement-rules.ts';
 import { mustRunImageOn } from '../../../src/deploys/images/image-hosts.ts';
 import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
@@ -45,7 +43,7 @@ export const formationRoutes = [
     return showAutosleep(request);
   }),
   route(formationEndpoints.singleton, (request, { enabled }) => {
-    if (enabled) mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_UPKEEP, 'singletons and pins');
+    if (enabled) request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'singletons and pins');
     return setRule(request, { type: 'formation.singleton', on: enabled });
   }),
   route(formationEndpoints.pin, pin),
@@ -68,7 +66,7 @@ function show(request: ApiRequest, app: App, type: ProcessType): FormationResour
 }
 
 function showAutosleep(request: ApiRequest): Reply<AutosleepResource> {
-  return ok(autosleepResource(request.view(), request.app(), request.api.localPeer.peers()));
+  return ok(autosleepResource(request.view(), request.app(), request.peers()));
 }
 
 function list(request: ApiRequest): Reply<readonly FormationResource[]> {
@@ -82,7 +80,7 @@ function list(request: ApiRequest): Reply<readonly FormationResource[]> {
 /** Releases the images in `asked`, and then scales. An image may introduce its process type. */
 async function change(request: ApiRequest, asked: readonly Update[]): Promise<readonly FormationResource[]> {
   const app = request.app();
-  if (asked.some(scales)) mustBeAllowed(request.view(), request.caller, 'operate', app);
+  if (asked.some(scales)) request.mustBeAllowed('operate', app);
   const updates = asked.map((update) =>
     typeof update.docker_image === 'string'
       ? update
@@ -92,7 +90,7 @@ async function change(request: ApiRequest, asked: readonly Update[]): Promise<re
     docker_image === undefined ? [] : { type, docker_image },
   );
   if (images.length > 0) {
-    mustBeAllowed(request.view(), request.caller, 'deploy', app);
+    request.mustBeAllowed('deploy', app);
     // The ledger takes one write per request id. Releasing the same images twice changes nothing.
     await releasePushed(
       request,
@@ -122,10 +120,9 @@ function pin(
   { peer: name, devices = [] }: BodyOf<typeof formationEndpoints.pin>,
 ): Promise<Reply<FormationResource>> {
   if (devices.length > 0) {
-    mustHaveRole(request.view(), request.caller, 'admin');
-    mustBeInScope(request.caller, { ...formationEndpoints.pin, needs: 'admin' });
+    request.mustBeAdmin();
   }
-  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_UPKEEP, 'singletons and pins');
+  request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'singletons and pins');
   const { localPeer } = request.api;
   const peer = mustFindPeer(peerResources(request.view(), localPeer.peers(), localPeer.self), name)
     .id as PeerId;

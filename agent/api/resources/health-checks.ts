@@ -5,7 +5,6 @@ import { toSetting } from '../../../src/ledger/health-checks/check-fields.ts';
 import type { ProcessType } from '../../../src/ids.ts';
 import { FORMAT_WITH_HEALTH_CHECKS } from '../../../src/ledger/format.ts';
 import type { CheckSetting } from '../../../src/ledger/health-checks/check-types.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -13,7 +12,7 @@ import { route } from '../router.ts';
 export const healthCheckRoutes = [
   route(healthCheckEndpoints.list, (request) => ok(healthChecksOf(request.app()))),
   route(healthCheckEndpoints.set, (request, { enabled, ...fields }) => {
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_HEALTH_CHECKS, 'health checks');
+    request.mustHaveUpgraded(FORMAT_WITH_HEALTH_CHECKS, 'health checks');
     return set(request, enabled === false ? 'off' : toSetting(fields));
   }),
   route(healthCheckEndpoints.reset, (request) => set(request, null)),

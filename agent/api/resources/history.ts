@@ -3,7 +3,6 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { historyEndpoints } from '../../../src/api/endpoints/history.ts';
 import { mustFindAddon } from '../../../src/api/addons/find-addon.ts';
 import { mustFindApp } from '../../../src/api/app.ts';
-import { grantOf } from '../../../src/api/people/grant.ts';
 import type { HistoryResource, RollbackResource } from '../../../src/api/data/history.ts';
 import { serverKind } from '../../../src/lib/databases/servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
@@ -92,7 +91,7 @@ async function rollBack(
     );
   let loadAt: number | null = null;
   if (into !== null) {
-    using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'operate', from.app));
+    using watch = api.openStreams.watch(request.grant('operate', from.app));
     // A user who leaves cancels a rollback in place. Another add-on is still filled, so that it does not stay empty.
     const signal = into.id === from.id ? AbortSignal.any([gone, watch.signal]) : watch.signal;
     loadAt = await api.histories.rollBack({ server, from, into, found, at }, signal);

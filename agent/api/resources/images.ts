@@ -1,4 +1,3 @@
-import { mustBeInScope, mustHaveRole, visibleApps } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { imageEndpoints } from '../../../src/api/endpoints/images.ts';
 import {
@@ -35,7 +34,7 @@ export const imageRoutes = [
 ];
 
 function list(request: ApiRequest): Reply<readonly ImageResource[]> {
-  const apps = visibleApps(request.view(), request.caller);
+  const apps = request.visibleApps();
   return ok(apps.filter((app) => runningImage(app) !== null).map(imageResource));
 }
 
@@ -43,7 +42,7 @@ function deploy(request: ApiRequest, body: BodyOf<typeof imageEndpoints.deploy>)
   const { process_types: types, architecture, port, size, quantity } = body;
   const app = request.app();
   const name = parseImageName(body.image);
-  if (body.root === true) mustBeAdmin(request);
+  if (body.root === true) request.mustBeAdmin();
   mustBeGrantable(request, body.privileges ?? []);
   const isAdmin = request.caller.role === 'admin' && request.caller.scopes.includes('global');
   // Only at first, so that a later deploy does not restore a permission that an admin has revoked.
@@ -98,16 +97,11 @@ function updatesOf(
 ): ImageUpdates | null {
   const app = request.app();
   // Only admins may run backup schedules, because each run can expire an older backup.
-  if (body.back_up_first === true && app.imageUpdates?.backsUp !== true) mustBeAdmin(request);
+  if (body.back_up_first === true && app.imageUpdates?.backsUp !== true) request.mustBeAdmin();
   return changedUpdates(request.view(), app, name, request.caller.user, body);
 }
 
 /** Slugs store a list of words as JSON. */
 function commandText<Other>(command: string[] | Other): string | Other {
   return Array.isArray(command) ? JSON.stringify(command) : command;
-}
-
-function mustBeAdmin(request: ApiRequest): void {
-  mustHaveRole(request.view(), request.caller, 'admin');
-  mustBeInScope(request.caller, { method: 'POST', scope: 'global', isProtected: false });
 }

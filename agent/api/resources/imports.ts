@@ -1,5 +1,3 @@
-import { mayView } from '../../../src/api/access.ts';
-import { liveApps } from '../../../src/api/app.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { importEndpoints } from '../../../src/api/endpoints/imports.ts';
 import { importResource } from '../../../src/api/import.ts';
@@ -30,7 +28,7 @@ export const importRoutes = [
 const PROGRESS_KEY = 'import progress';
 
 function list(request: ApiRequest): Reply<readonly ImportResource[]> {
-  const apps = liveApps(request.view()).filter((app) => mayView(request.caller, app));
+  const apps = request.visibleApps();
   return ok(apps.flatMap((app) => (app.imported === null ? [] : [importResource(app, app.imported)])));
 }
 

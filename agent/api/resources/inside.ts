@@ -98,8 +98,8 @@ function isExpected(request: ApiRequest, { id }: App): boolean {
 /** Finds a dyno by id or name. If two share the name during a replacement, prefers the one that is up. */
 function mustFindRunning(request: ApiRequest, app: App): RunningDyno {
   const asked = request.param('dyno');
-  const found = findDynos(runningDynos(app, request.api.localPeer.peers()), asked);
-  if (found.length === 0 && reportedSleep(app, request.api.localPeer.peers()) !== null) {
+  const found = findDynos(runningDynos(app, request.peers()), asked);
+  if (found.length === 0 && reportedSleep(app, request.peers()) !== null) {
     throw new PlatformError('conflict', `Cannot reach ${asked} of "${app.name}": the app is asleep`, {
       hint: 'Wake it with a request or with `kith ps:restart -a APP`, or use `kith run -a APP COMMAND`',
     });

@@ -1,6 +1,4 @@
-import { mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
 import { installEndpoints, type InstallBody } from '../../../src/api/endpoints/installs.ts';
-import { entryOf } from '../../../src/api/people/grant.ts';
 import type { InstallResource } from '../../../src/api/install.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import { mustNotAwaitContainers } from '../../../src/deploys/stack/host-runtimes.ts';
@@ -34,8 +32,7 @@ function create(request: ApiRequest, body: InstallBody): InstallResource {
     });
   const { localPeer } = api;
   mustNotAwaitContainers(request.view(), localPeer.peers(), localPeer.self);
-  return api.installs.start({ user: caller.user, token, entry: entryOf(request.view(), caller) }, body)
-    .resource;
+  return api.installs.start({ user: caller.user, token, entry: request.entry() }, body).resource;
 }
 
 function answer(request: ApiRequest, isYes: boolean): InstallResource {
@@ -43,8 +40,7 @@ function answer(request: ApiRequest, isYes: boolean): InstallResource {
   const { resource } = install;
   // The install may run with a stronger token of the same user.
   if (isYes && resource.status === 'asking' && resource.question.type === 'consent') {
-    mustHaveRole(request.view(), request.caller, 'admin');
-    mustBeInScope(request.caller, { ...installEndpoints.answer, scope: 'global' });
+    request.mustBeAdmin();
   }
   install.answer(isYes);
   return install.resource;

@@ -1,5 +1,4 @@
-import { mayView, seesAllApps } from '../../../src/api/access.ts';
-import { liveApps } from '../../../src/api/app.ts';
+import { seesAllApps } from '../../../src/api/access.ts';
 import { inventoryEndpoints } from '../../../src/api/endpoints/inventory.ts';
 import { holdingsOf } from '../../../src/api/inventory/holdings.ts';
 import type { DataResource, PlannedSwitch } from '../../../src/api/inventory/inventory-types.ts';
@@ -14,7 +13,7 @@ import { route } from '../router.ts';
 import { serversOf } from './followers.ts';
 
 export const inventoryRoutes = [
-  route(inventoryEndpoints.list, (request) => list(request, visibleApps(request))),
+  route(inventoryEndpoints.list, (request) => list(request, request.visibleApps())),
   route(inventoryEndpoints.ofApp, (request) => list(request, [request.app()])),
   route(inventoryEndpoints.sizes, async (request) =>
     ok(await request.api.dataSizes.of(holdingsOf(scene(request)))),
@@ -32,10 +31,6 @@ async function list(request: ApiRequest, apps: readonly App[]): Promise<Reply<re
   return ok(inventoryOf({ ...scene(request), networks, showsTargets: seesAllApps(request.caller) }, apps));
 }
 
-function visibleApps(request: ApiRequest): readonly App[] {
-  return liveApps(request.view()).filter((app) => mayView(request.caller, app));
-}
-
 function scene(request: ApiRequest): Scene {
-  return sceneOf(request.view(), request.api.localPeer.peers(), serversOf(request), Date.now());
+  return sceneOf(request.view(), request.peers(), serversOf(request), Date.now());
 }

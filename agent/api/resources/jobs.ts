@@ -7,7 +7,6 @@ import type { Job } from '../../../src/ledger/jobs/job-types.ts';
 import { jobIdOf, jobsOf, mustFindJob } from '../../../src/ledger/jobs/jobs-of.ts';
 import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
 import { toJobSpec } from '../../../src/dynos/schedule/job-fields.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -27,7 +26,7 @@ async function create(
   fields: BodyOf<typeof jobEndpoints.create>,
 ): Promise<Reply<JobResource>> {
   if (fields.skip_entrypoint === true)
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_SKIPPED_ENTRYPOINTS, 'skip_entrypoint');
+    request.mustHaveUpgraded(FORMAT_WITH_SKIPPED_ENTRYPOINTS, 'skip_entrypoint');
   const id = jobIdOf(request.freshId('job'));
   await request.command({
     type: 'job.add',
@@ -60,7 +59,7 @@ async function pause(
   request: ApiRequest,
   { paused }: BodyOf<typeof jobEndpoints.pause>,
 ): Promise<Reply<{ readonly paused: boolean }>> {
-  if (paused) mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_JOB_PAUSES, 'paused jobs');
+  if (paused) request.mustHaveUpgraded(FORMAT_WITH_JOB_PAUSES, 'paused jobs');
   await request.command({ type: 'job.pause', app: request.app().id, isPaused: paused });
   return ok({ paused });
 }

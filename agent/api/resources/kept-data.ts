@@ -1,7 +1,6 @@
 import { mustFindAddon } from '../../../src/api/addons/find-addon.ts';
 import { keptCopyResource } from '../../../src/api/data/kept-copy.ts';
 import { keptDataEndpoints } from '../../../src/api/endpoints/kept-data.ts';
-import { grantOf } from '../../../src/api/people/grant.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import { type ApiRequest, ok } from '../api.ts';
 import { route } from '../router.ts';
@@ -27,7 +26,7 @@ export const keptDataRoutes = [
         'invalid_params',
         `"${into.name}" is not another ${from.service} add-on of the same app`,
       );
-    using watch = request.api.openStreams.watch(grantOf(view, request.caller, 'operate', from.app));
+    using watch = request.api.openStreams.watch(request.grant('operate', from.app));
     await request.api.keptData.load(copy, from, into, watch.signal);
     return ok(keptCopyResource(request.view(), copy));
   }),

@@ -88,5 +88,5 @@ async function remove(request: ApiRequest): Promise<Reply<AddressResource>> {
 }
 
 function present(request: ApiRequest, floating: FloatingAddress): AddressResource {
-  return addressResource(request.view(), request.api.localPeer.peers(), floating);
+  return addressResource(request.view(), request.peers(), floating);
 }

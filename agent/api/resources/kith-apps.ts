@@ -30,7 +30,7 @@ async function usage(request: ApiRequest): Promise<Reply<readonly DynoUsageResou
 
 function unplaced(request: ApiRequest): Reply<readonly UnplacedResource[]> {
   const app = request.app();
-  const blocked = awaitedDatabases(request.view(), request.api.localPeer.peers(), app).find(
+  const blocked = awaitedDatabases(request.view(), request.peers(), app).find(
     ({ obstacle }) => obstacle !== null,
   );
   if (blocked?.obstacle != null) {

@@ -4,7 +4,6 @@ import type { ClusterResource, InviteResource } from '../../../src/api/hosts/clu
 import { isoTime } from '../../../src/api/time.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { clusterEndpoints } from '../../../src/api/endpoints/kith-cluster.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -39,14 +38,13 @@ async function update(
   request: ApiRequest,
   { safeguards, rehearsal, web_ports: ports }: BodyOf<typeof clusterEndpoints.update>,
 ): Promise<Reply<ClusterResource>> {
-  const peers = request.api.localPeer.peers();
   for (const name of SAFEGUARDS)
-    if (safeguards[name] === true) mustHaveUpgraded(peers, ...formatForSafeguard(name));
+    if (safeguards[name] === true) request.mustHaveUpgraded(...formatForSafeguard(name));
   if (ports != null) {
-    mustHaveUpgraded(peers, FORMAT_WITH_WAYS_IN, "the cluster's ports for apps");
-    mustBeFreeOfKith(ports, request.api.localPeer.peers());
+    request.mustHaveUpgraded(FORMAT_WITH_WAYS_IN, "the cluster's ports for apps");
+    mustBeFreeOfKith(ports, request.peers());
   }
-  if (rehearsal === true) mustHaveUpgraded(peers, FORMAT_WITH_VERIFIED_COPIES, 'rehearsals');
+  if (rehearsal === true) request.mustHaveUpgraded(FORMAT_WITH_VERIFIED_COPIES, 'rehearsals');
   // The ports come first, because only they can be refused.
   if (ports !== undefined) await request.command({ type: 'web.ports', ports });
   await request.command({ type: 'safeguard.set', changes: safeguards });

@@ -40,7 +40,7 @@ export const dashboardRoutes = [
 function overview(request: ApiRequest): OverviewResource {
   const { caller } = request;
   const view = request.view();
-  const peers = request.api.localPeer.peers();
+  const peers = request.peers();
   const projects = findProjects(view, request.api.localPeer);
   const down = serversOf(request).filter(({ status }) => !status.accepts_writes);
   return {

@@ -1,4 +1,3 @@
-import { visibleApps } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { folderEndpoints } from '../../../src/api/endpoints/kith-folders.ts';
 import { folderResource, type FolderResource } from '../../../src/api/data/folder.ts';
@@ -29,7 +28,7 @@ export const folderRoutes = [
 ];
 
 function list(request: ApiRequest): Reply<readonly FolderResource[]> {
-  const visible = new Set<string>(visibleApps(request.view(), request.caller).map(({ id }) => id));
+  const visible = new Set<string>(request.visibleApps().map(({ id }) => id));
   const folders = [...request.view().folders.keys()]
     .map((name) => present(request, name))
     .map((folder) => ({ ...folder, apps: folder.apps.filter(({ id }) => visible.has(id)) }));
@@ -123,5 +122,5 @@ function ableHosts({ api }: ApiRequest): readonly PeerId[] {
 }
 
 function present(request: ApiRequest, name: string): FolderResource {
-  return folderResource(request.view(), request.api.localPeer.peers(), name);
+  return folderResource(request.view(), request.peers(), name);
 }

@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
-import { visibleApps } from '../../../src/api/access.ts';
 import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
 import { collectionResource } from '../../../src/api/data/collection.ts';
 import type { CollectionResource } from '../../../src/api/data/collection.ts';
@@ -33,7 +32,7 @@ export function visiblePeers(request: ApiRequest): readonly PeerResource[] {
 
 /** Omits the volumes and dynos of apps that the caller may not view. */
 function withVisible(request: ApiRequest, peer: PeerResource): PeerResource {
-  const names = new Set<string>(visibleApps(request.view(), request.caller).map(({ name }) => name));
+  const names = new Set<string>(request.visibleApps().map(({ name }) => name));
   const isVisible = ({ app }: { readonly app: string }): boolean => names.has(app);
   const { live_copies: copies = [], failed_over: taken = [], recovering = [], ...rest } = peer;
   const trashed = trashedVolumes(visibleTrash(request.view(), request.caller, Date.now()), peer.id as PeerId);

@@ -103,7 +103,7 @@ async function createSuccessor(
 }
 
 function list(request: ApiRequest): Reply<TheftsResource> {
-  return ok(theftsResource(request.view(), request.api.localPeer.peers()));
+  return ok(theftsResource(request.view(), request.peers()));
 }
 
 async function dismiss(

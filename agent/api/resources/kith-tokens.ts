@@ -41,7 +41,7 @@ async function create(
     expiresAt: expires_in == null ? null : Date.now() + expires_in * 1_000,
     role: role ?? (roleOf(request.view(), user) === null ? ROLE_DEFAULT : null),
   });
-  const token = request.api.localPeer.view().tokens.get(id);
+  const token = request.view().tokens.get(id);
   if (token === undefined) throw notThere('token');
   return created({ ...show(request, token), token: text });
 }

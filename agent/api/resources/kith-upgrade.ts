@@ -15,7 +15,6 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import { FORMAT_WITH_OUTCOMES } from '../../../src/ledger/format.ts';
 import type { UpgradeTarget } from '../../../src/ledger/upgrades/upgrade-types.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import { appSites } from '../../../src/ledger/rollouts/rollouts.ts';
 import { BASE_PART } from '../../../src/api/sites/base-part.ts';
@@ -171,7 +170,7 @@ async function pin(
   body: BodyOf<typeof upgradeEndpoints.pin>,
 ): Promise<Reply<UpgradeResource>> {
   const key = parseSigningKey(body.key);
-  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_OUTCOMES, 'a pinned key');
+  request.mustHaveUpgraded(FORMAT_WITH_OUTCOMES, 'a pinned key');
   return ok(await setKey(request, key));
 }
 

@@ -1,4 +1,3 @@
-import { isAllowed, mustBeAllowed } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { volumeEndpoints } from '../../../src/api/endpoints/volumes.ts';
 import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
@@ -27,7 +26,7 @@ export const liveCopyRoutes = [
 ];
 
 export function lossesOf(request: ApiRequest): readonly HostLoss[] {
-  return hostLosses(request.view(), request.api.localPeer.peers(), serversOf(request), Date.now());
+  return hostLosses(request.view(), request.peers(), serversOf(request), Date.now());
 }
 
 /** Responds at once. A `GET` of the volume then shows the copy's progress. */
@@ -48,10 +47,10 @@ async function replicate(
   });
   // The policy's copy of another app's volume must not keep a user from turning this one off.
   const isLeft = ({ app, volume }: OwnedVolume): boolean =>
-    !enabled && volume.mirror?.inherits === 'all' && !isAllowed(view, request.caller, 'operate', app);
+    !enabled && volume.mirror?.inherits === 'all' && !request.isAllowed('operate', app);
   const tied = volumes.filter((each) => each !== owned && !isLeft(each));
   for (const each of tied) {
-    mustBeAllowed(request.view(), request.caller, 'operate', each.app);
+    request.mustBeAllowed('operate', each.app);
     if (each.volume.mirror?.isOn !== true) mustNotBeServer(request, each, enabled);
   }
   for (const { app, volume } of [owned, ...tied])
@@ -104,10 +103,5 @@ function mustFind(request: ApiRequest): OwnedVolume {
 /** The volume as it is after the commands. */
 function shown(request: ApiRequest, before: OwnedVolume): VolumeResource {
   const app = request.view().apps.get(before.app.id) ?? before.app;
-  return volumeResource(
-    request.view(),
-    request.api.localPeer.peers(),
-    app,
-    mustFindVolume(app, before.volume.id),
-  );
+  return volumeResource(request.view(), request.peers(), app, mustFindVolume(app, before.volume.id));
 }

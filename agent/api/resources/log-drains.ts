@@ -2,7 +2,6 @@ import { portOf } from '../../../src/lib/outside/ip-address.ts';
 import { DRAIN_URL_KEY, hideSecrets, parseLogDrainUrl } from '../../../src/lib/names/log-drain-url.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { LogDrainId } from '../../../src/ids.ts';
-import { isAllowed } from '../../../src/api/access.ts';
 import { isInScope } from '../../../src/api/people/scopes.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { logDrainEndpoints } from '../../../src/api/endpoints/log-drains.ts';
@@ -114,7 +113,7 @@ function shown(request: ApiRequest, { drain, url }: OpenLogDrain): LogDrainResou
   const app = request.app();
   const { caller } = request;
   const seesConfig =
-    isAllowed(request.view(), caller, 'deploy', app) &&
+    request.isAllowed('deploy', app) &&
     isInScope(caller.scopes, { method: 'GET', scope: null, isProtected: true });
   const { searchParams } = new URL(request.message.url ?? '', 'http://peer');
   const isExtended = searchParams.get('extended') === 'true';

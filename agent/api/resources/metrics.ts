@@ -88,7 +88,7 @@ async function ofCluster(request: ApiRequest): Promise<Reply<MetricsResource>> {
 
 function frameOf(request: ApiRequest, range: MetricsRange, rounds: readonly Answers[]): MetricsFrame {
   const { stepSeconds, points } = METRICS_RANGES[range];
-  const missing = request.api.localPeer
+  const missing = request
     .peers()
     .filter(({ peer }) => rounds.some((answers) => !answers.has(peer)))
     .map(({ peer }) => peerRef(request.view(), peer).name);
@@ -103,7 +103,7 @@ function queryOf({ message }: ApiRequest): z.infer<typeof metricsQuery> {
 }
 
 function watchedData(request: ApiRequest, apps: readonly App[]): WatchedData {
-  const peers = request.api.localPeer.peers();
+  const peers = request.peers();
   const visible = new Set<string>(apps.map(({ id }) => id));
   return {
     volumes: apps.flatMap((app) =>

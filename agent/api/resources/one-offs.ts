@@ -13,7 +13,6 @@ import type { Reply } from '../reply.ts';
 import { endsInput, envOf, splitOf, ttyOf } from '../terminal.ts';
 import { route } from '../router.ts';
 import { unmountedField } from '../../../src/api/dynos/type-mounts.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../../src/ledger/format.ts';
 import { DOUBT_MS, hasMissedProbe } from '../../../src/hosts/membership/missed-probe.ts';
 import { volumesOf } from '../../../src/dynos/placement/slot-volumes.ts';
@@ -31,7 +30,7 @@ async function run(request: ApiRequest, params: Params): Promise<Reply<DynoResou
   const app = request.app();
   const grant = request.grant('operate');
   if (params.skip_entrypoint === true)
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_SKIPPED_ENTRYPOINTS, 'skip_entrypoint');
+    request.mustHaveUpgraded(FORMAT_WITH_SKIPPED_ENTRYPOINTS, 'skip_entrypoint');
   const asked = { ...oneOffRequest(app, params), dyno: request.freshId('dyno') as DynoId };
   const shell = params.database_shell ?? null;
   const wanted = shell === null ? asked : await placeShell(request, asked, shell);

@@ -1,6 +1,5 @@
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { InternalPort } from '../../../src/ledger/internal-ports/port-types.ts';
-import { visibleApps } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { internalPortEndpoints } from '../../../src/api/endpoints/ports.ts';
 import {
@@ -17,7 +16,7 @@ import { route } from '../router.ts';
 
 export const portRoutes = [
   route(internalPortEndpoints.listAll, (request) =>
-    ok(visibleApps(request.view(), request.caller).flatMap((app) => allOf(request, app))),
+    ok(request.visibleApps().flatMap((app) => allOf(request, app))),
   ),
   route(internalPortEndpoints.list, (request) => ok(allOf(request, request.app()))),
   route(internalPortEndpoints.open, open),
@@ -49,5 +48,5 @@ function allOf(request: ApiRequest, app: App): readonly InternalPortResource[] {
 }
 
 function shown(request: ApiRequest, app: App, port: InternalPort): InternalPortResource {
-  return internalPortResource(app, port, request.api.localPeer.peers());
+  return internalPortResource(app, port, request.peers());
 }

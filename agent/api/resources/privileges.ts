@@ -1,4 +1,3 @@
-import { mustBeInScope, mustHaveRole } from '../../../src/api/access.ts';
 import { listedDynos } from '../../../src/api/dynos/autosleep.ts';
 import { flawOf, hasPrivilege, mergePrivileges } from '../../../src/ledger/containers/privilege-rules.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -7,7 +6,6 @@ import { mustBeUsableFolders } from '../../../src/dynos/folders/mount-rules.ts';
 import type { ContainerCommand } from '../../../src/ledger/containers/container-types.ts';
 import type { Privilege } from '../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_EXTRA_HOSTS, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import type { ApiRequest } from '../api.ts';
 import { lockedApps, lockOf } from '../../../src/ledger/ways/root-apps.ts';
 import { newWayWarnings } from '../../../src/api/ways/way-resources.ts';
@@ -18,15 +16,14 @@ import type { ProcessType } from '../../../src/ids.ts';
 /** Every route that adds privileges checks them here. */
 export function mustBeGrantable(request: ApiRequest, added: readonly Privilege[]): void {
   if (added.length === 0) return;
-  mustHaveRole(request.view(), request.caller, 'admin');
-  mustBeInScope(request.caller, { method: 'POST', scope: 'global', isProtected: false });
+  request.mustBeAdmin();
   for (const privilege of added) {
     const flaw = flawOf(privilege);
     if (flaw !== null) throw new PlatformError('invalid_params', flaw);
   }
-  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PRIVILEGES, 'privileges');
+  request.mustHaveUpgraded(FORMAT_WITH_PRIVILEGES, 'privileges');
   if (added.some(({ kind }) => kind === 'host_ports'))
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_EXTRA_HOSTS, 'host_ports');
+    request.mustHaveUpgraded(FORMAT_WITH_EXTRA_HOSTS, 'host_ports');
   mustBeUsableFolders(request.view(), added);
 }
 

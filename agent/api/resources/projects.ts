@@ -40,8 +40,7 @@ export function mustFindProject(request: ApiRequest, permission?: Permission): F
   const wanted = request.param('project');
   const found = visibleProjects(request).find(({ id, name }) => id === wanted || name === wanted);
   if (found === undefined) throw notFound('project', `Couldn't find the project "${wanted}".`);
-  if (permission !== undefined)
-    for (const { app } of found.services) mustBeAllowed(request.view(), request.caller, permission, app);
+  if (permission !== undefined) for (const { app } of found.services) request.mustBeAllowed(permission, app);
   return found;
 }
 

@@ -19,7 +19,7 @@ import type { Policy } from '../../../src/ledger/protection/protection-types.ts'
 import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
 import { changedPolicy } from '../../../src/data/protection/changed-policy.ts';
 import { adoptCopies, declineBackups, resetChoices } from '../../../src/data/protection/choices.ts';
-import { mustHaveUpgraded, olderMembers } from '../../../src/upgraded.ts';
+import { olderMembers } from '../../../src/upgraded.ts';
 import { localZone } from '../../../src/dynos/schedule/local-zone.ts';
 import { PolicyPlanner } from '../../lib/policy-planner.ts';
 import { type ApiRequest, ok } from '../api.ts';
@@ -45,9 +45,9 @@ export const protectionRoutes = [
 
 async function set(request: ApiRequest, change: Change): Promise<Reply<PolicyPlanResource>> {
   if (request.view().protection === undefined)
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PROTECTION, 'the protection policy');
+    request.mustHaveUpgraded(FORMAT_WITH_PROTECTION, 'the protection policy');
   if (change.pace !== undefined && change.pace !== current(request).pace)
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PLEDGES, `failover=${change.pace}`);
+    request.mustHaveUpgraded(FORMAT_WITH_PLEDGES, `failover=${change.pace}`);
   const plan = await preview(request, change);
   await request.command({ type: 'protection.set', policy: changed(request, change) });
   if (change.adopt === true) await write(request, adoptCopies(request.view()));
@@ -79,7 +79,7 @@ function changed(request: ApiRequest, change: Change): Policy {
   const before = current(request);
   if (before.sites !== undefined || !Object.keys(change).some((key) => key.startsWith('sites')))
     return changedPolicy(before, change);
-  mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_SITE_REPAIRS, 'backups of sites');
+  request.mustHaveUpgraded(FORMAT_WITH_SITE_REPAIRS, 'backups of sites');
   const secret = localPeer.seal('cluster', BACKUP_SECRETS.passphrase, newSeed());
   const sites = { isOn: false, secret, cron: null, quotaMiB: SITE_QUOTA_MIB, budgetMiB: null };
   return changedPolicy({ ...before, sites }, change);
@@ -91,6 +91,6 @@ function current(request: ApiRequest): Policy {
 
 function shown(request: ApiRequest, policy: Policy = current(request)): PolicyResource {
   if (isRehearsal(request.view())) return policyResource(policy, 'this cluster is a rehearsal');
-  const [older] = olderMembers(request.api.localPeer.peers(), FORMAT_WITH_PROTECTION);
+  const [older] = olderMembers(request.peers(), FORMAT_WITH_PROTECTION);
   return policyResource(policy, older === undefined ? null : `"${older.name}" runs an older agent`);
 }

@@ -1,4 +1,3 @@
-import { visibleApps } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { publishedPortEndpoints } from '../../../src/api/endpoints/published-ports.ts';
 import {
@@ -19,9 +18,7 @@ import { problemResource } from '../../../src/monitoring/problems/problem.ts';
 import { bypassProblems } from '../../../src/monitoring/problems/checks/ways.ts';
 
 export const publishedPortRoutes = [
-  route(publishedPortEndpoints.listAll, (request) =>
-    ok(allOf(request, visibleApps(request.view(), request.caller))),
-  ),
+  route(publishedPortEndpoints.listAll, (request) => ok(allOf(request, request.visibleApps()))),
   route(publishedPortEndpoints.list, (request) => ok(allOf(request, [request.app()]))),
   route(publishedPortEndpoints.publish, publish),
   route(publishedPortEndpoints.unpublish, unpublish),
@@ -64,7 +61,7 @@ async function unpublish(request: ApiRequest): Promise<Reply<PublishedPortResour
   const claim = mustFind(request, `${request.param('port')}/${request.param('protocol')}`);
   const { protocol, first } = claim.port;
   await request.command({ type: 'port.unpublish', app: claim.app.id, protocol, first });
-  return ok(publishedPortResource(claim, request.api.localPeer.peers()));
+  return ok(publishedPortResource(claim, request.peers()));
 }
 
 function mustFind(request: ApiRequest, key: string): PortClaim {
@@ -83,5 +80,5 @@ function allOf(request: ApiRequest, apps: readonly App[]): readonly PublishedPor
   return portClaims(request.view())
     .filter(({ app }) => ids.has(app.id))
     .sort((a, b) => a.port.first - b.port.first || a.port.protocol.localeCompare(b.port.protocol))
-    .map((claim) => publishedPortResource(claim, request.api.localPeer.peers()));
+    .map((claim) => publishedPortResource(claim, request.peers()));
 }

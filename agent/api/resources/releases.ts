@@ -9,7 +9,6 @@ import { mustFindRelease, mustFindSlug, releaseResource } from '../../../src/api
 import type { ReleaseResource } from '../../../src/api/deploys/release.ts';
 import { releasesFor } from '../../../src/api/deploys/history-pages.ts';
 import { parseRange } from '../../../src/api/range.ts';
-import { grantOf } from '../../../src/api/people/grant.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { releaseEndpoints } from '../../../src/api/endpoints/releases.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
@@ -53,7 +52,7 @@ async function create(
 /** Streams the release command's output. As on Heroku, no token is required: the URL itself is the secret. */
 async function output(request: ApiRequest): Promise<null> {
   const { api, response } = request;
-  const release = request.api.localPeer
+  const release = request
     .view()
     .apps.get(request.param('app') as AppId)
     ?.releases.get(request.param('release') as ReleaseId);
@@ -81,7 +80,7 @@ async function output(request: ApiRequest): Promise<null> {
 
 export function presentRelease(request: ApiRequest, app: App, release: Release): ReleaseResource {
   const path = `${request.baseUrl}/apps/${app.id}/releases/${release.id}/output`;
-  const grant = grantOf(request.view(), request.caller, 'view', app.id);
+  const grant = request.grant('view', app.id);
   return releaseResource(app, release, () => `${path}/${outputSecret(release.id, grant)}`);
 }
 

@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { RepositoryId } from '../../../src/ids.ts';
 import type { Repository } from '../../../src/ledger/repositories/repository-types.ts';
-import { isAllowed } from '../../../src/api/access.ts';
 import { isInScope } from '../../../src/api/people/scopes.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { repositoryEndpoints } from '../../../src/api/endpoints/repositories.ts';
@@ -23,7 +22,6 @@ import type { Reply } from '../reply.ts';
 import { isDistrusted } from '../../../src/ledger/thefts/exposed.ts';
 import { route } from '../router.ts';
 import { FORMAT_WITH_SKIP_SETTING } from '../../../src/ledger/format.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 
 export const repositoryRoutes = [
   route(repositoryEndpoints.info, (request) => ok(shown(request, mustBeConnected(request)))),
@@ -87,7 +85,7 @@ async function update(
   body: BodyOf<typeof repositoryEndpoints.update>,
 ): Promise<Reply<RepositoryResource>> {
   mustBeConnected(request);
-  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_SKIP_SETTING, 'settings of repositories');
+  request.mustHaveUpgraded(FORMAT_WITH_SKIP_SETTING, 'settings of repositories');
   await request.command({ type: 'repository.update', app: request.app().id, obeysSkipMarks: body.skip_ci });
   return ok(shown(request, mustBeConnected(request)));
 }
@@ -130,7 +128,7 @@ function shown(request: ApiRequest, repository: Repository): RepositoryResource 
   const app = request.app();
   const isReader = isInScope(caller.scopes, { method: 'GET', scope: null, isProtected: true });
   const secret =
-    isReader && isAllowed(request.view(), caller, 'deploy', app)
+    isReader && request.isAllowed('deploy', app)
       ? api.localPeer.open(app.id, HOOK_SECRET, repository.hookSecret)
       : null;
   return repositoryResource(app, repository, { url: `${baseUrl}/kith/webhooks/${app.id}`, secret });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { ReviewSettings, Pipeline } from '../../../src/ledger/pipelines/pipeline-types.ts';
-import { mustBeAllowed, mayView } from '../../../src/api/access.ts';
+import { mayView } from '../../../src/api/access.ts';
 import { mustFindSetup, reviewAppResource } from '../../../src/api/pipelines/app-setup.ts';
 import type { ReviewAppResource, SetUp } from '../../../src/api/pipelines/app-setup.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
@@ -140,7 +140,7 @@ function ofApp(request: ApiRequest): Reply<ReviewAppResource> {
 
 async function destroy(request: ApiRequest): Promise<Reply<ReviewAppResource>> {
   const { app, setup, resource } = mustFind(request);
-  mustBeAllowed(request.view(), request.caller, 'manage', app);
+  request.mustBeAllowed('manage', app);
   if (!app.destroyed) {
     await request.command({ type: 'app.destroy', app: app.id });
     // The app is destroyed either way. `forgetDestroyed` retries and reports a failure.

@@ -27,7 +27,6 @@ import { freezeApp } from '../../../src/sites/apps/freeze-app.ts';
 import { typesAtSites } from '../../../src/sites/rollouts/closing.ts';
 import { openSiteVars } from '../../../src/sites/rollouts/orders.ts';
 import { wantedAtSites } from '../../../src/sites/rollouts/wanted.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -63,7 +62,7 @@ function present({ api: { localPeer, siteLinks } }: ApiRequest, subject: Subject
 
 async function update(request: ApiRequest, subject: Subject, body: Update): Promise<Reply<RolloutResource>> {
   const view = request.view();
-  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_SITES, 'sites');
+  request.mustHaveUpgraded(FORMAT_WITH_SITES, 'sites');
   const before = planOf(view, subject);
   const idsOf = (names: readonly string[]): readonly SiteId[] =>
     [...new Set(names.map((name) => mustRunApps(view, name)))].sort();
@@ -95,8 +94,8 @@ function holdsAfter(
   subject: Subject,
   changes: NonNullable<Update['holds']>,
 ): RolloutPlan['holds'] {
-  const { localPeer, siteLinks } = request.api;
-  mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_SITE_REPAIRS, 'held sites');
+  const { siteLinks } = request.api;
+  request.mustHaveUpgraded(FORMAT_WITH_SITE_REPAIRS, 'held sites');
   const view = request.view();
   const rollout = rolloutOf(view, subject);
   const pinned = new Map(
@@ -132,7 +131,7 @@ function mustSuitSites(request: ApiRequest): void {
   const [view, { id, name }] = [request.view(), request.app()];
   const refusal = (why: string): PlatformError =>
     new PlatformError('conflict', `Cannot deploy "${name}" to sites: ${why}`);
-  const wanted = wantedAtSites(view, request.api.localPeer.peers(), id);
+  const wanted = wantedAtSites(view, request.peers(), id);
   if (wanted.tag === 'refused') throw refusal(wanted.why);
   if (
     liveRollouts(view).filter(({ subject, plan }) => subject !== 'kith' && plan?.isOn === true).length >=

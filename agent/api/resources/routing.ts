@@ -23,7 +23,6 @@ import { clusterDomain } from '../../../src/ledger/https/cluster-domain.ts';
 import { isHeaderRule, withoutApps } from '../../../src/ledger/traffic/routing-rules.ts';
 import { portOf } from '../../../src/lib/outside/ip-address.ts';
 import { roleOf } from '../../../src/network/routing/http1/header-role.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { hashPassword, isPasswordHash, matchesHash } from '../../lib/password-hash.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -77,13 +76,13 @@ async function update(
     });
   // A new app compresses in any cluster, so turning that off must work in any cluster too.
   if (parsed.some(({ key, value }) => value !== null && key !== 'compression'))
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_WAYS_IN, 'routing rules');
+    request.mustHaveUpgraded(FORMAT_WITH_WAYS_IN, 'routing rules');
   if (parsed.some(({ key, value }) => value !== null && isPortRule(key)))
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PRIVILEGES, 'rules for web ports');
+    request.mustHaveUpgraded(FORMAT_WITH_PRIVILEGES, 'rules for web ports');
   if (parsed.some(({ key, value }) => value !== null && key === 'buffering'))
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_BUFFERING, 'the rule buffering');
+    request.mustHaveUpgraded(FORMAT_WITH_BUFFERING, 'the rule buffering');
   if (parsed.some(({ key, value }) => value !== null && isHeaderRule(key)))
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_RESPONSE_RULES, 'rules for response headers');
+    request.mustHaveUpgraded(FORMAT_WITH_RESPONSE_RULES, 'rules for response headers');
   const passwords = parsed.filter(
     ({ key, value }) => key.startsWith('basic-auth:') && value !== null && !isPasswordHash(value),
   );

@@ -1,4 +1,4 @@
-import { mustBeAllowed, mustFindAppFor, mayView } from '../../../src/api/access.ts';
+import { mustFindAppFor, mayView } from '../../../src/api/access.ts';
 import { liveApps } from '../../../src/api/app.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { serviceNameEndpoints } from '../../../src/api/endpoints/service-names.ts';
@@ -11,7 +11,6 @@ import type { ServiceNamesResource } from '../../../src/api/routing/service-name
 import { PlatformError } from '../../../src/errors.ts';
 import { FORMAT_WITH_GROUPS, FORMAT_WITH_PRIVILEGES } from '../../../src/ledger/format.ts';
 import type { AppGroup } from '../../../src/ledger/groups/group-types.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -36,7 +35,7 @@ async function join(
   body: BodyOf<typeof serviceNameEndpoints.set>,
 ): Promise<Reply<ServiceNamesResource>> {
   const id = mustJoinableGroup(request.view(), request.caller, request.app(), body.group);
-  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_GROUPS, 'service names');
+  request.mustHaveUpgraded(FORMAT_WITH_GROUPS, 'service names');
   mustKeepRunning(request);
   const services = body.services.map(({ type, names, ports }) => ({
     type,
@@ -56,15 +55,14 @@ function reachOf(
   const [wasOpen, joined] = [app.group?.isOpen === true, networksOf(view, app).map(({ name }) => name)];
   const { open: isOpen = wasOpen, networks: names = joined } = body;
   if ((isOpen && !wasOpen) || names.some((name) => !joined.includes(name)))
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_PRIVILEGES, 'open apps and shared networks');
+    request.mustHaveUpgraded(FORMAT_WITH_PRIVILEGES, 'open apps and shared networks');
   const networks = [...new Set(names)].sort().map((name) => networkNamed(view, request.caller, app, name));
   return { ...(isOpen ? { isOpen } : {}), ...(networks.length === 0 ? {} : { networks }) };
 }
 
 async function leave(request: ApiRequest): Promise<Reply<ServiceNamesResource>> {
   const app = mustFindAppFor(request.view(), request.caller, request.param('app'));
-  if (!ownsGroupOf(request.view(), request.caller, app))
-    mustBeAllowed(request.view(), request.caller, 'operate', app);
+  if (!ownsGroupOf(request.view(), request.caller, app)) request.mustBeAllowed('operate', app);
   return await write(request, null);
 }
 
@@ -72,7 +70,7 @@ async function leave(request: ApiRequest): Promise<Reply<ServiceNamesResource>> 
 function mustKeepRunning(request: ApiRequest): void {
   const { name, formation } = request.app();
   if (formation.values().every(({ quantity }) => quantity === 0)) return;
-  if (request.api.localPeer.peers().some(({ facts }) => facts?.runtime === 'docker')) return;
+  if (request.peers().some(({ facts }) => facts?.runtime === 'docker')) return;
   throw new PlatformError('conflict', `Cannot add "${name}" to a group: no host runs dynos with Docker`, {
     hint: 'Add a host with Docker, or use `kith ports:open TYPE -a APP` instead',
   });

@@ -11,7 +11,6 @@ import { ADDRESSES_MAX } from '../../../src/ledger/sites/site-bodies.ts';
 import type { Link, LinkTerms, SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { formatSiteInvite } from '../../../src/sites/link/invite-token.ts';
 import { takesSeveralBoxes } from '../../../src/sites/link/judge-greeting.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { mustHaveLinkKey, newSeed, renewLinkKey, signerOf } from '../../sites/lib/link-keys.ts';
 import type { ApiRequest } from '../api.ts';
 import { policyOf } from '../../../src/ledger/protection/policy.ts';
@@ -29,7 +28,7 @@ export async function inviteSite(
 ): Promise<{ readonly site: SiteId } & Pick<InvitedSiteResource, 'invite'>> {
   const { localPeer } = request.api;
   mustBeReal(request.view(), 'add a site');
-  mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_SITES, 'sites');
+  request.mustHaveUpgraded(FORMAT_WITH_SITES, 'sites');
   // After a theft, a mistyped name must not look as if the boxes had been dropped.
   const known =
     body.replace || body.empty === true

@@ -5,7 +5,6 @@ import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import type { Pack } from 'tar-stream';
 import { slugTransferEndpoints } from '../../../src/api/endpoints/imports.ts';
-import { grantOf } from '../../../src/api/people/grant.ts';
 import { mustFindSlug } from '../../../src/api/deploys/release.ts';
 import type { ReleaseResource } from '../../../src/api/deploys/release.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -67,7 +66,7 @@ async function fill({ blobs }: Api, archive: Pack, slug: SlugRef): Promise<void>
 async function receive(request: ApiRequest): Promise<Reply<ReleaseResource>> {
   const { api, message } = request;
   const app = request.appNamed(request.param('target'), 'deploy').id;
-  using watch = api.openStreams.watch(grantOf(request.view(), request.caller, 'deploy', app));
+  using watch = api.openStreams.watch(request.grant('deploy', app));
   message.socket.setTimeout(SILENCE_MS, () => message.socket.destroy());
   const body = bodyUntil(watch.signal, message);
   const slug = await store(api, body)

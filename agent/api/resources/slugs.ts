@@ -3,7 +3,6 @@ import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 import type { BlobId, PeerId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
-import { isAllowed } from '../../../src/api/access.ts';
 import { isInScope } from '../../../src/api/people/scopes.ts';
 import type { BodyOf, Empty } from '../../../src/api/endpoint.ts';
 import { slugEndpoints } from '../../../src/api/endpoints/slugs.ts';
@@ -89,9 +88,7 @@ function info(request: ApiRequest): Reply<SlugResource> {
   const app = request.app();
   const id = request.param('slug').toLowerCase();
   // Anyone who knows the upload URL controls the slug's content.
-  const maySend =
-    isAllowed(request.view(), request.caller, 'deploy', app) &&
-    isInScope(request.caller.scopes, slugEndpoints.create);
+  const maySend = request.isAllowed('deploy', app) && isInScope(request.caller.scopes, slugEndpoints.create);
   const waiting = app.uploads.has(id) || !maySend ? null : request.api.slugUploads.find(id);
   if (waiting !== null && waiting.upload.app === app.id)
     return ok(announced(request, waiting.upload, waiting.secret));

@@ -1,5 +1,4 @@
 import { sourceEndpoints } from '../../../src/api/endpoints/builds.ts';
-import { entryOf } from '../../../src/api/people/grant.ts';
 import type { SourceResource } from '../../../src/api/deploys/build.ts';
 import type { Empty } from '../../../src/api/endpoint.ts';
 import { created, ok } from '../api.ts';
@@ -20,7 +19,7 @@ const SILENCE_MS = 60_000;
 
 function create(request: ApiRequest): Reply<SourceResource> {
   const { api, baseUrl, caller } = request;
-  const url = `${baseUrl}/sources/${api.sources.open(caller.user, entryOf(request.view(), caller))}`;
+  const url = `${baseUrl}/sources/${api.sources.open(caller.user, request.entry())}`;
   return created({ source_blob: { get_url: url, put_url: url } });
 }
 

@@ -1,6 +1,5 @@
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { User } from '../../../src/ledger/access/access-types.ts';
-import { visibleApps } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { teamEndpoints } from '../../../src/api/endpoints/teams.ts';
 import {
@@ -76,7 +75,7 @@ function mustBeTeam(request: ApiRequest, asked: string): void {
 }
 
 function apps(request: ApiRequest): Reply<readonly AppResource[]> {
-  const found = visibleApps(request.view(), request.caller).map((app) => presentApp(request, app));
+  const found = request.visibleApps().map((app) => presentApp(request, app));
   return request.list(found, ['name', 'id', 'updated_at']);
 }
 

@@ -4,7 +4,6 @@ import { trafficResource } from '../../../src/api/deploys/traffic.ts';
 import type { TrafficResource } from '../../../src/api/deploys/traffic.ts';
 import { FORMAT_WITH_UPKEEP } from '../../../src/ledger/format.ts';
 import type { TrafficCommand } from '../../../src/ledger/traffic/traffic-types.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -13,7 +12,7 @@ export const trafficRoutes = [
   route(trafficEndpoints.info, (request) => ok(trafficResource(request.app()))),
   route(trafficEndpoints.setCanary, (request, { release: name, percent }) => {
     const app = request.app();
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_UPKEEP, 'canaries');
+    request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'canaries');
     const release = name === 'next' ? null : mustFindRelease(app, name).id;
     return change(request, { type: 'canary.set', app: app.id, release, percent });
   }),
@@ -24,14 +23,14 @@ export const trafficRoutes = [
     change(request, { type: 'canary.abort', app: request.app().id }),
   ),
   route(trafficEndpoints.setRedirect, (request, { port = null }) => {
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_UPKEEP, 'HTTPS redirects');
+    request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'HTTPS redirects');
     return change(request, { type: 'redirect.set', app: request.app().id, redirect: { port } });
   }),
   route(trafficEndpoints.removeRedirect, (request) =>
     change(request, { type: 'redirect.set', app: request.app().id, redirect: null }),
   ),
   route(trafficEndpoints.setHsts, (request, { seconds, subdomains = false, preload = false }) => {
-    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_UPKEEP, 'HSTS');
+    request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'HSTS');
     return change(request, {
       type: 'hsts.set',
       app: request.app().id,

@@ -1,4 +1,4 @@
-import { mustBeAllowed, mustFindAppFor } from '../../../src/api/access.ts';
+import { mustFindAppFor } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { volumeEndpoints } from '../../../src/api/endpoints/volumes.ts';
 import { shareId, sharesAround, volumeShareResource } from '../../../src/api/data/volume-share.ts';
@@ -8,7 +8,6 @@ import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { FORMAT_WITH_SHARES } from '../../../src/ledger/format.ts';
 import type { AppShare } from '../../../src/ledger/volumes/shares.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
@@ -26,7 +25,7 @@ export const volumeShareRoutes = [
 
 /** Without Docker, each dyno is another user, and mounts cannot be nested or read-only. */
 export function mustSuitShares(request: ApiRequest, peer: PeerId, what: string): void {
-  const facts = request.api.localPeer.peers().find((each) => each.peer === peer)?.facts;
+  const facts = request.peers().find((each) => each.peer === peer)?.facts;
   if (facts == null || facts.runtime === 'docker') return;
   throw new PlatformError(
     'conflict',
@@ -45,9 +44,9 @@ async function share(
   const owner = request.app();
   const volume = mustFindVolume(owner, request.param('volume'));
   const app = body.app == null ? owner : mustFindAppFor(request.view(), request.caller, body.app);
-  mustBeAllowed(request.view(), request.caller, 'operate', app);
+  request.mustBeAllowed('operate', app);
   mustNotBeLost(request.view(), owner, volume);
-  mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_SHARES, 'shared volumes');
+  request.mustHaveUpgraded(FORMAT_WITH_SHARES, 'shared volumes');
   mustSuitShares(request, writerOf(volume), `Cannot share volume "${volume.name}"`);
   const before = request.view();
   const from = { owner: owner.id, volume: volume.id, isReadOnly: read_only ?? false };

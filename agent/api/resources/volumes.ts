@@ -89,8 +89,7 @@ async function mount(
 ): Promise<Reply<VolumeResource>> {
   const ref = refOf(request);
   const { name, place } = mustFind(request);
-  if (wanted != null)
-    mustRunImageOn(request.app(), request.api.localPeer.peers(), place.peer, `mount volume "${name}"`);
+  if (wanted != null) mustRunImageOn(request.app(), request.peers(), place.peer, `mount volume "${name}"`);
   const value = wanted && { process: wanted.type, path: wanted.path };
   await request.command({ type: 'volume.mount', ...ref, mount: value });
   return ok(shown(request, mustFindVolume(request.app(), ref.volume)));
@@ -112,12 +111,12 @@ async function move(
   const to = await mustBeAlive(request, peer);
   const { name, mount: mounted } = mustFind(request);
   if (mounted !== null)
-    mustRunImageOn(request.app(), request.api.localPeer.peers(), to, `move the mounted volume "${name}"`);
+    mustRunImageOn(request.app(), request.peers(), to, `move the mounted volume "${name}"`);
   if (sharesFrom(request.view(), ref.app, ref.volume).length > 0)
     mustSuitShares(request, to, `Cannot move volume "${name}"`);
   const warnings = await checkMove(request, to);
   await request.api.volumes.move(ref, to);
-  const host = request.api.localPeer.peers().find((each) => each.peer === to)?.facts ?? null;
+  const host = request.peers().find((each) => each.peer === to)?.facts ?? null;
   return ok(placed(request, ref.volume, [...warnings, ...reserveWarnings(host)]));
 }
 
@@ -228,7 +227,7 @@ async function info(request: ApiRequest): Promise<VolumeInfoResource> {
 }
 
 function shown(request: ApiRequest, volume: Volume): VolumeResource {
-  return volumeResource(request.view(), request.api.localPeer.peers(), request.app(), volume);
+  return volumeResource(request.view(), request.peers(), request.app(), volume);
 }
 
 function shownBackup(request: ApiRequest, backup: Backup): VolumeBackupResource {

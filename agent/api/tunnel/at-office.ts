@@ -1,4 +1,3 @@
-import { isAllowed } from '../../../src/api/access.ts';
 import { siteTunnelEndpoints, type TunnelResource } from '../../../src/api/endpoints/site-tunnels.ts';
 import { entryOf, type Entry } from '../../../src/api/people/grant.ts';
 import { PlatformError } from '../../../src/errors.ts';
@@ -15,7 +14,7 @@ export const siteTunnelRoutes = [
   route(siteTunnelEndpoints.toHosts, (request) => open(request, { app: null, permissions: [] }, [])),
   route(siteTunnelEndpoints.toApp, (request) => {
     const app = request.app();
-    const permissions = PERMISSIONS.filter((each) => isAllowed(request.view(), request.caller, each, app));
+    const permissions = PERMISSIONS.filter((each) => request.isAllowed(each, app));
     return open(
       request,
       { app: app.id, appName: app.name, permissions },

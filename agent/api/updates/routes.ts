@@ -1,4 +1,4 @@
-import { isAllowed, mustBeAllowed, visibleApps } from '../../../src/api/access.ts';
+import { mustBeAllowed } from '../../../src/api/access.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { findProjects } from '../../../src/api/projects/find-projects.ts';
 import type {
@@ -19,7 +19,6 @@ import { hasDataToSave, planJob } from '../../../src/api/updates/plan-job.ts';
 import type { Permission } from '../../../src/rights.ts';
 import { obstacleTo, pointsAmong, pointToContinue } from '../../../src/api/updates/point-data.ts';
 import { subjectFor, type Subject } from '../../../src/api/updates/subjects.ts';
-import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { accepted, ok, type ApiRequest } from '../api.ts';
 import { route } from '../router.ts';
 import { entryOf, presentInfo, presentUpdate } from './present.ts';
@@ -46,8 +45,8 @@ const CHECKS_AT_ONCE = 6;
 const hasImage = (app: App): boolean => runningImage(app) !== null;
 
 function list(request: ApiRequest): Promise<readonly UpdateResource[]> {
-  const { api, caller } = request;
-  const apps = visibleApps(request.view(), caller);
+  const { api } = request;
+  const apps = request.visibleApps();
   api.tagChecks.refresh(apps.filter(hasImage));
   const projects = findProjects(request.view(), api.localPeer);
   const all = apps.filter(hasImage).map((app) => subjectFor(app, projects));
@@ -73,7 +72,7 @@ async function check(request: ApiRequest): Promise<UpdateInfoResource> {
 }
 
 function goBack(request: ApiRequest, body: BodyOf<typeof endpoints.goBack>): Promise<PointJobResource> {
-  const [view, peers] = [request.view(), request.api.localPeer.peers()];
+  const [view, peers] = [request.view(), request.peers()];
   const { apps, name } = allowedSubject(request, 'operate');
   const point = mustFindPoint(request, apps);
   const obstacle = apps.every((app) => isInTouch(view, app, peers))
@@ -95,7 +94,7 @@ async function start(
   request: ApiRequest,
   asked: Pick<PointJob, 'reason' | 'to' | 'staysStopped' | 'isEmpty'>,
 ): Promise<PointJobResource> {
-  const { api, caller } = request;
+  const { caller } = request;
   const [view, subject, at] = [request.view(), allowedSubject(request, 'deploy'), Date.now()];
   const { apps } = subject;
   const caches = (await entryOf(subject))?.caches ?? [];
@@ -108,7 +107,7 @@ async function start(
         hint: 'Back up the apps that use it',
       },
     );
-  mustHaveUpgraded(api.localPeer.peers(), FORMAT_WITH_PROJECTS, 'restore points');
+  request.mustHaveUpgraded(FORMAT_WITH_PROJECTS, 'restore points');
   const earlier = pointToContinue(apps, at);
   const reason = earlier?.reason === asked.reason && earlier.to === asked.to ? 'retry' : asked.reason;
   const id = request.freshId('restore point').slice(0, POINT_ID_CHARS);
@@ -124,14 +123,14 @@ function subjectOf(request: ApiRequest): Subject {
 function visiblePart(request: ApiRequest, subject: Subject): Subject {
   return {
     ...subject,
-    apps: subject.apps.filter((app) => isAllowed(request.view(), request.caller, 'view', app)),
+    apps: subject.apps.filter((app) => request.isAllowed('view', app)),
   };
 }
 
 /** The path has named one app, but a change concerns all of the project's. */
 function allowedSubject(request: ApiRequest, permission: Permission): Subject {
   const subject = subjectOf(request);
-  for (const app of subject.apps) mustBeAllowed(request.view(), request.caller, permission, app);
+  for (const app of subject.apps) request.mustBeAllowed(permission, app);
   return subject;
 }
 
