@@ -174,6 +174,15 @@ export class ApiRequest {
     return this.params[name] ?? '';
   }
 
+  searchParams(): URLSearchParams {
+    return new URLSearchParams(this.message.url?.replace(/^[^?]*/, ''));
+  }
+
+  /** The last value of each search parameter. */
+  query(): Readonly<Record<string, string>> {
+    return Object.fromEntries(this.searchParams());
+  }
+
   /** Parses the JSON body and validates it against the endpoint's schema. */
   read<Body>(schema: z.ZodType<Body> | null): Body {
     if (schema === null) return undefined as Body;

@@ -10,7 +10,7 @@ import type { ApiRequest } from '../api.ts';
 import { bodyUntil } from '../body-until.ts';
 import { route, type Route } from '../router.ts';
 import { fetchBlob, findBlob, findHeldBlob, keepBlob } from './app-blobs.ts';
-import { digestOf, parseDigest, parseType, queryOf, RegistryError, sendEmpty } from './protocol.ts';
+import { digestOf, parseDigest, parseType, RegistryError, sendEmpty } from './protocol.ts';
 import type { Upload } from './upload.ts';
 
 export const blobRoutes: readonly Route[] = [
@@ -23,7 +23,7 @@ export const blobRoutes: readonly Route[] = [
     return sendProgress(request, 202, upload);
   }),
   route(endpoints.finishUpload, (request) =>
-    finish(request, uploadOf(request), parseDigest(queryOf(request.message).get('digest') ?? '')),
+    finish(request, uploadOf(request), parseDigest(request.searchParams().get('digest') ?? '')),
   ),
   route(endpoints.cancelUpload, (request) => {
     uploadOf(request).cancel();
@@ -74,7 +74,7 @@ async function startUpload(request: ApiRequest): Promise<null> {
   const { pushes } = request.api;
   const app = request.app().id;
   parseType(request.param('type'));
-  const query = queryOf(request.message);
+  const query = request.searchParams();
   const mounted = mountable(request, query);
   if (mounted !== undefined) {
     pushes.mustHaveRoom(app);

@@ -13,7 +13,7 @@ import type { Reply } from '../reply.ts';
 import { route, type Route } from '../router.ts';
 import { blobRoutes } from './blob-routes.ts';
 import { manifestRoutes } from './manifest-routes.ts';
-import { parseType, queryOf, RegistryError, VERSION_HEADER } from './protocol.ts';
+import { parseType, RegistryError, VERSION_HEADER } from './protocol.ts';
 
 export const DISTRIBUTION_ROUTES: readonly Route[] = [
   route(endpoints.ping, () => ({ ...ok({}), headers: VERSION_HEADER })),
@@ -24,7 +24,7 @@ export const DISTRIBUTION_ROUTES: readonly Route[] = [
 ];
 
 function listTags(request: ApiRequest): Reply {
-  const [app, type, query] = [request.app(), parseType(request.param('type')), queryOf(request.message)];
+  const [app, type, query] = [request.app(), parseType(request.param('type')), request.searchParams()];
   const count = query.get('n');
   if (count !== null && !/^\d+$/.test(count))
     throw new PlatformError('bad_request', '"n" must be a whole number');

@@ -95,7 +95,3 @@ export function parseType(type: string): ProcessType {
     'Use lower-case letters and digits, separated by dashes or underscores',
   );
 }
-
-export function queryOf({ url = '' }: IncomingMessage): URLSearchParams {
-  return new URLSearchParams(url.split('?')[1]);
-}

@@ -19,7 +19,6 @@ import {
   mustFindCopy,
   partOf,
   presentOf,
-  queryOf,
   type Restore,
   restoreCopy,
 } from './copies.ts';
@@ -50,7 +49,7 @@ export const anyCopyRoutes = [
 
 async function listOthers(request: ApiRequest): Promise<OtherCopiesResource> {
   const { caller } = request;
-  const { id } = queryOf(request);
+  const { id } = request.query();
   const trash = visibleTrash(request.view(), caller, Date.now());
   const isApp = trash.some((entry) => entry.id.slice(0, 8) === id);
   const disks = await visibleDiskCopies(request, isApp ? undefined : id);

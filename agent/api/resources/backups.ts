@@ -26,7 +26,7 @@ import { isReachable, planRecovery, volumeCopies } from '../../../src/data/backu
 import { recoveryLosses, recoveryObstacle } from '../../../src/data/backups/recovery-notes.ts';
 import { copiesOf, isSaved } from '../../../src/ledger/backups/copies.ts';
 import { mustFindSite } from '../../../src/ledger/sites/links.ts';
-import { findCopy, presentOf, queryOf } from './copies.ts';
+import { findCopy, presentOf } from './copies.ts';
 import { proofResource } from '../../../src/api/data/proof.ts';
 
 export const backupRoutes = [
@@ -73,7 +73,7 @@ async function runNow(request: ApiRequest): Promise<Reply<BackupResource>> {
 function previewRecovery(request: ApiRequest): Reply<RecoveryPreviewResource> {
   const [view, present, app] = [request.view(), presentOf(request), request.app()];
   const owned = { app, volume: mustFindVolume(app, request.param('volume')) };
-  const backup = queryOf(request)['backup'] ?? null;
+  const backup = request.query()['backup'] ?? null;
   const plan = planRecovery(view, present, owned, { backup });
   const { recovery, place } = owned.volume;
   const unfinished = recovery !== undefined && isReachable(present, place.peer);
@@ -117,7 +117,7 @@ function backUpCluster(request: ApiRequest): Promise<null> {
   const { passphrase } = parseParams(z.object({ passphrase: passphraseShape }), {
     passphrase: passphraseOf(request),
   });
-  const isPartial = queryOf(request)['partial'] === 'true';
+  const isPartial = request.query()['partial'] === 'true';
   return send(request, request.api.backups.backUpCluster(passphrase, isPartial));
 }
 

@@ -104,7 +104,7 @@ export async function downloadCopy(request: ApiRequest, copy: DataCopy): Promise
 }
 
 export function partOf(request: ApiRequest): z.infer<typeof partShape> {
-  return parseParams(partShape, queryOf(request));
+  return parseParams(partShape, request.query());
 }
 
 /** A copy that the caller may not see does not exist. */
@@ -130,10 +130,6 @@ export function mustTakePaths({ name, config }: App): void {
 
 export function presentOf({ api }: ApiRequest): Present {
   return { peers: api.localPeer.peers(), now: Date.now() };
-}
-
-export function queryOf({ message }: ApiRequest): Readonly<Record<string, string>> {
-  return Object.fromEntries(new URLSearchParams(message.url?.replace(/^[^?]*/, '')));
 }
 
 function list(request: ApiRequest): Reply<readonly CopyResource[]> {

@@ -5,12 +5,11 @@ import { ENGINE_NAMES } from '../../../src/api/servers/engines.ts';
 import { addonsOn } from '../../../src/data/databases/redis/extra-servers.ts';
 import { ok } from '../api.ts';
 import { route } from '../router.ts';
-import { queryOf } from './copies.ts';
 import { serversOf } from './followers.ts';
 
 export const eventRoutes = [
   route(eventEndpoints.list, (request) => {
-    const { app, type, limit, fold } = parseParams(eventsQuery, queryOf(request));
+    const { app, type, limit, fold } = parseParams(eventsQuery, request.query());
     const filter = {
       app: app === undefined ? undefined : request.appNamed(app, 'view').id,
       type,

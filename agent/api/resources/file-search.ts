@@ -14,13 +14,13 @@ import { olderMembers } from '../../../src/upgraded.ts';
 import { COPIES_MAX, hasSingleFiles, idOfFolder } from '../../lib/files/disk-copies.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import type { ApiRequest } from '../api.ts';
-import { presentOf, queryOf } from './copies.ts';
+import { presentOf } from './copies.ts';
 
 type Survey = DiskCopies & { readonly sources: readonly FileSource[] };
 
 /** The volumes and copies of the app in the query, or of all apps, newest first. Some may be closed to the caller. */
 export async function surveySources(request: ApiRequest): Promise<Survey> {
-  const { app } = queryOf(request);
+  const { app } = request.query();
   const only = app === undefined ? null : request.appNamed(app, 'operate');
   const disks = await request.api.keptData.list({ all: true });
   const [view, present] = [request.view(), presentOf(request)];

@@ -40,10 +40,9 @@ async function exec(
 
 /** Streams a file or directory from a running dyno as a tar archive. A failure midway breaks the connection. */
 async function copy(request: ApiRequest): Promise<null> {
-  const { api, message, context } = request;
+  const { api, context } = request;
   if (!isExpected(request, request.app())) mustFindRunning(request, request.app());
-  const { searchParams } = new URL(message.url ?? '', 'http://peer');
-  const { path } = parseParams(copyQuery, Object.fromEntries(searchParams));
+  const { path } = parseParams(copyQuery, request.query());
   using watch = api.openStreams.watch(request.grant('operate'));
   const [, archive] = await enter(request, (place) => api.localPeer.copyFrom(place, path, context));
   const what = { what: 'copy out of a dyno', type: 'application/x-tar' };

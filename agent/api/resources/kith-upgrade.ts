@@ -73,7 +73,7 @@ async function takePackage(request: ApiRequest): Promise<Reply<PackageResource>>
     throw new PlatformError('invalid_params', 'This request needs a token', {
       hint: 'On the host itself, run `kith upgrade PACKAGE`',
     });
-  const signature = new URL(message.url ?? '', 'http://peer').searchParams.get('signature');
+  const signature = request.searchParams().get('signature');
   const before = request.view().upgrade?.id;
   const warnings = await api.packageUpgrades.start({ format, bytes: bytesOf(request), signature, token });
   return ok({ started: request.view().upgrade?.id !== before, warnings });

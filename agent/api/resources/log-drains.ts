@@ -115,7 +115,6 @@ function shown(request: ApiRequest, { drain, url }: OpenLogDrain): LogDrainResou
   const seesConfig =
     request.isAllowed('deploy', app) &&
     isInScope(caller.scopes, { method: 'GET', scope: null, isProtected: true });
-  const { searchParams } = new URL(request.message.url ?? '', 'http://peer');
-  const isExtended = searchParams.get('extended') === 'true';
+  const isExtended = request.searchParams().get('extended') === 'true';
   return logDrainResource(app, drain, seesConfig ? url : hideSecrets(url), isExtended);
 }

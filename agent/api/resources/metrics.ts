@@ -1,4 +1,3 @@
-import type { z } from 'zod';
 import { seesAllApps, visibleApps } from '../../../src/api/access.ts';
 import { metricsEndpoints, metricsQuery } from '../../../src/api/endpoints/metrics.ts';
 import type {
@@ -55,7 +54,7 @@ async function scrape(request: ApiRequest): Promise<null> {
 }
 
 async function ofApp(request: ApiRequest): Promise<Reply<AppMetricsResource>> {
-  const { range } = queryOf(request);
+  const { range } = parseParams(metricsQuery, request.query());
   const app = request.app();
   const answers = await request.api.metrics.history(range, [app.id]);
   const frame = frameOf(request, range, [answers]);
@@ -66,7 +65,7 @@ async function ofApp(request: ApiRequest): Promise<Reply<AppMetricsResource>> {
 }
 
 async function ofCluster(request: ApiRequest): Promise<Reply<MetricsResource>> {
-  const { range, apps: wantsApps } = queryOf(request);
+  const { range, apps: wantsApps } = parseParams(metricsQuery, request.query());
   const view = request.view();
   const waiting = wantsApps === 'true' ? [...visibleApps(view, request.caller)] : [];
   const rounds: Answers[] = [];
@@ -93,13 +92,6 @@ function frameOf(request: ApiRequest, range: MetricsRange, rounds: readonly Answ
     .filter(({ peer }) => rounds.some((answers) => !answers.has(peer)))
     .map(({ peer }) => peerRef(request.view(), peer).name);
   return { range, step_seconds: stepSeconds, points, missing };
-}
-
-function queryOf({ message }: ApiRequest): z.infer<typeof metricsQuery> {
-  return parseParams(
-    metricsQuery,
-    Object.fromEntries(new URL(message.url ?? '', 'http://peer').searchParams),
-  );
 }
 
 function watchedData(request: ApiRequest, apps: readonly App[]): WatchedData {

@@ -54,7 +54,7 @@ export function ownPipelineOf(request: ApiRequest): Pipeline {
 
 /** Lists pipelines, optionally filtered by `?eq[name]=`. */
 function list(request: ApiRequest): Reply<readonly PipelineResource[]> {
-  const wanted = new URL(request.message.url ?? '/', 'http://kith').searchParams.get('eq[name]');
+  const wanted = request.searchParams().get('eq[name]');
   const found = visiblePipelines(request.view(), request.caller).filter(
     ({ name, id }) => wanted === null || name === wanted || id === wanted,
   );

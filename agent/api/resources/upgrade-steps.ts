@@ -13,7 +13,7 @@ const MEASURE_MS = 3_000;
 
 export const upgradeStepRoutes = [
   route(upgradeEndpoints.steps, async (request) => {
-    const site = new URL(request.message.url ?? '', 'http://peer').searchParams.get('site');
+    const site = request.searchParams().get('site');
     if (site === null) await measureForPolicy(request);
     return ok(await (site === null ? stepsResource(request) : askSite(request, site, null)));
   }),

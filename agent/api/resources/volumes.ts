@@ -32,7 +32,7 @@ import { mustSuitShares } from './volume-shares.ts';
 import { unsuitableCopy } from '../../../src/api/data/copy.ts';
 import { volumePathShape } from '../../../src/api/endpoints/backups.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
-import { mustFindCopy, mustTakePaths, queryOf, restoreCopy, restoreWarnings } from './copies.ts';
+import { mustFindCopy, mustTakePaths, restoreCopy, restoreWarnings } from './copies.ts';
 import { arrivalWarnings } from '../../../src/data/volumes/plan-arrival.ts';
 import { partnerWarnings } from '../../../src/data/volumes/partner-warnings.ts';
 import { SERVER_TYPE } from '../../../src/lib/databases/servers.ts';
@@ -269,5 +269,5 @@ function newCopy(): string {
 function restorePath(request: ApiRequest): Promise<Reply<VolumeResource>> {
   // An unknown app is reported before a bad path.
   request.app();
-  return restore(request, parseParams(z.object({ path: volumePathShape }), queryOf(request)).path);
+  return restore(request, parseParams(z.object({ path: volumePathShape }), request.query()).path);
 }
