@@ -12,10 +12,10 @@ import type { Counts } from '../../../src/data/databases/data-counts.ts';
 import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { accepted, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
-import { bodyUntil } from '../body-until.ts';
 import { download } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { withUpload } from '../read-upload.ts';
 import { mustAddon, seenAddon, shown } from './addons.ts';
 import { inView } from './in-view.ts';
 import type { RedisResource } from '../../../src/api/addons/redis.ts';
@@ -117,18 +117,13 @@ async function kill(request: ApiRequest, ending: ConnectionEnding): Promise<Repl
 }
 
 async function restore(request: ApiRequest, resets: boolean): Promise<Reply<AddonResource>> {
-  const { api, message, response } = request;
+  const { api, response } = request;
   const addon = ownAddon(request, 'operate');
   using watch = api.openStreams.watch(request.grant('operate', addon.app));
-  message.socket.setTimeout(SILENCE_MS, () => message.socket.destroy());
-  const chunks = bodyUntil(watch.signal, message);
-  try {
-    const signal = AbortSignal.any([closeSignal(response), api.closing, watch.signal]);
-    await api.addons.restore(addon, untimed(request, chunks), signal, resets);
-  } finally {
-    message.socket.setTimeout(0);
-    chunks.destroy();
-  }
+  const signal = AbortSignal.any([closeSignal(response), api.closing, watch.signal]);
+  const load = (body: Readable): Promise<void> =>
+    api.addons.restore(addon, untimed(request, body), signal, resets).finally(() => body.destroy());
+  await withUpload(request, watch.signal, load, SILENCE_MS);
   return ok(shown(request, addon));
 }
 

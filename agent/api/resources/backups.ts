@@ -1,3 +1,4 @@
+import type { Readable } from 'node:stream';
 import assert from 'node:assert/strict';
 import { basename, dirname, resolve } from 'node:path';
 import { z } from 'zod';
@@ -13,11 +14,12 @@ import { backupEndpoints, passphraseShape, uploadOptionsShape } from '../../../s
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { mustFindVolume } from '../../../src/api/data/volume.ts';
 import { PlatformError } from '../../../src/errors.ts';
+import type { ClusterRestore } from '../../../src/interfaces/backups.ts';
 import { type ApiRequest, created, ok } from '../api.ts';
-import { bodyUntil } from '../body-until.ts';
 import { downloadOnceReadable } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { withUpload } from '../read-upload.ts';
 import { seesBackupsOf, mustBackupSchedule, peerNamed, targetOf } from './backup-schedules.ts';
 import { recoverWithHint } from './recovery-hint.ts';
 import { copyResource, type RecoveryPreviewResource, unsuitableCopy } from '../../../src/api/data/copy.ts';
@@ -122,35 +124,28 @@ function backUpCluster(request: ApiRequest): Promise<null> {
 }
 
 async function restoreCluster(request: ApiRequest): Promise<Reply<RecoveryResource>> {
-  const { api, message } = request;
-  const { socket } = message;
+  const { api } = request;
   const {
     path,
     source = null,
     rehearsal = null,
     partial,
   } = parseParams(uploadOptionsShape, uploadOptions(request));
-  socket.setTimeout(SILENCE_MS, () => socket.destroy());
   using watch = request.api.openStreams.watch(request.entry());
-  const file = bodyUntil(watch.signal, message);
-  try {
-    const notes = await api.backups.restoreCluster({
-      file,
-      target:
-        path === undefined
-          ? null
-          : { type: 'directory', peer: api.localPeer.self, path: dirname(resolve(path)) },
-      name: path === undefined ? null : basename(path),
-      passphrase: passphraseOf(request),
-      source,
-      isRehearsal: rehearsal,
-      isPartial: partial,
-    });
-    return ok({ notes });
-  } finally {
-    socket.setTimeout(0);
-    file.destroy();
-  }
+  const from: Omit<ClusterRestore, 'file'> = {
+    target:
+      path === undefined
+        ? null
+        : { type: 'directory', peer: api.localPeer.self, path: dirname(resolve(path)) },
+    name: path === undefined ? null : basename(path),
+    passphrase: passphraseOf(request),
+    source,
+    isRehearsal: rehearsal,
+    isPartial: partial,
+  };
+  const restore = (file: Readable): Promise<readonly string[]> =>
+    api.backups.restoreCluster({ ...from, file }).finally(() => file.destroy());
+  return ok({ notes: await withUpload(request, watch.signal, restore, SILENCE_MS) });
 }
 
 function uploadOptions({ message }: ApiRequest): unknown {

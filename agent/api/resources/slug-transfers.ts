@@ -18,10 +18,10 @@ import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
 import { hasOnlyNewest } from '../../../src/deploys/stack/default-stack.ts';
 import { DEFAULT_STACK, runsStack } from '../../../src/stacks.ts';
 import { ok, type Api, type ApiRequest } from '../api.ts';
-import { bodyUntil } from '../body-until.ts';
 import { download } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { withUpload } from '../read-upload.ts';
 import { presentRelease } from './releases.ts';
 import { madeRelease } from './results.ts';
 import { others, replicate } from './slugs.ts';
@@ -32,7 +32,6 @@ export const slugTransferRoutes = [
 ];
 
 const MANIFEST = 'slug.json';
-const SILENCE_MS = 60_000;
 
 async function send(request: ApiRequest): Promise<null> {
   const { api } = request;
@@ -64,19 +63,13 @@ async function fill({ blobs }: Api, archive: Pack, slug: SlugRef): Promise<void>
 }
 
 async function receive(request: ApiRequest): Promise<Reply<ReleaseResource>> {
-  const { api, message } = request;
+  const { api } = request;
   const app = request.appNamed(request.param('target'), 'deploy').id;
   using watch = api.openStreams.watch(request.grant('deploy', app));
-  message.socket.setTimeout(SILENCE_MS, () => message.socket.destroy());
-  const body = bodyUntil(watch.signal, message);
-  const slug = await store(api, body)
-    .catch((error: unknown) => {
-      throw error instanceof PlatformError ? error : refusal('the archive is invalid', error);
-    })
-    .finally(() => {
-      message.socket.setTimeout(0);
-      body.destroy();
-    });
+  const read = (body: Readable): Promise<SlugRef> => store(api, body).finally(() => body.destroy());
+  const slug = await withUpload(request, watch.signal, read).catch((error: unknown) => {
+    throw error instanceof PlatformError ? error : refusal('the archive is invalid', error);
+  });
   for (const id of blobsOf(slug)) await replicate(api, id);
   const description = `Import ${(slug.commit ?? slug.id).slice(0, 8)}`;
   const ops = await request.command({ type: 'release.deploy', app, slug, description });

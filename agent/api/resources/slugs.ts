@@ -12,7 +12,6 @@ import type { SlugResource } from '../../../src/api/deploys/slug.ts';
 import { CheckedStream, parseChecksum } from '../../lib/archives/checked-stream.ts';
 import { created, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
-import { bodyUntil } from '../body-until.ts';
 import { download } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { limitBytes } from '../limit-bytes.ts';
@@ -21,6 +20,7 @@ import { stackFields, uploadStack } from '../choose-stack.ts';
 import type { SlugUpload } from '../slug-uploads.ts';
 import { nextSlugTimes } from '../../../src/ledger/releases/file-times.ts';
 import { NOTHING_RECENT } from '../../../src/ledger/releases/recent.ts';
+import { withUpload } from '../read-upload.ts';
 
 export const slugRoutes = [
   route(slugEndpoints.create, create),
@@ -32,8 +32,6 @@ export const slugRoutes = [
 const BYTES_MAX = 500 * 1024 ** 2;
 /** Number of copies on other peers. */
 const COPIES = 2;
-// An idle timeout, because the total duration of a transfer is unpredictable.
-const SILENCE_MS = 60_000;
 
 function create(request: ApiRequest, body: BodyOf<typeof slugEndpoints.create>): Reply<SlugResource> {
   const app = request.app();
@@ -54,21 +52,20 @@ function create(request: ApiRequest, body: BodyOf<typeof slugEndpoints.create>):
 
 /** Repacks the upload as a Kith slug and copies it to two other peers before recording it in the ledger. */
 async function put(request: ApiRequest): Promise<Reply<Empty>> {
-  const { api, message } = request;
+  const { api } = request;
   const upload = api.slugUploads.mustFind(request.param('secret'));
   using watch = api.openStreams.watch(upload.grant);
   watch.signal.throwIfAborted();
   const bytes = new CheckedStream('slug', upload.checksum);
-  message.socket.setTimeout(SILENCE_MS, () => message.socket.destroy());
   const history = api.localPeer.view().apps.get(upload.app) ?? { recent: NOTHING_RECENT, createdAt: 0 };
   const fileTimes = nextSlugTimes(history, Date.now());
-  let packed;
-  try {
-    const source = bodyUntil(watch.signal, message).compose(limitBytes('slug', BYTES_MAX)).compose(bytes);
-    packed = await api.builds.pack(source, api.closing, fileTimes.givenMs);
-  } finally {
-    message.socket.setTimeout(0);
-  }
+  const packed = await withUpload(request, watch.signal, (body) =>
+    api.builds.pack(
+      body.compose(limitBytes('slug', BYTES_MAX)).compose(bytes),
+      api.closing,
+      fileTimes.givenMs,
+    ),
+  );
   const { id, processTypes, commit, buildpack, app, user } = upload;
   const about = { processTypes, commit, buildpack, source: null, upload: id, fileTimes };
   const slug: SlugRef = { ...packed, ...about, ...stackFields(api.localPeer.view(), upload.stack) };

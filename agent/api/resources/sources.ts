@@ -3,19 +3,16 @@ import type { SourceResource } from '../../../src/api/deploys/build.ts';
 import type { Empty } from '../../../src/api/endpoint.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
-import { bodyUntil } from '../body-until.ts';
 import { download } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { withUpload } from '../read-upload.ts';
 
 export const sourceRoutes = [
   route(sourceEndpoints.create, create),
   route(sourceEndpoints.put, put),
   route(sourceEndpoints.get, get),
 ];
-
-// An idle timeout, because the total duration of a transfer is unpredictable.
-const SILENCE_MS = 60_000;
 
 function create(request: ApiRequest): Reply<SourceResource> {
   const { api, baseUrl, caller } = request;
@@ -24,15 +21,10 @@ function create(request: ApiRequest): Reply<SourceResource> {
 }
 
 async function put(request: ApiRequest): Promise<Reply<Empty>> {
-  const { api, message } = request;
+  const { api } = request;
   const secret = request.param('secret');
   using watch = api.openStreams.watch(api.sources.entryOf(secret));
-  message.socket.setTimeout(SILENCE_MS, () => message.socket.destroy());
-  try {
-    await api.sources.put(secret, bodyUntil(watch.signal, message));
-  } finally {
-    message.socket.setTimeout(0);
-  }
+  await withUpload(request, watch.signal, (body) => api.sources.put(secret, body));
   return ok({});
 }
 

@@ -23,10 +23,10 @@ import { volumeEndpoints } from '../../../src/api/endpoints/volumes.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
-import { bodyUntil } from '../body-until.ts';
 import { download } from '../download.ts';
 import { limitBytes } from '../limit-bytes.ts';
 import { route } from '../router.ts';
+import { withUpload } from '../read-upload.ts';
 import { inView } from './in-view.ts';
 import { mustSuitShares } from './volume-shares.ts';
 import { unsuitableCopy } from '../../../src/api/data/copy.ts';
@@ -59,8 +59,6 @@ export const volumeRoutes = [
 /** A short wait is enough: the volume's peer only has to create an empty directory. */
 const READY_MS = 5_000;
 const ARCHIVE_BYTES_MAX = 1024 ** 4;
-// An idle timeout, because the total duration of a transfer is unpredictable.
-const SILENCE_MS = 60_000;
 
 function list(request: ApiRequest): Reply<readonly VolumeResource[]> {
   return ok(volumesOf(request.app()).map((volume) => shown(request, volume)));
@@ -157,13 +155,12 @@ async function backup(request: ApiRequest): Promise<null> {
 
 async function restore(request: ApiRequest, path: string | null): Promise<Reply<PlacedVolumeResource>> {
   if (path !== null) mustTakePaths(request.app());
-  const { api, message } = request;
+  const { api } = request;
   const ref = heldRefOf(request);
   using watch = api.openStreams.watch(request.grant('operate'));
-  message.socket.setTimeout(SILENCE_MS, () => message.socket.destroy());
-  const archive = await api.blobs
-    .write(bodyUntil(watch.signal, message).compose(limitBytes('archive', ARCHIVE_BYTES_MAX)))
-    .finally(() => message.socket.setTimeout(0));
+  const archive = await withUpload(request, watch.signal, (body) =>
+    api.blobs.write(body.compose(limitBytes('archive', ARCHIVE_BYTES_MAX))),
+  );
   try {
     watch.signal.throwIfAborted();
     await api.backups.restoreVolume(
