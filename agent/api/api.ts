@@ -32,6 +32,7 @@ import { parseParams } from '../../src/api/parse-params.ts';
 import { pageOf, parseRange } from '../../src/api/range.ts';
 import type { Rangeable } from '../../src/api/range.ts';
 import { mustHaveUpgraded } from '../../src/upgraded.ts';
+import { closeSignal } from '../lib/waiting/close-signal.ts';
 import type { Pushes } from './registry/pushes.ts';
 import type { Addons } from '../../src/interfaces/addons.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
@@ -241,6 +242,11 @@ export class ApiRequest {
   /** Like `entry`, with a permission that the caller must keep. The default app is the one in the path. */
   grant(permission: Permission, app: AppId = this.app().id): Grant {
     return grantOf(this.view(), this.caller, permission, app);
+  }
+
+  /** Aborts when the client leaves, the server closes, or one of `others` aborts. */
+  signal(...others: readonly AbortSignal[]): AbortSignal {
+    return AbortSignal.any([this.api.closing, closeSignal(this.response), ...others]);
   }
 
   /** @returns ids of the ops that hold the result */

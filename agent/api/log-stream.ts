@@ -1,5 +1,3 @@
-import type { ServerResponse } from 'node:http';
-import type { PeerId } from '../../src/ids.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import {
   cursorText,
@@ -14,36 +12,36 @@ import {
 import type { LogCursor } from '../../src/monitoring/logs/log-event.ts';
 import { TailProgress } from '../../src/monitoring/logs/tail-progress.ts';
 import { LOG_LINES_MAX } from '../../src/api/endpoints/log-sessions.ts';
+import { peerRef } from '../../src/api/peer-names.ts';
 import { withoutOutput } from './server-output.ts';
-import { closeSignal } from '../lib/waiting/close-signal.ts';
 import { reasonOf } from './open-streams.ts';
 import type { LogSession } from './log-sessions.ts';
 import { writeAll } from './write-all.ts';
+import type { Api, ApiRequest } from './api.ts';
 
 const KEEP_ALIVE_MS = 25_000;
 
 /**
  * Serves a log session as Server-Sent Events. A plain session ends after the backlog. A tail runs until the client
- * disconnects or `closing` or `ended` aborts; the reason of `ended` becomes the last line. Clients can resume with
+ * leaves, the server closes or `ended` aborts; the reason of `ended` becomes the last line. Clients can resume with
  * `Last-Event-ID`.
  */
 export async function streamLogs(
-  logs: Logs,
+  request: ApiRequest,
   session: LogSession,
-  lastEventId: string | undefined,
-  response: ServerResponse,
-  { closing, ended }: { readonly closing: AbortSignal; readonly ended: AbortSignal },
-  peerName: (peer: PeerId) => string,
+  ended: AbortSignal,
 ): Promise<void> {
-  const signal = AbortSignal.any([closing, ended, closeSignal(response)]);
+  const { api, message, response } = request;
+  const lastEventId = message.headers['last-event-id']?.toString();
+  const signal = request.signal(ended);
   response.writeHead(200, { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store' });
   // Without this, the Heroku CLI lingers for 3 s after the stream ends.
   response.write('retry: 10\n\n');
   const keepAlive = setInterval(() => response.write(': ping\n\n'), KEEP_ALIVE_MS);
   try {
     const events = session.tail
-      ? tailEvents(logs, session, lastEventId, signal)
-      : backlogEvents(logs, session, parseCursor(lastEventId), peerName);
+      ? tailEvents(api.logs, session, lastEventId, signal)
+      : backlogEvents(api, session, parseCursor(lastEventId));
     for await (const event of events) {
       if (signal.aborted) break;
       await writeAll(response, event, signal);
@@ -59,10 +57,9 @@ export async function streamLogs(
 }
 
 async function* backlogEvents(
-  logs: Logs,
+  { logs, localPeer }: Api,
   { app, lines, filter, hidesOutput }: LogSession,
   from: LogCursor | null,
-  peerName: (peer: PeerId) => string,
 ): AsyncIterable<string> {
   const recent = await logs.recent(app, lines, filter);
   let cursor = from;
@@ -71,7 +68,7 @@ async function* backlogEvents(
     cursor = laterCursor(cursor, line);
     yield lineEvent(hidesOutput ? withoutOutput(line) : line, cursorText(cursor));
   }
-  for (const peer of recent.missing) yield missingEvent(peerName(peer), nowUs());
+  for (const peer of recent.missing) yield missingEvent(peerRef(localPeer.view(), peer).name, nowUs());
 }
 
 async function* tailEvents(

@@ -1,23 +1,19 @@
 import { addAbortListener, once } from 'node:events';
-import type { ServerResponse } from 'node:http';
 import type { Readable } from 'node:stream';
-import { closeSignal } from '../lib/waiting/close-signal.ts';
 import { reasonOf } from './open-streams.ts';
 import { writeAll } from './write-all.ts';
+import type { ApiRequest } from './api.ts';
 
 // Clients time out after 60 s of silence. Like Heroku, send NUL bytes as a keepalive.
 const KEEP_ALIVE_MS = 25_000;
 
 /**
- * Streams build or release output until it ends, the client disconnects, or a signal aborts. If `ended` aborts, its
+ * Streams build or release output until it ends, the client leaves, or the server closes. If `ended` aborts, its
  * reason is appended to the output.
  */
-export async function streamOutput(
-  output: Readable,
-  response: ServerResponse,
-  { closing, ended }: { readonly closing: AbortSignal; readonly ended: AbortSignal },
-): Promise<void> {
-  const signal = AbortSignal.any([closing, ended, closeSignal(response)]);
+export async function streamOutput(request: ApiRequest, output: Readable, ended: AbortSignal): Promise<void> {
+  const { response } = request;
+  const signal = request.signal(ended);
   response.writeHead(200, { 'Content-Type': 'text/plain; charset=utf-8', 'Cache-Control': 'no-store' });
   response.flushHeaders();
   const keepAlive = setInterval(() => response.write('\0'), KEEP_ALIVE_MS);

@@ -9,7 +9,6 @@ import type { AddonResource } from '../../../src/api/addons/addon.ts';
 import type { ConnectionsResource, EndedConnectionsResource } from '../../../src/api/addons/connection.ts';
 import type { ConnectionEnding } from '../../../src/interfaces/addon-provider.ts';
 import type { Counts } from '../../../src/data/databases/data-counts.ts';
-import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { accepted, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import { download } from '../download.ts';
@@ -81,10 +80,10 @@ async function separate(request: ApiRequest): Promise<Reply<RedisResource>> {
 
 /** Requires `deploy`, like config vars: anyone who can read the add-on's URL can read its data. */
 async function dump(request: ApiRequest): Promise<null> {
-  const { api, response } = request;
+  const { api } = request;
   const addon = ownAddon(request, 'deploy');
   using watch = api.openStreams.watch(request.grant('deploy', addon.app));
-  const signal = AbortSignal.any([closeSignal(response), api.closing, watch.signal]);
+  const signal = request.signal(watch.signal);
   const chunks = await api.addons.dump(addon, signal);
   const what = { what: 'dump of an add-on', type: 'application/octet-stream' };
   await download(request, Readable.from(chunks), { ...what, ended: watch.signal });
@@ -92,16 +91,12 @@ async function dump(request: ApiRequest): Promise<null> {
 }
 
 async function counts(request: ApiRequest): Promise<Reply<Counts>> {
-  const { api, response } = request;
-  const signal = AbortSignal.any([closeSignal(response), api.closing]);
-  return ok(await api.addons.count(ownAddon(request, 'deploy'), signal));
+  return ok(await request.api.addons.count(ownAddon(request, 'deploy'), request.signal()));
 }
 
 /** Requires more than `view`, because statements hold data. */
 async function connections(request: ApiRequest): Promise<Reply<ConnectionsResource>> {
-  const { api, response } = request;
-  const signal = AbortSignal.any([closeSignal(response), api.closing]);
-  return ok(await api.addons.connections(ownAddon(request, 'operate'), signal));
+  return ok(await request.api.addons.connections(ownAddon(request, 'operate'), request.signal()));
 }
 
 async function kill(request: ApiRequest, ending: ConnectionEnding): Promise<Reply<EndedConnectionsResource>> {
@@ -117,10 +112,10 @@ async function kill(request: ApiRequest, ending: ConnectionEnding): Promise<Repl
 }
 
 async function restore(request: ApiRequest, resets: boolean): Promise<Reply<AddonResource>> {
-  const { api, response } = request;
+  const { api } = request;
   const addon = ownAddon(request, 'operate');
   using watch = api.openStreams.watch(request.grant('operate', addon.app));
-  const signal = AbortSignal.any([closeSignal(response), api.closing, watch.signal]);
+  const signal = request.signal(watch.signal);
   const load = (body: Readable): Promise<void> =>
     api.addons.restore(addon, untimed(request, body), signal, resets).finally(() => body.destroy());
   await withUpload(request, watch.signal, load, SILENCE_MS);

@@ -11,7 +11,6 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { appSetupEndpoints } from '../../../src/api/endpoints/app-setups.ts';
 import { isSetupStack, STACK_NAMES } from '../../../src/stacks.ts';
 import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/lib/names/secret-url.ts';
-import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { accepted, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import { firstStack } from '../choose-stack.ts';
@@ -106,15 +105,14 @@ async function replicate(api: Api, id: BlobId): Promise<void> {
 }
 
 async function output(request: ApiRequest): Promise<null> {
-  const { api, response } = request;
+  const { api } = request;
   const { setup, app } = mustFind(request);
   using watch = api.openStreams.watch(request.grant('view', app.id));
-  const signal = AbortSignal.any([api.closing, closeSignal(response)]);
-  const found = await api.clusterBuilds.read(setup.build, signal);
+  const found = await api.clusterBuilds.read(setup.build, request.signal());
   if (found === null) {
     throw notFound('build', 'The build for this app setup has not started yet.', 'Try again in a moment');
   }
-  await streamOutput(found, response, { closing: api.closing, ended: watch.signal });
+  await streamOutput(request, found, watch.signal);
   return null;
 }
 

@@ -13,7 +13,6 @@ import { buildsFor } from '../../../src/api/deploys/history-pages.ts';
 import { parseRange } from '../../../src/api/range.ts';
 import type { AnyBuildRequest } from '../../../src/interfaces/builds.ts';
 import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/lib/names/secret-url.ts';
-import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { created, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -99,7 +98,7 @@ export function startBuild(request: ApiRequest, wanted: AnyBuildRequest): Reply<
 
 /** Streams build output. As on Heroku, no token is required: the URL itself is the secret. */
 async function output(request: ApiRequest): Promise<null> {
-  const { api, response } = request;
+  const { api } = request;
   // Look up by id only, so that anonymous callers cannot probe for app names.
   const app = request.view().apps.get(request.param('app') as AppId);
   const asked = { app: request.param('app') as AppId, permission: 'view' } as const;
@@ -114,9 +113,8 @@ async function output(request: ApiRequest): Promise<null> {
   using watch = api.openStreams.watch(grant);
   if (watch.signal.aborted) throw reasonOf(watch.signal);
   const build = await mustFindBuild(request, app);
-  const signal = AbortSignal.any([api.closing, closeSignal(response)]);
-  const stream = await openOutput(api, app, build, signal);
-  await streamOutput(stream, response, { closing: api.closing, ended: watch.signal });
+  const stream = await openOutput(api, app, build, request.signal());
+  await streamOutput(request, stream, watch.signal);
   return null;
 }
 

@@ -1,6 +1,4 @@
 import { notFound, PlatformError } from '../../../src/errors.ts';
-import type { PeerId } from '../../../src/ids.ts';
-import { peerRef } from '../../../src/api/peer-names.ts';
 import { outputPermission } from '../server-output.ts';
 import { isoTime } from '../../../src/api/time.ts';
 import type { LogFilter } from '../../../src/monitoring/logs/line.ts';
@@ -49,8 +47,9 @@ function filterOf(source: string | undefined, process: string | undefined): LogF
   });
 }
 
-async function read({ api, params, message, response }: ApiRequest): Promise<null> {
-  const reading = api.logSessions.read(params.secret ?? '');
+async function read(request: ApiRequest): Promise<null> {
+  const { api } = request;
+  const reading = api.logSessions.read(request.param('secret'));
   if (reading === null) {
     throw notFound(
       'log_session',
@@ -58,20 +57,10 @@ async function read({ api, params, message, response }: ApiRequest): Promise<nul
       'A session expires six minutes after its last use. Request the logs again',
     );
   }
-  const lastEventId = message.headers['last-event-id'];
-  const nameOf = (peer: PeerId): string => peerRef(api.localPeer.view(), peer).name;
   using watch = api.openStreams.watch(reading.session.grant);
   try {
     if (watch.signal.aborted) throw reasonOf(watch.signal);
-    const from = typeof lastEventId === 'string' ? lastEventId : undefined;
-    await streamLogs(
-      api.logs,
-      reading.session,
-      from,
-      response,
-      { closing: api.closing, ended: watch.signal },
-      nameOf,
-    );
+    await streamLogs(request, reading.session, watch.signal);
   } finally {
     reading.release();
   }

@@ -12,7 +12,6 @@ import { parseRange } from '../../../src/api/range.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { releaseEndpoints } from '../../../src/api/endpoints/releases.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
-import { closeSignal } from '../../lib/waiting/close-signal.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -51,7 +50,7 @@ async function create(
 
 /** Streams the release command's output. As on Heroku, no token is required: the URL itself is the secret. */
 async function output(request: ApiRequest): Promise<null> {
-  const { api, response } = request;
+  const { api } = request;
   const release = request
     .view()
     .apps.get(request.param('app') as AppId)
@@ -72,9 +71,10 @@ async function output(request: ApiRequest): Promise<null> {
   }
   using watch = api.openStreams.watch(grant);
   if (watch.signal.aborted) throw reasonOf(watch.signal);
-  const signal = AbortSignal.any([api.closing, closeSignal(response)]);
-  const stream = Readable.from(api.releases.output(request.param('app') as AppId, release.id, signal));
-  await streamOutput(stream, response, { closing: api.closing, ended: watch.signal });
+  const stream = Readable.from(
+    api.releases.output(request.param('app') as AppId, release.id, request.signal()),
+  );
+  await streamOutput(request, stream, watch.signal);
   return null;
 }
 
