@@ -7,9 +7,13 @@ import type { ApiRequest } from './api.ts';
  * Rejects a forbidden address now, so that the user sees the error. Every connection checks it again. A hostname that
  * does not resolve is accepted, since it may resolve later.
  */
-export async function mustLeadOutside(request: ApiRequest, { host, port }: Place): Promise<void> {
+export async function mustLeadOutside(
+  request: ApiRequest,
+  { host, port }: Place,
+  signal?: AbortSignal,
+): Promise<void> {
   try {
-    await resolveOutside(host, port, { allowed: request.view().allowedNetworks });
+    await resolveOutside(host, port, { allowed: request.view().allowedNetworks }, signal);
   } catch (error) {
     if (error instanceof PlatformError) throw error;
     request.api.log.debug({ host, err: error }, 'cannot resolve hostname');

@@ -18,33 +18,15 @@ import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { maySee, mustOperate, nameIn, seenAddon, webUrl } from './addons.ts';
+import { maySee, mustBeAllowedAddon, nameIn, seenAddon, webUrl } from './addons.ts';
 
 export const attachmentRoutes = [
   route(attachmentEndpoints.all, (request) =>
-    list(
-      request,
-      liveApps(request.view()).flatMap((app) =>
-        attachmentsIn(app)
-          .filter((attachment) => isVisible(request, app, attachment))
-          .map((attachment) => ({ app, attachment })),
-      ),
-    ),
+    listVisible(request, liveApps(request.view()).flatMap(foundIn)),
   ),
-  route(attachmentEndpoints.list, (request) => {
-    const app = request.app();
-    return list(
-      request,
-      attachmentsIn(app).map((attachment) => ({ app, attachment })),
-    );
-  }),
+  route(attachmentEndpoints.list, (request) => list(request, foundIn(request.app()))),
   route(attachmentEndpoints.ofAddon, (request) =>
-    list(
-      request,
-      attachmentsOf(request.view(), seenAddon(request).id).filter(({ app, attachment }) =>
-        isVisible(request, app, attachment),
-      ),
-    ),
+    listVisible(request, attachmentsOf(request.view(), seenAddon(request).id)),
   ),
   route(attachmentEndpoints.create, create),
   route(attachmentEndpoints.show, (request) => ok(shown(request, found(request, null)))),
@@ -54,6 +36,15 @@ export const attachmentRoutes = [
 ];
 
 type Found = { readonly app: App; readonly attachment: Attachment };
+
+function foundIn(app: App): readonly Found[] {
+  return attachmentsIn(app).map((attachment) => ({ app, attachment }));
+}
+
+function listVisible(request: ApiRequest, all: readonly Found[]): Reply<readonly AttachmentResource[]> {
+  const visible = all.filter(({ app, attachment }) => isVisible(request, app, attachment));
+  return list(request, visible);
+}
 
 function list(request: ApiRequest, all: readonly Found[]): Reply<readonly AttachmentResource[]> {
   return request.list(
@@ -70,7 +61,7 @@ async function create(
   const app = request.appNamed(nameIn(body.app), 'operate');
   const addon = mustFindAddon(request.view(), app, nameIn(body.addon));
   if (!maySee(request, addon)) throw noAddon(nameIn(body.addon));
-  mustOperate(request, addon);
+  mustBeAllowedAddon(request, 'operate', addon);
   const id = request.freshId('attachment') as AttachmentId;
   const name = body.name ?? freeAttachmentName(app, addon.prefix, addon.service, id);
   await request.command({

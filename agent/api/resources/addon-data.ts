@@ -15,7 +15,7 @@ import { download } from '../download.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { withUpload } from '../read-upload.ts';
-import { mustAddon, seenAddon, shown } from './addons.ts';
+import { mustAddon, mustBeAllowedAddon, seenAddon, shown } from './addons.ts';
 import { inView } from './in-view.ts';
 import type { RedisResource } from '../../../src/api/addons/redis.ts';
 
@@ -141,8 +141,7 @@ export function ownAddon(
   permission: Permission,
   addon: Addon = seenAddon(request),
 ): Addon {
-  const owner = request.view().apps.get(addon.app);
-  if (owner !== undefined) request.mustBeAllowed(permission, owner);
+  mustBeAllowedAddon(request, permission, addon);
   const server = closedBy(request.view(), addon.id);
   if (server !== undefined)
     throw new PlatformError('conflict', `"${addon.name}" is closed until its recovery is finished`, {

@@ -8,7 +8,7 @@ import { ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { isProvider, mustAddon, seenAddon, shown } from './addons.ts';
+import { isProvider, mustAddon, mustBeAllowedAddon, seenAddon, shown } from './addons.ts';
 import { inView } from './in-view.ts';
 
 /** How long to wait for a provider's change to reach every app. After that, it continues in the background. */
@@ -25,8 +25,7 @@ export const partnerRoutes = [
 
 function config(request: ApiRequest): Reply<readonly AddonConfigResource[]> {
   const addon = seenAddon(request);
-  const owner = request.view().apps.get(addon.app);
-  if (!isProvider(request, addon) && owner !== undefined) request.mustBeAllowed('deploy', owner);
+  if (!isProvider(request, addon)) mustBeAllowedAddon(request, 'deploy', addon);
   return ok(configOf(request, addon));
 }
 

@@ -16,6 +16,7 @@ import { mustFindPlan } from '../../../src/api/addons/addon-service.ts';
 import { findApp } from '../../../src/api/app.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { addonEndpoints } from '../../../src/api/endpoints/addons.ts';
+import type { Permission } from '../../../src/rights.ts';
 import { logInputUrl } from '../../data/lib/log-input.ts';
 import { accepted, created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
@@ -28,20 +29,11 @@ const PROVISION_WAIT_MS = 25_000;
 const DEPROVISION_WAIT_MS = 10_000;
 
 export const addonRoutes = [
-  route(addonEndpoints.all, (request) =>
-    request.list(
-      liveAddons(request.view())
-        .filter((addon) => maySee(request, addon))
-        .map((addon) => shown(request, addon)),
-      FIELDS,
-    ),
-  ),
-  route(addonEndpoints.list, (request) =>
-    request.list(
-      addonsOf(request.app()).map((addon) => shown(request, addon)),
-      FIELDS,
-    ),
-  ),
+  route(addonEndpoints.all, (request) => {
+    const visible = liveAddons(request.view()).filter((addon) => maySee(request, addon));
+    return list(request, visible);
+  }),
+  route(addonEndpoints.list, (request) => list(request, addonsOf(request.app()))),
   route(addonEndpoints.create, create),
   route(addonEndpoints.info, (request) => ok(shown(request, refusedAddon(request) ?? addonOfApp(request)))),
   route(addonEndpoints.update, update),
@@ -51,7 +43,10 @@ export const addonRoutes = [
   route(addonEndpoints.resolve, resolve),
 ];
 
-const FIELDS = ['name', 'id', 'created_at'];
+function list(request: ApiRequest, addons: readonly Addon[]): Reply<readonly AddonResource[]> {
+  const resources = addons.map((addon) => shown(request, addon));
+  return request.list(resources, ['name', 'id', 'created_at']);
+}
 
 async function create(
   request: ApiRequest,
@@ -113,7 +108,7 @@ async function update(
   body: BodyOf<typeof addonEndpoints.update>,
 ): Promise<Reply<AddonResource>> {
   const addon = addonOfApp(request);
-  mustOperate(request, addon);
+  mustBeAllowedAddon(request, 'operate', addon);
   if (body.name != null) {
     await request.command({ type: 'addon.rename', app: addon.app, addon: addon.id, name: body.name });
   }
@@ -163,7 +158,7 @@ async function destroy(
   { force }: BodyOf<typeof addonEndpoints.destroy>,
 ): Promise<Reply<AddonResource>> {
   const addon = addonOfApp(request);
-  mustOperate(request, addon);
+  mustBeAllowedAddon(request, 'operate', addon);
   const { id, app } = addon;
   await request.command({ type: 'addon.destroy', app, addon: id, force: force === true, reason: null });
   await inView(request, DEPROVISION_WAIT_MS, () => {
@@ -186,7 +181,7 @@ function sso(
   request: ApiRequest,
 ): Reply<{ readonly method: string; readonly action: string; readonly params: null }> {
   const addon = seenAddon(request);
-  mustOperate(request, addon);
+  mustBeAllowedAddon(request, 'operate', addon);
   const url = request.api.addons.ssoUrl(addon, request.context.user);
   if (url !== null) return ok({ method: 'get', action: url, params: null });
   throw notFound('add_on', `"${addon.name}" has no dashboard.`);
@@ -215,9 +210,7 @@ function refusedAddon(request: ApiRequest): Addon | null {
 function addonOfApp(request: ApiRequest): Addon {
   const app = request.app();
   const addon = mustFindAddon(request.view(), app, request.param('addon'));
-  const isHere =
-    addon.app === app.id || [...app.attachments.values()].some((attachment) => attachment.addon === addon.id);
-  if (!isHere) throw noAddon(request.param('addon'));
+  if (!usesAddon(app, addon)) throw noAddon(request.param('addon'));
   return addon;
 }
 
@@ -234,19 +227,19 @@ export function isProvider({ caller }: ApiRequest, addon: Addon): boolean {
 }
 
 export function maySee(request: ApiRequest, addon: Addon): boolean {
-  return appsWith(request, addon).some((app) => mayView(request.caller, app));
-}
-
-function appsWith(request: ApiRequest, addon: Addon): readonly App[] {
-  return [...request.view().apps.values()].filter(
-    (app) => app.id === addon.app || [...app.attachments.values()].some((each) => each.addon === addon.id),
+  return [...request.view().apps.values()].some(
+    (app) => usesAddon(app, addon) && mayView(request.caller, app),
   );
 }
 
-/** Changing an add-on requires `operate` on the app that owns it. */
-export function mustOperate(request: ApiRequest, addon: Addon): void {
+function usesAddon(app: App, addon: Addon): boolean {
+  return app.id === addon.app || app.attachments.values().some((each) => each.addon === addon.id);
+}
+
+/** The rights to an add-on are those on the app that owns it. */
+export function mustBeAllowedAddon(request: ApiRequest, permission: Permission, addon: Addon): void {
   const owner = request.view().apps.get(addon.app);
-  if (owner !== undefined) request.mustBeAllowed('operate', owner);
+  if (owner !== undefined) request.mustBeAllowed(permission, owner);
 }
 
 export function mustAddon(request: ApiRequest, id: AddonId): Addon {

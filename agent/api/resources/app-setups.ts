@@ -1,10 +1,8 @@
-import { randomInt } from 'node:crypto';
 import { mustBeOpenToAll } from '../../../src/deploys/builds/buildpack-choice.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
-import type { AppId, BlobId, SetupId } from '../../../src/ids.ts';
+import type { AppId, SetupId } from '../../../src/ids.ts';
 import type { ReviewOf } from '../../../src/ledger/pipelines/pipeline-types.ts';
 import { mayView } from '../../../src/api/access.ts';
-import { randomAppName } from '../../../src/api/app-names.ts';
 import { appSetupResource, mustFindSetup } from '../../../src/api/pipelines/app-setup.ts';
 import type { AppSetupResource, SetUp } from '../../../src/api/pipelines/app-setup.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
@@ -12,13 +10,13 @@ import { appSetupEndpoints } from '../../../src/api/endpoints/app-setups.ts';
 import { isSetupStack, STACK_NAMES } from '../../../src/stacks.ts';
 import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/lib/names/secret-url.ts';
 import { accepted, ok } from '../api.ts';
-import type { Api, ApiRequest } from '../api.ts';
+import type { ApiRequest } from '../api.ts';
 import { firstStack } from '../choose-stack.ts';
 import type { Reply } from '../reply.ts';
 import { streamOutput } from '../output-stream.ts';
 import { route } from '../router.ts';
-import { mustNotTakeName } from './apps.ts';
-import { others } from './slugs.ts';
+import { freshAppName, mustNotTakeName } from './apps.ts';
+import { replicate } from './slugs.ts';
 
 export const appSetupRoutes = [
   route(appSetupEndpoints.create, create),
@@ -26,8 +24,6 @@ export const appSetupRoutes = [
   route(appSetupEndpoints.output, output),
 ];
 
-/** Copies of the archive on other peers, so that another peer can take over the setup. */
-const COPIES = 2;
 const REPLICATE_MS = 60_000;
 
 async function create(
@@ -70,10 +66,11 @@ export async function startSetup(
   if (asked.name !== null) mustNotTakeName(request, asked.name);
   const app = request.freshId('app') as AppId;
   const setup = request.freshId('app-setup') as SetupId;
-  const fallbackName = randomAppName([random(), random(), random()]);
+  const fallbackName = freshAppName();
   const stack = firstStack(request, asked.name ?? fallbackName, asked.stack ?? null);
   const source = await api.sources.keep(asked.source.url, asked.source.checksum ?? null);
-  await replicate(api, source);
+  // Another peer can then take over the setup.
+  await replicate(api, source, AbortSignal.timeout(REPLICATE_MS));
   const env = Object.entries(asked.env).map(
     ([key, value]) => [key, api.localPeer.seal(app, key, value)] as const,
   );
@@ -98,10 +95,6 @@ export async function startSetup(
     throw error;
   }
   return mustFindSetup(request.view(), setup, 'app_setup');
-}
-
-async function replicate(api: Api, id: BlobId): Promise<void> {
-  await api.blobs.replicate(id, others(api), COPIES, AbortSignal.timeout(REPLICATE_MS));
 }
 
 async function output(request: ApiRequest): Promise<null> {
@@ -129,5 +122,3 @@ export function present({ api, baseUrl }: ApiRequest, made: SetUp): AppSetupReso
   const output = `${baseUrl}/app-setups/${made.setup.setup}/output`;
   return appSetupResource(made, { output, web: api.webUrl(made.app) });
 }
-
-const random = (): number => randomInt(2 ** 32) / 2 ** 32;

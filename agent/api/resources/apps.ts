@@ -27,7 +27,7 @@ import { SERVER_TYPE } from '../../../src/lib/databases/servers.ts';
 const NAMES_MAX = 5;
 
 export const appRoutes = [
-  route(appEndpoints.list, list),
+  route(appEndpoints.list, listVisibleApps),
   route(appEndpoints.listOfUser, listOfUser),
   route(appEndpoints.create, createApp),
   route(appEndpoints.info, (request) => ok(presentApp(request, request.app()))),
@@ -35,7 +35,7 @@ export const appRoutes = [
   route(appEndpoints.destroy, destroyApp),
 ];
 
-function list(request: ApiRequest): Reply<readonly AppResource[]> {
+export function listVisibleApps(request: ApiRequest): Reply<readonly AppResource[]> {
   return listApps(request, request.visibleApps());
 }
 
@@ -68,7 +68,7 @@ export async function createApp(
 ): Promise<Reply<AppResource>> {
   if (name != null) mustNotTakeName(request, name);
   const app = request.freshId('app') as AppId;
-  const fallbackName = randomAppName([random(), random(), random()]);
+  const fallbackName = freshAppName();
   const ops = await request.command({
     type: 'app.create',
     app,
@@ -150,4 +150,7 @@ export function presentApp({ api, baseUrl }: ApiRequest, app: App): AppResource 
   return appResource(app, urls, teamRef(api.localPeer.view()));
 }
 
-const random = (): number => randomInt(2 ** 32) / 2 ** 32;
+export function freshAppName(): string {
+  const random = (): number => randomInt(2 ** 32) / 2 ** 32;
+  return randomAppName([random(), random(), random()]);
+}

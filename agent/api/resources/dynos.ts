@@ -49,8 +49,7 @@ async function restartDyno(request: ApiRequest): Promise<Reply<Empty>> {
   if (slot !== null) return restart(request, app, slot.type, slot.index);
   if (processTypes(app).some((type) => type === name))
     return restart(request, app, name as ProcessType, null);
-  await stopEach(request, app, findDynos(dynosOf(request, app), name), name);
-  return accepted({});
+  return stopDyno(request);
 }
 
 function restartType(request: ApiRequest): Promise<Reply<Empty>> {

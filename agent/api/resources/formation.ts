@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { PeerId, ProcessType } from '../../../src/ids.ts';
+import type { ProcessType } from '../../../src/ids.ts';
 import type { App, Pin } from '../../../src/ledger/apps/app-types.ts';
 import {
   formationResource,
@@ -18,11 +18,11 @@ import { releasePushed } from '../registry/release-pushed.ts';
 import { route } from '../router.ts';
 import { placementRules } from '../../../src/api/dynos/placement-rules.ts';
 import { mustRunImageOn } from '../../../src/deploys/images/image-hosts.ts';
-import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
 import { autosleepResource } from '../../../src/api/dynos/autosleep.ts';
 import type { AutosleepResource } from '../../../src/api/dynos/autosleep.ts';
 import { canaryResource } from '../../../src/api/deploys/traffic.ts';
 import { afterWaysChanged } from './privileges.ts';
+import { peerNamed } from './backup-schedules.ts';
 
 export const formationRoutes = [
   route(formationEndpoints.list, list),
@@ -123,10 +123,8 @@ function pin(
     request.mustBeAdmin();
   }
   request.mustHaveUpgraded(FORMAT_WITH_UPKEEP, 'singletons and pins');
-  const { localPeer } = request.api;
-  const peer = mustFindPeer(peerResources(request.view(), localPeer.peers(), localPeer.self), name)
-    .id as PeerId;
-  mustRunImageOn(request.app(), localPeer.peers(), peer, 'pin the dynos');
+  const peer = peerNamed(request, name);
+  mustRunImageOn(request.app(), request.peers(), peer, 'pin the dynos');
   return setRule(request, { type: 'formation.pin', pin: { peer, devices: [...new Set(devices)].sort() } });
 }
 

@@ -3,7 +3,6 @@ import { Readable } from 'node:stream';
 import { dequal } from 'dequal';
 import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import type { BlobId } from '../../../src/ids.ts';
 import { stacksResource, type StacksResource } from '../../../src/api/hosts/kith-stack.ts';
 import { defaultStack, runsEverywhere } from '../../../src/deploys/stack/default-stack.ts';
 import {
@@ -17,7 +16,7 @@ import {
 import type { LocalStack, StackFile } from '../../../src/interfaces/stack.ts';
 import { stackEndpoints } from '../../../src/api/endpoints/kith-stacks.ts';
 import { accepted, created, ok } from '../api.ts';
-import type { Api, ApiRequest } from '../api.ts';
+import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { readUpload } from '../read-upload.ts';
 import { route } from '../router.ts';
@@ -31,7 +30,7 @@ import {
   hasGivenUp,
   neededStack,
 } from '../../../src/deploys/stack/stack-order.ts';
-import { others } from './slugs.ts';
+import { replicate } from './slugs.ts';
 
 export const stackRoutes = [
   route(stackEndpoints.list, async (request) => ok(await resource(request))),
@@ -49,8 +48,6 @@ export const stackRoutes = [
 /** Detect the architecture from the file. */
 const ANY_ARCH = 'auto';
 const BYTES_MAX = 4 * 1024 ** 3;
-/** Number of copies on other peers. */
-const COPIES = 2;
 const REPLICATE_MS = 30 * 60_000;
 
 /** Stores an uploaded root file system (`.tar.zst`) as the stack image for its architecture. */
@@ -65,7 +62,7 @@ async function put(request: ApiRequest): Promise<Reply<StacksResource>> {
     if (!blobsInReach(api.localPeer.view()).has(id)) await api.blobs.remove(id);
     throw error;
   }
-  api.tasks.run('replicate stack', () => replicate(api, id));
+  api.tasks.run('replicate stack', () => replicate(api, id, AbortSignal.timeout(REPLICATE_MS)));
   return created(await resource(request));
 }
 
@@ -104,13 +101,6 @@ async function mustFit(stack: LocalStack, path: string, asked: string): Promise<
     'invalid_params',
     `Cannot use this file as the ${asked} stack: it is for ${found.arch}`,
   );
-}
-
-/** Copies the stack to other peers, so that it survives the loss of this one. */
-async function replicate(api: Api, id: BlobId): Promise<void> {
-  const to = others(api);
-  if (to.length === 0) return;
-  await api.blobs.replicate(id, to, COPIES, AbortSignal.timeout(REPLICATE_MS));
 }
 
 async function resource({ api: { localPeer, stack } }: ApiRequest): Promise<StacksResource> {

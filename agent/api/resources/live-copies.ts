@@ -1,6 +1,5 @@
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { volumeEndpoints } from '../../../src/api/endpoints/volumes.ts';
-import { mustFindPeer, peerResources } from '../../../src/api/hosts/peer.ts';
 import { planWishes } from '../../../src/api/survival/plan-wishes.ts';
 import {
   mustFindVolume,
@@ -10,7 +9,6 @@ import {
 } from '../../../src/api/data/volume.ts';
 import { followCommand } from '../../../src/lib/databases/servers.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import type { PeerId } from '../../../src/ids.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -18,6 +16,7 @@ import { route } from '../router.ts';
 import { serversOf } from './followers.ts';
 import { hostLosses } from '../../../src/api/survival/host-losses.ts';
 import type { HostLoss } from '../../../src/api/survival/loss-types.ts';
+import { peerNamed } from './backup-schedules.ts';
 
 export const liveCopyRoutes = [
   route(volumeEndpoints.replicate, replicate),
@@ -34,12 +33,10 @@ async function replicate(
   request: ApiRequest,
   { enabled, peer, failover }: BodyOf<typeof volumeEndpoints.replicate>,
 ): Promise<Reply<ReplicatedResource>> {
-  const { localPeer } = request.api;
-  const [view, peers] = [localPeer.view(), localPeer.peers()];
+  const [view, peers] = [request.view(), request.peers()];
   const owned = mustFind(request);
   if (owned.volume.mirror?.isOn !== true) mustNotBeServer(request, owned, enabled);
-  const host =
-    peer == null ? null : (mustFindPeer(peerResources(view, peers, localPeer.self), peer).id as PeerId);
+  const host = peer == null ? null : peerNamed(request, peer);
   const { wish, volumes } = planWishes(view, peers, owned, {
     isOn: enabled,
     peer: host,

@@ -1,4 +1,3 @@
-import { resolveOutside } from '../../../outside/resolve-outside.ts';
 import { channelName, channelResource } from '../../../src/api/monitoring/channel.ts';
 import type { ChannelResource, ChannelTestResource } from '../../../src/api/monitoring/channel.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
@@ -10,6 +9,7 @@ import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { pastSubjects } from '../../../src/monitoring/problems/alarms.ts';
+import { mustLeadOutside } from '../must-lead-outside.ts';
 
 export const notificationRoutes = [
   route(notificationEndpoints.list, (request) => ok(channelsOf(request).map((each) => shown(request, each)))),
@@ -22,11 +22,7 @@ async function create(
   request: ApiRequest,
   { url }: BodyOf<typeof notificationEndpoints.create>,
 ): Promise<Reply<ChannelResource>> {
-  const { host, port } = parseChannelUrl(url);
-  // Every delivery checks the address again. A name that does not resolve here may resolve on another host.
-  await resolveOutside(host, port, { allowed: request.view().allowedNetworks }).catch((error: unknown) => {
-    if (error instanceof PlatformError) throw error;
-  });
+  await mustLeadOutside(request, parseChannelUrl(url));
   const channel =
     channelsOf(request).find((each) => urlOf(request, each) === url)?.id ?? request.freshId('channel');
   const sealed = request.api.localPeer.seal('cluster', CHANNEL_URL_KEY, url);

@@ -1,5 +1,4 @@
 import { isIP } from 'node:net';
-import { resolveOutside } from '../../../outside/resolve-outside.ts';
 import { mustFindApp } from '../../../src/api/app.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { trafficEndpoints } from '../../../src/api/endpoints/traffic.ts';
@@ -30,6 +29,7 @@ import { route } from '../router.ts';
 import { isPortRule } from '../../../src/ledger/traffic/web-ports-of.ts';
 import { wayNotes, wayResources } from '../../../src/api/ways/way-resources.ts';
 import { openings } from '../../../src/ledger/traffic/openings.ts';
+import { mustLeadOutside } from '../must-lead-outside.ts';
 
 /** Each takes 50 ms to hash. */
 const PASSWORDS_AT_ONCE_MAX = 50;
@@ -138,13 +138,8 @@ async function storedValue(request: ApiRequest, key: string, value: string): Pro
   if (!(server instanceof URL)) return otherApp(request, key, server.app) + server.path;
   const app = appAt(request, server);
   if (app !== undefined) return otherApp(request, key, app) + server.pathname + server.search;
-  const rules = { allowed: request.view().allowedNetworks };
-  // A name that does not resolve yet is accepted. The router checks the address again for each connection.
-  await resolveOutside(server.hostname, portOf(server), rules, AbortSignal.timeout(LOOKUP_MS)).catch(
-    (error: unknown) => {
-      if (error instanceof PlatformError) throw error;
-    },
-  );
+  const place = { host: server.hostname, port: portOf(server) };
+  await mustLeadOutside(request, place, AbortSignal.timeout(LOOKUP_MS));
   return server.href;
 }
 

@@ -138,8 +138,9 @@ function sent({ baseUrl }: ApiRequest, app: App, slug: SlugRef): SlugResource {
   });
 }
 
-export async function replicate(api: Api, id: BlobId): Promise<void> {
-  await api.blobs.replicate(id, others(api), COPIES);
+/** Copies a blob to other peers, so that it survives the loss of this one. */
+export async function replicate(api: Api, id: BlobId, signal?: AbortSignal): Promise<void> {
+  await api.blobs.replicate(id, others(api), COPIES, signal);
 }
 
 export function others({ localPeer }: Api): readonly PeerId[] {

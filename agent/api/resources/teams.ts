@@ -18,7 +18,7 @@ import { ok } from '../api.ts';
 import type { ApiRequest, Handler } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
-import { createApp, destroyApp, presentApp } from './apps.ts';
+import { createApp, destroyApp, listVisibleApps, presentApp } from './apps.ts';
 import { transferApp } from './collaborators.ts';
 import { accessChange, type AccessChange } from '../../../src/api/people/pass.ts';
 import { sameUser } from '../../../src/rights.ts';
@@ -28,7 +28,7 @@ export const teamRoutes = [
   route(teamEndpoints.list, (request) => ok([show(request)])),
   route(teamEndpoints.permissions, () => ok(PERMISSION_RESOURCES)),
   route(teamEndpoints.createApp, createTeamApp),
-  route(teamEndpoints.allApps, apps),
+  route(teamEndpoints.allApps, listVisibleApps),
   route(teamEndpoints.app, (request) => ok(presentTeamApp(request))),
   route(teamEndpoints.updateApp, updateTeamApp),
   route(teamEndpoints.destroyApp, destroyApp),
@@ -36,7 +36,7 @@ export const teamRoutes = [
     teamEndpoints.info,
     ofTeam((request) => ok(show(request))),
   ),
-  route(teamEndpoints.apps, ofTeam(apps)),
+  route(teamEndpoints.apps, ofTeam(listVisibleApps)),
   route(
     teamEndpoints.features,
     ofTeam(() => ok(TEAM_FEATURES)),
@@ -72,11 +72,6 @@ function mustBeTeam(request: ApiRequest, asked: string): void {
     `Couldn't find the team "${asked}".`,
     `The only team is the cluster itself: "${name}"`,
   );
-}
-
-function apps(request: ApiRequest): Reply<readonly AppResource[]> {
-  const found = request.visibleApps().map((app) => presentApp(request, app));
-  return request.list(found, ['name', 'id', 'updated_at']);
 }
 
 async function createTeamApp(
