@@ -60,8 +60,7 @@ export class AttachSessions implements Disposable {
     clearTimeout(session.timer);
     this.#waiting.delete(secret);
     this.#attached.add(session.stream);
-    const { stream, hasTty, endsInput, ended } = session;
-    return { stream, hasTty, endsInput, ended };
+    return session;
   }
 
   [Symbol.dispose](): void {

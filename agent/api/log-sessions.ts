@@ -20,17 +20,12 @@ export type LogSession = {
 type Held = { readonly session: LogSession; readers: number; timer: NodeJS.Timeout };
 
 /** How long a log URL stays valid after its creation or last use, as on Heroku. */
-export const LOG_SESSION_KEPT_MS = 6 * 60_000;
+const KEPT_MS = 6 * 60_000;
 const SESSIONS_MAX = 1_000;
 
 /** Log sessions by the secret in their URL. */
 export class LogSessions implements Disposable {
   readonly #held = new Map<string, Held>();
-  readonly #keptMs: number;
-
-  constructor(keptMs = LOG_SESSION_KEPT_MS) {
-    this.#keptMs = keptMs;
-  }
 
   open(fields: Omit<LogSession, 'id' | 'createdAt'>): {
     readonly session: LogSession;
@@ -70,6 +65,6 @@ export class LogSessions implements Disposable {
   }
 
   #expireLater(secret: string): NodeJS.Timeout {
-    return setTimeout(() => this.#held.delete(secret), this.#keptMs);
+    return setTimeout(() => this.#held.delete(secret), KEPT_MS);
   }
 }

@@ -24,40 +24,26 @@ export type PeerSourcesParts = {
   readonly log: Logger;
 };
 
+/** @param find looks up a local archive by its secret */
+export function serveSources({ mesh }: PeerSourcesParts, find: (secret: string) => BlobId | null): void {
+  serve(mesh, sourceService, ({ secret }) => find(secret));
+}
+
 /**
- * Fetches source archives uploaded to other peers, by the secret in their URL. The URL itself may work only for the
- * client that requested it, through a tunnel or proxy.
+ * Copies a source archive that was uploaded to another peer into the local blob store, by the secret in its URL. The URL
+ * itself may work only for the client that requested it, through a tunnel or proxy.
+ * @returns null if no reachable peer has it
  */
-export class PeerSources {
-  readonly #parts: PeerSourcesParts;
-
-  /** @param find looks up a local archive by its secret */
-  constructor(parts: PeerSourcesParts, find: (secret: string) => BlobId | null) {
-    this.#parts = parts;
-    serve(parts.mesh, sourceService, ({ secret }) => find(secret));
-  }
-
-  /** Copies the archive into the local blob store. Returns null if no reachable peer has it. */
-  async fetch(secret: string): Promise<BlobId | null> {
-    const { others, blobs } = this.#parts;
-    const found = await Promise.all(others().map((peer) => this.#ask(peer, secret)));
-    const [first] = found.flat();
-    if (first === undefined) return null;
-    await blobs.fetch(first.blob, [first.peer]);
-    return first.blob;
-  }
-
-  async #ask(
-    peer: PeerId,
-    secret: string,
-  ): Promise<readonly { readonly peer: PeerId; readonly blob: BlobId }[]> {
-    const { mesh, log } = this.#parts;
-    try {
-      const blob = await askPeer(mesh, peer, sourceService, { secret }, { withinMs: ASK_MS });
-      return blob === null ? [] : [{ peer, blob }];
-    } catch (err) {
+export async function fetchSource(parts: PeerSourcesParts, secret: string): Promise<BlobId | null> {
+  const { mesh, others, blobs, log } = parts;
+  const ask = (peer: PeerId): Promise<BlobId | null> =>
+    askPeer(mesh, peer, sourceService, { secret }, { withinMs: ASK_MS }).catch((err: unknown) => {
       log.debug({ peer, err }, 'source lookup on peer failed');
-      return [];
-    }
-  }
+      return null;
+    });
+  const answers = await Promise.all(others().map(async (peer) => ({ peer, blob: await ask(peer) })));
+  const first = answers.find(({ blob }) => blob !== null);
+  if (first?.blob == null) return null;
+  await blobs.fetch(first.blob, [first.peer]);
+  return first.blob;
 }

@@ -16,7 +16,7 @@ import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LocalPeer, PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { CheckedStream, mismatch, parseChecksum } from '../lib/archives/checked-stream.ts';
 import { limitBytes } from './limit-bytes.ts';
-import { PeerSources } from './peer-sources.ts';
+import { fetchSource, serveSources } from './peer-sources.ts';
 import type { PeerSourcesParts } from './peer-sources.ts';
 
 export const SOURCE_KEPT_MS = 3_600_000;
@@ -41,7 +41,7 @@ export class Sources implements Disposable {
   readonly #localPeer: Pick<LocalPeer, 'view' | 'peers'>;
   readonly #onError: (error: unknown) => void;
   readonly #held = new Map<string, Held>();
-  readonly #elsewhere: PeerSources | null;
+  readonly #peers: PeerSourcesParts | null;
 
   constructor(
     blobs: Blobs,
@@ -52,7 +52,8 @@ export class Sources implements Disposable {
     this.#blobs = blobs;
     this.#localPeer = localPeer;
     this.#onError = onError;
-    this.#elsewhere = peers && new PeerSources(peers, (secret) => this.#blobOf(secret));
+    this.#peers = peers;
+    if (peers !== null) serveSources(peers, (secret) => this.#blobOf(secret));
   }
 
   /** Returns a secret under which one archive can be uploaded within an hour. */
@@ -123,7 +124,7 @@ export class Sources implements Disposable {
       else if (wanted === null || blob === wanted) return blob;
       else throw mismatch('source', wanted, blob);
     }
-    const found = secret === null ? null : ((await this.#elsewhere?.fetch(secret)) ?? null);
+    const found = secret === null || this.#peers === null ? null : await fetchSource(this.#peers, secret);
     if (found !== null && (wanted === null || found === wanted)) return found;
     const { id } = await this.#blobs.write(
       (await this.#fetch(url)).compose(new CheckedStream('source', wanted)),
@@ -146,7 +147,7 @@ export class Sources implements Disposable {
 
   /** Fetches an archive uploaded to another peer. The local copy is dropped after reading. */
   async #readElsewhere(secret: string | null): Promise<Readable | null> {
-    const blob = secret === null ? null : ((await this.#elsewhere?.fetch(secret)) ?? null);
+    const blob = secret === null || this.#peers === null ? null : await fetchSource(this.#peers, secret);
     if (blob === null) return null;
     const archive = createReadStream(this.#blobs.path(blob));
     return archive.once('close', () => {

@@ -115,12 +115,19 @@ async function recover(
   });
 }
 
-function backUpCluster(request: ApiRequest): Promise<null> {
+async function backUpCluster(request: ApiRequest): Promise<null> {
   const { passphrase } = parseParams(z.object({ passphrase: passphraseShape }), {
     passphrase: passphraseOf(request),
   });
   const isPartial = request.query()['partial'] === 'true';
-  return send(request, request.api.backups.backUpCluster(passphrase, isPartial));
+  const chunks = request.api.backups.backUpCluster(passphrase, isPartial);
+  using watch = request.api.openStreams.watch(request.entry());
+  await downloadOnceReadable(request, chunks, () => ({
+    what: 'backup',
+    type: 'application/octet-stream',
+    ended: watch.signal,
+  }));
+  return null;
 }
 
 async function restoreCluster(request: ApiRequest): Promise<Reply<RecoveryResource>> {
@@ -186,16 +193,6 @@ async function finishRestore(
   const notes = await api.backups.finishRestore(source);
   if (notes !== null) return ok({ notes });
   throw new PlatformError('not_found', `This host has not restored its cluster from "${source}"`);
-}
-
-async function send(request: ApiRequest, chunks: AsyncIterable<Uint8Array>): Promise<null> {
-  using watch = request.api.openStreams.watch(request.entry());
-  await downloadOnceReadable(request, chunks, () => ({
-    what: 'backup',
-    type: 'application/octet-stream',
-    ended: watch.signal,
-  }));
-  return null;
 }
 
 function passphraseOf({ message }: ApiRequest): string {

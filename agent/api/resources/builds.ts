@@ -22,6 +22,8 @@ import { streamOutput } from '../output-stream.ts';
 import { route } from '../router.ts';
 import { awaitedByBuild } from '../../../src/deploys/stack/host-runtimes.ts';
 
+type NewBuild = BodyOf<typeof buildEndpoints.create>;
+
 export const buildRoutes = [
   route(buildEndpoints.list, list),
   route(buildEndpoints.create, create),
@@ -46,7 +48,7 @@ async function list(request: ApiRequest): Promise<Reply<readonly BuildResource[]
 /** Starts a build from an uploaded source archive, or from an external URL. */
 async function create(
   request: ApiRequest,
-  { source_blob, buildpacks, ignore_layout }: BodyOf<typeof buildEndpoints.create>,
+  { source_blob, buildpacks, ignore_layout }: NewBuild,
 ): Promise<Reply<BuildResource>> {
   const { api, context } = request;
   const app = request.app();
@@ -171,13 +173,7 @@ async function mustFindBuild(request: ApiRequest, app: App): Promise<AnyBuild> {
   throw noSuchBuild(app, request.param('build'));
 }
 
-function buildpackNamed({
-  url,
-  name,
-}: {
-  url?: string | null | undefined;
-  name?: string | null | undefined;
-}): string {
+function buildpackNamed({ url, name }: NonNullable<NewBuild['buildpacks']>[number]): string {
   const given = url ?? name;
   if (given != null) return given;
   throw new PlatformError('invalid_params', 'Invalid parameter "buildpacks": each needs a url or a name');

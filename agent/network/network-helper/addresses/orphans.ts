@@ -4,6 +4,7 @@
  */
 import type { Place } from '../../../../src/place.ts';
 import { accepts } from '../../../lib/processes/accepts.ts';
+import type { Addresses } from './addresses.ts';
 
 /** The agent names the standbys once a minute. This outlasts one missed turn, and an ordinary restart. */
 const AWAY_MS = 150_000;
@@ -13,13 +14,10 @@ const CONNECT_MS = 2_000;
 /** Watches for addresses that their agent has stopped looking after. */
 export class Orphans {
   readonly #timers = new Map<string, NodeJS.Timeout>();
-  readonly #addresses: { readonly held: readonly string[]; abandon(address: string): void };
+  readonly #addresses: Pick<Addresses, 'held' | 'abandon'>;
   readonly #awayMs: number;
 
-  constructor(
-    addresses: { readonly held: readonly string[]; abandon(address: string): void },
-    awayMs = AWAY_MS,
-  ) {
+  constructor(addresses: Pick<Addresses, 'held' | 'abandon'>, awayMs = AWAY_MS) {
     this.#addresses = addresses;
     this.#awayMs = awayMs;
   }
