@@ -161,6 +161,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     fileBrowser: new AgentFileBrowser({ ...backupParts, volumeAccess: agent.volumeAccess }),
     keptData: new AgentKeptData({
       ...backupParts,
+      addons,
       dump: (source, signal) => dumpKept(localPeer, source, signal),
     }),
     images,

@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backOffMs, type BackOff } from '../../../../src/back-off.ts';
 import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
-import { agreeOnApi, reasonOf, within, type Engine } from '../../../lib/docker/engine.ts';
+import { agreeOnApi, reasonOf, within } from '../../../lib/docker/engine.ts';
 import { LABEL } from './labels.ts';
 import type { DockerParts } from './parts.ts';
 
