@@ -108,12 +108,28 @@ export class PostgresServer {
 
 /** The server's major version, or 0 on failure. The PostgreSQL tool that runs next reports the cause. */
 export async function majorAt(url: URL, signal: AbortSignal): Promise<number> {
-  const sql = `SELECT current_setting('server_version_num')::int / 10000 AS major`;
-  const found = await new PostgresServer(url.href, (same) => same, CONNECT_MS)
-    .with(signal, (client) => client.query<{ major: number }>(sql))
-    .catch(() => null);
   signal.throwIfAborted();
-  return found?.rows[0]?.major ?? 0;
+  const driver = await import('pg');
+  // Not `PostgresServer.with`: a pooler such as PgBouncer refuses its settings, or passes them on to other clients.
+  const client = new driver.Client({
+    stream: () => new AnsweringSocket(),
+    connectionString: driverAddress(url),
+    connectionTimeoutMillis: CONNECT_MS,
+    query_timeout: CONNECT_MS,
+    application_name: 'kith',
+  });
+  client.on('error', ignore);
+  try {
+    await client.connect();
+    const { rows } = await client.query<{ major: number }>(
+      `SELECT current_setting('server_version_num')::int / 10000 AS major`,
+    );
+    return rows[0]?.major ?? 0;
+  } catch {
+    return 0;
+  } finally {
+    await client.end().catch(ignore);
+  }
 }
 
 /** Whether the session with this `application_name` runs a statement, and waits for neither a lock nor its client. */
