@@ -1,4 +1,3 @@
-import { z } from 'zod';
 /*
  * restic runs on the host that has the files, and talks only to a server in the agent (rest-server.ts). The agent passes
  * each file on to a directory, another host or a bucket, in restic's own layout. So restic never sees a bucket's key,
@@ -6,8 +5,10 @@ import { z } from 'zod';
  *
  * restic's locks keep a prune away from a backup, also during a split. The ledger says which snapshots are backups.
  */
+import { z } from 'zod';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
+import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 import { resticVersion } from '../../lib/restic-version.ts';
 import { type BackupParts, isReadOnly, mustBeWritable, openPassphrase } from '../parts.ts';
 import { openFiles } from './open-files.ts';
@@ -104,7 +105,8 @@ export class Restic {
   list(args: readonly string[], onNode: (node: z.infer<typeof nodeShape>) => void): Promise<void> {
     return this.run(['ls', '--json', ...args], {
       onLine(line) {
-        const node = line.startsWith('{') ? nodeShape.safeParse(JSON.parse(line)).data : undefined;
+        // If restic is killed in the middle of a line, `run` reports why.
+        const node = nodeShape.safeParse(jsonOrNull(line)).data;
         if (node !== undefined) onNode(node);
         return true;
       },
