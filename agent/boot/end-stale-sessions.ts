@@ -1,10 +1,10 @@
 import { staleSessions } from '../../src/ledger/credentials/stale-sessions.ts';
 import type { AllServices } from './user-services.ts';
 import { sweepIssued } from '../../src/ledger/issued/decide-issued.ts';
+import { BY_KITH } from '../lib/by-kith.ts';
 
 /** Spreads the peers out, so that only a few write the same revocation. */
 const SPREAD_MS_PER_PEER = 100;
-const BY_KITH = { user: 'kith', request: null };
 
 /**
  * Ends the sessions and other passes that a split hid from a revocation or a change of password. A duty could go to an

@@ -13,6 +13,7 @@ import { hostTokenNames } from '../../src/ledger/issued/fold-issued.ts';
 import { CA_KEY_NAME } from '../../src/ledger/authorities/authority-types.ts';
 import { DEFAULT_POLICY } from '../../src/ledger/protection/policy.ts';
 import { localZone } from '../../src/dynos/schedule/local-zone.ts';
+import { BY_KITH } from '../lib/by-kith.ts';
 import type { AgentConfig } from './config/config.ts';
 
 export type Founding = { readonly safeguards: readonly Safeguard[]; readonly hasPolicy: boolean };
@@ -37,7 +38,7 @@ export async function foundCluster(
     safeguards,
     ...(hasPolicy && { policy: { ...DEFAULT_POLICY, zone: localZone() } }),
   } as const;
-  await localPeer.command(command, { user: 'kith', request: null });
+  await localPeer.command(command, BY_KITH);
 }
 
 /**
@@ -67,7 +68,7 @@ export async function ensureToken(localPeer: LocalPeer, path: string, name: stri
       role: roleOf(localPeer.view(), user) ?? 'admin',
       by: { user: 'kith', pass: null },
     },
-    { user: 'kith', request: null },
+    BY_KITH,
   );
 }
 

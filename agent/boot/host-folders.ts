@@ -9,6 +9,7 @@ import { FolderWatch } from '../dynos/folders/folder-watch.ts';
 import { startLookHelper } from '../dynos/folders/look-helper.ts';
 import { LOOK_SECONDS_MAX } from '../dynos/folders/look-script.ts';
 import { Looker } from '../dynos/folders/looker.ts';
+import { BY_KITH } from '../lib/by-kith.ts';
 import { askPeer } from '../lib/peer-service/ask.ts';
 import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
@@ -46,10 +47,7 @@ export async function openFolders(
       dataDir: await realpath(dir.path),
       report: (states) => queueMicrotask(() => loop.dispatch({ tag: 'folders', states })),
       record: async (name, place) =>
-        writer?.command(
-          { type: 'folder.set', name, host: mesh.self, place },
-          { user: 'kith', request: null },
-        ),
+        writer?.command({ type: 'folder.set', name, host: mesh.self, place }, BY_KITH),
       log: context.log.child({ component: 'folders' }),
     }),
   );

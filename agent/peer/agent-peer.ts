@@ -60,6 +60,7 @@ import { answersRoutinely } from '../../src/monitoring/notifications/senders.ts'
 import type { Examination, Focus } from '../../src/monitoring/problems/problem-types.ts';
 import { variantsOf } from '../../src/ledger/releases/variants.ts';
 import { nearApp } from '../../src/hosts/nearness/near-app.ts';
+import { BY_KITH } from '../lib/by-kith.ts';
 
 const STOP_MS = 5_000;
 /** Facts usually arrive within 0.1 s. The dyno runs even if they are lost. */
@@ -283,7 +284,7 @@ export class AgentPeer implements LocalPeer {
       process: entry.type,
       index,
     } as const;
-    await this.command(command, { user: 'kith', request: null });
+    await this.command(command, BY_KITH);
   }
 
   async invite(

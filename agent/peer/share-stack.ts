@@ -5,6 +5,7 @@ import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import { hasOnlyNewest } from '../../src/deploys/stack/default-stack.ts';
 import type { Stack } from '../../src/ledger/cluster/cluster-types.ts';
+import { BY_KITH } from '../lib/by-kith.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 
@@ -74,7 +75,7 @@ export async function publishStack(
   image: Omit<Stack, 'setAt'>,
   closing?: AbortSignal,
 ): Promise<void> {
-  await localPeer.command({ type: 'stack.set', ...image }, { user: 'kith', request: null });
+  await localPeer.command({ type: 'stack.set', ...image }, BY_KITH);
   const to = others();
   const signal = AbortSignal.any([AbortSignal.timeout(COPY_MS), closing ?? []].flat());
   if (to.length > 0) await blobs.replicate(image.blob, to, COPIES, signal);

@@ -3,9 +3,8 @@ import type { AppId } from '../../src/ids.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { RouterHandle } from '../../src/interfaces/router.ts';
 import { STOPPED_REUSE } from '../../src/ledger/traffic/stopped-reuse.ts';
+import { BY_KITH } from '../lib/by-kith.ts';
 import type { Chores } from '../lib/chores/chores.ts';
-
-const SELF = { user: 'kith', request: null } as const;
 
 type Parts = {
   readonly router: Pick<RouterHandle, 'onStrayBytes'>;
@@ -35,6 +34,6 @@ async function stopReuse({ localPeer, log }: Parts, id: AppId): Promise<void> {
   const app = localPeer.view().apps.get(id);
   const keepalive = app?.routing.get('keepalive');
   if (app === undefined || app.destroyed || keepalive === 'off' || keepalive === STOPPED_REUSE) return;
-  await localPeer.command({ type: 'routing.set', app: id, changes: { keepalive: STOPPED_REUSE } }, SELF);
+  await localPeer.command({ type: 'routing.set', app: id, changes: { keepalive: STOPPED_REUSE } }, BY_KITH);
   log.warn({ app: app.name }, 'dyno sent stray bytes; connection reuse is now off');
 }

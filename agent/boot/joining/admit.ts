@@ -9,6 +9,7 @@ import { holdingsOf } from '../../../src/ledger/author-logs.ts';
 import { opsBeyond } from '../../../src/hosts/sync/heights.ts';
 import type { DataKeys } from '../../hosts/keys/data-keys.ts';
 import { hashSecret } from '../../../src/peer/invite-token.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import type { PeerLoop } from '../../peer/peer-loop.ts';
 
 /** A larger ledger is streamed. This much arrives within the join's time limit even at 100 kbit/s. */
@@ -28,7 +29,7 @@ export async function admit(
   const { peer, invite, name } = request;
   if (localPeer.view().members.get(peer)?.state !== 'member') {
     mustHaveNeededFormat(localPeer.view(), request);
-    await localPeer.command({ type: 'member.admit', peer, invite, name }, { user: 'kith', request: null });
+    await localPeer.command({ type: 'member.admit', peer, invite, name }, BY_KITH);
   }
   const ops = await allOps(store, request.canStream === true ? GRANT_BYTES_MAX : Infinity);
   const members = localPeer

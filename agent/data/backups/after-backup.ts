@@ -2,8 +2,9 @@ import { expiredOfSchedule } from '../../../src/data/backups/retention.ts';
 import { explain } from '../../../src/errors.ts';
 import type { BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
 import { repositoryOfFile } from '../../../src/ledger/backups/snapshots.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { destroyBackup } from './backup-files.ts';
-import { type BackupParts, AS_AGENT } from './parts.ts';
+import type { BackupParts } from './parts.ts';
 import { openFiles } from './restic/open-files.ts';
 import type { Repository } from './restic/repository-files.ts';
 import { freeSpace, keepUp, removeUnrecorded, pendingNotes } from './restic/upkeep.ts';
@@ -19,7 +20,7 @@ export async function removeExpired(
   for (const run of expiredOfSchedule(localPeer.view(), schedule)) {
     const { id, file } = run;
     try {
-      if (file === null) await localPeer.command({ type: 'backup.forget', run: id }, AS_AGENT);
+      if (file === null) await localPeer.command({ type: 'backup.forget', run: id }, BY_KITH);
       else if (hasTarget || file.name === null)
         await destroyBackup(
           parts,

@@ -10,14 +10,7 @@ import { anyReply } from '../../lib/peer-service/service.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { unsealStream, damagedBackup } from './age.ts';
 import { askBackupPeer, OPEN_MS, readFromPeer } from './backup-service.ts';
-import {
-  type BackupParts,
-  type Chunks,
-  AS_AGENT,
-  backupDeadline,
-  mustBeWritable,
-  openPassphrase,
-} from './parts.ts';
+import { type BackupParts, type Chunks, backupDeadline, mustBeWritable, openPassphrase } from './parts.ts';
 import type { BackupStorage } from './storage.ts';
 import { readBlob } from './temporary-blob.ts';
 import { openStorage } from './open-storage.ts';
@@ -25,6 +18,7 @@ import { openFiles } from './restic/open-files.ts';
 import { freeSpace } from './restic/upkeep.ts';
 import { findBackupSite } from '../../../src/ledger/backups/backup-sites.ts';
 import { locationOfRun } from '../../../src/ledger/backups/describe-backup.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 
 /** A longer prune goes on without its client. */
 const PRUNE_MS = 15_000;
@@ -110,7 +104,7 @@ export async function destroyBackup(
     await removeBackupFile(parts, backup);
     await removeSnapshots(parts, backup);
   }
-  await parts.localPeer.command({ type: 'backup.forget', run: backup.run.id }, AS_AGENT);
+  await parts.localPeer.command({ type: 'backup.forget', run: backup.run.id }, BY_KITH);
   // A blob on another host is left to garbage collection.
   await parts.volumes.drop(backup.file.sha256);
   const [name, { passphrase }] = [repositoryOfFile(backup.file), backup.file];

@@ -17,14 +17,7 @@ import { blobGaps } from './cluster-archive.ts';
 import { FileWatches } from './cluster/file-watches.ts';
 import { ClusterSnapshots, type RunSchedule } from './cluster/snapshot-cluster.ts';
 import { makeBackup, type MadeBackup } from './make-backup.ts';
-import {
-  type BackupParts,
-  AS_AGENT,
-  POSTGRESQL_SERVICE,
-  isAnyHostOff,
-  isPeerAlive,
-  mustBeWritable,
-} from './parts.ts';
+import { type BackupParts, POSTGRESQL_SERVICE, isAnyHostOff, isPeerAlive, mustBeWritable } from './parts.ts';
 import { makeSnapshot } from './restic/make-snapshot.ts';
 import type { Repository } from './restic/repository-files.ts';
 import { repositoryOf } from './restic/restic-hosts.ts';
@@ -32,6 +25,7 @@ import { type BackupJob, RunningBackups } from './running-backups.ts';
 import { TargetChecks } from './target-checks.ts';
 import { mustFitArchive, mustLeaveRoom } from './target-room.ts';
 import { mayBeMigrating } from '../../../src/peer/dynos/long-starts.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 
 /** After a power cut, other hosts and mounts get this long to come up before their absence counts as a failure. */
 const STARTING_MS = 3 * 60_000;
@@ -144,7 +138,7 @@ export class BackupRunner {
       // Neither a retry nor a time that passed meanwhile may restart a cancelled backup.
       ...(job.signal.aborted && file === null && { attempts: ATTEMPTS_MAX, at: Date.now() }),
     };
-    const [op = null] = await localPeer.command({ type: 'backup.run', outcome }, AS_AGENT);
+    const [op = null] = await localPeer.command({ type: 'backup.run', outcome }, BY_KITH);
     job.finish();
     await removeExpired(parts, schedule, noTarget === null);
     // An app may be stopped until this returns. The next scheduled run prunes and checks.

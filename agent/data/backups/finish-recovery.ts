@@ -29,9 +29,10 @@ import {
   type UsedBackup,
   FROM_HISTORY,
 } from '../../../src/ledger/volumes/recovery-types.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { readUnsealed } from './backup-files.ts';
-import { AS_AGENT, type BackupParts, POSTGRESQL_SERVICE, backupDeadline, presentOf } from './parts.ts';
+import { type BackupParts, POSTGRESQL_SERVICE, backupDeadline, presentOf } from './parts.ts';
 import { usedDump } from './recover-databases.ts';
 import { spool } from './temporary-blob.ts';
 
@@ -194,7 +195,7 @@ async function record(
       copy: volume.place.copy,
       progress,
     },
-    AS_AGENT,
+    BY_KITH,
   );
 }
 

@@ -36,8 +36,6 @@ export const POSTGRESQL_SERVICE = 'kith-postgresql';
 export const BACKUP_MS = 12 * 3_600_000;
 /** The longest timer, for a peer that may run restic. Its work ends by itself when it stalls, and goes on if this wait ends. */
 export const RESTIC_MS = 2 ** 31 - 1;
-/** The author of commands that the agent issues itself. */
-export const AS_AGENT = { user: 'kith', request: null } as const;
 
 /** The ledger of a backup on disk, before the agent switches to it. */
 export type StagedLedger = {

@@ -8,7 +8,7 @@ import { type RecoveryPlan, FROM_HISTORY } from '../../../src/ledger/volumes/rec
 import { restoredNote } from '../../../src/data/backups/recovery-notes.ts';
 import { remainingWork } from '../../../src/data/backups/remaining-work.ts';
 import { readUnsealed } from './backup-files.ts';
-import { type BackupParts, AS_AGENT, isPeerAlive, presentOf, ownedVolume } from './parts.ts';
+import { type BackupParts, isPeerAlive, presentOf, ownedVolume } from './parts.ts';
 import { hostedDatabases, mustReadAnyDump, skippedDumps, usedDump } from './recover-databases.ts';
 import { finishRecovery } from './finish-recovery.ts';
 import type { SavedCopy } from '../../../src/ledger/backups/copy-types.ts';
@@ -19,6 +19,7 @@ import { VolumeAbsent } from './copies/read-copy.ts';
 import { filesOf } from './copies/unpack-copy.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { arrivalWarnings } from '../../../src/data/volumes/plan-arrival.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 
 const READY_MS = 60_000;
 
@@ -144,7 +145,7 @@ async function takeOver(
   await untilStopped(parts, lost);
   await localPeer.command(
     { type: 'volume.recover', app: app.id, volume: volume.id, from: volume.place, to, recovery },
-    AS_AGENT,
+    BY_KITH,
   );
 }
 

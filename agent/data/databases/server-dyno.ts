@@ -13,6 +13,7 @@ import {
 import { primaryDyno, serverAt } from '../../../src/lib/databases/servers.ts';
 import type { LocalPeer, OneOffRequest } from '../../../src/interfaces/local-peer.ts';
 import { shellQuote } from '../../../src/lib/text/shell-quote.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { whenDrained } from '../../lib/waiting/when-drained.ts';
 import type { Running } from './program.ts';
 
@@ -57,7 +58,7 @@ export async function startInServer(
   const command = `export PGPORT=$PORT; set -- ${words}\n${RUN}`;
   const { PGPORT: _port, ...others } = env;
   const spec = { command, env: { ...others, ...here }, tty: null };
-  return follow(await localPeer.execIn(place, spec, { user: 'kith', request: null }));
+  return follow(await localPeer.execIn(place, spec, BY_KITH));
 }
 
 /** Runs a script in a one-off dyno of a server's app. */
@@ -74,7 +75,7 @@ export async function startBesideServer(
     KITH_SCRIPT: `set -- bash -c ${shellQuote(script)}\n${RUN}`,
   };
   const oneOff = { ...request, env, command: 'bash -c "$KITH_SCRIPT"', size, attach: { tty: null } };
-  const { attach } = await localPeer.runOneOff(oneOff, { user: 'kith', request: null });
+  const { attach } = await localPeer.runOneOff(oneOff, BY_KITH);
   if (attach === null) throw new Error('An attached one-off dyno has no stream');
   return follow(attach);
 }

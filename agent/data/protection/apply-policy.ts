@@ -12,6 +12,7 @@ import { pause } from '../../lib/waiting/pause.ts';
 import { authorOf } from '../../../src/data/protection/failover-rules.ts';
 import type { Mirrors } from '../../../src/interfaces/mirrors.ts';
 import { backOffMs, NO_JITTER, type BackOff } from '../../../src/back-off.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 
 type Parts = PlannerParts & {
   readonly backups: Backups;
@@ -20,7 +21,6 @@ type Parts = PlannerParts & {
   readonly config: { readonly steadyMs: number };
 };
 
-const AS_AGENT = { user: 'kith', request: null } as const;
 /** A dyno has settled after this many times the wait of a deploy, which makes a minute. */
 const SETTLE_FACTOR = 6;
 /** Dynos and free space change without an op, so the plan is repeated: soon after news, and then more and more rarely. */
@@ -82,7 +82,7 @@ async function perform({ localPeer, backups, mirrors }: Parts, finding: Finding)
   const before = localPeer.view().backups.schedules.get(command.schedule.id);
   const schedule =
     before?.isEnded !== false ? await sparingDynos(backups, command.schedule) : command.schedule;
-  await localPeer.command({ ...command, schedule }, AS_AGENT);
+  await localPeer.command({ ...command, schedule }, BY_KITH);
   if (before !== undefined) backups.release(before);
 }
 

@@ -14,6 +14,7 @@ import {
 import { StackEngine } from '../../lib/docker/stack-engine.ts';
 import { containerSandbox, type Sandbox } from './sandbox/sandbox.ts';
 import { defaultStack, hasImage, lastStack, nextStack } from '../../../src/deploys/stack/default-stack.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { stackObstacle } from '../lib/stack-obstacle.ts';
 
 export type BuildStack = {
@@ -108,10 +109,7 @@ async function settleStack(
     `-----> Using the stack ${chosen.name}${app.stack === DEFAULT_STACK.name ? `, because ${missing}` : ''}`,
   );
   if (app.stack !== CONTAINER_STACK)
-    await localPeer.command(
-      { type: 'app.update', app: app.id, stack: chosen.name },
-      { user: 'kith', request: null },
-    );
+    await localPeer.command({ type: 'app.update', app: app.id, stack: chosen.name }, BY_KITH);
   return chosen;
 }
 

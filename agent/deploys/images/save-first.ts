@@ -21,6 +21,7 @@ import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { runningImage } from '../../../src/ledger/images/running-image.ts';
 import { findPoint, POINT_ID_CHARS, runningJob } from '../../../src/ledger/restore-points/points.ts';
 import { haveUpgraded } from '../../../src/upgraded.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import type { Pulled, PullJob } from './pull-image.ts';
 
 export type SaveParts = {
@@ -60,7 +61,7 @@ export async function saveFirst(
   if (trial !== undefined)
     await parts.localPeer.command(
       { type: 'image.trial', app: app.id, trial: { ...trial, ...saved, state: 'watching', notes: [] } },
-      { user: 'kith', request: null },
+      BY_KITH,
     );
 }
 

@@ -12,6 +12,7 @@ import {
   type LaunchWatch,
 } from '../../../src/peer/outcomes/step-launch.ts';
 import { VISITS_PER_READ } from '../../../src/peer/outcomes/visits.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import type { VisitorWatch } from './visitor-watch.ts';
 
@@ -47,7 +48,7 @@ export async function judgeLaunch(parts: Parts, duty: Duty, signal: AbortSignal)
     const { state, effects } = stepLaunch(watch, replies.splice(0), sight, performance.now());
     watch = state;
     for (const effect of effects) {
-      if (effect.type === 'release.outcome') await localPeer.command(effect, { user: 'kith', request: null });
+      if (effect.type === 'release.outcome') await localPeer.command(effect, BY_KITH);
       else void replyTo(parts, found.app.id, effect).then((reply) => replies.push(reply));
     }
     const waitMs = pauseMs(watch, signal.aborted);

@@ -24,6 +24,7 @@ import type { Release } from '../../../src/ledger/releases/release-types.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import type { OneOff, OneOffRequest, LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { DynoRuntimeEvent, FoundDyno } from '../../../src/interfaces/runtime.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { OutputLog } from '../lib/output-log.ts';
 import type { Tasks } from '../../lib/waiting/tasks.ts';
 import { EndedDynos, type Ending } from './ended-dynos.ts';
@@ -162,7 +163,7 @@ export class ReleaseRunner {
       try {
         await localPeer.command(
           { type: 'release.settle', app, release, slug, status, output, reason },
-          { user: 'kith', request: null },
+          BY_KITH,
         );
         return;
       } catch (err) {

@@ -20,6 +20,7 @@ import {
 import { NOTE_LENGTH_MAX, type Upgrade } from '../../../src/ledger/upgrades/upgrade-types.ts';
 import { type ServerApps, watchedServers } from '../../../src/api/servers/watched-servers.ts';
 import { holdsNextTurn } from '../../../src/hosts/upgrades/holds-next-turn.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
@@ -148,7 +149,7 @@ async function report(
       peer: localPeer.self,
       report: { upgrade: id, stage, note: note.slice(0, NOTE_LENGTH_MAX) },
     },
-    { user: 'kith', request: null },
+    BY_KITH,
   );
 }
 

@@ -22,6 +22,7 @@ import { RoutineDoctor } from './routine-doctor.ts';
 import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import { alarmsIn } from '../../../src/monitoring/problems/alarms.ts';
 import type { OwnSight } from '../../../src/monitoring/problems/sight.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import type { KeptChore } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import { pause } from '../../lib/waiting/pause.ts';
@@ -132,10 +133,7 @@ export class Notifier implements AsyncDisposable {
 
   async #record(record: ToldRecord): Promise<void> {
     try {
-      await this.#parts.localPeer.command(
-        { type: 'notify.told', ...record },
-        { user: 'kith', request: null },
-      );
+      await this.#parts.localPeer.command({ type: 'notify.told', ...record }, BY_KITH);
     } catch (err) {
       // The disk may be full. The next look tries again.
       this.#parts.log.debug({ err }, 'cannot record a notification');

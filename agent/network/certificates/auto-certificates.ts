@@ -31,6 +31,7 @@ import { ORDER_RETRY, failuresKnown, failureStatus, orderDueAt } from '../../../
 import { uuidOf } from '../../../src/api/ids.ts';
 import { certName } from '../../../src/api/certificates/sni-endpoint.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { ACME_KEY_NAME } from '../lib/certificates/acme-key-name.ts';
 import { certKeyName } from '../lib/certificates/cert-key-name.ts';
 import { mustBeGood } from '../lib/certificates/check-certificate.ts';
@@ -226,7 +227,7 @@ export class AutoCertificates {
   }
 
   async #command(command: Command): Promise<void> {
-    await this.#options.localPeer.command(command, { user: 'kith', request: null });
+    await this.#options.localPeer.command(command, BY_KITH);
   }
 }
 

@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { needsNewKey } from '../../../src/ledger/authorities/authority-duties.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { ACME_KEY_NAME } from '../lib/certificates/acme-key-name.ts';
 import { isFinalRefusal, withAcme } from '../lib/certificates/acme-transport.ts';
 import { freshKey } from './order-certificate.ts';
@@ -31,5 +32,5 @@ export async function replaceAccount({ localPeer, log }: Parts, signal: AbortSig
     if (!isFinalRefusal(err)) throw err;
     log.warn({ err }, 'old ACME account is unknown, already closed, or cannot be closed');
   }
-  await localPeer.command({ type: 'acme.replace', key }, { user: 'kith', request: null });
+  await localPeer.command({ type: 'acme.replace', key }, BY_KITH);
 }

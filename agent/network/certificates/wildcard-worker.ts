@@ -6,6 +6,7 @@ import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Duty } from '../../../src/ledger/duty.ts';
 import { HTTPS_KEY_NAME } from '../../../src/ledger/https/cluster-domain.ts';
 import { wildcardDuties, wildcardFailure } from '../../../src/ledger/https/https-duties.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
 import { ACME_KEY_NAME } from '../lib/certificates/acme-key-name.ts';
 import { mustBeGood } from '../lib/certificates/check-certificate.ts';
 import { sealPair } from '../lib/certificates/seal-pair.ts';
@@ -15,8 +16,6 @@ import { orderWithDns, type DnsHookParts } from './dns-hook.ts';
 import { revokeExposed } from './revoke-exposed.ts';
 
 type Parts = DnsHookParts & { readonly localPeer: Pick<LocalPeer, 'command' | 'seal'> };
-
-const AS_KITH = { user: 'kith', request: null } as const;
 
 /** Orders and renews the certificate of a public cluster domain. If two peers do so at once, the later one is kept. */
 export async function keepWildcard(parts: Parts, duty: Duty, signal: AbortSignal): Promise<void> {
@@ -56,7 +55,7 @@ async function order(parts: Parts, signal: AbortSignal): Promise<void> {
   if (!facts.names.includes(hostname))
     throw new AcmeError(`The certificate authority issued a certificate without "${hostname}"`);
   const wildcard = { name: domain.name, ask: domain.by, pair: sealPair(localPeer, chainPem, keyPem) };
-  await localPeer.command({ type: 'https.issue', wildcard }, AS_KITH);
+  await localPeer.command({ type: 'https.issue', wildcard }, BY_KITH);
   if (https.wildcard === null) return;
   const former = https.wildcard.pair;
   await revokeExposed(
@@ -70,5 +69,5 @@ async function report({ localPeer }: Parts, duty: Duty, error: Error): Promise<v
   const retryAfterMs = error instanceof AcmeError ? error.retryAfterMs : null;
   const notBefore = retryAfterMs === null ? null : Date.now() + retryAfterMs;
   const failure = { duty: duty.key, reason: reasonOf(error, new Set()), notBefore };
-  await localPeer.command({ type: 'https.fail', failure }, AS_KITH);
+  await localPeer.command({ type: 'https.fail', failure }, BY_KITH);
 }

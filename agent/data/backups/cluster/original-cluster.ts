@@ -2,8 +2,9 @@ import { peerRef } from '../../../../src/api/peer-names.ts';
 import type { PeerId } from '../../../../src/ids.ts';
 import { nextStanding } from '../../../../src/ledger/safeguards/standing.ts';
 import type { View } from '../../../../src/ledger/view.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
 import type { Chore } from '../../../lib/chores/chore-types.ts';
-import { AS_AGENT, type BackupParts } from '../parts.ts';
+import type { BackupParts } from '../parts.ts';
 import type { RestoreRecord } from './restore-record.ts';
 
 type Hosts = RestoreRecord['hosts'];
@@ -39,7 +40,7 @@ export function originalWatch(parts: BackupParts, record: RestoreRecord): Chore 
       if (standing === 'provisional' || signal.aborted || !isDue()) return;
       if (standing === 'rehearsal')
         log.warn({ peers: alive }, 'the original cluster is back, so this one is now a rehearsal');
-      await localPeer.command({ type: 'cluster.standing', standing }, AS_AGENT);
+      await localPeer.command({ type: 'cluster.standing', standing }, BY_KITH);
     },
   };
 }

@@ -2,7 +2,8 @@ import { isRepositoryInUse, nextCheck, snapshotsIn } from '../../../../src/data/
 import { explain } from '../../../../src/errors.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../../../src/ledger/backups/backup-bodies.ts';
 import { shortBackupId } from '../../../../src/ledger/backups/describe-backup.ts';
-import { type BackupParts, AS_AGENT, isReadOnly } from '../parts.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
+import { type BackupParts, isReadOnly } from '../parts.ts';
 import { openFiles } from './open-files.ts';
 import type { Repository, RepositoryFiles } from './repository-files.ts';
 import { type Restic, withRestic } from './restic.ts';
@@ -90,7 +91,7 @@ export async function keepUp(
     passed: error === null ? passed + 1 : passed,
     error,
   };
-  await localPeer.command({ type: 'restic.check', check }, AS_AGENT);
+  await localPeer.command({ type: 'restic.check', check }, BY_KITH);
 }
 
 async function prune(restic: Restic): Promise<void> {

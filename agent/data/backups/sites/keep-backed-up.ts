@@ -29,11 +29,12 @@ import {
   outlineOf,
 } from '../../../../src/data/backup-sites/office-schedule.ts';
 import { mustHaveUpgraded } from '../../../../src/upgraded.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
 import { UNTIL_STUCK } from '../../../lib/chores/chore-types.ts';
 import type { Chores } from '../../../lib/chores/chores.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import { unlessAborted } from '../../../lib/waiting/unless-aborted.ts';
-import { AS_AGENT, type BackupParts } from '../parts.ts';
+import type { BackupParts } from '../parts.ts';
 import { progressOf } from './office-backups.ts';
 import { SiteClient } from './site-client.ts';
 
@@ -126,7 +127,7 @@ class Keeper {
     const error = shortfallOf(newestOfEachCluster(knownArchives(view))[0] ?? '', order);
     if (at === undefined || error === null || view.backups.runs.some((run) => run.at === at)) return;
     const outcome = { schedule, attempts: 1, peer: localPeer.self, at, file: null, error };
-    await localPeer.command({ type: 'backup.run', outcome }, AS_AGENT);
+    await localPeer.command({ type: 'backup.run', outcome }, BY_KITH);
   }
 
   /** False if there is nothing to restore. Otherwise the agent restarts. */
@@ -217,6 +218,6 @@ class Keeper {
   }
 
   async #write(schedule: BackupSchedule): Promise<void> {
-    await this.#parts.localPeer.command({ type: 'backup.schedule', schedule }, AS_AGENT);
+    await this.#parts.localPeer.command({ type: 'backup.schedule', schedule }, BY_KITH);
   }
 }

@@ -5,10 +5,11 @@ import type { BackupFile, BackupOutcome } from '../../../../src/ledger/backups/b
 import { isSamePlace } from '../../../../src/ledger/backups/describe-backup.ts';
 import { allSnapshots } from '../../../../src/ledger/backups/snapshots.ts';
 import { decodeOp, mentions } from '../../../../src/ledger/codec.ts';
-import { type BackupParts, AS_AGENT, mustBeWritable } from '../parts.ts';
+import { type BackupParts, mustBeWritable } from '../parts.ts';
 import { SiteClient } from './site-client.ts';
 import { isRepositoryInUse, snapshotsIn } from '../../../../src/data/backups/restic-rules.ts';
 import type { View } from '../../../../src/ledger/view.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
 
 const KINDS = ['backup.run', 'restic.run'];
 const recorded = z.object({ outcome: outcomeShape });
@@ -30,7 +31,7 @@ export async function undeleteBackups(parts: BackupParts, name: string): Promise
     const needed = contentsOf(outcome.file);
     if (!needed.every((each) => present.has(each))) continue;
     if (runs.some(({ file }) => file !== null && contentsOf(file)[0] === needed[0])) continue;
-    await localPeer.command({ type: 'backup.run', outcome, serial: outcome.serial }, AS_AGENT);
+    await localPeer.command({ type: 'backup.run', outcome, serial: outcome.serial }, BY_KITH);
     backups += 1;
   }
   await removeUnfinished(site, localPeer.view(), present.difference(before));

@@ -30,10 +30,11 @@ import { olderMembers } from '../../../../src/upgraded.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 import { askBackupPeer } from '../backup-service.ts';
-import { AS_AGENT, BACKUP_MS, backupDeadline, type BackupParts, isPeerAlive } from '../parts.ts';
+import { BACKUP_MS, backupDeadline, type BackupParts, isPeerAlive } from '../parts.ts';
 import { findDamage } from './find-damage.ts';
 import { serverOf, testRestore } from './test-restore.ts';
 import { isOfficeTarget } from '../../../../src/ledger/backups/backup-sites.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
 
 /** A test starts once it was due at two looks in a row, so it never adds to the load of an install or a reboot. */
 const LOOK_MS = 5 * 60_000;
@@ -128,7 +129,7 @@ export class Proofs {
       at: Date.now(),
       misses,
     };
-    await localPeer.command({ type: 'backup.proof', proof }, AS_AGENT);
+    await localPeer.command({ type: 'backup.proof', proof }, BY_KITH);
     return proof;
   }
 

@@ -16,10 +16,10 @@ import {
   type HistoryStore,
 } from '../../../../src/ledger/wal-history/history-types.ts';
 import { dynosByApp } from '../../../../src/lib/reports/dynos-by-app.ts';
-import { AS_AGENT } from '../parts.ts';
 import { type HistoryParts, openPrimary, storeKey } from './history-parts.ts';
 import type { Stores } from './stores.ts';
 import { isExposed, mayReplace } from '../../../../src/ledger/thefts/exposed.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
 
 const ROUND_MS = 60_000;
 /** A follower has no slot, so a failover must find little WAL that is not copied yet. */
@@ -184,7 +184,7 @@ export class HistoryDuty {
       isDeepStrictEqual(structuredClone(report), structuredClone({ stores, problem }))
     )
       return;
-    await this.#parts.localPeer.command({ type: 'history.report', app: this.#server, report }, AS_AGENT);
+    await this.#parts.localPeer.command({ type: 'history.report', app: this.#server, report }, BY_KITH);
   }
 
   #history(): History {

@@ -24,6 +24,7 @@ import { blobsOfSlug } from '../../../../src/ledger/releases/blobs-of-slug.ts';
 import type { SlugRef, Variant } from '../../../../src/ledger/releases/release-types.ts';
 import { slugOn, variantKey } from '../../../../src/ledger/releases/variants.ts';
 import { visibleText } from '../../../../src/lib/text/visible-text.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
 import { whileNewest, type NewestParts } from './while-newest.ts';
 import { UNTIL_STUCK } from '../../../lib/chores/chore-types.ts';
 import type { Chores } from '../../../lib/chores/chores.ts';
@@ -53,7 +54,6 @@ const ATTEMPT_MS_MAX = 12 * 3_600_000;
 const COPIES_ELSEWHERE = 2;
 const LOGGED_LINES = 40;
 const REASON_CHARS_MAX = 500;
-const BY_KITH = { user: 'kith', request: null };
 
 /**
  * Makes the variants that fall to this host, one at a time: see `src/deploys/variants/plan-variants.ts`.

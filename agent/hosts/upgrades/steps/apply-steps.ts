@@ -2,6 +2,7 @@ import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import { localZone } from '../../../../src/dynos/schedule/local-zone.ts';
 import { endOrder, nextMove } from '../../../../src/hosts/upgrades/next-move.ts';
 import type { FoundStep } from '../../../../src/hosts/upgrades/upgrade-steps.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
 import { stepSight } from '../../../lib/step-sight.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import { catchUp, CutOff, type MajorityParts, untilRejoined } from './majority.ts';
@@ -10,7 +11,6 @@ import { PERFORMERS, type ServerParts } from './server-performers.ts';
 type Parts = ServerParts &
   MajorityParts & { readonly reconnected: Promise<void>; readonly closing: AbortSignal };
 
-const AS_AGENT = { user: 'kith', request: null } as const;
 const LOOK_MS = 2_000;
 
 /** Applies the ordered steps, one at a time. */
@@ -40,16 +40,16 @@ export async function applySteps(parts: Parts, signal: AbortSignal): Promise<voi
         await untilRejoined(parts, signal);
         break;
       case 'end':
-        await localPeer.command(endOrder(move.order, move.failure), AS_AGENT);
+        await localPeer.command(endOrder(move.order, move.failure), BY_KITH);
         continue;
       case 'write':
-        await localPeer.command(move.command, AS_AGENT);
-        await localPeer.command(endOrder(move.order, null), AS_AGENT);
+        await localPeer.command(move.command, BY_KITH);
+        await localPeer.command(endOrder(move.order, null), BY_KITH);
         break;
       case 'perform': {
         const failure = await perform(parts, move.step, signal);
         if (failure instanceof CutOff || !(await catchUp(parts))) await untilRejoined(parts, signal);
-        else await localPeer.command(endOrder(move.order, failure), AS_AGENT);
+        else await localPeer.command(endOrder(move.order, failure), BY_KITH);
       }
     }
     appliedAt = performance.now();

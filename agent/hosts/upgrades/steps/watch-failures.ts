@@ -1,6 +1,7 @@
 import type { OpId } from '../../../../src/ids.ts';
 import { lateSuccesses } from '../../../../src/hosts/upgrades/next-move.ts';
 import type { StepSight } from '../../../../src/hosts/upgrades/step-types.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
 import { stepSight } from '../../../lib/step-sight.ts';
 import { pause } from '../../../lib/waiting/pause.ts';
 import type { ServerParts } from './server-performers.ts';
@@ -20,7 +21,7 @@ export async function watchFailures(parts: ServerParts, signal: AbortSignal): Pr
     for (const end of ends) {
       const count = (before.get(end.order) ?? 0) + 1;
       looks.set(end.order, count);
-      if (count >= LOOKS_MIN) await parts.localPeer.command(end, { user: 'kith', request: null });
+      if (count >= LOOKS_MIN) await parts.localPeer.command(end, BY_KITH);
     }
   }
 }
