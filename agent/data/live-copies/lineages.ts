@@ -4,10 +4,11 @@ import type { Logger } from 'pino';
 import { z } from 'zod';
 import type { PeerId, VolumeId } from '../../../src/ids.ts';
 import { contains, extended, type Lineage } from '../../../src/data/live-copies/lineage.ts';
+import { readOrEmpty } from '../../lib/files/disk.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import type { FedFolder, LostFolders } from './lost-folders.ts';
 import { lineageShape, peerShape } from './mirror-service.ts';
-import { readSmall, writeSmall } from './small-files.ts';
+import { writeSmall } from './small-files.ts';
 
 export type LineagesParts = {
   readonly dir: string;
@@ -100,7 +101,7 @@ export class Lineages {
     const path = join(dir, `${volume}.lineage`);
     return this.#turn.run(closing, async () => {
       const cached = this.#notes.get(volume);
-      const known = cached === undefined ? parseNote(await readSmall(path)) : cached;
+      const known = cached === undefined ? parseNote(await readOrEmpty(path)) : cached;
       const note = await change(known);
       this.#notes.set(volume, note);
       if (this.#unsaved.delete(volume) || !dequal(note, known))

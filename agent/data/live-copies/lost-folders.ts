@@ -2,8 +2,8 @@ import { opendir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import type { PeerId, VolumeId } from '../../../src/ids.ts';
-import { namesOf, unlessMissing } from '../../lib/files/disk.ts';
-import { readSmall, writeSmall } from './small-files.ts';
+import { namesOf, readOrEmpty, unlessMissing } from '../../lib/files/disk.ts';
+import { writeSmall } from './small-files.ts';
 
 export type FedFolder = { readonly volume: VolumeId; readonly source: string; readonly to: PeerId };
 
@@ -34,7 +34,7 @@ export class LostFolders implements AsyncDisposable {
     for (const name of await namesOf(dir).catch(() => [])) {
       if (name.endsWith('.new')) continue;
       try {
-        const note = JSON.parse(await readSmall(join(dir, name))) as Note;
+        const note = JSON.parse(await readOrEmpty(join(dir, name))) as Note;
         this.#notes.set(name, note);
         await this.#look(note, false);
       } catch (err) {

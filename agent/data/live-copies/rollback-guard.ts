@@ -13,12 +13,13 @@ import { dequal } from 'dequal';
 import type { PeerId, VolumeId } from '../../../src/ids.ts';
 import type { MirrorEngine, MirrorFeed, MirrorPart } from '../../../src/interfaces/mirrors.ts';
 import type { Lineage } from '../../../src/data/live-copies/lineage.ts';
+import { readOrEmpty } from '../../lib/files/disk.ts';
 import { hasCode } from '../../lib/files/system-calls.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { Lineages, type LineagesParts } from './lineages.ts';
 import type { FedFolder } from './lost-folders.ts';
 import type { FeedCount } from './mirror-service.ts';
-import { readSmall, writeSmall } from './small-files.ts';
+import { writeSmall } from './small-files.ts';
 
 type Shown = FedFolder & { readonly lineage: Lineage };
 
@@ -215,7 +216,7 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
   #update(name: string, change: (count: number) => number): Promise<number> {
     const { dir, closing, log } = this.#parts;
     return this.#turn.run(closing, async () => {
-      const known = this.#counts.get(name) ?? (Number.parseInt(await readSmall(join(dir, name)), 10) || 0);
+      const known = this.#counts.get(name) ?? (Number.parseInt(await readOrEmpty(join(dir, name)), 10) || 0);
       let count = change(known);
       try {
         const [path, text] = [join(dir, name), String(count)];

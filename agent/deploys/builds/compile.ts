@@ -1,7 +1,6 @@
-import { access, chmod, chown, mkdir, writeFile } from 'node:fs/promises';
+import { chmod, chown, mkdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { readScript } from '../../../outside/read-script.ts';
-import { resolves } from '../../../outside/resolves.ts';
 import { run as runProgram, UNTIL_STUCK } from '../../../outside/run.ts';
 import { withRedisAdvice } from '../../../src/lib/databases/redis/advice.ts';
 import type { UrlRules } from '../../../src/lib/outside/url-rules.ts';
@@ -11,6 +10,7 @@ import type { Commands } from '../../../src/deploys/builds/procfile.ts';
 import { parseReleaseDefaults, type ReleaseDefaults } from '../../../src/deploys/builds/release-yaml.ts';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { shownUrl } from '../../../src/lib/names/secret-url.ts';
+import { exists } from '../../lib/files/disk.ts';
 import type { BuildpackStore } from './buildpacks/buildpack-store.ts';
 import type { Choice, Pack } from './buildpacks/choice.ts';
 import { chooseBundled } from './buildpacks/choose-bundled.ts';
@@ -320,8 +320,4 @@ function run(
     ...more,
   };
   return runInSandbox(job.sandbox, command, onLine, job.signal);
-}
-
-async function exists(path: string): Promise<boolean> {
-  return await resolves(access(path));
 }

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
-import { access, mkdir, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { replaceFile } from '../../../outside/replace.ts';
-import { resolves } from '../../../outside/resolves.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { latestPush } from '../../../src/ledger/releases/latest-push.ts';
+import { exists } from '../../lib/files/disk.ts';
 import { loadHistory, type FetchBundle, type HistoryStore } from './bundles.ts';
 import { mustGit, outputOf, type Quarantine } from './git-process.ts';
 import { staleEntries } from '../../lib/files/stale-entries.ts';
@@ -83,7 +83,7 @@ async function forgetTornRefs(repo: string): Promise<void> {
 
 /** Whether a push from a shallow clone has left commits without their parents. */
 export async function isShallow(repo: string): Promise<boolean> {
-  return resolves(access(join(repo, 'shallow')));
+  return exists(join(repo, 'shallow'));
 }
 
 /**

@@ -1,10 +1,9 @@
 /* Files beside LevelDB's that say what happened to the store. They outlast a crash during its repair. */
-import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeFolderDurably, moveDurably, replaceFile } from '../../../outside/replace.ts';
-import { resolves } from '../../../outside/resolves.ts';
 import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
 import { problem } from '../../../src/monitoring/problems/problem.ts';
+import { exists } from '../../lib/files/disk.ts';
 
 /** While this file exists, the ledger may lack ops that this host has acted on. */
 export function lossNote(dir: string): string {
@@ -49,8 +48,4 @@ export async function storeProblems(dir: string, host: string): Promise<readonly
   if (await exists(lossNote(dir))) return [problem('store_damaged', { host })];
   const path = lostFolder(dir);
   return (await exists(path)) ? [problem('store_repaired', { host, path })] : [];
-}
-
-function exists(path: string): Promise<boolean> {
-  return resolves(access(path));
 }

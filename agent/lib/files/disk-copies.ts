@@ -1,11 +1,12 @@
 /* Finds and deletes the folders that this host has set aside. Each is named by its path from `volumes/`. */
 import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { lstat, opendir, readdir, rm } from 'node:fs/promises';
+import { lstat, readdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { SERVER_KINDS } from '../../../src/lib/databases/servers.ts';
 import type { DiskCopy } from '../../../src/ledger/backups/copy-types.ts';
 import { moveDurably } from '../../../outside/replace.ts';
+import { isEmptyFolder } from './disk.ts';
 import { isNoSpace } from './no-space.ts';
 
 export type LocalCopy = Omit<DiskCopy, 'kind' | 'peer'>;
@@ -47,7 +48,7 @@ export async function localCopy(dataDir: string, folder: string): Promise<LocalC
   // The folder may have a million names, so they are not all read.
   for (const { engine } of SERVER_KINDS)
     if ((await lstat(join(path, engine)).catch(() => null)) !== null) return { ...copy, engine };
-  return { ...copy, isEmpty: await isEmpty(path).catch(() => false) };
+  return { ...copy, isEmpty: await isEmptyFolder(path).catch(() => false) };
 }
 
 export async function deleteCopy(path: string): Promise<void> {
@@ -74,9 +75,4 @@ async function foldersIn(dataDir: string, parent: string): Promise<readonly stri
 
 function namesIn(dir: string): Promise<readonly string[]> {
   return readdir(dir).catch(() => []);
-}
-
-async function isEmpty(path: string): Promise<boolean> {
-  await using dir = await opendir(path);
-  return (await dir.read()) === null;
 }

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { chmod, mkdir, readdir, rename, stat } from 'node:fs/promises';
+import { access, chmod, mkdir, opendir, readdir, readFile, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { resolves } from '../../../outside/resolves.ts';
 import { run } from '../../../outside/run.ts';
 import { mayChangeOwners } from '../processes/capabilities.ts';
 import { hasCode } from './system-calls.ts';
@@ -16,6 +17,20 @@ export async function unlessMissing<T>(work: Promise<T>): Promise<T | null> {
 
 export async function namesOf(dir: string): Promise<string[]> {
   return (await unlessMissing(readdir(dir))) ?? [];
+}
+
+/** Empty if the file is missing. Any other error is thrown. */
+export async function readOrEmpty(path: string): Promise<string> {
+  return (await unlessMissing(readFile(path, 'utf8'))) ?? '';
+}
+
+export function exists(path: string): Promise<boolean> {
+  return resolves(access(path));
+}
+
+export async function isEmptyFolder(path: string): Promise<boolean> {
+  await using folder = await opendir(path);
+  return (await folder.read()) === null;
 }
 
 export async function makeFolder(path: string): Promise<void> {

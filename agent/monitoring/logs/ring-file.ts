@@ -1,9 +1,9 @@
-import { appendFile, mkdir, readFile, rename } from 'node:fs/promises';
+import { appendFile, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LogLine } from '../../../src/monitoring/logs/line.ts';
 import { parseNumberedLine, toNumberedLine } from '../../../src/monitoring/logs/wire.ts';
 import type { AppId, PeerId } from '../../../src/ids.ts';
-import { unlessMissing } from '../../lib/files/disk.ts';
+import { readOrEmpty } from '../../lib/files/disk.ts';
 import { removeTree } from '../../lib/files/remove-tree.ts';
 import { RING_BYTES_MAX, RING_LINES, type LogRing } from './ring.ts';
 import { jsonOrNull } from '../../../src/lib/text/json-or-null.ts';
@@ -92,8 +92,4 @@ function inOrder(lines: readonly LogLine[]): readonly LogLine[] {
     last = line.seq;
     return true;
   });
-}
-
-async function readOrEmpty(path: string): Promise<string> {
-  return (await unlessMissing(readFile(path, 'utf8'))) ?? '';
 }

@@ -1,6 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { access, chown, cp, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { chown, cp, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readScript } from '../../../../outside/read-script.ts';
 import { getUrl } from '../../../../outside/get-url.ts';
@@ -16,7 +16,7 @@ import type { GitAddress } from '../../lib/git-address.ts';
 import { runInSandbox } from '../sandbox/run-in-sandbox.ts';
 import type { Sandbox } from '../sandbox/sandbox.ts';
 import { unpackSource } from '../source.ts';
-import { resolves } from '../../../../outside/resolves.ts';
+import { exists } from '../../../lib/files/disk.ts';
 
 const FETCH_MS = 2 * 60_000;
 const BYTES_MAX = 200 * 1024 * 1024;
@@ -186,6 +186,6 @@ async function fetchTar(url: string, dir: string, rules: UrlRules, signal: Abort
 async function packRoot(dir: string): Promise<string | null> {
   const names = await readdir(dir).catch(() => []);
   const only = names.length === 1 && names[0] !== undefined ? [join(dir, names[0])] : [];
-  for (const root of [dir, ...only]) if (await resolves(access(join(root, 'bin', 'compile')))) return root;
+  for (const root of [dir, ...only]) if (await exists(join(root, 'bin', 'compile'))) return root;
   return null;
 }

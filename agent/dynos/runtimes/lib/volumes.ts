@@ -1,8 +1,9 @@
-import { opendir, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { run, UNTIL_STUCK } from '../../../../outside/run.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { isPlainPath, isReservedPath } from '../../../../src/lib/limits/mount-paths.ts';
 import type { VolumeMount } from '../../../../src/interfaces/runtime.ts';
+import { isEmptyFolder } from '../../../lib/files/disk.ts';
 import { mayChangeOwners } from '../../../lib/processes/capabilities.ts';
 
 const HOME = '/app';
@@ -48,12 +49,7 @@ export async function ownVolumes(
 export async function mayTakeOver({ source, hasOtherWriters, isReadOnly }: VolumeMount): Promise<boolean> {
   if (isReadOnly === true) return false;
   if (hasOtherWriters !== true) return true;
-  return [0, process.getuid?.()].includes((await stat(source)).uid) && (await isEmpty(source));
-}
-
-export async function isEmpty(path: string): Promise<boolean> {
-  await using folder = await opendir(path);
-  return (await folder.read()) === null;
+  return [0, process.getuid?.()].includes((await stat(source)).uid) && (await isEmptyFolder(source));
 }
 
 function notGivable(path: string, owner: number, uid: number): PlatformError {

@@ -8,8 +8,9 @@ import { PlatformError } from '../../../../../src/errors.ts';
 import type { VolumeMount } from '../../../../../src/interfaces/runtime.ts';
 import { mayChangeOwners } from '../../../../lib/processes/capabilities.ts';
 import { unpackFolder } from '../../../../lib/archives/folder-tar.ts';
+import { isEmptyFolder } from '../../../../lib/files/disk.ts';
 import { Turns } from '../../freezing/turns.ts';
-import { isEmpty, mayTakeOver } from '../../lib/volumes.ts';
+import { mayTakeOver } from '../../lib/volumes.ts';
 import type { ImageFiles } from './image-files.ts';
 import { sendArchive } from './send-archive.ts';
 
@@ -39,9 +40,9 @@ async function prepare(volume: VolumeMount, image: ImageFiles, user: Owner): Pro
   }
   // A seed is complete before its first file enters the volume, so the next start can finish an interrupted move.
   const seed = `${source}.seed`;
-  if (!existsSync(seed) && (await isEmpty(source))) await copySeed(image, volume, seed);
+  if (!existsSync(seed) && (await isEmptyFolder(source))) await copySeed(image, volume, seed);
   const mayOwn = await mayTakeOver(volume);
-  if (existsSync(seed)) await (mayOwn || !(await isEmpty(seed)) ? moveSeed(seed, source) : rmdir(seed));
+  if (existsSync(seed)) await (mayOwn || !(await isEmptyFolder(seed)) ? moveSeed(seed, source) : rmdir(seed));
   const folder = await stat(source);
   if (mayWrite(user, folder) || !mayOwn) return;
   await run(
