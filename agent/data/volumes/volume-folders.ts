@@ -5,7 +5,7 @@ import { makeFolderDurably, moveDurably, syncFolder } from '../../../outside/rep
 import type { VolumeId } from '../../../src/ids.ts';
 import type { HeldCopy, TrashedCopy } from '../../../src/data/volumes/plan-volumes.ts';
 import type { ScratchFolder } from '../../../src/interfaces/volumes.ts';
-import { unlessMissing } from '../../lib/files/disk.ts';
+import { namesOf, unlessMissing } from '../../lib/files/disk.ts';
 import { FolderAges } from '../lib/folder-ages.ts';
 import { folderBytes } from '../lib/folder-size.ts';
 import { finishSwaps } from './swap-entries.ts';
@@ -202,7 +202,7 @@ export class VolumeFolders {
   /** Oldest first. */
   async #readTrash(): Promise<void> {
     const trash = join(this.#dir, '.trash');
-    this.#trashed = ((await unlessMissing(readdir(trash))) ?? []).sort().flatMap((name) => {
+    this.#trashed = (await namesOf(trash)).sort().flatMap((name) => {
       const [, volume, copy = null] = TRASHED_NAME.exec(name) ?? [];
       return volume === undefined ? [] : { volume: volume as VolumeId, copy, path: join(trash, name) };
     });

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { readAtMost } from '../../../outside/send.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { Logs } from '../../../src/interfaces/logs.ts';
@@ -48,15 +49,9 @@ export function receiveLogs({ siteLinks, logs, view }: ReceiveParts): void {
 }
 
 async function readBatch(channel: Duplex): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of channel.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > BATCH_BYTES_MAX)
-      throw new PlatformError('bad_request', 'The batch of log lines is too large');
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+  const batch = await readAtMost(channel.iterator({ destroyOnReturn: false }), BATCH_BYTES_MAX);
+  if (batch === null) throw new PlatformError('bad_request', 'The batch of log lines is too large');
+  return batch;
 }
 
 /**

@@ -4,10 +4,10 @@
  *
  * Every process closes its ports when it sees the table. Only the primary opens them, and passes them to its workers.
  */
-import type { AddressInfo, Server } from 'node:net';
+import type { Server } from 'node:net';
 import type { WebPortReport } from '../../../../src/interfaces/router.ts';
 import type { RouteTable } from '../../../../src/network/routing/table.ts';
-import { BACKLOG } from '../io/listen.ts';
+import { BACKLOG, portOf } from '../io/listen.ts';
 
 const RETRY_MS = 5_000;
 
@@ -46,7 +46,7 @@ export class AppListeners {
 
   get report(): WebPortReport {
     return {
-      listening: this.listening.map(([, server]) => (server.address() as AddressInfo).port),
+      listening: this.listening.map(([, server]) => portOf(server)),
       failed: [...this.#failures].map(([name, code]) => ({ port: this.#portOf(name) ?? 0, code })),
     };
   }

@@ -1,6 +1,6 @@
-import { lstat, readdir } from 'node:fs/promises';
+import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { unlessMissing } from '../../../../lib/files/disk.ts';
+import { namesOf, unlessMissing } from '../../../../lib/files/disk.ts';
 import type { RedisAdmin } from '../redis-server.ts';
 import type { ServerState } from './server-state.ts';
 
@@ -56,7 +56,7 @@ export class FileWatch {
 }
 
 async function hasFiles(dir: string, bytes: number): Promise<boolean> {
-  const names = ((await unlessMissing(readdir(dir))) ?? []).filter((name) => name !== MANIFEST);
+  const names = (await namesOf(dir)).filter((name) => name !== MANIFEST);
   // Sizes alone would miss an empty file, and Redis does not count its first base.
   if (!['.base.', '.incr.'].every((kind) => names.some((name) => name.includes(kind)))) return false;
   const [manifest, ...sizes] = await Promise.all([MANIFEST, ...names].map((name) => sizeOf(join(dir, name))));
