@@ -36,19 +36,14 @@ export default defineCommand({
       'Moving all dynos elsewhere',
       async (update) => {
         if (isDrained(first)) return first;
-        return poll(
-          async () => {
-            const peer = await api.get(path);
-            update(`${leftToMove(peer)} left`);
-            return isDrained(peer) ? peer : null;
-          },
-          {
-            everyMs: world.pollMs,
-            withinMs: seconds * 1_000,
-            lateMessage: `${first.name} still runs dynos after ${flags.timeout ?? '10m'}. Draining continues in the background`,
-            hint: 'Run `kith peers` to check that other peers have capacity',
-          },
-        );
+        return poll(() => api.get(path), {
+          onLook: (peer) => update(`${leftToMove(peer)} left`),
+          until: (peer) => isDrained(peer),
+          everyMs: world.pollMs,
+          withinMs: seconds * 1_000,
+          lateMessage: `${first.name} still runs dynos after ${flags.timeout ?? '10m'}. Draining continues in the background`,
+          hint: 'Run `kith peers` to check that other peers have capacity',
+        });
       },
       (peer) => `done, ${describeDrained(peer)}`,
     );

@@ -67,18 +67,13 @@ function follow(
   promotion: string,
 ): Promise<readonly PromotionTargetResource[]> {
   return screen.progress('Waiting for the releases', () =>
-    poll(
-      async () => {
-        const targets = await api.get(`/pipeline-promotions/${promotion}/promotion-targets`);
-        return targets.some((target) => statusOf(target) === 'pending') ? null : targets;
-      },
-      {
-        everyMs: world.pollMs,
-        withinMs: WITHIN_MS,
-        lateMessage: "Timed out waiting for the promotion's releases",
-        hint: 'Check `kith releases --app APP` for each app',
-      },
-    ),
+    poll(() => api.get(`/pipeline-promotions/${promotion}/promotion-targets`), {
+      until: (targets) => targets.every((target) => statusOf(target) !== 'pending'),
+      everyMs: world.pollMs,
+      withinMs: WITHIN_MS,
+      lateMessage: "Timed out waiting for the promotion's releases",
+      hint: 'Check `kith releases --app APP` for each app',
+    }),
   );
 }
 

@@ -45,18 +45,13 @@ async function separate(
   { id, name }: AddonResource,
 ): Promise<RedisResource> {
   await api.post(`/kith/addons/${id}/actions/separate`);
-  const redis = await poll(
-    async () => {
-      const now = await api.get(`/kith/addons/${id}/redis`);
-      return now.state === 'changing' ? null : now;
-    },
-    {
-      everyMs: world.pollMs,
-      withinMs: WAIT_MS,
-      lateMessage: `"${name}" has not moved after an hour. Kith continues in the background`,
-      hint: 'See `kith doctor`',
-    },
-  );
+  const redis = await poll(() => api.get(`/kith/addons/${id}/redis`), {
+    until: ({ state }) => state !== 'changing',
+    everyMs: world.pollMs,
+    withinMs: WAIT_MS,
+    lateMessage: `"${name}" has not moved after an hour. Kith continues in the background`,
+    hint: 'See `kith doctor`',
+  });
   if (redis.state === 'separate') return redis;
   throw new CliError(`Could not move "${name}". It stays on "${redis.server}" with all its data`, {
     hint: 'See `kith doctor` for the cause',

@@ -15,19 +15,14 @@ export default defineCommand({
     const done = await screen.progress(
       `Deploying ${asked.branch ?? 'the default branch'} to ${screen.app(await context.app())}`,
       (update) =>
-        poll(
-          async () => {
-            const now = await api.get(path);
-            update(now.outcome?.state === 'pending' ? 'starting' : now.status);
-            return now.status === 'waiting' || now.status === 'building' ? null : now;
-          },
-          {
-            everyMs: world.pollMs,
-            withinMs: DEPLOY_MS,
-            lateMessage: 'Timed out waiting for the deploy',
-            hint: 'Check progress with `kith repo -a APP`',
-          },
-        ),
+        poll(() => api.get(path), {
+          onLook: ({ outcome, status }) => update(outcome?.state === 'pending' ? 'starting' : status),
+          until: ({ status }) => status !== 'waiting' && status !== 'building',
+          everyMs: world.pollMs,
+          withinMs: DEPLOY_MS,
+          lateMessage: 'Timed out waiting for the deploy',
+          hint: 'Check progress with `kith repo -a APP`',
+        }),
       describeStatus,
     );
     if (screen.isJson) screen.json(done);

@@ -1,23 +1,32 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CliError } from '../line/cli-error.ts';
 
+type Polling<T> = {
+  /** Sees each value, to show the progress. */
+  readonly onLook?: (found: T) => void;
+  /** The default accepts any value. */
+  readonly until?: (found: T) => boolean;
+  readonly everyMs: number;
+  readonly withinMs: number;
+  readonly lateMessage: string;
+  readonly hint?: string;
+};
+
 /**
- * Calls `look` until it returns a non-null value, and returns that value.
+ * Calls `look` until it returns a non-null value that `until` accepts, and returns that value.
  * @throws CliError after `withinMs`
  */
 export async function poll<T>(
   look: () => Promise<T | null>,
-  {
-    everyMs,
-    withinMs,
-    lateMessage,
-    hint,
-  }: { everyMs: number; withinMs: number; lateMessage: string; hint?: string },
+  { onLook, until = () => true, everyMs, withinMs, lateMessage, hint }: Polling<T>,
 ): Promise<T> {
   const deadline = performance.now() + withinMs;
   for (;;) {
     const found = await look();
-    if (found !== null) return found;
+    if (found !== null) {
+      onLook?.(found);
+      if (until(found)) return found;
+    }
     if (performance.now() > deadline) throw new CliError(lateMessage, { hint });
     await sleep(everyMs);
   }

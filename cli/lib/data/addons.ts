@@ -69,16 +69,11 @@ export function formatPrice(cents: number): string {
 
 /** Waits until provisioning succeeds or fails. */
 export function untilProvisioned(api: Client, world: World, addon: AddonResource): Promise<AddonResource> {
-  return poll(
-    async () => {
-      const now = await api.get(addonPath(addon));
-      return now.state === 'provisioning' ? null : now;
-    },
-    {
-      everyMs: world.pollMs,
-      withinMs: WAIT_MS,
-      lateMessage: `"${addon.name}" is not provisioned after an hour`,
-      hint: 'The provider is still working on it. Check `kith addons:info ADDON`',
-    },
-  );
+  return poll(() => api.get(addonPath(addon)), {
+    until: ({ state }) => state !== 'provisioning',
+    everyMs: world.pollMs,
+    withinMs: WAIT_MS,
+    lateMessage: `"${addon.name}" is not provisioned after an hour`,
+    hint: 'The provider is still working on it. Check `kith addons:info ADDON`',
+  });
 }

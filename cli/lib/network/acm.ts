@@ -28,13 +28,9 @@ export async function acmDomains(api: Client, appPath: AppPath): Promise<readonl
 
 /** Waits until no certificate order is pending or in progress. */
 export function untilOrdered(api: Client, appPath: AppPath): Promise<readonly DomainResource[]> {
-  const look = async (): Promise<readonly DomainResource[] | null> => {
-    const domains = await acmDomains(api, appPath);
-    return domains.some(({ acm_status: status }) => status === 'pending' || status === 'in-progress')
-      ? null
-      : domains;
-  };
-  return poll(look, {
+  return poll(() => acmDomains(api, appPath), {
+    until: (domains) =>
+      domains.every(({ acm_status: status }) => status !== 'pending' && status !== 'in-progress'),
     everyMs: LOOK_MS,
     withinMs: WAIT_MS,
     lateMessage: 'Some domains still have no certificate after ten minutes',

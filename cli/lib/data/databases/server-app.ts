@@ -87,18 +87,17 @@ export class ServerApp {
 
   async up(withinMs = UP_MS): Promise<void> {
     const { screen, world } = this.#context;
-    const lateMessage = `Timed out waiting for the server "${this.name}" to start`;
     await screen.progress(
       `Waiting for ${screen.app(this.name)}`,
       (update) =>
-        poll(
-          async () => {
-            const progress = await this.take(['up']);
-            update(progress.waiting ?? '');
-            return progress.waiting === null ? progress : null;
-          },
-          { everyMs: world.pollMs, withinMs, lateMessage, hint: startHint(this.name) },
-        ),
+        poll(() => this.take(['up']), {
+          onLook: ({ waiting }) => update(waiting ?? ''),
+          until: ({ waiting }) => waiting === null,
+          everyMs: world.pollMs,
+          withinMs,
+          lateMessage: `Timed out waiting for the server "${this.name}" to start`,
+          hint: startHint(this.name),
+        }),
       ({ peer }) => `up, ${SERVER_TYPE}.1 on ${peer}`,
     );
   }

@@ -43,19 +43,16 @@ export function followCommand(engine: Engine): Command {
       const label = `${off ? 'Removing the follower of' : 'Building a follower for'} ${screen.app(app.name)}`;
       const done = await screen.progress(label, async (update) => {
         await api.put(providerPath(server, 'follower'), { enabled: !off, peer }, { timeoutMs: UPDATE_MS });
-        return poll(
-          async () => {
-            const status = await api.get(providerPath(server, 'status'));
-            if (status.follower !== null) update(describeFollower(status.follower, formatBytes));
-            return (off ? status.follower === null : isFollowed(status, peer)) ? status : null;
+        return poll(() => api.get(providerPath(server, 'status')), {
+          onLook: ({ follower }) => {
+            if (follower !== null) update(describeFollower(follower, formatBytes));
           },
-          {
-            everyMs: world.pollMs,
-            withinMs: seconds * 1_000,
-            lateMessage: `The follower is not ${off ? 'removed' : 'in sync'} after ${timeout}. Kith continues in the background`,
-            hint: `See \`kith ${topic}:info -a ${app.name}\``,
-          },
-        );
+          until: (status) => (off ? status.follower === null : isFollowed(status, peer)),
+          everyMs: world.pollMs,
+          withinMs: seconds * 1_000,
+          lateMessage: `The follower is not ${off ? 'removed' : 'in sync'} after ${timeout}. Kith continues in the background`,
+          hint: `See \`kith ${topic}:info -a ${app.name}\``,
+        });
       });
       showStatus(screen, done);
     },
