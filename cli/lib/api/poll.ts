@@ -1,11 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CliError } from '../line/cli-error.ts';
 
-type Polling<T> = {
+type Polling<T> = PollLimits & {
   /** Sees each value, to show the progress. */
   readonly onLook?: (found: T) => void;
   /** The default accepts any value. */
   readonly until?: (found: T) => boolean;
+};
+
+export type PollLimits = {
   readonly everyMs: number;
   readonly withinMs: number;
   readonly lateMessage: string;

@@ -17,7 +17,7 @@ import { foreignApps } from '../../foreign-apps.ts';
 import type { Context } from '../../line/context.ts';
 import { newestReleases } from '../../deploys/releases.ts';
 import { volumesPath } from '../volumes.ts';
-import { ServerBuild } from './server-build.ts';
+import { buildServer, hasCurrentScripts } from './server-build.ts';
 
 const RELEASES = 10;
 
@@ -30,7 +30,6 @@ export function olderAgentSite(
 ): SetupSite {
   const { api } = context;
   const path = `/apps/${encodeURIComponent(app)}` as const;
-  const build = new ServerBuild(context, app, kind.engine);
   const mount = { type: SERVER_TYPE, path: SERVER_VOLUME.path };
   const actions: SetupActions = {
     create: () => api.post('/apps', { name: app }),
@@ -42,7 +41,7 @@ export function olderAgentSite(
     volume: () => api.post(volumesPath(app), { name: SERVER_VOLUME.name, peer }),
     mount: () => api.patch(volumesPath(app, SERVER_VOLUME.name), { mount }),
     stack: () => api.patch(path, { build_stack: stack }),
-    deploy: () => build.run(),
+    deploy: () => buildServer(context, app, kind.engine),
     port: () => api.post(`/kith${path}/ports`, { type: SERVER_TYPE }),
     // These agents have no followers.
     follower: async () => {},
@@ -53,14 +52,14 @@ export function olderAgentSite(
   return {
     look: async () => ({
       inUse,
-      app: isSet && inUse?.app !== app ? null : await readApp(context, path, build),
+      app: isSet && inUse?.app !== app ? null : await readApp(context, path, kind),
     }),
     take: (step) => actions[step](),
     setServer: (server) => api.patch(`/kith/providers/${kind.provider}`, { settings: { server } }),
   };
 }
 
-async function readApp({ api }: Context, path: AppPath, build: ServerBuild): Promise<ServerAppState | null> {
+async function readApp({ api }: Context, path: AppPath, kind: ServerKind): Promise<ServerAppState | null> {
   const app = await orAbsent(api.get(path));
   if (app === null) return null;
   const members = await api.get(await teamPath(api, '/members'));
@@ -83,7 +82,7 @@ async function readApp({ api }: Context, path: AppPath, build: ServerBuild): Pro
     volume: volume === undefined ? null : { ...volume, isLost: volume.state === 'lost' },
     follower: 'off',
     stack: app.build_stack.name,
-    hasCurrentScripts: await build.isLatest(),
+    hasCurrentScripts: await hasCurrentScripts(api, path, kind.engine),
     port: (await ofServer(api.get(`/kith${path}/ports`)))[0]?.number ?? null,
     formation: (await ofServer(api.get(`${path}/formation`)))[0] ?? null,
     primary: dynos.findLast(({ name }) => name === `${SERVER_TYPE}.1`)?.state ?? 'not running',

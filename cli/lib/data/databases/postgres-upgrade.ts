@@ -11,7 +11,7 @@ import { shellQuote } from '../../print/quote.ts';
 import { captureOutput, type Captured } from '../../dynos/run/run-attached.ts';
 import { volumesPath } from '../volumes.ts';
 import type { ServerApp } from './server-app.ts';
-import { ServerBuild } from './server-build.ts';
+import { untilBuildsEnd } from './server-build.ts';
 
 /** Prints the data's major version. Fails if the stack has a different one. */
 const MAJOR =
@@ -39,7 +39,7 @@ export class PostgresUpgrade {
 
   /** Waits for an upgrade in progress. Returns the server's major version, or null if it still needs the upgrade. */
   async upgradedMajor(): Promise<string | null> {
-    await new ServerBuild(this.#context, this.#app, 'postgresql').untilIdle();
+    await untilBuildsEnd(this.#context, this.#app);
     await this.#server.up(RECOVERY_TIMEOUT_MS);
     const { stack } = await this.#context.api.get(this.#path);
     if (stack.name !== this.#stack.name) return null;
