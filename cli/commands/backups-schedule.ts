@@ -104,6 +104,6 @@ async function subjectOf(
     throw new UsageError(
       `Expected "cluster", "database [NAME]" or "volume NAME", got "${[type, name].join(' ').trim()}"`,
     );
-  const addon = await findDatabase(context.api, POSTGRESQL, name, () => context.app());
+  const addon = await findDatabase(context, POSTGRESQL, name);
   return { type, app: addon.app.name, name: addon.id };
 }

@@ -19,7 +19,7 @@ export default defineCommand({
   examples: ['kith pg:backups:download -a blog -o monday.dump'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
-    const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
+    const addon = await findDatabase(context, POSTGRESQL, args.addon);
     const name = context.site === null ? addon.name : dumpNameAtSite(addon, args.addon);
     const target = resolve(world.cwd, flags.output ?? `${basename(name)}.dump`);
     if ((await lstat(target).catch(() => null)) !== null) {

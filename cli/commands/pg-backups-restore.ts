@@ -37,7 +37,7 @@ export default defineCommand({
     // Without a reset, the status is that of other restores that the peer rejects.
     if ('size' in found && (flags.reset || found.isFile()))
       await mustHaveFormat(path, args.file, 'custom', flags.reset ? 1 : 2);
-    const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
+    const addon = await findDatabase(context, POSTGRESQL, args.addon);
     const loss = flags.reset ? 'drops everything' : 'overwrites the data';
     await confirm(world, [addon.app.name, addon.name], flags.confirm, `This ${loss} in ${addon.name}`);
     const into = { app: addon.app.id, name: addon.id };

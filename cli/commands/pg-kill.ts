@@ -18,7 +18,7 @@ export default defineCommand({
     const { api, screen, args, flags } = context;
     if (!/^\d{1,9}$/.test(args.pid)) throw new UsageError(`Expected a process id, got "${args.pid}"`);
     const pid = Number(args.pid);
-    const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
+    const addon = await findDatabase(context, POSTGRESQL, args.addon);
     await screen.finalStep(
       `${flags.force ? 'Closing' : 'Cancelling the statement of'} connection ${pid}`,
       () => api.post(`/kith/addons/${addon.id}/actions/kill`, { pid, force: flags.force }),

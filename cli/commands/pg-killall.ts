@@ -8,7 +8,7 @@ export default defineCommand({
     'Open transactions are rolled back, and a running dump or restore of this add-on fails. Other add-ons keep their connections.',
   async run(context) {
     const { api, screen, args } = context;
-    const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
+    const addon = await findDatabase(context, POSTGRESQL, args.addon);
     await screen.finalStep(`Closing all connections of ${screen.paintErr.cyan(addon.name)}`, () =>
       api.post(`/kith/addons/${addon.id}/actions/killall`),
     );

@@ -7,7 +7,7 @@ export default defineCommand({
   details: 'Idle connections come last. This also works while the app uses all connections of its plan.',
   async run(context) {
     const { api, screen, args } = context;
-    const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
+    const addon = await findDatabase(context, POSTGRESQL, args.addon);
     const found = await api.get(`/kith/addons/${addon.id}/connections`);
     if (screen.isJson) return screen.json(found);
     const { connections, limit } = found;

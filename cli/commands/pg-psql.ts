@@ -32,7 +32,7 @@ export default defineCommand({
   async run(context) {
     const { api, args } = context;
     const { command, file } = context.flags;
-    const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
+    const addon = await findDatabase(context, POSTGRESQL, args.addon);
     const url = await addressOf(api, addon, POSTGRESQL);
     const client = {
       addon: addon.id,

@@ -29,7 +29,7 @@ export default defineCommand({
     if (isInPlace && flags.as !== undefined) throw new UsageError('Use either --as or --in-place');
     if (!isInPlace && flags.confirm !== undefined)
       throw new UsageError('--confirm applies only to --in-place');
-    const addon = await findDatabase(api, POSTGRESQL, args.addon, () => context.app());
+    const addon = await findDatabase(context, POSTGRESQL, args.addon);
     const app = addon.app.name;
     const asked = { addon: addon.id, to: flags.to, zone: localZone(), now: Date.now };
     const { checked, loadInto } = await prepareRollback(api, asked, { timeoutMs: DUMP_MS });

@@ -15,7 +15,7 @@ export default defineCommand({
   examples: ['kith redis:cli -a blog', 'kith redis:cli -a blog REDIS GET visits'],
   async run(context) {
     const { api, args } = context;
-    const addon = await findDatabase(api, REDIS, args.addon, () => context.app());
+    const addon = await findDatabase(context, REDIS, args.addon);
     const url = await addressOf(api, addon, REDIS);
     const words = [
       '-h',

@@ -13,7 +13,7 @@ export default defineCommand({
   async run(context) {
     const { api, screen, args } = context;
     const { policy } = context.flags;
-    const { id, name } = await findDatabase(api, REDIS, args.addon, () => context.app());
+    const { id, name } = await findDatabase(context, REDIS, args.addon);
     const path = `/kith/addons/${id}/redis` as const;
     const redis = await (policy === undefined
       ? api.get(path)

@@ -25,7 +25,7 @@ export default defineCommand({
             ({ addon_service: service, state }) => service.name === REDIS.service && state === 'provisioned',
           )
           .sort((a, b) => b.created_at.localeCompare(a.created_at))
-      : [await findDatabase(api, REDIS, args.addon, () => context.app())];
+      : [await findDatabase(context, REDIS, args.addon)];
     const results = [];
     for (const addon of addons) {
       const redis = await screen.progress(

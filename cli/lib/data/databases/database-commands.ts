@@ -23,7 +23,7 @@ export function infoCommand(kind: typeof POSTGRESQL): Command {
         (server) => server.app.name === app && ENGINE_NAMES[server.engine].provider === kind.service,
       );
       if (own !== undefined) return showStatus(screen, own);
-      const addon = await findDatabase(api, kind, args.addon, () => context.app());
+      const addon = await findDatabase(context, kind, args.addon);
       const server = await orAbsent(api.get(`/kith/addons/${addon.id}/server`));
       if (screen.isJson) return screen.json({ ...addon, server });
       const url = await addressOf(api, addon, kind);
@@ -57,7 +57,7 @@ export function rotateCommand(kind: typeof POSTGRESQL): Command {
       'Each attached app gets a release with the new credentials. The old ones keep working until no dyno uses them, for at most 30 minutes.',
     async run(context) {
       const { api, screen, args } = context;
-      const addon = await findDatabase(api, kind, args.addon, () => context.app());
+      const addon = await findDatabase(context, kind, args.addon);
       await screen.finalStep(`Rotating the credentials of ${screen.paintErr.cyan(addon.name)}`, () =>
         api.post(`/kith/addons/${addon.id}/actions/rotate`),
       );

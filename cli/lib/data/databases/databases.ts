@@ -2,6 +2,7 @@ import type { AddonResource } from '../../../../src/api/addons/addon.ts';
 import { CliError, UsageError } from '../../line/cli-error.ts';
 import type { Client } from '../../api/client.ts';
 import { findAddon } from '../addons.ts';
+import type { Context } from '../../line/context.ts';
 
 type Kind = { readonly service: string; readonly configVar: string };
 export const POSTGRESQL: Kind = { service: 'kith-postgresql', configVar: 'DATABASE_URL' };
@@ -12,12 +13,12 @@ export const DUMP_MS = 6 * 3_600_000;
 
 /** The named add-on, or the app's only add-on of this service if no name is given. */
 export async function findDatabase(
-  api: Client,
+  context: Pick<Context, 'api' | 'app'>,
   { service }: Kind,
   name: string | undefined,
-  app: () => Promise<string>,
 ): Promise<AddonResource> {
-  const owner = await app();
+  const { api } = context;
+  const owner = await context.app();
   if (name !== undefined) return mustBeOf(service, await findAddon(api, name, owner));
   const all = await api.get(`/apps/${encodeURIComponent(owner)}/addons`);
   const [only, ...others] = all.filter((addon) => addon.addon_service.name === service);

@@ -17,7 +17,7 @@ export async function openKept(
       hint: `Its files are in ${copy.path} on "${copy.peer.name}"`,
     });
   const [kind, client] = copy.engine === 'redis' ? [REDIS, 'redis:cli'] : [POSTGRESQL, 'pg:psql'];
-  const addon = await findDatabase(api, kind, database, () => context.app());
+  const addon = await findDatabase(context, kind, database);
   const { id, name, app } = await createBeside(context, addon, as);
   await screen
     .progress(`Loading the kept data into ${screen.paintErr.cyan(name)}`, () =>
