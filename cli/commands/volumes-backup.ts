@@ -1,14 +1,10 @@
-import { lstat } from 'node:fs/promises';
-import { resolve } from 'node:path';
 import type { VolumeBackupResource } from '../../src/api/data/volume-backup.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
-import { CliError, UsageError } from '../lib/line/cli-error.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
 import type { Client } from '../lib/api/client.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { COPY_MS, volumesPath, whileTold, type VolumePath } from '../lib/data/volumes.ts';
-import { warnIfInCheckout } from '../lib/deploys/checkout-warning.ts';
-import { writeWhole } from '../lib/write-whole.ts';
-import { outputFile } from '../lib/data/backups.ts';
+import { outputFile, saveNewBackup } from '../lib/data/backups.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -22,7 +18,7 @@ export default defineCommand({
     'Dynos that mount the volume stop while its files are packed, and run again during the transfer. A database server that Kith runs keeps serving. The archive is not encrypted, and you can unpack it with `tar --zstd -xf FILE`. To list backups stored on peers, use `kith backups`.',
   examples: ['kith volumes:backup data -o data-monday.tar.zst', 'kith volumes:backup data --peer attic'],
   async run(context) {
-    const { api, screen, args, flags, world } = context;
+    const { api, screen, args, flags } = context;
     const app = await context.app();
     const path = volumesPath(app, args.name);
     const label = `Backing up ${screen.paintErr.cyan(args.name)} of ${screen.app(app)}`;
@@ -40,39 +36,16 @@ export default defineCommand({
       if (screen.isJson) screen.json(made);
       return;
     }
-    const target = resolve(world.cwd, file ?? `${args.name}.tar.zst`);
-    if ((await lstat(target).catch(() => null)) !== null) {
-      throw new CliError(`Cannot write "${target}": it already exists`, {
-        hint: 'Choose another file name with --output',
-      });
-    }
-    const bytes = await screen.progress(
-      label,
-      (update) => fetchTo(target, api, path, update),
-      (written) => `done, ${formatBytes(written)} in ${target}`,
-    );
-    await warnIfInCheckout(context, target);
-    if (screen.isJson) screen.json({ path: target, bytes });
+    await saveNewBackup(context, file ?? `${args.name}.tar.zst`, label, async (update) => {
+      const archive = await whileTold(api, path, update, () =>
+        api.stream(`${path}/backup`, { timeoutMs: COPY_MS }),
+      );
+      update('fetching');
+      return archive;
+    });
   },
 });
 
 function store(api: Client, path: VolumePath, peer: string): Promise<VolumeBackupResource> {
   return api.post(`${path}/backups`, { peer }, { timeoutMs: COPY_MS });
-}
-
-/**
- * Downloads a backup. `target` appears only once the download is complete.
- * @returns bytes written
- */
-async function fetchTo(
-  target: string,
-  api: Client,
-  path: VolumePath,
-  update: (status: string) => void,
-): Promise<number> {
-  const archive = await whileTold(api, path, update, () =>
-    api.stream(`${path}/backup`, { timeoutMs: COPY_MS }),
-  );
-  update('fetching');
-  return writeWhole(target, archive);
 }

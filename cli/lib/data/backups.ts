@@ -1,4 +1,5 @@
 import { lstat } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
 import { resolve } from 'node:path';
 import {
   type RecoveryResource,
@@ -18,6 +19,7 @@ import { formatBytes } from '../print/bytes.ts';
 import { COPY_MS, volumesPath } from './volumes.ts';
 import { writeWhole } from '../write-whole.ts';
 import { orAbsent } from '../api/or-absent.ts';
+import type { UpdateProgress } from '../print/screen.ts';
 
 export type Fields = { readonly type: string } & Readonly<Record<string, string | undefined>>;
 type Session = Pick<Context, 'api' | 'screen' | 'world'>;
@@ -79,9 +81,7 @@ export async function fetchBackup(
   extras: RequestExtras = {},
 ): Promise<{ readonly path: string; readonly bytes: number }> {
   const path = resolve(world.cwd, file);
-  if ((await lstat(path).catch(() => null)) !== null) {
-    throw new CliError(`Cannot write "${path}": it already exists`, { hint: 'Choose another file name' });
-  }
+  await mustBeNewFile(path, 'Choose another file name');
   let isPacked = false;
   const save = async (): Promise<number> => {
     const response = await api.stream(url, { ...extras, timeoutMs: COPY_MS });
@@ -104,6 +104,29 @@ export async function fetchBackup(
   );
   await warnIfInCheckout({ screen, world }, path);
   return { path, bytes };
+}
+
+/** Ends a command that makes a backup on request, and writes it to `file`. */
+export async function saveNewBackup(
+  { screen, world }: Session,
+  file: string,
+  label: string,
+  request: (update: UpdateProgress) => Promise<IncomingMessage>,
+): Promise<void> {
+  const path = resolve(world.cwd, file);
+  await mustBeNewFile(path, 'Choose another file name with --output');
+  const bytes = await screen.progress(
+    label,
+    async (update) => writeWhole(path, await request(update)),
+    (written) => `done, ${formatBytes(written)} in ${path}`,
+  );
+  await warnIfInCheckout({ screen, world }, path);
+  if (screen.isJson) screen.json({ path, bytes });
+}
+
+async function mustBeNewFile(path: string, hint: string): Promise<void> {
+  if ((await lstat(path).catch(() => null)) !== null)
+    throw new CliError(`Cannot write "${path}": it already exists`, { hint });
 }
 
 /** Says what a recovery would lose. An older agent says nothing. */
