@@ -1,12 +1,4 @@
-import {
-  PAIR_ARGS,
-  certsPath,
-  listDomains,
-  printCert,
-  readPair,
-  servedBy,
-  warnOfCert,
-} from '../lib/network/certs.ts';
+import { PAIR_ARGS, certsPath, listDomains, printCert, readPair, warnOfCert } from '../lib/network/certs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -26,6 +18,6 @@ export default defineCommand({
     const domains = await listDomains(api, await context.appPath());
     warnOfCert(screen, cert, domains);
     if (screen.isJson) return screen.json(cert);
-    printCert(screen, cert, servedBy(cert, domains), world.now());
+    printCert(screen, cert, domains, world.now());
   },
 });

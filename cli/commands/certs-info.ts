@@ -1,4 +1,4 @@
-import { findCert, listDomains, printCert, servedBy } from '../lib/network/certs.ts';
+import { findCert, listDomains, printCert } from '../lib/network/certs.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
 export default defineCommand({
@@ -11,6 +11,6 @@ export default defineCommand({
     const cert = await findCert(api, await context.app(), flags.name);
     if (screen.isJson) return screen.json(cert);
     const domains = await listDomains(api, await context.appPath());
-    printCert(screen, cert, servedBy(cert, domains), world.now());
+    printCert(screen, cert, domains, world.now());
   },
 });

@@ -5,7 +5,6 @@ import {
   listDomains,
   printCert,
   readPair,
-  servedBy,
   warnOfCert,
 } from '../lib/network/certs.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
@@ -31,6 +30,6 @@ export default defineCommand({
     const domains = await listDomains(api, await context.appPath());
     warnOfCert(screen, cert, domains);
     if (screen.isJson) return screen.json(cert);
-    printCert(screen, cert, servedBy(cert, domains), world.now());
+    printCert(screen, cert, domains, world.now());
   },
 });

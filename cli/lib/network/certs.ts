@@ -73,7 +73,7 @@ export function trustOf({ ssl_cert: cert }: SniEndpointResource): string {
 export function printCert(
   screen: Screen,
   endpoint: SniEndpointResource,
-  served: readonly string[],
+  domains: readonly DomainResource[],
   now: number,
 ): void {
   const { name, display_name: title, ssl_cert: cert } = endpoint;
@@ -82,7 +82,7 @@ export function printCert(
   screen.facts({
     'Display name': title ?? undefined,
     'Host names': cert.cert_domains.join(', '),
-    Serves: served.join(', ') || 'no domain of this app yet',
+    Serves: servedBy(endpoint, domains).join(', ') || 'no domain of this app yet',
     Subject: cert.subject,
     Issuer: cert.issuer,
     'Trusted by': trustOf(endpoint),
@@ -92,7 +92,7 @@ export function printCert(
 }
 
 /** The hostnames that a certificate can serve: those assigned to it, plus unassigned ones that it matches. */
-export function servedBy(
+function servedBy(
   { id, ssl_cert: cert }: SniEndpointResource,
   domains: readonly DomainResource[],
 ): readonly string[] {
