@@ -1,8 +1,6 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { type Command } from '../lib/line/command.ts';
 import { GLOBAL_FLAGS } from '../lib/line/specs.ts';
-import { readLogins } from '../lib/api/logins.ts';
+import { readLogins, readAgentToken } from '../lib/api/logins.ts';
 import { parseArgs } from '../lib/line/parse-args.ts';
 import { readAll } from '../lib/line/prompt.ts';
 import type { World } from '../lib/line/world.ts';
@@ -34,7 +32,7 @@ async function answerGit(words: readonly string[], world: World): Promise<number
   );
   const base = `${asked.get('protocol')}://${asked.get('host')}`;
   const data = typeof flags['data'] === 'string' ? flags['data'] : null;
-  const token = await findToken(base, data, world);
+  const token = findToken(base, data, world);
   // If we print nothing, git prompts the user.
   if (token !== null) world.stdout.write(`username=kith\npassword=${token}\n`);
   return 0;
@@ -44,8 +42,8 @@ async function answerGit(words: readonly string[], world: World): Promise<number
  * Uses the local agent's token only if `git:remote` configured its data directory. Otherwise uses the saved login for
  * exactly this host, then KITH_TOKEN. This keeps a stored token from reaching the wrong host.
  */
-async function findToken(base: string, data: string | null, { env, stderr }: World): Promise<string | null> {
-  if (data !== null) return readToken(data);
+function findToken(base: string, data: string | null, { env, stderr }: World): string | null {
+  if (data !== null) return readAgentToken(data);
   const login = readLogins(env).hosts[base];
   if (login?.isTlsOnly === true) {
     stderr.write(
@@ -58,14 +56,4 @@ async function findToken(base: string, data: string | null, { env, stderr }: Wor
       'This remote sends your token unencrypted. To use TLS, run `kith git:remote` in this repository. Add `--remote NAME` if the remote is not named kith\n',
     );
   return login?.token ?? (env['KITH_TOKEN'] || null);
-}
-
-async function readToken(dir: string): Promise<string | null> {
-  try {
-    return (await readFile(join(dir, 'token'), 'utf8')).trim() || null;
-  } catch (error) {
-    // There is no local agent, or it belongs to another user.
-    if (error instanceof Error && 'code' in error) return null;
-    throw error;
-  }
 }

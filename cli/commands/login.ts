@@ -4,7 +4,14 @@ import { Client } from '../lib/api/client.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { choosePin, findPinned } from '../lib/api/choose-pin.ts';
 import { parseBase, type Endpoint } from '../lib/api/endpoint.ts';
-import { loginsPath, readLogins, writeLogins, type Login, type Logins } from '../lib/api/logins.ts';
+import {
+  loginsPath,
+  readLogins,
+  writeLogins,
+  type Login,
+  type Logins,
+  hasPeerAt,
+} from '../lib/api/logins.ts';
 import { learnCluster } from '../lib/api/learn-cluster.ts';
 import { readSecret } from '../lib/line/prompt.ts';
 import { trustNewCa } from '../lib/api/renew-login.ts';
@@ -65,14 +72,7 @@ export default defineCommand({
 /** The login at this address, or else one whose cluster has a peer there. */
 function findLogin(base: string, { hosts }: Logins): Login | undefined {
   const { host } = new URL(base);
-  return (
-    hosts[base] ??
-    Object.values(hosts).find(({ cluster }) =>
-      Object.values(cluster?.apis ?? {})
-        .flat()
-        .includes(host),
-    )
-  );
+  return hosts[base] ?? Object.values(hosts).find(({ cluster }) => hasPeerAt(cluster, host));
 }
 
 async function readAccount(api: Client): Promise<AccountResource> {

@@ -3,7 +3,7 @@ import type { Screen } from '../print/screen.ts';
 import { askOffer, fingerprintOf, type Offer } from './cluster-tls.ts';
 import { connectionError } from './connection-error.ts';
 import { placeOf } from './endpoint.ts';
-import type { Logins } from './logins.ts';
+import { hasPeerAt, type Logins } from './logins.ts';
 
 /** A saved login with TLS, and its address. */
 export type Pinned = { readonly base: string; readonly token: string; readonly ca: string };
@@ -24,7 +24,7 @@ export type Choice = { readonly base: string; readonly ca?: string };
 export function findPinned(base: string, { hosts }: Logins): Pinned | undefined {
   const { host } = new URL(base);
   const found = Object.entries(hosts).flatMap(([at, { token, pin, cluster }]) => {
-    const isPeer = Object.values(cluster?.apis ?? {}).some((apis) => apis.includes(host));
+    const isPeer = hasPeerAt(cluster, host);
     return pin !== undefined && (at === base || isPeer) ? [{ base: at, token, ca: pin }] : [];
   });
   return found.find((each) => each.base === base) ?? found[0];

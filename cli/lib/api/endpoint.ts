@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Place } from '../../../src/place.ts';
 import { UsageError } from '../line/cli-error.ts';
-import { readLogins, type Logins, type KnownCluster } from './logins.ts';
+import { readLogins, type Logins, type KnownCluster, hasPeerAt } from './logins.ts';
 import type { World } from '../line/world.ts';
 
 /** How to reach a peer's API: over HTTP with a token, or through the local agent's Unix socket without one. */
@@ -76,7 +76,7 @@ export function parseHost(host: string, env: World['env']): Endpoint {
 function learnedEndpoint(base: string, { hosts }: Logins, given: string | undefined): Endpoint | null {
   const api = new URL(base).host;
   for (const { token, pin, cluster } of Object.values(hosts)) {
-    if (cluster === undefined || !Object.values(cluster.apis).flat().includes(api)) continue;
+    if (cluster === undefined || !hasPeerAt(cluster, api)) continue;
     if (given === undefined) return { kind: 'http', base: `https://${api}`, token, ca: cluster.ca };
     if (given === token && pin !== undefined) return { kind: 'http', base, token, ca: pin };
   }

@@ -98,3 +98,19 @@ export function writeLogins(env: World['env'], hosts: Logins): void {
 export function isSameCa(a: string | undefined, b: string | undefined): boolean {
   return a !== undefined && a.replaceAll(/\s/g, '') === b?.replaceAll(/\s/g, '');
 }
+
+/** Whether a peer of the cluster has this API address (`host:port`). */
+export function hasPeerAt(cluster: KnownCluster | undefined, api: string): boolean {
+  return Object.values(cluster?.apis ?? {}).some((apis) => apis.includes(api));
+}
+
+/** The token in a local agent's data directory. */
+export function readAgentToken(dataDir: string): string | null {
+  try {
+    return readFileSync(join(dataDir, 'token'), 'utf8').trim() || null;
+  } catch (error) {
+    // There is no local agent, or it belongs to another user.
+    if (error instanceof Error && 'code' in error) return null;
+    throw error;
+  }
+}

@@ -1,10 +1,9 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import { gitBase } from '../deploys/push/git-setup.ts';
 import { endpointLabel, placeOf } from '../api/endpoint.ts';
 import { caFilePath, writeCaFile } from '../api/ca-file.ts';
+import { readAgentToken } from '../api/logins.ts';
 
 /** A peer's API address. `isNear` means that it is on loopback, so the Heroku CLI can use it directly. */
 export type Target = { readonly host: string; readonly port: number; readonly isNear: boolean };
@@ -31,22 +30,12 @@ export function tokenOf({ endpoint, world }: Context): string {
     const hint = `Log in with \`kith login --host ${endpointLabel(endpoint)}\`, or set KITH_TOKEN`;
     throw new CliError(`There is no token for ${endpoint.base}`, { hint });
   }
-  const own = endpoint.dataDir === null ? null : readToken(join(endpoint.dataDir, 'token'));
+  const own = endpoint.dataDir === null ? null : readAgentToken(endpoint.dataDir);
   const token = own ?? world.env['KITH_TOKEN'] ?? '';
   if (token !== '') return token;
   throw new CliError('The Heroku CLI requires a token, even for the local agent', {
     hint: 'Create one with `kith tokens:create USER`, and set KITH_TOKEN to it',
   });
-}
-
-function readToken(path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8').trim() || null;
-  } catch (error) {
-    // The directory may belong to another user. The caller falls back to KITH_TOKEN.
-    if (error instanceof Error && 'code' in error) return null;
-    throw error;
-  }
 }
 
 /**
