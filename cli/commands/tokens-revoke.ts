@@ -25,13 +25,11 @@ export default defineCommand({
     if (origin !== null) return revokeAll(context, origin, flags.confirm);
     if (id === undefined) throw new UsageError('Missing ID', 'List the tokens with `kith tokens`');
     if (flags.mine) {
-      const revoked = await screen.progress(
+      return screen.finalStep(
         `Revoking ${id}`,
         () => api.delete(authorizationPath(id)),
         ({ description }) => `done, ${description}`,
       );
-      if (screen.isJson) screen.json(revoked);
-      return;
     }
     const path = `/kith/tokens/${encodeURIComponent(id)}` as const;
     await screen.finalStep(`Revoking ${id}`, () => api.delete(path));

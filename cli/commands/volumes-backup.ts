@@ -28,13 +28,11 @@ export default defineCommand({
       if (file !== undefined) {
         throw new UsageError('Cannot write a backup to two places at once', 'Use either --output or --peer');
       }
-      const made = await screen.progress(
+      return screen.finalStep(
         label,
         (update) => whileTold(api, path, update, () => store(api, path, keeper)),
         ({ id, bytes, peer }) => `done, ${formatBytes(bytes)} on ${peer.name}: ${id}`,
       );
-      if (screen.isJson) screen.json(made);
-      return;
     }
     await saveNewBackup(context, file ?? `${args.name}.tar.zst`, label, async (update) => {
       const archive = await whileTold(api, path, update, () =>

@@ -3,7 +3,7 @@ import type { AddonResource } from '../../../src/api/addons/addon.ts';
 import type { Client } from '../api/client.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import { poll } from '../api/poll.ts';
-import { ApiError, CliError } from '../line/cli-error.ts';
+import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
 import type { World } from '../line/world.ts';
 import { addonPath, untilProvisioned, WAIT_MS } from './addons.ts';
@@ -46,12 +46,7 @@ export async function restoreTrashed(
 export function untilDestroyed(api: Client, world: World, addon: AddonResource): Promise<AddonResource> {
   return poll<AddonResource>(
     async () => {
-      try {
-        await api.get(addonPath(addon));
-      } catch (error) {
-        if (error instanceof ApiError && error.status === 404) return { ...addon, state: 'deprovisioned' };
-        throw error;
-      }
+      if ((await orAbsent(api.get(addonPath(addon)))) === null) return { ...addon, state: 'deprovisioned' };
       const fault = (await listTrash(api)).find(({ id }) => id === addon.id)?.fault ?? null;
       if (fault === null) return null;
       throw new CliError(

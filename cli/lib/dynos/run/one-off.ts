@@ -2,7 +2,7 @@ import { ONE_OFF_START_MS } from '../../../../src/dynos/life/timeouts.ts';
 import { parseSize } from '../../../../src/dyno-sizes.ts';
 import type { DynoResource } from '../../../../src/api/dynos/dyno.ts';
 import { UsageError } from '../../line/cli-error.ts';
-import type { FlagSpecs } from '../../line/specs.ts';
+import type { FlagSpecs, FlagValues } from '../../line/specs.ts';
 import { parsePairs } from '../../deploys/config-vars.ts';
 import type { Context } from '../../line/context.ts';
 import { parseCount } from '../../line/parse-count.ts';
@@ -34,13 +34,7 @@ export const ONE_OFF_FLAGS = {
 } as const satisfies FlagSpecs;
 
 /** Flags shared by `run` and `run:detached`. */
-export type OneOffFlags = {
-  readonly size: string | undefined;
-  readonly type: string | undefined;
-  readonly 'skip-entrypoint': boolean;
-  readonly env: readonly string[];
-  readonly 'time-to-live': string | undefined;
-};
+type OneOffFlags = FlagValues<typeof ONE_OFF_FLAGS>;
 
 /** @throws UsageError if `words` is empty */
 export function commandLine(words: readonly string[]): string {

@@ -5,6 +5,7 @@ import { isOpen, warningsBesideSteps } from '../../../../src/hosts/upgrades/fini
 import { ApiError, CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { printStepsInShort } from './print-steps.ts';
+import { orAbsent } from '../../api/or-absent.ts';
 
 export const NO_WAIT = { kind: 'boolean', summary: 'start the upgrade and return' } as const;
 const REBUILD_LINE_MS = 10_000;
@@ -78,15 +79,11 @@ async function poll({ api }: Context): Promise<UpgradeResource | string | null> 
 }
 
 export async function readUpgrade({ api }: Context): Promise<UpgradeResource> {
-  try {
-    return await api.get('/kith/upgrade');
-  } catch (cause) {
-    if (!(cause instanceof ApiError) || cause.status !== 404) throw cause;
-    throw new CliError("This peer's agent is too old to upgrade itself", {
-      hint: 'Install the package on its host once, and restart its agent',
-      cause,
-    });
-  }
+  const upgrade = await orAbsent(api.get('/kith/upgrade'));
+  if (upgrade !== null) return upgrade;
+  throw new CliError("This peer's agent is too old to upgrade itself", {
+    hint: 'Install the package on its host once, and restart its agent',
+  });
 }
 
 function stateOf({ state }: UpgradeHostResource): string {
