@@ -1,9 +1,7 @@
-import { createWriteStream } from 'node:fs';
-import { link, mkdir, mkdtemp, readdir, rename, rm, symlink } from 'node:fs/promises';
+import { link, mkdir, mkdtempDisposable, readdir, rename, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { finished } from 'node:stream/promises';
-import { readTar, type TarEntry } from '../../../../src/deploys/builds/read-tar.ts';
+import { readTar } from '../../../../src/deploys/builds/read-tar.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { CliError } from '../../line/cli-error.ts';
 import { fileReason } from '../../line/file-error.ts';
@@ -20,97 +18,53 @@ export type Unpacked = {
  * untrusted: nothing is written outside the copy, and an invalid or truncated archive leaves nothing behind.
  */
 export async function unpackTo(archive: Readable, target: string): Promise<Unpacked> {
-  const staging = await makeStaging(target);
+  const prefix = join(dirname(target), `.${basename(target).slice(0, 100)}-`);
+  await using staging = await mkdtempDisposable(prefix).catch((error: unknown) => {
+    throw cannotWrite(target, error);
+  });
   try {
-    const unpacker = new Unpacker(staging);
-    for await (const entry of readTar(archive)) {
-      await unpacker.begin(entry);
-      for await (const chunk of entry.content) await unpacker.data(chunk);
-      await unpacker.end();
-    }
-    await unpacker.finish();
-    const [top, ...others] = await readdir(staging);
+    const unpacked = await unpackEntries(archive, staging.path);
+    const [top, ...others] = await readdir(staging.path);
     if (others.length > 0) throw bad(`expected one top-level entry, got ${others.length + 1}`);
-    if (top === undefined) throw bad(unpacker.result.leftOut[0] ?? 'it is empty');
-    await rename(join(staging, top), target);
-    return unpacker.result;
+    if (top === undefined) throw bad(unpacked.leftOut[0] ?? 'it is empty');
+    await rename(join(staging.path, top), target);
+    return unpacked;
   } catch (error) {
     if (error instanceof PlatformError) throw bad(error.message.replace(/^.*?: /, ''));
     throw error instanceof CliError ? error : cannotWrite(target, error);
   } finally {
     archive.destroy();
-    await rm(staging, { recursive: true, force: true });
-  }
-}
-
-async function makeStaging(target: string): Promise<string> {
-  try {
-    return await mkdtemp(join(dirname(target), `.${basename(target).slice(0, 100)}-`));
-  } catch (error) {
-    throw cannotWrite(target, error);
   }
 }
 
 /** Unpacks entries into a new folder. Symlinks are created last, so that no file is written through one. */
-class Unpacker {
-  readonly #root: string;
-  readonly #links: { readonly at: string; readonly to: string }[] = [];
-  readonly #leftOut: string[] = [];
-  #file: ReturnType<typeof createWriteStream> | null = null;
-  #files = 0;
-  #bytes = 0;
-
-  constructor(root: string) {
-    this.#root = root;
-  }
-
-  get result(): Unpacked {
-    return { files: this.#files, bytes: this.#bytes, leftOut: this.#leftOut };
-  }
-
-  async begin(entry: TarEntry): Promise<void> {
+async function unpackEntries(archive: Readable, root: string): Promise<Unpacked> {
+  const links: { readonly at: string; readonly to: string }[] = [];
+  const leftOut: string[] = [];
+  let files = 0;
+  let bytes = 0;
+  for await (const entry of readTar(archive)) {
     const parts = safeParts(entry.path);
-    if (parts.length === 0) return;
-    const at = join(this.#root, ...parts);
+    if (parts.length === 0) continue;
+    const at = join(root, ...parts);
     await mkdir(entry.type === 'folder' ? at : dirname(at), { recursive: true });
     if (entry.type === 'file') {
       // Drop setuid bits, and make the file readable and writable by its owner.
-      this.#file = createWriteStream(at, { flags: 'wx', mode: (entry.mode & 0o777) | 0o600 });
-      // The next write or `end` reports the error.
-      this.#file.on('error', () => undefined);
-      this.#files += 1;
+      await writeFile(at, entry.content, { flag: 'wx', mode: (entry.mode & 0o777) | 0o600 });
+      files += 1;
+      bytes += entry.bytes;
     } else if (entry.type === 'hardlink') {
-      await link(join(this.#root, ...safeParts(entry.link)), at);
-      this.#files += 1;
+      await link(join(root, ...safeParts(entry.link)), at);
+      files += 1;
     } else if (entry.type === 'symlink') {
-      if (staysInside(parts, entry.link)) this.#links.push({ at, to: entry.link });
-      else
-        this.#leftOut.push(
-          `the link ${shown(entry.path)}: it points outside the copy, to ${shown(entry.link)}`,
-        );
+      if (staysInside(parts, entry.link)) links.push({ at, to: entry.link });
+      else leftOut.push(`the link ${shown(entry.path)}: it points outside the copy, to ${shown(entry.link)}`);
     } else if (entry.type === 'other') {
-      this.#leftOut.push(`${shown(entry.path)}: it is neither a file nor a folder`);
+      leftOut.push(`${shown(entry.path)}: it is neither a file nor a folder`);
     }
   }
-
-  async data(chunk: Uint8Array): Promise<void> {
-    const file = this.#file;
-    if (file === null) return;
-    this.#bytes += chunk.length;
-    await new Promise<void>((resolve, reject) => {
-      file.write(chunk, (error) => (error == null ? resolve() : reject(error)));
-    });
-  }
-
-  async end(): Promise<void> {
-    const file = this.#file;
-    this.#file = null;
-    if (file !== null) await finished(file.end());
-  }
-
-  async finish(): Promise<void> {
-    for (const { at, to } of this.#links) await symlink(to, at);
-  }
+  for (const { at, to } of links) await symlink(to, at);
+  return { files, bytes, leftOut };
 }
 
 /** Splits an entry's path into segments. @throws CliError if the path escapes the copy */
