@@ -123,7 +123,8 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
   mustNotBeBlocked(plan);
   const urls = usualUrl === null ? {} : { [MAIN_SERVICE]: new URL(usualUrl).origin };
   const changes = await comparePlan(context, plan, { ...asked, catalogue, urls, caches: entry.caches });
-  if (live === null) return { plan, changes, app, answers, source, kept };
+  const compared = { plan, changes, app, answers, source, kept };
+  if (live === null) return compared;
   if (first !== undefined && usualUrl === live.best_url) warnIfUnreachable(context, plan, live);
   if (entry.https && catalogue.url !== null && catalogue.url !== before?.url)
     await warnIfRedirected(context, app);
@@ -135,11 +136,7 @@ export async function compareEntry(context: Context, entry: CatalogueEntry, aske
     ...(catalogue.url === null ? [] : await domainChanges(context, app, catalogue.url, live)),
   ];
   return {
-    plan,
-    app,
-    source,
-    kept,
-    answers,
+    ...compared,
     changes: changes.map((each) =>
       each.service.app === app ? { ...each, early: [...each.early, ...early] } : each,
     ),

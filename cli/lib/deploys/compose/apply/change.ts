@@ -1,12 +1,9 @@
-import type { FormationResource } from '../../../../../src/api/dynos/formation.ts';
 import type { PeerResource } from '../../../../../src/api/hosts/peer.ts';
-import type { VolumeResource } from '../../../../../src/api/data/volume.ts';
 import type { AppPath, Known, ResultAt } from '../../../../../src/api/client.ts';
-import type { ConfigVars } from '../../config-vars.ts';
 import type { Context } from '../../../line/context.ts';
 import type { Plan, ServicePlan } from '../plan/plan-types.ts';
 import type { LiveApp } from './live-app.ts';
-import type { Installation, Marker } from './marker.ts';
+import type { Installation } from './marker.ts';
 import type { Storage } from './storage.ts';
 
 /** One step of a run. Steps come from comparing the plan with the cluster, so a later run does what is left. */
@@ -55,7 +52,7 @@ export type UpOptions = {
 };
 
 /** A service, and what the cluster has of it. */
-export type Comparison = {
+export type Comparison = Omit<LiveApp, 'app'> & {
   readonly context: Context;
   readonly options: UpOptions;
   /** With the names that its apps have in the cluster. */
@@ -63,12 +60,6 @@ export type Comparison = {
   readonly service: ServicePlan;
   readonly path: AppPath;
   readonly isNew: boolean;
-  readonly marker: Marker;
-  readonly config: ConfigVars;
-  readonly formation: readonly FormationResource[];
-  readonly volumes: readonly VolumeResource[];
-  readonly image: LiveApp['image'];
-  readonly shares: LiveApp['shares'];
   readonly storage: Storage;
   /** All apps of the project. */
   readonly apps: readonly LiveApp[];

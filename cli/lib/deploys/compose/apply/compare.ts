@@ -103,7 +103,6 @@ export async function comparePlan(
     const changes = await compareService(
       { ...comparison, service: await withSealedWords(comparison) },
       needed,
-      plan.isLegacy,
     );
     all.push({ ...changes, early: [...folderChanges, ...changes.early] });
   }
@@ -118,14 +117,13 @@ export function stepsOf({ early, late }: ServiceChanges): readonly string[] {
 async function compareService(
   comparison: Comparison,
   needed: readonly ServiceChanges[],
-  isLegacy: boolean,
 ): Promise<ServiceChanges> {
   const { context, service, marker, formation, config, options, isNew } = comparison;
   const depth = Math.max(0, ...needed.map((other) => other.depth + 1));
   const volumes = volumeChanges(comparison);
   const { changes: fills, sources } = await fillChanges(comparison);
   const privileges = await privilegeChanges(comparison);
-  const ports = await portChanges(comparison, isLegacy);
+  const ports = await portChanges(comparison);
   // A dyno must never run with only some of its volumes or settings.
   const mustStop =
     (volumes.length > 0 ||

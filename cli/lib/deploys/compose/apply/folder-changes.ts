@@ -12,9 +12,8 @@ import type { Context } from '../../../line/context.ts';
 import { shortName } from '../plan/names.ts';
 import type { ServicePlan } from '../plan/plan-types.ts';
 import type { Change, UpOptions } from './change.ts';
-import type { Storage } from './storage.ts';
+import type { Placed } from './storage.ts';
 
-type Placed = Storage & { readonly service: ServicePlan };
 type Known = {
   readonly name: string;
   readonly paths: readonly string[];

@@ -10,11 +10,10 @@ import type { ServicePlan } from '../plan/plan-types.ts';
 import type { UpOptions } from './change.ts';
 import { dockerHost } from './hosts.ts';
 import type { LiveApp } from './live-app.ts';
-import type { Storage } from './storage.ts';
+import type { Placed } from './storage.ts';
 import { wantsDevices } from '../plan/devices.ts';
 import { hasRoomToGrow } from '../../../../../src/lib/limits/disk-reserve.ts';
 
-type Placed = Storage & { readonly service: ServicePlan };
 type Cluster = {
   readonly peers: readonly PeerResource[];
   readonly apps: readonly Pick<LiveApp, 'app' | 'image'>[];

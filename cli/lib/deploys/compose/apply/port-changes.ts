@@ -21,17 +21,17 @@ export type PortChanges = {
 const shownProblems = new WeakMap<Comparison['context']['screen'], Set<string>>();
 
 /** The steps to a service's published ports and routing rules. A legacy plan has no rules, and leaves them all alone. */
-export async function portChanges(comparison: Comparison, isLegacy: boolean): Promise<PortChanges> {
-  const { service, marker } = comparison;
+export async function portChanges(comparison: Comparison): Promise<PortChanges> {
+  const { service, marker, plan } = comparison;
   const { early, late } = await publishChanges(comparison);
-  const rules = isLegacy ? {} : await changedRules(comparison);
+  const rules = plan.isLegacy ? {} : await changedRules(comparison);
   const text = Object.entries(rules).map(([key, value]) =>
     value === null ? `remove ${key}` : `${key}=${value}`,
   );
   const { api, screen } = comparison.context;
   const setRules = async (): Promise<void> =>
     printWarnings(screen, await api.patch(`/kith${comparison.path}/routing`, { rules }));
-  const hasRules = !isLegacy && (marker.rules !== undefined || Object.keys(service.rules).length > 0);
+  const hasRules = !plan.isLegacy && (marker.rules !== undefined || Object.keys(service.rules).length > 0);
   const hasPorts = marker.published !== undefined || service.published.length > 0;
   return {
     early,

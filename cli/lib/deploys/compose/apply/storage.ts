@@ -21,17 +21,16 @@ export type Storage = {
   readonly circle: readonly string[];
 };
 
+export type Placed = Storage & { readonly service: ServicePlan };
+
+type Hosts = Pick<Storage, 'stored' | 'pinned' | 'circle'>;
 type User = { readonly service: ServicePlan; readonly all: readonly Mount[] };
 
 /**
  * Decides which app owns each volume, and which services need the same host.
  * @throws CliError if services cannot share their volumes
  */
-export function planStorage(
-  plan: Plan,
-  apps: readonly LiveApp[],
-  isSplit: boolean,
-): readonly (Storage & { readonly service: ServicePlan })[] {
+export function planStorage(plan: Plan, apps: readonly LiveApp[], isSplit: boolean): readonly Placed[] {
   const found = new VolumeHomes(plan, apps, isSplit);
   const users = plan.services.map((service) => ({ service, all: found.mountsOf(service) }));
   const homes = [...new Map(users.flatMap(({ all }) => all.map(({ home }) => [idOf(home), home]))).values()];
@@ -43,8 +42,8 @@ export function planStorage(
   const sharers = (home: Home): readonly User[] => usersOf.get(idOf(home))?.map(({ user }) => user) ?? [];
   const byApp = new Map(users.map((user) => [user.service.app, user]));
   const tended = Map.groupBy(homes, (home) => byApp.get(home.app) ?? sharers(home)[0]);
-  const hosts = new Map<User, Pick<Storage, 'stored' | 'pinned' | 'circle'>>();
-  const hostsFor = (user: User): Pick<Storage, 'stored' | 'pinned' | 'circle'> => {
+  const hosts = new Map<User, Hosts>();
+  const hostsFor = (user: User): Hosts => {
     const circle = circleOf(user, users, sharers);
     const shared = hostsOf(circle, apps);
     for (const member of circle) hosts.set(member, shared);
@@ -95,10 +94,7 @@ function joins({ privileges }: ServicePlan, lender: ServicePlan): boolean {
   return privileges.some((each) => each.kind === 'network_of' && each.app === lender.service);
 }
 
-function hostsOf(
-  circle: readonly User[],
-  apps: readonly LiveApp[],
-): Pick<Storage, 'stored' | 'pinned' | 'circle'> {
+function hostsOf(circle: readonly User[], apps: readonly LiveApp[]): Hosts {
   const members = circle.map(({ service, all }) => {
     const live = apps.find(({ app }) => app === service.app);
     const byHand = live?.volumes.filter(({ name, mount }) => mount && !live.marker.volumes.includes(name));
