@@ -53,6 +53,8 @@ export async function planWithConsent(
   });
   if (earlier === null) return planWith({});
   const { isLegacy, knowsExtraHosts, isGranted, isDeclined } = earlier;
+  const planAllowing = (allows: (wish: Wish) => boolean): Plan =>
+    planWith({ isLegacy, knowsExtraHosts, allows });
   const isNew = (wish: Wish): boolean => !isGranted(wish);
   const isRemote = world.remoteUser !== undefined;
   const isAttended = world.stdin.isTTY === true && world.stderr.isTTY === true && !screen.isJson;
@@ -68,16 +70,13 @@ export async function planWithConsent(
       .flatMap(({ wishes }) => wishes);
     if (declined.length === 0) return first;
     const keys = new Set(declined.map(({ key }) => key));
-    return {
-      ...planWith({ isLegacy, knowsExtraHosts, allows: (wish) => allows(wish) && !keys.has(wish.key) }),
-      declined,
-    };
+    return { ...planAllowing((wish) => allows(wish) && !keys.has(wish.key)), declined };
   };
   // Before format 13 the same file did not ask for this, so a member's script with --allow must not fail on it.
   const mayOpenHost = kinds.includes('network') && (await isAdmin(context));
   const isAllowed = (wish: Wish): boolean =>
     (wish.privilege?.kind === 'host_ports' ? mayOpenHost : kinds.includes(wish.kind)) || isGranted(wish);
-  const allowed = planWith({ isLegacy, knowsExtraHosts, allows: isAllowed });
+  const allowed = planAllowing(isAllowed);
   if (allowed.granted.some(isNew)) await mustBeAbleToGrant(context);
   const plan = await withVolumes(allowed, isAllowed);
   printWishes(context, 'Allowed by --allow:', plan.granted.filter(isNew));
@@ -89,14 +88,12 @@ export async function planWithConsent(
     printWishes(context, `Not granted. An admin can add --allow ${wanted.join(',')}:`, open);
     return plan;
   }
-  const full = planWith({ isLegacy, knowsExtraHosts, allows: () => true });
+  const full = planAllowing(() => true);
   const asked = full.wishes.filter(isNew);
   if (neverAsks) {
     for (const { service, text } of asked) screen.warn(`${service} needs an admin's consent to ${text}`);
     // Without consent, a sidecar would block the preview.
-    return isRequired
-      ? full
-      : planWith({ isLegacy, knowsExtraHosts, allows: (wish) => isAllowed(wish) || wish.kind === 'network' });
+    return isRequired ? full : planAllowing((wish) => isAllowed(wish) || wish.kind === 'network');
   }
   if (!(await askForConsent(context, project, asked, isRequired)))
     return { ...plan, declined: [...open, ...asked] };

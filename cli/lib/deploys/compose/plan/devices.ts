@@ -1,5 +1,4 @@
 import { DEVICE_PATTERN } from '../../../../../src/ledger/apps/placement-rules.ts';
-import { describeAccess } from '../../../../../src/ledger/ways/describe-access.ts';
 import { equalsRoot } from '../../../../../src/ledger/ways/equals-root.ts';
 import type { Field } from '../file/field.ts';
 import type { Planning, ServicePlan } from './plan-types.ts';
@@ -26,13 +25,7 @@ export function planDevices(
         return [];
       }
       const privilege = { kind: 'device', path } as const;
-      const wish = {
-        service,
-        kind: 'privileges',
-        key: `device ${path}`,
-        text: describeAccess(privilege),
-        privilege,
-      } as const;
+      const wish = { service, kind: 'privileges', key: `device ${path}`, privilege } as const;
       if (!runsOnce && equalsRoot(privilege) && !ask(wish)) {
         note(
           item,

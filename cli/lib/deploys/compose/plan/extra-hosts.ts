@@ -10,7 +10,6 @@ import { networkModeOf } from '../../../../../src/ledger/containers/network-mode
 import type { Field } from '../file/field.ts';
 import { isList, isMap, type Tree } from '../file/tree.ts';
 import type { Planning, ServicePlan } from './plan-types.ts';
-import { describeAccess } from '../../../../../src/ledger/ways/describe-access.ts';
 
 type Planned = Omit<ServicePlan, 'sealed'>;
 
@@ -27,8 +26,7 @@ export function withExtraHosts(plan: Planned, service: Field, planning: Planning
     entries.length === 0 ? plan : { ...plan, settings: { ...plan.settings, extra_hosts: entries } };
   if (tag !== 'own' || !namesHost(plan, entries)) return named;
   const privilege = { kind: 'host_ports' } as const;
-  const text = describeAccess(privilege);
-  if (planning.ask({ service: plan.service, kind: 'network', key: 'host ports', text, privilege }))
+  if (planning.ask({ service: plan.service, kind: 'network', key: 'host ports', privilege }))
     return { ...named, privileges: [...plan.privileges, privilege] };
   planning.note(
     entries.length === 0 ? service.get('environment') : field,

@@ -7,7 +7,6 @@ import { Field } from '../file/field.ts';
 import { ABSOLUTE } from '../file/long-syntax.ts';
 import type { Planning } from './plan-types.ts';
 import { statLocal } from '../file/confinement.ts';
-import { describeAccess } from '../../../../../src/ledger/ways/describe-access.ts';
 
 /** Files that a laptop may lack, so that only their names tell them from folders. */
 const KNOWN_FILE = /^\/etc\/(?:localtime|timezone)$/;
@@ -32,17 +31,7 @@ export function planFolders(
       const key = `folder ${name}${readonly ? ':ro' : ''}`;
       const privilege = { kind: 'folder', name, path, readonly } as const;
       const mayBeVolume = choiceOf(item, field) === null;
-      if (
-        !planning.ask({
-          service,
-          kind: 'folders',
-          key,
-          text: describeAccess(privilege),
-          privilege,
-          mayBeVolume,
-        })
-      )
-        return [];
+      if (!planning.ask({ service, kind: 'folders', key, privilege, mayBeVolume })) return [];
       // Kith neither creates nor relabels a host folder.
       for (const option of ['type', 'source', 'z', 'Z', 'cached', 'delegated', 'consistent', 'consistency'])
         item.get(option);

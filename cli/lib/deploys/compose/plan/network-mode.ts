@@ -4,7 +4,6 @@ import type { Field } from '../file/field.ts';
 import { lendingServiceOf } from './order.ts';
 import type { Planning, ServicePlan } from './plan-types.ts';
 import { wantedCapabilities } from './privileges.ts';
-import { describeAccess } from '../../../../../src/ledger/ways/describe-access.ts';
 
 type Planned = Omit<ServicePlan, 'sealed'>;
 
@@ -16,7 +15,7 @@ export function planNetworkMode(name: string, service: Field, planning: Planning
   // An earlier run may have granted these capabilities, which did not equal root then.
   const others = wantedCapabilities(service);
   const ask = (key: string, privilege: Privilege): boolean =>
-    planning.ask({ service: name, kind: 'network', key, text: describeAccess(privilege), privilege }, others);
+    planning.ask({ service: name, kind: 'network', key, privilege }, others);
   if (field.text() === 'host') {
     if (ask('network host', { kind: 'host_network' })) return { kind: 'host_network' };
     planning.note(

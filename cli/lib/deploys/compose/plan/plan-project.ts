@@ -21,6 +21,7 @@ import { planStores, withVolumesFrom } from './stores.ts';
 import { planNetworkMode, withNetworkPlan } from './network-mode.ts';
 import { withExtraHosts } from './extra-hosts.ts';
 import { fileFlaws } from './file-flaws.ts';
+import { describeAccess } from '../../../../../src/ledger/ways/describe-access.ts';
 import { equalsRoot } from '../../../../../src/ledger/ways/equals-root.ts';
 import { planDevices } from './devices.ts';
 
@@ -91,6 +92,7 @@ export function planProject(
     ask(asked, others) {
       const wish = {
         ...asked,
+        text: 'text' in asked ? asked.text : describeAccess(asked.privilege),
         equalsRoot: asked.privilege !== undefined && equalsRoot(asked.privilege, others),
       };
       wishes.push(wish);

@@ -44,6 +44,9 @@ export type Wish = {
   readonly privilege?: HostAccess;
 };
 
+/** A privilege describes itself, so only other wishes need a text. */
+type Asked = Omit<Wish, 'equalsRoot' | 'text'> & ({ readonly privilege: HostAccess } | Pick<Wish, 'text'>);
+
 export const CONDITIONS = ['service_started', 'service_healthy', 'service_completed_successfully'] as const;
 
 export type Dependency = {
@@ -167,7 +170,7 @@ export type Planning = {
   /** False while the cluster has agents below format 13. */
   readonly knowsExtraHosts: boolean;
   /** Records the wish, and returns whether it has consent. `others` are privileges that the service also wants. */
-  readonly ask: (wish: Omit<Wish, 'equalsRoot'>, others?: readonly Privilege[]) => boolean;
+  readonly ask: (wish: Asked, others?: readonly Privilege[]) => boolean;
   readonly note: (field: Pick<Field, 'at'>, text: string, kind?: NoteKind) => void;
   readonly block: (field: Pick<Field, 'at'>, text: string) => void;
 };

@@ -11,7 +11,6 @@ import { UsageError } from '../../../line/cli-error.ts';
 import { parseSecurityOption, showPrivilege } from '../../../dynos/privilege-settings.ts';
 import { Field } from '../file/field.ts';
 import type { Planning, ServicePlan } from './plan-types.ts';
-import { describeAccess } from '../../../../../src/ledger/ways/describe-access.ts';
 
 /** Returns the privileges that a key asks for, and a reason for each part that Kith cannot apply. */
 type Reader = (field: Field, service: Field) => readonly (Privilege | string)[];
@@ -47,13 +46,7 @@ export function planPrivileges(name: string, service: Field, planning: Planning)
   const network: Privilege[] = service.map()['network_mode'] === 'host' ? [{ kind: 'host_network' }] : [];
   const ask = (privilege: Privilege): boolean =>
     planning.ask(
-      {
-        service: name,
-        kind: 'privileges',
-        key: showPrivilege(privilege).join('='),
-        text: describeAccess(privilege),
-        privilege,
-      },
+      { service: name, kind: 'privileges', key: showPrivilege(privilege).join('='), privilege },
       network,
     );
   const granted: Privilege[] = [];
