@@ -34,3 +34,11 @@ export async function poll<T>(
     await sleep(everyMs);
   }
 }
+
+/** Like `poll`, for a resource whose status is about to change. */
+export function whilePending<T extends { readonly status: string }>(
+  read: () => Promise<T>,
+  limits: PollLimits,
+): Promise<T> {
+  return poll(read, { ...limits, until: ({ status }) => status !== 'pending' });
+}

@@ -3,7 +3,7 @@ import { colouredText } from '../../../src/lib/text/visible-text.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import { CliError } from '../line/cli-error.ts';
 import type { Context } from '../line/context.ts';
-import { poll } from '../api/poll.ts';
+import { poll, whilePending } from '../api/poll.ts';
 import type { World } from '../line/world.ts';
 import type { Screen } from '../print/screen.ts';
 import { shownOutput } from '../print/shown-output.ts';
@@ -47,11 +47,10 @@ function showPostdeploy(screen: Screen, { postdeploy }: AppSetupResource): void 
 export async function followSetup(context: Context, id: string): Promise<AppSetupResource> {
   const { api, screen, world } = context;
   const path = `/app-setups/${id}` as const;
-  const ended = (setup: AppSetupResource): boolean => setup.status !== 'pending';
   const output = await poll(
     async () => {
       const setup = await api.get(path);
-      if (ended(setup)) return 'none';
+      if (setup.status !== 'pending') return 'none';
       return await orAbsent(api.stream(`${path}/output`, { timeoutMs: SILENCE_MS }));
     },
     { everyMs: world.pollMs, withinMs: SETUP_MS_MAX, lateMessage: 'The build has not been started' },
@@ -59,18 +58,12 @@ export async function followSetup(context: Context, id: string): Promise<AppSetu
   if (output !== 'none') {
     for await (const text of shownOutput(output)) screen.output(text);
   }
-  const setup = await poll(
-    async () => {
-      const now = await api.get(path);
-      return ended(now) ? now : null;
-    },
-    {
-      everyMs: world.pollMs,
-      withinMs: SETUP_MS_MAX,
-      lateMessage: 'Timed out waiting for the setup',
-      hint: 'See `kith apps`',
-    },
-  );
+  const setup = await whilePending(() => api.get(path), {
+    everyMs: world.pollMs,
+    withinMs: SETUP_MS_MAX,
+    lateMessage: 'Timed out waiting for the setup',
+    hint: 'See `kith apps`',
+  });
   showPostdeploy(screen, setup);
   for (const warning of setup.warnings ?? []) screen.warn(warning);
   if (setup.status === 'succeeded') return setup;

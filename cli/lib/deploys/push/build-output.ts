@@ -2,7 +2,7 @@ import type { BuildResource } from '../../../../src/api/deploys/build.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { shownOutput } from '../../print/shown-output.ts';
-import { poll } from '../../api/poll.ts';
+import { whilePending } from '../../api/poll.ts';
 
 /** Idle timeout. A quiet build does not trigger it, because the peer sends keep-alives. */
 const SILENCE_MS = 10 * 60_000;
@@ -19,18 +19,12 @@ export async function followBuild(
 ): Promise<BuildResource> {
   const { api, world } = context;
   await printBuildOutput(context, build);
-  const ended = await poll(
-    async () => {
-      const now = await api.get(buildPath);
-      return now.status === 'pending' ? null : now;
-    },
-    {
-      everyMs: world.pollMs,
-      withinMs: VERDICT_MS_MAX,
-      lateMessage: `The output of build ${build.id} ended, but it is still pending`,
-      hint: 'Check its status with `kith builds -a APP`',
-    },
-  );
+  const ended = await whilePending(() => api.get(buildPath), {
+    everyMs: world.pollMs,
+    withinMs: VERDICT_MS_MAX,
+    lateMessage: `The output of build ${build.id} ended, but it is still pending`,
+    hint: 'Check its status with `kith builds -a APP`',
+  });
   if (ended.status === 'failed')
     throw new CliError('The build failed', {
       hint: 'Nothing was released. See the build output for the cause',

@@ -2,7 +2,7 @@ import type { ReleaseResource } from '../../../../src/api/deploys/release.ts';
 import type { AppPath } from '../../../../src/api/client.ts';
 import { ApiError, CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
-import { poll } from '../../api/poll.ts';
+import { poll, whilePending } from '../../api/poll.ts';
 import { shownOutput } from '../../print/shown-output.ts';
 
 /** Idle timeout. A quiet release command does not trigger it, because the peer sends keep-alives. */
@@ -27,18 +27,12 @@ export async function followRelease(
     made.output_stream_url === null ? 'Waiting for the previous release...' : 'Running release command...',
   );
   if (made.output_stream_url !== null) await showOutput(context, path);
-  const ended = await poll(
-    async () => {
-      const now = await api.get(path);
-      return now.status === 'pending' ? null : now;
-    },
-    {
-      everyMs: world.pollMs,
-      withinMs: WITHIN_MS,
-      lateMessage: `Timed out waiting for the release command of ${made.label}`,
-      hint: 'See `kith releases -a APP`',
-    },
-  );
+  const ended = await whilePending(() => api.get(path), {
+    everyMs: world.pollMs,
+    withinMs: WITHIN_MS,
+    lateMessage: `Timed out waiting for the release command of ${made.label}`,
+    hint: 'See `kith releases -a APP`',
+  });
   if (ended.status === 'succeeded') return ended;
   throw new CliError(`The release command of ${ended.label} failed. The previous release keeps running`, {
     hint: `For details, run: kith releases:output ${ended.label} -a APP`,
