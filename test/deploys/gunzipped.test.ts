@@ -1,5 +1,6 @@
-import { Readable } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { setImmediate } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { gunzipped } from '../../agent/deploys/lib/gunzipped.ts';
@@ -13,3 +14,11 @@ test.for(['', 'x', 'some text'])(
     }
   },
 );
+
+test('raises no stray error if the source closes within the padding after the compressed data', async () => {
+  const source = new PassThrough();
+  source.write(Buffer.concat([gzipSync('x'), Buffer.alloc(512)]));
+  expect(await text(await gunzipped(source))).toBe('x');
+  source.destroy();
+  await setImmediate();
+});
