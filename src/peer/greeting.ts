@@ -6,6 +6,7 @@
 import type { PeerId } from '../ids.ts';
 import { vectorOf, type AuthorLogs } from '../ledger/author-logs.ts';
 import { digest } from '../ledger/codec.ts';
+import { remembered } from '../lib/collections/remembered.ts';
 import { askFacts, askNeighbour, isAskingNeighbour } from './facts/ask-facts.ts';
 import { sendVector, syncDigest } from './ledger-part.ts';
 import type { Work } from './work.ts';
@@ -13,7 +14,9 @@ import type { Work } from './work.ts';
 /** In a burst of new links, third peers' facts are compared with one neighbour in this time. */
 const COMPARE_EVERY_MS = 1_000;
 
-const digests = new WeakMap<AuthorLogs, string>();
+const ledgerDigest = remembered((logs: AuthorLogs): string =>
+  digest(Object.entries(vectorOf(logs)).map(String).sort().join()),
+);
 
 /**
  * Asks for the peer's facts and for our own, which reveal a disk that was restored or cloned. The first neighbour after
@@ -35,10 +38,4 @@ export function onGreeting(work: Work, from: PeerId, ledger: string): void {
   }
   // The neighbour may know less than the peers that connect after it.
   state.syncAt = Math.min(state.syncAt, now.mono + COMPARE_EVERY_MS);
-}
-
-function ledgerDigest(logs: AuthorLogs): string {
-  const text = digests.get(logs) ?? digest(Object.entries(vectorOf(logs)).map(String).sort().join());
-  digests.set(logs, text);
-  return text;
 }

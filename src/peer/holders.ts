@@ -1,9 +1,10 @@
 import type { PeerId } from '../ids.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
+import { remembered } from '../lib/collections/remembered.ts';
 import type { PeerState } from './state.ts';
 
 /** Collection asks about every blob, so searching the lists would take quadratic time. */
-const sets = new WeakMap<readonly string[], ReadonlySet<string>>();
+const setOf = remembered((blobs: readonly string[]): ReadonlySet<string> => new Set(blobs));
 
 /** Live peers that report having the blob, in the same order on every peer. */
 export function holdersIn(state: Pick<PeerState, 'facts' | 'membership'>, blob: string): readonly PeerId[] {
@@ -12,10 +13,4 @@ export function holdersIn(state: Pick<PeerState, 'facts' | 'membership'>, blob: 
     .map((facts) => facts.peer)
     .filter((peer) => verdictOf(state.membership, peer) === 'alive')
     .sort();
-}
-
-function setOf(blobs: readonly string[]): ReadonlySet<string> {
-  const set = sets.get(blobs) ?? new Set(blobs);
-  sets.set(blobs, set);
-  return set;
 }

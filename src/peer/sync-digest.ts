@@ -2,9 +2,12 @@ import { createHash } from 'node:crypto';
 import type { PeerFacts } from '../facts.ts';
 import { vectorOf } from '../ledger/author-logs.ts';
 import { compareText } from '../dynos/placement/wanted.ts';
+import { remembered } from '../lib/collections/remembered.ts';
 import type { PeerState } from './state.ts';
 
-const entries = new WeakMap<PeerFacts, string>();
+const entryOf = remembered((facts: PeerFacts): string =>
+  JSON.stringify([facts.peer, [facts.incarnation, facts.counter]]),
+);
 
 /** Hashes the JSON of the vector and of the facts' versions, each sorted by key. All formats must hash the same text. */
 export function digestOf(state: PeerState): string {
@@ -20,13 +23,4 @@ function sortedFacts({ electorate, facts, own, self }: PeerState): readonly Peer
     .filter((each) => each !== undefined);
   if (listed.length === facts.size + 1) return listed;
   return [own, ...facts.values()].sort((a, b) => compareText(a.peer, b.peer));
-}
-
-function entryOf(facts: PeerFacts): string {
-  let entry = entries.get(facts);
-  if (entry === undefined) {
-    entry = JSON.stringify([facts.peer, [facts.incarnation, facts.counter]]);
-    entries.set(facts, entry);
-  }
-  return entry;
 }

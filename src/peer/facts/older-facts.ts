@@ -11,6 +11,7 @@ import type { BlobId, PeerId } from '../../ids.ts';
 import { FORMAT_WITH_DELTAS } from '../../ledger/format.ts';
 import type { View } from '../../ledger/view.ts';
 import { wantedSlots } from '../../dynos/placement/wanted.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
 import type { Work } from '../work.ts';
 
 /** A control message holds 1 MiB, a gossip message 16 KiB and a link's queue 8 MiB. */
@@ -24,7 +25,10 @@ const COMMAND_LENGTH_MAX = 40;
 
 /** The blobs that dynos need now, and those that the ledger needs at all. */
 type Needs = { readonly running: readonly BlobId[]; readonly inReach: ReadonlySet<BlobId> };
-const needsByView = new WeakMap<View, Needs>();
+const needsOf = remembered((view: View): Needs => {
+  const running = wantedSlots(view).flatMap(({ slug, layers }) => [slug, ...layers]);
+  return { running, inReach: blobsInReach(view) };
+});
 
 export function readsDeltas({ format = 1 }: PeerFacts): boolean {
   return format >= FORMAT_WITH_DELTAS;
@@ -70,14 +74,8 @@ function shortened<Dyno extends { readonly command: string }>(dyno: Dyno): Dyno 
 }
 
 function neededFirst(blobs: readonly BlobId[], view: View): readonly BlobId[] {
-  const needs = needsByView.get(view) ?? needsOf(view);
-  needsByView.set(view, needs);
+  const needs = needsOf(view);
   const held = new Set(blobs);
   const ranked = new Set([...needs.running, ...blobs.slice(-LATEST_BLOBS), ...needs.inReach]);
   return [...ranked].filter((blob) => held.has(blob));
-}
-
-function needsOf(view: View): Needs {
-  const running = wantedSlots(view).flatMap(({ slug, layers }) => [slug, ...layers]);
-  return { running, inReach: blobsInReach(view) };
 }
