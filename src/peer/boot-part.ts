@@ -1,5 +1,6 @@
 import type { PeerId } from '../ids.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
+import { memberIdsIn } from './peer-statuses.ts';
 import type { Work } from './work.ts';
 
 /** How long to wait for members that we could not reach, since they may be booting too. */
@@ -18,9 +19,7 @@ export const STANDING_WAIT_MS = 5_000;
 export function mayBelong({ state, now }: Work): boolean {
   if (state.placeFrom === null || state.connected.size > 0) return true;
   if (now.mono >= state.bootedAt + STANDING_WAIT_MS) return true;
-  return [...state.fold.view.members.values()]
-    .filter(({ peer, state: standing }) => standing === 'member' && peer !== state.self)
-    .every(({ peer }) => isTried(state, peer));
+  return memberIdsIn(state).every((peer) => peer === state.self || isTried(state, peer));
 }
 
 /**
@@ -30,11 +29,9 @@ export function mayBelong({ state, now }: Work): boolean {
 export function hasBooted(work: Work): boolean {
   const { state, now } = work;
   if (state.placeFrom === null) return true;
-  const unheard = [...state.fold.view.members.values()]
-    .filter(({ peer, state: standing }) => standing === 'member' && peer !== state.self)
-    .filter(({ peer }) => !isHeardOf(work, peer));
+  const unheard = memberIdsIn(state).filter((peer) => peer !== state.self && !isHeardOf(work, peer));
   const graceMs = state.facts.size === 0 ? ALONE_GRACE_MS : BOOT_GRACE_MS;
-  const areTried = unheard.every(({ peer }) => isTried(state, peer));
+  const areTried = unheard.every((peer) => isTried(state, peer));
   const areFactsComing = state.exchange.asking.size > 0;
   const waitMs = unheard.length === 0 ? 0 : areTried && !areFactsComing ? graceMs : BOOT_WAIT_MS_MAX;
   const isOver = now.mono >= state.bootedAt + waitMs;

@@ -5,6 +5,7 @@ import { homeKey, rendezvousOrder } from '../ledger/home.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
 import { ownFacts } from './facts/facts-part.ts';
 import { isOlderThan } from './older-agents.ts';
+import { memberIdsIn } from './peer-statuses.ts';
 import type { Work } from './work.ts';
 
 /** All versions must agree on the home of these commands, so that an invite or a name is taken once. */
@@ -39,10 +40,7 @@ export function tendsReleases(work: Work, app: AppId): boolean {
 /** @param without peers to skip, unless there are no others */
 export function homeOfKey(work: Work, key: string, without: ReadonlySet<PeerId> = new Set()): PeerId {
   const { state } = work;
-  const live = [...state.fold.view.members.values()]
-    .filter((member) => member.state === 'member')
-    .map((member) => member.peer)
-    .filter((peer) => peer === state.self || isReachable(work, peer));
+  const live = memberIdsIn(state).filter((peer) => peer === state.self || isReachable(work, peer));
   const able = live.filter((peer) => !without.has(peer));
   return rendezvousOrder(key, able.length > 0 ? able : live)[0] ?? state.self;
 }

@@ -6,9 +6,10 @@ import type { MembershipEvent } from '../hosts/membership/types.ts';
 import { setAsking, stopAnswering } from './facts/ask-facts.ts';
 import { greet } from './greeting.ts';
 import { syncAlongProbe } from './ledger-part.ts';
+import { memberIdsIn } from './peer-statuses.ts';
 import { portTarget } from './routes/reach.ts';
 import type { PeerState } from './state.ts';
-import type { Work } from './work.ts';
+import { withoutEntry, type Work } from './work.ts';
 
 /** Passes an event to the failure detector and translates its effects into peer effects. */
 export function detect(work: Work, event: MembershipEvent): void {
@@ -77,11 +78,7 @@ export function followMembers(work: Work): void {
   detect(work, { tag: 'members', peers: companionsOf(state) });
   for (const member of members.values()) {
     if (member.state === 'member' || member.peer === state.self) continue;
-    if (state.facts.has(member.peer)) {
-      const facts = new Map(state.facts);
-      facts.delete(member.peer);
-      state.facts = facts;
-    }
+    if (state.facts.has(member.peer)) state.facts = withoutEntry(state.facts, member.peer);
   }
   pushMembers(work);
 }
@@ -97,10 +94,7 @@ export function pushMembers(work: Work): void {
 
 /** All members, including this peer. Empty once this peer is out of the cluster, since no member would accept it. */
 function companionsOf(state: PeerState): readonly PeerId[] {
-  if (isOut(state)) return [];
-  return [...state.fold.view.members.values()]
-    .filter((member) => member.state === 'member')
-    .map((member) => member.peer);
+  return isOut(state) ? [] : memberIdsIn(state);
 }
 
 /** Whether this peer was removed from the cluster. It then runs and writes nothing, but keeps its data. */

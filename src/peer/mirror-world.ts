@@ -10,7 +10,7 @@ import type { MirrorWorld } from '../data/roles/live-copies/mirror-state.ts';
 import { areWritersLeased } from './leases/leased-writers.ts';
 import { livePeersIn, peerStatusesIn } from './peer-statuses.ts';
 import type { PeerState } from './state.ts';
-import type { PeerFacts } from '../facts.ts';
+import { factsOf } from './facts/ask-facts.ts';
 import { keepsReserve } from '../lib/limits/disk-reserve.ts';
 import { areNear } from '../hosts/nearness/places.ts';
 import { holderChoicesOf } from './mirror-moves.ts';
@@ -37,8 +37,6 @@ type Shell = Pick<
 export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell): MirrorWorld {
   const { view } = state.fold;
   const { id, place, mirror, hold, heldBy } = owned.volume;
-  const factsOf = (peer: PeerId): PeerFacts | undefined =>
-    peer === state.self ? state.own : state.facts.get(peer);
   return {
     ...shell,
     ...holderChoicesOf(state, owned),
@@ -60,7 +58,7 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
     mayFailOverTo: (peer) =>
       (whyNoFailover(view, owned) ?? whyNotRunOn(view, peerStatusesIn(state), owned, peer)) === null,
     // The majority's lease does not depend on single voters.
-    isLeaving: (peer) => factsOf(peer)?.closing !== undefined && doAllPledge(state),
+    isLeaving: (peer) => factsOf(state, peer)?.closing !== undefined && doAllPledge(state),
     wantedWaitMs: () => (doAllPledge(state) ? wantedWaitMs(view, owned) : undefined),
     pledgedMs: (roles) => pledgedMs(state, owned, roles, shell.uptime),
     hasFenced: () =>
@@ -69,9 +67,9 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
           latestRoles(state, volume).waitMs === undefined || hasFenced(state, { volume: volume.id }),
       ),
     doesRouterAnswer: () =>
-      (factsOf(place.peer)?.disk?.trouble ?? 'full') === 'full' && shell.routerAnswers(place.peer),
+      (factsOf(state, place.peer)?.disk?.trouble ?? 'full') === 'full' && shell.routerAnswers(place.peer),
     isWriterSending: () => {
-      const { sentBytes, problem } = factsOf(place.peer)?.mirrors?.[id] ?? {};
+      const { sentBytes, problem } = factsOf(state, place.peer)?.mirrors?.[id] ?? {};
       return sentBytes !== undefined && problem === undefined;
     },
     areWritersLeased: () =>
@@ -85,11 +83,11 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
       ),
     hasWriterStopped: () =>
       !tiedUsers(view, owned).some(({ app, type }) =>
-        factsOf(place.peer)?.dynos.some((dyno) => dyno.app === app.id && dyno.type === type),
+        factsOf(state, place.peer)?.dynos.some((dyno) => dyno.app === app.id && dyno.type === type),
       ),
     troubleOf: (peer) =>
       peer === state.self || verdictOf(state.membership, peer) === 'alive'
-        ? factsOf(peer)?.disk?.trouble
+        ? factsOf(state, peer)?.disk?.trouble
         : undefined,
     hasRoom: () => keepsReserve(state.own.disk) && state.own.mirrors?.[owned.volume.id]?.lacksRoom !== true,
     claim: () => claimOf(state, owned),

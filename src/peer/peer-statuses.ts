@@ -3,6 +3,13 @@ import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
 import type { PeerState } from './state.ts';
 
+/** The ids of all members, this peer included. */
+export function memberIdsIn(state: PeerState): readonly PeerId[] {
+  return [...state.fold.view.members.values()]
+    .filter((member) => member.state === 'member')
+    .map((member) => member.peer);
+}
+
 /** All members, this peer included, with their latest facts. */
 export function peerStatusesIn(state: PeerState): readonly PeerStatus[] {
   return [...state.fold.view.members.values()]

@@ -13,6 +13,7 @@ import { isClaim, runsAsWanted } from '../dynos/placement/cluster-snapshot.ts';
 import { knownSlots } from '../dynos/placement/wanted.ts';
 import { dynosByApp } from '../lib/reports/dynos-by-app.ts';
 import { isRunning, type RolesWorld, type SeatDyno } from '../data/roles/roles-state.ts';
+import { factsOf } from './facts/ask-facts.ts';
 import { dynoFacts } from './facts/dyno-facts.ts';
 import { peerStatusesIn } from './peer-statuses.ts';
 import type { PeerState } from './state.ts';
@@ -80,9 +81,7 @@ export function hasSwitchAhead(state: PeerState): boolean {
 }
 
 function diskOf(state: PeerState, peer: PeerId, primary: PeerId): ReturnType<RolesWorld['diskOf']> {
-  const [disk, ofPrimary] = [peer, primary].map(
-    (each) => (each === state.self ? state.own : state.facts.get(each))?.disk,
-  );
+  const [disk, ofPrimary] = [peer, primary].map((each) => factsOf(state, each)?.disk);
   if (disk?.trouble !== undefined) return 'bad';
   // Data that has filled one disk would go on to take the reserve of the next.
   if (ofPrimary?.trouble === 'full' && !keepsReserve(disk)) return 'tight';
