@@ -204,7 +204,7 @@ function setMembers(
       });
     } else {
       const isNews = addrs.some((addr) => !known.addrs.includes(addr) && !known.learned.includes(addr));
-      targets.set(peer, { ...known, addrs, ...(isNews ? withNews(known, now, random) : {}) });
+      targets.set(peer, { ...(isNews ? withNews(known, now, random) : known), addrs });
     }
   }
   const gone = [...state.targets].filter(
@@ -313,22 +313,18 @@ function learn(target: Target, addrs: readonly string[], now: number, random: ()
   if (news.length === 0) return target;
   const learned = [...new Set([...addrs, ...target.learned])].slice(0, ADDRS_MAX);
   const isNews = news.some((addr) => !target.addrs.includes(addr));
-  return { ...target, learned, ...(isNews ? withNews(target, now, random) : {}) };
+  return { ...(isNews ? withNews(target, now, random) : target), learned };
 }
 
 function allSoon(targets: DialerState['targets'], now: number, random: () => number): DialerState['targets'] {
-  return new Map([...targets].map(([peer, target]) => [peer, { ...target, ...soon(target, now, random) }]));
+  return new Map([...targets].map(([peer, target]) => [peer, soon(target, now, random)]));
 }
 
-function soon(target: Target, now: number, random: () => number): Pick<Target, 'dialAt' | 'failures'> {
-  return { dialAt: Math.min(target.dialAt, now + random() * NEWS_MS), failures: target.failures };
+function soon(target: Target, now: number, random: () => number): Target {
+  return { ...target, dialAt: Math.min(target.dialAt, now + random() * NEWS_MS) };
 }
 
-function withNews(
-  target: Target,
-  now: number,
-  random: () => number,
-): Pick<Target, 'dialAt' | 'failures' | 'hasNews'> {
+function withNews(target: Target, now: number, random: () => number): Target {
   return { ...soon(target, now, random), hasNews: target.state === 'dialing' };
 }
 
