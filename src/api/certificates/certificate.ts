@@ -147,8 +147,5 @@ function lineOf(distinguishedName: string): string {
 }
 
 function refused(found: string, hint?: string, cause?: unknown): PlatformError {
-  return new PlatformError('invalid_params', `Cannot use this certificate: ${found}`, {
-    ...(hint === undefined ? {} : { hint }),
-    ...(cause === undefined ? {} : { cause }),
-  });
+  return new PlatformError('invalid_params', `Cannot use this certificate: ${found}`, { hint, cause });
 }

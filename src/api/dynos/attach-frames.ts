@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { asError, PlatformError } from '../../errors.ts';
+import { asError, PlatformError, type PlatformErrorOptions } from '../../errors.ts';
 
 /**
  * Frame types on the attach stream of a one-off dyno or a command inside a dyno. In both directions, a frame is a
@@ -80,16 +80,12 @@ function parseHead(bytes: Buffer): { type: FrameType; bytes: number } {
   const type = bytes.readUInt8(0);
   const length = bytes.readUInt32BE(1);
   if (!isFrameType(type)) {
-    throw new PlatformError('bad_request', `Cannot read the attach stream: unknown frame type ${type}`);
+    throw unreadable(`unknown frame type ${type}`);
   }
   if (length > FRAME_BYTES_MAX) {
-    throw new PlatformError(
-      'bad_request',
-      `Cannot read the attach stream: a frame of ${length} bytes is too large`,
-      {
-        hint: `A frame holds at most ${FRAME_BYTES_MAX} bytes`,
-      },
-    );
+    throw unreadable(`a frame of ${length} bytes is too large`, {
+      hint: `A frame holds at most ${FRAME_BYTES_MAX} bytes`,
+    });
   }
   return { type, bytes: length };
 }
@@ -130,18 +126,13 @@ export function parseRecord(payload: Buffer, what: string): Record<string, unkno
     const value: unknown = JSON.parse(payload.toString('utf8'));
     if (isRecord(value)) return value;
   } catch (cause) {
-    throw new PlatformError(
-      'bad_request',
-      `Cannot read the attach stream: the ${what} frame is not valid JSON`,
-      {
-        cause,
-      },
-    );
+    throw unreadable(`the ${what} frame is not valid JSON`, { cause });
   }
-  throw new PlatformError(
-    'bad_request',
-    `Cannot read the attach stream: the ${what} frame is not a JSON object`,
-  );
+  throw unreadable(`the ${what} frame is not a JSON object`);
+}
+
+function unreadable(why: string, options?: PlatformErrorOptions): PlatformError {
+  return new PlatformError('bad_request', `Cannot read the attach stream: ${why}`, options);
 }
 
 function isTerminalLength(value: unknown): value is number {
