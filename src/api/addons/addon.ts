@@ -71,11 +71,7 @@ export function addonResource(
       description: describeSharedPlan(view, addon) ?? plan.description,
     },
     state: addon.state,
-    config_vars: isReady
-      ? varsOf(addon, own.length > 0 ? own : [addon.attachment]).flatMap(({ name, value }) =>
-          value === null ? [] : [name],
-        )
-      : [],
+    config_vars: isReady ? varNames(addon, own.length > 0 ? own : [addon.attachment]) : [],
     billed_price: priceOf(plan.cents),
     billing_entity: { ...owner, type: 'app' },
     provider_id: addon.providerId,
@@ -85,6 +81,10 @@ export function addonResource(
     created_at: isoTime(addon.createdAt),
     updated_at: isoTime(addon.updatedAt),
   };
+}
+
+function varNames(addon: Addon, attachments: Parameters<typeof varsOf>[1]): readonly string[] {
+  return varsOf(addon, attachments).flatMap(({ name, value }) => (value === null ? [] : [name]));
 }
 
 function goneService({ service, prefix }: Addon): AddonService {
@@ -105,16 +105,9 @@ export function attachmentResource(
     id: attachment.id,
     name: attachment.name,
     namespace: attachment.namespace,
-    addon: {
-      id: attachment.addon,
-      name: addon?.name ?? '',
-      app: owner === undefined ? appRef(app) : appRef(owner),
-    },
+    addon: { id: attachment.addon, name: addon?.name ?? '', app: appRef(owner ?? app) },
     app: appRef(app),
-    config_vars:
-      addon === null
-        ? []
-        : varsOf(addon, [attachment]).flatMap(({ name, value }) => (value === null ? [] : [name])),
+    config_vars: addon === null ? [] : varNames(addon, [attachment]),
     web_url: webUrl,
     log_input_url: null,
     created_at: time,

@@ -17,14 +17,11 @@ export function resolveAddons(view: View, app: App | null, name: string): readon
   const exact = all.filter((addon) => addon.id === name.toLowerCase() || addon.name === name);
   if (exact.length > 0) return exact;
   if (app === null) {
-    const [appName, attachmentName] = name.split('::', 2);
-    const named =
-      attachmentName === undefined
-        ? undefined
-        : view.apps.get(view.names.get(appName ?? '') ?? ('' as never));
-    return named === undefined || attachmentName === undefined
-      ? []
-      : resolveAddons(view, named, attachmentName);
+    const [appName = '', attachmentName] = name.split('::', 2);
+    const id = view.names.get(appName);
+    const named = id === undefined ? undefined : view.apps.get(id);
+    if (named === undefined || attachmentName === undefined) return [];
+    return resolveAddons(view, named, attachmentName);
   }
   const attached = attachmentsNamed(app, name);
   const found = all.filter(({ id }) => attached.some(({ addon }) => addon === id));
