@@ -1,4 +1,5 @@
 import { PlatformError } from '../../errors.ts';
+import { bareHost } from '../outside/ip-address.ts';
 
 /** The name that a channel's URL is sealed under. */
 export const CHANNEL_URL_KEY = 'notification url';
@@ -76,7 +77,7 @@ function mailTarget(url: URL, login: MailTarget['login']): MailTarget {
 }
 
 function serverOf({ hostname, port }: URL, defaultPort: number): Server {
-  return { host: hostname.replace(/^\[|\]$/g, ''), port: port === '' ? defaultPort : Number(port) };
+  return { host: bareHost(hostname), port: port === '' ? defaultPort : Number(port) };
 }
 
 function decoded(text: string): string {

@@ -1,4 +1,5 @@
 import { PlatformError } from '../../errors.ts';
+import { bareHost } from '../outside/ip-address.ts';
 
 /** Key name for sealing log drain URLs. Within an app, equal URLs seal to equal bytes. */
 export const DRAIN_URL_KEY = 'log-drain url';
@@ -69,7 +70,7 @@ function syslog(url: URL, defaultPort: number, isSecure: boolean): LogDrainTarge
     throw bad('a syslog URL cannot have a path or query');
   const port = url.port === '' ? defaultPort : Number(url.port);
   if (port === 0) throw bad('port 0 is not allowed');
-  return { via: 'syslog', host: url.hostname.replace(/^\[|\]$/g, ''), port, isSecure };
+  return { via: 'syslog', host: bareHost(url.hostname), port, isSecure };
 }
 
 function http(url: URL): LogDrainTarget {

@@ -1,4 +1,5 @@
 import { PlatformError } from '../../errors.ts';
+import { bareHost } from '../outside/ip-address.ts';
 import { shownUrl } from './secret-url.ts';
 
 /** How to connect to a git repository's server. */
@@ -25,7 +26,7 @@ export function parseRepositoryUrl(text: string): RepositoryPlace {
   const given = text.trim().replace(/^git\+ssh:/i, 'ssh:');
   if (!given.includes('://')) {
     const [, , host] = SHORT_SSH.exec(given) ?? [];
-    if (host !== undefined) return { via: 'ssh', url: given, host: bareHost(host), port: 22 };
+    if (host !== undefined) return { via: 'ssh', url: given, host: bareHost(host).toLowerCase(), port: 22 };
     if (BARE.test(given)) return parseRepositoryUrl(`https://${given}`);
     throw notOne(text);
   }
@@ -40,13 +41,9 @@ export function parseRepositoryUrl(text: string): RepositoryPlace {
   return {
     via,
     url: given,
-    host: bareHost(url.hostname),
+    host: bareHost(url.hostname).toLowerCase(),
     port: url.port === '' ? port : Number(url.port),
   };
-}
-
-function bareHost(host: string): string {
-  return host.replace(/^\[|\]$/g, '').toLowerCase();
 }
 
 function notOne(text: string): PlatformError {

@@ -1,13 +1,12 @@
 import type { DynoFact, PeerFacts } from '../../facts.ts';
 import type { AppId } from '../../ids.ts';
+import { remembered } from '../collections/remembered.ts';
 
 type ByApp = ReadonlyMap<AppId, readonly DynoFact[]>;
 
-const known = new WeakMap<readonly DynoFact[], ByApp>();
+const grouped = remembered((dynos: readonly DynoFact[]): ByApp => Map.groupBy(dynos, ({ app }) => app));
 
 /** A peer's dynos by app. Each list is grouped once, so that a report on all apps reads every dyno once. */
 export function dynosByApp({ dynos }: Pick<PeerFacts, 'dynos'>): ByApp {
-  const byApp = known.get(dynos) ?? Map.groupBy(dynos, ({ app }) => app);
-  known.set(dynos, byApp);
-  return byApp;
+  return grouped(dynos);
 }
