@@ -44,8 +44,8 @@ export function isFromGitHost(headers: Headers, body: Uint8Array, secret: string
 /** Parses a JSON or form-encoded webhook body. Never throws. */
 export function readEvent(body: string): GitHostEvent {
   if (body.trim() === '') return { tag: 'news' };
-  const event = parse(payloadOf(body) ?? body);
-  if (event === null) return { tag: 'other' };
+  const event = jsonOrNull(payloadOf(body) ?? body);
+  if (!isRecord(event)) return { tag: 'other' };
   const { ref, after, repository, project } = event;
   if (Object.keys(event).length === 0) return { tag: 'news' };
   if (isRequest(event)) return { tag: 'request' };
@@ -83,16 +83,11 @@ function payloadOf(body: string): string | null {
   return body.startsWith('payload=') ? new URLSearchParams(body).get('payload') : null;
 }
 
-function parse(text: string): Readonly<Record<string, unknown>> | null {
-  const value = jsonOrNull(text);
-  return isRecord(value) ? value : null;
-}
-
 function field(value: unknown, name: string): unknown {
   return isRecord(value) ? value[name] : undefined;
 }
 
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+function isRecord(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
