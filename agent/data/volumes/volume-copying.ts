@@ -77,7 +77,7 @@ export class VolumeCopying {
     const copy = newCopy();
     await this.#work.held(ref, 'move', async (volume, hold) => {
       const { archive } = await this.#pack(volume);
-      await this.#send(to, { do: 'receive', ...ref, copy, archive }).finally(() => this.drop(archive));
+      await this.#send(to, { do: 'receive', ...ref, copy, archive });
       const place = { peer: to, copy };
       await localPeer.command({ type: 'volume.move', ...ref, by: localPeer.self, hold, to: place }, BY_KITH);
     });
@@ -101,7 +101,7 @@ export class VolumeCopying {
       await this.#work.reached(to, `Cannot back up volume "${this.#work.must(ref).volume.name}"`);
       const { archive, bytes } = await this.#backUp(ref);
       if (to !== localPeer.self)
-        await this.#send(to, { do: 'keep', ...ref, archive }).finally(() => this.drop(archive));
+        await this.#send(to, { do: 'keep', ...ref, archive });
       const backup = randomBytes(4).toString('hex') as BackupId;
       const kept = { peer: to, archive, bytes };
       await localPeer.command({ type: 'volume.backup', ...ref, backup, kept }, BY_KITH);
@@ -199,9 +199,10 @@ export class VolumeCopying {
 
   /**
    * Retries the request after a broken connection, so that the volume need not be packed again. The receiver keeps a
-   * copy that has already arrived.
+   * copy that has already arrived. Drops our own archive in the end.
    */
   async #send(to: PeerId, request: Delivery): Promise<void> {
+    await using _ = { [Symbol.asyncDispose]: () => this.drop(request.archive) };
     this.#work.say(request.volume, 'sending');
     for (let attempt = 1; ; attempt += 1) {
       try {
