@@ -8,7 +8,6 @@ import {
   isOpen,
   isUnderWay,
   kindOf,
-  someNames,
   type Batch,
 } from '../../src/hosts/upgrades/finish/step-lists.ts';
 import { UPGRADE_STEPS } from '../../src/hosts/upgrades/upgrade-steps.ts';
@@ -19,6 +18,7 @@ import { askYesOrNo, confirm } from '../lib/line/confirm.ts';
 import type { Context } from '../lib/line/context.ts';
 import { checkSubjects } from '../lib/hosts/upgrade/check-subjects.ts';
 import { printSteps, printStepsInShort, progressText } from '../lib/hosts/upgrade/print-steps.ts';
+import { listSome } from '../../src/lib/text/list-some.ts';
 
 /** A look may cross the site's uplink. */
 const SITE_POLL_MS = 2_000;
@@ -201,7 +201,7 @@ function conclude({ screen }: Context, list: UpgradeStepsResource): void {
   const open = batchesOf(list, isOpen);
   const unseen = (list.sites ?? []).filter(({ note }) => note !== null).map(({ name }) => name);
   if (open.length > 0) screen.line(`Left to finish the upgrade: ${countSteps(open)}.`);
-  else if (unseen.length > 0) screen.line(`No step is left, except perhaps at ${someNames(unseen)}.`);
+  else if (unseen.length > 0) screen.line(`No step is left, except perhaps at ${listSome(unseen)}.`);
   else screen.line(screen.paint.green('No step is left.'));
 }
 

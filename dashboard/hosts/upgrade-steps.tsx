@@ -10,7 +10,6 @@ import {
   isUnderWay,
   needsConsent,
   sharedSteps,
-  someNames,
   STATE_WORDS,
   type Batch,
   type SharedStep,
@@ -24,6 +23,7 @@ import { Dialog, DialogButton } from '../parts/dialog.tsx';
 import { Notice } from '../parts/notice.tsx';
 import { Secret } from '../parts/secret.tsx';
 import { applySteps, declineSteps, stepsRun } from './apply-steps.ts';
+import { listSome } from '../../src/lib/text/list-some.ts';
 
 const NOTES_MAX = 3;
 
@@ -96,11 +96,11 @@ function Steps({ all }: { readonly all: readonly SharedStep[] }): VNode {
 
 function Step({ step, batches, sites, notes }: SharedStep): VNode {
   const { id, state, gain, cost, for_scripts: forScripts, note, command } = step;
-  const name = sites.length === 0 ? id : `${id} at ${someNames(sites)}`;
+  const name = sites.length === 0 ? id : `${id} at ${listSome(sites)}`;
   // A site's text is never formatted.
   const siteNotes = notes.map((each) => (
     <p>
-      {someNames(each.sites)}: {each.text}
+      {listSome(each.sites)}: {each.text}
     </p>
   ));
   return (

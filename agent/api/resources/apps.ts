@@ -22,9 +22,7 @@ import { mustNotTakeAppName } from '../../../src/ledger/zones/must-not-be-reserv
 import { directUrl } from '../../../src/api/routing/direct-url.ts';
 import { extraServerOf } from '../../../src/data/databases/redis/extra-servers.ts';
 import { SERVER_TYPE } from '../../../src/lib/databases/servers.ts';
-
-/** The most add-ons to list in an error message. */
-const NAMES_MAX = 5;
+import { listSome } from '../../../src/lib/text/list-some.ts';
 
 export const appRoutes = [
   route(appEndpoints.list, listVisibleApps),
@@ -129,11 +127,10 @@ export function mustServeNobody({ api }: ApiRequest, app: App): void {
     return extra?.id === app.id || (addon.service === service?.id && !hasLeft);
   });
   if (served.length === 0) return;
-  const names = served.slice(0, NAMES_MAX).map(({ name }) => name);
-  const more = served.length > NAMES_MAX ? ` and ${served.length - NAMES_MAX} more` : '';
+  const names = served.map(({ name }) => name);
   throw new PlatformError(
     'invalid_params',
-    `Cannot destroy "${app.name}": it hosts add-ons whose data would be lost: ${names.join(', ')}${more}.`,
+    `Cannot destroy "${app.name}": it hosts add-ons whose data would be lost: ${listSome(names)}.`,
     { hint: 'Destroy them first: kith addons:destroy NAME' },
   );
 }

@@ -1,6 +1,6 @@
 import { chmod, readFile, realpath, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { listSome } from '../../lib/list-some.ts';
+import { listSome } from '../../../src/lib/text/list-some.ts';
 
 const BYTES_MAX = 1024 * 1024;
 

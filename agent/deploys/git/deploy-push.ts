@@ -4,7 +4,6 @@ import type { UserEmail } from '../../../src/ledger/values.ts';
 import { latestPush } from '../../../src/ledger/releases/latest-push.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import type { BuildOutcome, Builds } from '../../../src/interfaces/builds.ts';
-import { listSome } from '../../lib/list-some.ts';
 import type { Releases } from '../../../src/interfaces/releases.ts';
 import { archiveOf, DEPLOY_REFS } from './app-repo.ts';
 import { hasWholeHistory, isAncestor, storeHistory } from './bundles.ts';
@@ -13,6 +12,7 @@ import type { Push, RefUpdate } from './push-hook.ts';
 import { sizeRefusal } from './push-limits.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
+import { listSome } from '../../../src/lib/text/list-some.ts';
 
 export type DeployParts = {
   readonly localPeer: Pick<LocalPeer, 'view'>;

@@ -9,9 +9,9 @@ import type { RangeReport } from '../../../src/network/routing/published/report-
 import { isLoopback } from '../../../src/place.ts';
 import { listenerOwner } from '../lib/listener-owner.ts';
 import type { ForwardKeeper } from './forward-keeper.ts';
-import { andMore } from '../../../src/monitoring/problems/kinds/shared.ts';
 import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
 import { problem } from '../../../src/monitoring/problems/problem.ts';
+import { andMore } from '../../../src/lib/text/list-some.ts';
 
 /** Other peers wait 3 s for the results. */
 const REPORT_WITHIN_MS = 2_000;

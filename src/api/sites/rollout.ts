@@ -31,6 +31,7 @@ import { isSettled, mustBegin, type SiteSight } from '../../sites/rollouts/waves
 import { exactDuration } from '../../lib/text/duration.ts';
 import { plainLine } from '../../lib/text/plain-text.ts';
 import { typesAtSites } from '../../sites/rollouts/closing.ts';
+import { listSome } from '../../lib/text/list-some.ts';
 
 /** Sites are given by name. */
 export type RolloutResource = {
@@ -77,8 +78,6 @@ export type SiteRelease = Pick<RolloutResource, 'id' | 'name'> & {
 };
 
 type Status = Pick<RolloutResource, 'state' | 'message'>;
-
-const NAMED_MAX = 5;
 
 export function rolloutResource(
   view: View,
@@ -198,10 +197,7 @@ function progressText(
   } = current;
   const nameOf = (site: SiteId): string => findLink(view, site)?.name ?? 'a removed site';
   const list = (some: readonly SiteSight[]): string =>
-    some
-      .slice(0, NAMED_MAX)
-      .map(({ id, isConnected }) => `${nameOf(id)}${isConnected ? '' : ' (away)'}`)
-      .join(', ') + (some.length > NAMED_MAX ? ` and ${some.length - NAMED_MAX} more` : '');
+    listSome(some.map(({ id, isConnected }) => `${nameOf(id)}${isConnected ? '' : ' (away)'}`));
   if (returnsTo !== undefined) return `${label} is approved, as a rollback to ${returnsTo[0]}`;
   if (progress.tag === 'done') return `${label} has passed all waves`;
   if (progress.tag === 'halted') return `${label} halted at ${nameOf(progress.site)}: ${progress.reason}`;

@@ -1,5 +1,6 @@
 import { formatDuration } from '../../lib/text/duration.ts';
 import type { AppLoss, CopyElsewhere, DataLoss, HostLoss, UplinkLoss } from './loss-types.ts';
+import { listSome } from '../../lib/text/list-some.ts';
 
 /** `good` mends itself, `warning` needs a person, and `error` is lost for good. */
 export type LossLine = {
@@ -52,8 +53,7 @@ export function describeData(loss: DataLoss): LossLine {
 }
 
 export function listNames(names: readonly string[]): string {
-  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
-  return names.toSorted().slice(0, NAMES_MAX).join(', ') + more;
+  return listSome(names.toSorted(), NAMES_MAX);
 }
 
 function outcomeOf({ why_stops: why, wait_seconds: wait }: AppLoss): string {

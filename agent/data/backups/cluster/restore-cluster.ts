@@ -30,7 +30,6 @@ import { createSigner } from '../../../../src/ledger/signing.ts';
 import type { View } from '../../../../src/ledger/view.ts';
 import { failsOver } from '../../../../src/ledger/volumes/holders.ts';
 import { lostWith } from '../../../../src/ledger/volumes/lost-volume.ts';
-import { listSome } from '../../../lib/list-some.ts';
 import { WrongPassphrase, unsealStream } from '../age.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
 import { mustHaveRestic } from '../restic/restic.ts';
@@ -48,6 +47,7 @@ import {
 } from './search-target.ts';
 import { type UnpackedCluster, unpackCluster } from './unpack-cluster.ts';
 import { issuedProblems } from '../../../../src/monitoring/problems/checks/issued.ts';
+import { listSome } from '../../../../src/lib/text/list-some.ts';
 
 const RENEW_MS = 3_600_000;
 

@@ -4,12 +4,12 @@ import { dirname, join, posix } from 'node:path';
 import { mustHaveLayout } from '../../../../src/deploys/builds/layout/app-folders.ts';
 import type { BuildRequest } from '../../../../src/interfaces/builds.ts';
 import type { Layout } from '../../../../src/ledger/apps/layout.ts';
-import { listSome } from '../../../lib/list-some.ts';
 import { liftOnlyFolder, pruneSource } from '../app-tree.ts';
 import { cleanFiles, warnOfMisnamed } from '../clean-files.ts';
 import { unpackSource } from '../source.ts';
 import { giveUnixLines } from '../unix-scripts.ts';
 import { diskTree } from './disk-tree.ts';
+import { listSome } from '../../../../src/lib/text/list-some.ts';
 
 /**
  * Unpacks and tidies the source in `root`.

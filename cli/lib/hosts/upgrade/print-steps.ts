@@ -7,11 +7,11 @@ import {
   isUnderWay,
   kindOf,
   sharedSteps,
-  someNames,
   STATE_WORDS,
 } from '../../../../src/hosts/upgrades/finish/step-lists.ts';
 import type { Context } from '../../line/context.ts';
 import { wrap } from '../../print/wrap.ts';
+import { listSome } from '../../../../src/lib/text/list-some.ts';
 
 const INDENT = 11;
 const WIDTH_MAX = 110;
@@ -48,9 +48,9 @@ export function printSteps({ screen, world }: Context, list: UpgradeStepsResourc
   if (shared.length > 0 && list.steps.length > 0)
     for (const line of ['', bold('=== At the sites')]) say(line);
   for (const { step, sites, notes } of shared) {
-    describe(step, ` at ${someNames(sites)}`);
+    describe(step, ` at ${listSome(sites)}`);
     const shown = sites.length === 1 ? notes : notes.slice(0, NOTES_MAX);
-    for (const note of shown) fact('Note', `${someNames(note.sites)}: ${note.text}`);
+    for (const note of shown) fact('Note', `${listSome(note.sites)}: ${note.text}`);
     if (notes.length > shown.length) fact('Note', 'For the other notes, add --site NAME');
   }
   if (explained.size > 0) say('');

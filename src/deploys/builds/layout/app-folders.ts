@@ -3,6 +3,7 @@ import type { Layout } from '../../../ledger/apps/layout.ts';
 import { visibleText } from '../../../lib/text/visible-text.ts';
 import { ancestorsOf, parentOf } from './paths.ts';
 import { filesNamed, type SourceTree } from './source-tree.ts';
+import { listSome } from '../../../lib/text/list-some.ts';
 
 /** From the surest sign of an app to the weakest. */
 export const APP_FILES: readonly RegExp[] = [
@@ -10,7 +11,6 @@ export const APP_FILES: readonly RegExp[] = [
   /^(?:package\.json|deno\.jsonc?|Gemfile|requirements\.txt|pyproject\.toml|Pipfile|manage\.py|go\.mod|composer\.json|pom\.xml|build\.gradle(?:\.kts)?)$/,
   /^(?:index\.(?:php|html)|static\.json)$/,
 ];
-const SHOWN_MAX = 5;
 
 /** Names the subfolders that look like apps, and the command that chooses one. Null if there are none. */
 export function folderAdvice(tree: SourceTree): string | null {
@@ -29,8 +29,7 @@ export function folderAdvice(tree: SourceTree): string | null {
   const word = /^[\w./@-]+$/.test(first) ? first : `'${first.replaceAll("'", String.raw`'\''`)}'`;
   const command = `\`kith builds:set folder=${word} -a APP\`, and deploy again`;
   if (found.length === 1) return `The folder "${first}" has an app. To build it, run ${command}`;
-  const more = found.length > SHOWN_MAX ? ` and ${found.length - SHOWN_MAX} more` : '';
-  return `These folders may have apps: ${found.slice(0, SHOWN_MAX).join(', ')}${more}. Choose one, as in ${command}`;
+  return `These folders may have apps: ${listSome(found)}. Choose one, as in ${command}`;
 }
 
 /** @throws PlatformError `build_failed` if the source lacks a path of the layout */

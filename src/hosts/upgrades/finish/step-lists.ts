@@ -29,8 +29,6 @@ export const STATE_WORDS = {
   declined: 'declined',
 } as const satisfies Record<UpgradeStepState, string>;
 
-const NAMES_MAX = 5;
-
 export const isUnderWay = ({ state }: UpgradeStepResource): boolean =>
   state === 'queued' || state === 'applying';
 export const needsConsent = ({ state }: UpgradeStepResource): boolean =>
@@ -88,11 +86,6 @@ export function groupNotes(
   return [...Map.groupBy(sites, ({ note }) => note)].flatMap(([text, group]) =>
     text === null ? [] : { text, sites: [...new Set(group.map(({ name }) => name))] },
   );
-}
-
-export function someNames(names: readonly string[]): string {
-  const shown = names.slice(0, NAMES_MAX).join(', ');
-  return names.length > NAMES_MAX ? `${shown} and ${names.length - NAMES_MAX} more` : shown;
 }
 
 /** Leaves out the warning that sends users of older commands to the list. */

@@ -2,12 +2,13 @@ import type { Harm } from '../../../api/hosts/versioned-features.ts';
 import type { UnsentFact } from '../../../facts.ts';
 import { HELD_BACK, MAKE_REAL, MAY_YIELD, REHEARSAL_HINT } from '../../../ledger/safeguards/standing.ts';
 import { CLUSTER_ALARM, DOWN_MS, EXPECTED_MS, HOST_ALARM, type AlarmRule } from '../alarm-rules.ts';
-import { andMore, DISK_FAULTS } from './shared.ts';
+import { DISK_FAULTS } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import { copyText, REMOVED } from '../../../lib/reports/removed.ts';
 import { hostTokenHint, issuedHint, type Origin } from '../../../api/people/describe-passes.ts';
 import { absenceText } from './absence.ts';
 import { WATCH_SETTING, WATCHES_WANTED } from '../../../lib/limits/watch-limit.ts';
+import { andMore, listSome } from '../../../lib/text/list-some.ts';
 
 type PeerCopied = Readonly<{ original: Given<'name' | 'api'>; copy: Given<'name' | 'api'> | 'self' }>;
 type CheckFailed = Given<'host', { check: Given<'name' | 'why'> | null; isLate: boolean }>;
@@ -22,10 +23,6 @@ type Disk = Given<'host' | 'peer' | 'trouble', { isVolumesOnly: boolean }>;
 type Secrets = { readonly names: readonly string[] };
 
 const SECRETS_NAMED_MAX = 10;
-
-function someOf(names: readonly string[]): string {
-  return `${names.slice(0, SECRETS_NAMED_MAX).join(', ')}${andMore(names.length - SECRETS_NAMED_MAX)}`;
-}
 
 export const HOST_KINDS = {
   peer_not_alive: {
@@ -100,7 +97,7 @@ export const HOST_KINDS = {
     describe: ({ names, obstacle }: Secrets & { readonly obstacle: string | null }) => ({
       about: 'theft',
       what: 'Kith has not yet replaced all secrets of a stolen host',
-      why: someOf(names),
+      why: listSome(names, SECRETS_NAMED_MAX),
       hint: obstacle ?? 'See what it waits for with `kith exposed`',
     }),
   },
@@ -109,7 +106,7 @@ export const HOST_KINDS = {
     severity: 'warning',
     describe: ({ names }: Secrets) => ({
       what: 'A stolen host has secrets that only you can change',
-      why: someOf(names),
+      why: listSome(names, SECRETS_NAMED_MAX),
       hint: 'See the step for each with `kith exposed`, or under Hosts in the dashboard',
     }),
   },

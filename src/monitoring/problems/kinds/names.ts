@@ -1,8 +1,8 @@
 import { isoTime } from '../../../api/time.ts';
 import { digest } from '../../../ledger/codec.ts';
 import { CLUSTER_ALARM, HOST_ALARM, REPAIR_MS } from '../alarm-rules.ts';
-import { andMore } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
+import { listSome } from '../../../lib/text/list-some.ts';
 
 type ClusterCertificate = Given<'domain', { isPublic: boolean }>;
 type Certificate = Readonly<{ expiresAt: number }> &
@@ -71,7 +71,7 @@ export const NAME_KINDS = {
     severity: 'info',
     describe: ({ apps, suffixes }: Readonly<{ apps: readonly string[]; suffixes: readonly string[] }>) => ({
       what: `If a port is forwarded to a host, anyone on the internet can reach these apps as ${suffixes.map((suffix) => `APP.${suffix}`).join(' or ')}`,
-      why: `${apps.slice(0, APPS_NAMED_MAX).join(', ')}${andMore(apps.length - APPS_NAMED_MAX)}`,
+      why: listSome(apps, APPS_NAMED_MAX),
       hint: 'Give the public apps a custom domain, then run `kith cluster:set private-names=on`',
       remedy: { type: 'set_safeguard', safeguard: 'private-names' },
     }),

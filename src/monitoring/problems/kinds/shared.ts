@@ -1,3 +1,5 @@
+import { andMore } from '../../../lib/text/list-some.ts';
+
 export const DISK_FAULTS = ['disk_full', 'disk_read_only', 'disk_failing', 'disk_hung'] as const;
 export const HOST_FAULTS = [...DISK_FAULTS, 'peer_not_alive', 'runtime_down'] as const;
 
@@ -7,8 +9,4 @@ const NAMES_MAX = 10;
 export function listed(names: readonly string[]): string {
   const quoted = names.slice(0, NAMES_MAX).map((name) => `"${name}"`);
   return quoted.join(', ') + andMore(names.length - NAMES_MAX);
-}
-
-export function andMore(count: number): string {
-  return count > 0 ? ` and ${count} more` : '';
 }

@@ -6,9 +6,9 @@
  */
 import { BlockList, isIPv4 } from 'node:net';
 import { nftChains, rulesIn, type NftChain, type Ruleset } from './ruleset.ts';
-import { andMore } from '../../../../../src/monitoring/problems/kinds/shared.ts';
 import type { Problem } from '../../../../../src/monitoring/problems/problem-types.ts';
 import { problem } from '../../../../../src/monitoring/problems/problem.ts';
+import { listSome } from '../../../../../src/lib/text/list-some.ts';
 
 export type FirewallFindings = {
   readonly ruleset: Ruleset;
@@ -38,8 +38,10 @@ function unguarded(host: string, { failure }: FirewallFindings): Problem | null 
 function blockedInput(host: string, findings: FirewallFindings): Problem | null {
   const { internal, router } = findings.blocked;
   const what = [
-    ...(internal.length === 0 ? [] : [`databases and other internal ports (${listOf(internal)})`]),
-    ...(router.length === 0 ? [] : [`the router (${listOf(router)})`]),
+    ...(internal.length === 0
+      ? []
+      : [`databases and other internal ports (${listSome(internal, PORTS_SHOWN)})`]),
+    ...(router.length === 0 ? [] : [`the router (${listSome(router, PORTS_SHOWN)})`]),
   ];
   if (what.length === 0) return null;
   const [ports, steps] = [what.join(' or '), inputRemedy(findings)];
@@ -150,8 +152,4 @@ function chainsOn(hook: 'input' | 'forward', { nft }: Ruleset): readonly NftChai
 
 function nftInsert({ table, name }: NftChain, rule: string): string {
   return `sudo nft insert rule ${table} ${name} ${rule}`;
-}
-
-function listOf(ports: readonly number[]): string {
-  return `${ports.slice(0, PORTS_SHOWN).join(', ')}${andMore(ports.length - PORTS_SHOWN)}`;
 }
