@@ -100,8 +100,7 @@ export class VolumeCopying {
       const { localPeer } = this.#parts;
       await this.#work.reached(to, `Cannot back up volume "${this.#work.must(ref).volume.name}"`);
       const { archive, bytes } = await this.#backUp(ref);
-      if (to !== localPeer.self)
-        await this.#send(to, { do: 'keep', ...ref, archive });
+      if (to !== localPeer.self) await this.#send(to, { do: 'keep', ...ref, archive });
       const backup = randomBytes(4).toString('hex') as BackupId;
       const kept = { peer: to, archive, bytes };
       await localPeer.command({ type: 'volume.backup', ...ref, backup, kept }, BY_KITH);

@@ -1,5 +1,5 @@
 import { clusterSize, type Draft, type MembershipState } from './state.ts';
-import { HEALTH_MAX, HELPERS, STALL_MS, suspicionMsMin } from './timing.ts';
+import { FEW_MEMBERS, HEALTH_MAX, HELPERS, STALL_MS, suspicionMsMin } from './timing.ts';
 
 const SEVERE_LAG_MS = 1_000;
 const RECENT_MS = 5_000;
@@ -20,10 +20,10 @@ export function onLag(draft: Draft, ms: number): void {
 /**
  * Treats it as a stall if we are overloaded and most near peers answer late. An agent with a backlog of messages keeps
  * all its deadlines, so it notices no stall. But its probes fail, and each failure adds more messages to every backlog.
- * This delays failovers, so it holds only while a cluster starts, and not if the network alone is slow.
+ * Doubt delays a verdict, so it applies only where that flood would delay failovers more: while a large cluster starts.
  */
 export function onSlowAck(draft: Draft): void {
-  if (!draft.isOverloaded) return;
+  if (!draft.isOverloaded || clusterSize(draft) <= FEW_MEMBERS) return;
   const members = [...draft.members.values()];
   if (members.every(({ linkingUntil }) => draft.now >= (linkingUntil ?? -Infinity) + BACKLOG_MS)) return;
   const recent = members.filter(

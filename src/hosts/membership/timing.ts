@@ -7,7 +7,7 @@
 /** One peer is probed per period, and one probes us. */
 const PERIOD_MS = 500;
 /** Up to this size, members are heard from so often that half the probe rate detects failures just as fast. */
-const FEW_MEMBERS = 16;
+export const FEW_MEMBERS = 16;
 /** How long helpers have to respond to an indirect probe. */
 export const INDIRECT_MS = 300;
 /** A helper sends its nack after this long, early enough to arrive within `INDIRECT_MS`. */

@@ -112,23 +112,21 @@ test('two peers stop gossiping while the third stays off', () => {
   expect(net.sent - before).toBeLessThanOrEqual(44);
 });
 
-test.for([6, 10])(
-  'if %i peers with time to spare start in a slow LAN, a silent one is down within 7 s',
-  (size) => {
-    for (const seed of [1, 2, 3]) {
-      const net = new MembershipNet(size, seed, 5_000);
-      net.run(6_000);
-      for (const by of net.ids) for (const peer of others(net, by)) net.event(by, { tag: 'onLan', peer });
-      net.latencyMs = 700;
-      net.run(14_000);
-      net.silence(net.peer(1));
-      expect(net.runUntil(allSay(net, net.peer(1), 'down'), 30_000)).toBeLessThanOrEqual(7_000);
-    }
-  },
-);
+test.for([6, 10])('if %i overloaded peers start in a slow LAN, a silent one is down within 7 s', (size) => {
+  for (const seed of [1, 2, 3]) {
+    const net = new MembershipNet(size, seed, 5_000);
+    net.run(6_000);
+    for (const by of net.ids) for (const peer of others(net, by)) net.event(by, { tag: 'onLan', peer });
+    net.latencyMs = 700;
+    net.isOverloaded = true;
+    net.run(14_000);
+    net.silence(net.peer(1));
+    expect(net.runUntil(allSay(net, net.peer(1), 'down'), 30_000)).toBeLessThanOrEqual(7_000);
+  }
+});
 
-test('overloaded peers that answer late after a power cut cause no flood of probes, and still find a dead host', () => {
-  const net = new MembershipNet(10, 1, 5_000);
+test('20 overloaded peers that answer late after a power cut cause no flood of probes, and still find a dead host', () => {
+  const net = new MembershipNet(20, 1, 5_000);
   net.run(6_000);
   for (const by of net.ids) for (const peer of others(net, by)) net.event(by, { tag: 'onLan', peer });
   net.latencyMs = 700;
@@ -136,7 +134,7 @@ test('overloaded peers that answer late after a power cut cause no flood of prob
   net.run(30_000);
   const before = net.sent;
   net.run(20_000);
-  expect((net.sent - before) / 10 / 20).toBeLessThan(6);
+  expect((net.sent - before) / net.ids.length / 20).toBeLessThan(6);
   net.latencyMs = 1;
   net.silence(net.peer(1));
   net.runUntil(allSay(net, net.peer(1), 'down'), 30_000);
