@@ -22,7 +22,7 @@ export class StartQueue {
   readonly #downloads: Semaphore;
   readonly #unpacks: Semaphore;
   readonly #boots: Semaphore;
-  readonly #booting = new Map<DynoId, Disposable>();
+  readonly #booting = new Map<DynoId, Promise<Disposable | null>>();
 
   constructor(atOnce: number = Math.max(4, 2 * availableParallelism())) {
     this.#downloads = new Semaphore(atOnce);
@@ -41,11 +41,17 @@ export class StartQueue {
 
   /** Resolves when the dyno may start. Call `booted` when it is up or has exited. */
   async boot(dyno: DynoId, signal: AbortSignal): Promise<void> {
-    this.#booting.set(dyno, await takeTurn(this.#boots, BOOT_MS, signal));
+    const turn = takeTurn(this.#boots, BOOT_MS, signal);
+    // Recorded before the wait, because the dyno may be removed just as its turn begins.
+    this.#booting.set(
+      dyno,
+      turn.catch(() => null),
+    );
+    await turn;
   }
 
   booted(dyno: DynoId): void {
-    this.#booting.get(dyno)?.[Symbol.dispose]();
+    void this.#booting.get(dyno)?.then((turn) => turn?.[Symbol.dispose]());
     this.#booting.delete(dyno);
   }
 }

@@ -52,3 +52,13 @@ test('limits concurrent boots, and starts the next dyno when one is up, exits or
   await fourth;
   expect(begun).toEqual(['a', 'b', 'd']);
 });
+
+test('a dyno that is removed just as its turn begins holds up no other', async () => {
+  const queue = new StartQueue(1);
+  let hasBegun = false;
+  void queue.boot('a' as DynoId, open());
+  void queue.boot('b' as DynoId, open()).then(() => (hasBegun = true));
+  queue.booted('a' as DynoId);
+  await vi.advanceTimersByTimeAsync(0);
+  expect(hasBegun).toBe(true);
+});
