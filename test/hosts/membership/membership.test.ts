@@ -112,13 +112,17 @@ test('two peers stop gossiping while the third stays off', () => {
   expect(net.sent - before).toBeLessThanOrEqual(44);
 });
 
-test.for([6, 10])('if %i overloaded peers start in a slow LAN, a silent one is down within 7 s', (size) => {
-  for (const seed of [1, 2, 3]) {
+test.for([
+  [6, 'overloaded', [1, 2, 3]],
+  [10, 'overloaded', [1, 2, 3]],
+  [17, 'idle', [1]],
+] as const)('if %i %s peers start in a slow LAN, a silent one is down within 7 s', ([size, load, seeds]) => {
+  for (const seed of seeds) {
     const net = new MembershipNet(size, seed, 5_000);
     net.run(6_000);
     for (const by of net.ids) for (const peer of others(net, by)) net.event(by, { tag: 'onLan', peer });
     net.latencyMs = 700;
-    net.isOverloaded = true;
+    net.isOverloaded = load === 'overloaded';
     net.run(14_000);
     net.silence(net.peer(1));
     expect(net.runUntil(allSay(net, net.peer(1), 'down'), 30_000)).toBeLessThanOrEqual(7_000);
