@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import type { VolumeId } from '../../src/ids.ts';
-import type { Freezer } from '../../src/interfaces/freezer.ts';
 import type { StillTrees } from '../../src/interfaces/still-trees.ts';
 import { volumesOf } from '../../src/dynos/placement/slot-volumes.ts';
 import { openVersionSurvey, type VersionSurvey } from '../data/databases/setup/survey-versions.ts';
@@ -38,7 +37,6 @@ import { now } from '../peer/clock.ts';
 export type DynoServices = LocalPeerServices &
   MirrorServices & {
     readonly dynos: DynoManager;
-    readonly freezer: Freezer;
     readonly stillTrees: StillTrees;
     readonly unproven: UnprovenDynos;
     readonly oneOffs: OneOffs;
@@ -110,7 +108,6 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     ...local,
     ...mirroring,
     dynos,
-    freezer,
     stillTrees,
     unproven,
     jobs,

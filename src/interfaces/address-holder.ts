@@ -19,7 +19,7 @@ export const ADDRESS_OBSTACLES = [
 export type AddressObstacle = (typeof ADDRESS_OBSTACLES)[number];
 
 export type AddressSurvey =
-  | { readonly tag: 'able'; /** The network interface, such as `eth0`. */ readonly link: string }
+  | { readonly tag: 'able' }
   | { readonly tag: 'unable'; readonly obstacle: AddressObstacle; readonly reason: string };
 
 /** For each address that a live peer hands over, that peer's own addresses (`hosts` in its facts). */

@@ -17,7 +17,7 @@ import type { Logger } from 'pino';
 import { DEFAULT_SIZE, sizeOf } from '../../../src/dyno-sizes.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { OneOffFact } from '../../../src/facts.ts';
-import type { AppId, BlobId, DynoId, OpId, PeerId, ProcessType, ReleaseId } from '../../../src/ids.ts';
+import type { AppId, BlobId, DynoId, PeerId, ProcessType, ReleaseId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { RELEASE_TYPE } from '../../../src/ledger/releases/release-status.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
@@ -37,7 +37,7 @@ const COPIES_ELSEWHERE = 2;
 const REPLICATE_MS = 10_000;
 
 /** The state machine's instruction to run a release command on this peer. */
-export type ReleaseOrder = { readonly app: AppId; readonly release: ReleaseId; readonly attempt: OpId };
+export type ReleaseOrder = { readonly app: AppId; readonly release: ReleaseId };
 
 export type ReleaseRunnerParts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'command'>;

@@ -49,7 +49,7 @@ export class HelperHolder implements AddressHolder {
       return unable('not-listening', `The agent listens only on ${host}`);
     try {
       return (await this.#helper.ask('reaches', { address }))
-        ? { tag: 'able', link: found.link }
+        ? { tag: 'able' }
         : unable('cut-off', `Neither the gateway nor another neighbour answers on ${found.link}`);
     } catch (error) {
       return error instanceof HelperError

@@ -2,7 +2,7 @@
 export const TRACE_ID = 'moby.buildkit.trace';
 
 type Step = { readonly digest: string; readonly name: string; readonly started: Uint8Array | null };
-type Output = { readonly step: string; readonly text: Uint8Array };
+type Output = { readonly text: Uint8Array };
 type Trace = { readonly steps: readonly Step[]; readonly outputs: readonly Output[] };
 
 /**
@@ -23,7 +23,7 @@ const MESSAGES = {
       started: { type: 'bytes', id: 5 },
     },
   },
-  Output: { fields: { step: { type: 'string', id: 1 }, text: { type: 'bytes', id: 4 } } },
+  Output: { fields: { text: { type: 'bytes', id: 4 } } },
 };
 
 /** Returns a function that converts one build's trace messages to output text. */

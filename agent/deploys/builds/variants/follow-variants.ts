@@ -1,5 +1,4 @@
 import { createReadStream } from 'node:fs';
-import type { Logger } from 'pino';
 import { NoVariant } from '../../../../src/deploys/variants/no-variant.ts';
 import {
   lackingReleases,
@@ -44,7 +43,6 @@ export type VariantParts = NewestParts & {
   readonly clusterNews: () => readonly unknown[];
   readonly chores: Chores;
   readonly closing: AbortSignal;
-  readonly log: Logger;
 };
 
 const LOOK_MS = 1_000;
