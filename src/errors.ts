@@ -86,6 +86,8 @@ export function notFound(resource: string, message: string, hint?: string): Plat
 export function messageOf(error: unknown): string {
   // A host with several addresses fails with one error for each, and no message.
   if (error instanceof AggregateError && error.message === '') return messageOf(error.errors[0]);
+  // If work and its clean-up both fail, `using` hides the cause. Not every browser has the class SuppressedError.
+  if (error instanceof Error && 'suppressed' in error) return messageOf(error.suppressed);
   return error instanceof Error ? error.message : String(error);
 }
 

@@ -13,3 +13,8 @@ test('an explanation ends with the hint, if there is one', () => {
   );
   expect(explain(new PlatformError('conflict', 'It is full'))).toBe('It is full');
 });
+
+test('names the first cause if the clean-up fails too', () => {
+  const both = new SuppressedError(new Error('Cannot remove the draft'), new Error('The disk is full'));
+  expect(messageOf(both)).toBe('The disk is full');
+});
