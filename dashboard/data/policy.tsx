@@ -13,11 +13,10 @@ import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { Prose } from '../parts/basics.tsx';
-import { Dialog } from '../parts/dialog.tsx';
+import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
 import { Checkbox, Field, isChecked, More, numberOf, Select, textOf } from '../parts/fields.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import { Card } from './card.tsx';
-import { type Opened, Opener } from './opener.tsx';
 
 type Change = BodyAt<'PATCH', '/kith/protection'>;
 type Props = { readonly policy: PolicyResource };

@@ -4,12 +4,11 @@ import type { PeerRef } from '../../src/api/peer-names.ts';
 import { planSwitch } from '../../src/api/servers/plan-switch.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
-import { Dialog, DialogButton } from '../parts/dialog.tsx';
+import { Dialog, DialogButton, Opener, type Opened } from '../parts/dialog.tsx';
 import { optionalOf } from '../parts/fields.tsx';
 import { Loaded, Notice } from '../parts/notice.tsx';
 import { HostSelect } from './host-select.tsx';
 import { WHILE_COPYING } from './limits.ts';
-import { type Opened, Opener } from './opener.tsx';
 
 type Props = { readonly provider: string };
 

@@ -6,13 +6,12 @@ import type { RecoveryPreviewResource } from '../../src/api/data/copy.ts';
 import { promotionWarnings } from '../../src/api/servers/describe-server.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
-import { Dialog } from '../parts/dialog.tsx';
+import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
 import { type Option, Select, optionalOf } from '../parts/fields.tsx';
 import { Loaded, Notice } from '../parts/notice.tsx';
 import { HostSelect } from './host-select.tsx';
 import { WHILE_COPYING } from './limits.ts';
 import { Notes } from './notes.tsx';
-import { type Opened, Opener } from './opener.tsx';
 
 /** Both are names. */
 type Props = { readonly app: string; readonly volume: string };

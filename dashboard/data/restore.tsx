@@ -4,12 +4,11 @@ import type { CopyResource } from '../../src/api/data/copy.ts';
 import { ENGINE_NAMES } from '../../src/api/servers/engines.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
-import { Dialog } from '../parts/dialog.tsx';
+import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
 import { Checkbox, Field, Select, isChecked, optionalOf, textOf } from '../parts/fields.tsx';
 import { InputError } from '../parts/form.tsx';
 import { Notice } from '../parts/notice.tsx';
 import { WHILE_COPYING } from './limits.ts';
-import { type Opened, Opener } from './opener.tsx';
 
 type Props = { readonly copy: CopyResource };
 

@@ -7,13 +7,12 @@ import { formatTime } from '../../src/lib/text/zoned-time.ts';
 import type { AppProps } from '../app/props.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
-import { Dialog } from '../parts/dialog.tsx';
+import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
 import { Checkbox, textOf } from '../parts/fields.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import { createDatabase } from './create-database.ts';
 import { WHILE_COPYING } from './limits.ts';
 import { Notes } from './notes.tsx';
-import { type Opened, Opener } from './opener.tsx';
 
 type Props = AppProps & { readonly addon: AddonResource };
 

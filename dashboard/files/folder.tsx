@@ -4,10 +4,10 @@ import { EDIT_BYTES_MAX, type FileEntryResource } from '../../src/api/files/file
 import { childPath, decodeRaw, encodeRaw, rawOf, shownOf } from '../../src/api/files/raw-path.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { Download } from '../data/download.tsx';
-import { Opener } from '../data/opener.tsx';
 import { api } from '../lib/api.ts';
 import { formatSize } from '../lib/format.ts';
 import { Time } from '../parts/basics.tsx';
+import { Opener } from '../parts/dialog.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 import { DeleteEntry, type EntryChange, LastChange, RenameEntry } from './change-entry.tsx';

@@ -3,10 +3,9 @@ import type { HostRecoveryResource } from '../../src/api/data/backup.ts';
 import { describeHostRecovery } from '../../src/api/hosts/describe-removal.ts';
 import { WHILE_COPYING } from '../data/limits.ts';
 import { Notes } from '../data/notes.tsx';
-import { type Opened, Opener } from '../data/opener.tsx';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
-import { Dialog } from '../parts/dialog.tsx';
+import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
 import { Loaded, Notice } from '../parts/notice.tsx';
 import type { HostProps } from './props.ts';
 

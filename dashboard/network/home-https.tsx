@@ -2,12 +2,11 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { HttpsResource } from '../../src/api/certificates/https.ts';
 import { Card } from '../data/card.tsx';
-import { type Opened, Opener } from '../data/opener.tsx';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { Empty, Section } from '../parts/basics.tsx';
-import { Dialog, DialogButton } from '../parts/dialog.tsx';
+import { Dialog, DialogButton, Opener, type Opened } from '../parts/dialog.tsx';
 import { Checkbox, Field } from '../parts/fields.tsx';
 import { Loaded, Notice } from '../parts/notice.tsx';
 

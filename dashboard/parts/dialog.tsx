@@ -10,15 +10,36 @@ type Content<T> = {
 };
 type ButtonProps<T> = Content<T> & { readonly label: string };
 
+export type Opened = { readonly title: string; readonly onClose: () => void };
+
+type OpenerProps = {
+  readonly label: string;
+  readonly title: string;
+  /** Hides only the button, so that an open dialog can still show its result. */
+  readonly isHidden?: boolean;
+  readonly children: (opened: Opened) => VNode;
+};
+
 /** A button that opens a dialog. Every change goes through one, so that a stray tap changes nothing. */
 export function DialogButton<T>({ label, ...content }: ButtonProps<T>): VNode {
+  return (
+    <Opener label={label} title={content.title}>
+      {({ onClose }) => <Dialog {...content} onClose={onClose} />}
+    </Opener>
+  );
+}
+
+/** Like `DialogButton`, for a dialog whose action depends on what it reads or on what the user chooses. */
+export function Opener({ label, title, isHidden = false, children }: OpenerProps): VNode {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
-      <button type="button" aria-label={content.title} aria-haspopup="dialog" onClick={() => setOpen(true)}>
-        {label}
-      </button>
-      {isOpen && <Dialog {...content} onClose={() => setOpen(false)} />}
+      {!isHidden && (
+        <button type="button" aria-label={title} aria-haspopup="dialog" onClick={() => setOpen(true)}>
+          {label}
+        </button>
+      )}
+      {isOpen && children({ title, onClose: () => setOpen(false) })}
     </>
   );
 }
