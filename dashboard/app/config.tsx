@@ -1,12 +1,13 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { isInternalVar } from '../lib/internal-vars.ts';
-import { request } from '../lib/api.ts';
+import { api } from '../lib/api.ts';
 import { counted, UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { projectLink } from '../lib/route.ts';
 import { Empty, Section } from '../parts/basics.tsx';
 import { DialogButton, fieldOf } from '../parts/dialog.tsx';
+import { Remove } from '../parts/remove.tsx';
 import { List } from '../parts/table.tsx';
 import { EditSeveral, type ConfigVar } from './edit-several.tsx';
 import type { AppProps } from './props.ts';
@@ -62,7 +63,9 @@ export function Config({ app }: AppProps): VNode {
                   {verb}
                 </button>
                 {mayChange && <Edit path={path} old={row} />}
-                {mayChange && <Remove path={path} name={row.id} />}
+                {mayChange && (
+                  <Remove name={row.id} effect={RESTARTS} run={() => api.patch(path, { [row.id]: null })} />
+                )}
               </>
             );
           },
@@ -91,7 +94,7 @@ export function Value({ text, isShown }: { readonly text: string | null; readonl
 
 function Edit({ path, old }: { readonly path: ConfigPath; readonly old: ConfigVar | null }): VNode {
   const run = (form: FormData): Promise<unknown> =>
-    request('PATCH', path, { body: { [old?.id ?? fieldOf(form, 'key').trim()]: fieldOf(form, 'value') } });
+    api.patch(path, { [old?.id ?? fieldOf(form, 'key').trim()]: fieldOf(form, 'value') });
   return (
     <DialogButton
       label={old ? 'Edit' : 'Add'}
@@ -116,15 +119,6 @@ function Edit({ path, old }: { readonly path: ConfigPath; readonly old: ConfigVa
         />
       </label>
       <p class="muted">{RESTARTS}</p>
-    </DialogButton>
-  );
-}
-
-function Remove({ path, name }: { readonly path: ConfigPath; readonly name: string }): VNode {
-  const run = (): Promise<unknown> => request('PATCH', path, { body: { [name]: null } });
-  return (
-    <DialogButton label="Remove" title={`Remove ${name}`} action={{ name: 'Remove', run }}>
-      <p>{RESTARTS}</p>
     </DialogButton>
   );
 }

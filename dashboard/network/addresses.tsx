@@ -11,8 +11,8 @@ import { Prose, Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Field, Select, optionalOf, textOf } from '../parts/fields.tsx';
 import { Notice } from '../parts/notice.tsx';
+import { Remove } from '../parts/remove.tsx';
 import { List } from '../parts/table.tsx';
-import { Remove } from './remove.tsx';
 import { perNetwork } from '../../src/api/addresses/per-network.ts';
 
 type Props = { readonly apps: readonly AppOverview[] };

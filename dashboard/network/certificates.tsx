@@ -7,9 +7,9 @@ import { mayAdminister } from '../lib/rights.ts';
 import { Section, Time } from '../parts/basics.tsx';
 import { DialogButton, fieldOf } from '../parts/dialog.tsx';
 import { TextArea } from '../parts/fields.tsx';
+import { Remove } from '../parts/remove.tsx';
 import { List } from '../parts/table.tsx';
 import { AuthorityFields, saveAuthority } from './authority.tsx';
-import { Remove } from './remove.tsx';
 
 export function Certificates({
   app,

@@ -9,9 +9,9 @@ import { useResource } from '../lib/resource.ts';
 import { Badge, Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Field, textOf } from '../parts/fields.tsx';
+import { Remove } from '../parts/remove.tsx';
 import { List } from '../parts/table.tsx';
 import { homeState } from './home-https.tsx';
-import { Remove } from './remove.tsx';
 
 type Known = { readonly certificates: readonly SniEndpointResource[] | null };
 

@@ -13,8 +13,8 @@ import { Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Checkbox, Field, More, isChecked, textOf } from '../parts/fields.tsx';
 import { Notice } from '../parts/notice.tsx';
+import { Remove } from '../parts/remove.tsx';
 import { List } from '../parts/table.tsx';
-import { Remove } from './remove.tsx';
 
 export function Ports({ app }: AppProps): VNode {
   const ports = useResource(`/kith/apps/${app.id}/published-ports`);

@@ -4,8 +4,8 @@ import { useResource } from '../lib/resource.ts';
 import { Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Field, textOf } from '../parts/fields.tsx';
+import { Remove } from '../parts/remove.tsx';
 import { List } from '../parts/table.tsx';
-import { Remove } from './remove.tsx';
 
 export function PrivateNetworks(): VNode {
   const networks = useResource('/kith/networks', { everyMs: 30_000 });

@@ -7,8 +7,8 @@ import { Section } from '../parts/basics.tsx';
 import { DialogButton, fieldOf } from '../parts/dialog.tsx';
 import { Field, Select, textOf } from '../parts/fields.tsx';
 import { Notice } from '../parts/notice.tsx';
+import { Remove } from '../parts/remove.tsx';
 import { List, Table } from '../parts/table.tsx';
-import { Remove } from './remove.tsx';
 import { wayEffect } from '../../src/api/ways/way-effect.ts';
 import { openings } from '../../src/ledger/traffic/openings.ts';
 

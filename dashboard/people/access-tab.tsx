@@ -13,6 +13,7 @@ import { useResource } from '../lib/resource.ts';
 import { Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Checkbox, Field, isChecked, textOf } from '../parts/fields.tsx';
+import { Remove } from '../parts/remove.tsx';
 import { List } from '../parts/table.tsx';
 
 export function AccessTab({ app }: AppProps): VNode {
@@ -69,13 +70,11 @@ function Actions({
       >
         <Permissions given={permissions.map(({ name }) => name)} />
       </DialogButton>
-      <DialogButton
-        label="Remove"
-        title={`Remove ${user.email}`}
-        action={{ name: 'Remove', run: () => api.delete(path) }}
-      >
-        <p>On {app.name}, they keep only the rights of their role.</p>
-      </DialogButton>
+      <Remove
+        name={user.email}
+        effect={`On ${app.name}, they keep only the rights of their role.`}
+        run={() => api.delete(path)}
+      />
     </div>
   );
 }

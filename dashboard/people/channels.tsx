@@ -6,6 +6,7 @@ import { Badge, Section, Time } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { optionalOf } from '../parts/fields.tsx';
 import { Notice } from '../parts/notice.tsx';
+import { Remove } from '../parts/remove.tsx';
 import { List } from '../parts/table.tsx';
 import { ChannelFields, channelUrlOf } from './channel-fields.tsx';
 
@@ -57,13 +58,11 @@ function Actions({ channel }: { readonly channel: ChannelResource }): VNode {
       >
         <p>Sends a test message to {destination}.</p>
       </DialogButton>
-      <DialogButton
-        label="Remove"
-        title={`Remove the channel ${name}`}
-        action={{ name: 'Remove', run: () => api.delete(`/kith/notifications/${id}`) }}
-      >
-        <p>Kith sends no more messages to {destination}.</p>
-      </DialogButton>
+      <Remove
+        name={`the channel ${name}`}
+        effect={`Kith sends no more messages to ${destination}.`}
+        run={() => api.delete(`/kith/notifications/${id}`)}
+      />
     </div>
   );
 }

@@ -4,6 +4,7 @@ import type { AppProps } from '../app/props.ts';
 import { api } from '../lib/api.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Checkbox, Field, isChecked, More, textOf } from '../parts/fields.tsx';
+import { Remove } from '../parts/remove.tsx';
 import { SizeField } from './size-field.tsx';
 import { volumeChoiceOf, VolumesField } from './volumes-field.tsx';
 
@@ -53,11 +54,7 @@ export function RunJob({ job: { app, id, command } }: JobProps): VNode {
 
 export function RemoveJob({ job: { app, id, command } }: JobProps): VNode {
   const run = (): Promise<unknown> => api.delete(`/kith/apps/${app.id}/jobs/${id}`);
-  return (
-    <DialogButton label="Remove" title={`Remove ${command}`} action={{ name: 'Remove', run }}>
-      <p>The job will not run again.</p>
-    </DialogButton>
-  );
+  return <Remove name={command} effect="The job will not run again." run={run} />;
 }
 
 export function PauseJobs({ app, isPaused }: AppProps & { readonly isPaused: boolean }): VNode {

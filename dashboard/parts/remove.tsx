@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { DialogButton } from '../parts/dialog.tsx';
+import { DialogButton } from './dialog.tsx';
 
 type Props = { readonly name: string; readonly effect: string; readonly run: () => Promise<unknown> };
 
