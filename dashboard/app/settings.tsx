@@ -25,7 +25,7 @@ export function Settings({ app }: AppProps): VNode {
     <Section title="Settings">
       <div class="card row spread">
         <p>The name is part of the app's address.</p>
-        <DialogButton label="Rename" title={`Rename ${app.name}`} action={{ name: 'Rename', run: rename }}>
+        <DialogButton title={`Rename ${app.name}`} action={{ name: 'Rename', run: rename }}>
           <Field
             label="New name"
             name="name"
@@ -37,7 +37,6 @@ export function Settings({ app }: AppProps): VNode {
       <div class="card row spread">
         <p>Destroy the app and its data.</p>
         <DialogButton
-          label="Destroy"
           title={`Destroy ${app.name}`}
           action={{ name: 'Destroy', run: destroy, confirm: app.name }}
         >

@@ -14,7 +14,6 @@ export function StopOrStart({ app }: AppProps): VNode | null {
     return (
       <DialogButton
         key="stop"
-        label="Stop"
         title={`Stop ${app.name}`}
         action={{ name: 'Stop', run: () => stopApp(api, app.id) }}
       >
@@ -37,7 +36,6 @@ export function StopOrStart({ app }: AppProps): VNode | null {
   return (
     <DialogButton
       key="start"
-      label="Start"
       title={`Start ${app.name}`}
       action={{ name: 'Start', run: () => startApp(api, app.id) }}
     >

@@ -77,7 +77,6 @@ export function Progress({ id, overview, onRetry, children }: Props): VNode {
           {install.status === 'running' && (
             <div class="row end">
               <DialogButton
-                label="Stop"
                 title="Stop the install"
                 action={{ name: 'Stop', run: () => api.delete(`/kith/installs/${id}`) }}
               >

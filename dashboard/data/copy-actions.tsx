@@ -152,7 +152,7 @@ function Delete({
   const { path, warning } = deletionOf(copy);
   const run = (): Promise<unknown> => api.delete(path, {}, WHILE_COPYING);
   return (
-    <DialogButton label="Delete" title={title} action={{ name: 'Delete', run, confirm: copy.id.slice(0, 8) }}>
+    <DialogButton title={title} action={{ name: 'Delete', run, confirm: copy.id.slice(0, 8) }}>
       <p>{warning}.</p>
     </DialogButton>
   );

@@ -98,7 +98,7 @@ function Add({ app }: AppProps): VNode {
   const run = (form: FormData): Promise<AddonResource> =>
     addDatabase(app.id, textOf(form, 'plan'), optionalOf(form, 'prefix'));
   return (
-    <DialogButton label="Add" title="Add a database" action={{ name: 'Add', run }}>
+    <DialogButton title="Add a database" action={{ name: 'Add', run }}>
       <Select
         label="Kind"
         name="plan"
@@ -118,7 +118,7 @@ function Add({ app }: AppProps): VNode {
 function Destroy({ app, addon: { id, name, addon_service: service } }: Props): VNode {
   const run = (): Promise<unknown> => api.delete(`/apps/${app.id}/addons/${id}`, {});
   return (
-    <DialogButton label="Destroy" title={`Destroy ${name}`} action={{ name: 'Destroy', run, confirm: name }}>
+    <DialogButton title={`Destroy ${name}`} action={{ name: 'Destroy', run, confirm: name }}>
       <p>
         This destroys {name} with all its data, and restarts {app.name} without it.
       </p>

@@ -26,7 +26,6 @@ export function FromTrash({ copy, apps }: Props<CopyResource>): VNode {
   }
   return (
     <DialogButton
-      label="Restore"
       title={`Restore backup ${copy.id}`}
       action={{ name: 'Restore', run, result: (made) => <p>Restored the data as {made}.</p> }}
     >
@@ -61,7 +60,6 @@ export function PutBack({ copy, app }: { readonly copy: OtherCopyResource; reado
   }
   return (
     <DialogButton
-      label="Restore"
       title={`Restore copy ${id}`}
       action={{ name: 'Restore', run, result: (shown) => shown, confirm: kind === 'dump' ? app : undefined }}
     >
@@ -101,7 +99,6 @@ export function OpenKept({
   }
   return (
     <DialogButton
-      label="Restore"
       title={`Restore a database from ${copy.id}`}
       action={{ name: 'Restore', run, result: (text) => <p>{text}</p> }}
     >

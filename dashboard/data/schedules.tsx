@@ -91,11 +91,7 @@ function Run({ schedule: { id, subject, location, keep } }: Props): VNode {
 function Stop({ schedule: { id, subject, location } }: Props): VNode {
   const run = (): Promise<unknown> => api.post(`/kith/backup-schedules/${id}/cancel`);
   return (
-    <DialogButton
-      label="Stop"
-      title={`Stop the backup of ${subject} to ${location}`}
-      action={{ name: 'Stop', run }}
-    >
+    <DialogButton title={`Stop the backup of ${subject} to ${location}`} action={{ name: 'Stop', run }}>
       <p>The schedule and earlier backups stay.</p>
     </DialogButton>
   );
@@ -104,11 +100,7 @@ function Stop({ schedule: { id, subject, location } }: Props): VNode {
 function End({ schedule: { id, subject, location } }: Props): VNode {
   const run = (): Promise<unknown> => api.delete(`/kith/backup-schedules/${id}`);
   return (
-    <DialogButton
-      label="End"
-      title={`End backups of ${subject} to ${location}`}
-      action={{ name: 'End', run }}
-    >
+    <DialogButton title={`End backups of ${subject} to ${location}`} action={{ name: 'End', run }}>
       <p>
         Existing backups stay until you delete them. For a volume or database, this also ends all backups by
         the protection policy.

@@ -87,7 +87,6 @@ function Create({ app }: AppProps): VNode {
     api.post(`/kith/apps/${app.id}/volumes`, { name: textOf(form, 'name'), peer: optionalOf(form, 'peer') });
   return (
     <DialogButton
-      label="Create"
       title="Create a volume"
       action={{ name: 'Create', run, ...warningsAfter('The volume was created.') }}
     >
@@ -105,7 +104,7 @@ function Mount({ app, volume: { id, name, mount } }: Props): VNode {
       mount: mount === null ? { type: textOf(form, 'type'), path: textOf(form, 'path') } : null,
     });
   return (
-    <DialogButton label={verb} title={`${verb} ${name}`} action={{ name: verb, run }}>
+    <DialogButton title={`${verb} ${name}`} action={{ name: verb, run }}>
       {mount === null ? (
         <>
           <TypeSelect app={app} />
@@ -128,7 +127,6 @@ function Move({ app, volume: { id, name, peer } }: Props): VNode {
     api.post(`/kith/apps/${app.id}/volumes/${id}/move`, { peer: textOf(form, 'peer') }, WHILE_COPYING);
   return (
     <DialogButton
-      label="Move"
       title={`Move ${name}`}
       action={{ name: 'Move', run, ...warningsAfter('The volume has moved.') }}
     >
@@ -144,7 +142,7 @@ function Move({ app, volume: { id, name, peer } }: Props): VNode {
 function Destroy({ app, volume: { id, name, peer } }: Props): VNode {
   const run = (): Promise<unknown> => api.delete(`/kith/apps/${app.id}/volumes/${id}`);
   return (
-    <DialogButton label="Destroy" title={`Destroy ${name}`} action={{ name: 'Destroy', run, confirm: name }}>
+    <DialogButton title={`Destroy ${name}`} action={{ name: 'Destroy', run, confirm: name }}>
       <p>
         This destroys {name} with all its files. They stay in the trash on {peer.name} for a week.
       </p>

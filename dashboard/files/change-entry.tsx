@@ -30,7 +30,7 @@ export function RenameEntry({ source, path, onChange }: Place & Reporting): VNod
     onChange({ ...change, path, text: `Renamed ${shownOf(name)} to ${wanted}` });
   }
   return (
-    <DialogButton label="Rename" title={`Rename ${shownOf(name)}`} action={{ name: 'Rename', run }}>
+    <DialogButton title={`Rename ${shownOf(name)}`} action={{ name: 'Rename', run }}>
       <Field label="New name" name="name" value={shownOf(name)} />
     </DialogButton>
   );
@@ -52,7 +52,7 @@ export function DeleteEntry({
     onChange({ ...change, path, text: `Moved ${name} to the trash` });
   }
   return (
-    <DialogButton label="Delete" title={`Delete ${name}`} action={{ name: 'Delete', run }}>
+    <DialogButton title={`Delete ${name}`} action={{ name: 'Delete', run }}>
       <p>
         This moves the {isFolder ? 'folder with all its files' : 'file'} to the trash. You can restore it for
         a week, and it takes up space until then.

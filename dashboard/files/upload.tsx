@@ -43,7 +43,6 @@ export function Upload({ source, path, onChange }: Place & { readonly onChange: 
   }
   return (
     <DialogButton
-      label="Upload"
       title="Upload files"
       action={{ name: 'Upload', run, result: (outcome) => <Changed {...outcome} /> }}
     >

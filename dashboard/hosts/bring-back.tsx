@@ -5,9 +5,8 @@ import type { HostProps } from './props.ts';
 
 export function BringBack({ peer }: HostProps): VNode {
   const hasData = volumesToRecover(peer).length > 0;
-  const title = `Bring ${peer.name} back`;
   return (
-    <DialogButton label={title} title={title}>
+    <DialogButton title={`Bring ${peer.name} back`}>
       <p>This is the safest way out. The host rejoins by itself, with everything on its disk.</p>
       <p>Check its power and its network cable, and turn it on.</p>
       <p>

@@ -9,7 +9,6 @@ export function Drain({ peer: { id, name }, peers }: HostProps & HostsProps): VN
   const isLast = !peers.some((other) => other.id !== id && other.state === 'alive' && !other.draining);
   return (
     <DialogButton
-      label="Drain"
       title={`Drain ${name}`}
       action={{ name: 'Drain', run: () => api.patch(`/kith/peers/${id}`, { draining: true }) }}
     >
@@ -25,7 +24,6 @@ export function Drain({ peer: { id, name }, peers }: HostProps & HostsProps): VN
 export function EndDrain({ peer: { id, name } }: HostProps): VNode {
   return (
     <DialogButton
-      label="End the drain"
       title={`End the drain of ${name}`}
       action={{ name: 'End the drain', run: () => api.patch(`/kith/peers/${id}`, { draining: false }) }}
     >

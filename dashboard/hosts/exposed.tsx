@@ -44,7 +44,6 @@ function Unfinished({ host }: { readonly host: StolenHostResource }): VNode | nu
   return (
     <Notice tone="error" message={note}>
       <DialogButton
-        label="Finish"
         title={`Finish removing ${host.name}`}
         action={{ name: 'Finish', run: () => reportTheft(host.id, false) }}
       >
@@ -57,7 +56,6 @@ function Unfinished({ host }: { readonly host: StolenHostResource }): VNode | nu
 function Dismiss({ secret: { id, name } }: { readonly secret: ExposedSecretResource }): VNode {
   return (
     <DialogButton
-      label="Dismiss"
       title={`Dismiss ${name}`}
       action={{ name: 'Dismiss', run: () => api.post('/kith/thefts/dismissals', { secrets: [id] }) }}
     >

@@ -7,7 +7,6 @@ import type { HostProps } from './props.ts';
 export function FreeSpace({ peer }: HostProps): VNode {
   return (
     <DialogButton
-      label="Free space"
       title={`Free space on ${peer.name}`}
       action={{
         name: 'Free space',

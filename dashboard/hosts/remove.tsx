@@ -17,7 +17,6 @@ export function Remove({ peer }: HostProps): VNode {
   const { name, volumes } = peer;
   return (
     <DialogButton
-      label="Remove"
       title={`Remove ${name}`}
       action={{
         name: 'Remove',

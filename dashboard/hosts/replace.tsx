@@ -19,7 +19,6 @@ export function Replace({ peer, peers }: HostProps & HostsProps): VNode {
     .map(({ id, name }) => ({ value: id, label: name }));
   return (
     <DialogButton
-      label="Replace"
       title={`Replace ${peer.name}`}
       action={{ name: 'Replace', confirm: peer.name, run: (form) => replace(peer, optionalOf(form, 'heir')) }}
     >

@@ -17,7 +17,6 @@ export function StartUpgrade({ upgrade: { key, hosts } }: { readonly upgrade: Up
   const needed = [...architectures].join(' and for ');
   return (
     <DialogButton
-      label="Upgrade"
       title="Upgrade the cluster"
       action={{ name: 'Upgrade', run: hasKey ? sendSigned : send, result: (sent) => <Sent {...sent} /> }}
     >

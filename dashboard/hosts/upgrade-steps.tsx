@@ -137,7 +137,6 @@ function Step({ step, batches, sites, notes }: SharedStep): VNode {
         )}
         {state !== 'declined' && state !== 'applying' && (
           <DialogButton
-            label="Decline"
             title={`Decline ${name}`}
             action={{ name: 'Decline', run: () => declineSteps(batches) }}
           >

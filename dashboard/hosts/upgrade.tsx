@@ -66,14 +66,12 @@ function Tools({ upgrade }: Props): VNode {
       {isUnfinished && (
         <>
           <DialogButton
-            label="Retry"
             title="Retry the upgrade"
             action={{ name: 'Retry', run: () => api.post('/kith/upgrade/retries') }}
           >
             <p>The remaining hosts try the same package again, without waiting for hosts that are down.</p>
           </DialogButton>
           <DialogButton
-            label="Stop"
             title="Stop the upgrade"
             action={{ name: 'Stop', run: () => api.delete('/kith/upgrade') }}
           >

@@ -73,7 +73,7 @@ export function AddAddress({ apps = [] }: Partial<Props>): VNode {
     ...offeredApps(apps).map(({ name }) => ({ value: name, label: name })),
   ];
   return (
-    <DialogButton label="Add" title="Add a floating address" action={{ name: 'Add', run, result }}>
+    <DialogButton title="Add a floating address" action={{ name: 'Add', run, result }}>
       <Field
         label="Address"
         name="address"

@@ -76,15 +76,10 @@ function Automatic({ app }: AppProps): VNode {
   const path = `/apps/${app.id}/acm` as const;
   return (
     <>
-      <DialogButton
-        label="Retry"
-        title="Retry failed orders"
-        action={{ name: 'Retry', run: () => api.patch(path, {}) }}
-      >
+      <DialogButton title="Retry failed orders" action={{ name: 'Retry', run: () => api.patch(path, {}) }}>
         <p>Kith orders the missing certificates again now.</p>
       </DialogButton>
       <DialogButton
-        label="Turn off"
         title="Turn off automatic certificates"
         action={{ name: 'Turn off', run: () => api.delete(path) }}
       >
@@ -102,7 +97,7 @@ function Upload({ app, old }: AppProps & { readonly old?: string }): VNode {
   }
   const verb = old === undefined ? 'Upload' : 'Replace';
   return (
-    <DialogButton label={verb} title={`${verb} ${old ?? 'a certificate'}`} action={{ name: verb, run }}>
+    <DialogButton title={`${verb} ${old ?? 'a certificate'}`} action={{ name: verb, run }}>
       <TextArea label="Certificate chain" name="chain" hint="As PEM, with your own certificate first." />
       <TextArea label="Private key" name="key" />
     </DialogButton>

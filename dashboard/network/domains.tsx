@@ -21,7 +21,7 @@ export function Domains({ app, certificates }: AppProps & Known): VNode {
   const https = useResource('/kith/https', { everyMs: 30_000 }).data;
   const run = (form: FormData): Promise<unknown> => api.post(path, { hostname: textOf(form, 'hostname') });
   const add = (
-    <DialogButton label="Add" title="Add a domain" action={{ name: 'Add', run }}>
+    <DialogButton title="Add a domain" action={{ name: 'Add', run }}>
       <Field
         label="Hostname"
         name="hostname"

@@ -132,7 +132,6 @@ function Domain({ https }: { readonly https: HttpsResource }): VNode {
             </p>
           </DialogButton>
           <DialogButton
-            label="Turn off"
             title="Turn off HTTPS at home"
             action={{ name: 'Turn off', run: () => api.delete('/kith/https') }}
           >

@@ -95,7 +95,7 @@ function Publish({ app }: AppProps): VNode {
     </>
   );
   return (
-    <DialogButton label="Publish" title="Publish a port" action={{ name: 'Publish', run, result }}>
+    <DialogButton title="Publish a port" action={{ name: 'Publish', run, result }}>
       <Field
         label="Port"
         name="port"

@@ -34,7 +34,7 @@ function Allow(): VNode {
   const run = (form: FormData): Promise<unknown> =>
     api.put('/kith/networks', { network: textOf(form, 'network'), allowed: true });
   return (
-    <DialogButton label="Allow" title="Allow a private network" action={{ name: 'Allow', run }}>
+    <DialogButton title="Allow a private network" action={{ name: 'Allow', run }}>
       <Field
         label="Address or network"
         name="network"

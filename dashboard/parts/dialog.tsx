@@ -8,7 +8,10 @@ type Content<T> = {
   readonly action?: Action<T> | undefined;
   readonly children?: ComponentChildren;
 };
-type ButtonProps<T> = Content<T> & { readonly label: string };
+type ButtonProps<T> = Content<T> & {
+  /** By default, the name of the action, or else the title. */
+  readonly label?: string;
+};
 
 export type Opened = { readonly title: string; readonly onClose: () => void };
 
@@ -23,7 +26,7 @@ type OpenerProps = {
 /** A button that opens a dialog. Every change goes through one, so that a stray tap changes nothing. */
 export function DialogButton<T>({ label, ...content }: ButtonProps<T>): VNode {
   return (
-    <Opener label={label} title={content.title}>
+    <Opener label={label ?? content.action?.name ?? content.title} title={content.title}>
       {({ onClose }) => <Dialog {...content} onClose={onClose} />}
     </Opener>
   );

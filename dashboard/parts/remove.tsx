@@ -5,7 +5,7 @@ type Props = { readonly name: string; readonly effect: string; readonly run: () 
 
 export function Remove({ name, effect, run }: Props): VNode {
   return (
-    <DialogButton label="Remove" title={`Remove ${name}`} action={{ name: 'Remove', run }}>
+    <DialogButton title={`Remove ${name}`} action={{ name: 'Remove', run }}>
       <p>{effect}</p>
     </DialogButton>
   );

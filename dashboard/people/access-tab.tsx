@@ -27,7 +27,7 @@ export function AccessTab({ app }: AppProps): VNode {
       permissions: permissionsOf(form),
     });
   const add = (
-    <DialogButton label="Add" title="Add a collaborator" action={{ name: 'Add', run }}>
+    <DialogButton title="Add a collaborator" action={{ name: 'Add', run }}>
       <Field
         label="User"
         name="user"

@@ -89,7 +89,7 @@ function Passkeys({ user, credentials }: Props): VNode {
   const passkeys = credentials.filter(({ type }) => type === 'passkey');
   const run = (form: FormData): Promise<void> => addPasskey(user, textOf(form, 'name'));
   const add = (
-    <DialogButton label="Add" title="Add a passkey" action={{ name: 'Add', run }}>
+    <DialogButton title="Add a passkey" action={{ name: 'Add', run }}>
       <p>The passkey works at every host that you reach as {location.hostname}.</p>
       <Field label="Name" name="name" placeholder="My phone" />
     </DialogButton>
@@ -123,7 +123,7 @@ function Passkeys({ user, credentials }: Props): VNode {
 function Remove({ credential: { id, name } }: { readonly credential: CredentialResource }): VNode {
   const run = (): Promise<unknown> => api.delete(`/kith/account/credentials/${id}`);
   return (
-    <DialogButton label="Remove" title={`Remove ${name ?? 'your password'}`} action={{ name: 'Remove', run }}>
+    <DialogButton title={`Remove ${name ?? 'your password'}`} action={{ name: 'Remove', run }}>
       <p>You can no longer sign in with it. Other browsers that used it are signed out.</p>
     </DialogButton>
   );

@@ -92,7 +92,7 @@ function CreateToken({ self, users }: Props): VNode {
     ? undefined
     : 'It ends with your session, unless you used a password or passkey in the last 15 minutes';
   return (
-    <DialogButton label="Create" title="Create a token" action={{ name: 'Create', run, result: showToken }}>
+    <DialogButton title="Create a token" action={{ name: 'Create', run, result: showToken }}>
       <Field label="Description" name="description" placeholder="Kitchen tablet" />
       {users && <Select label="User" name="user" options={users} value={self.toLowerCase()} />}
       <Select label="Allows" name="scope" options={SCOPES} value="read" />
@@ -113,7 +113,7 @@ function showToken(made: Made): VNode {
 
 function Revoke({ row, run }: { readonly row: Row; readonly run: () => Promise<unknown> }): VNode {
   return (
-    <DialogButton label="Revoke" title={`Revoke ${nameOf(row)}`} action={{ name: 'Revoke', run }}>
+    <DialogButton title={`Revoke ${nameOf(row)}`} action={{ name: 'Revoke', run }}>
       <p>Every browser, CLI and script that uses this token loses access.</p>
     </DialogButton>
   );

@@ -92,7 +92,7 @@ function AddUser({ team }: Pick<Props, 'team'>): VNode {
     return api.post('/kith/invitations', { user });
   }
   return (
-    <DialogButton label="Add" title="Add a user" action={{ name: 'Add', run, result: showLink }}>
+    <DialogButton title="Add a user" action={{ name: 'Add', run, result: showLink }}>
       <Field
         label="User"
         name="user"
@@ -127,11 +127,7 @@ function Actions({ team, member, host, onRemoved }: ActionsProps): VNode {
           An earlier link stops working.
         </p>
       </DialogButton>
-      <DialogButton
-        label="Remove"
-        title={`Remove ${email}`}
-        action={{ name: 'Remove', run: remove, confirm: email }}
-      >
+      <DialogButton title={`Remove ${email}`} action={{ name: 'Remove', run: remove, confirm: email }}>
         <p>
           They lose their password, passkeys, tokens, open invitations and permissions on apps. Apps that they
           own keep running.

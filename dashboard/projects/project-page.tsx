@@ -96,12 +96,12 @@ function Overview({ project, overview }: Props): VNode {
       {active === undefined && <LastRun project={project} />}
       <Summary apps={apps} overview={overview}>
         {may.edit && apps.some((app) => stateOfAll([app], overview.peers) === 'stopped') && (
-          <DialogButton label="Start" title={`Start ${name}`} action={{ name: 'Start', run: run('start') }}>
+          <DialogButton title={`Start ${name}`} action={{ name: 'Start', run: run('start') }}>
             <p>Each stopped service starts with as many dynos as it had before.</p>
           </DialogButton>
         )}
         {may.edit && services.some(({ quantity }) => quantity > 0) && (
-          <DialogButton label="Stop" title={`Stop ${name}`} action={{ name: 'Stop', run: run('stop') }}>
+          <DialogButton title={`Stop ${name}`} action={{ name: 'Stop', run: run('stop') }}>
             <p>All services stop until you start them again. Their data stays.</p>
           </DialogButton>
         )}
@@ -128,11 +128,7 @@ function Overview({ project, overview }: Props): VNode {
       </Section>
       {may.destroy && (
         <div class="row end">
-          <DialogButton
-            label="Destroy"
-            title={`Destroy ${name}`}
-            action={{ name: 'Destroy', confirm: name, run: destroy }}
-          >
+          <DialogButton title={`Destroy ${name}`} action={{ name: 'Destroy', confirm: name, run: destroy }}>
             <p>This destroys {namesOf(apps)}. You can undo that for a week.</p>
             <p>Until then, Apps lists the project under Trash.</p>
           </DialogButton>

@@ -91,7 +91,6 @@ function stepButton(step: Step | null, app?: AppOverview): VNode | null {
   const { label, effect, confirm, asks, outcome, run } = step;
   return (
     <DialogButton
-      label={label}
       title={label}
       action={{
         name: label,

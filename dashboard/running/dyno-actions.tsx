@@ -15,7 +15,7 @@ export function Scale({ formation }: { readonly formation: FormationResource }):
       ...(textOf(form, 'size') !== size && { size: textOf(form, 'size') }),
     });
   return (
-    <DialogButton label="Scale" title={`Scale ${type}`} action={{ name: 'Scale', run }}>
+    <DialogButton title={`Scale ${type}`} action={{ name: 'Scale', run }}>
       <Field label="Number of dynos" name="quantity" type="number" min={0} value={quantity} />
       <SizeField value={size} />
       <p class="muted">A new size replaces the dynos of this type.</p>
@@ -26,7 +26,7 @@ export function Scale({ formation }: { readonly formation: FormationResource }):
 export function Restart({ app }: AppProps): VNode {
   const run = (): Promise<unknown> => api.delete(`/apps/${app.id}/dynos`);
   return (
-    <DialogButton label="Restart" title={`Restart ${app.name}`} action={{ name: 'Restart', run }}>
+    <DialogButton title={`Restart ${app.name}`} action={{ name: 'Restart', run }}>
       <p>This replaces every dyno in the formation.</p>
     </DialogButton>
   );
@@ -35,7 +35,7 @@ export function Restart({ app }: AppProps): VNode {
 export function Stop({ dyno: { app, id, name, command } }: { readonly dyno: DynoResource }): VNode {
   const run = (): Promise<unknown> => api.post(`/apps/${app.id}/dynos/${id}/actions/stop`);
   return (
-    <DialogButton label="Stop" title={`Stop ${name}`} action={{ name: 'Stop', run }}>
+    <DialogButton title={`Stop ${name}`} action={{ name: 'Stop', run }}>
       <p>
         This interrupts <code>{command}</code>.
       </p>

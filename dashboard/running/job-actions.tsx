@@ -21,7 +21,7 @@ export function AddJob({ app }: AppProps): VNode {
       at_most_once: isChecked(form, 'once'),
     });
   return (
-    <DialogButton label="Add" title="Add a job" action={{ name: 'Add', run }}>
+    <DialogButton title="Add a job" action={{ name: 'Add', run }}>
       <Field label="Command" name="command" />
       <Field
         label="Schedule"
@@ -61,7 +61,7 @@ export function PauseJobs({ app, isPaused }: AppProps & { readonly isPaused: boo
   const verb = isPaused ? 'Resume' : 'Pause';
   const run = (): Promise<unknown> => api.put(`/kith/apps/${app.id}/job-pause`, { paused: !isPaused });
   return (
-    <DialogButton label={verb} title={`${verb} all jobs`} action={{ name: verb, run }}>
+    <DialogButton title={`${verb} all jobs`} action={{ name: verb, run }}>
       <p>
         {isPaused
           ? 'The jobs follow their schedules again.'

@@ -54,7 +54,6 @@ function Actions({ rollout }: Props): VNode {
     <div class="row">
       {state !== 'off' && (
         <DialogButton
-          label="Retry"
           title={`Retry the rollout of ${name}`}
           action={{ name: 'Retry', run: () => api.post(`${path}/retries`) }}
         >
@@ -63,7 +62,6 @@ function Actions({ rollout }: Props): VNode {
       )}
       {state === 'halted' && site !== null && first.some((other) => other !== site) && (
         <DialogButton
-          label="Skip"
           title={`Skip ${site} for ${name}`}
           action={{ name: 'Skip', run: () => api.patch(path, { skip: [...skip, site] }) }}
         >
@@ -79,7 +77,6 @@ function Actions({ rollout }: Props): VNode {
       </DialogButton>
       {state !== 'off' && (
         <DialogButton
-          label="Turn off"
           title={`Turn off ${id === 'kith' ? 'upgrades' : name} at all sites`}
           action={{ name: 'Turn off', run: () => api.patch(path, { enabled: false }) }}
         >

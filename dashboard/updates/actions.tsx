@@ -23,7 +23,7 @@ export function Update({ info }: Props): VNode {
   const run = (form: FormData): Promise<void> =>
     startInstall(info, { type: 'update', backup: isChecked(form, 'backup') });
   return (
-    <DialogButton label="Update" title={`Update ${info.name}`} action={{ name: 'Update', run }}>
+    <DialogButton title={`Update ${info.name}`} action={{ name: 'Update', run }}>
       <p>
         Kith looks for newer images{info.entry && ' and catalogue settings'}. If there are any, it installs
         them and checks that {info.name} stays up.
@@ -49,7 +49,7 @@ export function Update({ info }: Props): VNode {
 export function BackUp({ info }: Props): VNode {
   const run = (): Promise<unknown> => api.post(`/kith/apps/${mainApp(info)}/restore-points`, {});
   return (
-    <DialogButton label="Back up" title={`Back up ${info.name}`} action={{ name: 'Back up', run }}>
+    <DialogButton title={`Back up ${info.name}`} action={{ name: 'Back up', run }}>
       <p>{info.name} stops while its volumes and databases are saved, and then starts again.</p>
       <Cautions info={info} />
     </DialogButton>

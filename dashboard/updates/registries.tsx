@@ -33,7 +33,7 @@ export function Registries(): VNode {
 
 function Add(): VNode {
   return (
-    <DialogButton label="Add" title="Add a registry login" action={{ name: 'Add', run: add }}>
+    <DialogButton title="Add a registry login" action={{ name: 'Add', run: add }}>
       <Field
         label="Registry"
         name="host"
@@ -85,7 +85,6 @@ function Remove({ host, shared }: RegistryAccessResource): VNode {
   const run = (): Promise<unknown> => api.delete(pathOf(host, shared));
   return (
     <DialogButton
-      label="Remove"
       title={`Remove ${shared ? 'the shared' : 'your'} login for ${host}`}
       action={{ name: 'Remove', run }}
     >
