@@ -6,7 +6,7 @@ import { counted, withoutCodes } from '../lib/format.ts';
 import { healthOf } from '../lib/health.ts';
 import { useResource } from '../lib/resource.ts';
 import { appLink } from '../lib/route.ts';
-import { Badge, Prose, Title } from '../parts/basics.tsx';
+import { Badge, Paragraphs, Title } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Failure, Loaded, Notice } from '../parts/notice.tsx';
 import { Terminal } from '../parts/terminal.tsx';
@@ -131,13 +131,7 @@ function Warnings(install: InstallResource): VNode | null {
   if (warnings.length === 0) return null;
   return (
     <Notice tone="warning" message={counted(warnings.length, 'warning')}>
-      {warnings
-        .flatMap((text) => text.split('\n'))
-        .map((line) => (
-          <p>
-            <Prose text={line} />
-          </p>
-        ))}
+      <Paragraphs texts={warnings.flatMap((text) => text.split('\n'))} />
     </Notice>
   );
 }
@@ -167,11 +161,7 @@ function Result({ apps, notes, overview }: InstallResult & Pick<Props, 'overview
           </div>
         );
       })}
-      {notes.map((text) => (
-        <p>
-          <Prose text={text} />
-        </p>
-      ))}
+      <Paragraphs texts={notes} />
     </div>
   );
 }

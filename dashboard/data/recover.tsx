@@ -8,10 +8,9 @@ import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
 import { type Option, Select, optionalOf } from '../parts/fields.tsx';
-import { Loaded, Notice } from '../parts/notice.tsx';
+import { Loaded, Notes, Warnings } from '../parts/notice.tsx';
 import { HostSelect } from './host-select.tsx';
 import { WHILE_COPYING } from './limits.ts';
-import { Notes } from './notes.tsx';
 
 /** Both are names. */
 type Props = { readonly app: string; readonly volume: string };
@@ -59,9 +58,7 @@ function RecoverDialog({ app, volume, ...opened }: Props & Opened): VNode {
           : `This continues the volume ${volume} of ${app} on another host, from a copy. Later writes are lost. ${mustBeOff('its host')}. If you can start its host again, do that instead.`}
       </p>
       <Select label="From" name="backup" options={sourcesOf(newest.data)} onChange={setBackup} />
-      <Loaded from={preview}>
-        {({ losses }) => [...warnings, ...losses].map((loss) => <Notice tone="warning" message={loss} />)}
-      </Loaded>
+      <Loaded from={preview}>{({ losses }) => <Warnings messages={[...warnings, ...losses]} />}</Loaded>
       {!isBegun && <HostSelect none="Let Kith choose" />}
     </Dialog>
   );

@@ -3,8 +3,8 @@ import type { RecoveryResource } from '../../src/api/data/backup.ts';
 import { request } from '../lib/api.ts';
 import { DialogButton, fieldOf } from '../parts/dialog.tsx';
 import { Field } from '../parts/fields.tsx';
+import { Notes } from '../parts/notice.tsx';
 import { WHILE_COPYING } from './limits.ts';
-import { Notes } from './notes.tsx';
 
 export function RestoreCluster({ cluster }: { readonly cluster: string }): VNode {
   async function run(form: FormData): Promise<RecoveryResource> {

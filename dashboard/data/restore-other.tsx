@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
+import { Changed } from '../parts/notice.tsx';
 import { createDatabase, provisioned } from './create-database.ts';
 import { WHILE_COPYING } from './limits.ts';
 import { api, toApiError } from '../lib/api.ts';
@@ -11,7 +12,6 @@ import { InputError } from '../parts/form.tsx';
 import type { CopyResource } from '../../src/api/data/copy.ts';
 import type { OtherCopyResource } from '../../src/api/data/other-copy-types.ts';
 import { RestoreFiles } from '../files/restore-files.tsx';
-import { Changed } from '../files/upload.tsx';
 
 type Props<Copy> = { readonly copy: Copy; readonly apps: readonly AppOverview[] };
 

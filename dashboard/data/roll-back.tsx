@@ -9,10 +9,9 @@ import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
 import { Checkbox, textOf } from '../parts/fields.tsx';
-import { Loaded } from '../parts/notice.tsx';
+import { Loaded, Notes } from '../parts/notice.tsx';
 import { createDatabase } from './create-database.ts';
 import { WHILE_COPYING } from './limits.ts';
-import { Notes } from './notes.tsx';
 
 type Props = AppProps & { readonly addon: AddonResource };
 

@@ -5,8 +5,8 @@ import type { BodyAt } from '../../src/api/client.ts';
 import { api } from '../lib/api.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Field, Select, numberOf, textOf } from '../parts/fields.tsx';
+import { Notes } from '../parts/notice.tsx';
 import { HostSelect } from './host-select.tsx';
-import { Notes } from './notes.tsx';
 import { NewPassphrase, newPassphraseOf } from './passphrase.tsx';
 
 type Wish = BodyAt<'POST', '/kith/backup-schedules'>;

@@ -5,9 +5,8 @@ import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { Dialog } from '../parts/dialog.tsx';
-import { Notice } from '../parts/notice.tsx';
+import { Notes, Notice } from '../parts/notice.tsx';
 import { WHILE_COPYING } from './limits.ts';
-import { Notes } from './notes.tsx';
 
 type Plan = readonly PlannedSwitch[];
 

@@ -10,7 +10,7 @@ import { Empty, Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Field, optionalOf, textOf } from '../parts/fields.tsx';
 import type { Action } from '../parts/form.tsx';
-import { Loaded, Notice } from '../parts/notice.tsx';
+import { Changed, Loaded } from '../parts/notice.tsx';
 import { Card } from './card.tsx';
 import { Download, today } from './download.tsx';
 import { HostSelect } from './host-select.tsx';
@@ -153,9 +153,6 @@ function Destroy({ app, volume: { id, name, peer } }: Props): VNode {
 function warningsAfter(done: string): Pick<Action<Warned>, 'result' | 'hasResult'> {
   return {
     hasResult: ({ warnings }) => warnings !== undefined,
-    result: ({ warnings = [] }) => [
-      <p>{done}</p>,
-      ...warnings.map((text) => <Notice tone="warning" message={text} />),
-    ],
+    result: ({ warnings = [] }) => <Changed text={done} warnings={warnings} />,
   };
 }

@@ -6,9 +6,9 @@ import { openText, saveText } from '../../src/lib/text/editable-text.ts';
 import { api } from '../lib/api.ts';
 import { Dialog, type Opened } from '../parts/dialog.tsx';
 import { InputError } from '../parts/form.tsx';
-import { Loaded } from '../parts/notice.tsx';
+import { Changed, Loaded } from '../parts/notice.tsx';
 import type { Place } from './links.ts';
-import { Changed, writeFile } from './upload.tsx';
+import { writeFile } from './upload.tsx';
 import { useOnce } from './use-once.ts';
 
 type Props = Place & Opened & { readonly isReadOnly: boolean; readonly onChange: () => void };

@@ -9,9 +9,8 @@ import { useResource } from '../lib/resource.ts';
 import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
 import { Select, textOf } from '../parts/fields.tsx';
 import { InputError } from '../parts/form.tsx';
-import { Loaded } from '../parts/notice.tsx';
+import { Changed, Loaded } from '../parts/notice.tsx';
 import { filesLink, type Place } from './links.ts';
-import { Changed } from './upload.tsx';
 
 type Props = Place & {
   readonly apps: readonly AppOverview[];

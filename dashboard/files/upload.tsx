@@ -8,7 +8,7 @@ import { putFile } from '../lib/put-file.ts';
 import { session } from '../lib/session.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Checkbox, Field, isChecked } from '../parts/fields.tsx';
-import { Notice } from '../parts/notice.tsx';
+import { Changed } from '../parts/notice.tsx';
 import { contentPath, type Place } from './links.ts';
 
 type Outcome = FileChangeResource & { readonly text: string };
@@ -67,15 +67,4 @@ export async function writeFile(
   return JSON.parse(
     await putFile(`${contentPath(place)}&replaces=${replaces}`, file, options),
   ) as FileChangeResource;
-}
-
-export function Changed({ text, warnings }: Outcome): VNode {
-  return (
-    <>
-      <p>{text}</p>
-      {warnings.map((message) => (
-        <Notice tone="warning" message={message} />
-      ))}
-    </>
-  );
 }

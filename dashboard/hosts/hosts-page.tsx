@@ -5,7 +5,7 @@ import { Losses } from '../cluster/losses.tsx';
 import { Reach } from '../cluster/reach.tsx';
 import { mayAdminister } from '../lib/rights.ts';
 import { useStore } from '../lib/store.ts';
-import { Prose, Title } from '../parts/basics.tsx';
+import { Paragraphs, Title } from '../parts/basics.tsx';
 import { Notice } from '../parts/notice.tsx';
 import type { PageProps } from '../props.ts';
 import { Exposed } from './exposed.tsx';
@@ -32,11 +32,7 @@ export function HostsPage({ overview }: PageProps): VNode {
       {removal && (
         <div role="status">
           <Notice tone="good" message={`${removal.name} was removed`}>
-            {removal.notes.map((note) => (
-              <p>
-                <Prose text={note} />
-              </p>
-            ))}
+            <Paragraphs texts={removal.notes} />
           </Notice>
           <RemainingAccess key={removal.name} origin={{ kind: 'peer', name: removal.name }} />
         </div>

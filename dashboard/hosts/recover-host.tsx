@@ -2,11 +2,10 @@ import type { VNode } from 'preact';
 import type { HostRecoveryResource } from '../../src/api/data/backup.ts';
 import { describeHostRecovery } from '../../src/api/hosts/describe-removal.ts';
 import { WHILE_COPYING } from '../data/limits.ts';
-import { Notes } from '../data/notes.tsx';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
-import { Loaded, Notice } from '../parts/notice.tsx';
+import { Loaded, Notes, Warnings } from '../parts/notice.tsx';
 import type { HostProps } from './props.ts';
 
 /** Lets the live copies and followers of a silent host's data take over now. */
@@ -30,9 +29,7 @@ function RecoverDialog({ peer, ...opened }: HostProps & Opened): VNode {
         outcome={`${failures.length > 0 ? 'Some data still' : 'No data'} waits for ${peer.name}.`}
         notes={notes}
       />
-      {failures.map(({ message, hint }) => (
-        <Notice tone="warning" message={`${message}. ${hint}`} />
-      ))}
+      <Warnings messages={failures.map(({ message, hint }) => `${message}. ${hint}`)} />
     </>
   );
   // Nobody should agree before the losses are shown.
@@ -40,9 +37,7 @@ function RecoverDialog({ peer, ...opened }: HostProps & Opened): VNode {
   return (
     <Dialog {...opened} action={action}>
       <p>{describeHostRecovery(peer.name)}. If you can start the host again, do that instead.</p>
-      <Loaded from={preview}>
-        {({ warnings }) => warnings.map((warning) => <Notice tone="warning" message={warning} />)}
-      </Loaded>
+      <Loaded from={preview}>{({ warnings }) => <Warnings messages={warnings} />}</Loaded>
     </Dialog>
   );
 }

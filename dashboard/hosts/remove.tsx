@@ -5,7 +5,7 @@ import { api } from '../lib/api.ts';
 import { Store } from '../lib/store.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Checkbox, isChecked } from '../parts/fields.tsx';
-import { Notice } from '../parts/notice.tsx';
+import { Warnings } from '../parts/notice.tsx';
 import type { HostProps } from './props.ts';
 
 /** A host's dialogs disappear with it, so the list of hosts shows the outcome. */
@@ -25,9 +25,7 @@ export function Remove({ peer }: HostProps): VNode {
       }}
     >
       <p>{describeRemoval(name, volumes)}. Backups that are stored on it are lost too.</p>
-      {describeLostCopies(peer).map((loss) => (
-        <Notice tone="warning" message={loss} />
-      ))}
+      <Warnings messages={describeLostCopies(peer)} />
       {volumes.length > 0 && (
         <Checkbox
           label="Give up these volumes"

@@ -9,7 +9,7 @@ import { DialogButton } from '../parts/dialog.tsx';
 import { optionalOf, Select } from '../parts/fields.tsx';
 import { InputError } from '../parts/form.tsx';
 import { useResource } from '../lib/resource.ts';
-import { Loaded, Notice } from '../parts/notice.tsx';
+import { Loaded, Warnings } from '../parts/notice.tsx';
 import type { HostProps, HostsProps } from './props.ts';
 import { removeHost } from './remove.tsx';
 
@@ -26,9 +26,7 @@ export function Replace({ peer, peers }: HostProps & HostsProps): VNode {
       {peer.volumes.map(({ app, name }) => (
         <RecoveryLosses key={`${app}/${name}`} app={app} volume={name} />
       ))}
-      {describeLostCopies(peer).map((loss) => (
-        <Notice tone="warning" message={loss} />
-      ))}
+      <Warnings messages={describeLostCopies(peer)} />
       {heirs.length > 1 && (
         <Select
           label="Restore backups on"
@@ -44,15 +42,15 @@ export function Replace({ peer, peers }: HostProps & HostsProps): VNode {
 function RecoveryLosses({ app, volume }: { readonly app: string; readonly volume: string }): VNode {
   const preview = useResource(`/kith/apps/${app}/volumes/${volume}/recover`, { everyMs: null });
   const servers = useResource(`/kith/apps/${app}/servers`, { everyMs: null });
-  const warn = (losses: readonly string[]): VNode[] =>
-    losses.map((loss) => <Notice tone="warning" message={loss} />);
   return (
     <>
       <b>
         {volume} of {app}
       </b>
-      <Loaded from={servers}>{(all) => warn(promotionWarnings(app, all))}</Loaded>
-      <Loaded from={preview}>{({ losses, obstacle }) => warn(losses.concat(obstacle ?? []))}</Loaded>
+      <Loaded from={servers}>{(all) => <Warnings messages={promotionWarnings(app, all)} />}</Loaded>
+      <Loaded from={preview}>
+        {({ losses, obstacle }) => <Warnings messages={losses.concat(obstacle ?? [])} />}
+      </Loaded>
     </>
   );
 }

@@ -5,7 +5,7 @@ import { api, request } from '../lib/api.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Field } from '../parts/fields.tsx';
 import { InputError } from '../parts/form.tsx';
-import { Notice } from '../parts/notice.tsx';
+import { Changed } from '../parts/notice.tsx';
 
 const SIGNATURE_BYTES_MAX = 4_000;
 const SEND_MS_MAX = 2 * 3_600_000;
@@ -49,16 +49,10 @@ export function StartUpgrade({ upgrade: { key, hosts } }: { readonly upgrade: Up
 }
 
 function Sent({ started, warnings }: PackageResource): VNode {
-  return (
-    <>
-      <p>
-        {started ? 'The upgrade has started. It continues if you close this page.' : 'Nothing was changed.'}
-      </p>
-      {warnings.map((warning) => (
-        <Notice tone="warning" message={warning} />
-      ))}
-    </>
-  );
+  const text = started
+    ? 'The upgrade has started. It continues if you close this page.'
+    : 'Nothing was changed.';
+  return <Changed text={text} warnings={warnings} />;
 }
 
 async function send(form: FormData): Promise<PackageResource> {

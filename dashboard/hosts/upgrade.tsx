@@ -6,7 +6,7 @@ import { counted, UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { Badge, Prose, Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
-import { Loaded, Notice } from '../parts/notice.tsx';
+import { Loaded, Warnings } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 import { StartUpgrade } from './start-upgrade.tsx';
 import { UpgradeKey } from './upgrade-key.tsx';
@@ -34,9 +34,7 @@ function Progress({ upgrade }: Props): VNode {
           {state === 'failed' && ', then it failed'}
         </p>
       )}
-      {warningsBesideSteps(upgrade).map((warning) => (
-        <Notice tone="warning" message={warning} />
-      ))}
+      <Warnings messages={warningsBesideSteps(upgrade)} />
       <Table
         rows={hosts}
         empty="No hosts"

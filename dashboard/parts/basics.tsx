@@ -46,6 +46,18 @@ export function Prose({ text }: { readonly text: string }): VNode {
   return <>{text.split(/`([^`]+)`/).map((part, at) => (at % 2 === 1 ? <code>{part}</code> : part))}</>;
 }
 
+export function Paragraphs({ texts }: { readonly texts: readonly string[] }): VNode {
+  return (
+    <>
+      {texts.map((text) => (
+        <p>
+          <Prose text={text} />
+        </p>
+      ))}
+    </>
+  );
+}
+
 export function Empty({ text }: { readonly text: string }): VNode {
   return (
     <p class="empty">

@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { ApiError } from '../lib/api.ts';
 import type { Resource } from '../lib/resource.ts';
-import { Empty, Prose, type Tone } from './basics.tsx';
+import { Empty, Paragraphs, Prose, type Tone } from './basics.tsx';
 
 type Props = {
   readonly tone: Tone;
@@ -58,4 +58,33 @@ export function Loaded<T>({ from, children }: LoadedProps<T>): VNode {
       )}
     </>
   );
+}
+
+export function Warnings({ messages }: { readonly messages: readonly string[] }): VNode {
+  return (
+    <>
+      {messages.map((message) => (
+        <Notice tone="warning" message={message} />
+      ))}
+    </>
+  );
+}
+
+type ChangedProps = { readonly text: string; readonly warnings: readonly string[] };
+
+/** What an action did, and the warnings of the agent. */
+export function Changed({ text, warnings }: ChangedProps): VNode {
+  return (
+    <>
+      <p>{text}</p>
+      <Warnings messages={warnings} />
+    </>
+  );
+}
+
+type NotesProps = { readonly outcome: string; readonly notes?: readonly string[] | undefined };
+
+/** What an action did, and what the agent has to add. */
+export function Notes({ outcome, notes = [] }: NotesProps): VNode {
+  return <Paragraphs texts={[outcome, ...notes]} />;
 }

@@ -11,7 +11,7 @@ import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
-import { Notice } from '../parts/notice.tsx';
+import { Warnings } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
 
 export function OpenInvitations(): VNode | null {
@@ -30,9 +30,7 @@ export function RemainingAccess({ origin }: { readonly origin: Origin }): VNode 
   if (remaining === null || remaining.length === 0) return null;
   return (
     <div class="stack">
-      {describeRemaining({ remaining }, origin).map(({ message }) => (
-        <Notice tone="warning" message={message} />
-      ))}
+      <Warnings messages={describeRemaining({ remaining }, origin).map(({ message }) => message)} />
       <Passes rows={remaining} />
       <div class="row">
         <DialogButton

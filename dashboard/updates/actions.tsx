@@ -4,7 +4,7 @@ import type { InstallSource } from '../../src/api/endpoints/installs.ts';
 import { api } from '../lib/api.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Checkbox, isChecked } from '../parts/fields.tsx';
-import { Notice } from '../parts/notice.tsx';
+import { Warnings } from '../parts/notice.tsx';
 import { versionNews } from '../../src/api/updates/version-news.ts';
 
 type Props = { readonly info: UpdateInfoResource };
@@ -59,9 +59,7 @@ export function BackUp({ info }: Props): VNode {
 export function Cautions({ info }: Props): VNode {
   return (
     <>
-      {info.cautions.map((text) => (
-        <Notice tone="warning" message={text} />
-      ))}
+      <Warnings messages={info.cautions} />
     </>
   );
 }
