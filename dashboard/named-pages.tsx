@@ -24,12 +24,12 @@ export function NamedHost({ route, overview }: PageProps): VNode {
   return peer ? <HostPage peer={peer} overview={overview} /> : <NotFound />;
 }
 
-export function NotFound(): VNode {
+export function NotFound({ what = 'app or host' }: { readonly what?: string }): VNode {
   return (
     <div>
       <Title text="Not found" />
       <p>
-        This app or host does not exist, or your token cannot see it. <a href="#/">Show your apps</a>
+        This {what} does not exist, or your token cannot see it. <a href="#/">Show your apps</a>
       </p>
     </div>
   );

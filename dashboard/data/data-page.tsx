@@ -12,7 +12,7 @@ import { PolicyCard } from './policy.tsx';
 import { RestoreCluster } from './restore-cluster.tsx';
 import { Schedule } from './schedule.tsx';
 import { Schedules } from './schedules.tsx';
-import { ServerCards } from './servers.tsx';
+import { ServerCard } from './servers.tsx';
 
 export function DataPage({ overview }: PageProps): VNode {
   const servers = (useResource('/kith/providers').data ?? []).flatMap(({ app, extra_servers: extras = [] }) =>
@@ -72,5 +72,9 @@ export function DataPage({ overview }: PageProps): VNode {
 
 function Server({ app }: { readonly app: string }): VNode {
   const servers = useResource(`/kith/apps/${app}/servers`, { everyMs: 2_000 });
-  return <Loaded from={servers}>{(all) => <ServerCards servers={all} />}</Loaded>;
+  return (
+    <Loaded from={servers}>
+      {(all) => all.map((status) => <ServerCard key={status.app.id} status={status} />)}
+    </Loaded>
+  );
 }

@@ -15,7 +15,7 @@ import { addDatabase } from './create-database.ts';
 import { Download, today } from './download.tsx';
 import { RollBack } from './roll-back.tsx';
 import { Schedule } from './schedule.tsx';
-import { ServerCards } from './servers.tsx';
+import { ServerCard } from './servers.tsx';
 
 type Props = AppProps & { readonly addon: AddonResource };
 
@@ -38,7 +38,9 @@ export function Databases({ app }: AppProps): VNode {
             {all.map((addon) => (
               <AddonCard key={addon.id} app={app} addon={addon} server={serverOf(addon)} />
             ))}
-            <ServerCards servers={servers} />
+            {servers.map((status) => (
+              <ServerCard key={status.app.id} status={status} />
+            ))}
           </div>
         )}
       </Loaded>

@@ -68,10 +68,7 @@ function VolumeChoice({
 }): VNode {
   const apps = useResource('/kith/overview', { everyMs: null }).data?.apps ?? [];
   const volumes = useResource(app === '' ? null : `/kith/apps/${app}/volumes`, { everyMs: null }).data ?? [];
-  const options = [
-    { value: '', label: 'Choose an app' },
-    ...apps.map(({ name }) => ({ value: name, label: name })),
-  ];
+  const options = [{ value: '', label: 'Choose an app' }, ...apps.map(({ name }) => name)];
   return (
     <>
       <Select label="App" name="app" options={options} onChange={onChange} />

@@ -1,4 +1,4 @@
-import type { ComponentChildren, VNode } from 'preact';
+import type { VNode } from 'preact';
 import type { BackupResource, BackupScheduleResource } from '../../src/api/data/backup.ts';
 import type { RunningBackupResource } from '../../src/api/data/copy.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
@@ -17,14 +17,14 @@ import { TIMES } from './schedule.tsx';
 type Props = { readonly schedule: BackupScheduleResource };
 
 /** With an app, lists only its schedules and the cluster's. */
-export function Schedules({ app, tools }: Partial<AppProps> & { readonly tools?: ComponentChildren }): VNode {
+export function Schedules({ app }: Partial<AppProps>): VNode {
   const all = useResource('/kith/backup-schedules');
   const data = all.data && all.data.filter((schedule) => covers(schedule, app));
   const running = useResource(data?.length ? '/kith/running-backups' : null).data ?? [];
   const runOf = (id: string): RunningBackupResource | undefined =>
     running.find(({ schedule }) => schedule === id);
   return (
-    <Section title="Backup schedules" tools={tools}>
+    <Section title="Backup schedules">
       <List
         from={{ ...all, data }}
         empty="No backups are scheduled."

@@ -16,18 +16,8 @@ const WORDING: Wording = {
   size: formatSize,
 };
 
-/** The database servers that an app uses or runs. */
-export function ServerCards({ servers }: { readonly servers: readonly ServerStatus[] }): VNode {
-  return (
-    <>
-      {servers.map((status) => (
-        <ServerCard key={status.app.id} status={status} />
-      ))}
-    </>
-  );
-}
-
-function ServerCard({ status }: { readonly status: ServerStatus }): VNode {
+/** A database server that an app uses or runs. */
+export function ServerCard({ status }: { readonly status: ServerStatus }): VNode {
   const { app, primary, follower, accepts_writes: isUp } = status;
   const [provider, { title }] = [serverKey(status), ENGINE_NAMES[status.engine]];
   const remove = (): Promise<unknown> => api.put(`/kith/providers/${provider}/follower`, { enabled: false });

@@ -68,10 +68,7 @@ export function AddAddress({ apps = [] }: Partial<Props>): VNode {
         hint="The hosts keep trying"
       />
     );
-  const options = [
-    { value: '', label: 'The cluster' },
-    ...offeredApps(apps).map(({ name }) => ({ value: name, label: name })),
-  ];
+  const options = [{ value: '', label: 'The cluster' }, ...offeredApps(apps).map(({ name }) => name)];
   return (
     <DialogButton title="Add a floating address" action={{ name: 'Add', run, result }}>
       <Field

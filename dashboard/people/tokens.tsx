@@ -7,9 +7,8 @@ import { mayAdminister } from '../lib/rights.ts';
 import { Section, Time } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Field, Select, numberOf, textOf } from '../parts/fields.tsx';
-import { Loaded } from '../parts/notice.tsx';
 import { Secret } from '../parts/secret.tsx';
-import { List, Table } from '../parts/table.tsx';
+import { List } from '../parts/table.tsx';
 import { describeIssuer } from '../../src/api/people/describe-passes.ts';
 
 type Row = Pick<TokenResource, 'id' | 'description' | 'scope' | 'expires_at' | 'issued_by'>;
@@ -38,23 +37,22 @@ const COLUMNS = {
 
 export function AllTokens(props: Props): VNode {
   const tokens = useResource('/kith/tokens');
+  const valid = tokens.data?.filter(
+    ({ expires_at }) => expires_at === null || Date.parse(expires_at) > Date.now(),
+  );
   return (
     <Section title="Tokens and sessions" tools={<CreateToken {...props} />}>
-      <Loaded from={tokens}>
-        {(all) => (
-          <Table
-            rows={all.filter(({ expires_at }) => expires_at === null || Date.parse(expires_at) > Date.now())}
-            empty="No tokens"
-            isCompact
-            columns={{
-              Description: nameOf,
-              User: ({ user }) => user,
-              ...COLUMNS,
-              Actions: (row) => <Revoke row={row} run={() => api.delete(`/kith/tokens/${row.id}`)} />,
-            }}
-          />
-        )}
-      </Loaded>
+      <List
+        from={{ ...tokens, data: valid ?? null }}
+        empty="No tokens"
+        isCompact
+        columns={{
+          Description: nameOf,
+          User: ({ user }) => user,
+          ...COLUMNS,
+          Actions: (row) => <Revoke row={row} run={() => api.delete(`/kith/tokens/${row.id}`)} />,
+        }}
+      />
     </Section>
   );
 }

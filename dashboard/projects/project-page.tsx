@@ -8,7 +8,8 @@ import { stateOfAll } from '../home/group-apps.ts';
 import { counted, namesOf } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { appLink, projectLink } from '../lib/route.ts';
-import { Badge, Section, Title } from '../parts/basics.tsx';
+import { NotFound } from '../named-pages.tsx';
+import { Badge, Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import { Table } from '../parts/table.tsx';
@@ -28,12 +29,7 @@ export function ProjectPage({ overview, route: { name, tab } }: PageProps): VNod
   if (resource.error?.status === 404)
     return (
       <>
-        <div>
-          <Title text="Not found" />
-          <p>
-            This project does not exist, or your token cannot see it. <a href="#/">Show your apps</a>
-          </p>
-        </div>
+        <NotFound what="project" />
         <InTrash name={name} />
       </>
     );

@@ -95,7 +95,7 @@ function stepButton(step: Step | null, app?: AppOverview): VNode | null {
       action={{
         name: label,
         run: (form) => run(textOf(form, 'answer')),
-        ...(confirm !== undefined && { confirm }),
+        confirm,
         ...(outcome !== undefined && {
           result: () => <p>{outcome}</p>,
         }),
