@@ -4,7 +4,7 @@ import { Tiles } from '../home/tiles.tsx';
 import { namesOf } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { Title } from '../parts/basics.tsx';
-import { Loaded, Notice } from '../parts/notice.tsx';
+import { Loaded, Notice, Warnings } from '../parts/notice.tsx';
 import type { PageProps } from '../props.ts';
 
 export function RestoredPage({ route, overview }: PageProps): VNode {
@@ -27,9 +27,7 @@ export function RestoredPage({ route, overview }: PageProps): VNode {
                 />
               )}
             </div>
-            {warnings.map((warning) => (
-              <Notice key={warning} tone="warning" message={warning} />
-            ))}
+            <Warnings messages={warnings} />
             <Tiles
               groups={groupApps(overview.apps.filter(({ id }) => apps.some((app) => app.id === id)))}
               peers={overview.peers}

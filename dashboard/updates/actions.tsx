@@ -41,7 +41,7 @@ export function Update({ info }: Props): VNode {
         isChecked
         hint={`${info.name} stops while its data is saved. Without a backup, you cannot roll back the data.`}
       />
-      <Cautions info={info} />
+      <Warnings messages={info.cautions} />
     </DialogButton>
   );
 }
@@ -51,15 +51,7 @@ export function BackUp({ info }: Props): VNode {
   return (
     <DialogButton title={`Back up ${info.name}`} action={{ name: 'Back up', run }}>
       <p>{info.name} stops while its volumes and databases are saved, and then starts again.</p>
-      <Cautions info={info} />
-    </DialogButton>
-  );
-}
-
-export function Cautions({ info }: Props): VNode {
-  return (
-    <>
       <Warnings messages={info.cautions} />
-    </>
+    </DialogButton>
   );
 }

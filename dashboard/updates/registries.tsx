@@ -1,32 +1,36 @@
 import type { VNode } from 'preact';
-import type { RegistryAccessResource } from '../../src/api/deploys/image.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { mayAdminister } from '../lib/rights.ts';
 import { Section } from '../parts/basics.tsx';
 import { DialogButton, fieldOf } from '../parts/dialog.tsx';
 import { Checkbox, Field, isChecked, More, optionalOf, TextArea, textOf } from '../parts/fields.tsx';
-import { Loaded } from '../parts/notice.tsx';
-import { Table } from '../parts/table.tsx';
+import { Remove } from '../parts/remove.tsx';
+import { List } from '../parts/table.tsx';
 
 export function Registries(): VNode {
   const resource = useResource('/kith/registries');
+  const data =
+    resource.data && resource.data.map((each) => ({ ...each, id: pathOf(each.host, each.shared) }));
   return (
     <Section title="Registry logins" tools={<Add />}>
-      <Loaded from={resource}>
-        {(all) => (
-          <Table
-            rows={all.map((each) => ({ ...each, id: pathOf(each.host, each.shared) }))}
-            empty="Add a login to pull private images, or to raise Docker Hub's rate limit"
-            columns={{
-              Registry: ({ host, plain_http }) => (plain_http ? `${host} (plain HTTP)` : host),
-              Username: ({ username }) => username ?? 'none',
-              'Used by': ({ shared }) => (shared ? 'everyone' : 'you'),
-              Actions: (each) => (!each.shared || mayAdminister()) && <Remove {...each} />,
-            }}
-          />
-        )}
-      </Loaded>
+      <List
+        from={{ ...resource, data }}
+        empty="Add a login to pull private images, or to raise Docker Hub's rate limit"
+        columns={{
+          Registry: ({ host, plain_http }) => (plain_http ? `${host} (plain HTTP)` : host),
+          Username: ({ username }) => username ?? 'none',
+          'Used by': ({ shared }) => (shared ? 'everyone' : 'you'),
+          Actions: ({ host, shared }) =>
+            (!shared || mayAdminister()) && (
+              <Remove
+                name={`${shared ? 'the shared' : 'your'} login for ${host}`}
+                effect="Apps keep running, but updates that need this login will fail."
+                run={() => api.delete(pathOf(host, shared))}
+              />
+            ),
+        }}
+      />
     </Section>
   );
 }
@@ -79,18 +83,6 @@ function add(form: FormData): Promise<unknown> {
     ca: optionalOf(form, 'ca'),
     plain_http: isChecked(form, 'plain'),
   });
-}
-
-function Remove({ host, shared }: RegistryAccessResource): VNode {
-  const run = (): Promise<unknown> => api.delete(pathOf(host, shared));
-  return (
-    <DialogButton
-      title={`Remove ${shared ? 'the shared' : 'your'} login for ${host}`}
-      action={{ name: 'Remove', run }}
-    >
-      <p>Apps keep running, but updates that need this login will fail.</p>
-    </DialogButton>
-  );
 }
 
 function pathOf(host: string, isShared: boolean): `/kith/${'shared-' | ''}registries/${string}` {

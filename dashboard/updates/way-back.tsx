@@ -17,11 +17,11 @@ import { lazy } from '../parts/lazy.tsx';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { mayInstall } from '../lib/rights.ts';
-import { Dialog } from '../parts/dialog.tsx';
+import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
 import { Checkbox, isChecked } from '../parts/fields.tsx';
 import type { Action } from '../parts/form.tsx';
-import { Loaded, Notice } from '../parts/notice.tsx';
-import { Cautions, startInstall } from './actions.tsx';
+import { Loaded, Notice, Warnings } from '../parts/notice.tsx';
+import { startInstall } from './actions.tsx';
 
 const ReleaseDiff = lazy(async () => (await import('../app/release-diff.tsx')).ReleaseDiff);
 
@@ -29,7 +29,7 @@ type Props = AppProps & {
   readonly release?: ReleaseResource;
   readonly point?: Pick<RestorePointResource, 'id' | 'created_at'>;
 };
-type DialogProps = Props & { readonly title: string; readonly onClose: () => void };
+type DialogProps = Props & Opened;
 type Return = { readonly info: UpdateInfoResource; readonly point: RestorePointResource };
 
 /** The choice must not change while the person reads it. */
@@ -42,17 +42,13 @@ const timeOf = ({ created_at }: { readonly created_at: string }): string =>
 /** Rolls back to a release or a restore point. With neither, it takes back the last change. */
 export function RollBack(props: Props): VNode {
   const { app, release, point } = props;
-  const [isOpen, setOpen] = useState(false);
   const to = point ? timeOf(point) : release?.label;
   const title = `${NAME} ${to === undefined ? app.name : `to ${to}`}`;
   const Content = point ? ToPoint : ToRelease;
   return (
-    <>
-      <button type="button" aria-label={title} aria-haspopup="dialog" onClick={() => setOpen(true)}>
-        {NAME}
-      </button>
-      {isOpen && <Content {...props} title={title} onClose={() => setOpen(false)} />}
-    </>
+    <Opener label={NAME} title={title}>
+      {(opened) => <Content {...props} {...opened} />}
+    </Opener>
   );
 }
 
@@ -176,7 +172,7 @@ function WithData({ info, point }: Return): VNode {
         isChecked
         hint="Saves the present data as another restore point. Without it, you cannot undo this."
       />
-      <Cautions info={info} />
+      <Warnings messages={info.cautions} />
     </>
   );
 }
