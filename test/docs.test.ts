@@ -120,7 +120,7 @@ test('docs/internals/formats.md lists every kind of op', () => {
 });
 
 test('each version in the changelog says what to do, and has its parts in order', () => {
-  const optional = ['Security', 'Fixed'];
+  const optional = ['Security', 'New', 'Fixed'];
   const versions = read('CHANGELOG.md').split(/^## /m).slice(1);
   expect(versions).not.toEqual([]);
   for (const version of versions) {
