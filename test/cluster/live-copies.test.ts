@@ -111,6 +111,17 @@ test('a drain moves both volumes of a dyno to their live copies, and loses nothi
   await ash.kith(['volumes:replicate', 'data', '--verify', '-a', APP]);
 });
 
+test("a move's answer names the new host of the live copy", TEST, async () => {
+  for (const [to, holder] of [
+    [ash, birch],
+    [birch, ash],
+  ] as const) {
+    const moved = await cedar.json(['volumes:move', 'data', '--peer', to.name, '-a', APP]);
+    expect(moved).toMatchObject({ peer: { id: to.id }, live_copy: { peer: { id: holder.id } } });
+    await copiedTo(holder);
+  }
+});
+
 test(
   'one command promotes the live copies but no backup, and the old host keeps its folders',
   TEST,

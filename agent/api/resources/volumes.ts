@@ -37,7 +37,7 @@ import { arrivalWarnings } from '../../../src/data/volumes/plan-arrival.ts';
 import { partnerWarnings } from '../../../src/data/volumes/partner-warnings.ts';
 import { SERVER_TYPE } from '../../../src/lib/databases/servers.ts';
 import { quantityOf } from '../../../src/ledger/apps/placement-rules.ts';
-import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { mirrorOf, writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { reserveWarnings } from '../../../src/lib/limits/disk-reserve.ts';
 
 export const volumeRoutes = [
@@ -113,7 +113,14 @@ async function move(
   if (sharesFrom(request.view(), ref.app, ref.volume).length > 0)
     mustSuitShares(request, to, `Cannot move volume "${name}"`);
   const warnings = await checkMove(request, to);
+  const hasCopy = (): boolean => {
+    const volume = request.view().apps.get(ref.app)?.volumes.get(ref.volume);
+    return volume !== undefined && mirrorOf(volume) !== null;
+  };
+  const hadCopy = hasCopy();
   await request.api.volumes.move(ref, to);
+  // The new host chooses the host of the live copy a moment later, and scripts read that from the answer.
+  if (hadCopy) await inView(request, READY_MS, hasCopy);
   const host = request.peers().find((each) => each.peer === to)?.facts ?? null;
   return ok(placed(request, ref.volume, [...warnings, ...reserveWarnings(host)]));
 }
