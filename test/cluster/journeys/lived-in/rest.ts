@@ -15,6 +15,8 @@ type Timers = { readonly period: number; readonly wakeUps: string[]; readonly in
 /** A slow timer may fire on each of three hosts in one period, and on none in another. Some timers have jitter too. */
 const SPARE_WAKE_UPS = 3;
 const JITTER = 1.5;
+/** The locks of libp2p's peer store. Even in a new cluster, they set anything from 3 to 14 timers in a period. */
+const PEER_STORE = { timer: /^Queue\.output /, usualMax: 14 };
 /** iptables creates its built-in chains at their first use. They stay when they are empty again. */
 const BUILT_IN = /^(?:table ip6? filter \{|chain (?:INPUT|FORWARD) \{|type filter .* policy accept;|\})$/;
 
@@ -46,7 +48,8 @@ export function growth(before: Rest, now: Rest): string[] {
   const over = (kind: keyof Rest, limit: (count: number) => number): string[] =>
     [...new Set(now[kind])].flatMap((entry) => {
       const count = (rest: Rest): number => rest[kind].filter((each) => each === entry).length;
-      return count(now) > limit(count(before))
+      const usualMax = PEER_STORE.timer.test(entry) ? PEER_STORE.usualMax : 0;
+      return count(now) > Math.max(usualMax, limit(count(before)))
         ? [`${kind}: ${entry}: ${count(before)} became ${count(now)}`]
         : [];
     });
