@@ -33,7 +33,9 @@ export type DynoFact = {
   readonly crashes: number;
   /** The dyno has been up for a day and is being replaced by a new one of the same generation. */
   readonly cycling?: true;
-  /** Only an unsized dyno has these two; see `src/lib/limits/memory-use.ts`. */
+  /** How a web dyno of an unproven release has answered its host's request for `/`. */
+  readonly answer?: 'good' | 'bad';
+  /** An unsized dyno has these two, and a test dyno reserves nothing; see `src/lib/limits/memory-use.ts`. */
   readonly reservedMiB?: number;
   readonly usedMiB?: number;
   readonly replica?: ReplicaFact;

@@ -24,12 +24,10 @@ import { judgeLaunch } from '../deploys/release-phase/judge-launch.ts';
 import { addressHere } from '../data/databases/address-here.ts';
 import { replacePasswords } from '../data/databases/passwords/replace-passwords.ts';
 import { renewLinkKey } from '../sites/lib/link-keys.ts';
-import { shareFrontPages, type FrontPage } from '../dynos/health/front-page.ts';
-import { isHttp2Slot } from '../peer/http2-dynos.ts';
-import { portsOfSlot } from '../../src/peer/routes/route-dyno-ports.ts';
-import type { DynoId } from '../../src/ids.ts';
+import { shareFrontPages } from '../dynos/health/front-page.ts';
 import { VisitorWatch } from '../deploys/release-phase/visitor-watch.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
+import { frontPageOf } from './front-page-of.ts';
 
 /** Gives each kind of duty its worker. A kind without one is a compile error. */
 export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServices): void {
@@ -109,13 +107,4 @@ function createLogDrains(agent: AllServices): LogDrains {
       },
     },
   });
-}
-
-function frontPageOf({ loop, view, keys, bestUrl }: AllServices, dyno: DynoId): FrontPage | null {
-  const life = loop.state.dynos.get(dyno);
-  const app = life && view().apps.get(life.slot.app);
-  if (life?.address == null || life.state.tag !== 'up' || app === undefined) return null;
-  const { address, slot } = life;
-  const protocol = portsOfSlot(slot, view())?.main ?? 'http';
-  return { url: bestUrl(app), target: { ...address, isHttp2: isHttp2Slot(slot, view(), keys), protocol } };
 }

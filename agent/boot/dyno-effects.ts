@@ -8,6 +8,9 @@ import { lifeEnvironment } from '../peer/environment.ts';
 import type { AgentContext } from './context.ts';
 import type { HostServices } from './host-services.ts';
 import { portsOfSlot } from '../../src/peer/routes/route-dyno-ports.ts';
+import { pause } from '../lib/waiting/pause.ts';
+import { frontPageOf } from './front-page-of.ts';
+import { frontPageStatus } from '../dynos/health/front-page.ts';
 
 /** Divides the effects on formation dynos between the health checks and the dyno manager. */
 export function performDynoEffects(agent: AgentContext & HostServices, dynos: DynoManager): UnprovenDynos {
@@ -25,8 +28,21 @@ export function performDynoEffects(agent: AgentContext & HostServices, dynos: Dy
     if (closing.aborted) return;
     loop.dispatch({ tag: 'dyno', dyno: life.dyno, event: { tag: 'probed', index: effect.index, outcome } });
   };
+  const ask = async ({ dyno }: DynoLife, afterMs: number): Promise<void> => {
+    // A derived signal, because Node warns about many listeners on one.
+    const signal = AbortSignal.any([closing]);
+    let status: number | null = null;
+    try {
+      await pause(afterMs, signal);
+      const page = frontPageOf(agent, dyno);
+      status = page && (await frontPageStatus(page, signal));
+    } finally {
+      if (!closing.aborted) loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'answered', status } });
+    }
+  };
   loop.perform('dyno', ({ life, effect }) => {
     if (effect.tag === 'probe') tasks.run('run health check', () => probe(life, effect));
+    else if (effect.tag === 'ask') tasks.run('ask new dyno', () => ask(life, effect.afterMs));
     else if (effect.tag !== 'saveHealth') dynos.perform(life, effect);
     else if (effect.isHealthy) unproven.delete(life.dyno);
     else unproven.add(life.dyno);

@@ -117,7 +117,7 @@ export class DynoManager {
     return [...this.#mounted.values()].some((volumes) => volumes.has(volume));
   }
 
-  perform(life: DynoLife, effect: Exclude<DynoEffect, { tag: 'probe' | 'saveHealth' }>): void {
+  perform(life: DynoLife, effect: Exclude<DynoEffect, { tag: 'probe' | 'ask' | 'saveHealth' }>): void {
     const { tasks } = this.#parts;
     this.know(life.dyno, life.slot);
     // An adopted dyno has no `start` effect, so record its volumes when it is signalled.

@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/internals/formats.md`. */
-export const FORMAT = 21;
+export const FORMAT = 22;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -115,3 +115,5 @@ export const FORMAT_WITH_QUIET_REST = 21;
 export const FORMAT_WITH_HELPER_IMAGE = 21;
 /** The first version that applies the steps that finish an upgrade. */
 export const FORMAT_WITH_UPGRADE_STEPS = 21;
+/** The first version that serves the last live release until a newer one is live. */
+export const FORMAT_WITH_FALLBACKS = 22;

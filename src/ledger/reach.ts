@@ -5,24 +5,20 @@ import { compareStamps } from './hlc.ts';
 import type { SlugRef } from './releases/release-types.ts';
 import { slugKey } from './releases/type-images.ts';
 import type { Backup } from './volumes/volume-types.ts';
-import { canaryRelease } from './traffic/canary-dynos.ts';
 import { SLUGS_IN_REACH } from './releases/recent.ts';
-import { currentRelease } from './releases/current-release.ts';
 import { pointsOf } from './restore-points/points.ts';
+import { releasesInUse } from './releases/releases-in-use.ts';
 
 /** Backups kept per volume name: a week of daily backups. A recreated volume continues its predecessor's series. */
 export const BACKUPS_IN_REACH = 7;
 /** Add-on dumps are kept as long as the files of destroyed volumes. */
 export const DUMP_KEPT_MS = 7 * 24 * 3_600_000;
 
-/** The slugs kept for rollback, including the current one, the canary's and those of restore points. */
+/** The slugs kept for rollback, including those in use and those of restore points. */
 export function slugsInReach(app: App): readonly SlugRef[] {
-  const current = currentRelease(app);
   const slugs = new Map<string, SlugRef>();
   // Many failed releases may follow the current one, so add its slug first.
-  if (current?.slug) slugs.set(slugKey(current.slug), current.slug);
-  const canary = canaryRelease(app)?.slug;
-  if (canary) slugs.set(slugKey(canary), canary);
+  for (const { slug } of releasesInUse(app)) if (slug !== null) slugs.set(slugKey(slug), slug);
   for (const slug of latestSlugs(app)) {
     if (slugs.size >= SLUGS_IN_REACH) break;
     slugs.set(slugKey(slug), slug);
@@ -43,6 +39,11 @@ export function isInReach(app: App, slug: SlugRef): boolean {
 
 /** Cache for release listings, which call `isInReach` once per release. Safe because `App` objects are immutable. */
 const reachOf = new WeakMap<App, ReadonlySet<BlobId>>();
+
+/** The slugs without which a restored app could not run, or not make its next release. */
+export function essentialSlugs(app: App): readonly SlugRef[] {
+  return [...latestSlugs(app).slice(0, 1), ...releasesInUse(app).flatMap(({ slug }) => slug ?? [])];
+}
 
 /** The slugs that were released last, newest first. */
 export function latestSlugs(app: App): readonly SlugRef[] {

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { Random } from './random.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
-import { judgeAnswers, NO_ANSWERS, SILENCE } from '../../src/peer/outcomes/step-answers.ts';
+import { judgeAnswers, NO_ANSWERS } from '../../src/peer/outcomes/step-answers.ts';
 import { OutcomeStage } from './outcome-stage.ts';
+import { SILENCE } from '../../src/lib/reports/answer-status.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 2) }, (_, at) => at + 1);
 

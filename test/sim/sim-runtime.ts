@@ -37,6 +37,8 @@ export class SimRuntime {
   readonly health: SimHealth;
   /** Runs just before a process starts. */
   onStart: (life: DynoLife) => void = () => {};
+  /** What a request for `/` gets. */
+  statusOf: (life: DynoLife) => number | null = () => 200;
   readonly #clock: ClockQueue;
   readonly #random: Random;
   readonly #disk: Disk;
@@ -95,6 +97,11 @@ export class SimRuntime {
         break;
       case 'probe':
         this.health.probe(life, effect, this.isAway, this.#report);
+        break;
+      case 'ask':
+        this.#clock.after(effect.afterMs + 20, () =>
+          this.#report(life.dyno, { tag: 'answered', status: this.statusOf(life) }),
+        );
         break;
       case 'saveHealth':
         this.health.save(life, effect.isHealthy);

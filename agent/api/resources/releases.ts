@@ -20,6 +20,8 @@ import { outputSecret, readOutputSecret } from '../output-secret.ts';
 import { streamOutput } from '../output-stream.ts';
 import { route } from '../router.ts';
 import { madeRelease } from './results.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
+import { FORMAT_WITH_FALLBACKS } from '../../../src/ledger/format.ts';
 
 export const releaseRoutes = [
   route(releaseEndpoints.list, list),
@@ -43,6 +45,8 @@ async function create(
   request: ApiRequest,
   params: BodyOf<typeof releaseEndpoints.create>,
 ): Promise<Reply<ReleaseResource>> {
+  if (params.force === true)
+    mustHaveUpgraded(request.api.localPeer.peers(), FORMAT_WITH_FALLBACKS, 'forced releases');
   const ops = await request.command(commandOf(request.app(), params));
   const app = request.app();
   return created(presentRelease(request, app, madeRelease(app, ops)));
@@ -103,5 +107,11 @@ function commandOf(app: App, params: BodyOf<typeof releaseEndpoints.create>): Co
     );
   }
   const description = params.description ?? `Deployed ${(slug.commit ?? slug.id).slice(0, 8)}`;
-  return { type: 'release.deploy', app: app.id, slug: releasedAgain(app, slug), description };
+  return {
+    type: 'release.deploy',
+    app: app.id,
+    slug: releasedAgain(app, slug),
+    description,
+    ...(params.force === true && { isForced: true }),
+  };
 }

@@ -38,6 +38,7 @@ export async function judgeLaunch(parts: Parts, duty: Duty, signal: AbortSignal)
   const closing = AbortSignal.any([parts.closing]);
   const replies: Reply[] = [];
   let watch = beginWatch(performance.now());
+  const { beganAt } = watch;
   let readsAtRest: number | undefined;
   while (!closing.aborted) {
     const view = localPeer.view();
@@ -51,7 +52,7 @@ export async function judgeLaunch(parts: Parts, duty: Duty, signal: AbortSignal)
       if (effect.type === 'release.outcome') await localPeer.command(effect, BY_KITH);
       else void replyTo(parts, found.app.id, effect).then((reply) => replies.push(reply));
     }
-    const waitMs = pauseMs(watch, signal.aborted);
+    const waitMs = pauseMs({ ...watch, beganAt }, signal.aborted);
     // The log is read between two rests, so that the visit which ended the first one counts.
     const reads = watch.answers.reads?.count;
     const mayRest = waitMs === LOOKS.liveMs && effects.length === 0 && reads !== readsAtRest;

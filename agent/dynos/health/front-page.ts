@@ -1,13 +1,13 @@
 import { z } from 'zod';
 import type { DynoId, PeerId } from '../../../src/ids.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
-import { SILENCE } from '../../../src/peer/outcomes/step-answers.ts';
 import { isShortage } from '../../lib/processes/is-shortage.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
 import { askDyno, readStart, type HttpTarget } from './probe-http.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
+import { SILENCE } from '../../../src/lib/reports/answer-status.ts';
 
 /** As long as the router waits, because an error often follows a timeout inside the app. */
 const ANSWER_MS = 30_000;

@@ -1,12 +1,12 @@
 import { fromChunks, valuesWhere } from '../../../src/lib/collections/from-values.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { canaryRelease } from '../../../src/ledger/traffic/canary-dynos.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { remembered } from '../../../src/lib/collections/remembered.ts';
 import { secretsForSites } from '../../../src/ledger/rollouts/rollout-secrets.ts';
 import { keyIdOf } from '../../../src/ledger/key-id.ts';
 import { linkSecrets } from '../../../src/ledger/sites/link-keys.ts';
 import { isInTrash } from '../../../src/ledger/apps/trash/trashed-apps.ts';
+import { releasesInUse } from '../../../src/ledger/releases/releases-in-use.ts';
 
 type Secrets = readonly (Uint8Array | null | undefined)[];
 
@@ -39,10 +39,9 @@ function keysOf(secrets: Secrets): readonly string[] {
 
 function appSecrets(app: App): Secrets {
   const { repository } = app;
-  const running = app.current === null ? undefined : app.releases.get(app.current);
-  const configs = [app.config, running?.config, canaryRelease(app)?.config];
+  const configs = [app.config, ...releasesInUse(app).map(({ config }) => config)];
   return [
-    ...configs.flatMap((config) => [...(config?.values() ?? [])]).map(({ value }) => value),
+    ...configs.flatMap((config) => [...config.values()]).map(({ value }) => value),
     ...app.containers.values().flatMap(({ files }) => files.values().map(({ content }) => content)),
     ...app.addons
       .values()

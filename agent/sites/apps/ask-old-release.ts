@@ -2,9 +2,9 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import { hasAnswered, isChecked } from '../../../src/ledger/releases/outcomes/must-answer.ts';
 import { outcomeOf } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
-import { isGoodAnswer } from '../../../src/peer/outcomes/step-answers.ts';
 import { dynosByApp } from '../../../src/lib/reports/dynos-by-app.ts';
 import { writeAll, type OrderParts } from './parts.ts';
+import { isGoodAnswer } from '../../../src/lib/reports/answer-status.ts';
 
 /** Errors count only after a good answer, and a release from before `check-releases` was never asked for one. */
 export async function askOldRelease(parts: OrderParts, app: App, signal: AbortSignal): Promise<void> {

@@ -15,6 +15,7 @@ import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Outcome } from '../../ledger/releases/outcomes/outcome-types.ts';
 import { awaitsAnswer } from '../../ledger/releases/outcomes/must-answer.ts';
 import { officeLabelOf } from '../../sites/apps/deployed.ts';
+import { fallbackFields, type FallbackResource } from './fallback.ts';
 
 export type ReleaseResource = {
   readonly id: string;
@@ -31,6 +32,8 @@ export type ReleaseResource = {
   readonly outcome?: Outcome | null;
   /** Kith extension, present while the outcome is `pending` and also depends on how the release answers. */
   readonly awaits_answer?: true;
+  /** Kith extension, present until the release is live: the last release that served before it. */
+  readonly fallback?: FallbackResource;
   readonly current: boolean;
   /** Kith extension, present while the release is on trial. */
   readonly canary?: { readonly percent: number };
@@ -69,6 +72,7 @@ export function releaseResource(
     status: release.status,
     outcome: outcomeOf(app, release),
     ...(awaitsAnswer(app, release) && { awaits_answer: true }),
+    ...fallbackFields(app, release),
     current: release.id === app.current,
     ...(app.canary?.release === release.id ? { canary: { percent: app.canary.percent } } : {}),
     user: userResource(release.user),

@@ -5,7 +5,7 @@ import { countCrashes, NO_CRASHES, withEarlierCrashes, type CrashCount } from '.
 /** A program that rejects its settings or its data usually exits within this time. */
 export const STEADY_MS = 10_000;
 /** A dyno that has crashed before must stay up this many times as long. */
-const DOUBT_FACTOR = 3;
+export const DOUBT_FACTOR = 3;
 /** About a minute of restarts. Many programs exit until their database has set itself up. */
 const CRASHES_MAX = 8;
 const PATIENT_MS = 60_000;

@@ -37,6 +37,8 @@ export type DynoResource = {
   readonly unreachable?: true;
   /** Kith extension, present if a release, restart or changed setting is about to replace or stop the dyno. */
   readonly outdated?: true;
+  /** Kith extension, present while a web dyno is up but gets no visitors, because another release serves. */
+  readonly standby?: true;
   /** Kith extension, present on a one-off dyno. Its `type` may be one of the formation, but it fills no slot. */
   readonly one_off?: true;
   /** Kith extension, in the response that creates a one-off dyno: the app's volumes that it does not get. */

@@ -8,6 +8,8 @@ const create = z.object({
   release: label(200).optional(),
   slug: label(200).optional(),
   description: label(1_000).optional(),
+  /** Kith extension, with `slug`: the release runs even if its dynos fail. */
+  force: z.boolean().optional(),
 });
 
 export const releaseEndpoints = {

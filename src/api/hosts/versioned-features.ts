@@ -298,6 +298,13 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     effect: ', and may send them another release',
     isUsed: (view) => liveApps(view).some(({ id }) => (view.rollouts?.get(id)?.pinned.size ?? 0) > 0),
   },
+  {
+    format: formats.FORMAT_WITH_FALLBACKS,
+    name: 'releases that are held back',
+    effect: ', and runs the failed release',
+    isUsed: inApps(({ heldBack }) => heldBack !== undefined),
+    harm: 'own-dynos',
+  },
 ];
 
 function inApps(isUsed: (app: App) => boolean): Feature['isUsed'] {

@@ -8,6 +8,7 @@ import { isoTime } from '../time.ts';
 import { REPLICATION_TYPE } from '../../lib/databases/takes-orders.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { followCommand } from '../../lib/databases/servers.ts';
+import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 
 /** A process type that every dyno in the cluster can reach over TCP. */
 export type InternalPortResource = {
@@ -75,7 +76,7 @@ function replicatedBy(app: App, type: string): Volume | undefined {
 function listening(app: App, type: string, peers: readonly PeerStatus[]): number {
   return peers
     .filter(({ verdict }) => verdict !== 'down' && verdict !== 'gone')
-    .flatMap(({ facts }) => facts?.dynos ?? [])
-    .filter((dyno) => dyno.app === app.id && dyno.type === type && dyno.phase === 'up' && dyno.port !== null)
+    .flatMap(({ facts }) => (facts && dynosByApp(facts).get(app.id)) ?? [])
+    .filter((dyno) => dyno.type === type && dyno.phase === 'up' && dyno.port !== null)
     .filter(({ replica }) => replica?.role !== 'follower').length;
 }

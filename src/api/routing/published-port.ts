@@ -6,6 +6,7 @@ import type { Protocol } from '../../ledger/published-ports/published-types.ts';
 import { appRef, type AppRef } from '../app.ts';
 import { isoTime } from '../time.ts';
 import type { ProblemResource } from '../../monitoring/problems/problem-types.ts';
+import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 
 /** A range of ports that every host accepts for a process type. */
 export type PublishedPortResource = {
@@ -36,8 +37,8 @@ export function publishedPortResource(
   const up = peers
     .filter(({ verdict }) => verdict !== 'down' && verdict !== 'gone')
     .filter(({ facts }) => (facts?.format ?? 1) >= FORMAT_WITH_WAYS_IN)
-    .flatMap(({ facts }) => facts?.dynos ?? [])
-    .filter((dyno) => dyno.app === app.id && dyno.type === type && dyno.phase === 'up')
+    .flatMap(({ facts }) => (facts && dynosByApp(facts).get(app.id)) ?? [])
+    .filter((dyno) => dyno.type === type && dyno.phase === 'up')
     .filter((dyno) => inside !== null || dyno.port !== null);
   return {
     app: appRef(app),

@@ -6,13 +6,13 @@ import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { attachmentsOf, findAddonById, hasSameAttachments } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { keeperOfBackup } from '../../ledger/backups/stored-backups.ts';
-import { privilegesOf } from '../../ledger/containers/privileges.ts';
 import type { PointJob, RestorePoint } from '../../ledger/restore-points/point-types.ts';
 import { findPoint, newestFirst, pointsOf, unfinishedIn } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
 import { sharesFrom, usersOf } from '../../ledger/volumes/shares.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { findSnapshot, mayReach } from './point-snapshots.ts';
+import { writesHostFolder } from '../../ledger/containers/writes-host-folder.ts';
 
 /** A later attempt counts as a new one, because the way back should not lose days of data. */
 export const RETRY_WITHIN_MS = 24 * 3_600_000;
@@ -24,10 +24,6 @@ export function usesData(app: App): boolean {
     app.shares.size + app.attachments.size > 0 ||
     writesHostFolder(app)
   );
-}
-
-export function writesHostFolder({ containers }: App): boolean {
-  return containers.values().some((each) => privilegesOf(each, 'folder').some(({ readonly }) => !readonly));
 }
 
 export function volumesToSave(view: View, app: App, caches: readonly string[]): readonly Volume[] {

@@ -2,7 +2,7 @@ import { blobsOfSlug } from '../../ledger/releases/blobs-of-slug.ts';
 import type { PeerId, AppId, BlobId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { BackupSchedule, BackupSubject } from '../../ledger/backups/backup-types.ts';
-import { latestSlugs } from '../../ledger/reach.ts';
+import { latestSlugs, essentialSlugs } from '../../ledger/reach.ts';
 import type { View } from '../../ledger/view.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
@@ -69,7 +69,7 @@ export function missingBlobs(
 ): readonly string[] {
   const apps = [...view.apps.values()].filter(({ destroyed }) => !destroyed);
   const slugs = apps
-    .filter((app) => latestSlugs(app).slice(0, 1).flatMap(blobsOfSlug).some(isAway))
+    .filter((app) => essentialSlugs(app).flatMap(blobsOfSlug).some(isAway))
     .map(({ name }) => `the slug of "${name}"`);
   const histories = apps
     .filter((app) =>

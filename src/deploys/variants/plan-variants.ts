@@ -28,6 +28,7 @@ import { DEFAULT_STACK, findStack, isOwnStack, runsStack } from '../../stacks.ts
 import { olderMembers } from '../../upgraded.ts';
 import { ONE_ARCHITECTURE } from '../../lib/settings/one-architecture.ts';
 import { runsOnlyImages } from '../stack/stack-order.ts';
+import { retriedRelease } from '../../ledger/releases/outcomes/fallback.ts';
 
 /** The pause before each attempt. Together they outlast a day without internet. */
 export const PAUSES_MS = [0, 10, 60, 600, 3_600, 6 * 3_600, 24 * 3_600].map((seconds) => seconds * 1_000);
@@ -63,10 +64,11 @@ export function mayGetVariants(app: App, slug: SlugRef): boolean {
 
 /** The releases that run or are about to, and lack this architecture. Of those that share a slug, the first counts. */
 export function lackingReleases(app: App, arch: string): readonly Lacking[] {
-  const all = [currentRelease(app), canaryRelease(app), ...dueReleases(app)].flatMap((release) =>
-    release?.slug && mayGetVariants(app, release.slug) && slugOn(app, release.slug, arch) === null
-      ? { release, slug: release.slug }
-      : [],
+  const all = [currentRelease(app), canaryRelease(app), retriedRelease(app), ...dueReleases(app)].flatMap(
+    (release) =>
+      release?.slug && mayGetVariants(app, release.slug) && slugOn(app, release.slug, arch) === null
+        ? { release, slug: release.slug }
+        : [],
   );
   return all.filter((each) => each === all.find(({ slug }) => variantKey(slug) === variantKey(each.slug)));
 }

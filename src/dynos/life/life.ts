@@ -32,6 +32,7 @@ import { needsGuard } from '../../lib/limits/needs-lease.ts';
 import { awaitNext, nextAttemptAt, onNextPrepared, withAttemptDue, withoutNext } from './next-slug.ts';
 import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
 import { startLine } from '../../lib/text/shown-command.ts';
+import { onAnswered, onAsk } from './first-answer.ts';
 
 /** Creates a dyno for a slot and fetches its slug. `crashes` counts the consecutive crashes before this start. */
 export function beginLife(
@@ -114,6 +115,10 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
       return onHealthy(life, now);
     case 'unhealthy':
       return onUnhealthy(life, event.why, now);
+    case 'ask':
+      return onAsk(life);
+    case 'answered':
+      return onAnswered(life, event.status);
     case 'exited':
       return onExited(life, event, now);
     case 'failed':

@@ -32,6 +32,8 @@ export type DynoLife = {
   readonly usedMiB?: number;
   readonly replica?: ReplicaFact;
   readonly next?: NextSlug;
+  /** See `first-answer.ts`. */
+  readonly asks?: { readonly count: number; readonly isOut: boolean; readonly answer?: 'good' | 'bad' };
   readonly trouble?: ServerTrouble | null;
   readonly state: DynoState;
 };
@@ -91,6 +93,10 @@ export type DynoEvent =
   | { readonly tag: 'checkProblem'; readonly problem: string | null }
   | { readonly tag: 'healthy' }
   | { readonly tag: 'unhealthy'; readonly why: string }
+  /** Placement waits for a good answer from the dyno. */
+  | { readonly tag: 'ask' }
+  /** Null if the host could not ask. */
+  | { readonly tag: 'answered'; readonly status: number | null }
   | { readonly tag: 'measured'; readonly memoryMiB: number }
   | { readonly tag: 'replica'; readonly fact: ReplicaFact | null }
   | { readonly tag: 'trouble'; readonly trouble: ServerTrouble | null }
@@ -112,6 +118,8 @@ export type DynoEffect =
   | { readonly tag: 'start' }
   /** Run a health check once, and answer with exactly one `probed` event. */
   | { readonly tag: 'probe'; readonly index: number; readonly check: HealthCheck }
+  /** Wait, ask the dyno for `/`, and answer with exactly one `answered` event. */
+  | { readonly tag: 'ask'; readonly afterMs: number }
   /** Tell the next agent whether it may adopt the dyno as `up`. */
   | { readonly tag: 'saveHealth'; readonly isHealthy: boolean }
   /** Ask the router to report when the last request has finished. With `isUrgent`, it ends streams. */

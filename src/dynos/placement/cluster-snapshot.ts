@@ -39,6 +39,8 @@ export type ClusterSnapshot = {
    * two peers that count them may both rank themselves first.
    */
   readonly hasSteadyRanks: boolean;
+  /** Whether all routers keep visitors away from a dyno that only stands by. */
+  readonly hasFallbacks: boolean;
   /** See `near-database.ts`. Empty until all agents know that rule. */
   readonly databaseHosts: (slot: WantedSlot) => readonly PeerId[];
 };

@@ -11,12 +11,14 @@ import { vacancyOf } from './vacancy.ts';
 import { stopsFirst } from './wanted.ts';
 import { awaitsSwitch } from './seat-slots.ts';
 import { lacksLender } from './shared-networks.ts';
+import { hasFallback, isLastFallback, renewUnproven, untilAnswered } from './renew-unproven.ts';
 
 /** Plans this peer's dynos: stops those that are unwanted or have lost their slot, and updates the rest. */
 export function planOwn(
-  { snapshot, wanted }: Context,
-  lacksLease?: PlacementInput['lacksLease'],
+  context: Context,
+  { lacksLease, isAsked }: Pick<PlacementInput, 'lacksLease' | 'isAsked'> = {},
 ): readonly PlacementAction[] {
+  const { snapshot, wanted } = context;
   if (snapshot.unsettled.size === 0) return [];
   const me = snapshot.byId.get(snapshot.me);
   const unsettled = ownUnsettled(snapshot, me?.facts.dynos ?? []);
@@ -26,6 +28,12 @@ export function planOwn(
     .map(({ dyno, slot }) => stop(dyno, slot, 'unwanted'));
   const rolling = new Map<string, number>();
   for (const slot of wanted) {
+    const facts = own.get(slot.slot) ?? [];
+    if (facts.length > 0 && slot.fallback !== undefined && isAsked?.(slot) === true) {
+      const asked = untilAnswered(slot, facts);
+      own.set(slot.slot, asked.facts);
+      actions.push(...asked.actions);
+    }
     if (isRolling(slot, own.get(slot.slot) ?? [])) rolling.set(slot.app, (rolling.get(slot.app) ?? 0) + 1);
   }
   for (const slot of wanted) {
@@ -45,7 +53,11 @@ export function planOwn(
     const duplicate = settleDuplicate(snapshot, slot);
     if (duplicate.isBelow) {
       const why = isWillingHere(snapshot, slot) ? 'duplicate' : 'moved';
-      actions.push(...duplicate.stop.map(({ dyno }) => stop(dyno, slot.slot, why)));
+      actions.push(
+        ...duplicate.stop
+          .filter((fact) => !isLastFallback(snapshot, slot, fact))
+          .map(({ dyno }) => stop(dyno, slot.slot, why)),
+      );
       continue;
     }
     const count = rolling.get(slot.app) ?? 0;
@@ -61,7 +73,10 @@ export function planOwn(
       actions.push(...stops);
       continue;
     }
-    const renewal = renewSlot(slot, facts, count < ROLLING_MAX && !leavesSoon(snapshot, slot));
+    const mayRoll = count < ROLLING_MAX && !leavesSoon(snapshot, slot);
+    const renewal = hasFallback(snapshot, slot)
+      ? renewUnproven(context, slot, facts, mayRoll)
+      : renewSlot(slot, facts, mayRoll);
     const starts = renewal.some(({ tag }) => tag === 'start');
     if (starts && !canStart) continue;
     if (starts) rolling.set(slot.app, count + 1);

@@ -18,7 +18,7 @@
  * when to plan.
  */
 
-import type { SlotKey } from '../../ids.ts';
+import { parseSlotKey, type SlotKey } from '../../ids.ts';
 import type { Now } from '../../step.ts';
 import { believed, nextLapseWake, nextLapsed, type Lapsed } from './lapse.ts';
 import type { Context } from './plan-context.ts';
@@ -33,6 +33,7 @@ import type { PlacementAction, PlacementInput, Unplaced } from './types.ts';
 import { compareSlots, compareText } from './wanted.ts';
 import { needsLease } from '../../lib/limits/needs-lease.ts';
 import { isOlderNormalWait } from '../../lib/reports/older-texts.ts';
+import { isTestDyno } from '../../lib/names/test-dyno.ts';
 
 /** What this peer remembers between plans. Times are mono ms. */
 export type PlacementState = {
@@ -92,7 +93,7 @@ export function planPlacement(state: PlacementState, input: PlacementInput, now:
   const resting = nextResting(state.resting, snapshot, now.mono);
   const context: Context = { snapshot, wanted, brake, resting, now: now.mono };
   const balance = nextBalance(state.balance, snapshot, now.mono);
-  const own = planOwn(context, input.lacksLease);
+  const own = planOwn(context, input);
   // From here on, the snapshot includes the predicted assignments of open slots.
   const open = planOpen(context, state.openSince);
   const warm = planWarm(context, input, state.warmth);
@@ -100,7 +101,9 @@ export function planPlacement(state: PlacementState, input: PlacementInput, now:
   return {
     state: { lapsed, openSince: open.openSince, brake, balance, resting, warmth: warm.warmth, index, wakeAt },
     actions: [...own, ...open.actions, ...warm.actions],
-    unplaced: [...open.unplaced, ...waitingForLeases(context, open.unplaced)],
+    unplaced: [...open.unplaced, ...waitingForLeases(context, open.unplaced)].filter(
+      ({ slot }) => !isTestDyno(parseSlotKey(slot)),
+    ),
   };
 }
 

@@ -2,7 +2,11 @@ import { sizeOf } from '../../dyno-sizes.ts';
 import { reservedBy, unreservedBy } from '../../lib/limits/memory-use.ts';
 import type { DynoFact, PeerFacts } from '../../facts.ts';
 import type { PeerId, SlotKey } from '../../ids.ts';
-import { FORMAT_WITH_NEAR_DATABASES, FORMAT_WITH_STEADY_RANKS } from '../../ledger/format.ts';
+import {
+  FORMAT_WITH_NEAR_DATABASES,
+  FORMAT_WITH_STEADY_RANKS,
+  FORMAT_WITH_FALLBACKS,
+} from '../../ledger/format.ts';
 import { isLost } from '../../lib/reports/reported-sleep.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import type { ClusterSnapshot, Load } from './cluster-snapshot.ts';
@@ -57,6 +61,7 @@ export class SlotIndex {
       loads: this.#loads,
       predicted: new Map(),
       hasSteadyRanks: haveUpgraded(peers, FORMAT_WITH_STEADY_RANKS),
+      hasFallbacks: haveUpgraded(peers, FORMAT_WITH_FALLBACKS),
       databaseHosts: haveUpgraded(peers, FORMAT_WITH_NEAR_DATABASES) ? databaseHosts : NO_HOSTS,
     };
   }
@@ -135,6 +140,7 @@ export class SlotIndex {
       this.#claims.get(key)?.filter(({ peer }) => !isLost(this.#byId.get(peer)?.verdict ?? 'gone')) ?? [];
     if (slot === undefined) return claims.length === 0;
     if (claims.length === 0 || slot.singleton === true || slot.network?.tag === 'sidecar') return false;
+    if (slot.fallback !== undefined) return false;
     if (claims.length > 1 && !isOpenRace(claims)) return false;
     return claims.every(({ peer, fact }) => {
       if (stopsFirst(slot) && (fact.phase !== 'up' || stoppedVolume(slot) !== undefined)) return false;

@@ -51,6 +51,10 @@ export type WantedSlot = {
   readonly pin?: SlotPin;
   /** The dyno is up only once it passes these health checks. Never empty. */
   readonly checks?: readonly HealthCheck[];
+  /** The same slot with the last live release, while this one is unproven; see `renew-unproven.ts`. */
+  readonly fallback?: WantedSlot;
+  /** The release was forced and has failed, so old dynos stop without a successor. */
+  readonly isForced?: true;
 };
 
 /** See `shared-networks.ts`. */
@@ -105,6 +109,8 @@ export type PlacementInput = {
   readonly members: number;
   /** Whether a new local dyno would have to wait for the lease of a volume, and a majority may still grant it. */
   readonly lacksLease?: (slot: WantedSlot) => boolean;
+  /** Whether a new dyno in a slot with a `fallback` must answer well before it gets visitors. */
+  readonly isAsked?: (slot: WantedSlot) => boolean;
   /** See `near-database.ts`. */
   readonly databaseHosts?: (slot: WantedSlot) => readonly PeerId[];
 };
@@ -125,6 +131,8 @@ export type PlacementAction =
       readonly slot: SlotKey;
       readonly why: 'unwanted' | 'replaced' | 'duplicate' | 'moved';
     }
+  /** Ask a local dyno for `/`. */
+  | { readonly tag: 'ask'; readonly dyno: DynoId; readonly slot: SlotKey }
   /** Prefetch the slot's slug, because this peer is next in line to take the slot over. */
   | { readonly tag: 'warm'; readonly slot: WantedSlot };
 

@@ -28,6 +28,13 @@ import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
 import { SERVER_TYPE, servesOneAddon, soleReservationMiB } from '../../lib/databases/servers.ts';
 import { awaitsData } from '../../ledger/apps/trash/awaited-data.ts';
+import {
+  readyFallback,
+  retriedRelease,
+  withFallbackCurrent,
+} from '../../ledger/releases/outcomes/fallback.ts';
+import { holdOf, standingOf } from '../../ledger/releases/outcomes/standing.ts';
+import { TEST_INDEX } from '../../lib/names/test-dyno.ts';
 
 type Made = { readonly members: View['members']; readonly slots: readonly WantedSlot[] };
 type Chunk = { readonly apps: readonly App[]; readonly ids: ReadonlySet<AppId>; made?: Made };
@@ -75,11 +82,42 @@ export function knownSlots(view: View, app: App): readonly WantedSlot[] {
   const sharing = sharingOf(view, app).concat(sidecars, ...sidecars.map((each) => sharingOf(view, each)));
   if (made?.members !== view.members || !isSameList(made.sharing, sharing)) {
     const ofSidecars = sidecars.flatMap((each) => slotsOfApp(view, each));
-    const slots = slotsOfApp(view, app).map((slot) => withNetwork(view, slot, ofSidecars));
+    const slots = withFallbacks(app, (each) =>
+      slotsOfApp(view, each).map((slot) => withNetwork(view, slot, ofSidecars)),
+    );
     made = { members: view.members, sharing, slots };
     ofApp.set(app, made);
   }
   return made.slots;
+}
+
+/**
+ * Adds what an unproven or failed release needs. Both need two releases to run side by side, so slots that stop first
+ * get neither a fallback nor a test dyno.
+ */
+function withFallbacks(app: App, slotsFor: (app: App) => readonly WantedSlot[]): readonly WantedSlot[] {
+  const slots = slotsFor(app);
+  const twinAmong = (others: readonly WantedSlot[], slot: WantedSlot | undefined): WantedSlot | undefined =>
+    slot && !stopsFirst(slot)
+      ? others.find((each) => each.slot === slot.slot && !stopsFirst(each))
+      : undefined;
+  const [fallback, failed] = [readyFallback(app), retriedRelease(app)];
+  if (fallback !== undefined) {
+    const former = slotsFor(withFallbackCurrent(app, fallback)).filter(
+      ({ type, release }) => type === 'web' && release === fallback.id,
+    );
+    return slots.map((slot) => {
+      const twin = twinAmong(former, slot);
+      return twin === undefined ? slot : { ...slot, fallback: twin };
+    });
+  }
+  if (failed === undefined) return slots;
+  const first = slots.find(({ type }) => type === holdOf(failed)?.type);
+  const twin = twinAmong(slotsFor({ ...app, current: failed.id }), first);
+  if (twin === undefined) return slots;
+  // Like any replacement, it needs no room of its own. It must not take the room for a takeover either.
+  const test = { ...twin, slot: slotKey(app.id, twin.type, TEST_INDEX), index: TEST_INDEX, memoryMiB: 0 };
+  return [...slots, test].sort(compareSlots);
 }
 
 /** What an app's slots take from other apps: the owners of its shares, and which of its own volumes are shared. */
@@ -185,6 +223,7 @@ function slotsOf(
       ...(isSingleton(app, entry.type) ? { singleton: true } : {}),
       ...pinOf(view, app, entry),
       ...(checks.length === 0 ? {} : { checks }),
+      ...(release.isForced && standingOf(release) === 'unguarded' && { isForced: true }),
     });
   }
   return slots;

@@ -150,6 +150,13 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     forScripts: 'Such an update takes longer',
     docs: 'deploys/updates.md#updates-of-images',
   },
+  'strict-deploys': {
+    gain: 'A deploy that did not happen fails, and visitors never reach a release that answers with errors',
+    cost: 'With `check-releases`, each new web dyno gets `GET /` before its first visitor',
+    forScripts:
+      '`git push` and the other deploys exit with 1 if Kith keeps the former release. A failed release is not promoted',
+    docs: 'deploys/releases.md#when-a-release-fails',
+  },
 };
 
 export const SAFEGUARD_STEPS = Object.fromEntries(

@@ -33,7 +33,7 @@ import { destroyedVolumes, toBackups, toVolumes, type VolumeState } from '../vol
 import type { VolumeShare } from '../volumes/volume-types.ts';
 import { toCanary } from '../traffic/fold-traffic.ts';
 import type { CanaryOrder, Hsts, HttpsRedirect } from '../traffic/traffic-types.ts';
-import type { App, Autosleep, Pin } from './app-types.ts';
+import type { App, Autosleep, Pin, FormationEntry } from './app-types.ts';
 import { NOTHING_RECENT, type Recent } from '../releases/recent.ts';
 import { ConvertedMap } from '../map-view.ts';
 import { noDomains, toDomains, type DomainsState } from '../domains/fold-domain.ts';
@@ -41,6 +41,7 @@ import { NO_GROUP, toGroup, type GroupState } from '../groups/fold-group.ts';
 import type { Layout } from './layout.ts';
 import { fateOf, NEVER_DESTROYED, type TrashState } from './trash/trash-state.ts';
 import { lastHeir } from './trash/heirs.ts';
+import { runInstead } from '../releases/outcomes/standing.ts';
 
 /** An app's registers. The view's `App` is derived from them, and new ops take their parents from them. */
 export type AppState = {
@@ -62,10 +63,7 @@ export type AppState = {
   readonly buildpacks: Register<readonly string[]>;
   readonly stack: Register<string>;
   readonly hasNamedStack: boolean;
-  readonly formation: ReadonlyMap<
-    ProcessType,
-    Register<{ quantity: number; size: string; sleeps?: true; stopped?: number }>
-  >;
+  readonly formation: ReadonlyMap<ProcessType, Register<Omit<FormationEntry, 'type' | 'updatedAt'>>>;
   readonly formationChanges: number;
   readonly autosleep: Register<Autosleep>;
   readonly containers: ReadonlyMap<ProcessType, ContainerState>;
@@ -205,7 +203,7 @@ export function toApp(
     releasesSucceeded: releases.succeeded,
     recent: state.recent,
     heads: [...releases.heads].sort(),
-    current: canary?.stable ?? currentOf(releases),
+    ...(canary === null ? toCurrent(releases) : { current: canary.stable }),
     canary,
     redirect: state.redirect[0]?.value ?? null,
     hsts: state.hsts[0]?.value ?? null,
@@ -253,6 +251,14 @@ export function toApp(
     imageUpdates: state.imageUpdates[0]?.value ?? null,
     repository: toRepository(state.repository),
   };
+}
+
+function toCurrent(graph: ReleaseGraph): Pick<App, 'current' | 'heldBack'> {
+  const id = currentOf(graph);
+  const newest = id === null ? undefined : graph.releases.get(id);
+  if (newest === undefined) return { current: null };
+  const current = runInstead(newest);
+  return { current, ...(current !== newest.id && { heldBack: newest.id }) };
 }
 
 function toCoupling([latest]: Register<CouplingPlace | null>): App['coupling'] {

@@ -77,6 +77,7 @@ export type AppBody =
       readonly sleeps?: true;
       /** See `FormationEntry.stopped`. */
       readonly stopped?: number;
+      readonly beforeDeploy?: BeforeDeploy;
       readonly user: UserEmail;
     }
   | { readonly kind: 'formation.autosleep'; readonly app: AppId; readonly after: Autosleep }
@@ -188,9 +189,11 @@ export type App = Traffic & {
   readonly heads: readonly ReleaseId[];
   /**
    * The release that dynos run: the newest that succeeded, or the latest by (hlc, id) if a partition produced several.
-   * A canary holds it back. Null only before the first release.
+   * A canary keeps an earlier one current, and so does `heldBack`. Null only before the first release.
    */
   readonly current: ReleaseId | null;
+  /** The release that would be current if it had not failed; see `src/ledger/releases/outcomes/fallback.ts`. */
+  readonly heldBack?: ReleaseId;
   /** The latest config, which the next release starts from. The running release may not have it yet. */
   readonly config: ReadonlyMap<string, ConfigWrite>;
   readonly formation: ReadonlyMap<ProcessType, FormationEntry>;
@@ -267,8 +270,12 @@ export type FormationEntry = {
   readonly sleeps?: true;
   /** The quantity before the request that scaled the whole app to zero. */
   readonly stopped?: number;
+  readonly beforeDeploy?: BeforeDeploy;
   readonly updatedAt: number;
 };
+
+/** Set if a deploy has lowered a quantity: what it was, and the number of the release that was current then. */
+export type BeforeDeploy = { readonly quantity: number; readonly release: number };
 
 /** The only peer that may run a process type, and the devices of that host which its dynos may use. */
 export type Pin = { readonly peer: PeerId; readonly devices: readonly string[] };

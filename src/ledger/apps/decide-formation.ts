@@ -7,7 +7,7 @@ import type { OpDraft } from '../op.ts';
 import type { UserEmail } from '../values.ts';
 import { headsOf } from '../register.ts';
 import { RELEASE_TYPE } from '../releases/release-status.ts';
-import type { SlugRef, SlugSetup } from '../releases/release-types.ts';
+import type { SlugRef, SlugSetup, Release } from '../releases/release-types.ts';
 import { restartScope } from './fold-app.ts';
 import type { AppState } from './app-state.ts';
 import type { App, FormationEntry } from './app-types.ts';
@@ -16,9 +16,9 @@ import { SLEEPING_SIZE } from './autosleep.ts';
 import { isSingleton, QUANTITY_MAX } from './placement-rules.ts';
 import { canaryIndexes } from '../traffic/canary-dynos.ts';
 import { isFollowerIndex } from '../volumes/roles.ts';
-import { currentSlug } from '../releases/current-release.ts';
+import { currentSlug, currentRelease } from '../releases/current-release.ts';
 
-type Scale = Pick<FormationEntry, 'quantity' | 'size' | 'stopped'>;
+type Scale = Pick<FormationEntry, 'quantity' | 'size' | 'stopped' | 'beforeDeploy'>;
 
 /** Writes one op for each process type that changes. */
 export function scaleFormation(
@@ -113,8 +113,22 @@ export function formationAfterDeploy(
   return [...app.formation.values()].flatMap(({ type, quantity, size }) => {
     const isSingle = app.singletons.get(type) ?? setup?.formation[type]?.singleton === true;
     const most = Object.hasOwn(processTypes, type) ? (isSingle ? 1 : Infinity) : 0;
-    return quantity > most ? [scaleDraft(state, type, { quantity: most, size }, user)] : [];
+    const beforeDeploy = { quantity, release: currentRelease(app)?.number ?? 0 };
+    return quantity > most ? [scaleDraft(state, type, { quantity: most, size, beforeDeploy }, user)] : [];
   });
+}
+
+/** Gives back the dynos that the deploys after this release took away, unless someone has scaled since. */
+export function formationOfFallback(
+  { state, app }: { state: AppState; app: App },
+  { number }: Release,
+  user: UserEmail,
+): readonly OpDraft[] {
+  return [...app.formation.values()].flatMap(({ type, size, beforeDeploy }) =>
+    beforeDeploy !== undefined && beforeDeploy.release >= number
+      ? scaleDraft(state, type, { quantity: beforeDeploy.quantity, size }, user)
+      : [],
+  );
 }
 
 /**

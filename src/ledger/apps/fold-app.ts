@@ -27,13 +27,14 @@ export const appFolds: Folds<AppBody> = {
     }
   },
   ...trashFolds,
-  'formation.scale': (app, op, { type, quantity, size, sleeps, stopped }) => {
+  'formation.scale': (app, op, { type, quantity, size, sleeps, stopped, beforeDeploy }) => {
     app.change('formation', type, (before) =>
       writtenBy(op, before, {
         quantity,
         size,
         ...(sleeps && { sleeps }),
         ...(stopped !== undefined && { stopped }),
+        ...(beforeDeploy && { beforeDeploy }),
       }),
     );
     countChange(app);

@@ -69,7 +69,8 @@ function formationAfter(
   user: string,
 ): readonly OpDraft[] {
   const current = currentOf(after);
-  const next = current === app.current || current === null ? null : after.releases.get(current)?.slug;
+  const next =
+    current === (app.heldBack ?? app.current) || current === null ? null : after.releases.get(current)?.slug;
   const canary = toCanary({ canary: state.canary, releases: after });
   return next ? formationAfterDeploy({ state, app: { ...app, canary } }, next, user) : [];
 }

@@ -64,11 +64,17 @@ export function deploy(
   by: CommandContext,
 ): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
-  const { slug } = command;
+  const { slug, isForced } = command;
   mustSuitData(fold.view, app, slug);
   const description = deployDescription(command.description, slug.commit ?? slug.id);
   return [
-    releaseDraft(state, by, { cause: 'deploy', description, slug, config: {} }),
+    releaseDraft(state, by, {
+      cause: 'deploy',
+      description,
+      slug,
+      config: {},
+      ...(isForced && { isForced }),
+    }),
     ...formationNow({ state, app }, slug, by),
   ];
 }

@@ -9,6 +9,7 @@ import { NO_PHASE, attemptsOf, isAllOrNothing, settlementOf, statusOf } from './
 import type { ReleasePhase } from './release-status.ts';
 import type { Release } from './release-types.ts';
 import { jobsSince } from '../jobs/jobs-of.ts';
+import { inheritedFallback } from './outcomes/standing.ts';
 
 type ReleaseOp = Pick<OpOf<'release'>, 'id' | 'hlc' | 'parents' | 'body'>;
 type PhaseOp<Kind extends 'release.attempt' | 'release.settle' | 'release.outcome'> = Pick<
@@ -209,6 +210,8 @@ export class ReleaseEdit {
     const before = parents.map((parent) => lookup.release(parent).status);
     const status = statusOf(body, snapshot.slug, before, settled);
     bases.set(id, status !== 'succeeded' && isAllOrNothing(body.cause) ? inherited : snapshot);
+    // A forced release whose command fails never runs, so it must pass the fallback on.
+    const isForced = body.isForced === true && status === 'succeeded';
     const release: Release = {
       id,
       op: op.id,
@@ -228,6 +231,7 @@ export class ReleaseEdit {
       attempts: attemptsOf(phase, snapshot.slug),
       settled,
       ...(body.isWatched && { launches: phase.outcomes.map((each) => each.body.launch) }),
+      ...(isForced ? { isForced } : inheritedFallback(parents, (each) => lookup.release(each))),
       ...jobsSince(
         { status, slug: snapshot.slug, hlc: op.hlc },
         parents.map((parent) => lookup.release(parent)),

@@ -20,6 +20,7 @@ import { jobSpec } from '../jobs/job-bodies.ts';
 import { imageOrigin } from '../images/image-bodies.ts';
 import type { ReleaseBody, SlugRef } from './release-types.ts';
 import { layoutFields } from '../apps/layout.ts';
+import { HOLD_STAGES } from './outcomes/outcome-types.ts';
 
 const layers = z.array(z.object({ id: blob, bytes: count })).max(512);
 const processTypes = z.record(processType, text(32_768));
@@ -106,6 +107,7 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
       runsCommand: z.literal(true).exactOptional(),
       skipsCommand: z.literal(true).exactOptional(),
       isWatched: z.literal(true).exactOptional(),
+      isForced: z.literal(true).exactOptional(),
       request,
     })
     // A merge is identified only by its parents, so that two peers write the same one. It must therefore carry no
@@ -132,6 +134,7 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
       failure: z.object({ cause: text(64), reason: text(2_000) }).nullable(),
       hasAnswered: z.literal(true).exactOptional(),
       isAboutErrors: z.literal(true).exactOptional(),
+      hold: z.object({ round: count, stage: z.enum(HOLD_STAGES), type: text(128) }).exactOptional(),
     }),
   }),
   'variant.set': z.object({

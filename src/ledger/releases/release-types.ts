@@ -139,6 +139,8 @@ export type ReleaseBody =
       readonly skipsCommand?: true;
       /** Requests a `release.outcome`. Without this mark, an upgrade would judge releases that are months old. */
       readonly isWatched?: true;
+      /** The release runs even if its dynos fail. */
+      readonly isForced?: true;
       readonly request: string | null;
     }
   /** Records that `peer` runs this release's command with this slug. */
@@ -200,6 +202,7 @@ export type ReleaseCommand =
       readonly app: AppId;
       readonly slug: SlugRef;
       readonly description: string;
+      readonly isForced?: true;
     }
   | { readonly type: 'release.rollback'; readonly app: AppId; readonly to: ReleaseId }
   /** Records which peer is about to run the release command. Writes nothing if the release already has a result. */
@@ -277,6 +280,9 @@ export type Release = {
   readonly settled: ReleaseSettlement | null;
   /** Oldest first; read them with `outcomeOf`. Absent if an older agent made the release. */
   readonly launches?: readonly Launch[];
+  /** The last release before this one that served; see `outcomes/fallback.ts`. A forced release has none. */
+  readonly fallback?: ReleaseId;
+  readonly isForced?: true;
   /** Since when successful releases have had each job of app.json, in wall ms by `jobKey`. */
   readonly jobsSince?: ReadonlyMap<string, number>;
 };

@@ -24,6 +24,7 @@ export const SAFEGUARDS = [
   'heroku-redis',
   'check-releases',
   'save-before-updates',
+  'strict-deploys',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 

@@ -1,6 +1,6 @@
 /*
- * A canary keeps earlier releases running, but add-ons do not wait for it: a provider revokes old credentials when it
- * likes. The dynos of both releases therefore get the add-ons' newest vars.
+ * A canary or a failed release keeps earlier releases running, but add-ons do not wait: a provider revokes old
+ * credentials when it likes. The dynos of all these releases therefore get the add-ons' newest vars.
  */
 import type { ReleaseId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
@@ -8,12 +8,16 @@ import { digest } from '../codec.ts';
 import type { ConfigWrite } from '../releases/release-types.ts';
 import { withUnsets } from '../releases/shared-config.ts';
 import { isSameSealed } from '../same-sealed.ts';
+import { readyFallback } from '../releases/outcomes/fallback.ts';
 
-/** The vars that add-ons changed after this release. Empty unless a canary keeps the release running. */
-export function addonChanges({ canary, releases }: App, id: ReleaseId): readonly [string, ConfigWrite][] {
-  if (canary === null || (id !== canary.stable && id !== canary.release)) return [];
+/** The vars that add-ons changed after this release. Empty unless it runs beside or in place of a later one. */
+export function addonChanges(app: App, id: ReleaseId): readonly [string, ConfigWrite][] {
+  const { canary, current, releases } = app;
+  const newest = canary?.newest ?? app.heldBack ?? current;
+  if (newest === null || newest === id) return [];
+  if (id !== current && id !== canary?.release && id !== readyFallback(app)?.id) return [];
   const own = releases.get(id)?.config;
-  return [...withUnsets(releases.get(canary.newest)?.config ?? new Map())].filter(
+  return [...withUnsets(releases.get(newest)?.config ?? new Map())].filter(
     ([key, { value, by }]) =>
       releases.get(by)?.cause === 'addon' && !isSameSealed(own?.get(key)?.value ?? null, value),
   );
@@ -30,6 +34,6 @@ export function hasNewestAddonVars(
   app: App,
   { release, generation = '' }: { readonly release: ReleaseId; readonly generation?: string },
 ): boolean {
-  if (release !== app.current && release !== app.canary?.release) return false;
+  if (![app.current, app.canary?.release, app.heldBack].includes(release)) return false;
   return addonMarks(app, release).every((mark) => generation.split('.').includes(mark));
 }

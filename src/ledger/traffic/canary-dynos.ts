@@ -6,11 +6,12 @@ import type { ProcessType } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import { addedSingletons, isSingleton, QUANTITY_MAX, quantityOf } from '../apps/placement-rules.ts';
 import type { Release } from '../releases/release-types.ts';
+import { TEST_INDEX } from '../../lib/names/test-dyno.ts';
 
 const WEB = 'web' as ProcessType;
 
 export function isCanaryIndex(index: number): boolean {
-  return index > QUANTITY_MAX;
+  return index > QUANTITY_MAX && index !== TEST_INDEX;
 }
 
 export function canaryRelease({ canary, releases }: App): Release | undefined {

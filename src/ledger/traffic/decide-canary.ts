@@ -16,6 +16,7 @@ import { rollbackDescription } from '../releases/release-text.ts';
 import type { Release } from '../releases/release-types.ts';
 import { canaryObstacle, canaryRelease } from './canary-dynos.ts';
 import type { CanaryOrder } from './traffic-types.ts';
+import { standingOf } from '../releases/outcomes/standing.ts';
 
 export function setCanary(
   fold: Fold,
@@ -31,11 +32,15 @@ export function setCanary(
       'the last abort has not finished',
       'Check its rollback with `kith releases -a APP`',
     );
-  const newest = mustRelease(app, app.canary?.newest ?? stable);
+  const newest = mustRelease(app, app.canary?.newest ?? app.heldBack ?? stable);
   const chosen = mustRelease(app, release ?? stable);
   if (release === stable) {
     const hint = `Run \`kith ps:canary next=${percent}% -a APP\` before you deploy. To try ${chosen.label} now, run \`kith rollback -a APP\` first`;
     throw refusal(app, 'start', `${chosen.label} is the current release`, hint);
+  }
+  if (standingOf(chosen) === 'held') {
+    const hint = `Run \`kith ps:canary next=${percent}% -a APP\`, and then \`kith releases:retry ${chosen.label} -a APP\``;
+    throw refusal(app, 'start', `${chosen.label} has failed`, hint);
   }
   const obstacle = canaryObstacle(app, chosen);
   if (obstacle !== null)

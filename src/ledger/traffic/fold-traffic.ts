@@ -3,6 +3,7 @@ import type { Register } from '../register.ts';
 import { currentOf, type ReleaseGraph } from '../releases/fold-release.ts';
 import { isAllOrNothing } from '../releases/release-status.ts';
 import type { Canary, CanaryOrder } from './traffic-types.ts';
+import { runInstead } from '../releases/outcomes/standing.ts';
 
 type CanaryState = { readonly canary: Register<CanaryOrder | null>; readonly releases: ReleaseGraph };
 
@@ -10,9 +11,14 @@ type CanaryState = { readonly canary: Register<CanaryOrder | null>; readonly rel
 export function toCanary({ canary, releases: graph }: CanaryState): Canary | null {
   const order = canary[0]?.value ?? null;
   if (order === null || !graph.releases.has(order.stable) || isOver(order, graph)) return null;
-  const { stable, percent } = order;
+  const { percent } = order;
+  const running = (id: ReleaseId): ReleaseId => {
+    const release = graph.releases.get(id);
+    return release === undefined ? id : runInstead(release);
+  };
+  const stable = running(order.stable);
   const newest = currentOf(graph) ?? stable;
-  const release = isReplaced(order, newest, graph) ? newest : (order.release ?? newest);
+  const release = isReplaced(order, newest, graph) ? newest : (order.release ?? running(newest));
   return { stable, newest, percent, release: release === stable || percent === 0 ? null : release };
 }
 

@@ -5,6 +5,7 @@ import { phaseOf } from '../../dynos/life/life.ts';
 import { verdictOf } from '../../hosts/membership/membership.ts';
 import { onDyno } from './dynos-part.ts';
 import type { Work } from '../work.ts';
+import { isTestDyno } from '../../lib/names/test-dyno.ts';
 
 /**
  * Marks dynos that have been up for a day. Placement then replaces them start-first, like an old generation. Only one
@@ -35,11 +36,13 @@ function mayCycle({ state }: Work): boolean {
 function changingApps({ state }: Work): Set<AppId> {
   const changing = new Set<AppId>();
   for (const life of state.dynos.values()) {
+    if (isTestDyno(life.slot)) continue;
     if (life.isCycling || isStarting(phaseOf(life))) changing.add(life.slot.app);
   }
   for (const facts of state.facts.values()) {
     if (verdictOf(state.membership, facts.peer) !== 'alive') continue;
-    for (const { app, phase, cycling } of facts.dynos) {
+    for (const { app, index, phase, cycling } of facts.dynos) {
+      if (isTestDyno({ index })) continue;
       if (cycling === true || isStarting(phase)) changing.add(app);
     }
   }

@@ -84,6 +84,7 @@ export function restartCrashed(work: Work): void {
       checkProblem: _problem,
       replica: _replica,
       trouble: _trouble,
+      asks: _asks,
       ...start
     } = withAttemptDue(life);
     begin(work, { ...start, ...lastLiveStart(work.state, life.slot) });
@@ -123,8 +124,9 @@ export function act(work: Work, action: PlacementAction): void {
       const replaced = action.replaces === null ? undefined : state.dynos.get(action.replaces);
       if (replaced === undefined) state.hlc = nextHlc(state.hlc, now.wall);
       const usedMiB = action.usedMiB ?? replaced?.usedMiB;
+      const { fallback: _fallback, ...slot } = action.slot;
       const life = begin(work, {
-        slot: slotOn(action.slot, state.identity.arch),
+        slot: slotOn(slot, state.identity.arch),
         claimedAt: replaced?.claimedAt ?? state.hlc,
         crashes: 0,
         ...(usedMiB !== undefined && { usedMiB }),
@@ -139,6 +141,9 @@ export function act(work: Work, action: PlacementAction): void {
       live(work, life, stopOf(work, life, action.why === 'replaced'));
       break;
     }
+    case 'ask':
+      onDyno(work, action.dyno, { tag: 'ask' });
+      break;
     case 'warm':
       work.effects.push({ tag: 'warm', slot: action.slot });
       break;

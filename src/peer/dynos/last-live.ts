@@ -1,20 +1,24 @@
 import type { DynoLife } from '../../dynos/life/types.ts';
-import type { App } from '../../ledger/apps/app-types.ts';
-import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
-import { newestReleases } from '../../ledger/releases/release-history.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { boundTo, knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import type { PeerState } from '../state.ts';
 import { slotOn } from '../../dynos/placement/slot-on.ts';
-import { hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import {
+  endangersData,
+  otherCodeSince,
+  readyFallback,
+  withFallbackCurrent,
+} from '../../ledger/releases/outcomes/fallback.ts';
+import { slugOn } from '../../ledger/releases/variants.ts';
+import { blobsOfSlug } from '../../ledger/releases/blobs-of-slug.ts';
 
-/** Older releases are on disk, and their slugs have probably been collected. */
-const RELEASES_MAX = 20;
+const WITHOUT_START = ['unplaced', 'timeout'];
 
 /**
- * The last live release, for a slot that only this host can run and whose slug has not arrived. That happens if the host
- * reboots during the download. No release before a live one is chosen, because that one may have migrated the data.
+ * The fallback, for a slot that only this host can run and whose slug has not arrived. That happens if the host
+ * reboots during the download. Newer code that may have run here rules this out, because it may have migrated the data.
  */
 export function lastLiveStart(
   state: PeerState,
@@ -26,20 +30,20 @@ export function lastLiveStart(
     return null;
   const { view } = state.fold;
   const app = view.apps.get(wanted.app);
-  const live = app?.current === wanted.release ? lastLive(app) : null;
-  if (app === undefined || live === null) return null;
-  const found = knownSlots(view, { ...app, current: live.id }).find((each) => each.slot === wanted.slot);
+  const live = app?.current === wanted.release ? readyFallback(app) : undefined;
+  if (app === undefined || live === undefined) return null;
+  if (endangersData(app, live) && otherCodeSince(app, live).some((each) => mayHaveRun(state, app, each)))
+    return null;
+  const found = knownSlots(view, withFallbackCurrent(app, live)).find((each) => each.slot === wanted.slot);
   const { arch } = state.identity;
   const slot = found && slotOn(found, arch);
   if (slot === undefined || (slot.arch !== 'any' && slot.arch !== arch) || !isHeld(slot)) return null;
   return { slot, crashes: 0, next: { slug: wanted.slug, stage: 'due', failures: 0 } };
 }
 
-function lastLive(app: App): Release | null {
-  for (const release of Iterator.from(newestReleases(app)).take(RELEASES_MAX)) {
-    const outcome = outcomeOf(app, release);
-    if (outcome === null) return null;
-    if (outcome.state === 'live' || hasErrors(outcome)) return release;
-  }
-  return null;
+/** Its slug is here, or its dynos were seen to fail, perhaps on the volume's former host. */
+function mayHaveRun({ blobs, identity }: PeerState, app: App, release: Release): boolean {
+  const slug = release.slug && slugOn(app, release.slug, identity.arch);
+  if (slug !== null && blobsOfSlug(slug).every((id) => blobs.includes(id))) return true;
+  return (release.launches ?? []).some(({ failure }) => !WITHOUT_START.includes(failure?.cause ?? ''));
 }

@@ -14,6 +14,8 @@ import { isBehind } from './outdated-part.ts';
 import { awaitsLease, overtakesLease } from '../leases/leased-writers.ts';
 import { awaitingSlugs } from './busy-dynos.ts';
 import { followMode } from '../leases/follow-mode.ts';
+import { asksNewDynos } from '../../ledger/releases/outcomes/must-answer.ts';
+import type { View } from '../../ledger/view.ts';
 
 /** The pause between plans grows with the cluster. A small cluster has none. */
 const SLOTS_WITHOUT_PAUSE = 100;
@@ -86,6 +88,7 @@ function place(work: Work): void {
       peers,
       members,
       lacksLease,
+      isAsked: (slot) => isAsked(state.fold.view, slot),
       databaseHosts: (slot) => databaseHosts(state.fold.view, slot),
     },
     now,
@@ -109,4 +112,9 @@ function place(work: Work): void {
 function isInMinority({ electorate, membership }: PeerState): boolean {
   const down = electorate.peers.filter((peer) => membership.members.get(peer)?.verdict === 'down');
   return 2 * down.length >= electorate.peers.length;
+}
+
+function isAsked(view: View, slot: WantedSlot): boolean {
+  const app = view.apps.get(slot.app);
+  return app !== undefined && asksNewDynos(view, app);
 }

@@ -9,6 +9,8 @@ import type { PeerState, SleepState } from '../state.ts';
 import { isMadeFrom, type Work } from '../work.ts';
 import { valuesWhere } from '../../lib/collections/from-values.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
+import { isTestDyno } from '../../lib/names/test-dyno.ts';
+import { readyFallback } from '../../ledger/releases/outcomes/fallback.ts';
 
 /** A dyno that starts this soon after a wake belongs to it. */
 const WAKING_MS = 10_000;
@@ -61,7 +63,7 @@ export function tendSleep(work: Work): void {
 /** Apps with a local dyno that is not up, or a slot that is unplaced. */
 function unsettledApps(state: PeerState): ReadonlySet<AppId> {
   return new Set([
-    ...changingDynos(state).map(({ slot }) => slot.app),
+    ...changingDynos(state).flatMap(({ slot }) => (isTestDyno(slot) ? [] : slot.app)),
     ...state.unplaced.map(({ slot }) => parseSlotKey(slot).app),
   ]);
 }
@@ -124,8 +126,13 @@ function surroundingsOf(state: PeerState, app: AppId, isSettled: boolean): Surro
   return {
     witnesses,
     canWake: state.identity.hasOldRouter !== true && !witnesses.some(preventsSleep),
-    isSettled: isSettled && state.placeFrom === null,
+    isSettled: isSettled && state.placeFrom === null && !isBeingJudged(state.fold.view.apps.get(app)),
   };
+}
+
+/** Sleeping dynos count as up, so a release that sleeps before its outcome would lose its fallback unproven. */
+function isBeingJudged(app: App | undefined): boolean {
+  return app !== undefined && readyFallback(app) !== undefined;
 }
 
 /** Keeps the old record, and each old entry, if the new one is equal, so that a change shows by reference. */

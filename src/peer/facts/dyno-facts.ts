@@ -7,6 +7,7 @@ import { END_LENGTH_MAX } from '../parsing/parse-facts.ts';
 import type { PeerState } from '../state.ts';
 import { fromMap, fromValues, valuesWhere } from '../../lib/collections/from-values.ts';
 import { awaitingSlugs, busyIn } from '../dynos/busy-dynos.ts';
+import { isTestDyno } from '../../lib/names/test-dyno.ts';
 
 /** After this many consecutive crashes, a peer avoids the slot so that another peer can take it. */
 const AVOID_AFTER_CRASHES = 3;
@@ -86,6 +87,8 @@ function dynoFact(life: DynoLife): DynoFact {
     port: life.address?.port ?? null,
     crashes: life.crashes,
     ...(life.isCycling ? { cycling: true as const } : {}),
+    ...(life.asks?.answer && { answer: life.asks.answer }),
+    ...(isTestDyno(life.slot) && { reservedMiB: 0 }),
     ...(life.slot.isUnsized && {
       reservedMiB: life.slot.memoryMiB,
       usedMiB: life.usedMiB ?? FIRST_GUESS_MIB,

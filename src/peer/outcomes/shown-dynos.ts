@@ -6,8 +6,10 @@ import { FORMAT } from '../../ledger/format.ts';
 import type { View } from '../../ledger/view.ts';
 import { knownSlots } from '../../dynos/placement/wanted.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
+import { withoutStandbys } from '../routes/serving-dynos.ts';
+import { liveDynos } from './live-dynos.ts';
 
-/** The dynos' resources with the mark `outdated`. A restart or setting makes no release, so clients cannot tell. */
+/** The dynos' resources with the marks `standby` and `outdated`. A restart or setting makes no release, so clients cannot tell. */
 export function shownDynos(
   view: View,
   app: App,
@@ -22,8 +24,12 @@ export function shownDynos(
     facts?.format === FORMAT ? (dynosByApp(facts).get(app.id) ?? []) : [],
   );
   const outdated = new Set(known.filter(isOutdated).map(({ dyno }) => dyno));
+  const web = liveDynos(app, peers).filter(({ type }) => type === 'web');
+  const routed = withoutStandbys(view, app, web);
+  const standbys = new Set(web.flatMap((each) => (routed.includes(each) ? [] : each.dyno)));
   return dynos.map((dyno) => ({
     ...dynoResource(view, app, dyno),
     ...(outdated.has(dyno.dyno) && { outdated: true }),
+    ...(standbys.has(dyno.dyno) && { standby: true }),
   }));
 }

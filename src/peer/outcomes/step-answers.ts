@@ -16,7 +16,6 @@ import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Failure } from '../../ledger/releases/outcomes/outcome-types.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
-import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import type { Step } from '../../step.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import {
@@ -28,9 +27,11 @@ import {
   type RouterLine,
   type Visits,
 } from './visits.ts';
+import { describeAnswer, isGoodAnswer, SILENCE } from '../../lib/reports/answer-status.ts';
+import { liveDynos } from './live-dynos.ts';
+import { withoutStandbys } from '../routes/serving-dynos.ts';
+import { standingOf } from '../../ledger/releases/outcomes/standing.ts';
 
-/** Stands for the status of a dyno that hangs, closes the connection, or does not speak HTTP. */
-export const SILENCE = 0;
 /** Programs say this while they warm up or migrate, and so does a proxy in front of them. */
 const NOT_READY = [SILENCE, 502, 503, 504];
 const NOT_READY_MS_MAX = 10 * 60_000;
@@ -106,20 +107,17 @@ export function stepAnswers(
   sight: AnswerSight,
   now: number,
 ): Step<Answers, Question> {
-  const { app, release, peers } = sight;
+  const { view, app, release, peers } = sight;
   const heard = replies.reduce((known, reply) => withReply(known, reply, sight, now), before);
   if (app.maintenance || !isJudged(sight)) return { state: { ...heard, errors: null }, effects: [] };
-  const up = peers.flatMap(({ peer, verdict, facts }) =>
-    (verdict === 'alive' && facts !== null ? (dynosByApp(facts).get(app.id) ?? []) : [])
-      .filter(({ type, phase }) => type === 'web' && phase === 'up')
-      .map((dyno) => ({ ...dyno, peer })),
-  );
+  const up = liveDynos(app, peers).filter(({ type, phase }) => type === 'web' && phase === 'up');
   const own = up.filter((dyno) => dyno.release === release.id);
-  const hasSwitched = own.length > 0 && own.length === up.length;
+  const routed = withoutStandbys(view, app, up);
+  const hasSwitched = routed.length > 0 && routed.every((dyno) => own.includes(dyno));
   const state = {
     ...heard,
     mustAnswer: heard.mustAnswer ?? mustAnswer(app, release),
-    hasAnswered: heard.hasAnswered || hasAnswered(release),
+    hasAnswered: heard.hasAnswered || hasAnswered(release) || own.some(({ answer }) => answer === 'good'),
     errors: heard.errors !== null && now - heard.errors.lastAt < 2 * PAUSE_MS.max ? heard.errors : null,
     switchedAt: heard.switchedAt ?? (hasSwitched ? now : null),
   };
@@ -144,7 +142,9 @@ export function judgeAnswers(answers: Answers, sight: AnswerSight, now: number):
   const { asks, errors, visits } = answers;
   if (!isJudged(sight)) return { tag: 'sound' };
   const cause = outcomeOf(app, release)?.cause;
-  if (cause === 'errors') return { tag: wantsAnswer(answers, sight) ? 'open' : 'sound' };
+  if (cause === 'errors' && !wantsAnswer(answers, sight)) return { tag: 'sound' };
+  // Only a release that is tried again can fail for its errors a second time.
+  if (cause === 'errors' && (errors === null || standingOf(release) === 'proven')) return { tag: 'open' };
   if (cause === 'visitor_errors') return { tag: haveRecovered(visits) ? 'sound' : 'open' };
   if (app.maintenance) return { tag: 'sound' };
   // Without a duty to answer, the short wait only saves a second op.
@@ -152,8 +152,7 @@ export function judgeAnswers(answers: Answers, sight: AnswerSight, now: number):
     return { tag: 'open' };
   if (errors !== null && answers.mustAnswer === true && wantsAnswer(answers, sight)) {
     const patienceMs = steadyMs * (app.group === null ? PATIENCE.alone : PATIENCE.inProject);
-    const result = errors.status === SILENCE ? 'gets no answer' : `returns ${errors.status}`;
-    const reason = `GET / ${result}, although it worked before`;
+    const reason = `${describeAnswer(errors.status)}, although it worked before`;
     return hasLasted(app, errors, patienceMs)
       ? { tag: 'failing', failure: { cause: 'errors', reason } }
       : { tag: 'open' };
@@ -172,10 +171,6 @@ export function isUnproven(answers: Answers, sight: AnswerSight): boolean {
 /** Whether only a visit can bring new evidence. */
 export function awaitsVisitors(answers: Answers, sight: AnswerSight): boolean {
   return answers.reads?.isOut === false && answers.visits.hasSwitched && !wantsAnswer(answers, sight);
-}
-
-export function isGoodAnswer(status: number): boolean {
-  return status !== SILENCE && status < 500;
 }
 
 /** An older agent would take such a failure for a crash. */

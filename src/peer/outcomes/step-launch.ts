@@ -30,6 +30,12 @@ import {
   type Question,
   type Reply,
 } from './step-answers.ts';
+import { holdOf, lastLaunch } from '../../ledger/releases/outcomes/standing.ts';
+import { readyFallback } from '../../ledger/releases/outcomes/fallback.ts';
+import { asksNewDynos } from '../../ledger/releases/outcomes/must-answer.ts';
+import { planHold } from './plan-hold.ts';
+import { liveDynos } from './live-dynos.ts';
+import { beginRetry, lacksService, stepRetry, type Retry } from './step-retry.ts';
 
 /** After a longer gap between two looks, this agent has stalled, and its facts are stale. */
 const GAP_MS_MAX = 5_000;
@@ -55,6 +61,10 @@ export type LaunchWatch = {
   /** The last look at which the release was not live. */
   readonly launchingAt: number;
   readonly answers: Answers;
+  /** See `Evidence`. */
+  readonly isExcused: boolean;
+  /** Null unless the release was held back at the last look. */
+  readonly retry: Retry | null;
 };
 
 export function beginWatch(now: number): LaunchWatch {
@@ -67,8 +77,12 @@ export function beginWatch(now: number): LaunchWatch {
     steadiness: UNSEEN,
     launchingAt: now,
     answers: NO_ANSWERS,
+    isExcused: false,
+    retry: null,
   };
 }
+
+type LaunchStep = Step<LaunchWatch, CommandOf<'release.outcome'> | Question>;
 
 /** Takes one look at a release's dynos and answers, and records their outcome once it is known. */
 export function stepLaunch(
@@ -76,24 +90,77 @@ export function stepLaunch(
   replies: readonly Reply[],
   sight: LaunchSight,
   now: number,
-): Step<LaunchWatch, CommandOf<'release.outcome'> | Question> {
+): LaunchStep {
+  const { app, release } = sight;
+  const [last, hold] = [
+    lastLaunch((release.launches ?? []).filter(({ isCanary }) => !isCanary)),
+    holdOf(release),
+  ];
+  if (release.id !== app.heldBack || last === undefined || hold === undefined)
+    return before.retry === null
+      ? stepRunning(before, replies, sight, now)
+      : stepRunning(beginWatch(now), [], sight, now);
+  const next = stepRetry(before.retry ?? beginRetry(now), hold, replies, sight, now);
+  return {
+    state: { ...before, lookedAt: now, retry: next.state },
+    effects: [...next.questions, ...recordIfNews(sight, { ...last, hold: next.hold })],
+  };
+}
+
+function stepRunning(
+  before: LaunchWatch,
+  replies: readonly Reply[],
+  sight: LaunchSight,
+  now: number,
+): LaunchStep {
   const { app, release } = sight;
   const outcome = outcomeOf(app, release);
   const isLive = outcome?.state === 'live';
-  const hasStarted = isLive || hasErrors(outcome);
-  const { watch, failure } = hasStarted ? { watch: before, failure: null } : lookAtDynos(before, sight, now);
+  const isCanary = release.id !== app.current;
+  const isGuarded = !isCanary && readyFallback(app) !== undefined;
+  const hasStarted = isLive || (hasErrors(outcome) && !isGuarded);
+  const looked = hasStarted ? { watch: before, failure: null } : lookAtDynos(before, sight, now);
+  const { steadiness } = looked.watch;
   const { state: answers, effects } = stepAnswers(before.answers, replies, sight, now);
-  const state = { ...watch, answers, lookedAt: now, launchingAt: isLive ? before.launchingAt : now };
-  const verdict = hasStarted || watch.steadiness.tag === 'steady' ? judgeAnswers(answers, sight, now) : null;
-  const launch: Launch = {
-    isCanary: release.id !== app.current,
-    failure: verdict?.tag === 'failing' ? verdict.failure : failure,
-    ...(verdict !== null && answers.hasAnswered && { hasAnswered: true }),
-    ...((verdict?.tag === 'failing' || hasErrors(outcome)) && { isAboutErrors: true }),
+  const isExcused = before.isExcused || (isGuarded && lacksService(sight));
+  const state = {
+    ...looked.watch,
+    answers,
+    isExcused,
+    lookedAt: now,
+    launchingAt: isLive ? before.launchingAt : now,
   };
-  const isKnown = verdict?.tag === 'sound' || launch.failure !== null;
-  const record = { type: 'release.outcome', app: app.id, release: release.id, launch } as const;
-  return { state, effects: isKnown && isNews(release, launch) ? [...effects, record] : effects };
+  const judged = judgeAnswers(answers, sight, now);
+  // Dynos that answer with errors stop the replacement of the others, so not all may ever be up.
+  const isBlocked =
+    judged.tag === 'failing' &&
+    judged.failure.cause === 'errors' &&
+    !isCanary &&
+    asksNewDynos(sight.view, app);
+  const verdict = hasStarted || isBlocked || steadiness.tag === 'steady' ? judged : null;
+  const failure = verdict?.tag === 'failing' ? verdict.failure : looked.failure;
+  if (verdict?.tag !== 'sound' && failure === null) return { state, effects };
+  const crashed = steadiness.tag === 'failed' ? steadiness.dyno.type : undefined;
+  const hold = failure === null ? undefined : planHold(sight, { failure, crashed, isExcused });
+  const hadErrors =
+    !isLive && release.launches?.some((each) => each.isCanary === isCanary && each.isAboutErrors);
+  const launch: Launch = {
+    isCanary,
+    failure,
+    ...(verdict !== null && answers.hasAnswered && { hasAnswered: true }),
+    ...((verdict?.tag === 'failing' || hadErrors === true) && { isAboutErrors: true }),
+    ...(hold && { hold }),
+  };
+  return { state, effects: [...effects, ...recordIfNews(sight, launch)] };
+}
+
+function recordIfNews(
+  { app, release }: LaunchSight,
+  launch: Launch,
+): readonly CommandOf<'release.outcome'>[] {
+  return isNews(release, launch)
+    ? [{ type: 'release.outcome', app: app.id, release: release.id, launch }]
+    : [];
 }
 
 /** Whether a peer goes on after its duty has ended. An end of this watch in the ledger would cost every release an op. */
@@ -134,9 +201,17 @@ function lookAtDynos(
     portsAt: closed === undefined ? now : before.portsAt,
     // Dynos may be tied to a host that is still building the release.
     ...(isVariantComing(view, peers, app, release) && { beganAt: now, placedAt: now }),
+    // A start that comes after a long wait for a host or a slug gets its full time.
+    ...(holdOf(release) !== undefined && (unplaced !== null || !hasBegun(sight)) && { beganAt: now }),
     steadiness: stepSteadiness(known, dynos, goal, now),
   };
   return { watch: state, failure: failureOf(state, sight, unplaced, closed) };
+}
+
+function hasBegun({ app, release, peers }: LaunchSight): boolean {
+  return liveDynos(app, peers).some(
+    (dyno) => dyno.release === release.id && (dyno.phase !== 'fetching' || dyno.crashes > 0),
+  );
 }
 
 function failureOf(

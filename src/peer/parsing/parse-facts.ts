@@ -41,6 +41,7 @@ const dyno = z.object({
   port: z.number().int().min(1).max(65_535).nullable(),
   crashes: z.number().int().min(0),
   cycling: z.literal(true).exactOptional(),
+  answer: z.enum(['good', 'bad']).exactOptional(),
   reservedMiB: z.int().min(0).exactOptional(),
   usedMiB: z.int().min(0).exactOptional(),
   replica: replica.exactOptional(),

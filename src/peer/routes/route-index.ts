@@ -9,6 +9,8 @@ import type { PeerState } from '../state.ts';
 import { isMadeFrom } from '../work.ts';
 import { areNear } from '../../hosts/nearness/places.ts';
 import { placesIn } from '../places-in.ts';
+import { isTestDyno } from '../../lib/names/test-dyno.ts';
+import { FORMAT_WITH_FALLBACKS } from '../../ledger/format.ts';
 
 /** Peers that receive traffic. A `restarting` peer's router and dynos keep running without its agent. */
 const ROUTED_VERDICTS = new Set(['alive', 'restarting']);
@@ -17,6 +19,8 @@ type PeerDynos = {
   readonly from: readonly unknown[];
   readonly places: ReturnType<typeof routerPlaces>;
   readonly isFar: boolean;
+  /** An older agent never asks its dynos, so no visitor must wait for their answer. */
+  readonly asks: boolean;
   readonly byApp: ReadonlyMap<AppId, readonly DynoFact[]>;
 };
 
@@ -38,7 +42,13 @@ export function nextIndex(last: RouteIndex, state: PeerState): RouteIndex {
     if (ROUTED_VERDICTS.has(verdictOf(state.membership, peer)))
       remote.set(peer, peerDynos(last.remote.get(peer), state, facts, !areNear(places, state.self, peer)));
   }
-  const local = dynos === last.dynos ? last.local : Map.groupBy(dynos.values(), ({ slot }) => slot.app);
+  const local =
+    dynos === last.dynos
+      ? last.local
+      : Map.groupBy(
+          dynos.values().filter(({ slot }) => !isTestDyno(slot)),
+          ({ slot }) => slot.app,
+        );
   return { dynos, local, remote };
 }
 
@@ -52,6 +62,7 @@ export function changedApps(last: RouteIndex, next: RouteIndex): Set<AppId> {
       before &&
       after &&
       before.isFar === after.isFar &&
+      before.asks === after.asks &&
       JSON.stringify(before.places) === JSON.stringify(after.places)
         ? differing(before.byApp, after.byApp)
         : [...(before?.byApp.keys() ?? []), ...(after?.byApp.keys() ?? [])];
@@ -68,10 +79,10 @@ export function candidatesOf(
 ): ReadonlyMap<AppId, readonly RouteCandidate[]> {
   const found = new Map<AppId, RouteCandidate[]>();
   for (const app of apps) found.set(app, local.get(app)?.map((life) => localCandidate(self, life)) ?? []);
-  for (const [peer, { byApp, places, isFar }] of remote) {
+  for (const [peer, { byApp, places, isFar, asks }] of remote) {
     for (const app of apps.intersection(byApp)) {
       for (const fact of byApp.get(app) ?? [])
-        found.get(app)?.push(remoteCandidate(peer, places, fact, isFar));
+        found.get(app)?.push(remoteCandidate(peer, places, asks ? fact : { ...fact, answer: 'good' }, isFar));
     }
   }
   return found;
@@ -85,7 +96,8 @@ function peerDynos(
 ): PeerDynos {
   const from = [facts, isFar, state.linkEnds.get(facts.peer), state.identity];
   if (last !== undefined && isMadeFrom(last.from, from)) return last;
-  return { from, isFar, places: routerPlaces(state, facts), byApp: dynosByApp(facts) };
+  const asks = (facts.format ?? 1) >= FORMAT_WITH_FALLBACKS;
+  return { from, isFar, asks, places: routerPlaces(state, facts), byApp: dynosByApp(facts) };
 }
 
 type Groups = ReadonlyMap<AppId, readonly unknown[]>;

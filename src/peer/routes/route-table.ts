@@ -25,6 +25,7 @@ import { dynoPortFields } from './route-dyno-ports.ts';
 import { bufferingFields } from './buffered-dynos.ts';
 import { compresses } from '../../ledger/traffic/routing-rules.ts';
 import { dateFields } from './route-dates.ts';
+import { withoutStandbys } from './serving-dynos.ts';
 
 const WEB = 'web' as ProcessType;
 
@@ -147,7 +148,10 @@ function staleApps(last: BuiltRoutes, view: View, index: RouteIndex): ReadonlySe
     [...last.view.apps.keys(), ...view.apps.keys()].filter(
       (id) => last.view.apps.get(id) !== view.apps.get(id),
     );
-  for (const id of changed) stale.add(id);
+  for (const id of dequal(last.view.safeguards, view.safeguards)
+    ? changed
+    : [...changed, ...view.apps.keys()])
+    stale.add(id);
   for (const [number, { app, type }] of view.ports) {
     const before = last.table.ports[number];
     if (before?.app !== app || before.type !== type) stale.add(app);
@@ -208,7 +212,7 @@ function routeApp(
   dynos: readonly RouteCandidate[],
   httpsPort: number | null,
 ): RouteApp {
-  const web = dynos.filter(({ type }) => type === WEB);
+  const web = routedOfType(state, app, WEB, dynos);
   const up = upTargets(web);
   const stable = web.filter(({ target }) => !target.canary);
   const current = app.current === null ? undefined : app.releases.get(app.current);
@@ -229,6 +233,16 @@ function routeApp(
   };
 }
 
+function routedOfType(
+  { fold }: PeerState,
+  app: App,
+  type: ProcessType,
+  dynos: readonly RouteCandidate[],
+): readonly RouteCandidate[] {
+  const ofType = dynos.filter((dyno) => dyno.type === type);
+  return type === WEB ? withoutStandbys(fold.view, app, ofType) : ofType;
+}
+
 /** The number of wanted dynos. Zero on a removed peer, so that its router does not hold requests for them. */
 function quantityOf(state: PeerState, app: App, type: ProcessType): number {
   return isOut(state) ? 0 : (app.formation.get(type)?.quantity ?? 0);
@@ -240,7 +254,7 @@ export function routePort(
   type: ProcessType,
   dynos: readonly RouteCandidate[],
 ): InternalPortRoute {
-  const candidates = dynos.filter((dyno) => dyno.type === type && !dyno.target.canary);
+  const candidates = routedOfType(state, app, type, dynos).filter(({ target }) => !target.canary);
   const wanted = quantityOf(state, app, type);
   if (hasOutdatedLogins(app)) return { app: app.id, type, wanted, starting: true, up: [] };
   const ofWriter = writerRoute(app, type, dynos);

@@ -1,15 +1,15 @@
 import { phaseOf } from '../../dynos/life/life.ts';
 import type { DynoLife } from '../../dynos/life/types.ts';
-import type { DynoFact, DynoPhase } from '../../facts.ts';
+import type { DynoFact } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
 import type { RouteTarget } from '../../network/routing/table.ts';
 import type { Place } from '../../place.ts';
 import { isCanaryIndex } from '../../ledger/traffic/canary-dynos.ts';
+import type { WebDyno } from './serving-dynos.ts';
 
 /** A dyno that may receive traffic, depending on its phase. */
-export type RouteCandidate = {
+export type RouteCandidate = WebDyno & {
   readonly type: string;
-  readonly phase: DynoPhase;
   /** Whether the dyno has a port. If it started before its type got an internal port, it has none until replaced. */
   readonly listens: boolean;
   readonly replica?: DynoFact['replica'];
@@ -46,6 +46,10 @@ export function localCandidate(peer: PeerId, life: DynoLife): RouteCandidate {
   const { dyno, slot, address } = life;
   return {
     type: slot.type,
+    index: slot.index,
+    release: slot.release,
+    crashes: life.crashes,
+    ...(life.asks?.answer && { answer: life.asks.answer }),
     phase: phaseOf(life),
     listens: address !== null,
     replica: life.replica,
@@ -56,12 +60,16 @@ export function localCandidate(peer: PeerId, life: DynoLife): RouteCandidate {
 export function remoteCandidate(
   peer: PeerId,
   [place, ...others]: readonly [Place, ...Place[]],
-  { dyno, type, index, phase, port, replica }: DynoFact,
+  { dyno, type, index, phase, port, replica, release, crashes, answer }: DynoFact,
   isFar: boolean,
 ): RouteCandidate {
   const at = others.length === 0 ? place : { ...place, alsoAt: others };
   return {
     type,
+    index,
+    release,
+    crashes,
+    ...(answer && { answer }),
     phase,
     listens: port !== null,
     replica,

@@ -1,5 +1,5 @@
 /* Decides which data Kith may bring back without asking anyone. */
-import { obstacleTo, usesData, writesHostFolder } from '../../api/updates/point-data.ts';
+import { obstacleTo, usesData } from '../../api/updates/point-data.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { attachmentsOf } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -9,6 +9,7 @@ import type { DataId, RestorePoint } from '../../ledger/restore-points/point-typ
 import { findPoint } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
 import { sharesFrom } from '../../ledger/volumes/shares.ts';
+import { writesHostFolder } from '../../ledger/containers/writes-host-folder.ts';
 
 /** An app whose front page fails may still take uploads or work off a queue. This bounds how much of that is set aside. */
 export const RETURN_WITHIN_MS = 15 * 60_000;

@@ -6,9 +6,9 @@ import { Duplex, PassThrough, Readable } from 'node:stream';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CommandProber } from '../../../agent/dynos/health/command-prober.ts';
 import { frontPageStatus } from '../../../agent/dynos/health/front-page.ts';
-import { SILENCE } from '../../../src/peer/outcomes/step-answers.ts';
 import { probeHttp } from '../../../agent/dynos/health/probe-http.ts';
 import type { DynoId } from '../../../src/ids.ts';
+import { SILENCE } from '../../../src/lib/reports/answer-status.ts';
 
 const never = new Promise<never>(() => {});
 

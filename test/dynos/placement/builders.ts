@@ -117,6 +117,7 @@ export function summary({ actions }: Pick<Plan, 'actions'>): readonly string[] {
   return actions.map((action) => {
     if (action.tag === 'start') return `start ${short(action.slot.slot)}`;
     if (action.tag === 'stop') return `stop ${action.dyno} ${action.why}`;
+    if (action.tag === 'ask') return `ask ${action.dyno}`;
     return `warm ${action.slot.slug}`;
   });
 }

@@ -19,7 +19,7 @@ import type { Epoch } from '../../../../src/ids.ts';
 import { BACKUP_SECRETS, type ClusterRestore } from '../../../../src/interfaces/backups.ts';
 import { activeBackupSchedules } from '../../../../src/ledger/backups/backup-duties.ts';
 import { digest } from '../../../../src/ledger/codec.ts';
-import { latestSlugs } from '../../../../src/ledger/reach.ts';
+import { essentialSlugs } from '../../../../src/ledger/reach.ts';
 import {
   ORIGINAL_UNKNOWN,
   isRehearsal,
@@ -258,11 +258,7 @@ function mustBeEmpty({ localPeer }: BackupParts): void {
 
 function notesOn({ blobs }: BackupParts, { before, view }: RestoredLedger): readonly string[] {
   const apps = liveApps(view);
-  const unusable = apps.filter((app) =>
-    latestSlugs(app)
-      .slice(0, 1)
-      .some(({ id }) => !blobs.has(id)),
-  );
+  const unusable = apps.filter((app) => essentialSlugs(app).some(({ id }) => !blobs.has(id)));
   const lost = allVolumes(view).filter(({ volume }) => lostWith(view, volume) !== null);
   return [
     `Restored apps: ${listSome(apps.map(({ name }) => name)) || 'none'}`,

@@ -2,23 +2,27 @@ import { fromValues } from '../../../lib/collections/from-values.ts';
 import type { AppId, ReleaseId } from '../../../ids.ts';
 import type { App } from '../../apps/app-types.ts';
 import type { Duty } from '../../duty.ts';
-import { FORMAT_WITH_OUTCOMES, FORMAT_WITH_WAYS_BACK } from '../../format.ts';
+import { FORMAT_WITH_OUTCOMES, FORMAT_WITH_WAYS_BACK, FORMAT_WITH_FALLBACKS } from '../../format.ts';
 import type { View } from '../../view.ts';
 import type { Release } from '../release-types.ts';
 import { outcomeOf, wantedFormation } from './outcome-of.ts';
 import { hasErrors } from './has-errors.ts';
+import { holdOf } from './standing.ts';
+import { retriedRelease } from './fallback.ts';
 
 const dutiesOfApps = fromValues((app: App): readonly Duty[] =>
-  Object.entries({ current: app.current, canary: app.canary?.release ?? null }).flatMap(([role, id]) => {
-    const release = id === null ? undefined : app.releases.get(id);
-    if (release === undefined || !isLaunching(app, release)) return [];
-    return {
-      kind: 'launch',
-      key: `launch/${app.id}/${id}/${role}`,
-      format: hasErrors(outcomeOf(app, release)) ? FORMAT_WITH_WAYS_BACK : FORMAT_WITH_OUTCOMES,
-      needsDisk: true,
-    };
-  }),
+  Object.entries({ current: app.heldBack ?? app.current, canary: app.canary?.release ?? null }).flatMap(
+    ([role, id]) => {
+      const release = id === null ? undefined : app.releases.get(id);
+      if (release === undefined || !isLaunching(app, release)) return [];
+      return {
+        kind: 'launch',
+        key: `launch/${app.id}/${id}/${role}`,
+        format: formatFor(app, release),
+        needsDisk: true,
+      };
+    },
+  ),
 );
 
 /** One duty per release that should have dynos and is not live yet. */
@@ -34,12 +38,21 @@ export function releaseOfDuty(
   const [, appId, id] = key.split('/');
   const app = view.apps.get(appId as AppId);
   const release = app?.releases.get(id as ReleaseId);
-  return app !== undefined && release !== undefined && wantedFormation(app, release).length > 0
-    ? { app, release }
-    : null;
+  return app !== undefined && release !== undefined && isWanted(app, release) ? { app, release } : null;
 }
 
 function isLaunching(app: App, release: Release): boolean {
   const state = outcomeOf(app, release)?.state;
-  return (state === 'pending' || state === 'failed') && wantedFormation(app, release).length > 0;
+  return (state === 'pending' || state === 'failed') && isWanted(app, release);
+}
+
+function isWanted(app: App, release: Release): boolean {
+  return (
+    wantedFormation(app, release).length > 0 || (!app.destroyed && retriedRelease(app)?.id === release.id)
+  );
+}
+
+function formatFor(app: App, release: Release): number {
+  if (holdOf(release) !== undefined) return FORMAT_WITH_FALLBACKS;
+  return hasErrors(outcomeOf(app, release)) ? FORMAT_WITH_WAYS_BACK : FORMAT_WITH_OUTCOMES;
 }

@@ -3,6 +3,8 @@ import { newestReleases } from '../release-history.ts';
 import type { View } from '../../view.ts';
 import type { Release } from '../release-types.ts';
 import { outcomeOf, wantedFormation } from './outcome-of.ts';
+import { fallbackOf, readyFallback } from './fallback.ts';
+import { currentRelease } from '../current-release.ts';
 
 /** Older releases are on disk. */
 const RELEASES_MAX = 20;
@@ -12,11 +14,26 @@ export function isChecked({ safeguards }: View, { ordered }: App): boolean {
   return safeguards.has('check-releases') || ordered?.isChecked === true;
 }
 
-/** Whether a recent release before this one has answered well. A fix that does not help thus fails too. */
-export function mustAnswer(app: App, { number }: Release): boolean {
+/** Whether the fallback or a recent release before this one has answered well. A fix that does not help thus fails too. */
+export function mustAnswer(app: App, release: Release): boolean {
+  const fallback = fallbackOf(app, release);
+  if (fallback !== undefined && hasAnswered(fallback)) return true;
   return newestReleases(app)
     .take(RELEASES_MAX)
-    .some((each) => each.number < number && hasAnswered(each));
+    .some((each) => each.number < release.number && hasAnswered(each));
+}
+
+/** Whether errors keep visitors away from the release. That helps only if its fallback has none. */
+export function isHeldForErrors(view: View, app: App, release: Release): boolean {
+  if (!view.safeguards.has('strict-deploys') || !isChecked(view, app)) return false;
+  const fallback = fallbackOf(app, release);
+  return fallback !== undefined && outcomeOf(app, fallback)?.cause !== 'errors' && mustAnswer(app, release);
+}
+
+/** Whether the app's new web dynos must answer well before they get visitors. */
+export function asksNewDynos(view: View, app: App): boolean {
+  const release = readyFallback(app) && currentRelease(app);
+  return release !== undefined && !app.maintenance && isHeldForErrors(view, app, release);
 }
 
 export function hasAnswered({ launches = [] }: Release): boolean {

@@ -15,6 +15,7 @@ import { canaryIndexes } from '../../traffic/canary-dynos.ts';
 import { newestReleases } from '../release-history.ts';
 import type { Release } from '../release-types.ts';
 import type { Launch, Outcome } from './outcome-types.ts';
+import { lastLaunch } from './standing.ts';
 
 const PLAIN = { cause: null, reason: null } as const;
 
@@ -65,14 +66,9 @@ function hasStayedIdle({ formation }: App, { slug, createdAt }: Release): boolea
     .every(({ quantity, updatedAt }) => quantity === 0 && updatedAt <= createdAt);
 }
 
-/** A full launch counts before a canary's. The highest rank wins, and then the earliest record. */
+/** A full launch counts before a canary's. */
 function launchOf(app: App, { id, launches = [] }: Release): Launch | undefined {
   const full = launches.filter(({ isCanary }) => !isCanary);
   const counted = full.length > 0 || id === app.current ? full : launches;
-  return counted.toSorted((a, b) => rankOf(b) - rankOf(a))[0];
-}
-
-/** The order in which things can happen: the dynos fail, they stay up, errors begin, and errors end. */
-export function rankOf({ failure, isAboutErrors }: Launch): number {
-  return (isAboutErrors === true ? 2 : 0) + (failure === null ? 1 : 0);
+  return lastLaunch(counted);
 }

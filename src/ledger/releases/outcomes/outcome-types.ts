@@ -25,4 +25,25 @@ export type Launch = {
   readonly hasAnswered?: true;
   /** The dynos have stayed up, and this records that errors began or ended. It overrules records without the mark. */
   readonly isAboutErrors?: true;
+  /** What follows from the failure. Absent if the release has no fallback, or an older agent was a member. */
+  readonly hold?: Hold;
+};
+
+/**
+ * In the order in which they can follow each other within a round:
+ *
+ * - `trying`: the release stays current, and its fallback covers what it can
+ * - `held`: the fallback is current
+ * - `excused`: like `held`, and something else was broken too
+ * - `ended`: like `held`, and Kith does not try the release again
+ * - `accepted`: the release serves in spite of the failure, and needs its fallback no more
+ */
+export const HOLD_STAGES = ['trying', 'held', 'excused', 'ended', 'accepted'] as const;
+
+export type Hold = {
+  /** How often the release has become current again after it was held back. */
+  readonly round: number;
+  readonly stage: (typeof HOLD_STAGES)[number];
+  /** The process type that failed. */
+  readonly type: string;
 };

@@ -1,0 +1,30 @@
+import type { App } from '../../ledger/apps/app-types.ts';
+import { endangersData, fallbackOf, retriedRelease } from '../../ledger/releases/outcomes/fallback.ts';
+import { standingOf } from '../../ledger/releases/outcomes/standing.ts';
+import type { Release } from '../../ledger/releases/release-types.ts';
+import { releaseUuid } from '../ids.ts';
+
+export type FallbackResource = {
+  readonly id: string;
+  readonly version: number;
+  readonly label: string;
+  /**
+   * `kept`: the new release has failed, and Kith kept this one. `ready`: Kith is still trying the new release.
+   * `unsafe`: this one will not return unasked, because the new code may have changed the app's files.
+   */
+  readonly state: 'kept' | 'ready' | 'unsafe';
+  /** Present with `kept` while Kith may still try the new release again by itself. */
+  readonly may_retry?: true;
+};
+
+export function fallbackFields(app: App, release: Release): { readonly fallback?: FallbackResource } {
+  const standing = standingOf(release);
+  const isKept = standing === 'held' || release.status === 'failed';
+  const isTried = standing === 'unproven' && (release.id === app.current || release.status === 'pending');
+  const found = isKept || isTried ? fallbackOf(app, release) : undefined;
+  if (found === undefined) return {};
+  const ref = { id: releaseUuid(found.id), version: found.number, label: found.label };
+  if (!isKept) return { fallback: { ...ref, state: endangersData(app, found) ? 'unsafe' : 'ready' } };
+  const mayRetry = retriedRelease(app)?.id === release.id;
+  return { fallback: { ...ref, state: 'kept', ...(mayRetry && { may_retry: true }) } };
+}

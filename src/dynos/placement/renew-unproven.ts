@@ -1,0 +1,98 @@
+/* Renews a web slot whose release is not live yet, so that the last live release can take its visitors back at once. */
+import type { DynoFact } from '../../facts.ts';
+import { HOST_MIB } from '../../lib/limits/memory-use.ts';
+import { loadAt, runsAsWanted, type ClusterSnapshot } from './cluster-snapshot.ts';
+import { misfitOf, obstacleOf } from './eligible.ts';
+import type { Context } from './plan-context.ts';
+import { renewSlot, ROLLING_MAX } from './renew.ts';
+import { spareMiB } from './room.ts';
+import type { PlacementAction, PlacementPeer, WantedSlot } from './types.ts';
+
+type UnprovenSlot = WantedSlot & { readonly fallback: WantedSlot };
+
+export function hasFallback({ hasFallbacks }: ClusterSnapshot, slot: WantedSlot): slot is UnprovenSlot {
+  return hasFallbacks && slot.fallback !== undefined;
+}
+
+/** Asks the new dynos that owe a good answer. Until then, they count as starting. */
+export function untilAnswered(
+  { slot, fallback }: WantedSlot,
+  own: readonly DynoFact[],
+): { readonly facts: DynoFact[]; readonly actions: readonly PlacementAction[] } {
+  const owes = ({ release, phase, answer }: DynoFact): boolean =>
+    release !== fallback?.release && phase === 'up' && answer !== 'good';
+  // A dyno that was up before the asking began may be the only one that serves.
+  const isCovered = own.some((fact) => fact.phase === 'up' && !owes(fact));
+  return {
+    facts: own.map((fact) => (owes(fact) && isCovered ? { ...fact, phase: 'starting' } : fact)),
+    actions: own.filter(owes).map(({ dyno }) => ({ tag: 'ask', dyno, slot })),
+  };
+}
+
+/**
+ * Like `renewSlot`, but keeps the fallback's dyno where memory allows. It starts one only if the new dyno has had
+ * trouble, or has taken over from a host that ran one. A good release thus never starts old code in a stopped app.
+ */
+export function renewUnproven(
+  context: Context,
+  slot: UnprovenSlot,
+  own: readonly DynoFact[],
+  mayRoll: boolean,
+): readonly PlacementAction[] {
+  const { snapshot } = context;
+  const { fallback } = slot;
+  const former = own.filter(({ release }) => release === fallback.release);
+  // If an unproven release is replaced in turn, its dyno goes on serving until the next one is up.
+  const renewal = renewSlot(slot, [...own.filter((fact) => !former.includes(fact)), ...former], mayRoll);
+  const sparing = (kept: readonly DynoFact[]): readonly PlacementAction[] =>
+    renewal.filter((action) => action.tag !== 'stop' || kept.every(({ dyno }) => dyno !== action.dyno));
+  const me = snapshot.byId.get(snapshot.me);
+  if (me === undefined || misfitOf(me, fallback) !== null) return renewal;
+  const next = own.find((fact) => runsAsWanted(fact, slot));
+  const isNeeded =
+    next !== undefined &&
+    (next.crashes > 0 ||
+      next.answer === 'bad' ||
+      (next.phase !== 'up' && formerElsewhere(snapshot, slot).length > 0));
+  const hasRoom = hasRoomFor(context, me, slot, former.length === 0 ? fallback.memoryMiB : 0);
+  // Without room, the fallback takes no more extra memory than a rolling replacement.
+  if (isNeeded && (hasRoom || slot.index <= ROLLING_MAX))
+    return [...sparing(former), ...renewSlot(fallback, former, true)];
+  return hasRoom ? sparing(former.filter(({ phase }) => phase !== 'crashed')) : renewal;
+}
+
+/** Whether this dyno must stay although its slot has moved, because the new host's fallback is not up yet. */
+export function isLastFallback(snapshot: ClusterSnapshot, slot: WantedSlot, fact: DynoFact): boolean {
+  if (!hasFallback(snapshot, slot) || fact.release !== slot.fallback.release || fact.phase !== 'up')
+    return false;
+  return !formerElsewhere(snapshot, slot).some(({ verdict }) => verdict === 'alive');
+}
+
+/** The other hosts, alive or not, that last reported the fallback as up in this slot. */
+function formerElsewhere(
+  { me, claims, byId }: ClusterSnapshot,
+  { slot, fallback }: UnprovenSlot,
+): readonly PlacementPeer[] {
+  return (claims.get(slot) ?? [])
+    .filter(({ peer, fact }) => peer !== me && fact.release === fallback.release && fact.phase === 'up')
+    .flatMap(({ peer }) => byId.get(peer) ?? []);
+}
+
+/** The release cannot become live while one of its dynos waits for memory, so that dyno comes first. */
+function hasRoomFor(
+  { snapshot, wanted }: Context,
+  me: PlacementPeer,
+  { app }: WantedSlot,
+  extraMiB: number,
+): boolean {
+  const { exitingMiB, unreservedMiB } = loadAt(snapshot, snapshot.me);
+  const usedMiB = unreservedMiB === 0 ? 0 : unreservedMiB + HOST_MIB;
+  const lacksRoom = (slot: WantedSlot): boolean =>
+    !snapshot.claims.get(slot.slot)?.some(({ peer }) => snapshot.byId.get(peer)?.verdict === 'alive') &&
+    obstacleOf(snapshot, me, slot) === 'room' &&
+    snapshot.peers.every((peer) => obstacleOf(snapshot, peer, slot) !== null);
+  return (
+    spareMiB(snapshot, me) + exitingMiB >= usedMiB + extraMiB &&
+    !wanted.some((slot) => slot.app === app && lacksRoom(slot))
+  );
+}

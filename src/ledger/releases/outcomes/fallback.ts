@@ -1,0 +1,68 @@
+/*
+ * The last live release serves until a newer one is live. It is that release's *fallback*.
+ *
+ * 1. A new release is current at once. While it is unproven, each web slot keeps a dyno of the fallback ready, or starts
+ *    one at the first trouble (`src/dynos/placement/renew-unproven.ts`). Routers choose between the two
+ *    (`src/peer/routes/serving-dynos.ts`). Neither needs an op.
+ * 2. If the release fails, the op of its outcome also holds it back (`src/peer/outcomes/plan-hold.ts`). The fold then
+ *    makes the fallback `current`, so every later start of any process type uses it.
+ * 3. One test dyno without visitors keeps trying the failed release. Once that stays up, step 1 begins again.
+ *
+ * Invariant: the fallback never becomes current on files that other code may have opened since.
+ */
+import { isKithServer } from '../../../lib/databases/servers.ts';
+import type { App } from '../../apps/app-types.ts';
+import { writesHostFolder } from '../../containers/writes-host-folder.ts';
+import { currentRelease } from '../current-release.ts';
+import { newestReleases } from '../release-history.ts';
+import type { Release } from '../release-types.ts';
+import { slugKey } from '../type-images.ts';
+import { holdOf, standingOf } from './standing.ts';
+
+export function fallbackOf({ releases }: Pick<App, 'releases'>, { fallback }: Release): Release | undefined {
+  return fallback === undefined ? undefined : releases.get(fallback);
+}
+
+/** The fallback of the current release, while that is unproven. */
+export function readyFallback(app: App): Release | undefined {
+  const release = currentRelease(app);
+  return release !== undefined && standingOf(release) === 'unproven' ? fallbackOf(app, release) : undefined;
+}
+
+export function heldRelease({ heldBack, releases }: App): Release | undefined {
+  return heldBack === undefined ? undefined : releases.get(heldBack);
+}
+
+/** The release that is held back, while Kith may still try it again. */
+export function retriedRelease(app: App): Release | undefined {
+  const release = heldRelease(app);
+  return release !== undefined && holdOf(release)?.stage !== 'ended' ? release : undefined;
+}
+
+/** The app as it would be with its current release held back. */
+export function withFallbackCurrent(app: App, fallback: Release): App {
+  return { ...app, current: fallback.id, ...(app.current !== null && { heldBack: app.current }) };
+}
+
+/**
+ * Whether the fallback could harm the app's files. A change of config alone is safe, except in a database server,
+ * whose password must match its data.
+ */
+export function endangersData(app: App, fallback: Release): boolean {
+  return isKithServer(app) || (keepsFiles(app) && otherCodeSince(app, fallback).some(() => true));
+}
+
+/** The releases after the fallback that may have run other code, newest first. */
+export function* otherCodeSince(app: App, fallback: Release): Generator<Release, undefined> {
+  const own = fallback.slug && slugKey(fallback.slug);
+  for (const release of newestReleases(app)) {
+    if (release.number < fallback.number) return;
+    if (release.status === 'succeeded' && release.slug !== null && slugKey(release.slug) !== own)
+      yield release;
+  }
+}
+
+/** A volume counts without a mount too, because it may have had one a moment ago. */
+function keepsFiles(app: App): boolean {
+  return app.volumes.size + app.shares.size > 0 || writesHostFolder(app);
+}

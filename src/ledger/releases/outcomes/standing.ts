@@ -1,0 +1,70 @@
+/* What a release's own records say about whether it may serve. The fold uses this, so it reads nothing else. */
+import type { ReleaseId } from '../../../ids.ts';
+import { compareReleases } from '../release-history.ts';
+import type { Release } from '../release-types.ts';
+import { HOLD_STAGES, type Hold, type Launch } from './outcome-types.ts';
+
+/**
+ * - `proven`: it has served, so it is the fallback of later releases
+ * - `unproven`: nothing is known yet, or it has failed and Kith keeps trying
+ * - `held`: it has failed, and its fallback runs instead
+ * - `unguarded`: it has failed, and Kith left it running. Parts of it may have served for months, so no later release
+ *   goes back behind it
+ */
+export type Standing = 'proven' | 'unproven' | 'held' | 'unguarded';
+
+export function standingOf(release: Release): Standing {
+  const { status, slug, launches } = release;
+  if (status !== 'succeeded' || slug === null) return 'unproven';
+  if (launches === undefined) return 'proven';
+  const full = launches.filter(({ isCanary }) => !isCanary);
+  const last = lastLaunch(full);
+  if (last === undefined) return 'unproven';
+  if (last.failure === null || last.failure.cause === 'visitor_errors') return 'proven';
+  // The errors were seen on the other side of a split.
+  if (full.some(({ failure, hasAnswered }) => failure === null && hasAnswered === true)) return 'proven';
+  const stage = holdOf(release)?.stage;
+  if (stage === undefined) return last.isAboutErrors === true ? 'proven' : 'unguarded';
+  if (stage === 'accepted') return 'proven';
+  return stage === 'trying' || release.fallback === undefined ? 'unproven' : 'held';
+}
+
+/** The latest decision about a failed release. */
+export function holdOf({ launches = [] }: Release): Hold | undefined {
+  return launches.map(({ hold }) => hold).sort((a, b) => holdRank(b) - holdRank(a))[0];
+}
+
+/** The release that runs in place of this one: its fallback if it is held back, or else itself. */
+export function runInstead(release: Release): ReleaseId {
+  return (standingOf(release) === 'held' ? release.fallback : undefined) ?? release.id;
+}
+
+export function inheritedFallback(
+  parents: readonly ReleaseId[],
+  find: (id: ReleaseId) => Release,
+): Pick<Release, 'fallback'> {
+  const candidates = parents.map(find).flatMap((parent) => {
+    const standing = standingOf(parent);
+    if (standing === 'proven') return parent;
+    return standing === 'unguarded' || parent.fallback === undefined ? [] : find(parent.fallback);
+  });
+  const newest = candidates.sort(compareReleases).at(-1);
+  return newest === undefined ? {} : { fallback: newest.id };
+}
+
+/** The highest rank wins, then the latest decision, and then the earliest record. */
+export function lastLaunch(launches: readonly Launch[]): Launch | undefined {
+  return launches.toSorted((a, b) => rankOf(b) - rankOf(a) || holdRank(b.hold) - holdRank(a.hold))[0];
+}
+
+/** The order in which things can happen: the dynos fail, they stay up, errors begin, and errors end. */
+export function rankOf({ failure, isAboutErrors }: Launch): number {
+  return (isAboutErrors === true ? 2 : 0) + (failure === null ? 1 : 0);
+}
+
+/** Orders decisions without a clock. A release that has served on one side of a split stays. */
+export function holdRank(hold: Hold | undefined): number {
+  if (hold === undefined) return -1;
+  if (hold.stage === 'accepted') return Number.MAX_SAFE_INTEGER;
+  return hold.round * HOLD_STAGES.length + HOLD_STAGES.indexOf(hold.stage);
+}

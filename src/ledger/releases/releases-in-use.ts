@@ -1,0 +1,12 @@
+import type { App } from '../apps/app-types.ts';
+import { canaryRelease } from '../traffic/canary-dynos.ts';
+import { currentRelease } from './current-release.ts';
+import { readyFallback, retriedRelease } from './outcomes/fallback.ts';
+import type { Release } from './release-types.ts';
+
+/** The releases whose dynos a host may have to start now, beginning with the current one. */
+export function releasesInUse(app: App): readonly Release[] {
+  return [currentRelease(app), canaryRelease(app), readyFallback(app), retriedRelease(app)].filter(
+    (release) => release !== undefined,
+  );
+}
