@@ -13,6 +13,8 @@ export type FallbackResource = {
    * `unsafe`: this one will not return unasked, because the new code may have changed the app's files.
    */
   readonly state: 'kept' | 'ready' | 'unsafe';
+  /** Present with `kept` while this release is the current one. */
+  readonly current?: true;
   /** Present with `kept` while Kith may still try the new release again by itself. */
   readonly may_retry?: true;
 };
@@ -26,5 +28,12 @@ export function fallbackFields(app: App, release: Release): { readonly fallback?
   const ref = { id: releaseUuid(found.id), version: found.number, label: found.label };
   if (!isKept) return { fallback: { ...ref, state: endangersData(app, found) ? 'unsafe' : 'ready' } };
   const mayRetry = retriedRelease(app)?.id === release.id;
-  return { fallback: { ...ref, state: 'kept', ...(mayRetry && { may_retry: true }) } };
+  return {
+    fallback: {
+      ...ref,
+      state: 'kept',
+      ...(found.id === app.current && { current: true }),
+      ...(mayRetry && { may_retry: true }),
+    },
+  };
 }
