@@ -37,6 +37,7 @@ export class SimRuntime {
   readonly health: SimHealth;
   /** Runs just before a process starts. */
   onStart: (life: DynoLife) => void = () => {};
+  listens: (life: DynoLife) => boolean = () => true;
   /** What a request for `/` gets. */
   statusOf: (life: DynoLife) => number | null = () => 200;
   readonly #clock: ClockQueue;
@@ -221,7 +222,7 @@ export class SimRuntime {
         });
     });
     this.#clock.after(this.slowBootMs + this.#random.between(60, 900), () => {
-      if (!this.#lives(process) || process.isEnding) return;
+      if (!this.#lives(process) || process.isEnding || !this.listens(life)) return;
       process.isUp = true;
       this.#report(life.dyno, { tag: 'ready', address: addressOf(process.port) });
     });

@@ -181,7 +181,7 @@ export class Watch {
     // Slots with volumes are exempt, because their old dyno must stop first.
     const next = peer.state.wanted.slots.find((wanted) => wanted.slot === slot);
     if (volumes.length > 0 || (next?.volumes.length ?? 0) > 0) return;
-    if (!peer.state.wanted.slots.some((wanted) => wanted.slot === slot)) return;
+    if (next === undefined || (next.isForced === true && next.release !== was.slot.release)) return;
     const own = [...peer.state.dynos.values()].filter(
       (life) => life.slot.slot === slot && phaseOf(life) === 'up',
     );

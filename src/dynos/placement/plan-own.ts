@@ -16,7 +16,7 @@ import { hasFallback, isLastFallback, renewUnproven, untilAnswered } from './ren
 /** Plans this peer's dynos: stops those that are unwanted or have lost their slot, and updates the rest. */
 export function planOwn(
   context: Context,
-  { lacksLease, isAsked }: Pick<PlacementInput, 'lacksLease' | 'isAsked'> = {},
+  { lacksLease, isAsked, late }: PlacementInput,
 ): readonly PlacementAction[] {
   const { snapshot, wanted } = context;
   if (snapshot.unsettled.size === 0) return [];
@@ -75,7 +75,7 @@ export function planOwn(
     }
     const mayRoll = count < ROLLING_MAX && !leavesSoon(snapshot, slot);
     const renewal = hasFallback(snapshot, slot)
-      ? renewUnproven(context, slot, facts, mayRoll)
+      ? renewUnproven(context, slot, facts, mayRoll, late)
       : renewSlot(slot, facts, mayRoll);
     const starts = renewal.some(({ tag }) => tag === 'start');
     if (starts && !canStart) continue;

@@ -6,7 +6,7 @@ import { misfitOf, obstacleOf } from './eligible.ts';
 import type { Context } from './plan-context.ts';
 import { renewSlot, ROLLING_MAX } from './renew.ts';
 import { spareMiB } from './room.ts';
-import type { PlacementAction, PlacementPeer, WantedSlot } from './types.ts';
+import type { PlacementAction, PlacementPeer, WantedSlot, PlacementInput } from './types.ts';
 
 type UnprovenSlot = WantedSlot & { readonly fallback: WantedSlot };
 
@@ -31,13 +31,14 @@ export function untilAnswered(
 
 /**
  * Like `renewSlot`, but keeps the fallback's dyno where memory allows. It starts one only if the new dyno has had
- * trouble, or has taken over from a host that ran one. A good release thus never starts old code in a stopped app.
+ * trouble, is late, or has taken over from a host that ran one. A second start would only slow a good release down.
  */
 export function renewUnproven(
   context: Context,
   slot: UnprovenSlot,
   own: readonly DynoFact[],
   mayRoll: boolean,
+  late: PlacementInput['late'],
 ): readonly PlacementAction[] {
   const { snapshot } = context;
   const { fallback } = slot;
@@ -49,11 +50,10 @@ export function renewUnproven(
   const me = snapshot.byId.get(snapshot.me);
   if (me === undefined || misfitOf(me, fallback) !== null) return renewal;
   const next = own.find((fact) => runsAsWanted(fact, slot));
-  const isNeeded =
-    next !== undefined &&
-    (next.crashes > 0 ||
-      next.answer === 'bad' ||
-      (next.phase !== 'up' && formerElsewhere(snapshot, slot).length > 0));
+  const isAwaited = ({ dyno }: DynoFact): boolean =>
+    own.every(({ phase }) => phase !== 'up') &&
+    (late?.has(dyno) === true || formerElsewhere(snapshot, slot).length > 0);
+  const isNeeded = next !== undefined && (next.crashes > 0 || next.answer === 'bad' || isAwaited(next));
   const hasRoom = hasRoomFor(context, me, slot, former.length === 0 ? fallback.memoryMiB : 0);
   // Without room, the fallback takes no more extra memory than a rolling replacement.
   if (isNeeded && (hasRoom || slot.index <= ROLLING_MAX))

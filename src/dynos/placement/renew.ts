@@ -18,9 +18,10 @@ export function renewSlot(
 ): readonly PlacementAction[] {
   const best = own.filter((fact) => runsAsWanted(fact, slot)).sort(compareProgress)[0];
   const olds = own.filter((fact) => fact !== best);
-  if (best?.phase === 'up' || (best !== undefined && slot.isForced === true))
-    return olds.map((old) => stop(old, runsAsWanted(old, slot)));
-  const serving = olds.find((fact) => fact.phase === 'up');
+  if (best?.phase === 'up') return olds.map((old) => stop(old, runsAsWanted(old, slot)));
+  const serving = olds.find(
+    (fact) => fact.phase === 'up' && (slot.isForced !== true || fact.release === slot.release),
+  );
   // Crashed dynos, and replacements superseded before they were up, serve nothing and can stop at once.
   const stops = olds.filter((old) => old !== serving).map((old) => stop(old, runsAsWanted(old, slot)));
   if (best !== undefined) return stops;

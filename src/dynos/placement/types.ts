@@ -53,7 +53,7 @@ export type WantedSlot = {
   readonly checks?: readonly HealthCheck[];
   /** The same slot with the last live release, while this one is unproven; see `renew-unproven.ts`. */
   readonly fallback?: WantedSlot;
-  /** The release was forced and has failed, so old dynos stop without a successor. */
+  /** The release was forced and has failed, so dynos of other releases stop without a successor. */
   readonly isForced?: true;
 };
 
@@ -111,6 +111,8 @@ export type PlacementInput = {
   readonly lacksLease?: (slot: WantedSlot) => boolean;
   /** Whether a new dyno in a slot with a `fallback` must answer well before it gets visitors. */
   readonly isAsked?: (slot: WantedSlot) => boolean;
+  /** The local dynos of unproven releases whose start takes long. */
+  readonly late?: ReadonlySet<DynoId>;
   /** See `near-database.ts`. */
   readonly databaseHosts?: (slot: WantedSlot) => readonly PeerId[];
 };

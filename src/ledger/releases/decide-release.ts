@@ -27,6 +27,8 @@ import { toCanary } from '../traffic/fold-traffic.ts';
 import { SLUGS_IN_REACH } from './recent.ts';
 import { isKithServer, PASSWORD_VAR, SERVER_KINDS } from '../../lib/databases/servers.ts';
 import { isExposed } from '../thefts/exposed.ts';
+import { runningJob } from '../restore-points/points.ts';
+import { isRestoring } from '../images/image-trial.ts';
 
 type ConfigPatch = Readonly<Record<string, Sealed | null>>;
 
@@ -97,8 +99,10 @@ export function rollback(
     .map(([key]) => key);
   const config = Object.fromEntries(keys.map((key) => [key, target.config.get(key)?.value ?? null]));
   const description = rollbackDescription(target);
+  // If the data goes back too, the newer code must not return and convert it again.
+  const isForced = runningJob(app)?.to != null || isRestoring(app);
   return [
-    releaseDraft(state, by, { cause: 'rollback', description, slug, config }),
+    releaseDraft(state, by, { cause: 'rollback', description, slug, config, ...(isForced && { isForced }) }),
     // A rollback ends any canary.
     ...formationNow({ state, app: { ...app, canary: null } }, slug, by),
   ];

@@ -12,16 +12,20 @@ import type { PeerState } from '../state.ts';
 import type { Work } from '../work.ts';
 import { isBehind } from './outdated-part.ts';
 import { awaitsLease, overtakesLease } from '../leases/leased-writers.ts';
-import { awaitingSlugs } from './busy-dynos.ts';
+import { awaitingSlugs, changingDynos } from './busy-dynos.ts';
 import { followMode } from '../leases/follow-mode.ts';
 import { asksNewDynos } from '../../ledger/releases/outcomes/must-answer.ts';
 import type { View } from '../../ledger/view.ts';
+import type { DynoId } from '../../ids.ts';
+import { readyFallback } from '../../ledger/releases/outcomes/fallback.ts';
 
 /** The pause between plans grows with the cluster. A small cluster has none. */
 const SLOTS_WITHOUT_PAUSE = 100;
 const PAUSE_MS_PER_SLOT = 0.1;
 /** Well below `RANK_DELAY_MS`, so that the best-ranked peer still claims first. */
 const PAUSE_MS_MAX = 100;
+/** How long visitors wait for an unproven release before its fallback starts too. */
+const LATE_MS = 10_000;
 
 /**
  * Asks placement what this peer should do, and does it. A burst of news about dynos shares one plan. A write, a wake, a
@@ -89,6 +93,7 @@ function place(work: Work): void {
       members,
       lacksLease,
       isAsked: (slot) => isAsked(state.fold.view, slot),
+      late: new Set(unprovenStarts(state).flatMap(({ dyno, lateAt }) => (lateAt <= now.mono ? dyno : []))),
       databaseHosts: (slot) => databaseHosts(state.fold.view, slot),
     },
     now,
@@ -104,6 +109,8 @@ function place(work: Work): void {
     if (!plan.actions.some((action) => action.tag === 'stop' && action.dyno === dyno))
       onDyno(work, dyno, { tag: 'spared' });
   }
+  for (const { lateAt } of unprovenStarts(state))
+    if (lateAt > now.mono) state.routineAt = Math.min(state.routineAt, lateAt);
   // A dyno without a process is gone at once, so no exit prompts the plan that starts its successor.
   if (plan.actions.some((action) => action.tag === 'stop' && !state.dynos.has(action.dyno)))
     state.routineAt = now.mono + 1;
@@ -117,4 +124,14 @@ function isInMinority({ electorate, membership }: PeerState): boolean {
 function isAsked(view: View, slot: WantedSlot): boolean {
   const app = view.apps.get(slot.app);
   return app !== undefined && asksNewDynos(view, app);
+}
+
+/** The local web dynos that are not up yet and have a fallback. `lateAt` is in mono ms. */
+function unprovenStarts(state: PeerState): readonly { readonly dyno: DynoId; readonly lateAt: number }[] {
+  return changingDynos(state).flatMap(({ dyno, slot, launchedAt }) => {
+    const app = slot.type === 'web' ? state.fold.view.apps.get(slot.app) : undefined;
+    return app?.current === slot.release && readyFallback(app) !== undefined
+      ? { dyno, lateAt: launchedAt.mono + LATE_MS }
+      : [];
+  });
 }

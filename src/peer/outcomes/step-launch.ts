@@ -179,8 +179,12 @@ function lookAtDynos(
 ): { readonly watch: LaunchWatch; readonly failure: Failure | null } {
   const { view, app, release, peers, steadyMs } = sight;
   const listed = listedDynos(app, peers).filter(({ index }) => index !== null);
-  // The facts of a restarting agent say nothing about the present.
-  const silent = new Set(peers.filter(({ verdict }) => verdict !== 'alive').map(({ peer }) => peer));
+  // The facts of a restarting agent, or of one that has lost its runtime, say nothing about the present.
+  const silent = new Set(
+    peers
+      .filter(({ verdict, facts }) => verdict !== 'alive' || facts?.runtimeDown !== undefined)
+      .map(({ peer }) => peer),
+  );
   const dynos = shownDynos(
     view,
     app,

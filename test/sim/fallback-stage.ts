@@ -1,0 +1,179 @@
+import assert from 'node:assert/strict';
+import type { DynoLife } from '../../src/dynos/life/types.ts';
+import type { AppId } from '../../src/ids.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
+import { isInReach } from '../../src/ledger/reach.ts';
+import { outcomeOf } from '../../src/ledger/releases/outcomes/outcome-of.ts';
+import { holdOf } from '../../src/ledger/releases/outcomes/standing.ts';
+import { newestReleases } from '../../src/ledger/releases/release-history.ts';
+import type { Release } from '../../src/ledger/releases/release-types.ts';
+import { releasesInUse } from '../../src/ledger/releases/releases-in-use.ts';
+import { isTestDyno } from '../../src/lib/names/test-dyno.ts';
+import { SILENCE } from '../../src/lib/reports/answer-status.ts';
+import type { Question, Reply } from '../../src/peer/outcomes/step-answers.ts';
+import { routeTable } from '../../src/peer/routes/route-table.ts';
+import type { FaultKind } from './faults.ts';
+import { judgeLaunches } from './outcome-stage.ts';
+import type { SimPeer } from './sim-peer.ts';
+import { Stage } from './stage.ts';
+
+/** Web exits at once, exits 3 s after it listens, never listens, answers 500 or never answers; or the worker exits. */
+export const FLAWS = ['crash', 'late', 'deaf', 'errors', 'silent', 'worker'] as const;
+const LOOK_MS = 250;
+
+/**
+ * A cluster with a live app, whose dynos do what their command says, such as `late 2`.
+ *
+ * Invariant, checked on every peer at every look: an app without a volume always has its last live release in use.
+ */
+export class FallbackStage extends Stage {
+  readonly id: AppId;
+  /** All flaws are gone, as when a database has returned. */
+  isMended = false;
+  /** Every command that a router has sent visitors to. */
+  readonly visited = new Set<string>();
+  /** The longest time for which a router had no working dyno. */
+  gapMsMax = 0;
+  #deploys = 0;
+
+  constructor(
+    peers: number,
+    { seed = 1, web = 1, isStrict = true, kinds = [] as readonly FaultKind[] } = {},
+  ) {
+    super(peers, seed, kinds);
+    this.hasPolicy = false;
+    const at = this.peer(0);
+    this.do(at, { type: 'safeguard.set', changes: { 'check-releases': true, 'strict-deploys': isStrict } });
+    this.id = this.create(at, 'shop');
+    this.ship('good');
+    this.scale({ web, worker: 1 });
+    for (const peer of this.peers) {
+      peer.runtime.statusOf = (life) => this.#statusOf(life);
+      peer.runtime.listens = (life) => !['crash', 'deaf'].includes(this.#flawOf(life));
+      peer.runtime.onStart = (life) => this.#endIfFlawed(peer, life);
+      this.#look(peer, new Map(), 0);
+    }
+    this.reach('live');
+    this.gapMsMax = 0;
+  }
+
+  /** A peer that runs. */
+  get at(): SimPeer {
+    return this.peers.find((peer) => peer.isRunning()) ?? this.peer(0);
+  }
+
+  get shop(): App {
+    return this.app(this.at, this.id);
+  }
+
+  get newest(): Release {
+    return newestReleases(this.shop).next().value as Release;
+  }
+
+  /** @returns the command of the release's dynos */
+  ship(flaw: (typeof FLAWS)[number] | 'good'): string {
+    const command = `${flaw} ${(this.#deploys += 1)}`;
+    this.deploy(this.at, this.id, command, null, { web: command, worker: command });
+    return command;
+  }
+
+  scale(quantities: Readonly<Record<string, number>>, size?: string): void {
+    const updates = Object.entries(quantities).map(([type, quantity]) => ({
+      type,
+      quantity,
+      ...(size && { size }),
+    }));
+    this.do(this.at, { type: 'formation.scale', app: this.id, updates });
+  }
+
+  /** Runs until the newest release is `live`, or its hold has this stage, and the dynos have followed. */
+  reach(goal: string, withinMs = 900_000): void {
+    const state = (): string | undefined => outcomeOf(this.shop, this.newest)?.state;
+    this.until(
+      `the release is ${goal}`,
+      () => [state(), holdOf(this.newest)?.stage].includes(goal),
+      withinMs,
+    );
+    this.run(5_000);
+  }
+
+  lives(): readonly DynoLife[] {
+    return this.peers.flatMap((peer) => (peer.isRunning() ? [...peer.state.dynos.values()] : []));
+  }
+
+  /** The dynos that are up, without the test dyno, in the form `web.1 good 1`. */
+  running(): readonly string[] {
+    return this.lives()
+      .filter(({ slot, state }) => state.tag === 'up' && !isTestDyno(slot))
+      .map(({ slot }) => `${slot.type}.${slot.index} ${slot.command}`)
+      .sort();
+  }
+
+  /** The commands of the processes to which a router sends visitors. */
+  routed(at = this.at): readonly string[] {
+    const targets = routeTable(at.state, 1, { domain: null, internalHost: null }).apps[this.id]?.up ?? [];
+    return targets.flatMap(({ dyno }) => this.#processOf(dyno)?.slot.command ?? []);
+  }
+
+  hostOfWeb(): SimPeer {
+    const host = this.peers.find(({ runtime }) =>
+      runtime.processes
+        .values()
+        .some(({ life: { slot }, isEnding }) => slot.type === 'web' && slot.index === 1 && !isEnding),
+    );
+    assert(host !== undefined);
+    return host;
+  }
+
+  #processOf(dyno: DynoLife['dyno']): DynoLife | undefined {
+    return this.peers.flatMap(({ runtime }) => runtime.processes.get(dyno)?.life ?? [])[0];
+  }
+
+  #flawOf({ slot }: DynoLife): string {
+    const [flaw = ''] = slot.command.split(' ');
+    return !this.isMended && (flaw === 'worker') === (slot.type === 'worker') ? flaw : 'good';
+  }
+
+  #statusOf(life: DynoLife): number {
+    return { errors: 500, silent: SILENCE }[this.#flawOf(life)] ?? 200;
+  }
+
+  #endIfFlawed({ runtime }: SimPeer, life: DynoLife): void {
+    const afterMs = { crash: 300, late: 3_500, worker: 2_000 }[this.#flawOf(life)];
+    if (afterMs !== undefined) this.sim.clock.after(afterMs, () => runtime.crash(life.dyno));
+  }
+
+  #reply(question: Question): Reply {
+    if (question.type === 'read') return { type: 'read', lines: [] };
+    const life = this.#processOf(question.dyno);
+    return { type: 'ask', status: life === undefined ? null : this.#statusOf(life) };
+  }
+
+  #look(peer: SimPeer, before: Parameters<typeof judgeLaunches>[2], gapMs: number): void {
+    const next = (watches: typeof before, gap: number): void =>
+      this.sim.clock.after(LOOK_MS, () => this.#look(peer, watches, gap));
+    const app = peer.isRunning() ? peer.state.fold.view.apps.get(this.id) : undefined;
+    if (app === undefined) return next(new Map(), 0);
+    if (this.sim.clock.now < peer.stalledUntil) return next(before, 0);
+    mustHaveLastLive(peer, app);
+    const routed = this.routed(peer);
+    for (const command of routed) this.visited.add(command);
+    this.gapMsMax = Math.max(this.gapMsMax, gapMs);
+    next(
+      judgeLaunches(this, peer, before, (question) => this.#reply(question)),
+      routed.length > 0 ? 0 : gapMs + LOOK_MS,
+    );
+  }
+}
+
+function mustHaveLastLive({ name }: SimPeer, app: App): void {
+  const last = newestReleases(app).find(
+    (each) => each.isForced === true || outcomeOf(app, each)?.state === 'live',
+  );
+  // Until the two sides of a split are merged, either may be current.
+  if (last?.slug == null || last.isForced === true || app.volumes.size > 0 || app.heads.length > 1) return;
+  const isKept = releasesInUse(app).some(
+    (each) => each.number === last.number || holdOf(each)?.stage === 'accepted',
+  );
+  assert(isKept && isInReach(app, last.slug), `${name} has given up ${last.label}`);
+}

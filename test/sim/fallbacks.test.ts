@@ -1,0 +1,299 @@
+import assert from 'node:assert/strict';
+import { expect, test } from 'vitest';
+import { fallbackFields } from '../../src/api/deploys/fallback.ts';
+import type { BlobId, ProcessType } from '../../src/ids.ts';
+import { holdOf } from '../../src/ledger/releases/outcomes/standing.ts';
+import { isTestDyno } from '../../src/lib/names/test-dyno.ts';
+import { sleepsHere } from '../../src/peer/dynos/sleep-part.ts';
+import { FallbackStage, FLAWS } from './fallback-stage.ts';
+import type { FaultKind } from './faults.ts';
+import { Random } from './random.ts';
+
+const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, at) => at + 1);
+const FIRST = ['web.1 good 1', 'worker.1 good 1'];
+const WORKER = 'worker' as ProcessType;
+const KINDS: readonly FaultKind[] = [
+  'agent-crash',
+  'host-kill',
+  'power-loss',
+  'all-die',
+  'slow-disk',
+  'clock-jump',
+  'stall',
+  'dyno-crashes',
+  'boot-failures',
+  'engine-away',
+  'slow-fetch',
+  'drain',
+  'split',
+  'isolate',
+  'one-way',
+  'flap',
+  'gossip-loss',
+];
+
+test('a good release gets the visitors at once, and the old dyno stands by until it is live', () => {
+  const stage = new FallbackStage(2);
+  stage.ship('good');
+  stage.until('the new dyno is up', () => stage.running().includes('web.1 good 2'), 5_000);
+  stage.run(500);
+  expect(stage.peers.map((peer) => stage.routed(peer))).toEqual([['good 2'], ['good 2']]);
+  stage.run(5_000);
+  expect(stage.running()).toEqual(['web.1 good 1', 'web.1 good 2', 'worker.1 good 2']);
+  stage.reach('live');
+  expect([stage.running(), stage.gapMsMax]).toEqual([['web.1 good 2', 'worker.1 good 2'], 0]);
+});
+
+test.each(FLAWS)(
+  'the last live release outlasts the flaw "%s", a lost host, a power cut and a scale-up',
+  (flaw) => {
+    const stage = new FallbackStage(3);
+    const bad = stage.ship(flaw);
+    stage.reach('held');
+    expect(stage.running()).toEqual(FIRST);
+    expect(stage.visited.has(bad)).toBe(flaw === 'late' || flaw === 'worker');
+    expect(stage.gapMsMax).toBeLessThanOrEqual(flaw === 'late' ? 500 : 0);
+    stage.visited.clear();
+    stage.hostOfWeb().crash('host-down');
+    stage.run(30_000);
+    expect(stage.running()).toEqual(FIRST);
+    for (const peer of stage.peers) peer.crash('power-off');
+    for (const peer of stage.peers) peer.start();
+    stage.run(30_000);
+    stage.scale({ web: 2 });
+    stage.run(10_000);
+    expect([stage.running(), [...stage.visited]]).toEqual([
+      FIRST.toSpliced(1, 0, 'web.2 good 1'),
+      ['good 1'],
+    ]);
+  },
+);
+
+test.each(['deaf', 'silent'] as const)(
+  'a takeover or reboot before the outcome of a %s release starts the old one',
+  (flaw) => {
+    const stage = new FallbackStage(3);
+    stage.ship(flaw);
+    stage.run(3_000);
+    stage.hostOfWeb().crash('host-down');
+    stage.run(15_000);
+    expect(stage.routed()).toEqual(['good 1']);
+    for (const peer of stage.peers) peer.crash('power-off');
+    for (const peer of stage.peers) peer.start();
+    stage.run(30_000);
+    expect([stage.routed(), [...stage.visited], stage.shop.heldBack]).toEqual([
+      ['good 1'],
+      ['good 1'],
+      undefined,
+    ]);
+  },
+);
+
+test('more bad releases than the slugs that are kept do not push out the last live one', () => {
+  const stage = new FallbackStage(1);
+  for (let count = 0; count < 25; count += 1) {
+    stage.ship('errors');
+    stage.run(2_000);
+  }
+  stage.reach('held');
+  expect([stage.running(), [...stage.visited], stage.gapMsMax]).toEqual([FIRST, ['good 1'], 0]);
+});
+
+test('errors stop a rolling replacement, and still fail the release', () => {
+  const stage = new FallbackStage(1, { web: 5 });
+  const bad = stage.ship('errors');
+  stage.run(10_000);
+  expect(stage.running().filter((each) => each.startsWith('web') && each.endsWith(bad))).toHaveLength(2);
+  stage.reach('held', 30_000);
+  expect([...stage.visited]).toEqual(['good 1']);
+});
+
+test('without the safeguard, a release with errors serves, and one that crashes is held back', () => {
+  const stage = new FallbackStage(1, { isStrict: false });
+  stage.ship('errors');
+  stage.reach('accepted');
+  stage.ship('crash');
+  stage.reach('held');
+  expect(stage.running()).toEqual(['web.1 errors 2', 'worker.1 errors 2']);
+});
+
+test.each(['crash', 'deaf', 'errors', 'worker'] as const)(
+  'a release goes live once the cause of its flaw "%s" has gone',
+  (flaw) => {
+    const stage = new FallbackStage(2);
+    const next = stage.ship(flaw);
+    stage.reach('held');
+    stage.run(120_000);
+    stage.isMended = true;
+    stage.reach('live');
+    expect([stage.running(), stage.gapMsMax]).toEqual([[`web.1 ${next}`, `worker.1 ${next}`], 0]);
+  },
+);
+
+test('Kith stops trying after an hour, and has written two ops', () => {
+  const stage = new FallbackStage(1);
+  stage.ship('late');
+  stage.run(3_700_000);
+  expect(stage.newest.launches?.map(({ hold }) => hold?.stage)).toEqual(['held', 'ended']);
+  expect([stage.lives().length, stage.at.duties]).toEqual([2, []]);
+});
+
+test('a release that passes only as a test dyno is tried three more times', () => {
+  const stage = new FallbackStage(1);
+  stage.at.runtime.onStart = ({ slot, dyno }) => {
+    if (slot.command === 'late 2' && slot.type === 'web' && !isTestDyno(slot))
+      stage.sim.clock.after(2_000, () => stage.at.runtime.crash(dyno));
+  };
+  stage.ship('late');
+  stage.reach('ended');
+  expect([holdOf(stage.newest)?.round, stage.running()]).toEqual([3, FIRST]);
+});
+
+test('an app sleeps after a bad release, and wakes with the last live one', () => {
+  const stage = new FallbackStage(1);
+  stage.do(stage.at, { type: 'formation.autosleep', app: stage.id, after: 5 });
+  stage.run(60_000);
+  stage.ship('errors');
+  stage.reach('held');
+  stage.run(120_000);
+  expect([sleepsHere(stage.at.state, stage.id), stage.running()]).toEqual([true, []]);
+  stage.at.dispatch({ tag: 'activity', apps: [stage.id] });
+  stage.run(3_000);
+  expect([stage.running(), [...stage.visited]]).toEqual([FIRST, ['good 1']]);
+});
+
+test('the daily restart keeps the last live release', () => {
+  const stage = new FallbackStage(1);
+  stage.ship('crash');
+  stage.reach('held');
+  const old = stage
+    .lives()
+    .filter(({ slot }) => !isTestDyno(slot))
+    .map(({ dyno }) => dyno);
+  for (const dyno of old) stage.at.dispatch({ tag: 'dyno', dyno, event: { tag: 'cycle' } });
+  stage.run(40_000);
+  expect([stage.running(), stage.lives().filter(({ dyno }) => old.includes(dyno))]).toEqual([FIRST, []]);
+});
+
+test('a singleton goes back without a twin, and is tried again only after another fault', () => {
+  const stage = new FallbackStage(3);
+  stage.do(stage.at, { type: 'formation.singleton', app: stage.id, process: WORKER, on: true });
+  stage.run(60_000);
+  const workers = () =>
+    stage.peers.flatMap(({ runtime }) =>
+      [...runtime.processes.values()]
+        .filter(({ life }) => life.slot.type === WORKER)
+        .map(({ life }) => ({ runtime, life })),
+    );
+  for (const { runtime } of stage.peers) {
+    const { onStart } = runtime;
+    runtime.onStart = (life) => {
+      if (life.slot.type === WORKER) expect(workers()).toEqual([]);
+      onStart(life);
+    };
+  }
+  stage.ship('worker');
+  stage.reach('held');
+  stage.isMended = true;
+  stage.run(120_000);
+  expect(stage.running()).toEqual(FIRST);
+  for (let crashes = 0; crashes < 2; crashes += 1) {
+    for (const { runtime, life } of workers()) runtime.crash(life.dyno);
+    stage.run(3_000);
+  }
+  stage.reach('live');
+});
+
+test('a process type that the failed release dropped comes back', () => {
+  const stage = new FallbackStage(1);
+  assert(stage.newest.slug !== null);
+  const slug = { ...stage.newest.slug, processTypes: { web: 'crash 2' } };
+  stage.do(stage.at, { type: 'release.deploy', app: stage.id, slug, description: 'No worker' });
+  stage.reach('held');
+  expect(stage.running()).toEqual(FIRST);
+  stage.isMended = true;
+  stage.reach('live');
+  expect([stage.running(), stage.shop.formation.get(WORKER)?.quantity]).toEqual([['web.1 crash 2'], 0]);
+});
+
+test('a release that no host can run is held back', () => {
+  const stage = new FallbackStage(1);
+  assert(stage.newest.slug !== null);
+  const slug = { ...stage.newest.slug, id: 'f'.repeat(64) as BlobId, arch: 'arm64' };
+  stage.do(stage.at, { type: 'release.deploy', app: stage.id, slug, description: 'For a Pi' });
+  stage.run(1_000);
+  stage.at.crash('power-off');
+  stage.at.start();
+  stage.reach('held', 90_000);
+  expect(stage.running()).toEqual(FIRST);
+});
+
+test('a full cluster keeps no old dyno, and a lack of room holds no release back', () => {
+  const stage = new FallbackStage(1);
+  stage.scale({ web: 100 }, 'Standard-2X');
+  stage.run(60_000);
+  const count = stage.running().length;
+  stage.ship('good');
+  stage.run(30_000);
+  expect(stage.running().filter((each) => each.endsWith('good 1'))).toEqual([]);
+  stage.reach('accepted');
+  expect(stage.running()).toHaveLength(count);
+});
+
+test.each(['errors', 'crash'] as const)(
+  'a forced release replaces the old one in spite of its flaw "%s"',
+  (flaw) => {
+    const stage = new FallbackStage(1);
+    const bad = stage.ship(flaw);
+    stage.reach('held');
+    const { slug } = stage.newest;
+    assert(slug !== null);
+    stage.do(stage.at, { type: 'release.deploy', app: stage.id, slug, description: 'Again', isForced: true });
+    stage.reach('failed');
+    expect(stage.running()).toEqual([...(flaw === 'errors' ? [`web.1 ${bad}`] : []), `worker.1 ${bad}`]);
+    expect(fallbackFields(stage.shop, stage.newest)).toEqual({});
+  },
+);
+
+test('a canary that begins after a failure does not take the failed release', () => {
+  const stage = new FallbackStage(1);
+  stage.ship('errors');
+  stage.reach('held');
+  stage.do(stage.at, { type: 'canary.set', app: stage.id, release: null, percent: 50 });
+  stage.run(10_000);
+  expect(stage.running()).toEqual(FIRST);
+  stage.ship('worker');
+  stage.reach('live');
+  stage.do(stage.at, { type: 'canary.promote', app: stage.id });
+  stage.reach('held');
+  expect(stage.running()).toEqual(FIRST);
+});
+
+test.each(SEEDS)(
+  'an app ends with a good release, whatever bad releases and faults come (seed %i)',
+  (seed) => {
+    const random = new Random(seed);
+    const kinds = KINDS.filter(() => random.chance(0.25));
+    const web = random.int(1, 3);
+    const stage = new FallbackStage(random.int(1, 4), { seed, web, kinds });
+    assert(stage.newest.slug !== null);
+    const { slug } = stage.newest;
+    stage.sim.faults.run(10_000);
+    for (let count = 2; count < 8; count += 1) {
+      const command = `${random.pick([...FLAWS, 'good'])} ${count}`;
+      const at = random.pick(stage.peers.filter((peer) => peer.isRunning()));
+      const next = { ...slug, processTypes: { web: command, worker: command } };
+      if (at !== undefined)
+        stage.ask(at, { type: 'release.deploy', app: stage.id, slug: next, description: command });
+      stage.run(random.between(500, 60_000));
+    }
+    stage.sim.faults.end();
+    stage.run(60_000);
+    const isGood = (): boolean =>
+      stage.running().length === web + 1 && stage.running().every((each) => each.includes('good'));
+    stage.until(`only a good release runs (${kinds.join()})`, isGood, 1_200_000);
+    stage.run(2_000);
+    for (const peer of stage.peers)
+      expect(stage.routed(peer)).toEqual(Array(web).fill(expect.stringContaining('good')));
+  },
+);
