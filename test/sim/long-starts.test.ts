@@ -68,3 +68,15 @@ test('a Dockerfile app that does not open its port fails within minutes, and the
   stage.reach('live', 6 * 60_000);
   expect(stage.starts() - starts).toBe(1);
 });
+
+test('the last live release returns after a reboot, although the failed one is still starting', () => {
+  const { stage, peer, deploy } = withImage(4_000, { port: 80 });
+  peer.runtime.listens = ({ slot }) => slot.format !== 'image';
+  deploy();
+  stage.reach('failed timeout', 6 * 60_000);
+  peer.crash('power-off');
+  peer.start();
+  stage.run(30_000);
+  const dynos = [...peer.state.dynos.values()].map(({ slot, state }) => `${slot.format} ${state.tag}`);
+  expect(dynos.toSorted()).toEqual(['image starting', 'slug up']);
+});

@@ -14,6 +14,8 @@ import { haveUpgraded } from '../../upgraded.ts';
 import { isSound } from '../routes/serving-dynos.ts';
 import { liveDynos } from './live-dynos.ts';
 import type { AnswerSight } from './step-answers.ts';
+import { longStarts } from '../dynos/long-starts.ts';
+import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
 
 /** A release that passes as a test dyno but fails with visitors must not come back for ever. */
 const ROUNDS_MAX = 3;
@@ -24,10 +26,14 @@ export type Evidence = {
   readonly crashed: string | undefined;
   /** Whether something that the app needs was away meanwhile. */
   readonly isExcused: boolean;
+  readonly watchedMs: number;
 };
 
 /** Undefined if Kith has no release to go back to. */
-export function planHold(sight: AnswerSight, { failure, crashed, isExcused }: Evidence): Hold | undefined {
+export function planHold(
+  sight: AnswerSight,
+  { failure, crashed, isExcused, watchedMs }: Evidence,
+): Hold | undefined {
   const { view, app, release, peers } = sight;
   const fallback = fallbackOf(app, release);
   if (fallback?.slug == null || release.id !== app.current || failure.cause === 'visitor_errors')
@@ -49,8 +55,25 @@ export function planHold(sight: AnswerSight, { failure, crashed, isExcused }: Ev
   const type = isErring ? 'web' : (crashed ?? (serves ? undefined : stuckType(sight, fallback, failure)));
   if (type === undefined || endangersData(app, fallback))
     return { round, stage: serves ? 'accepted' : 'trying', type: type ?? main[0] ?? '' };
+  if (failure.cause !== 'crash' && mayFinishStart(sight, type, watchedMs))
+    return { round, stage: 'trying', type };
   if (round >= ROUNDS_MAX) return { round, stage: 'ended', type };
   return { round, stage: isExcused ? 'excused' : 'held', type };
+}
+
+/** An image may migrate a database before it listens. It gets hours for that, and any time while its fallback serves. */
+function mayFinishStart(
+  { view, app, release, peers }: AnswerSight,
+  type: string,
+  watchedMs: number,
+): boolean {
+  const isCovered = knownSlots(view, app).some((slot) => slot.type === type && slot.fallback !== undefined);
+  return (
+    (isCovered || watchedMs < LONG_START_MS) &&
+    longStarts(view, app, peers).some(
+      (dyno) => dyno.type === type && dyno.release === release.id && dyno.crashes === 0,
+    )
+  );
 }
 
 /**

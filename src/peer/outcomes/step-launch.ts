@@ -141,7 +141,10 @@ function stepRunning(
   const failure = verdict?.tag === 'failing' ? verdict.failure : looked.failure;
   if (verdict?.tag !== 'sound' && failure === null) return { state, effects };
   const crashed = steadiness.tag === 'failed' ? steadiness.dyno.type : undefined;
-  const hold = failure === null ? undefined : planHold(sight, { failure, crashed, isExcused });
+  const hold =
+    failure === null
+      ? undefined
+      : planHold(sight, { failure, crashed, isExcused, watchedMs: now - state.beganAt });
   const hadErrors =
     !isLive && release.launches?.some((each) => each.isCanary === isCanary && each.isAboutErrors);
   const launch: Launch = {

@@ -146,6 +146,12 @@ export const FEATURES: Readonly<Record<string, (owner: Owner) => Promise<void>>>
     await owner.runs('cluster:set check-releases=on save-before-updates=on', 'rollback -a blog');
     await live();
   },
+  async 'a release that is held back'(owner) {
+    await owner.runs('config:set NODE_OPTIONS=--no-such-option -a blog');
+    await expect.poll(() => owner.reads('releases -n 1 --json -a blog'), PATIENT).toContain('"kept"');
+    await owner.reaches();
+    await owner.runs('config:unset NODE_OPTIONS -a blog', 'ps:wait -a blog');
+  },
   async 'a volume with a live copy and backups'(owner) {
     await owner.runs(
       'volumes:create data --peer host2 -a blog',
