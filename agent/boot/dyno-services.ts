@@ -32,6 +32,7 @@ import { withLocalLender } from '../../src/peer/dynos/local-lender.ts';
 import type { VolumeAccess } from '../../src/interfaces/file-browser.ts';
 import { holdsLease } from '../../src/peer/leases/leased-writers.ts';
 import { now } from '../peer/clock.ts';
+import { LastLines } from '../deploys/release-phase/last-lines.ts';
 
 /** The parts that run dynos on this host. */
 export type DynoServices = LocalPeerServices &
@@ -42,6 +43,7 @@ export type DynoServices = LocalPeerServices &
     readonly oneOffs: OneOffs;
     readonly jobs: AgentJobs;
     readonly releaseRunner: ReleaseRunner;
+    readonly lastLines: LastLines;
     readonly volumes: AgentVolumes;
     readonly volumeAccess: VolumeAccess;
     readonly replicas: AgentReplicas;
@@ -71,7 +73,8 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   });
   loop.perform('release', (order) => releaseRunner.run(order));
 
-  const dynos = createDynoManager(agent, folders, { oneOffs, releaseRunner });
+  const lastLines = new LastLines({ localPeer, mesh: agent.mesh });
+  const dynos = createDynoManager(agent, folders, { oneOffs, releaseRunner, lastLines });
   const unproven = performDynoEffects(agent, dynos);
 
   const isClaimed = (volume: VolumeId): boolean =>
@@ -113,6 +116,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     jobs,
     oneOffs,
     releaseRunner,
+    lastLines,
     volumes,
     volumeAccess: {
       replacedPath: (volume) => folders.replacedPath(volume),
@@ -150,11 +154,12 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
 function createDynoManager(
   agent: Earlier,
   folders: VolumeFolders,
-  { oneOffs, releaseRunner }: Pick<DynoServices, 'oneOffs' | 'releaseRunner'>,
+  { oneOffs, releaseRunner, lastLines }: Pick<DynoServices, 'oneOffs' | 'releaseRunner' | 'lastLines'>,
 ): DynoManager {
   const { keys, loop, view } = agent;
   return new DynoManager({
     ...agent,
+    lastLines,
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
     onUnmounted: () => loop.changes.announce(),
     appName: (app) => view().apps.get(app)?.name,

@@ -44,6 +44,7 @@ import { AgentSiteLinks } from '../sites/link/site-links.ts';
 import { livePeersNear } from '../../src/peer/places-in.ts';
 import { intentsOf, siteChanges } from '../../src/sites/rollouts/site-changes.ts';
 import { awaitedByBuild } from '../../src/deploys/stack/host-runtimes.ts';
+import { urlToOpen } from '../../src/lib/names/app-urls.ts';
 
 /** The parts that users talk to: API, git and builds. */
 export type UserServices = Monitoring & {
@@ -82,6 +83,14 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
   const releases = openReleases({
     ...agent,
     runner: agent.releaseRunner,
+    lastLines: (app, release) => agent.lastLines.find(app, release),
+    urlToOpen: (app) =>
+      urlToOpen({
+        name: app.name,
+        web_url: urlOf(app),
+        local_url: localUrl(app) ?? undefined,
+        best_url: bestUrlOf(app),
+      }),
     share: () => neighbours.share('all'),
   });
   const urlOf = (app: App): string => webUrl(app, config.domain, localPeer.view(), router);

@@ -43,6 +43,10 @@ export type DynoManagerParts = {
   readonly blobs: Blobs;
   readonly appName?: (app: AppId) => string | undefined;
   readonly logs: Logs;
+  readonly lastLines?: {
+    begin(life: DynoLife): void;
+    add(dyno: DynoId, text: string, state?: DynoLife['state']['tag']): void;
+  };
   readonly router: RouterHandle;
   readonly forwards: Pick<ForwardKeeper, 'applied' | 'withdrawn'>;
   readonly positions: OutputPositions;
@@ -129,6 +133,7 @@ export class DynoManager {
         tasks.run('fetch slug', () => this.#fetch(life, effect.isAwaited ? this.#wakes : this.#starts));
         break;
       case 'start':
+        this.#parts.lastLines?.begin(life);
         tasks.run('start dyno', () => this.#start(life));
         break;
       case 'guard':
@@ -145,7 +150,7 @@ export class DynoManager {
         tasks.run('signal dyno', () => this.#signal(life, effect.signal));
         break;
       case 'log':
-        this.#say(life, effect.text);
+        this.#parts.lastLines?.add(life.dyno, this.#say(life, effect.text), life.state.tag);
         break;
     }
   }
@@ -336,6 +341,7 @@ export class DynoManager {
         });
         break;
       case 'output':
+        this.#parts.lastLines?.add(event.dyno, event.text);
         this.#parts.logs.lose(slot.app, this.#parts.positions.advance(event.dyno, event.seq));
         this.#parts.logs.append({
           app: slot.app,
@@ -381,10 +387,12 @@ export class DynoManager {
     }
   }
 
-  #say(life: Pick<DynoLife, 'slot'>, text: string): void {
+  /** @returns the text as it was logged */
+  #say(life: Pick<DynoLife, 'slot'>, text: string): string {
     const { app } = life.slot;
     const named = nameApp(text, this.#parts.appName?.(app));
     this.#parts.logs.append({ app, source: 'heroku', process: nameOf(life), text: named });
+    return named;
   }
 }
 

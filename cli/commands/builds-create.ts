@@ -4,6 +4,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { git } from '../lib/deploys/push/git.ts';
 import { uploadSource } from '../lib/deploys/push/upload-source.ts';
 import { readLayout, repositoryAround } from '../lib/deploys/push/layout.ts';
+import { noteRelease, waitIfStrict } from '../lib/deploys/push/wait-for-release.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -20,7 +21,8 @@ export default defineCommand({
     const url = await uploadSource(context, source);
     const version = flags.version ?? (await git({ ...world, cwd: source }, 'rev-parse', 'HEAD'));
     const { build, release } = await deploySource(context, appPath, { url, version });
-    if (screen.isJson) return screen.json(build);
-    screen.note(`Released ${release.label} of ${screen.app(await context.app())}`);
+    const ended = await waitIfStrict(context, release);
+    if (screen.isJson) screen.json(build);
+    else noteRelease(context, ended);
   },
 });

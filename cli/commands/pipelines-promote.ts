@@ -4,7 +4,9 @@ import type { Context } from '../lib/line/context.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { couplingOf, downstreamOf, placesIn, type Place } from '../lib/deploys/pipelines.ts';
 import { poll } from '../lib/api/poll.ts';
-import { warnOfErrors } from '../lib/deploys/push/wait-for-verdict.ts';
+import { waitForRelease, warnOf } from '../lib/deploys/push/wait-for-release.ts';
+import { newestReleases } from '../lib/deploys/releases.ts';
+import { orAbsent } from '../lib/api/or-absent.ts';
 
 /** A release command can run for an hour, and may first have to wait for those of earlier releases. */
 const WITHIN_MS = 6 * 3_600_000;
@@ -19,7 +21,7 @@ export default defineCommand({
     },
   },
   details:
-    "Releases the app's current code to the apps in the next stage. Each app keeps its own config vars.",
+    'Releases the code that serves to the apps in the next stage. Each app keeps its own config vars. With the safeguard strict-deploys, waits for a release that is still starting, and refuses one that has failed.',
   examples: [
     'kith pipelines:promote -a blog-staging',
     'kith pipelines:promote -a blog-staging --to blog,blog-eu',
@@ -30,6 +32,9 @@ export default defineCommand({
     const places = await placesIn(api, coupling.pipeline.id);
     const targets = flags.to === undefined ? downstreamOf(places, coupling) : named(places, flags.to);
     const names = targets.map(({ app }) => app.name).join(', ');
+    const [newest] = await newestReleases(api, `/apps/${coupling.app.id}`, 1);
+    if (newest?.undeployed === true && newest.outcome?.state === 'pending')
+      await waitForRelease(context, newest);
     const promotion = await screen.progress(`Promoting ${screen.app(coupling.app.name)} to ${names}`, () =>
       api.post('/pipeline-promotions', {
         pipeline: { id: coupling.pipeline.id },
@@ -37,11 +42,12 @@ export default defineCommand({
         targets: targets.map(({ app }) => ({ app: { id: app.id } })),
       }),
     );
+    for (const warning of promotion.warnings ?? []) screen.warn(warning);
     const ended = await follow(context, promotion.id);
     if (screen.isJson) screen.json(ended);
-    else await show(context, ended, targets);
-    const failed = ended.filter((target) => statusOf(target) === 'failed');
-    if (failed.length > 0) throw new CliError(`Promotion to ${failed.length} of ${ended.length} apps failed`);
+    let failed = 0;
+    for (const target of ended) if (!(await report(context, target, targets))) failed += 1;
+    if (failed > 0) throw new CliError(`Promotion to ${failed} of ${ended.length} apps failed`);
   },
 });
 
@@ -77,19 +83,26 @@ function follow(
   );
 }
 
-async function show(
-  { api, screen }: Context,
-  ended: readonly PromotionTargetResource[],
+/** @returns false if the promotion to this target has failed */
+async function report(
+  context: Context,
+  target: PromotionTargetResource,
   targets: readonly Place[],
-): Promise<void> {
-  for (const target of ended) {
-    const { app, release } = target;
-    const [status, reason] = [statusOf(target), target.error_message ?? target.outcome?.reason ?? null];
-    const name = targets.find((place) => place.app.id === app.id)?.app.name ?? app.id;
-    const made = release === null ? null : await api.get(`/apps/${app.id}/releases/${release.id}`);
-    const label = made === null ? '' : `, ${made.label}`;
-    const painted = status === 'succeeded' ? screen.paint.green(status) : screen.paint.red(status);
-    screen.line(`⬢ ${name}: ${painted}${label}${reason === null ? '' : `: ${reason}`}`);
-    warnOfErrors({ screen }, made ?? undefined);
+): Promise<boolean> {
+  const { api, screen } = context;
+  const { app, release } = target;
+  const [status, reason] = [statusOf(target), target.error_message ?? target.outcome?.reason ?? null];
+  const name = targets.find((place) => place.app.id === app.id)?.app.name ?? app.id;
+  const made = release === null ? null : await orAbsent(api.get(`/apps/${app.id}/releases/${release.id}`));
+  const label = made === null ? '' : `, ${made.label}`;
+  const painted = status === 'succeeded' ? screen.paint.green(status) : screen.paint.red(status);
+  if (!screen.isJson) screen.line(`⬢ ${name}: ${painted}${label}${reason === null ? '' : `: ${reason}`}`);
+  try {
+    if (made !== null) await waitForRelease(context, made);
+    return status !== 'failed';
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    warnOf(context, error);
+    return false;
   }
 }

@@ -2,8 +2,8 @@ import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { poll } from '../lib/api/poll.ts';
 import { DEPLOY_MS, describeStatus } from '../lib/deploys/push/repository.ts';
-import { hasErrors } from '../../src/ledger/releases/outcomes/has-errors.ts';
-import { waitForVerdict, warnOfErrors } from '../lib/deploys/push/wait-for-verdict.ts';
+import { explainVerdict, waitForRelease } from '../lib/deploys/push/wait-for-release.ts';
+import { newestReleases } from '../lib/deploys/releases.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -26,8 +26,15 @@ export default defineCommand({
       describeStatus,
     );
     if (screen.isJson) screen.json(done);
-    if (hasErrors(done.outcome)) warnOfErrors(context, await waitForVerdict(context, await context.app(), 0));
-    if (done.status === 'deployed') return;
+    const [newest] = done.outcome ? await newestReleases(api, await context.appPath(), 1) : [];
+    // Another release may have followed since.
+    const release = newest?.outcome?.state === done.outcome?.state ? newest : undefined;
+    if (done.status === 'deployed') {
+      if (release !== undefined) await waitForRelease(context, release);
+      return;
+    }
+    if (done.status === 'failed' && release?.outcome?.state === 'failed')
+      throw await explainVerdict(context, { tag: 'failed', release });
     const what = done.status === 'failed' ? done.commit?.slice(0, 8) : undefined;
     const details = done.outcome
       ? '`kith releases -a APP` and `kith logs -a APP`'

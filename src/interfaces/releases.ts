@@ -1,5 +1,6 @@
 import type { AppId, ReleaseId } from '../ids.ts';
 import type { UserEmail } from '../ledger/values.ts';
+import type { LastLinesResource } from '../api/deploys/verdict.ts';
 
 export type Finished = {
   /** Whether the release may run. */
@@ -8,11 +9,18 @@ export type Finished = {
   readonly postdeploy: { readonly status: number | null } | null;
 };
 
+export type PushedRelease = {
+  readonly app: AppId;
+  readonly release: ReleaseId;
+  /** Whether `strict-deploys` applies, if it is on. Otherwise the wait is short. */
+  readonly mayFail: boolean;
+};
+
 /** The release phase as seen by the API, git and builds. The release command may run on any peer. */
 export interface Releases {
   /**
-   * Streams the release command's output from the beginning until the release is settled. Throws `unavailable` if no
-   * reachable peer has the output.
+   * Streams the release command's output from the beginning until the release is settled. If no reachable peer
+   * has the output, the stream says so.
    */
   output(app: AppId, release: ReleaseId, signal: AbortSignal): AsyncIterable<Uint8Array>;
   /**
@@ -29,6 +37,11 @@ export interface Releases {
     signal: AbortSignal,
     options?: { readonly skipsPostdeploy?: true },
   ): Promise<Finished>;
-  /** Waits a limited time for a deploy's first dynos to come up, and prints the reason if they do not. */
-  watch(app: AppId, release: ReleaseId, print: (line: string) => void, signal: AbortSignal): Promise<void>;
+  /**
+   * Waits for a release's outcome, and prints it.
+   * @returns false if the push must fail, because the release has not taken over from the last live one
+   */
+  watch(pushed: PushedRelease, print: (line: string) => void, signal: AbortSignal): Promise<boolean>;
+  /** The last output of the dyno that best explains a release's failure, from any reachable peer. */
+  lastLines(app: AppId, release: ReleaseId): Promise<LastLinesResource>;
 }

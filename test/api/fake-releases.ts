@@ -13,5 +13,11 @@ export class FakeReleases implements Releases {
     return { isReleased: true, postdeploy: null };
   }
 
-  async watch(): Promise<void> {}
+  async watch(): Promise<boolean> {
+    return true;
+  }
+
+  async lastLines() {
+    return { dyno: 'web.1', lines: ['secret row'] };
+  }
 }

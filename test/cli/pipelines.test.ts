@@ -85,6 +85,7 @@ test("pipelines:promote targets the next stage, waits and reports each app's res
   let asked = 0;
   let end: PromotionTargetResource['status'] = 'succeeded';
   stub
+    .on('GET /apps/blog-staging-id/releases', [])
     .on('POST /pipeline-promotions', { id: 'promotion-id' })
     .on('GET /apps/blog-id/releases/release-id', { label: 'v7' })
     .on('GET /pipeline-promotions/promotion-id/promotion-targets', (_request, response) => {

@@ -74,7 +74,7 @@ test('one canary is promoted and a crashing one aborted without a failed request
 
   await kith('ps:canary', 'next=50%');
   writeFileSync(join(source, 'Procfile'), 'web: exit 1\n');
-  await deploy(ash, APP, source);
+  await expect(deploy(ash, APP, source)).rejects.toThrow('v5 failed');
   await traffic.more(20);
   expect(await kith('ps:canary')).toContain('Canary v5 will get 50% of requests once it is up');
   await kith('ps:canary', '--abort');

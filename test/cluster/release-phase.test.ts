@@ -1,17 +1,21 @@
 // @module-tag nodejs
+// @module-tag curl
+// @module-tag jq
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { must } from '../../scripts/lib/kith.ts';
+import { must, run } from '../../scripts/lib/kith.ts';
 import type { AddonResource } from '../../src/api/addons/addon.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
 import { Acme, urlOf } from '../data/addons/acme.ts';
 import { eventually } from '../helpers/eventually.ts';
-import { useCluster, WAIT_MS } from './cluster.ts';
+import { QUICK_RELEASES, SOON, useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 import { Repo } from './repo.ts';
+import { answers } from './apps.ts';
+import { ROOT } from '../../scripts/lib/agent-process.ts';
 
 const DEPLOY_MS = 480_000;
-const cluster = useCluster(3);
+const cluster = useCluster(3, QUICK_RELEASES);
 const ash = cluster.peer('ash');
 const birch = cluster.peer('birch');
 
@@ -55,12 +59,22 @@ test(
       { withinMs: WAIT_MS },
     );
     await repo.commit({ 'more.txt': 'more' });
-    const failed = must(await repo.push(birch, 'shop'));
+    const failed = await repo.push(birch, 'shop');
+    expect(failed.status).toBe(1);
+    expect(failed.stderr).not.toMatch(/deployed to Kith|Verifying deploy/);
     expect(failed.stderr).toContain('Release command failed, this version of the app has not been deployed');
     expect(failed.stderr).toContain('It exited with status 3');
     expect(await newest(ash, 'shop')).toMatchObject({ version: 6, status: 'failed', current: false });
     const back = await ash.tryKith(['rollback', 'v6', '-a', 'shop']);
     expect(back.stderr).toContain('its release command failed');
+
+    expect((await ash.tryKith(['ps:wait', '-a', 'shop'])).status).toBe(1);
+    await ash.kith(['config:unset', 'BREAK', '-a', 'shop']);
+    expect(await ash.json(['releases:retry', '-a', 'shop'])).toMatchObject({
+      description: expect.stringContaining('Retry of v6') as string,
+      outcome: { state: 'live' },
+    });
+    expect(await repo.refsAt(ash, 'shop')).toContain((await repo.git('rev-parse', 'HEAD')).trim());
   },
 );
 
@@ -103,3 +117,131 @@ test(
     expect(await after(/^Update REDIS/)).toMatchObject({ output_stream_url: null, current: true });
   },
 );
+
+const SLOW = { timeout: DEPLOY_MS };
+
+/** An app that shows `text`, and exits at its start unless the config var `needs` is set. */
+const siteOf = (text: string, needs = 'PORT') => ({
+  Procfile: 'web: sh start.sh\n',
+  'start.sh': `[ -n "$${needs}" ] || { echo "${needs} is missing"; exit 1; }; exec node server.js`,
+  'server.js': `setInterval(() => console.log('chatter'), 100); ${FILES['server.js'].replace("'up'", `'${text}'`)}`,
+});
+
+async function liveSite(app: string, text = 'one'): Promise<Repo> {
+  await ash.kith(['apps:create', app, '--no-remote']);
+  const repo = await Repo.create(join(cluster.dir, 'source', app), siteOf(text));
+  must(await repo.push(ash, app));
+  return repo;
+}
+
+test('a push that crashes fails, and can be repeated or amended at any host', SLOW, async () => {
+  const repo = await liveSite('site');
+  await repo.commit(siteOf('two', 'KEY'));
+  for (const peer of [ash, birch]) {
+    const { status, stderr } = await repo.push(peer, 'site');
+    expect(stderr).toMatch(/last lines of web\.1.*KEY is missing.*v3 still serves.*releases:retry/s);
+    expect(stderr).not.toMatch(/chatter|deployed to Kith/);
+    expect(status).toBe(1);
+  }
+  await repo.git('reset', '--soft', 'HEAD^');
+  const amended = await repo.commit(siteOf('three', 'KEY'));
+  expect((await repo.push(ash, 'site')).stderr).toContain('v6 failed');
+  expect(await repo.refsAt(birch, 'site')).not.toContain(amended);
+
+  await birch.kith(['config:set', 'KEY=1', '-a', 'site']);
+  await birch.kith(['ps:wait', '--strict', '-a', 'site']);
+  expect(await repo.refsAt(birch, 'site')).toContain(amended);
+  await repo.commit(siteOf('four'));
+  expect(must(await repo.push(ash, 'site')).stderr).toMatch(/v8 is live.*deployed to Kith/s);
+  expect((await ash.dynos('site')).filter(({ state }) => state === 'up')).toHaveLength(1);
+});
+
+test('a promotion takes the release that it names or that serves, and no failed one', SLOW, async () => {
+  const repo = await liveSite('stage', 'approved');
+  await repo.commit(siteOf('serving'));
+  must(await repo.push(ash, 'stage'));
+  await repo.commit(siteOf('broken', 'KEY'));
+  expect(await ash.tryKith(['builds:create', '--source', repo.dir, '-a', 'stage'])).toMatchObject({
+    status: 1,
+    stderr: expect.stringMatching(/KEY is missing.*v4 still serves/s) as string,
+  });
+  await ash.kith(['apps:create', 'prod', '--no-remote']);
+  await ash.kith(['pipelines:create', 'line', '-a', 'stage', '--stage', 'staging']);
+  await ash.kith(['pipelines:add', 'line', '-a', 'prod', '--stage', 'production']);
+  const promote = () => ash.tryKith(['pipelines:promote', '-a', 'stage']);
+  expect(must(await promote()).stderr).toMatch(/promotes v4.*v5\s+failed/s);
+  await answers(ash, 'prod', /serving/);
+
+  const promoteNamed = async (label: string) => {
+    const { id } = await ash.call<ReleaseResource>(`/apps/stage/releases/${label}`);
+    const source = { app: { id: 'stage' }, release: { id } };
+    const body = JSON.stringify({ pipeline: { id: 'line' }, source, targets: [{ app: { id: 'prod' } }] });
+    return ash.call('/pipeline-promotions', { method: 'POST', body });
+  };
+  await expect(promoteNamed('v5')).rejects.toThrow('v5 failed');
+  await promoteNamed('v3');
+  await answers(ash, 'prod', /approved/);
+
+  expect(await ash.json(['releases:retry', '--force', '-a', 'stage'])).toMatchObject({
+    current: true,
+    outcome: { state: 'failed' },
+  });
+  expect((await promote()).stderr).toContain('Cannot promote "stage": v6 failed');
+});
+
+test(
+  'a first push that crashes is accepted, and a later one on a volume offers the way back',
+  SLOW,
+  async () => {
+    await ash.kith(['apps:create', 'files', '--no-remote']);
+    const repo = await Repo.create(join(cluster.dir, 'source', 'files'), siteOf('one', 'KEY'));
+    expect(must(await repo.push(ash, 'files')).stderr).toContain('KEY is missing');
+    await ash.kith(['volumes:create', 'data', '-a', 'files']);
+    await ash.kith(['config:set', 'KEY=1', '-a', 'files']);
+    await ash.kith(['ps:wait', '--strict', '-a', 'files']);
+    await repo.commit(siteOf('two', 'OTHER'));
+    expect(await repo.push(ash, 'files')).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('--with-data') as string,
+    });
+  },
+);
+
+test.each(['on', 'off'])(
+  "an earlier manual's deploy.sh works with strict-deploys=%s",
+  SLOW,
+  async (value) => {
+    await ash.kith(['cluster:set', `strict-deploys=${value}`]);
+    const app = `script-${value}`;
+    const repo = await liveSite(app);
+    const ca = await (await fetch(`${ash.api}/kith/ca.pem`)).text();
+    const env = {
+      KITH_HOST: ash.api,
+      KITH_TOKEN: ash.token,
+      KITH_APP: app,
+      KITH_CA: ca,
+      TMPDIR: cluster.dir,
+    };
+    const deploy = () =>
+      run('bash', [join(ROOT, 'test/fixtures/deploy.sh')], { cwd: repo.dir, env, withinMs: DEPLOY_MS });
+    await repo.commit({ Procfile: 'web: sh start.sh\nrelease: false\n' });
+    expect((await deploy()).status).toBe(1);
+    await repo.commit(siteOf('two'));
+    must(await deploy());
+    await answers(ash, app, /two/);
+  },
+);
+
+test('without strict-deploys, commands keep their exit codes', SLOW, async () => {
+  await ash.kith(['cluster:set', 'strict-deploys=off']);
+  const repo = await liveSite('lax');
+  const wait = async (...flags: readonly string[]) =>
+    (await ash.tryKith(['ps:wait', ...flags, '-a', 'lax'])).status;
+  await repo.commit({ Procfile: 'web: sh start.sh\nrelease: false\n' });
+  expect(must(await repo.push(ash, 'lax')).stderr).not.toContain('deployed to Kith');
+  expect([await wait(), await wait('--strict')]).toEqual([0, 1]);
+  const commit = await repo.commit(siteOf('two', 'KEY'));
+  expect(must(await repo.push(ash, 'lax')).stderr).toContain('v3 still serves');
+  expect(await wait()).toBe(1);
+  await expect.poll(() => repo.refsAt(birch, 'lax'), SOON).toContain(commit);
+});

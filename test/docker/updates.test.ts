@@ -136,6 +136,7 @@ test('on a phone, Roll back brings back the version and data from before a broke
     .poll(() => ash.call('/apps/shop-site/releases/current'), LONG)
     .toMatchObject({ outcome: { state: 'live' } });
   await publish('broken', 'shop');
+  await ash.kith(['cluster:set', 'strict-deploys=off']);
   await ui.page.setViewportSize({ width: 375, height: 667 });
   await ui.go('apps/shop-site/updates');
   await ui.button('Update shop').first().click();
@@ -161,6 +162,20 @@ test(
     expect(stderr).toMatch(/shop-db keeps its image.*shop-site: from latest \(.+\) to latest \(/s);
     expect(stdout).toMatch(/500.*kith rollback \w{8} -a shop-site\n$/);
     await ash.kith(['rollback', ...SHOP]);
+    await ash.kith(['rollback', ...SHOP, '--with-data', '--confirm', 'shop']);
+    await answers(ash, 'shop-site', /one has one\n/);
+  },
+);
+
+test(
+  'with strict-deploys, an update that answers with errors fails, and names the way back',
+  LONG,
+  async () => {
+    await ash.kith(['cluster:set', 'strict-deploys=on']);
+    await ash.kith(['ps:wait', '--strict', ...SHOP]);
+    const { status, stderr } = await ash.tryKith(['updates:apply', ...SHOP]);
+    expect(stderr).toMatch(/To go back with the data.*500/s);
+    expect(status).toBe(1);
     await ash.kith(['rollback', ...SHOP, '--with-data', '--confirm', 'shop']);
     await answers(ash, 'shop-site', /one has one\n/);
   },

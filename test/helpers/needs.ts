@@ -44,6 +44,7 @@ export const NEEDS = {
   },
   chromium: { packages: { chromium: program('chromium'), 'fonts-inter': '/usr/share/fonts/*/inter' } },
   curl: { packages: { curl: program('curl') } },
+  jq: { packages: { jq: program('jq') } },
   disks: {
     packages: { e2fsprogs: program('mkfs.ext4'), xfsprogs: program('xfs_io') },
     check: `${IS_ROOT} && losetup --find`,

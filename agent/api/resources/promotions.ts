@@ -7,12 +7,17 @@ import {
   mustFindPromotion,
   promotionResource,
   promotionTargets,
+  promotionWarnings,
 } from '../../../src/api/pipelines/promotion.ts';
 import type { PromotionResource } from '../../../src/api/pipelines/promotion.ts';
 import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { mustFindRelease } from '../../../src/api/deploys/release.ts';
+import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
+import { FORMAT_WITH_FALLBACKS } from '../../../src/ledger/format.ts';
 
 export const promotionRoutes = [
   route(promotionEndpoints.create, create),
@@ -29,15 +34,27 @@ async function create(
   // Requires `deploy`, because the targets receive the source app's code.
   const source = request.appNamed(body.source.app.id, 'deploy');
   const targets = body.targets.map(({ app }) => request.appNamed(app.id, 'deploy').id);
+  const named = body.source.release?.id ? mustFindRelease(source, body.source.release.id) : undefined;
+  // An older agent would take the current release instead.
+  if (named !== undefined && named.slug?.id !== currentRelease(source)?.slug?.id)
+    mustHaveUpgraded(
+      request.api.localPeer.peers(),
+      FORMAT_WITH_FALLBACKS,
+      'promotions of an earlier release',
+    );
   const promotion = request.freshId('promotion') as PromotionId;
   await request.command({
     type: 'promotion.create',
     promotion,
     pipeline: pipeline.id,
     source: source.id,
+    ...(named && { release: named.id }),
     targets,
   });
-  return created(promotionResource(request.view(), mustFindPromotion(request.view(), promotion)));
+  const view = request.view();
+  const made = mustFindPromotion(view, promotion);
+  const warnings = promotionWarnings(view, made, named !== undefined);
+  return created({ ...promotionResource(view, made), ...(warnings.length > 0 && { warnings }) });
 }
 
 function mustFind(request: ApiRequest): Promotion {

@@ -22,6 +22,7 @@ import { route } from '../router.ts';
 import { madeRelease } from './results.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { FORMAT_WITH_FALLBACKS } from '../../../src/ledger/format.ts';
+import { outputPermission } from '../server-output.ts';
 
 export const releaseRoutes = [
   route(releaseEndpoints.list, list),
@@ -31,6 +32,13 @@ export const releaseRoutes = [
     return ok(presentRelease(request, app, mustFindRelease(app, request.param('release'))));
   }),
   route(releaseEndpoints.output, output),
+  route(releaseEndpoints.lastLines, async (request) => {
+    const app = request.app();
+    if (outputPermission(request.view(), request.caller, app) === null) return ok({ dyno: null, lines: [] });
+    return ok(
+      await request.api.releases.lastLines(app.id, mustFindRelease(app, request.param('release')).id),
+    );
+  }),
 ];
 
 function list(request: ApiRequest): Reply<readonly ReleaseResource[]> {
@@ -85,7 +93,8 @@ async function output(request: ApiRequest): Promise<null> {
 export function presentRelease(request: ApiRequest, app: App, release: Release): ReleaseResource {
   const path = `${request.baseUrl}/apps/${app.id}/releases/${release.id}/output`;
   const grant = request.grant('view', app.id);
-  return releaseResource(app, release, () => `${path}/${outputSecret(release.id, grant)}`);
+  const isStrict = request.view().safeguards.has('strict-deploys');
+  return releaseResource(app, release, () => `${path}/${outputSecret(release.id, grant)}`, isStrict);
 }
 
 /** `release` requests a rollback. `slug` releases one of the app's slugs, which is how clients retry a release. */

@@ -79,7 +79,7 @@ export async function releaseSlug(
       local_url: parts.localUrl?.(app) ?? undefined,
       best_url: parts.bestUrl?.(app),
     };
-    print(`       ${urlToOpen(urls)} deployed to Kith`);
+    print(`       The app's address is ${urlToOpen(urls)}`);
     for (const line of otherUrlLines(urls)) print(`       ${line}`);
   }
   print('');

@@ -3,8 +3,7 @@ import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { replaceFile } from '../../../outside/replace.ts';
-import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { latestPush } from '../../../src/ledger/releases/latest-push.ts';
+import type { PushedCommit } from '../../../src/ledger/releases/latest-push.ts';
 import { exists } from '../../lib/files/disk.ts';
 import { loadHistory, type FetchBundle, type HistoryStore } from './bundles.ts';
 import { mustGit, outputOf, type Quarantine } from './git-process.ts';
@@ -39,12 +38,12 @@ export async function ensureRepo(path: string): Promise<void> {
 }
 
 /**
- * Moves the app's branch to the latest push on any peer, fetching bundles only if the branch differs. Rollbacks do
- * not move the branch, so users can keep pushing from where they were. The caller must hold the app's lock.
+ * Moves the app's branch to where the ledger has it, fetching bundles only if the branch differs.
+ * The caller must hold the app's lock.
  */
 export async function refreshRepo(
   store: HistoryStore,
-  app: App,
+  latest: PushedCommit | null,
   fetch: FetchBundle,
   isDoubted: boolean,
 ): Promise<void> {
@@ -53,7 +52,6 @@ export async function refreshRepo(
   await forgetTornRefs(repo);
   await mendRepo(repo, isDoubted);
   await forgetShallow(repo);
-  const latest = latestPush(app);
   if (latest === null) return;
   const heads = (await mustGit(repo, ['for-each-ref', '--format=%(objectname)', ...DEPLOY_REFS])).split('\n');
   if (heads.includes(latest.commit)) return;

@@ -3,13 +3,14 @@ import { join } from 'node:path';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import type { AppId, BlobId, PeerId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
-import { latestPush } from '../../../src/ledger/releases/latest-push.ts';
+import { branchOf } from '../../../src/ledger/releases/latest-push.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import { AppLocks } from './app-lock.ts';
 import { ensureRepo, refreshRepo, sweepRepo } from './app-repo.ts';
 import { tryGit } from './git-process.ts';
 import { writeHooks } from './push-hook.ts';
 import { isInTrash } from '../../../src/ledger/apps/trash/trashed-apps.ts';
+import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 
 /**
  * A root agent may find repositories that it created while running as another user. Git serves those only with
@@ -20,6 +21,7 @@ const CONFIG = '[safe]\n\tdirectory = *\n';
 export type AppReposOptions = {
   /** The peer's data directory. Repositories are in its `git` folder. */
   readonly dir: string;
+  readonly localPeer: Pick<LocalPeer, 'view'>;
   readonly blobs: Blobs;
   /** Peers that may hold this blob, the likeliest first. */
   readonly gitHolders: (blob: BlobId) => readonly PeerId[];
@@ -73,15 +75,16 @@ export class AppRepos {
    * is unavailable, because a push onto stale history could undo another peer's release.
    */
   async refresh(app: App): Promise<void> {
-    const { blobs, gitHolders } = this.#options;
+    const { blobs, gitHolders, localPeer } = this.#options;
+    const branch = branchOf(localPeer.view(), app);
     const fetch = (bundle: BlobId): Promise<void> => blobs.fetch(bundle, gitHolders(bundle));
     try {
-      await refreshRepo({ repo: this.#path(app.id), blobs }, app, fetch, !this.#trusted.has(app.id));
+      await refreshRepo({ repo: this.#path(app.id), blobs }, branch, fetch, !this.#trusted.has(app.id));
       this.#trusted.add(app.id);
     } catch (cause) {
       if (this.#trusted.delete(app.id)) return this.refresh(app);
       const reason = messageOf(cause);
-      const commit = latestPush(app)?.commit.slice(0, 8);
+      const commit = branch?.commit.slice(0, 8);
       const orPush = commit === undefined ? '' : `, or push a main branch that contains commit ${commit}`;
       throw new PlatformError(
         'unavailable',

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { UserEmail } from '../../../src/ledger/values.ts';
-import { latestPush } from '../../../src/ledger/releases/latest-push.ts';
+import { branchOf, latestPush, type PushedCommit } from '../../../src/ledger/releases/latest-push.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import type { BuildOutcome, Builds } from '../../../src/interfaces/builds.ts';
 import type { Releases } from '../../../src/interfaces/releases.ts';
@@ -29,6 +29,8 @@ type Deploy = DeployParts & {
   readonly user: UserEmail;
   /** Aborts when the client disconnects. Work that has started continues. */
   readonly gone: AbortSignal;
+  /** Present if a git client waits for the outcome. Aborts when it leaves, so that the next push need not wait. */
+  readonly left?: AbortSignal;
   /** Used as the request id, so that a repeated deploy creates only one release. */
   readonly request?: string;
   readonly onOutcome?: (outcome: BuildOutcome) => void;
@@ -58,13 +60,12 @@ export async function deployPush(parts: Deploy, push: Push, say: (line: string) 
   return build(parts, update, push, say);
 }
 
-/** Whether a push deploys the app's latest commit or a descendant. It then undoes nothing, even in a stale repository. */
+/** Whether a push deploys this commit or a descendant. It then undoes nothing, even in a stale repository. */
 export async function containsLatest(
   repo: string,
-  app: App,
+  latest: PushedCommit | null,
   { updates, quarantine }: Push,
 ): Promise<boolean> {
-  const latest = latestPush(app);
   const update = updates.find(({ ref }) => DEPLOY_REFS.includes(ref));
   if (latest === null || update === undefined) return false;
   return await isAncestor(repo, latest.commit, update.new, quarantine);
@@ -92,7 +93,9 @@ async function build(
   say: (line: string) => void,
 ): Promise<boolean> {
   const { repo, app } = parts;
-  const before = latestPush(app)?.source ?? null;
+  const [latest, branch] = [latestPush(app), branchOf(parts.localPeer.view(), app)];
+  // An earlier push may become live during the build, which moves the branch.
+  const undoesNothing = latest?.source === branch?.source || (await containsLatest(repo, latest, push));
   say('Compressing source files... done.');
   say('Building source:');
   say('');
@@ -105,7 +108,7 @@ async function build(
   if (!isWhole)
     say('       This clone is shallow: its files are deployed, but its history is not kept for `git fetch`.');
   // Store the history before building, so that any peer can accept the next push after the release.
-  const earlier = parts.canChainBundles() ? (latestPush(app)?.bundles ?? []) : [];
+  const earlier = parts.canChainBundles() ? (branch?.bundles ?? []) : [];
   const history = isWhole
     ? await storeHistory(parts, { ref: update.ref, commit: update.new }, push.quarantine, earlier)
     : { bundle: null };
@@ -124,7 +127,9 @@ async function build(
       refuse: () => {
         const now = parts.localPeer.view().apps.get(app.id);
         if (now === undefined || now.destroyed) return 'the app was destroyed during the build.';
-        if ((latestPush(now)?.source ?? null) === before) return null;
+        const isBranchSafe =
+          undoesNothing || branchOf(parts.localPeer.view(), now)?.source === branch?.source;
+        if (latestPush(now)?.source === latest?.source && isBranchSafe) return null;
         return 'another push arrived in the meantime: fetch first, then push again.';
       },
     },
@@ -134,17 +139,11 @@ async function build(
   );
   parts.onOutcome?.(outcome);
   if (outcome.status === 'failed') return false;
-  say('Verifying deploy... done.');
-  const { isReleased } = await parts.releases.finish(
-    app.id,
-    outcome.release,
-    parts.user,
-    say,
-    parts.gone,
-    outcome,
-  );
-  if (isReleased) await parts.releases.watch(app.id, outcome.release, say, parts.gone);
-  return true;
+  const { releases, user, gone, left } = parts;
+  await releases.finish(app.id, outcome.release, user, say, gone, outcome);
+  const pushed = { app: app.id, release: outcome.release, mayFail: left !== undefined };
+  if (await releases.watch(pushed, say, AbortSignal.any([gone, left ?? gone]))) return true;
+  return reject(say, `${update.new.slice(0, 8)} is not live. Push a fix, or push the same commit again.`);
 }
 
 /** Folders of the commit's submodules. */

@@ -15,6 +15,7 @@ import { exitStatus, spawnGit } from './git-process.ts';
 import { readPush } from './push-hook.ts';
 import { PUSH_BYTES_MAX, whenTooLarge } from './push-limits.ts';
 import { nameApp } from '../../../src/lib/text/name-app.ts';
+import { branchOf } from '../../../src/ledger/releases/latest-push.ts';
 
 export type PushParts = DeployParts & {
   readonly repos: AppRepos;
@@ -23,8 +24,8 @@ export type PushParts = DeployParts & {
   readonly log: Logger;
 };
 
-/** The hook's socket, and the one-time secret that marks the verdict line. */
-type Hook = { readonly socket: Duplex; readonly verdict: string };
+/** The hook's socket, the one-time secret that marks the verdict line, and a signal for the end of the client's connection. */
+type Hook = { readonly socket: Duplex; readonly verdict: string; readonly left: AbortSignal };
 
 /**
  * Receives a pack into git's quarantine and responds to the hook. Once the build has started, the release and the ref
@@ -53,7 +54,11 @@ export async function receivePush(
   // Access may already have ended while the repository was checked.
   for (const refused of [ended, whenTooLarge(request)])
     addAbortListener(refused, () => refuseUpload(upload, refused));
-  const answered = answerHook(parts, { socket, verdict }, repo, asker, () => hangUp(upload));
+  const left = new AbortController();
+  response.once('close', () => left.abort());
+  const answered = answerHook(parts, { socket, verdict, left: left.signal }, repo, asker, () =>
+    hangUp(upload),
+  );
   try {
     await exchange(request, response, git.stdin, git.stdout, async () => {
       if ((await answered) !== null) await restoreWhole(parts, repo, app);
@@ -96,7 +101,7 @@ function settings(hooks: string): readonly string[] {
  */
 async function answerHook(
   parts: PushParts,
-  { socket, verdict }: Hook,
+  { socket, verdict, left }: Hook,
   repo: string,
   { app, user, ended }: GitAsker,
   leave: () => void,
@@ -123,7 +128,7 @@ async function answerHook(
     held.use(await repos.locks.acquire(app.id));
     const now = localPeer.view().apps.get(app.id) ?? app;
     await repos.refresh(now).catch(async (error: unknown) => {
-      if (!(await containsLatest(repo, now, push))) throw error;
+      if (!(await containsLatest(repo, branchOf(localPeer.view(), now), push))) throw error;
     });
     ended.throwIfAborted();
     const end = (): void => {
@@ -133,8 +138,8 @@ async function answerHook(
     };
     ended.addEventListener('abort', end, { once: true });
     const siteChanges = watchSites?.(app.id);
-    isAccepted = await deployPush({ ...parts, repo, app: now, user, gone: gone.signal }, push, say);
-    for (const line of siteChanges?.() ?? []) say(line);
+    isAccepted = await deployPush({ ...parts, repo, app: now, user, gone: gone.signal, left }, push, say);
+    if (isAccepted) for (const line of siteChanges?.() ?? []) say(line);
   } catch (err) {
     log.warn({ app: app.id, err }, 'push failed');
     say(` !     Push rejected, ${describeError(err)}`);

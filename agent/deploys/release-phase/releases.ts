@@ -19,7 +19,8 @@ import { isFirstDeploy } from '../../../src/deploys/builds/postdeploy.ts';
 import { announcePostdeploy, runPostdeploy } from './postdeploy.ts';
 import { LinePrinter } from './print-lines.ts';
 import type { ReleaseRunner } from './release-runner.ts';
-import { watchLaunch } from './watch-launch.ts';
+import { watchLaunch, type WatchParts } from './watch-launch.ts';
+import { OUTPUTS_IN_REACH } from '../../../src/ledger/releases/recent.ts';
 
 const OPEN_MS = 5_000;
 const FETCH_MS = 20_000;
@@ -38,7 +39,7 @@ const RETRY_NOTICE = Buffer.from(
 );
 const UNFINISHED: Finished = { isReleased: false, postdeploy: null };
 
-export type ReleasesParts = {
+export type ReleasesParts = WatchParts & {
   readonly localPeer: LocalPeer;
   readonly runner: ReleaseRunner;
   readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
@@ -58,9 +59,11 @@ export function openReleases(parts: ReleasesParts): Releases {
   });
   return {
     output: (app, release, signal) => outputOf(parts, app, release, signal),
-    async watch(app, release, print, signal) {
-      await watchLaunch(parts.localPeer, app, release, print, signal);
+    lastLines: parts.lastLines,
+    async watch(pushed, print, signal) {
+      const isAccepted = await watchLaunch(parts, pushed, print, signal);
       await parts.share?.();
+      return isAccepted;
     },
     async finish(app, release, user, print, signal, { skipsPostdeploy } = {}) {
       try {
@@ -112,14 +115,13 @@ async function finishRelease(
   for await (const chunk of outputOf(parts, appId, releaseId, signal)) output.write(chunk);
   output.end();
   print('');
-  const { app, release } = find();
+  const { release } = find();
   if (release.status === 'succeeded') {
     print('Waiting for release.... done.');
     return true;
   }
   print(' !     Release command failed, this version of the app has not been deployed');
   if (release.settled?.reason) print(` !     ${capitalised(release.settled.reason)}`);
-  print(` !     View its output: kith releases:output ${release.label} -a ${app.name}`);
   return false;
 }
 
@@ -134,6 +136,7 @@ async function* outputOf(
 ): AsyncGenerator<Uint8Array> {
   // Two home peers may each name the same peer, which runs the command once.
   let shown: PeerId | null = null;
+  let missed: PeerId | null = null;
   for (;;) {
     signal.throwIfAborted();
     const { release } = mustFind(parts, app, id);
@@ -142,7 +145,7 @@ async function* outputOf(
     if (release.status !== 'pending') {
       if (shown === attempt?.peer || !release.settled?.output) return;
       yield* notice;
-      yield* stored(parts, release.settled.output);
+      yield* stored(parts, release.settled.output, attempt?.peer);
       return;
     }
     if (attempt === undefined || attempt.peer === shown) {
@@ -151,6 +154,10 @@ async function* outputOf(
         signal,
       });
       continue;
+    }
+    if (missed !== attempt.peer && isAway(parts, attempt.peer)) {
+      missed = attempt.peer;
+      yield Buffer.from(`(The command's host "${parts.mesh.nameOf(missed)}" is not reachable. Waiting.)\n`);
     }
     for await (const chunk of live(parts, attempt.peer, id, signal)) {
       if (shown !== attempt.peer) yield* notice;
@@ -181,13 +188,30 @@ async function* live(
   }
 }
 
-async function* stored({ blobs, holders }: ReleasesParts, blob: BlobId): AsyncGenerator<Uint8Array> {
+function isAway({ localPeer }: ReleasesParts, host: PeerId): boolean {
+  return (
+    host !== localPeer.self &&
+    !localPeer.peers().some(({ peer, verdict }) => peer === host && verdict === 'alive')
+  );
+}
+
+/** Missing output is not an error, because the deploy that shows it may have succeeded. */
+async function* stored(
+  parts: ReleasesParts,
+  blob: BlobId,
+  host: PeerId | undefined,
+): AsyncGenerator<Uint8Array> {
+  const { blobs, holders, mesh, log } = parts;
   try {
     await blobs.fetch(blob, holders(blob), AbortSignal.timeout(FETCH_MS));
-  } catch (cause) {
-    throw new PlatformError('unavailable', 'No reachable peer has the output of this release', {
-      cause,
-    });
+  } catch (err) {
+    log.debug({ blob, err }, 'stored release output is unavailable');
+    yield Buffer.from(
+      host !== undefined && isAway(parts, host)
+        ? ` !     The output is on the host "${mesh.nameOf(host)}", which is not reachable. Try again when it is back\n`
+        : ` !     No reachable host has the output. Kith keeps that of the last ${OUTPUTS_IN_REACH} release commands\n`,
+    );
+    return;
   }
   for await (const chunk of createReadStream(blobs.path(blob))) yield chunk as Uint8Array;
 }

@@ -1,46 +1,103 @@
-import { parseSlotKey, type AppId, type ReleaseId } from '../../../src/ids.ts';
-import { dynoResource, runningDynos } from '../../../src/api/dynos/dyno.ts';
+import { parseSlotKey } from '../../../src/ids.ts';
+import { dynoResource, runningDynos, type DynoResource } from '../../../src/api/dynos/dyno.ts';
 import { lookAtLaunch } from '../../../src/api/deploys/launch.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { describeUnplaced } from '../../../src/api/dynos/slot-dyno.ts';
 import { nameApp } from '../../../src/lib/text/name-app.ts';
+import {
+  awaitsStandby,
+  describeLastLines,
+  VERDICT_RELEASES,
+  verdictOn,
+  type Verdict,
+} from '../../../src/api/deploys/verdict.ts';
+import { releaseResource, type ReleaseResource } from '../../../src/api/deploys/release.ts';
+import { releaseUuid } from '../../../src/api/ids.ts';
+import type { PushedRelease, Releases } from '../../../src/interfaces/releases.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
+import type { Release } from '../../../src/ledger/releases/release-types.ts';
+import { newestReleases } from '../../../src/ledger/releases/release-history.ts';
+import { servesWeb } from '../../../src/ledger/releases/outcomes/must-answer.ts';
 
 /** The report also depends on elapsed time, so recheck even without a change of state. */
 const RECHECK_MS = 1_000;
 
-type WatchedPeer = Pick<LocalPeer, 'view' | 'peers' | 'unplaced' | 'when'>;
+export type WatchParts = Pick<Releases, 'lastLines'> & {
+  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'unplaced' | 'when'>;
+  readonly urlToOpen: (app: App) => string;
+};
 
-/**
- * Watches a new release until it is live, and prints the problem if that fails. Users expect a
- * working app after a successful push.
- */
+type Sight = {
+  readonly app: App;
+  readonly release: Release;
+  readonly verdict: Verdict;
+  readonly dynos: readonly DynoResource[];
+};
+
+/** See `Releases.watch`. */
 export async function watchLaunch(
-  localPeer: WatchedPeer,
-  appId: AppId,
-  releaseId: ReleaseId,
+  parts: WatchParts,
+  pushed: PushedRelease,
   print: (line: string) => void,
   signal: AbortSignal,
-): Promise<void> {
-  const began = performance.now();
+): Promise<boolean> {
+  const { localPeer } = parts;
+  const until = async (isOver: (sight: Sight, passedMs: number) => boolean): Promise<Sight | null> => {
+    const began = performance.now();
+    let sight: Sight | null = null;
+    const look = (): boolean => {
+      sight = sightOf(parts, pushed);
+      return sight === null || signal.aborted || isOver(sight, performance.now() - began);
+    };
+    while (!(await localPeer.when(look, { withinMs: RECHECK_MS }))) continue;
+    return sight;
+  };
   const said = new Set<string>();
-  const report = (): boolean => {
-    if (signal.aborted) return true;
-    const view = localPeer.view();
-    const app = view.apps.get(appId);
-    const release = app?.releases.get(releaseId);
-    if (app === undefined || release === undefined) return true;
-    const dynos = runningDynos(app, localPeer.peers())
-      .filter(({ index }) => index !== null)
-      .map((dyno) => ({ ...dynoResource(view, app, dyno), port: dyno.port ?? null }));
-    const passedMs = performance.now() - began;
+  const say = ({ name }: App, lines: readonly string[]): void => {
+    for (const line of new Set(lines).difference(said)) {
+      print(nameApp(line, name));
+      said.add(line);
+    }
+  };
+  let ending: readonly string[] = [];
+  const ended = await until(({ app, release, verdict, dynos }, passedMs) => {
     const unplaced = localPeer
       .unplaced()
-      .filter(({ slot }) => parseSlotKey(slot).app === appId)
-      .map((each) => describeUnplaced(view, each));
-    const { isOver, lines } = lookAtLaunch(app, release, dynos, unplaced, passedMs);
-    for (const line of lines) if (!said.has(line)) print(nameApp(line, app.name));
-    for (const line of lines) said.add(line);
+      .filter(({ slot }) => parseSlotKey(slot).app === app.id)
+      .map((each) => describeUnplaced(localPeer.view(), each));
+    const { isOver, lines } = lookAtLaunch(app, release, verdict, dynos, unplaced, passedMs);
+    if (isOver) ending = lines;
+    else say(app, lines);
     return isOver;
-  };
-  while (!(await localPeer.when(report, { withinMs: RECHECK_MS }))) continue;
+  });
+  if (ended === null) return true;
+  const { app, release, verdict } = ended;
+  if (verdict.tag === 'failed')
+    for (const line of describeLastLines(release.label, await parts.lastLines(app.id, release.id)))
+      print(line);
+  say(app, ending);
+  if (verdict.tag !== 'done') return verdict.release.undeployed !== true;
+  await until(({ dynos }, passedMs) => !awaitsStandby(verdict.release, dynos, passedMs));
+  if (servesWeb(app, release)) print(`${parts.urlToOpen(app)} deployed to Kith`);
+  print('Verifying deploy... done.');
+  return true;
+}
+
+function sightOf({ localPeer }: WatchParts, pushed: PushedRelease): Sight | null {
+  const view = localPeer.view();
+  const app = view.apps.get(pushed.app);
+  const own = app?.releases.get(pushed.release);
+  if (app === undefined || app.destroyed || own === undefined) return null;
+  const isStrict = pushed.mayFail && view.safeguards.has('strict-deploys');
+  const show = (release: Release): ReleaseResource => releaseResource(app, release, () => '', isStrict);
+  const latest = newestReleases(app)
+    .take(VERDICT_RELEASES)
+    .filter(({ number }) => number >= own.number)
+    .toArray();
+  const verdict = verdictOn(show(own), latest.map(show));
+  const release = latest.find(({ id }) => releaseUuid(id) === verdict.release.id) ?? own;
+  const dynos = runningDynos(app, localPeer.peers())
+    .filter(({ index }) => index !== null)
+    .map((dyno) => ({ ...dynoResource(view, app, dyno), port: dyno.port ?? null }));
+  return { app, release, verdict, dynos };
 }

@@ -4,6 +4,7 @@ import { deploySource } from './push/deploy-source.ts';
 import type { Context } from '../line/context.ts';
 import { pipelinePath } from './pipelines.ts';
 import { SETUP_MS_MAX } from './setups.ts';
+import { waitIfStrict } from './push/wait-for-release.ts';
 
 type ReviewFor = { readonly branch: string; readonly prNumber: number | null };
 type LiveReviewApp = ReviewAppResource & { readonly app: NonNullable<ReviewAppResource['app']> };
@@ -57,7 +58,8 @@ export async function updateReviewApp(
   const appPath = `/apps/${app.id}` as const;
   screen.note(`Deploying to the review app ${screen.app(app.name)}`);
   if (Object.keys(source.env).length > 0) await api.patch(`${appPath}/config-vars`, source.env);
-  const { build } = await deploySource(context, appPath, source);
+  const { build, release } = await deploySource(context, appPath, source);
+  await waitIfStrict(context, release);
   const setup = await api.get(`/app-setups/${app_setup.id}`);
   const { id, status, output_stream_url, updated_at } = build;
   // The postdeploy command runs for new apps only.

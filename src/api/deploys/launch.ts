@@ -1,15 +1,14 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import type { DynoResource } from '../dynos/dyno.ts';
-import { releaseUuid } from '../ids.ts';
 import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
-import type { ProcessType } from '../../ids.ts';
 import { checksOf } from '../../ledger/health-checks/checks-of.ts';
 import { describeCanary } from './describe-canary.ts';
 import { canaryResource } from './traffic.ts';
-import { outcomeOf, wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
-import { describeCrash, hopelessDynos } from '../outcomes/hopeless-dynos.ts';
-import { describeErrors, hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
+import { wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
+import { checkFailure, describeCrash } from '../outcomes/hopeless-dynos.ts';
+import type { ProcessType } from '../../ids.ts';
+import { describeVerdict, OUTCOME_MS_MAX, type Verdict } from './verdict.ts';
 
 /** A web dyno has 60 s to listen on $PORT; fetching the slug comes before that. */
 const LAUNCH_MS_MAX = 75_000;
@@ -24,7 +23,8 @@ export type LaunchNews = { readonly isOver: boolean; readonly lines: readonly st
 type LaunchedDyno = DynoResource & { readonly port?: number | null };
 
 /**
- * Words a release's outcome for a push, and explains the wait for it. A push gives up earlier than the judging peer.
+ * Words a release's outcome for a push, and explains the wait for it. Only a push that can fail waits as long as the
+ * judging peer.
  * @param dynos all of the app's dynos
  * @param unplaced a message for each dyno that no peer can run
  * @param passedMs time since the release
@@ -32,50 +32,43 @@ type LaunchedDyno = DynoResource & { readonly port?: number | null };
 export function lookAtLaunch(
   app: App,
   release: Release,
+  verdict: Verdict,
   dynos: readonly LaunchedDyno[],
   unplaced: readonly string[],
   passedMs: number,
 ): LaunchNews {
   const over = (...lines: readonly string[]): LaunchNews => ({ isOver: true, lines });
   const canary = app.canary?.release === release.id ? canaryResource(app) : null;
-  if (app.destroyed || (app.current !== release.id && canary === null)) return over();
   const notes =
     canary === null
       ? []
       : [describeCanary(canary, dynos), 'Finish with kith ps:canary --promote -a APP, or with --abort'];
-  if (canary?.quantity === 0) return over(...notes);
+  const giveUp = (...found: readonly string[]): LaunchNews =>
+    over(...[...found, ...describeVerdict(verdict)].map((line) => ` !     ${line}`), ...notes);
+  const mine = dynos.filter((dyno) => dyno.release.id === verdict.release.id);
+  // Unlike the ledger, the dynos have the output of their checks.
+  if (verdict.tag === 'failed' || verdict.tag === 'replaced')
+    return giveUp(...mine.filter((dyno) => checkFailure(dyno) !== null).map(describeCrash));
+  if (canary?.quantity === 0 || verdict.by !== undefined) return over(...notes);
   const types = wantedFormation(app, release).map(({ type }) => type);
   if (types.length === 0) return over(whyIdle(release));
-  const outcome = outcomeOf(app, release);
   const up = `Waiting for ${types.join(', ')} to start... up.`;
-  if (outcome?.state === 'live') return over(up, `${release.label} is live.`, ...notes);
-  if (hasErrors(outcome))
-    return over(
-      ...describeErrors(app.name, release.label, outcome.reason, canary !== null).map(
-        (line) => ` !     ${line}`,
-      ),
-    );
-  const id = releaseUuid(release.id);
-  const mine = dynos.filter((dyno) => dyno.release.id === id);
-  const giveUp = (...found: readonly string[]): LaunchNews => {
-    const isServed = dynos.some((dyno) => dyno.state === 'up' && dyno.release.id !== id);
-    const previous = isServed ? ['The previous release keeps running until the new one starts'] : [];
-    const lines = [...found, ...previous, `See why: kith logs -a ${app.name}`];
-    return over(...lines.map((line) => ` !     ${line}`), ...notes);
-  };
-  if (outcome?.state === 'failed') {
-    // Unlike the ledger, the dynos have the output of their checks.
-    const crashes = hopelessDynos(mine, id).map(describeCrash);
-    return giveUp(...(crashes.length > 0 ? crashes : [outcome.reason]));
-  }
+  if (verdict.release.outcome?.state === 'live') return over(up, `${release.label} is live.`, ...notes);
   const late = types.filter((type) => !mine.some((dyno) => dyno.type === type && dyno.state === 'up'));
   const isPatient = passedMs < PATIENCE_MS;
-  const open = `${release.label} is not live yet. Follow it with kith ps:wait -a APP`;
-  if (!isPatient && unplaced.length > 0) return giveUp(...unplaced, open);
   const checks = types.flatMap((type) => checksOf(app, release.slug, type as ProcessType).checks);
   const limitMs = LAUNCH_MS_MAX + Math.min(startLimitMs(checks), CHECKS_MS_MAX);
-  if (passedMs >= limitMs)
-    return giveUp(...late.flatMap((type) => explainLate(type, mine, release, limitMs)), open);
+  const isLate = passedMs >= limitMs;
+  if (isLate || (!isPatient && unplaced.length > 0)) {
+    const found =
+      unplaced.length > 0 ? unplaced : late.flatMap((type) => explainLate(type, mine, release, limitMs));
+    if (verdict.release.undeployed !== true || passedMs >= OUTCOME_MS_MAX) return giveUp(...found);
+    const goal = late.length === 0 && verdict.release.awaits_answer ? 'answers without an error' : 'is live';
+    return {
+      isOver: false,
+      lines: [...found, `Waiting until ${release.label} ${goal}, or Kith gives up on it...`],
+    };
+  }
   if (late.length === 0) return { isOver: false, lines: [up, 'Checking that all dynos stay up...'] };
   const crashed = mine.find((dyno) => late.includes(dyno.type) && dyno.last_end);
   const wait =

@@ -3,7 +3,7 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import { notFound, PlatformError } from '../../errors.ts';
 import { imageVersion } from '../../ledger/images/image-version.ts';
 import { isInReach } from '../../ledger/reach.ts';
-import { releaseCommandOf } from '../../ledger/releases/release-status.ts';
+import { isAllOrNothing, releaseCommandOf } from '../../ledger/releases/release-status.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
 import { userResource, type UserResource } from '../people/account.ts';
 import { appRef, type AppRef } from '../app.ts';
@@ -16,6 +16,7 @@ import type { Outcome } from '../../ledger/releases/outcomes/outcome-types.ts';
 import { awaitsAnswer } from '../../ledger/releases/outcomes/must-answer.ts';
 import { officeLabelOf } from '../../sites/apps/deployed.ts';
 import { fallbackFields, type FallbackResource } from './fallback.ts';
+import { isUndeployed } from '../../ledger/releases/outcomes/is-undeployed.ts';
 
 export type ReleaseResource = {
   readonly id: string;
@@ -34,6 +35,10 @@ export type ReleaseResource = {
   readonly awaits_answer?: true;
   /** Kith extension, present until the release is live: the last release that served before it. */
   readonly fallback?: FallbackResource;
+  /** Kith extension, present with `strict-deploys` until the release has taken over from the last live one. */
+  readonly undeployed?: true;
+  /** Kith extension, present if the release only changed config vars or add-ons, or joined other releases. */
+  readonly inherits_code?: true;
   readonly current: boolean;
   /** Kith extension, present while the release is on trial. */
   readonly canary?: { readonly percent: number };
@@ -56,11 +61,15 @@ function mayHaveOutput({ slug, status, attempts, settled }: Release): boolean {
   return status === 'pending' || settled !== null || attempts.length > 0;
 }
 
-/** @param outputUrl returns the URL of the release command's output */
+/**
+ * @param outputUrl returns the URL of the release command's output
+ * @param isStrict whether `strict-deploys` applies
+ */
 export function releaseResource(
   app: App,
   release: Release,
   outputUrl: (release: Release) => string,
+  isStrict = false,
 ): ReleaseResource {
   return {
     id: releaseUuid(release.id),
@@ -73,6 +82,8 @@ export function releaseResource(
     outcome: outcomeOf(app, release),
     ...(awaitsAnswer(app, release) && { awaits_answer: true }),
     ...fallbackFields(app, release),
+    ...(isStrict && isUndeployed(app, release) && { undeployed: true }),
+    ...(release.slug !== null && !isAllOrNothing(release.cause) && { inherits_code: true }),
     current: release.id === app.current,
     ...(app.canary?.release === release.id ? { canary: { percent: app.canary.percent } } : {}),
     user: userResource(release.user),

@@ -29,7 +29,8 @@ const move = z.object({ stage: z.enum(STAGES) });
 const ofApp = z.object({ app: z.object({ id: label(200) }) });
 const promote = z.object({
   pipeline: z.object({ id: label(200) }),
-  source: ofApp,
+  /** Without `release`, the promotion takes the release that serves. */
+  source: ofApp.extend({ release: z.object({ id: z.string().max(200).nullish() }).nullish() }),
   targets: z.array(ofApp).max(100),
 });
 const filterApps = z.object({

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { get, json, post } from '../endpoint.ts';
 import { label } from '../fields.ts';
 import type { ReleaseResource } from '../deploys/release.ts';
+import type { LastLinesResource } from '../deploys/verdict.ts';
 
 /** Pass `release` for a rollback, or `slug` to release one of the app's slugs. */
 const create = z.object({
@@ -28,6 +29,11 @@ export const releaseEndpoints = {
     title: 'Show a release',
     needs: 'view',
     result: json<ReleaseResource>(),
+  }),
+  lastLines: get('/kith/apps/:app/releases/:release/last-lines', {
+    title: 'Show the last output of the dyno that made a release fail',
+    needs: 'view',
+    result: json<LastLinesResource>(),
   }),
   output: get('/apps/:app/releases/:release/output/:secret', {
     title: 'Stream the output of a release command',

@@ -6,10 +6,12 @@ import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { releaseUuid, uuidOf } from '../ids.ts';
 import { isoTime } from '../time.ts';
-import { releasesOfOps } from '../../ledger/releases/release-history.ts';
+import { newestReleases, releasesOfOps } from '../../ledger/releases/release-history.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Outcome } from '../../ledger/releases/outcomes/outcome-types.ts';
-import { hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
+import { isUndeployed, servesWithErrors } from '../../ledger/releases/outcomes/is-undeployed.ts';
+import { isAllOrNothing } from '../../ledger/releases/release-status.ts';
+import { slugKey } from '../../ledger/releases/type-images.ts';
 
 export type PromotionStatus = 'pending' | 'completed';
 
@@ -21,6 +23,8 @@ export type PromotionResource = {
     readonly release: { readonly id: string } | null;
   };
   readonly status: PromotionStatus;
+  /** Kith extension, present in a new promotion whose release is not live, or not the newest. */
+  readonly warnings?: readonly string[];
   readonly created_at: string;
   readonly updated_at: string;
 };
@@ -32,7 +36,7 @@ export type PromotionTargetResource = {
   readonly release: { readonly id: string } | null;
   readonly status: 'pending' | 'succeeded' | 'failed';
   readonly error_message: string | null;
-  /** Kith extension: the outcome of the release, but `live` if it only answers with errors. Older agents omit it. */
+  /** Kith extension: the outcome of the release, but `live` if it serves in spite of errors. Older agents omit it. */
   readonly outcome?: Outcome | null;
 };
 
@@ -52,6 +56,28 @@ export function promotionResource(view: View, promotion: Promotion): PromotionRe
   };
 }
 
+/** What the user may not expect of the release that a promotion took. */
+export function promotionWarnings(view: View, promotion: Promotion, isNamed: boolean): readonly string[] {
+  const app = view.apps.get(promotion.source);
+  const [release] = app === undefined ? [] : releasesOfOps(app, [promotion.release]);
+  if (app === undefined || release === undefined) return [];
+  const taken = `Kith promotes ${release.label} of ${app.name}`;
+  const own = outcomeOf(app, release);
+  const warnings: string[] = [];
+  if (own?.state === 'failed') warnings.push(`${taken}, although it failed: ${own.reason}`);
+  if (own?.state === 'pending' || own?.state === 'superseded')
+    warnings.push(`${taken}, which has not been live`);
+  const newest = isNamed ? undefined : newestReleases(app).find(({ cause }) => isAllOrNothing(cause));
+  if (newest?.slug && release.slug && slugKey(newest.slug) !== slugKey(release.slug)) {
+    const outcome = outcomeOf(app, newest);
+    const why = outcome?.state === 'failed' ? `failed: ${outcome.reason}` : 'has not taken over';
+    warnings.push(
+      `${taken}, which still serves. That is not the newest code, because ${newest.label} ${why}`,
+    );
+  }
+  return warnings;
+}
+
 /** The status of each target, derived only from its releases. */
 export function promotionTargets(
   view: View,
@@ -60,7 +86,7 @@ export function promotionTargets(
   return targets.map((target) => {
     const app = view.apps.get(target);
     const release = app === undefined ? undefined : releaseOf(app, promotion);
-    const { status, error } = statusOf(app, release);
+    const { status, error } = statusOf(view, app, release);
     return {
       id: uuidOf('promotion-target', `${promotion}/${target}`),
       app: { id: target },
@@ -73,10 +99,11 @@ export function promotionTargets(
   });
 }
 
-/** Clients exit with 1 for a target that has failed, which they never did while its dynos run. */
+/** Clients exit with 1 for a target that has failed, which they never did while its release serves. */
 function outcomeOfStart(app: App, release: Release): Outcome | null {
-  const outcome = outcomeOf(app, release);
-  return hasErrors(outcome) ? { state: 'live', cause: null, reason: null } : outcome;
+  return servesWithErrors(app, release)
+    ? { state: 'live', cause: null, reason: null }
+    : outcomeOf(app, release);
 }
 
 export function mustFindPromotion(view: View, id: string): Promotion {
@@ -94,14 +121,21 @@ function releaseOf(app: App, promotion: PromotionId): Release | undefined {
 }
 
 function statusOf(
+  view: View,
   app: App | undefined,
   release: Release | undefined,
 ): { status: PromotionTargetResource['status']; error: string | null } {
   if (app === undefined || (app.destroyed && release?.status !== 'succeeded'))
     return { status: 'failed', error: 'The app was destroyed' };
   if (release === undefined) return { status: 'pending', error: null };
-  if (release.status !== 'failed') return { status: release.status, error: null };
-  return { status: 'failed', error: outcomeOf(app, release)?.reason ?? null };
+  const outcome = outcomeOf(app, release);
+  // Heroku's clients read only the status.
+  const isStrict = view.safeguards.has('strict-deploys') && isUndeployed(app, release);
+  const status =
+    isStrict && (outcome?.state === 'pending' || outcome?.state === 'failed')
+      ? outcome.state
+      : release.status;
+  return { status, error: status === 'failed' ? (outcome?.reason ?? null) : null };
 }
 
 const compare = (a: ReleaseId, b: ReleaseId): number => (a < b ? -1 : Number(a > b));

@@ -12,7 +12,7 @@ import {
 } from '../../ledger/reach.ts';
 import { blobsOfSlug, bundlesOfSlug } from '../../ledger/releases/blobs-of-slug.ts';
 import { blobsOfTags } from '../../ledger/registry/fold-registry.ts';
-import { latestPush } from '../../ledger/releases/latest-push.ts';
+import { deployedPush, latestPush } from '../../ledger/releases/latest-push.ts';
 import { blobsForSites } from '../../ledger/rollouts/rollouts.ts';
 import type { View } from '../../ledger/view.ts';
 import { OUTPUTS_IN_REACH } from '../../ledger/releases/recent.ts';
@@ -98,7 +98,8 @@ function failedSetupOutputs(view: View): readonly BlobId[] {
 
 function bundles(app: App): readonly BlobId[] {
   // Rollbacks put older slugs first, but the branch stays at the latest push.
-  return [latestPush(app)?.bundles ?? [], ...app.recent.bundles.map(({ chain }) => chain)].flat();
+  const pushes = [latestPush(app), deployedPush(app)].map((push) => push?.bundles ?? []);
+  return [...pushes, ...app.recent.bundles.map(({ chain }) => chain)].flat();
 }
 
 function outputs({ recent }: App): readonly BlobId[] {

@@ -2,7 +2,7 @@ import { mustSuitData } from '../addons/must-suit-data.ts';
 import { notFound, PlatformError } from '../../errors.ts';
 import type { AppId, PipelineId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
-import { mustApp } from '../apps/decide-app.ts';
+import { mustApp, mustRelease } from '../apps/decide-app.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
@@ -12,6 +12,11 @@ import { promoteDescription } from '../releases/release-text.ts';
 import { configKeyOf, type PipelineState } from './fold-pipelines.ts';
 import { promotionRequest, type Pipeline } from './pipeline-types.ts';
 import { currentRelease } from '../releases/current-release.ts';
+import { isInReach } from '../reach.ts';
+import { fallbackOf, otherCodeSince } from '../releases/outcomes/fallback.ts';
+import { outcomeOf } from '../releases/outcomes/outcome-of.ts';
+import type { Release } from '../releases/release-types.ts';
+import { slugKey } from '../releases/type-images.ts';
 
 const NAME_PATTERN = /^[a-z][a-z0-9-]{2,29}$/;
 const TARGETS_MAX = 100;
@@ -98,10 +103,17 @@ export function createPromotion(
   if (fold.view.promotions.has(promotion)) return [];
   const { pipeline } = mustPipeline(fold, id);
   const app = mustMemberOf(fold, pipeline, source);
-  const release = currentRelease(app);
+  const release = command.release === undefined ? currentRelease(app) : mustRelease(app, command.release);
+  if (command.release !== undefined && !(release?.slug && isInReach(app, release.slug)))
+    throw refused(
+      app,
+      `Kith has no slug of ${release?.label}`,
+      `Choose a later release: kith releases -a ${app.name}`,
+    );
   if (release === undefined || release.slug === null) {
     throw refused(app, 'it has no code yet', 'Deploy it first: git push kith main');
   }
+  if (fold.view.safeguards.has('strict-deploys')) mustNotHaveFailed(app, release);
   if (targets.length === 0) {
     throw refused(
       app,
@@ -125,6 +137,30 @@ export function createPromotion(
   const about = { promotion, pipeline: id, source, release: op, slug, description };
   const body = { kind: 'promotion.create', ...about, targets: [...new Set(targets)], user } as const;
   return [{ parents: [op], body }];
+}
+
+/** Visitors' errors do not count, because anyone may be able to provoke them. */
+function mustNotHaveFailed(app: App, release: Release): void {
+  const judged = earlierFailure(app, release) ?? release;
+  const outcome = outcomeOf(app, judged);
+  if (outcome?.state !== 'failed' || outcome.cause === 'visitor_errors') return;
+  throw refused(
+    app,
+    `${judged.label} failed: ${outcome.reason}`,
+    `Deploy a fix or roll back, and wait until that is live: kith ps:wait -a ${app.name}`,
+  );
+}
+
+/** A config change or a retry gives failed code a new release, which proves nothing until it has an outcome. */
+function earlierFailure(app: App, release: Release): Release | undefined {
+  const fallback = fallbackOf(app, release);
+  const hasSameCode = ({ slug }: Release): boolean =>
+    (slug && slugKey(slug)) === (release.slug && slugKey(release.slug));
+  if (fallback === undefined || hasSameCode(fallback) || outcomeOf(app, release)?.state !== 'pending')
+    return undefined;
+  return otherCodeSince(app, fallback).find(
+    (each) => hasSameCode(each) && outcomeOf(app, each)?.state === 'failed',
+  );
 }
 
 /** One target's release: the promoted slug with the target's own config. */

@@ -1,4 +1,4 @@
-import type { AppId, OpId, PipelineId, PromotionId } from '../../ids.ts';
+import type { AppId, OpId, PipelineId, PromotionId, ReleaseId } from '../../ids.ts';
 import type { Sealed, UserEmail } from '../values.ts';
 import type { SlugRef } from '../releases/release-types.ts';
 
@@ -107,6 +107,8 @@ export type PipelineCommand =
       readonly promotion: PromotionId;
       readonly pipeline: PipelineId;
       readonly source: AppId;
+      /** The default is the source's current release. */
+      readonly release?: ReleaseId;
       readonly targets: readonly AppId[];
     }
   /** Creates one target's release for a promotion. Idempotent. */

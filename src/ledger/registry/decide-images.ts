@@ -33,7 +33,7 @@ export function releaseImages(
   const main = mainImage(types) ?? (base === null ? null : imageOf(slugFor(base, 'web')));
   if (main === null) return [];
   const slug = combine(main, types, base);
-  if (base !== null && slugKey(slug) === slugKey(base)) return [];
+  if (base !== null && slugKey(slug) === slugKey(base) && app.heldBack === undefined) return [];
   if (slug.arch === PER_TYPE_ARCH && command.olderAgent !== null) throw tooOld(command.olderAgent);
   return deploy(
     fold,

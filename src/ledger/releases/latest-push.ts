@@ -2,20 +2,55 @@ import type { BlobId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Release, SlugRef } from './release-types.ts';
 import { newestReleases } from './release-history.ts';
+import { remembered } from '../../lib/collections/remembered.ts';
+import type { View } from '../view.ts';
+import { isUndeployed } from './outcomes/is-undeployed.ts';
 
 /** Garbage collection asks about every app, and the search may read from disk. */
 const found = new WeakMap<App['releases'], Release['slug']>();
 
-/**
- * The commit and git bundle of the newest pushed release. The app's branch points there even after a rollback, so users
- * can continue from their last push.
- */
-export function latestPush(
-  app: App,
-): { readonly commit: string; readonly source: BlobId; readonly bundles: readonly BlobId[] } | null {
+export type PushedCommit = {
+  readonly commit: string;
+  readonly source: BlobId;
+  readonly bundles: readonly BlobId[];
+};
+
+/** The commit and git bundle of the newest pushed release, even if that has failed. */
+export function latestPush(app: App): PushedCommit | null {
   if (app.recent.bundles.length === 0) return null;
   if (!found.has(app.releases)) found.set(app.releases, newestReleases(app).find(isPush)?.slug ?? null);
-  const { commit = null, source = null, sourceBases = [] } = found.get(app.releases) ?? {};
+  return commitOf(found.get(app.releases));
+}
+
+/**
+ * Where the app's branch points. A rollback does not move it, so users can continue from their last push. With
+ * `strict-deploys`, it moves only once the code is deployed, so a failed push can be repeated or amended at any host.
+ */
+export function branchOf({ safeguards }: Pick<View, 'safeguards'>, app: App): PushedCommit | null {
+  return safeguards.has('strict-deploys') ? deployedPush(app) : latestPush(app);
+}
+
+/** The newest push that was deployed, at once or by a later config change. */
+export function deployedPush(app: App): PushedCommit | null {
+  return latestPush(app) && commitOf(findDeployed(app).slug);
+}
+
+const findDeployed = remembered((app: App): Pick<Release, 'slug'> => {
+  const deployed = new Set<BlobId | null | undefined>();
+  for (const release of newestReleases(app)) {
+    // A live canary is judged again at its promotion, but its push has been accepted.
+    const wasLive = release.launches?.some(({ failure }) => failure === null) === true;
+    if (wasLive || !isUndeployed(app, release)) deployed.add(release.slug?.source);
+    if (!isPush(release)) continue;
+    if (deployed.has(release.slug?.source)) return release;
+    // The bundles of earlier failed pushes may have been collected.
+    deployed.clear();
+  }
+  return { slug: null };
+});
+
+function commitOf(slug: SlugRef | null | undefined): PushedCommit | null {
+  const { commit = null, source = null, sourceBases = [] } = slug ?? {};
   return commit === null || source === null ? null : { commit, source, bundles: [...sourceBases, source] };
 }
 

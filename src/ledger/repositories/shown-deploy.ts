@@ -4,7 +4,7 @@ import { outcomeOf } from '../releases/outcomes/outcome-of.ts';
 import type { Outcome } from '../releases/outcomes/outcome-types.ts';
 import { newestReleases } from '../releases/release-history.ts';
 import type { DeployReport, DeployStatus } from './repository-types.ts';
-import { hasErrors } from '../releases/outcomes/has-errors.ts';
+import { servesWithErrors } from '../releases/outcomes/is-undeployed.ts';
 
 const REPLACED = 'Replaced before it was live';
 
@@ -19,21 +19,28 @@ const STATUSES: Readonly<Record<Outcome['state'], DeployStatus>> = {
 
 export type ShownDeploy = DeployReport & { readonly outcome: Outcome | null };
 
+type Judged = { readonly outcome: Outcome | null; readonly servesWithErrors: boolean };
+
+const UNJUDGED: Judged = { outcome: null, servesWithErrors: false };
+
 /** The follower asks at every change, and the search may read from disk. */
 const latestOf = remembered((app: App) => {
   const deploy = app.repository?.deploy;
-  return { outcome: deploy?.status === 'deployed' ? outcomeOfCommit(app, deploy.commit) : null };
+  return deploy?.status === 'deployed' ? outcomeOfCommit(app, deploy.commit) : UNJUDGED;
 });
 
 /** The latest deploy as users and git hosts see it. In the ledger, `deployed` only means that a release exists. */
 export function shownDeploy(app: App): ShownDeploy | null {
   const deploy = app.repository?.deploy ?? null;
-  return deploy && withOutcome(deploy, latestOf(app).outcome);
+  return deploy && withOutcome(deploy, latestOf(app));
 }
 
 /** What became of a commit that the next one has replaced. A build that never ended counts as failed. */
 export function shownReplaced(app: App, deploy: DeployReport, reason: string = REPLACED): ShownDeploy {
-  const shown = withOutcome(deploy, deploy.status === 'failed' ? null : outcomeOfCommit(app, deploy.commit));
+  const shown = withOutcome(
+    deploy,
+    deploy.status === 'failed' ? UNJUDGED : outcomeOfCommit(app, deploy.commit),
+  );
   return shown.status === 'building' || shown.outcome?.state === 'superseded'
     ? { ...shown, status: 'failed', reason }
     : shown;
@@ -46,29 +53,29 @@ export function lastDeploy({ repository, setup }: App): DeployReport | null {
   return { commit: setup.version, status: 'building', reason: null, turn: 0, attempt: 1 };
 }
 
-function withOutcome(deploy: DeployReport, outcome: Outcome | null): ShownDeploy {
+function withOutcome(deploy: DeployReport, judged: Judged): ShownDeploy {
+  const { outcome } = judged;
   if (outcome === null) return { ...deploy, outcome };
-  // Clients exit with 1 for `failed`, which they never did while the dynos run.
-  if (hasErrors(outcome)) return { ...deploy, outcome, status: 'deployed', reason: null };
+  if (judged.servesWithErrors) return { ...deploy, outcome, status: 'deployed', reason: null };
   const reason = outcome.state === 'superseded' ? REPLACED : outcome.reason;
   return { ...deploy, outcome, status: STATUSES[outcome.state], reason };
 }
 
 /** Config changes after a deploy run the same commit. They can mend its outcome, but not spoil a live one. */
-function outcomeOfCommit(app: App, commit: string): Outcome | null {
-  const outcomes: (Outcome | null)[] = [];
+function outcomeOfCommit(app: App, commit: string): Judged {
+  const outcomes: Judged[] = [];
   for (const release of newestReleases(app)) {
     if (release.slug?.commit !== commit) continue;
-    outcomes.push(outcomeOf(app, release));
+    outcomes.push({ outcome: outcomeOf(app, release), servesWithErrors: servesWithErrors(app, release) });
     if (release.cause === 'deploy') break;
   }
   // An older agent's release has no outcome. As a deploy it counts as live, but as a config change it mends nothing.
-  if (outcomes.at(-1) === null) return null;
-  const [best = null] = [
-    ...outcomes.filter((each) => each?.state === 'live'),
-    ...outcomes.filter(hasErrors),
-    ...outcomes.filter((each) => each !== null && each.state !== 'superseded'),
-    ...outcomes.filter((each) => each === null),
+  if (outcomes.at(-1)?.outcome === null) return UNJUDGED;
+  const [best = UNJUDGED] = [
+    ...outcomes.filter(({ outcome }) => outcome?.state === 'live'),
+    ...outcomes.filter((each) => each.servesWithErrors),
+    ...outcomes.filter(({ outcome }) => outcome !== null && outcome.state !== 'superseded'),
+    ...outcomes.filter(({ outcome }) => outcome === null),
     ...outcomes,
   ];
   return best;

@@ -3,9 +3,13 @@ import type { ProcessType } from '../../../src/ids.ts';
 import type { DynoResource } from '../../../src/api/dynos/dyno.ts';
 import { releaseUuid } from '../../../src/api/ids.ts';
 import { lookAtLaunch } from '../../../src/api/deploys/launch.ts';
-import { dynoOf } from '../../cli/resources.ts';
+import { dynoOf, releaseOf } from '../../cli/resources.ts';
 import { app, release, slugOf } from './builders.ts';
 import { hopelessDynos } from '../../../src/api/outcomes/hopeless-dynos.ts';
+import { releaseResource } from '../../../src/api/deploys/release.ts';
+import { awaitsStandby, OUTCOME_MS_MAX, verdictOn } from '../../../src/api/deploys/verdict.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
+import type { Release } from '../../../src/ledger/releases/release-types.ts';
 
 const v2 = release(2, { slug: slugOf({ web: 'node old.js' }) });
 const v3 = release(3, { launches: [], slug: slugOf({ web: 'node web.js', clock: 'node clock.js' }) });
@@ -19,30 +23,43 @@ const formation = (quantities: Readonly<Record<string, number>>) =>
 const blog = app([v2, v3], { formation: formation({ web: 2, clock: 0 }) });
 const dyno = (overrides: Partial<DynoResource>, { id } = v3): DynoResource =>
   dynoOf({ release: { id: releaseUuid(id), version: 3 }, ...overrides });
+const lookAt = (
+  of: App,
+  made: Release,
+  dynos: readonly DynoResource[],
+  unplaced: readonly string[],
+  passedMs: number,
+) =>
+  lookAtLaunch(
+    of,
+    made,
+    verdictOn(
+      releaseResource(of, made, () => '', true),
+      [],
+    ),
+    dynos,
+    unplaced,
+    passedMs,
+  );
 const look = (dynos: readonly DynoResource[], passedMs = 1_000, unplaced: readonly string[] = []) =>
-  lookAtLaunch(blog, v3, dynos, unplaced, passedMs);
+  lookAt(blog, v3, dynos, unplaced, passedMs);
 
 test('a launch completes once the release is live, and not when its dynos are first up', () => {
   expect(look([dyno({ state: 'starting' })])).toEqual({ isOver: false, lines: [] });
   expect(look([dyno({})]).isOver).toBe(false);
   expect(look([dyno({})], 80_000).lines[0]).toContain('v3 is not live yet');
-  expect(lookAtLaunch(blog, { ...v3, launches: [{ isCanary: false, failure: null }] }, [], [], 0)).toEqual({
+  expect(lookAt(blog, { ...v3, launches: [{ isCanary: false, failure: null }] }, [], [], 0)).toEqual({
     isOver: true,
     lines: ['Waiting for web to start... up.', 'v3 is live.'],
   });
 });
 
-test("reports a crashing dyno's last exit, and that the previous release keeps running", () => {
-  const crashed = dyno({ state: 'crashed', crashes: 4, last_end: 'exited with status 1' });
-  const failed = { ...v3, launches: [{ isCanary: false, failure: { cause: 'crash', reason: '' } }] };
-  expect(lookAtLaunch(blog, failed, [crashed, dyno({ state: 'up' }, v2)], [], 0)).toEqual({
-    isOver: true,
-    lines: [
-      ' !     web.1 keeps crashing: it exited with status 1',
-      ' !     The previous release keeps running until the new one starts',
-      ' !     See why: kith logs -a blog',
-    ],
-  });
+test('a push that can fail waits for the recorded outcome, but not for ever', () => {
+  const guarded = { ...v3, fallback: v2.id };
+  const dynos = [dyno({ state: 'starting' }), dyno({}, v2)];
+  expect(lookAt(blog, guarded, dynos, [], 600_000).isOver).toBe(false);
+  expect(lookAt(blog, guarded, [], ['No room'], 20_000).isOver).toBe(false);
+  expect(lookAt(blog, guarded, dynos, [], OUTCOME_MS_MAX).isOver).toBe(true);
 });
 
 test('keeps waiting for a dyno that has crashed only a few times or is starting on another peer', () => {
@@ -79,19 +96,42 @@ test('reports after a delay that no peer has room for a dyno', () => {
 
 test('reports immediately that an app has nothing to run', () => {
   const none = release(4, { slug: slugOf({}) });
-  expect(lookAtLaunch(app([none]), none, [], [], 0).lines[0]).toContain('no process type is declared');
+  expect(lookAt(app([none]), none, [], [], 0).lines[0]).toContain('no process type is declared');
   const idle = app([v3], { formation: formation({ web: 0 }) });
-  expect(lookAtLaunch(idle, v3, [], [], 0).lines[0]).toContain('kith ps:scale web=1');
+  expect(lookAt(idle, v3, [], [], 0).lines[0]).toContain('kith ps:scale web=1');
 });
 
-test('a launch ends silently when a newer release supersedes it', () => {
-  expect(lookAtLaunch(blog, v2, [], [], 0)).toEqual({ isOver: true, lines: [] });
+const shown = (version: number, state: 'live' | 'pending' | 'superseded', slug: string) => ({
+  ...releaseOf(version),
+  slug: { id: slug },
+  current: state !== 'superseded',
+  outcome: { state, cause: null, reason: null },
+});
+
+test('a wait follows a config change, but not other code', () => {
+  const [awaited, own] = [shown(3, 'pending', 'a'), shown(3, 'superseded', 'a')];
+  expect(verdictOn(awaited, [shown(4, 'live', 'a'), own])).toMatchObject({
+    tag: 'done',
+    release: { version: 4 },
+  });
+  expect(verdictOn(awaited, [shown(4, 'live', 'b'), own])).toMatchObject({
+    tag: 'replaced',
+    by: { version: 4 },
+  });
+  expect(verdictOn(awaited, [shown(40, 'live', 'b')]).tag).toBe('replaced');
+  expect(verdictOn(awaited, [shown(2, 'live', 'a')]).tag).toBe('pending');
+});
+
+test('the wait for an old dyno is short', () => {
+  expect(awaitsStandby(shown(4, 'live', 'a'), [dyno({})], 0)).toBe(true);
+  expect(awaitsStandby(shown(4, 'live', 'a'), [dyno({})], 60_000)).toBe(false);
+  expect(awaitsStandby(shown(3, 'live', 'a'), [dyno({})], 0)).toBe(false);
 });
 
 test('names the port on which an image has not answered', () => {
   const image = { ...v3, slug: { ...slugOf({ web: '[]' }), format: 'image' as const } };
   const dynos = [{ ...dyno({ state: 'starting' }), port: 80 }, dyno({}, v2)];
-  const { isOver, lines } = lookAtLaunch(blog, image, dynos, [], 80_000);
+  const { isOver, lines } = lookAt(blog, image, dynos, [], 80_000);
   expect(isOver).toBe(true);
-  expect(lines.join()).toMatch(/on port 80 .*ps:set web port=.*previous release keeps running/);
+  expect(lines.join()).toMatch(/on port 80 .*ps:set web port=.*not live yet/);
 });

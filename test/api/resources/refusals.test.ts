@@ -582,6 +582,9 @@ test("a database server's output is hidden from users who may only view it", asy
     (await fetch(at((await ask(who, 'POST /apps/own/log-sessions', {})).body, 'logplex_url'))).text();
   expect(await read('no-manage')).toContain('a query');
   expect(await read('guest')).toContain('(hidden');
+  const lastLines = async (who: string) => (await ask(who, 'GET /kith/apps/own/releases/1/last-lines')).body;
+  expect(await lastLines('no-manage')).toMatchObject({ lines: ['secret row'] });
+  expect(await lastLines('guest')).toEqual({ dyno: null, lines: [] });
 });
 
 test('an app that equals root takes neither a command nor a release from a member', async () => {

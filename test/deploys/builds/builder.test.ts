@@ -74,7 +74,7 @@ test("creates a slug, release and build record, with output like Heroku's", asyn
       '-----> Launching...',
       ' !     Only this peer holds the slug: it was not copied to any other peer',
       '       Released v2',
-      '       http://blog.localhost:8080/ deployed to Kith',
+      "       The app's address is http://blog.localhost:8080/",
       '',
       '',
     ].join('\n'),

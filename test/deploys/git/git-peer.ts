@@ -36,7 +36,7 @@ export async function openGitPeer(
     localPeer,
     blobs: peer.blobs,
     builds: peer.builds,
-    releases: { finish: async () => ({ isReleased: true, postdeploy: null }), watch: async () => {} },
+    releases: { finish: async () => ({ isReleased: true, postdeploy: null }), watch: async () => true },
     log: pino({ level: 'silent' }),
     canChainBundles: () => !others.includes('older'),
     gitHolders: () => ids,

@@ -44,7 +44,6 @@ test('builds and releases a push, and streams the output to the client', async (
   expect(output).toContain('remote: Building source:');
   expect(output).toContain('remote: -----> Building on the Kith stack');
   expect(output).toContain('remote:        Released v2');
-  expect(output).toContain('remote: Verifying deploy... done.');
   expect(output).toContain('main -> main');
   expect(status).toBe(0);
   const { slug, description } = one.localPeer.current(one.app.id);

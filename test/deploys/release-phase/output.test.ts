@@ -12,7 +12,12 @@ test('asks again for the output of a command that its peer has not started yet',
   const view = { apps: new Map([['app', { releases: new Map([['v2', release]]) }]]) };
   const output = vi.fn<() => Readable | null>(() => Readable.from(['migrated\n'])).mockReturnValueOnce(null);
   const [pusher] = [pair.low, pair.high].map((mesh) => {
-    const localPeer = { self: mesh.self, view: () => view, when: new Changes().when };
+    const localPeer = {
+      self: mesh.self,
+      view: () => view,
+      peers: () => [{ peer: pair.high.self, verdict: 'alive' }],
+      when: new Changes().when,
+    };
     return openReleases({
       mesh,
       localPeer,
@@ -26,4 +31,18 @@ test('asks again for the output of a command that its peer has not started yet',
     release.status = 'succeeded';
   }
   expect(text).toBe('migrated\n');
+});
+
+test('names the host that has the output, if it is away', async () => {
+  const release = { status: 'failed', attempts: [{ peer: 'other' }], settled: { output: 'blob' } };
+  const view = { apps: new Map([['app', { releases: new Map([['v2', release]]) }]]) };
+  const releases = openReleases({
+    mesh: { serve: () => {}, nameOf: () => 'ash' },
+    localPeer: { self: 'me', view: () => view, peers: () => [] },
+    blobs: { fetch: () => Promise.reject(new Error('No holder')) },
+    holders: () => [],
+    log: pino({ level: 'silent' }),
+  } as unknown as ReleasesParts);
+  const output = releases.output('app' as AppId, 'v2' as ReleaseId, AbortSignal.timeout(60_000));
+  expect((await Array.fromAsync(output)).join('')).toContain('"ash", which is not reachable');
 });

@@ -281,6 +281,29 @@ test('a config change mends a crashing commit, but does not spoil a live one', a
   expect(shownDeploy(one.peer.app())?.status).toBe('deployed');
 });
 
+test.each([
+  ['held', 'failure'],
+  ['accepted', 'success'],
+] as const)('a commit that answers with errors and is %s gets the status %s', async (stage, state) => {
+  await using one = startReleasing({ web: 'serve' });
+  await one.released();
+  one.judge(null);
+  await one.hears('pending,success');
+  one.there.head = B;
+  one.ask('webhook', B);
+  await one.hears('pending,success,pending');
+  await one.released();
+  const failure = { cause: 'errors', reason: 'GET / returns 500' };
+  const launch = {
+    isCanary: false,
+    failure,
+    isAboutErrors: true,
+    hold: { round: 0, stage, type: 'web' },
+  } as const;
+  one.peer.run({ type: 'release.outcome', app, release: one.newest(), launch });
+  await one.hears(`pending,success,pending,${state}`);
+});
+
 test('a commit does not stay pending when the next one arrives', async () => {
   await using one = startReleasing({ web: 'serve' });
   await one.released();

@@ -94,7 +94,12 @@ test('a damaged blob stays while it is needed', async () => {
 
 test('an app in the trash keeps its repository', async () => {
   const [{ ledger }, dir] = [volumeStage(), await testDir()];
-  const repos = await AppRepos.open({ dir, blobs: new FileBlobs(dir), gitHolders: () => [] });
+  const repos = await AppRepos.open({
+    dir,
+    blobs: new FileBlobs(dir),
+    gitHolders: () => [],
+    localPeer: { view: () => expect.unreachable() },
+  });
   await repos.ensure(ledger.app());
   ledger.run({ type: 'app.destroy', app: appId(1) });
   await repos.collect(ledger.view.apps.values(), ledger.wall);
@@ -105,7 +110,12 @@ test('only a destroyed app loses its repository and its logs', async () => {
   const [{ ledger, parts }, dir] = [volumeStage(), await testDir()];
   ledger.run(createApp(2, 'gone'));
   ledger.run({ type: 'app.destroy', app: appId(2) });
-  const repos = await AppRepos.open({ dir, blobs: new FileBlobs(dir), gitHolders: () => [] });
+  const repos = await AppRepos.open({
+    dir,
+    blobs: new FileBlobs(dir),
+    gitHolders: () => [],
+    localPeer: { view: () => expect.unreachable() },
+  });
   const packs = join(await repos.ensure(ledger.app()), 'objects/pack');
   // So many packs make the live repository due for git's own collection.
   for (let n = 0; n < 60; n += 1)

@@ -7,6 +7,9 @@ import type { Context } from '../../line/context.ts';
 import { newestReleases } from '../releases.ts';
 import type { ImportState } from './import-state.ts';
 import type { SourceProcess } from './source.ts';
+import { retryHeldBack } from '../push/retry-release.ts';
+import { mustStillRun, waitIfStrict } from '../push/wait-for-release.ts';
+import type { ReleaseResource } from '../../../../src/api/deploys/release.ts';
 
 const WAIT_MS = 10 * 60_000;
 
@@ -57,8 +60,11 @@ export async function stopDynos(context: Context, state: ImportState): Promise<v
 
 /** Waits until each scaled process type has a dyno of the current release up. */
 export async function untilUp(context: Context, state: ImportState): Promise<void> {
+  await retryHeldBack(context, state.name);
   const formation = await context.api.get(`${state.path}/formation`);
-  await untilDynos(context, state, 'start', (dynos, release) => {
+  await untilDynos(context, state, 'start', async (dynos, newest) => {
+    if (newest?.fallback !== undefined) await waitIfStrict(context, await mustStillRun(context, newest));
+    const release = newest?.id ?? '';
     const [crashed] = hopelessDynos(dynos, release);
     if (crashed !== undefined)
       throw new CliError(describeCrash(crashed), { hint: `See why: kith logs -a ${state.name}` });
@@ -71,14 +77,12 @@ async function untilDynos(
   { api, world }: Context,
   { name, path }: ImportState,
   verb: string,
-  isMet: (dynos: readonly DynoResource[], release: string) => boolean,
+  isMet: (dynos: readonly DynoResource[], release: ReleaseResource | undefined) => boolean | Promise<boolean>,
 ): Promise<void> {
   await poll(
     async () => {
       const newest = (await newestReleases(api, path, 20)).find(({ status }) => status !== 'failed');
-      return (
-        (newest?.status !== 'pending' && isMet(await api.get(`${path}/dynos`), newest?.id ?? '')) || null
-      );
+      return (newest?.status !== 'pending' && (await isMet(await api.get(`${path}/dynos`), newest))) || null;
     },
     {
       everyMs: world.pollMs / 4,

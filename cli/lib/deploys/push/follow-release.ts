@@ -1,9 +1,10 @@
 import type { ReleaseResource } from '../../../../src/api/deploys/release.ts';
 import type { AppPath } from '../../../../src/api/client.ts';
-import { ApiError, CliError } from '../../line/cli-error.ts';
+import { ApiError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { poll, whilePending } from '../../api/poll.ts';
 import { shownOutput } from '../../print/shown-output.ts';
+import { explainVerdict } from './wait-for-release.ts';
 
 /** Idle timeout. A quiet release command does not trigger it, because the peer sends keep-alives. */
 const SILENCE_MS = 10 * 60_000;
@@ -20,7 +21,7 @@ export async function followRelease(
   appPath: AppPath,
   made: ReleaseResource,
 ): Promise<ReleaseResource> {
-  if (made.status !== 'pending') return made;
+  if (made.status !== 'pending' && made.status !== 'failed') return made;
   const { api, screen, world } = context;
   const path = `${appPath}/releases/${made.id}` as const;
   screen.note(
@@ -34,9 +35,7 @@ export async function followRelease(
     hint: 'See `kith releases -a APP`',
   });
   if (ended.status === 'succeeded') return ended;
-  throw new CliError(`The release command of ${ended.label} failed. The previous release keeps running`, {
-    hint: `For details, run: kith releases:output ${ended.label} -a APP`,
-  });
+  throw await explainVerdict(context, { tag: 'failed', release: ended });
 }
 
 /** Waits for the release command to start, then streams its output. */

@@ -17,12 +17,16 @@ import {
 import { steadyMsOf, withUptimes } from './steady-time.ts';
 import { isStuck } from '../../dynos/all-dynos.ts';
 import { hasErrors } from '../../../../src/ledger/releases/outcomes/has-errors.ts';
-import { VERDICT_MS, waitForVerdict, warnOfErrors } from './wait-for-verdict.ts';
+import { VERDICT_RELEASES } from '../../../../src/api/deploys/verdict.ts';
+import { confirmRelease, mustStillRun, recovers } from './wait-for-release.ts';
 
-const RELEASES_MAX = 10;
 const HINT = 'Check `kith ps -a APP` and `kith logs -a APP` for the cause';
 
-type WaitFlags = { readonly type?: string | undefined; readonly timeout?: string | undefined };
+type WaitFlags = {
+  readonly type?: string | undefined;
+  readonly timeout?: string | undefined;
+  readonly strict?: boolean;
+};
 
 /** Waits until every dyno runs the newest release and has stayed up. Throws with the reason if one cannot. */
 export async function waitForDynos(
@@ -33,8 +37,9 @@ export async function waitForDynos(
   const seconds = parseDuration(flags.timeout ?? '10m');
   if (seconds === null) throw new UsageError(`Invalid duration "${flags.timeout}"`, 'Examples: 90s or 10m');
   const appPath = await context.appPath();
-  const releases = await newestReleases(api, appPath, RELEASES_MAX);
-  let newest = releases.find(canRun);
+  const releases = await newestReleases(api, appPath, VERDICT_RELEASES);
+  let newest =
+    flags.strict === true || releases[0]?.undeployed === true ? releases[0] : releases.find(canRun);
   if (releases[0] !== undefined && releases[0] !== newest)
     screen.warn(`The release command of ${releases[0].label} failed, so that release does not run`);
   if (newest?.slug == null) screen.warn('This app has no code to run yet. See `kith builds -a APP`');
@@ -49,6 +54,8 @@ export async function waitForDynos(
   const label = canaryGoal(declared, flags.type) ?? newest?.label;
   const isWanted = ({ type }: { readonly type: string }): boolean =>
     flags.type === undefined || type === flags.type;
+  const isStandby = ({ standby, release }: DynoResource): boolean =>
+    standby === true && release.id !== newest?.id;
   const steadyMs = steadyMsOf(context);
   const watches = new Map<string, Steadiness>();
   const step = (goal: SteadyGoal, dynos: readonly DynoResource[]): Steadiness => {
@@ -56,28 +63,34 @@ export async function waitForDynos(
     const before = watches.get(goal.release) ?? (isProven ? withUptimes(dynos, world.now()) : UNSEEN);
     const next = stepSteadiness(before, dynos, goal, performance.now());
     watches.set(goal.release, next);
-    if (next.tag !== 'failed') return next;
-    throw new CliError(describeCrash(next.dyno), {
-      hint: `See why: kith logs --dyno ${next.dyno.name} -a APP`,
-    });
+    return next;
   };
   const look = async (update: (text: string) => void): Promise<readonly DynoResource[] | null> => {
-    newest = await followNewest(context, newest);
+    newest = newest?.slug
+      ? await mustStillRun(context, newest, flags.strict)
+      : (await newestReleases(api, appPath, VERDICT_RELEASES)).find(canRun);
     if (flags.type === undefined) await mustHaveRoom(context, newest);
     const [formation, running] = await Promise.all([readFormation(), api.get(`${appPath}/dynos`)]);
-    const mine = running.filter((dyno) => isWanted(dyno) && dyno.type !== 'run');
+    const mine = running.filter((dyno) => isWanted(dyno) && dyno.type !== 'run' && !isStandby(dyno));
     const goals = goalsOf(formation, newest?.id ?? '', steadyMs).map((goal) => ({
       ...goal,
       formation: goal.formation.filter(isWanted),
     }));
-    const tags = goals.map((goal) => step(goal, mine).tag);
+    const steps = goals.map((goal) => step(goal, mine));
+    const crashed = steps.find((each) => each.tag === 'failed')?.dyno;
+    if (crashed !== undefined) {
+      if (await recovers(context, newest)) return null;
+      throw new CliError(describeCrash(crashed), {
+        hint: `See why: kith logs --dyno ${crashed.name} -a APP`,
+      });
+    }
     const ready = mine.filter(
       ({ state, release, canary, outdated }) =>
         ['up', 'idle'].includes(state) && outdated !== true && release.id === goals[canary ? 1 : 0]?.release,
     );
     update(describeProgress(goals, ready, mine));
     // The rollout is not complete while old dynos are still stopping.
-    const isDone = tags.every((tag) => tag === 'steady') && mine.length === ready.length;
+    const isDone = steps.every(({ tag }) => tag === 'steady') && mine.length === ready.length;
     return isDone && newest?.status !== 'pending' ? mine : null;
   };
   const deadline = performance.now() + seconds * 1_000;
@@ -91,35 +104,13 @@ export async function waitForDynos(
         hint: HINT,
       }),
   );
-  if (isWanted({ type: 'web' }) && (newest?.awaits_answer === true || hasErrors(newest?.outcome))) {
-    const withinMs = Math.min(VERDICT_MS, deadline - performance.now());
-    warnOfErrors(context, await waitForVerdict(context, await context.app(), withinMs));
-  }
+  if (newest !== undefined && (flags.strict === true || isWanted({ type: 'web' })))
+    await confirmRelease(context, newest, { isStrict: flags.strict, withinMs: deadline - performance.now() });
   return steady;
 }
 
 function canRun({ status }: ReleaseResource): boolean {
   return status !== 'failed';
-}
-
-/** Follows a config change, which keeps the code. Throws if the awaited code will never run. */
-async function followNewest(
-  context: Context,
-  awaited: ReleaseResource | undefined,
-): Promise<ReleaseResource | undefined> {
-  const releases = await newestReleases(context.api, await context.appPath(), RELEASES_MAX);
-  const newest = releases.find(canRun);
-  if (awaited === undefined || awaited.slug === null) return newest;
-  if (releases.some((each) => each.id === awaited.id && !canRun(each))) {
-    throw new CliError(`The release command of ${awaited.label} failed`, {
-      hint: `For details, run: kith releases:output ${awaited.label} -a APP`,
-    });
-  }
-  if (newest === undefined || newest.id === awaited.id || newest.slug?.id === awaited.slug.id) return newest;
-  if (newest.status === 'pending' || newest.canary !== undefined) return awaited;
-  throw new CliError(`${awaited.label} was replaced by ${newest.label}`, {
-    hint: 'See `kith releases -a APP`',
-  });
 }
 
 /** The recorded failure may be older than a new host or a smaller formation, so this asks again. */

@@ -5,6 +5,7 @@ import type { Change, UpOptions } from './change.ts';
 import type { ServiceChanges } from './compare.ts';
 import { waitForApp, waitUntilSteady } from './wait.ts';
 import { restartFailed } from './restart-failed.ts';
+import { retryHeldBack } from '../../push/retry-release.ts';
 
 /**
  * Applies the changes in the order of `depends_on`, and waits until every service is up and stays up.
@@ -19,9 +20,7 @@ export async function applyChanges(
   await applyEarlyChanges(context, all);
   await whenCreated?.();
   for (const { service, early, late } of all) {
-    if (early.length + late.length === 0) await restartFailed(context, service.app);
-    if (late.length === 0) continue;
-    for (const need of service.needs) {
+    for (const need of late.length === 0 ? [] : service.needs) {
       const other = all.find((each) => each.service.service === need.service);
       if (other !== undefined) await waitForDependency(context, other.service, need);
     }
@@ -29,6 +28,8 @@ export async function applyChanges(
       await applySteps(context, service, [change]);
       if ((await change.outdatesPlan?.()) === true) return 'outdated';
     }
+    if (early.length + late.length === 0) await restartFailed(context, service.app);
+    else await retryHeldBack(context, service.app);
   }
   await waitUntilSteady(
     context,

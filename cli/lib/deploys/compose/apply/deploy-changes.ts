@@ -64,7 +64,7 @@ async function imageChanges(
     service: { type, command, mayBeRoot },
   } = comparison;
   const live = comparison.image;
-  if (live !== null && options.keepsImages === true) return [];
+  if (live !== null && options.keepsImages === true) return dropHeldImage(comparison);
   const isUsersChoice =
     options.catalogue !== undefined && live !== null && !marker.images.includes(live.image);
   const image = isUsersChoice ? live.image : planned;
@@ -81,17 +81,29 @@ async function imageChanges(
   const outdatesPlan = (): Promise<boolean> => hasNewVolumes(comparison);
   if (live?.image !== image || live.process_types[type] !== text)
     return [{ text: `deploy ${image}`, replacesImage: live !== null, apply: deploy, outdatesPlan }];
-  if (options.pulls !== true && !pullsAlways) return [];
+  if (options.pulls !== true && !pullsAlways) return dropHeldImage(comparison);
+  const drop = await dropHeldImage(comparison);
   const latest = await checkTag(comparison, live.app.id);
   const isWanted =
-    latest?.status === 'available' || (latest?.status === 'held' && options.pullsHeld === true);
+    latest?.status === 'available' ||
+    (latest?.status === 'held' && (options.pullsHeld === true || drop.length > 0));
   if (latest?.status === 'held' && !isWanted)
     context.screen.warn(
       `The newest ${image} was rolled back. To try it again: kith deploy ${image} -a ${live.app.name}`,
     );
   return isWanted
     ? [{ text: `deploy a newer ${image}`, replacesImage: true, apply: deploy, outdatesPlan }]
-    : [];
+    : drop;
+}
+
+/** The wanted image runs, but later releases would inherit another one that is held back. */
+async function dropHeldImage({ context, path }: Comparison): Promise<readonly Change[]> {
+  const [newest] = await newestReleases(context.api, path, 1);
+  if (newest?.fallback?.state !== 'kept') return [];
+  const serving = await context.api.get(`${path}/releases/current`);
+  return changeIf(serving.slug?.id !== newest.slug?.id, `keep the image of ${serving.label}`, () =>
+    context.api.post(`${path}/releases`, { slug: serving.slug?.id, description: serving.description }),
+  );
 }
 
 /** Null if an update goes on without this service, whose tag is gone. */

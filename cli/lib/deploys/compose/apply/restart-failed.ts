@@ -3,6 +3,7 @@ import { failedDynos } from '../../../../../src/api/deploys/steadiness.ts';
 import { poll } from '../../../api/poll.ts';
 import type { Context } from '../../../line/context.ts';
 import { newestReleases } from '../../releases.ts';
+import { retryHeldBack } from '../../push/retry-release.ts';
 
 const RESTART_MS = 60_000;
 
@@ -10,7 +11,9 @@ const RESTART_MS = 60_000;
  * Gives dynos that failed before this run a fresh start. The cause, such as a full disk, may be gone, but their next
  * attempt may be minutes away.
  */
-export async function restartFailed({ api, screen, world }: Context, app: string): Promise<void> {
+export async function restartFailed(context: Context, app: string): Promise<void> {
+  const { api, screen, world } = context;
+  await retryHeldBack(context, app);
   const path = `/apps/${app}` as const;
   const [release] = await newestReleases(api, path, 1);
   const findFailed = async (): Promise<readonly DynoResource[]> =>

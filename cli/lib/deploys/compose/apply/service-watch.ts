@@ -11,6 +11,8 @@ import type { Context } from '../../../line/context.ts';
 import { newestReleases } from '../../releases.ts';
 import { streamLog } from '../../../dynos/run/log-stream.ts';
 import { withUptimes } from '../../push/steady-time.ts';
+import { mustStillRun } from '../../push/wait-for-release.ts';
+import type { ReleaseResource } from '../../../../../src/api/deploys/release.ts';
 
 export const SUCCESS = 'exited with status 0';
 const LOG_LINES = 20;
@@ -26,6 +28,7 @@ export type AwaitedService = {
 
 /** The latest look at the dynos of a service's newest release. */
 export type ServiceWatch = AwaitedService & {
+  readonly release?: ReleaseResource | undefined;
   readonly goal: SteadyGoal;
   readonly dynos: readonly DynoResource[];
   readonly steadiness: Steadiness;
@@ -42,14 +45,33 @@ export async function startWatch(
   const formation = await api.get(`${path}/formation`);
   const dynos = service.isUnchanged === true ? await api.get(`${path}/dynos`) : [];
   const goal = { release: release?.id ?? '', formation, steadyMs, isPatient: true };
-  return { ...service, goal, dynos: [], hasBeenUp: false, steadiness: withUptimes(dynos, world.now()) };
+  return {
+    ...service,
+    release,
+    goal,
+    dynos: [],
+    hasBeenUp: false,
+    steadiness: withUptimes(dynos, world.now()),
+  };
 }
 
-export async function lookAgain({ api }: Context, watch: ServiceWatch): Promise<ServiceWatch> {
-  const { app, goal, steadiness } = watch;
-  const dynos = dynosOfGoal(await api.get(`/apps/${app}/dynos`), goal);
+/** @throws CliError if the release's dynos will not run */
+export async function lookAgain(context: Context, watch: ServiceWatch): Promise<ServiceWatch> {
+  const { app, steadiness } = watch;
+  // A stopped service has no dynos to wait for.
+  const isStopped = fillsGoal([], watch.goal);
+  const release = isStopped ? undefined : watch.release && (await mustStillRun(context, watch.release));
+  const goal = { ...watch.goal, release: release?.id ?? '' };
+  const dynos = dynosOfGoal(await context.api.get(`/apps/${app}/dynos`), goal);
   const next = stepSteadiness(steadiness, dynos, goal, performance.now());
-  return { ...watch, dynos, steadiness: next, hasBeenUp: watch.hasBeenUp || next.tag === 'up' };
+  return {
+    ...watch,
+    release,
+    goal,
+    dynos,
+    steadiness: next,
+    hasBeenUp: watch.hasBeenUp || next.tag === 'up',
+  };
 }
 
 export function hasFinished({ mayEnd, dynos, goal, steadiness }: ServiceWatch): boolean {

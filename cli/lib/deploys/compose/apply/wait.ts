@@ -16,22 +16,26 @@ import {
 } from './service-watch.ts';
 import { steadyMsOf } from '../../push/steady-time.ts';
 import { LONG_START_MS } from '../../../../../src/dynos/life/timeouts.ts';
-import { waitForVerdict, warnOfErrors } from '../../push/wait-for-verdict.ts';
+import { confirmRelease, recovers } from '../../push/wait-for-release.ts';
 
 const WAIT_MS = 15 * 60_000;
 
 type Goal = 'up' | 'starting';
 
 /** Waits for all dynos of the newest release. A dyno is `up` only after its health check has passed. */
-export function waitForApp(context: Context, app: string, goal: Goal = 'up', mayEnd = false): Promise<void> {
-  return waitForAll(context, [{ app, mayEnd }], goal, 0);
+export async function waitForApp(
+  context: Context,
+  app: string,
+  goal: Goal = 'up',
+  mayEnd = false,
+): Promise<void> {
+  await waitForAll(context, [{ app, mayEnd }], goal, 0);
 }
 
-/** Waits until all services have stayed up at the same time. Warns of those that answer with errors. */
+/** Waits until all services have stayed up at the same time. Then waits for their releases' outcomes. */
 export async function waitUntilSteady(context: Context, services: readonly AwaitedService[]): Promise<void> {
-  await waitForAll(context, services, 'up', steadyMsOf(context));
-  for (const release of await Promise.all(services.map(({ app }) => waitForVerdict(context, app))))
-    warnOfErrors(context, release);
+  for (const { release, steadiness } of await waitForAll(context, services, 'up', steadyMsOf(context)))
+    if (release !== undefined && steadiness.tag === 'steady') await confirmRelease(context, release);
 }
 
 async function waitForAll(
@@ -39,7 +43,7 @@ async function waitForAll(
   services: readonly AwaitedService[],
   goal: Goal,
   steadyMs: number,
-): Promise<void> {
+): Promise<readonly ServiceWatch[]> {
   const { screen, world } = context;
   const watches = new Map<string, ServiceWatch>();
   for (const service of services) watches.set(service.app, await startWatch(context, service, steadyMs));
@@ -52,7 +56,7 @@ async function waitForAll(
       await stopApp(context, app);
       watches.delete(app);
     }
-    for (const watch of late()) mustNotHaveFailed(watch);
+    for (const watch of late()) await mustNotHaveFailed(context, watch);
   };
   // Each service has its own time limit. It spans all its turns, so services that crash in turn cannot prolong it.
   const deadlines = new Map<string, number>();
@@ -88,7 +92,10 @@ async function waitForAll(
       );
     }
   } catch (error) {
-    for (const watch of late()) if (watch.dynos.length > 0) await printLastLines(context, watch);
+    // With a fallback, the log also holds the old dyno's lines.
+    for (const watch of late())
+      if (watch.dynos.length > 0 && watch.release?.fallback === undefined)
+        await printLastLines(context, watch);
     throw error;
   }
   for (const { app } of watches.values().filter(isRepeating))
@@ -96,6 +103,7 @@ async function waitForAll(
   for (const { app } of services)
     if (!watches.has(app))
       screen.note(`${screen.app(app)} has finished, so it stays stopped until the next run`);
+  return [...watches.values()];
 }
 
 function hasReached(watch: ServiceWatch, goal: Goal): boolean {
@@ -104,8 +112,11 @@ function hasReached(watch: ServiceWatch, goal: Goal): boolean {
   return goal === 'up' ? watch.steadiness.tag === 'steady' : fillsGoal(started, watch.goal);
 }
 
-function mustNotHaveFailed({ app, steadiness }: ServiceWatch): void {
-  if (steadiness.tag !== 'failed') return;
+async function mustNotHaveFailed(
+  context: Context,
+  { app, release, steadiness }: ServiceWatch,
+): Promise<void> {
+  if (steadiness.tag !== 'failed' || (await recovers(context, release))) return;
   throw new CliError(`${app}: ${describeCrash(steadiness.dyno)}`, {
     hint: steadiness.dyno.last_end === SUCCESS ? 'For a task that ends, set x-kith.once' : hintFor(app),
   });
