@@ -8,6 +8,7 @@ import { WEB } from '../ledger/builders.ts';
 import { Random } from './random.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
+import { FallbackStage } from './fallback-stage.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, at) => at + 1);
 const volume = '00000000-0000-4000-8000-000000000001' as VolumeId;
@@ -92,5 +93,33 @@ test.each(SEEDS)(
       archive,
       1,
     ]);
+  },
+);
+
+test.each(['crash', 'late', 'errors'] as const)(
+  'an update without a volume is held back and then discarded: %s',
+  (flaw) => {
+    const stage = new FallbackStage(3);
+    const { at, id: app } = stage;
+    const trial = { request, from: stage.newest.id, backups: [], notes: [], state: 'watching' } as const;
+    stage.do(at, { type: 'image.trial', app, trial });
+    stage.deploy(at, app, flaw, request, { web: flaw, worker: flaw });
+    if (flaw !== 'crash') stage.do(at, { type: 'image.trial', app, trial: { ...trial, state: 'kept' } });
+    for (let turn = 0; turn < 300 && stage.shop.imageTrial?.state !== 'undone'; turn += 1) {
+      for (const peer of stage.peers.filter(({ duties }) => duties.some(({ kind }) => kind === 'trial'))) {
+        const { state } = peer;
+        const command = stepUpdate(
+          state.fold.view,
+          stage.app(peer, app),
+          peerStatusesIn(state),
+          peer.now().wall,
+          NO_VARS,
+        );
+        if (command !== null) stage.ask(peer, command, requestOf(command));
+      }
+      stage.run(1_000);
+    }
+    stage.reach('live');
+    expect([stage.newest.cause, ...stage.running()]).toEqual(['rollback', 'web.1 good 1', 'worker.1 good 1']);
   },
 );

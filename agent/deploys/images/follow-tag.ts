@@ -107,12 +107,13 @@ export async function updateImage(
   );
   // The deploy that turned updates on may still be copying this very image.
   if (status !== 'available' || (await parts.clusterBuilds.underWay(app.id)).length > 0) return;
-  const isOvertaken = (): boolean => localPeer.view().apps.get(app.id)?.current !== app.current;
+  const isOvertaken = (now = localPeer.view().apps.get(app.id)): boolean =>
+    now?.current !== app.current || now.heldBack !== app.heldBack;
   if (isOvertaken()) return;
   const slug = mustRunImage(app);
   const { origin, isOneArch } = slug;
   // Two peers that both have the duty create one release.
-  const request = uuidOf('image update', `${app.current} ${digest}`);
+  const request = uuidOf('image update', `${app.heldBack ?? app.current} ${digest}`);
   const build = images.pull({
     app,
     user,

@@ -122,7 +122,7 @@ export async function restoreProgram(work: PointWork, app: App): Promise<void> {
   const { job } = work;
   const point = findPoint(app, job.to);
   if (point?.release == null) return scaleApp(work, app.id, []);
-  if (app.current !== point.release)
+  if (app.current !== point.release || app.heldBack !== undefined)
     await write(
       work,
       { type: 'release.rollback', app: app.id, to: point.release },

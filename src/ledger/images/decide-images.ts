@@ -5,7 +5,14 @@ import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { rollback } from '../releases/decide-release.ts';
-import { errorsOfTrial, isOnTrial, isRestoring, isUndecided, releaseOfTrial } from './image-trial.ts';
+import {
+  errorsOfTrial,
+  isOnTrial,
+  isRestoring,
+  isUndecided,
+  releaseOfTrial,
+  isUpdateHeld,
+} from './image-trial.ts';
 import type { ImageTrial } from './image-types.ts';
 import { registryKey } from './registries.ts';
 
@@ -41,6 +48,7 @@ export function setTrial(
 function mayBecome(app: App, { state, from, request, notes, hasServed }: ImageTrial): boolean {
   if (state === 'watching') return app.current === from && !isRestoring(app);
   if (app.imageTrial?.request !== request) return false;
+  if (isUpdateHeld(app)) return state === 'undone';
   if (state === 'kept' && notes.length === 0) return isUndecided(app);
   return isRestoring(app) || (hasServed ? errorsOfTrial(app) !== null : isOnTrial(app));
 }

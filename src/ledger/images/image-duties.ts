@@ -1,10 +1,15 @@
 import type { AppId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_PULLS, FORMAT_WITH_WAYS_BACK } from '../format.ts';
+import {
+  FORMAT_WITH_PRIVILEGES,
+  FORMAT_WITH_PULLS,
+  FORMAT_WITH_WAYS_BACK,
+  FORMAT_WITH_FALLBACKS,
+} from '../format.ts';
 import type { View } from '../view.ts';
 import { fromValues } from '../../lib/collections/from-values.ts';
-import { errorsOfTrial, isOnTrial, isRestoring } from './image-trial.ts';
+import { errorsOfTrial, isOnTrial, isRestoring, isUpdateHeld } from './image-trial.ts';
 
 const dutiesOfApps = fromValues((app: App): readonly Duty[] => {
   const { id, destroyed, imageUpdates, imageTrial } = app;
@@ -14,8 +19,9 @@ const dutiesOfApps = fromValues((app: App): readonly Duty[] => {
   const hasErrors = errorsOfTrial(app) !== null;
   const format =
     hasErrors || imageTrial?.point !== undefined ? FORMAT_WITH_WAYS_BACK : FORMAT_WITH_PRIVILEGES;
-  if (hasErrors || isOnTrial(app) || isRestoring(app))
-    duties.push({ kind: 'trial', key: `trial/${id}/${imageTrial?.request}`, format });
+  const key = `trial/${id}/${imageTrial?.request}`;
+  if (isUpdateHeld(app)) duties.push({ kind: 'trial', key, format: FORMAT_WITH_FALLBACKS });
+  else if (hasErrors || isOnTrial(app) || isRestoring(app)) duties.push({ kind: 'trial', key, format });
   return duties;
 });
 

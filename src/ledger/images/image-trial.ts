@@ -3,6 +3,7 @@ import type { Register } from '../register.ts';
 import { outcomeOf } from '../releases/outcomes/outcome-of.ts';
 import type { Release } from '../releases/release-types.ts';
 import type { ImageTrial } from './image-types.ts';
+import { intendedRelease } from '../releases/outcomes/fallback.ts';
 
 /** A host that saw the image serve overrules a peer that concluded at the same time that it never came up. */
 export function toImageTrial(register: Register<ImageTrial>): ImageTrial | null {
@@ -17,11 +18,19 @@ export function toImageTrial(register: Register<ImageTrial>): ImageTrial | null 
   );
 }
 
-/** The release of the latest automatic update, while it is current and has no successor. */
-export function releaseOfTrial({ imageTrial, current, heads, releases }: App): Release | null {
-  if (imageTrial === null || current === null || heads.some((head) => head !== current)) return null;
-  const release = releases.get(current);
-  return release?.request === imageTrial.request ? release : null;
+/** The release of the latest automatic update, while it is current or held back, and has no successor. */
+export function releaseOfTrial(app: App): Release | null {
+  if (app.imageTrial === null) return null;
+  const release = intendedRelease(app);
+  return release?.request === app.imageTrial.request && app.heads.every((head) => head === release.id)
+    ? release
+    : null;
+}
+
+/** Whether the update has failed and the old image serves, but Kith has not discarded the update yet. */
+export function isUpdateHeld(app: App): boolean {
+  const isOpen = app.imageTrial?.state === 'watching' || app.imageTrial?.state === 'kept';
+  return isOpen && !app.destroyed && app.heldBack !== undefined && releaseOfTrial(app) !== null;
 }
 
 export function isOnTrial(app: App): boolean {
@@ -37,8 +46,9 @@ export function errorsOfTrial(app: App): string | null {
 }
 
 /** Unlike `isOnTrial`, this stays true after a later release, until the trial has an outcome. */
-export function isUndecided({ destroyed, imageTrial, current }: App): boolean {
-  return !destroyed && imageTrial?.state === 'watching' && current !== imageTrial.from;
+export function isUndecided(app: App): boolean {
+  const { destroyed, imageTrial, current } = app;
+  return !destroyed && imageTrial?.state === 'watching' && current !== imageTrial.from && !isUpdateHeld(app);
 }
 
 /** No dyno may run then: the new image would change restored files again, and the old one may not read the others. */

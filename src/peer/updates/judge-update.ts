@@ -12,9 +12,10 @@ import { networkModeOf } from '../../ledger/containers/network-mode.ts';
 import { privilegesOf } from '../../ledger/containers/privileges.ts';
 import { FORMAT_WITH_PRIVILEGES, FORMAT_WITH_WAYS_BACK } from '../../ledger/format.ts';
 import { checksOf } from '../../ledger/health-checks/checks-of.ts';
-import { errorsOfTrial, isOnTrial, releaseOfTrial } from '../../ledger/images/image-trial.ts';
+import { errorsOfTrial, isOnTrial, releaseOfTrial, isUpdateHeld } from '../../ledger/images/image-trial.ts';
 import type { ImageTrial } from '../../ledger/images/image-types.ts';
 import { RELEASE_TYPE } from '../../ledger/releases/release-status.ts';
+import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { usersOf } from '../../ledger/volumes/shares.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
@@ -30,6 +31,8 @@ import type { RestorePoint } from '../../ledger/restore-points/point-types.ts';
 import { findPoint } from '../../ledger/restore-points/points.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { longStarts } from '../dynos/long-starts.ts';
+import { isExcused } from '../../ledger/releases/outcomes/fallback.ts';
+import { holdOf } from '../../ledger/releases/outcomes/standing.ts';
 
 /** `ageMs` is that of the update's release. */
 type Sight = {
@@ -41,6 +44,8 @@ type Sight = {
 
 /** An update of an app that sleeps or is stopped stays after this time, because its backups grow stale. */
 export const TRIAL_MS = 24 * 3_600_000;
+
+const OLD_HAS_RUN = 'Dynos of the old image have kept running';
 
 /** An older agent would neither record that the image has served, nor stop it for a restore. */
 export function canJudgeUpdates(peers: readonly PeerStatus[]): boolean {
@@ -96,6 +101,8 @@ export function judgeUpdate(
   const [trial, release] = [app.imageTrial, releaseOfTrial(app)];
   if (trial === null || release === null) return null;
   const sight = { view, app, peers, ageMs: wallMs - release.createdAt };
+  if (isExcused(release) && sight.ageMs <= TRIAL_MS) return null;
+  if (isUpdateHeld(app)) return isInTouch(view, app, peers) ? discarded(app, trial, release) : null;
   const errors = errorsOfTrial(app);
   if (errors !== null)
     return judgeErrors(sight, opener, {
@@ -137,6 +144,26 @@ export function judgeUpdate(
     : undoWithPoint(sight, { ...trial, notes }, point, oldTypes);
 }
 
+/** The old image has gone on serving, so a restore would lose what it has stored. */
+function discarded(app: App, trial: ImageTrial, release: Release): ImageTrial {
+  const point = findPoint(app, trial.point ?? null);
+  const notes = [`${release.label} failed: ${outcomeOf(app, release)?.reason}`];
+  if (point !== undefined || trial.backups.length > 0) notes.push(`${OLD_HAS_RUN}, so no data was restored`);
+  if (point !== undefined) notes.push(rollbackHint(app, point));
+  return { ...trial, state: 'undone', notes };
+}
+
+/** Whether the old image may have stored data since the new one failed. A dyno that only stands by does not count. */
+function hasOldServed(app: App, peers: readonly PeerStatus[]): boolean {
+  const release = releaseOfTrial(app);
+  const hold = release === null ? undefined : holdOf(release);
+  if (hold === undefined) return false;
+  return (
+    hold.round > 0 ||
+    (hold.stage === 'trying' && runningDynos(app, peers).some((dyno) => dyno.release !== release?.id))
+  );
+}
+
 /** The new image has run on the data, so all of the data comes back, or the update stays. */
 function judgeErrors(
   { view, app, peers, ageMs }: Sight,
@@ -155,7 +182,7 @@ function judgeErrors(
   if (!mayHaveData(view, app)) return { ...trial, state: 'undone' };
   const point = findPoint(app, trial.point ?? null);
   if (point === undefined) return stay('It may have converted the data, and there is no restore point');
-  const why = whyNotReturn(view, peers, app, point, ageMs);
+  const why = hasOldServed(app, peers) ? OLD_HAS_RUN : whyNotReturn(view, peers, app, point, ageMs);
   if (why !== null) return stay(`${why}. ${rollbackHint(app, point)}`);
   return {
     ...trial,
@@ -173,11 +200,7 @@ function undoWithPoint(
 ): ImageTrial {
   const apps = [app, ...othersOf(view, app)];
   const obstacle = obstacleTo(view, peers, apps, point);
-  const why =
-    obstacle ??
-    (oldTypes.length > 0
-      ? 'Dynos of the old image have kept running'
-      : whyNotReturn(view, peers, app, point, ageMs));
+  const why = obstacle ?? (oldTypes.length > 0 ? OLD_HAS_RUN : whyNotReturn(view, peers, app, point, ageMs));
   const own = [...app.volumes.values()].filter((volume) => isOnlyUser(view, app, volume, oldTypes));
   const all = apps.flatMap((each) => savedData(each, point));
   const restores = all.filter(

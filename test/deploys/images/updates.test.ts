@@ -669,3 +669,36 @@ test('the timeline has one row for an automatic update and its way back, and nev
   expect(steps).toMatch(/Saved the restore point.*Deploy.*Went back.*Rollback/);
   expect(steps).not.toContain('succeeded');
 });
+
+test.each(['watching', 'kept'] as const)(
+  'a %s update that is held back gets its chance, and is then discarded without a restore',
+  async (state) => {
+    addSmallVolume();
+    await deploy({ auto_update: true });
+    const about = () =>
+      ({ type: 'release.outcome', app: app().id, release: app().heads[0] as ReleaseId }) as const;
+    write({ ...about(), launch: { isCanary: false, failure: null } });
+    await publish('two');
+    await check();
+    const verdict = judge() as ImageTrial;
+    await saveTrial(api.localPeer, app().id, { ...(app().imageTrial as ImageTrial), state });
+    const failure = { cause: 'crash', reason: 'web.1 keeps crashing' };
+    const hold = (stage: 'excused' | 'ended') =>
+      write({ ...about(), launch: { isCanary: false, failure, hold: { round: 0, stage, type: 'web' } } });
+    hold('excused');
+    for (const volume of app().volumes.keys()) files.set(volume, 'newer');
+    const { heads } = app();
+    await check();
+    await saveTrial(api.localPeer, app().id, verdict);
+    expect([verdict.state, judge(), app().heads, app().imageTrial?.state]).toEqual([
+      'restoring',
+      null,
+      heads,
+      state,
+    ]);
+    hold('ended');
+    expect(await settled()).toMatch(/^."one". newer .*no data was restored.*kith rollback/);
+    await check();
+    expect([running(), app().heldBack, app().imageTrial?.state]).toEqual(['["one"]', undefined, 'undone']);
+  },
+);

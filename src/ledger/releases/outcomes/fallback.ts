@@ -39,6 +39,25 @@ export function retriedRelease(app: App): Release | undefined {
   return release !== undefined && holdOf(release)?.stage !== 'ended' ? release : undefined;
 }
 
+/** Whether the release serves in place of one that is held back. */
+export function servesInstead({ heldBack, current }: App, { id }: Release): boolean {
+  return heldBack !== undefined && id === current;
+}
+
+/** The release that was asked for last, whether it serves or is held back. */
+export function intendedRelease(app: App): Release | undefined {
+  return heldRelease(app) ?? currentRelease(app);
+}
+
+/**
+ * Whether a failed release is getting another chance because something else was broken too. Sites and automatic updates
+ * wait for that. They discard any other held release at once, because nobody is there to mend it.
+ */
+export function isExcused(release: Release): boolean {
+  const hold = standingOf(release) === 'proven' ? undefined : holdOf(release);
+  return hold?.stage === 'excused' || (hold?.stage === 'trying' && hold.round > 0);
+}
+
 /** The app as it would be with its current release held back. */
 export function withFallbackCurrent(app: App, fallback: Release): App {
   return { ...app, current: fallback.id, ...(app.current !== null && { heldBack: app.current }) };
