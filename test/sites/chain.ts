@@ -69,7 +69,12 @@ export class Leader implements Reports {
     return this.#reports.has(site) ? part.report.parse({ apps: [this.#reports.get(site)] }) : null;
   }
 
-  hear(site: string, { app, version, release, varsMark }: AppOrder, state: AppReport['state']): void {
+  hear(
+    site: string,
+    { app, version, release, varsMark }: AppOrder,
+    state: AppReport['state'],
+    code: AppReport['code'] = 'ordered',
+  ): void {
     const reason = state === 'failed' ? 'It\u0007\ncrashed' : null;
     this.#reports.set(site, {
       app,
@@ -77,6 +82,7 @@ export class Leader implements Reports {
       release,
       varsMark,
       state,
+      code,
       running: state === 'changed' ? null : release,
       reason,
     });

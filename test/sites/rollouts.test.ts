@@ -446,3 +446,41 @@ test('says which sites follow an upgrade of Kith', () => {
   peer.run({ type: 'rollout.plan', subject: 'kith', change: { isOn: false } });
   expect(forecast()).toContain('No site');
 });
+
+test('does not order the old code at a site that stays on a failed release', () => {
+  const office = releasing(2);
+  office.look(0);
+  office.hear(siteId(0), orderAt(office.peer, siteId(0)) ?? expect.unreachable(), 'failed', 'stuck');
+  office.look(0);
+  expect(office.pass(30, { '0 v4': 'failed' })).toBe('v4 v3');
+});
+
+test("says whether a change keeps a site's own code", () => {
+  const office = new Office(1);
+  const { peer } = office;
+  const site = siteId(0);
+  office.hear(site, orderAt(peer, site) ?? expect.unreachable(), 'changed', 'own');
+  const says = (command: Parameters<typeof peer.run>[0]): string =>
+    office.says(() => peer.run(command)).join();
+  expect(says({ type: 'rollout.vars', subject: TILL, site, config: { A: sealed('1') } })).toMatch(/stays$/);
+  expect(says(setConfig({ B: '1' }))).toMatch(/stays$/);
+  expect(says(deploy('two'))).toContain('replaces the change');
+});
+
+test('sends nothing while the office holds its release back, unless the app runs only at sites', () => {
+  const office = new Office(1);
+  const { peer } = office;
+  const scale = (quantity: number) =>
+    peer.run({ type: 'formation.scale', app: TILL, updates: [{ type: 'web', quantity }] });
+  const outcome = () =>
+    ({ type: 'release.outcome', app: TILL, release: peer.app().current ?? expect.unreachable() }) as const;
+  scale(1);
+  peer.run({ ...outcome(), launch: { isCanary: false, failure: null } });
+  peer.run(deploy('two'));
+  const hold = { round: 0, stage: 'held', type: 'web' } as const;
+  peer.run({ ...outcome(), launch: { isCanary: false, failure: { cause: 'crash', reason: '' }, hold } });
+  expect(office.pass(5)).toBe('v3');
+  expect(rolloutResource(peer.view, [], office, TILL).message).toContain('v4 failed in this cluster');
+  scale(0);
+  expect(office.pass(5)).toBe('v4');
+});

@@ -4,7 +4,6 @@ import { rolloutEndpoints } from '../../../src/api/endpoints/rollouts.ts';
 import { rolloutResource, type RolloutResource } from '../../../src/api/sites/rollout.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { FORMAT_WITH_SITE_REPAIRS, FORMAT_WITH_SITES } from '../../../src/ledger/format.ts';
-import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import { RELEASE_TYPE } from '../../../src/ledger/releases/release-status.ts';
 import { siteVarName } from '../../../src/ledger/rollouts/rollout-secrets.ts';
 import type { RolloutPlan, Subject } from '../../../src/ledger/rollouts/rollout-types.ts';
@@ -34,6 +33,7 @@ import { mayView } from '../../../src/api/access.ts';
 import type { SiteChange } from '../../../src/api/sites/site-change.ts';
 import { editionToHold } from '../../../src/sites/rollouts/edition-to-hold.ts';
 import { siteChanges } from '../../../src/sites/rollouts/site-changes.ts';
+import { intendedRelease } from '../../../src/ledger/releases/outcomes/fallback.ts';
 
 type Update = BodyOf<typeof rolloutEndpoints.update>;
 
@@ -141,7 +141,7 @@ function mustSuitSites(request: ApiRequest): void {
 }
 
 function mustHaveType(request: ApiRequest, type: string): void {
-  const types = Object.keys(currentRelease(request.app())?.slug?.processTypes ?? {}).filter(
+  const types = Object.keys(intendedRelease(request.app())?.slug?.processTypes ?? {}).filter(
     (each) => each !== RELEASE_TYPE,
   );
   if (!types.includes(type))
@@ -176,7 +176,7 @@ function varsForSite(request: ApiRequest): ConfigVars {
   const { localPeer } = request.api;
   const [view, app] = [request.view(), request.app()];
   const site = mustRunApps(view, request.param('site'));
-  const release = currentRelease(app);
+  const release = intendedRelease(app);
   const leaving = release ? freezeApp(view, app, release).vars : [];
   const config = new Map([...(release?.config ?? [])].filter(([key]) => leaving.includes(key)));
   const all = {

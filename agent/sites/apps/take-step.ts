@@ -13,6 +13,7 @@ import {
   released,
   reverted,
   type OrderedApp,
+  type Sealer,
 } from '../../../src/sites/apps/attempts.ts';
 import { markOf } from '../../../src/sites/apps/local-order.ts';
 import { windowOf, type AppStep, type OrderStep } from '../../../src/sites/apps/plan-app.ts';
@@ -26,6 +27,7 @@ import { askOldRelease } from './ask-old-release.ts';
 import { bringSlug, mendSlug } from './bring-slug.ts';
 import { writeAll, type OrderParts } from './parts.ts';
 import { provideAddon, provideVolumes } from './provide-data.ts';
+import { spareRestart } from '../../../src/sites/apps/spare-restart.ts';
 
 /** Apps take turns, so that two of them never create the same add-on or server at once. */
 export type StepParts = OrderParts & { readonly addonTurns: Semaphore };
@@ -75,9 +77,7 @@ export async function takeStep(parts: StepParts, step: AppStep, signal: AbortSig
       await pause(retryMs, signal);
       await untilWindow(step, signal);
       const slug = await sparingData(parts, step, step.slug, signal);
-      return save(
-        released(localPeer.view(), latest(parts, step.app), step.order, slug, localPeer.seal.bind(localPeer)),
-      );
+      return save(released(localPeer.view(), latest(parts, step.app), step.order, slug, sealerOf(parts)));
     }
     case 'finish':
       return save(await finish(parts, step.app, step.release, signal));
@@ -126,13 +126,15 @@ function waitMs({ app, order }: Omit<OrderStep, 'do'>): number {
 
 async function begin(parts: OrderParts, step: OrderStep, signal: AbortSignal): Promise<OrderedCommand> {
   const { localPeer } = parts;
+  const spared = spareRestart(localPeer.view(), latest(parts, step.app), step.order, sealerOf(parts));
+  if (spared !== null) return spared;
   do {
     await untilWindow(step, signal);
     // A host may have joined or returned since the slug was staged.
     await bringSlug(parts, step, signal);
     await askOldRelease(parts, latest(parts, step.app), signal);
   } while (waitMs(step) > 0);
-  return begun(localPeer.view(), latest(parts, step.app), step.order, localPeer.seal.bind(localPeer));
+  return begun(localPeer.view(), latest(parts, step.app), step.order, sealerOf(parts));
 }
 
 async function switchOver(parts: StepParts, step: OrderStep, signal: AbortSignal): Promise<OrderedCommand> {
@@ -140,14 +142,14 @@ async function switchOver(parts: StepParts, step: OrderStep, signal: AbortSignal
   const { app, order } = step;
   // A switch that was held up, as by a power cut, starts again in the next window.
   if (waitMs(step) > 0) return givenUp(localPeer.view(), app, { mark: null, reason: null });
-  const seal = localPeer.seal.bind(localPeer);
+  const sealer = sealerOf(parts);
   for (const addon of order.addons)
     await addonTurns.run(signal, () => provideAddon(parts, step, addon, signal));
   const { slug, hosts } = await bringSlug(parts, step, signal);
   await provideVolumes(parts, step, hosts, signal);
-  await applySettings(parts, app, earlySettings(localPeer.view(), app, order, seal), signal);
+  await applySettings(parts, app, earlySettings(localPeer.view(), app, order, sealer.seal), signal);
   const safe = await sparingData(parts, step, slug, signal);
-  return released(localPeer.view(), latest(parts, app), order, safe, seal);
+  return released(localPeer.view(), latest(parts, app), order, safe, sealer);
 }
 
 /** Takes a risky postdeploy script out of the slug, so that the decision holds if another host finishes the deploy. */
@@ -210,6 +212,10 @@ async function applySettings(
     }
   }
   if (refusals.length > 0) throw refusals[0];
+}
+
+function sealerOf({ localPeer }: OrderParts): Sealer {
+  return { seal: localPeer.seal.bind(localPeer), open: localPeer.open.bind(localPeer) };
 }
 
 /** Keeps the record on which the step was planned, so that the ledger drops the step's result if it is outdated. */

@@ -14,9 +14,11 @@ import { compareReleases, newestReleases } from '../../ledger/releases/release-h
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Outcome } from '../../ledger/releases/outcomes/outcome-types.ts';
 import { awaitsAnswer } from '../../ledger/releases/outcomes/must-answer.ts';
-import { officeLabelOf } from '../../sites/apps/deployed.ts';
+import { officeLabelsOf } from '../../sites/apps/deployed.ts';
 import { fallbackFields, type FallbackResource } from './fallback.ts';
 import { isUndeployed } from '../../ledger/releases/outcomes/is-undeployed.ts';
+import { holdOf, standingOf } from '../../ledger/releases/outcomes/standing.ts';
+import { servesInstead } from '../../ledger/releases/outcomes/fallback.ts';
 
 export type ReleaseResource = {
   readonly id: string;
@@ -39,6 +41,8 @@ export type ReleaseResource = {
   readonly undeployed?: true;
   /** Kith extension, present if the release only changed config vars or add-ons, or joined other releases. */
   readonly inherits_code?: true;
+  /** Kith extension, present if the release has failed and has never taken over from the last live one. */
+  readonly never_served?: true;
   readonly current: boolean;
   /** Kith extension, present while the release is on trial. */
   readonly canary?: { readonly percent: number };
@@ -75,7 +79,7 @@ export function releaseResource(
     id: releaseUuid(release.id),
     version: release.number,
     label: release.label,
-    ...(app.ordered && { office_label: officeLabelOf(release) }),
+    ...(app.ordered && { office_label: officeLabelsOf(app, release)[0] ?? null }),
     description: release.description,
     ...(release.slug?.origin && { image_version: imageVersion(release.slug.origin) }),
     status: release.status,
@@ -84,6 +88,7 @@ export function releaseResource(
     ...fallbackFields(app, release),
     ...(isStrict && isUndeployed(app, release) && { undeployed: true }),
     ...(release.slug !== null && !isAllOrNothing(release.cause) && { inherits_code: true }),
+    ...(holdOf(release) !== undefined && standingOf(release) !== 'proven' && { never_served: true }),
     current: release.id === app.current,
     ...(app.canary?.release === release.id ? { canary: { percent: app.canary.percent } } : {}),
     user: userResource(release.user),
@@ -95,7 +100,7 @@ export function releaseResource(
       release.status === 'succeeded' &&
       release.slug !== null &&
       isInReach(app, release.slug) &&
-      hasSameAttachments(app, release),
+      (hasSameAttachments(app, release) || servesInstead(app, release)),
     created_at: isoTime(release.createdAt),
     updated_at: isoTime(release.settled?.hlc.ms ?? release.createdAt),
   };
@@ -116,7 +121,7 @@ export function mustFindRelease(app: App, name: string): Release {
   const exact = newestReleases(app).find(
     (release) =>
       release.id === name ||
-      (name.startsWith('office-v') && name === `office-${officeLabelOf(release)}`) ||
+      (name.startsWith('office-v') && officeLabelsOf(app, release).includes(name.slice('office-'.length))) ||
       releaseUuid(release.id) === name.toLowerCase() ||
       release.label === `v${wanted}` ||
       (name === 'current' && release.id === app.current),

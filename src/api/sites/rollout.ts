@@ -1,5 +1,4 @@
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import { currentRelease } from '../../ledger/releases/current-release.ts';
 import {
   REASON_LENGTH_MAX,
   type Current,
@@ -32,6 +31,7 @@ import { exactDuration } from '../../lib/text/duration.ts';
 import { plainLine } from '../../lib/text/plain-text.ts';
 import { typesAtSites } from '../../sites/rollouts/closing.ts';
 import { listSome } from '../../lib/text/list-some.ts';
+import { intendedRelease } from '../../ledger/releases/outcomes/fallback.ts';
 
 /** Sites are given by name. */
 export type RolloutResource = {
@@ -90,7 +90,7 @@ export function rolloutResource(
   const plan = planOf(view, subject);
   const sites = sightsOf(view, links, rollout);
   const app = subject === 'kith' ? undefined : view.apps.get(subject);
-  const release = app && currentRelease(app);
+  const release = app && intendedRelease(app);
   const names = (ids: readonly SiteId[]): readonly string[] =>
     appSites(view).flatMap(({ id, name }) => (ids.includes(id) ? name : []));
   return {

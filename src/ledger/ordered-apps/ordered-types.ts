@@ -41,6 +41,10 @@ export type Attempt = {
   readonly request: string;
   /** The release command has failed once. */
   readonly isRetry?: true;
+  /** See `AppOrder.retries`. */
+  readonly retries?: number;
+  /** See `src/sites/apps/own-code.ts`. */
+  readonly keepsCode?: true;
   /** The settings to apply once the release command has succeeded. */
   readonly later: readonly Setting[];
   /** Null once the attempt is over. */
@@ -65,6 +69,12 @@ export type Ordered = {
   readonly name?: string;
   /** Whether the office has `check-releases` on. Recorded only at a site that has it off. */
   readonly isChecked?: boolean;
+  /** Whether the office has `strict-deploys` on. */
+  readonly isStrict?: boolean;
+  /** Later labels of the office for releases that the site already ran, newest first. */
+  readonly aliases?: readonly { readonly label: string; readonly request: string }[];
+  /** The request id of the last failed release that stayed, because it may have changed the app's files. */
+  readonly stuck?: string;
   readonly adoption?: Adoption;
   /** Rises by one with each write. */
   readonly revision: number;

@@ -29,6 +29,7 @@ import { isKithServer, PASSWORD_VAR, SERVER_KINDS } from '../../lib/databases/se
 import { isExposed } from '../thefts/exposed.ts';
 import { runningJob } from '../restore-points/points.ts';
 import { isRestoring } from '../images/image-trial.ts';
+import { servesInstead } from './outcomes/fallback.ts';
 
 type ConfigPatch = Readonly<Record<string, Sealed | null>>;
 
@@ -90,10 +91,14 @@ export function rollback(
   const { state, app } = mustApp(fold, command.app);
   const target = mustRelease(app, command.to);
   const slug = mustBeInReach(app, target);
-  mustHaveSameAddons(app, target);
+  // Such a release already runs with the current add-ons.
+  if (!servesInstead(app, target)) mustHaveSameAddons(app, target);
   mustSuitData(fold.view, app, slug);
   // Vars set by add-ons keep their current values, because the old ones may no longer work.
   const kept = new Set([...attachmentVars(fold.view, app).keys(), ...replacedLogins(fold, app, target)]);
+  if (!hasSameAttachments(app, target))
+    for (const [key, write] of target.config)
+      if (app.releases.get(write.by)?.cause === 'addon') kept.add(key);
   const keys = [...app.config, ...target.config]
     .filter(([key, { value }]) => value !== null && !kept.has(key))
     .map(([key]) => key);

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { AppId } from '../../ids.ts';
 import type { LinkPart } from '../../interfaces/site-links.ts';
-import { app, configKey, text } from '../../ledger/body-fields.ts';
+import { app, configKey, count, text } from '../../ledger/body-fields.ts';
 import { shipment, type Shipment } from '../files/shipment.ts';
 import { appSettings, type AppSettings } from './app-settings.ts';
 
@@ -20,6 +20,8 @@ export type AppOrder = AppSettings & {
   readonly config: Readonly<Record<string, string>>;
   /** Stands for the site's own vars, if it has any. Its report repeats this, to show that they have arrived. */
   readonly varsMark?: string | undefined;
+  /** How often an admin has retried the rollout. Older offices omit it. */
+  readonly retries?: number | undefined;
   /** A cron expression for the times at which the site may switch. */
   readonly at: string | null;
 };
@@ -36,10 +38,17 @@ export const APP_STATES = [
   'off',
 ] as const;
 
+const CODES = ['ordered', 'own', 'stuck'] as const;
+
 export type AppReport = Pick<AppOrder, 'app' | 'version' | 'release' | 'varsMark'> & {
   readonly state: (typeof APP_STATES)[number];
   /** The office's label of the release that the site runs. Null if it runs none, or a local one. */
   readonly running: string | null;
+  /**
+   * `own`: see `own-code.ts`. `stuck`: this order has failed, and the site does not go back unasked.
+   * Older sites omit it. They make a whole release of every order.
+   */
+  readonly code?: (typeof CODES)[number] | undefined;
   readonly reason: string | null;
 };
 
@@ -49,6 +58,8 @@ export type AppsOrder = {
   readonly others?: readonly string[] | undefined;
   /** The office has `check-releases` on. */
   readonly checks?: boolean | undefined;
+  /** The office has `strict-deploys` on. */
+  readonly strict?: boolean | undefined;
 };
 export type AppsReport = { readonly apps: readonly AppReport[] };
 
@@ -58,12 +69,14 @@ const appOrder = appSettings.extend({
   name: text(64),
   slug: shipment,
   config: z.record(configKey, z.string()),
+  retries: count.optional(),
   at: text(200).nullable(),
 });
 const appReport = z.object({
   ...subject,
   state: z.enum(APP_STATES),
   running: text(40).nullable(),
+  code: z.enum(CODES).optional(),
   reason: text(REASON_CHARS_MAX).nullable(),
 });
 
@@ -75,6 +88,7 @@ export const APPS_PART: LinkPart<AppsOrder, AppsReport> = {
     apps: z.array(appOrder).max(SITE_APPS_MAX),
     others: z.array(text(36)).optional(),
     checks: z.boolean().optional(),
+    strict: z.boolean().optional(),
   }),
   report: z.object({ apps: z.array(appReport).max(SITE_APPS_MAX) }),
 };

@@ -15,22 +15,22 @@ import { settingId, type Setting, type SettingKind } from '../../ledger/ordered-
 import { isInReach } from '../../ledger/reach.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
-import { newestReleases } from '../../ledger/releases/release-history.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { AppOrder } from './apps-part.ts';
-import { deployedOf, requestOf } from './deployed.ts';
+import { deployedOf, requestOf, runningOf } from './deployed.ts';
 import { localSettings, markOf } from './local-order.ts';
 import { readSettings } from './read-settings.ts';
+import { endangersData, fallbackOf } from '../../ledger/releases/outcomes/fallback.ts';
+import { changedVars, keepsOwnCode, orderedVars, ownCodeOf } from './own-code.ts';
 
 export type OrderedApp = App & { readonly ordered: Ordered };
 type Seal = LocalPeer['seal'];
+export type Sealer = { readonly seal: Seal; readonly open: LocalPeer['open'] };
 
 /** These need the new code. */
 const LATER: ReadonlySet<SettingKind> = new Set(['formation', 'check', 'job', 'jobPause']);
 const PAUSE: Setting = { kind: 'jobPause', key: '', value: true };
-/** Old releases are on disk. */
-const SEARCHED_RELEASES_MAX = 50;
 
 export function isOrdered(app: App): app is OrderedApp {
   return app.ordered !== undefined;
@@ -54,7 +54,7 @@ export function lastLiveMark(attempt: Attempt | null): string | null {
 }
 
 /** Records the way back before anything changes. An attempt that never became live passes its way back on. */
-export function begun(view: View, app: OrderedApp, order: AppOrder, seal: Seal): OrderedCommand {
+export function begun(view: View, app: OrderedApp, order: AppOrder, { seal, open }: Sealer): OrderedCommand {
   const { attempt, owned, adoption } = app.ordered;
   const wanted = wantedSettings(view, app, order, seal);
   const now = readSettings(view, app);
@@ -63,7 +63,7 @@ export function begun(view: View, app: OrderedApp, order: AppOrder, seal: Seal):
     return each.kind === 'formation' || !dequal(old, each) ? old : [];
   });
   const release = lastGoodRelease(app);
-  const label = release?.id === app.current ? deployedOf(app).label : null;
+  const label = release?.id === app.current ? runningOf(app).label : null;
   const inherited = attempt?.stage === 'launching' ? attempt.fallback : null;
   const fallback: Fallback = inherited ?? { release: release?.id ?? null, label, settings: [], owned };
   const previous = lastLiveMark(attempt);
@@ -79,6 +79,8 @@ export function begun(view: View, app: OrderedApp, order: AppOrder, seal: Seal):
       previous,
       stage: 'switching',
       request: '',
+      retries: order.retries ?? 0,
+      ...(keepsOwnCode(app, order, open) && { keepsCode: true }),
       later: laterSettings(wanted, now),
       fallback: { ...fallback, settings: merged(before, fallback.settings) },
       reason: null,
@@ -97,32 +99,41 @@ export function released(
   app: OrderedApp,
   order: AppOrder,
   slug: SlugRef,
-  seal: Seal,
+  { seal, open }: Sealer,
 ): OrderedCommand {
   const { attempt, revision, adoption } = app.ordered;
-  const request = requestOf(revision, markOf(order), order.release);
+  const own = attempt?.keepsCode === true ? ownCodeOf(app) : null;
+  const request = requestOf(revision, markOf(order), own === null ? order.release : null);
   const change: Partial<Attempt> = {
     stage: 'releasing',
     request,
     ...(attempt?.stage === 'releasing' && { isRetry: true }),
   };
   const earlier = [...(attempt?.fallback?.owned.vars ?? []), ...deployedOf(app).vars];
-  const dropped = withoutAddonVars(view, app, earlier)
-    .filter((key) => adoption?.vars.includes(key) !== true)
-    .map((key) => [key, null] as const);
-  const set = Object.entries(order.config).map(([key, value]) => [key, seal(app.id, key, value)] as const);
+  const removable = withoutAddonVars(view, app, earlier).filter(
+    (key) => adoption?.vars.includes(key) !== true,
+  );
+  const vars = own === null ? orderedVars(order, removable) : changedVars(app, own, order, removable, open);
   const owned: Owned = { settings: order.settings.map(unset), vars: Object.keys(order.config) };
   const release: OrderedRelease = {
     cause: 'deploy',
-    description: `Deploy ${order.release} from the office`,
+    description:
+      own === null
+        ? `Deploy ${order.release} from the office`
+        : "Apply the office's changes to the site's own code",
     request,
-    slug,
-    config: { ...Object.fromEntries(dropped), ...Object.fromEntries(set) },
+    slug: own?.slug ?? slug,
+    config: Object.fromEntries(
+      Object.entries(vars).map(([key, value]) => [key, value === null ? null : seal(app.id, key, value)]),
+    ),
   };
   return { ...advanced(app, change, { staged: null, owned }), release };
 }
 
-/** Ends an attempt, together with a rollback if an order's code has replaced the last live release. `mark` is null if the order is not to blame. */
+/**
+ * Ends an attempt, together with a rollback if the order has made a release. One that is held back needs it too, or the
+ * next change of a var would bring its code back. `mark` is null if the order is not to blame.
+ */
 export function givenUp(
   view: View,
   app: OrderedApp,
@@ -136,7 +147,11 @@ export function givenUp(
   const deployed = deployedOf(app);
   if (deployed.number <= (target?.number ?? 0)) return command;
   // The code stays, so it must keep its rules and mounts.
-  if (target?.slug == null) return advanced(app, { ...change, stage: 'failed', later: [], fallback: null });
+  const stays = { ...change, stage: 'failed', later: [], fallback: null } as const;
+  if (target?.slug == null) return advanced(app, stays);
+  // Only the office's safeguard counts, so that old and new sites of one chain act alike.
+  if (app.ordered.isStrict === true && app.current !== target.id && endangersData(app, target))
+    return advanced(app, { ...stays, previous: null }, { stuck: deployed.request ?? '' });
   const keys = withoutAddonVars(view, app, [...deployed.vars, ...fallback.owned.vars]);
   const release: OrderedRelease = {
     cause: 'rollback',
@@ -174,7 +189,7 @@ export function stopping(app: OrderedApp): OrderedCommand {
   });
 }
 
-function wantedSettings(view: View, app: OrderedApp, order: AppOrder, seal: Seal): readonly Setting[] {
+export function wantedSettings(view: View, app: OrderedApp, order: AppOrder, seal: Seal): readonly Setting[] {
   return merged(app.ordered.owned.settings, localSettings(view, order, seal));
 }
 
@@ -193,14 +208,11 @@ function laterSettings(wanted: readonly Setting[], now: ReadonlyMap<string, Sett
 
 function lastGoodRelease(app: App): Release | undefined {
   const current = currentRelease(app);
-  const outcome = current && outcomeOf(app, current);
-  if (current?.slug != null && (outcome?.state !== 'failed' || outcome.cause === 'visitor_errors'))
-    return current;
-  return newestReleases(app)
-    .take(SEARCHED_RELEASES_MAX)
-    .find(
-      (each) => each.slug !== null && isInReach(app, each.slug) && outcomeOf(app, each)?.state === 'live',
-    );
+  if (current?.slug == null) return undefined;
+  const outcome = outcomeOf(app, current);
+  if (outcome?.state !== 'failed' || outcome.cause === 'visitor_errors') return current;
+  const fallback = fallbackOf(app, current);
+  return fallback?.slug != null && isInReach(app, fallback.slug) ? fallback : undefined;
 }
 
 function withoutAddonVars(view: View, app: App, keys: readonly string[]): readonly string[] {

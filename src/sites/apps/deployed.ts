@@ -6,11 +6,12 @@ import { newestReleases } from '../../ledger/releases/release-history.ts';
 import { isAllOrNothing } from '../../ledger/releases/release-status.ts';
 import { isSameSealed } from '../../ledger/same-sealed.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
+import { intendedRelease } from '../../ledger/releases/outcomes/fallback.ts';
 
-/** The deploy or rollback that an app runs. `request` is null if a local admin made it, or has changed its vars. */
+/** A deploy or rollback. `request` is null if a local admin made it, or has changed its vars. */
 export type Deployed = {
   readonly request: string | null;
-  /** The office's. */
+  /** The office's. Null for the site's own code. */
   readonly label: string | null;
   /** The site's release number. */
   readonly number: number;
@@ -24,21 +25,40 @@ export function requestOf(revision: number, mark: string, label: string | null):
   return ['order', revision, mark, label ?? ''].join('/');
 }
 
-/** The office's label of a site's release. Null if the site made the release itself. */
-export function officeLabelOf({ user, request }: Release): string | null {
+/** The office's labels of a site's release, newest first. Empty if the site made the release itself. */
+export function officeLabelsOf({ ordered }: App, { user, request }: Release): readonly string[] {
   const [kind, , , label] = request?.split('/') ?? [];
-  return user === ORDER_USER && kind === 'order' && label ? label : null;
+  if (user !== ORDER_USER || kind !== 'order' || !label) return [];
+  return [...(ordered?.aliases ?? []).flatMap((each) => (each.request === request ? each.label : [])), label];
 }
 
-export const deployedOf = remembered((app: App): Deployed => {
-  const base = newestReleases(app).find(
-    ({ cause, status }) => status === 'succeeded' && isAllOrNothing(cause),
+/** What the app was given last. It may be held back. */
+export const deployedOf = remembered((app: App): Deployed => deployedIn(app, intendedRelease(app), Infinity));
+
+/** What the app's dynos run. */
+export function runningOf(app: App): Deployed {
+  const current = currentRelease(app);
+  return app.heldBack === undefined ? deployedOf(app) : deployedIn(app, current, current?.number ?? 0);
+}
+
+/** See `Ordered.stuck`. */
+export function isStuck(app: App): boolean {
+  return app.ordered?.stuck === deployedOf(app).request;
+}
+
+/** The deploys and rollbacks whose release command has succeeded, newest first. */
+export function deploysUpTo(app: App, numberMax: number): IteratorObject<Release, undefined> {
+  return newestReleases(app).filter(
+    ({ cause, status, number }) => number <= numberMax && status === 'succeeded' && isAllOrNothing(cause),
   );
-  const [kind, , , label = ''] = base?.request?.split('/') ?? [];
-  if (base?.user !== ORDER_USER || kind !== 'order') return LOCAL;
+}
+
+function deployedIn(app: App, release: Release | undefined, numberMax: number): Deployed {
+  const [base] = deploysUpTo(app, numberMax);
+  if (base?.user !== ORDER_USER || base.request?.startsWith('order/') !== true) return LOCAL;
   const written = [...base.config].filter(([, { value, by }]) => by === base.id && value !== null);
   const isEdited = written.some(([key, { value }]) => {
-    const now = currentRelease(app)?.config.get(key);
+    const now = release?.config.get(key);
     if (isSameSealed(value, now?.value ?? null)) return false;
     return now === undefined || app.releases.get(now.by)?.cause !== 'addon';
   });
@@ -47,6 +67,6 @@ export const deployedOf = remembered((app: App): Deployed => {
     request: base.request,
     number: base.number,
     vars: written.map(([key]) => key),
-    label: label === '' ? null : label,
+    label: officeLabelsOf(app, base)[0] ?? null,
   };
-});
+}

@@ -61,5 +61,6 @@ export function wholeOrder(view: View, apps: readonly AppOrder[]): AppsOrder {
     apps,
     ...(others.length > 0 && { others }),
     ...(view.safeguards.has('check-releases') && { checks: true }),
+    ...(view.safeguards.has('strict-deploys') && { strict: true }),
   };
 }

@@ -8,8 +8,9 @@
  * 4. `launching`, until the release has an outcome (`src/ledger/releases/outcomes/outcome-of.ts`).
  * 5. `trial`: the release is live, but still goes back if its dynos keep crashing. It then becomes `live`.
  *
- * A failure in steps 2 to 5 leads through `reverting` to `failed`. Only another order starts another attempt, so the
- * site leaves a local admin's changes alone until then.
+ * Like any cluster, the site holds a failed release back (`src/ledger/releases/outcomes/fallback.ts`). A failure in steps
+ * 2 to 5 also leads through `reverting` to `failed`, which discards the order's release and settings. Only another order
+ * starts another attempt, so the site leaves a local admin's changes alone until then.
  */
 import type { AppId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -26,11 +27,12 @@ import type { Shipment } from '../files/shipment.ts';
 import { namesakesOf, whyTaken } from './adoption.ts';
 import type { AppOrder, AppReport, AppsOrder } from './apps-part.ts';
 import { advanced, givenUp, isOrdered, recorded, resumed, stopping, type OrderedApp } from './attempts.ts';
-import { deployedOf } from './deployed.ts';
+import { deployedOf, isStuck, runningOf } from './deployed.ts';
 import { localIdOf } from '../../ledger/ordered-apps/local-app.ts';
 import { markOf } from './local-order.ts';
 import { absentDataHost, type HostCount } from './site-hosts.ts';
-import { settingCommands } from './write-settings.ts';
+import { settingCommands, hasSettings } from './write-settings.ts';
+import { heldRelease, isExcused } from '../../ledger/releases/outcomes/fallback.ts';
 
 export type AppSight = {
   readonly view: View;
@@ -89,7 +91,9 @@ export function planApp(sight: AppSight): AppStep {
 export function windowOf(app: OrderedApp, { at }: AppOrder): string | null {
   const { attempt, owned } = app.ordered;
   const isOff = owned.settings.some(({ kind }) => kind === 'jobPause');
-  return isOff || attempt?.fallback?.release === null || currentRelease(app)?.slug == null ? null : at;
+  return isOff || isStuck(app) || attempt?.fallback?.release === null || currentRelease(app)?.slug == null
+    ? null
+    : at;
 }
 
 function create({ view, site, source, all, hasUpgraded }: AppSight, order: AppOrder): AppStep {
@@ -158,12 +162,16 @@ function carryOn(sight: AppSight, app: OrderedApp, attempt: Attempt): AppStep | 
   }
 }
 
-/** Judges the current release, because an add-on or a merge may have replaced the attempt's own. */
+/** The release that shows how the attempt fares. An add-on or a merge may have replaced the attempt's own. */
+export function judgedRelease(app: App): Release | undefined {
+  return runningOf(app).request === deployedOf(app).request ? currentRelease(app) : heldRelease(app);
+}
+
 function judge(sight: AppSight, app: OrderedApp, { stage, request, fallback }: Attempt): AppStep | null {
   if (deployedOf(app).request !== request || (stage === 'trial' && sight.isTrialOver))
     return write(advanced(app, { stage: 'live', fallback: null }));
-  const current = currentRelease(app);
-  const outcome = current && outcomeOf(app, current);
+  const release = judgedRelease(app);
+  const outcome = release && outcomeOf(app, release);
   // A visitor must not cause a rollback. `report-app.ts` holds up the other sites instead.
   const hasStarted =
     outcome?.state === 'live' || outcome?.state === 'idle' || outcome?.cause === 'visitor_errors';
@@ -171,6 +179,8 @@ function judge(sight: AppSight, app: OrderedApp, { stage, request, fallback }: A
   // A first release has no way back, and may still come up. A pending one may be a local admin's fix.
   if (fallback?.release == null || isReleasing(app)) return null;
   if (absentDataHost(sight.view, app, sight.hosts) !== null) return null;
+  // The old code must not wait with settings that were meant for the new.
+  if (release && isExcused(release) && hasSettings(sight.view, app, fallback.settings)) return null;
   const reason =
     stage === 'trial' && outcome?.cause !== 'errors' ? sight.whyCrashing(app) : (outcome?.reason ?? null);
   return reason === null ? null : write(givenUp(sight.view, app, { reason }));
@@ -180,6 +190,8 @@ function judge(sight: AppSight, app: OrderedApp, { stage, request, fallback }: A
 function noteOffice({ view, order, all, hasUpgraded }: AppSight, app: OrderedApp): AppStep | null {
   if (order === null || !hasUpgraded) return null;
   if (order.name !== (app.ordered.name ?? app.name)) return write(recorded(app, { name: order.name }));
+  const isStrict = all.strict === true;
+  if (isStrict !== (app.ordered.isStrict ?? false)) return write(recorded(app, { isStrict }));
   const isChecked = all.checks === true && !view.safeguards.has('check-releases');
   return isChecked === (app.ordered.isChecked ?? false) ? null : write(recorded(app, { isChecked }));
 }
@@ -221,7 +233,8 @@ function takeOrder({ view, order, hosts, lacksFiles }: AppSight, app: OrderedApp
   const { attempt, staged } = app.ordered;
   if (order === null) return attempt?.stage === 'off' ? REST : write(stopping(app));
   if (attempt?.mark === markOf(order)) {
-    const isRun = deployedOf(app).request === attempt.request;
+    const { request, label } = runningOf(app);
+    const isRun = request === attempt.request && label !== null;
     return isRun && lacksFiles(app, order.slug) ? { do: 'mend', app, order } : REST;
   }
   if (attempt?.stage === 'failed' && attempt.previous === markOf(order)) return write(resumed(app, order));

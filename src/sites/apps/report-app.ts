@@ -1,15 +1,15 @@
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Attempt } from '../../ledger/ordered-apps/ordered-types.ts';
-import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import { adoptionText } from './adoption.ts';
 import { REASON_CHARS_MAX, type AppOrder, type AppReport } from './apps-part.ts';
-import { deployedOf } from './deployed.ts';
+import { deployedOf, isStuck, runningOf } from './deployed.ts';
 import { localAppOf } from '../../ledger/ordered-apps/local-app.ts';
 import { markOf } from './local-order.ts';
-import { planApp, windowOf, type AppSight } from './plan-app.ts';
+import { planApp, windowOf, type AppSight, judgedRelease } from './plan-app.ts';
 import { absentDataHost } from './site-hosts.ts';
 import { hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
+import { ownCodeOf } from './own-code.ts';
 
 type Status = readonly [state: AppReport['state'], reason?: string | null];
 
@@ -30,9 +30,17 @@ export function reportApp(sight: AppSight): AppReport {
     release: order.release,
     varsMark: order.varsMark,
     state,
-    running: app === null || attempt?.stage === 'off' ? null : deployedOf(app).label,
+    running: app === null || attempt?.stage === 'off' ? null : runningOf(app).label,
+    code: app === null ? 'ordered' : codeOf(app, order),
     reason: (reason ?? (app && adoptionText(app, order)))?.slice(0, REASON_CHARS_MAX) ?? null,
   };
+}
+
+function codeOf(app: App, order: AppOrder): AppReport['code'] {
+  const attempt = app.ordered?.attempt;
+  if (isStuck(app) && attempt?.mark === markOf(order) && attempt.request === app.ordered?.stuck)
+    return 'stuck';
+  return ownCodeOf(app) === null ? 'ordered' : 'own';
 }
 
 function beforeAttempt(sight: AppSight, app: App | null, order: AppOrder): Status {
@@ -55,17 +63,23 @@ function whySlow({ view, hosts }: AppSight, app: App): string | null {
 }
 
 function ofAttempt(sight: AppSight, app: App, { stage, request, reason, fallback }: Attempt): Status {
+  if (stage === 'failed' && request === app.ordered?.stuck) {
+    const stays = "The site has not gone back, because the new code may have changed the app's files";
+    const next = `Push a fix, or run kith rollback -a ${sight.order?.name ?? app.name}`;
+    return isStuck(app) ? ['failed', `${reason}. ${stays}. ${next}`] : ['changed'];
+  }
   if (stage === 'reverting' || stage === 'failed') return ['failed', reason];
   if (stage === 'switching' || stage === 'releasing') return ['releasing', whySlow(sight, app)];
   if (deployedOf(app).request !== request) return ['changed'];
-  const current = currentRelease(app);
-  const outcome = current && outcomeOf(app, current);
+  const release = judgedRelease(app);
+  const outcome = release && outcomeOf(app, release);
   if (stage === 'launching' && outcome?.cause !== 'visitor_errors') {
     // With a way back, the failure is reported together with the release that runs instead.
     return outcome?.state === 'failed' && fallback?.release == null
       ? ['failed', outcome.reason]
-      : ['releasing', whySlow(sight, app)];
+      : ['releasing', whySlow(sight, app) ?? (outcome?.state === 'failed' ? outcome.reason : null)];
   }
+  if (deployedOf(app).label === null) return ['changed'];
   const crash = hasErrors(outcome) ? outcome.reason : sight.whyCrashing(app);
   return crash === null ? ['live'] : ['crashing', crash];
 }

@@ -2,7 +2,7 @@ import { dequal } from 'dequal';
 import { notFound } from '../../errors.ts';
 import type { AppId, ProcessType, VolumeId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { isSingleton } from '../../ledger/apps/placement-rules.ts';
+import { isSingleton, quantityOf } from '../../ledger/apps/placement-rules.ts';
 import type { Command } from '../../ledger/command.ts';
 import { jobIdOf } from '../../ledger/jobs/jobs-of.ts';
 import { pathOfKey, settingId, type Setting, type SettingValues } from '../../ledger/ordered-apps/setting.ts';
@@ -17,8 +17,7 @@ import { keyOfJob, readSettings } from './read-settings.ts';
  * make room. All rules change at once, so that an app that changes its login is never open.
  */
 export function settingCommands(view: View, app: App, wanted: readonly Setting[]): readonly Command[] {
-  const now = readSettings(view, app);
-  const due = wanted.filter((each) => !dequal(now.get(settingId(each))?.value ?? null, each.value));
+  const due = dueSettings(view, app, wanted);
   const rules = due.flatMap((each) => (each.kind === 'rule' ? [[each.key, each.value] as const] : []));
   const routing: Command = { type: 'routing.set', app: app.id, changes: Object.fromEntries(rules) };
   return [
@@ -26,6 +25,19 @@ export function settingCommands(view: View, app: App, wanted: readonly Setting[]
     ...(rules.length > 0 ? [routing] : []),
     ...due.flatMap((each) => (each.value === null ? [] : commandsFor(view, app, each))),
   ];
+}
+
+/** A type without dynos may or may not have an entry in the formation. */
+export function hasSettings(view: View, app: App, wanted: readonly Setting[]): boolean {
+  return dueSettings(view, app, wanted).every(
+    ({ kind, key, value }) =>
+      kind === 'formation' && (value?.quantity ?? 0) + quantityOf(app, key as ProcessType) === 0,
+  );
+}
+
+function dueSettings(view: View, app: App, wanted: readonly Setting[]): readonly Setting[] {
+  const now = readSettings(view, app);
+  return wanted.filter((each) => !dequal(now.get(settingId(each))?.value ?? null, each.value));
 }
 
 export function volumeNamed(view: View, app: AppId, name: string): Volume | undefined {

@@ -34,7 +34,7 @@ export function orderedApps(view: View, site: SiteId, open: Open, links: Reports
       at: skipsWindow(rollout, site, edition, report) ? null : planOf(view, app.id).at,
       open,
     });
-    return { ...order, varsMark: varsMarkOf(rollout, site) };
+    return { ...order, varsMark: varsMarkOf(rollout, site), retries: planOf(view, app.id).attempt };
   });
 }
 

@@ -8,7 +8,7 @@ import { UPGRADE_PART } from '../upgrades/upgrade-part.ts';
 import type { SiteSight, Standing } from './waves.ts';
 
 export type Reports = Pick<SiteLinks, 'contact' | 'reportOf'>;
-export type SubjectReport = Pick<AppReport, 'state' | 'running' | 'reason' | 'varsMark'> & {
+export type SubjectReport = Pick<AppReport, 'state' | 'running' | 'reason' | 'varsMark' | 'code'> & {
   readonly edition: string | null;
 };
 
@@ -46,6 +46,7 @@ export function sightsOf(
       isConnected: links.contact(id).isConnected,
       standing:
         report !== null && report.edition === current?.edition.id ? STANDINGS[report.state] : 'behind',
+      isStuck: report?.code === 'stuck',
       // Text in backticks would be shown like a command that Kith recommends.
       reason: report?.reason?.replaceAll('`', '"') ?? null,
     };

@@ -7,7 +7,7 @@ import type { SiteChange } from '../../api/sites/site-change.ts';
 import { remembered } from '../../lib/collections/remembered.ts';
 import type { AppId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
-import type { Rollout, RolloutPlan } from '../../ledger/rollouts/rollout-types.ts';
+import type { Content, Rollout, RolloutPlan } from '../../ledger/rollouts/rollout-types.ts';
 import {
   appSites,
   deployCommand,
@@ -26,8 +26,9 @@ import { stoppedType } from './closing.ts';
 import { varsMarkOf } from './orders.ts';
 import { skipsWindow, type Labelled } from './returns.ts';
 import { reportAbout, sightsOf, type Reports } from './sights.ts';
-import { sourceOfApp, wantedAtSites, type Wanted } from './wanted.ts';
+import { sourceOfApp, wantedAtSites, type Source, type Wanted } from './wanted.ts';
 import { mustBegin } from './waves.ts';
+import { variantKey } from '../../ledger/releases/variants.ts';
 
 type Intent = { readonly rollout: Rollout; readonly plan: RolloutPlan; readonly mark: string };
 export type Intents = ReadonlyMap<AppId, Intent>;
@@ -39,6 +40,8 @@ type Outlook = Intent & {
   readonly next: Wanted | null;
   readonly isStarting: boolean;
 };
+
+const REPLACES = '. That replaces the change that was made there';
 
 export const intentsOf = remembered((view: View): Intents => {
   const intents = new Map<AppId, Intent>();
@@ -99,11 +102,30 @@ function changeAt(outlook: Outlook, old: Intent | undefined, site: SiteId): stri
     isAwaitingWave ? (holds ?? {}) : holds?.[site],
     first.every((id) => holds?.[id]),
   ];
-  if (old === undefined || !dequal(terms(old), terms(outlook))) return forecast(outlook, site);
+  if (old === undefined || !dequal(terms(old), terms(outlook))) {
+    const { next, plan } = outlook;
+    const note =
+      next === null || 'why' in next || rollout.pinned.has(site) ? '' : localNote(outlook, site, next);
+    const isRetry = old !== undefined && old.plan.attempt !== plan.attempt;
+    return forecast(outlook, site) + (note !== '' && isRetry ? REPLACES : note);
+  }
   if (varsMarkOf(old.rollout, site) === varsMarkOf(rollout, site)) return null;
   const edition = editionFor(view, rollout, site);
   if (edition === null) return 'gets its config vars with its first release';
-  return `restarts with its new config vars ${timeAt(links, site, windowAt(outlook, site, edition))}`;
+  const restarts = `restarts with its new config vars ${timeAt(links, site, windowAt(outlook, site, edition))}`;
+  return restarts + localNote(outlook, site, edition.content);
+}
+
+/** What an order with this content does to a change that was made at the site. */
+function localNote({ view, links, rollout }: Outlook, site: SiteId, content: Content | Source): string {
+  const report = reportAbout(links, rollout.subject, site);
+  if (report?.state !== 'changed' || content.tag !== 'app') return '';
+  const last = editionFor(view, rollout, site)?.content;
+  const slug = 'slug' in content ? content.slug : content.shipment.slug;
+  const isSame = last?.tag === 'app' && variantKey(last.shipment.slug) === variantKey(slug);
+  return report.code === 'own' && isSame
+    ? '. The code that was deployed or rolled back to there stays'
+    : REPLACES;
 }
 
 function forecast(outlook: Outlook, site: SiteId): string {
@@ -138,8 +160,9 @@ function forecast(outlook: Outlook, site: SiteId): string {
   if (returnsTo !== undefined && (isStopped || report.running === label))
     return `gets ${label} ${when(coming)}`;
   if (returnsTo !== undefined && (next !== null || report?.running != null)) {
+    const restarts = report?.code === undefined ? `, and restarts ${timeAt(links, site, plan.at)}` : '';
     return returnsTo.includes(report?.running ?? '')
-      ? `already runs the same as ${label}, and restarts ${timeAt(links, site, plan.at)}`
+      ? `already runs the same as ${label}${restarts}`
       : `goes back to ${returnsTo[0]} (as ${label}) ${timeAt(links, site, null)}`;
   }
   const content = next ?? current?.edition.content;

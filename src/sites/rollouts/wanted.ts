@@ -3,7 +3,6 @@ import { upgradeResource } from '../../api/hosts/upgrade.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { digest } from '../../ledger/codec.ts';
-import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { outcomeOf, wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Release, SlugRef } from '../../ledger/releases/release-types.ts';
 import type { EditionFields, Subject } from '../../ledger/rollouts/rollout-types.ts';
@@ -18,6 +17,7 @@ import type { AppId } from '../../ids.ts';
 import { FORMAT_WITH_SITE_REPAIRS } from '../../ledger/format.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { returnOf } from './returns.ts';
+import { intendedRelease } from '../../ledger/releases/outcomes/fallback.ts';
 
 /** What the next edition is made from. */
 export type Source = Pick<EditionFields, 'label' | 'mark' | 'returnsTo'> &
@@ -54,10 +54,10 @@ export function wantedAtSites(view: View, peers: readonly PeerStatus[], subject:
   return { tag: 'kith', label: target.version, mark: digest(`${target.id} ${plan.attempt}`), target };
 }
 
-/** The app as it is now, whether or not it may leave. */
+/** The app as it is now, whether or not it may leave. Its settings may not suit the fallback of a held release. */
 export function sourceOfApp(view: View, id: AppId): AppSource | Withheld {
   const app = view.apps.get(id);
-  const release = app && currentRelease(app);
+  const release = app && intendedRelease(app);
   if (app === undefined || !release?.slug) return { tag: 'refused', why: 'it has no code yet' };
   const why = whyNotForSites(view, app, release);
   if (why !== null) return { tag: 'refused', why };
@@ -86,7 +86,8 @@ function wantedApp(view: View, peers: readonly PeerStatus[], id: AppId): Wanted 
           tag: 'refused',
           why: `the sites would run no ${type} dyno. If you want that, pass ${type}=0 to sites:deploy`,
         };
-  const state = wantedFormation(app, release).length === 0 ? 'idle' : outcomeOf(app, release)?.state;
+  const isIdle = wantedFormation({ ...app, current: release.id }, release).length === 0;
+  const state = isIdle ? 'idle' : outcomeOf(app, release)?.state;
   if (state === 'pending')
     return { tag: 'unproven', why: `${label} is still starting in this cluster`, starting: proven };
   if (state === 'failed')

@@ -33,6 +33,8 @@ export type SiteSight = {
   readonly isOnlyHeld: boolean;
   readonly isConnected: boolean;
   readonly standing: Standing;
+  /** It still has the code that failed, which may have changed the app's files. */
+  readonly isStuck: boolean;
   readonly reason: string | null;
 };
 
@@ -141,7 +143,7 @@ export function isSettled({ standing }: SiteSight): boolean {
 }
 
 /**
- * The sites that stay on an unfinished edition: those that have switched to it. A site where it failed is ordered to
+ * The sites that stay on an unfinished edition: those that have switched to it. A site that has gone back is ordered to
  * run its previous edition again, so that its own config vars still reach it. A site without a previous edition always
  * stays, because it may have started the app since its last report.
  */
@@ -153,7 +155,8 @@ function keepersOf(
   return sites
     .filter(({ id }) => hasReached(current, id))
     .filter(
-      ({ id, standing }) => !['behind', 'failed'].includes(standing) || (approved === null && !held.has(id)),
+      ({ id, standing, isStuck }) =>
+        (standing === 'failed' ? isStuck : standing !== 'behind') || (approved === null && !held.has(id)),
     )
     .map(({ id }) => id);
 }

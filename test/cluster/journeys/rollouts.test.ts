@@ -52,9 +52,12 @@ test(
     expect(await office.kith(['sites'])).toMatch(/leeds .* till v4 +failed.*\nyork .* v4 /);
     expect((await office.tryKith(['doctor'])).stdout).toContain('halted at the site "leeds"');
     await till('sites:deploy --hold york');
+    const { id } = await leeds.call<{ id: string }>('/apps/till/releases/current');
     const { stderr } = await office.tryKith(['rollback', '-a', 'till']);
     expect(stderr).toMatch(/At leeds: till .*v6.*\nAt york: till .*v4.* is held/);
     await reaches({ state: 'done', approved: 'v6', holds: { york: 'v4' } });
+    await siteWhen(office, 'leeds', ({ releases }) => releases[0]?.running === 'v6');
+    expect(await leeds.call('/apps/till/releases/office-v6')).toMatchObject({ id, current: true });
     expect(await york.call('/apps/till/releases/office-v4')).toMatchObject({ office_label: 'v4' });
     expect(await office.kith(['sites:remove', 'york', '--confirm', 'york'])).toMatch(
       /till +GREETING +GREETING/,

@@ -26,9 +26,11 @@ import {
 } from '../../ledger/builders.ts';
 import { peerFacts } from '../../dynos/placement/builders.ts';
 import { orderOf, TestSite, withCode } from './test-site.ts';
+import { mustFindRelease } from '../../../src/api/deploys/release.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
+const CLOSED_WINDOW = `0 ${(new Date().getHours() + 12) % 24} * * *`;
 const app = appId(1);
 const volume = appId(50) as string as VolumeId;
 
@@ -187,6 +189,7 @@ test("rules and shares lead to the site's copies of other apps", async () => {
 
 test.each([
   ['dynos', { web: 'false' }, 'web.1 keeps crashing'],
+  ['held dynos', { web: 'held' }, 'web.1 keeps crashing'],
   ['answers', { web: 'errors' }, 'status 500'],
   ['release command', { web: 'new', release: 'false' }, 'The release command failed'],
 ])(
@@ -320,7 +323,7 @@ test('a release does not wait for a host whose disk has no room for the slug', a
 
 test('a site downloads before its window, and then needs no uplink', async () => {
   const office = newOffice();
-  const at = `0 ${(new Date().getHours() + 12) % 24} * * *`;
+  const at = CLOSED_WINDOW;
   const site = new TestSite();
   await site.send({ ...orderOf(office), at }).until('live');
   const before = stateOf(site);
@@ -544,4 +547,80 @@ test('errors that only visitors get hold up the rollout, and roll nothing back',
   await expect.poll(() => site.app.ordered?.attempt?.stage).toBe('trial');
   expect(site.report).toMatchObject({ running: bad.release, reason: 'status 500' });
   expect(planApp(sightAt(site, bad))).toEqual({ do: 'rest' });
+});
+
+test('a release that failed while its database was away gets its chance, and is not reported as running', async () => {
+  const office = newOffice();
+  const site = await liveSite(office);
+  office.run(setConfig({ MODE: 'new' }));
+  const order = withCode(orderOf(office), { web: 'excused' });
+  await site.send(order).until('releasing');
+  await eventually(() => site.app.ordered?.attempt?.stage === 'launching');
+  expect(site.report).toMatchObject({ state: 'releasing', running: 'v4', reason: 'web.1 keeps crashing' });
+  expect(planApp(sightAt(site, order))).toEqual({ do: 'rest' });
+  const release = site.app.heldBack ?? expect.unreachable();
+  site.run({
+    type: 'release.outcome',
+    app: site.app.id,
+    release,
+    launch: { isCanary: false, failure: null },
+  });
+  await site.until('live');
+  expect(site.report?.running).toBe('v5');
+});
+
+test("a strict office's site runs no old code on a volume unasked, and takes the cure outside its window", async () => {
+  const office = furnish(newOffice());
+  const site = withFormat(new TestSite(), FORMAT_WITH_SITE_REPAIRS);
+  site.terms = { strict: true };
+  await site.send(orderOf(office)).until('live');
+  const bad = withCode(orderOf(office), { web: 'false' });
+  for (const order of [bad, { ...bad, config: { MODE: 'other' } }]) {
+    await site.send(order).until('failed');
+    expect(currentSlug(site.app)?.id).toBe(bad.slug.slug.id);
+    expect(site.report).toMatchObject({ code: 'stuck', reason: expect.stringContaining('kith rollback') });
+  }
+  await site.send({ ...orderOf(office), at: CLOSED_WINDOW }).until('live');
+  expect(currentSlug(site.app)?.id).toBe(slugOf('one').id);
+});
+
+test("a site's rollback outlasts changes of vars and settings, until a retry or other code", async () => {
+  const office = newOffice();
+  const site = await liveSite(office);
+  const to = site.app.current ?? expect.unreachable();
+  const rollBack = () => site.run({ type: 'release.rollback', app: site.app.id, to });
+  office.run(setConfig({ MODE: 'bad' }));
+  office.run(deploy('two'));
+  await site.send(orderOf(office)).until('live');
+  rollBack();
+  const keeps = async (vars: Record<string, string>, config: object): Promise<void> => {
+    await site.send({ ...orderOf(office, vars), retries: 0 }).until('changed');
+    expect([currentSlug(site.app)?.id, site.config]).toEqual([slugOf('one').id, config]);
+    expect(site.report).toMatchObject({ running: null, code: 'own' });
+  };
+  await keeps({ PRINTER: 'back' }, { MODE: 'old', PRINTER: 'back' });
+  office.run(setConfig({ KEY: 'new' }));
+  await keeps({ PRINTER: 'back' }, { MODE: 'old', PRINTER: 'back', KEY: 'new' });
+  await keeps({}, { MODE: 'old', KEY: 'new' });
+  office.run({ type: 'formation.scale', app, updates: [{ type: 'web', quantity: 2 }] });
+  await keeps({}, { MODE: 'old', KEY: 'new' });
+  expect(site.app.formation.get(WEB)?.quantity).toBe(2);
+  await site.send({ ...orderOf(office), retries: 1 }).until('live');
+  expect(stateOf(site)).toMatchObject({ slug: slugOf('two').id, config: { MODE: 'bad' } });
+  rollBack();
+  office.run(deploy('three'));
+  await site.send({ ...orderOf(office), retries: 1 }).until('live');
+});
+
+test("a site that already runs what is ordered takes only the office's new number", async () => {
+  const office = furnish(newOffice());
+  office.run(deploy('two', 1, { web: 'serve', worker: 'work' }));
+  const site = await liveSite(office);
+  const { current } = site.app;
+  const order = { ...orderOf(office), release: 'v9', at: CLOSED_WINDOW };
+  await site.send(order).until('live');
+  expect([site.app.current, site.report?.running]).toEqual([current, 'v9']);
+  for (const name of ['office-v6', 'office-v9']) expect(mustFindRelease(site.app, name).id).toBe(current);
+  await site.send(withCode(orderOf(office), { web: 'false' })).until('failed');
+  await site.send(order).until('live');
 });

@@ -41,7 +41,10 @@ export function orderOf(office: TestPeer, vars: Record<string, string> = {}, n =
   });
 }
 
-/** Gives an order other code. At a `TestSite`, the command `false` fails and `hang` never comes up. */
+/**
+ * Gives an order other code. At a `TestSite`, the command `false` fails and `hang` never comes up. `held` and `excused`
+ * fail with that stage of a hold.
+ */
 export function withCode(order: AppOrder, processTypes: Record<string, string>): AppOrder {
   return { ...order, slug: { ...order.slug, slug: slugOf(JSON.stringify(processTypes), processTypes) } };
 }
@@ -193,12 +196,14 @@ export class TestSite {
     const web = current?.slug?.processTypes['web'];
     if (current === undefined || outcomeOf(app, current)?.state !== 'pending' || web === 'hang') return;
     const errors = web?.endsWith('errors') === true ? { cause: web, reason: 'status 500' } : null;
-    const failure = web === 'false' ? { cause: 'crash', reason: 'web.1 keeps crashing' } : errors;
+    const stage = web === 'held' || web === 'excused' ? web : null;
+    const failure =
+      web === 'false' || stage !== null ? { cause: 'crash', reason: 'web.1 keeps crashing' } : errors;
     ledger.run({
       type: 'release.outcome',
       app: app.id,
       release: current.id,
-      launch: { isCanary: false, failure },
+      launch: { isCanary: false, failure, ...(stage && { hold: { round: 0, stage, type: 'web' } }) },
     });
   }
 }

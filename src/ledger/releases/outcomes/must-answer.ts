@@ -25,7 +25,8 @@ export function mustAnswer(app: App, release: Release): boolean {
 
 /** Whether errors keep visitors away from the release. That helps only if its fallback has none. */
 export function isHeldForErrors(view: View, app: App, release: Release): boolean {
-  if (!view.safeguards.has('strict-deploys') || !isChecked(view, app)) return false;
+  const isStrict = view.safeguards.has('strict-deploys') || app.ordered?.isStrict === true;
+  if (!isStrict || !isChecked(view, app)) return false;
   const fallback = fallbackOf(app, release);
   return fallback !== undefined && outcomeOf(app, fallback)?.cause !== 'errors' && mustAnswer(app, release);
 }
