@@ -2,6 +2,7 @@ import { describeCanary } from '../../src/api/deploys/describe-canary.ts';
 import type { TrafficResource } from '../../src/api/deploys/traffic.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { namedRelease } from '../lib/deploys/releases.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -26,11 +27,13 @@ export default defineCommand({
     const app = screen.app(await context.app());
     const appPath = await context.appPath();
     const path = `/kith${appPath}/canary` as const;
-    const send = (): Promise<TrafficResource> => {
+    const send = async (): Promise<TrafficResource> => {
       if (flags.promote)
         return screen.progress(`Promoting the canary of ${app}`, () => api.post(`${path}/promote`));
       if (flags.abort) return screen.progress(`Aborting the canary of ${app}`, () => api.delete(path));
-      return share === null ? api.get(`/kith${appPath}/traffic`) : api.put(path, share);
+      if (share === null) return api.get(`/kith${appPath}/traffic`);
+      if (context.site === null || share.release === 'next') return api.put(path, share);
+      return api.put(path, { ...share, release: (await namedRelease(context, share.release, 'run')).id });
     };
     const traffic = await send();
     if (screen.isJson) return screen.json(traffic);

@@ -1,7 +1,7 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { showVars } from '../lib/deploys/config-vars.ts';
-import { newestReleases, releaseName } from '../lib/deploys/releases.ts';
+import { newestReleases, releaseName, namedRelease } from '../lib/deploys/releases.ts';
 import { formatMoment } from '../lib/print/time.ts';
 
 export default defineCommand({
@@ -18,7 +18,7 @@ export default defineCommand({
     const release =
       args.release === undefined
         ? (await newestReleases(api, appPath, 1))[0]
-        : await api.get(`${appPath}/releases/${encodeURIComponent(args.release)}`);
+        : await namedRelease(context, args.release, 'show');
     if (release === undefined) throw new CliError(`${await context.app()} has no releases`);
     if (screen.isJson) return screen.json(release);
     const vars = await api.get(`${appPath}/releases/${release.id}/config-vars`);

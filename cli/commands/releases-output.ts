@@ -1,6 +1,6 @@
 import { ApiError, CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { newestReleases } from '../lib/deploys/releases.ts';
+import { newestReleases, namedRelease } from '../lib/deploys/releases.ts';
 import { shownOutput } from '../lib/print/shown-output.ts';
 
 const SILENCE_MS = 10 * 60_000;
@@ -18,7 +18,7 @@ export default defineCommand({
     const release =
       args.release === undefined
         ? (await newestReleases(api, appPath, 50)).find((each) => each.output_stream_url !== null)
-        : await api.get(`${appPath}/releases/${encodeURIComponent(args.release)}`);
+        : await namedRelease(context, args.release, 'show');
     if (release === undefined || release.output_stream_url === null) {
       const app = await context.app();
       const missing =

@@ -1,6 +1,6 @@
 import { CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { newestReleases } from '../lib/deploys/releases.ts';
+import { newestReleases, namedRelease } from '../lib/deploys/releases.ts';
 import { retryRelease } from '../lib/deploys/push/retry-release.ts';
 import { noteRelease, waitForRelease } from '../lib/deploys/push/wait-for-release.ts';
 import type { ReleaseResource } from '../../src/api/deploys/release.ts';
@@ -20,7 +20,7 @@ export default defineCommand({
     const release =
       args.release === undefined
         ? newestCode(await newestReleases(api, appPath, RELEASES_MAX))
-        : await api.get(`${appPath}/releases/${encodeURIComponent(args.release)}`);
+        : await namedRelease(context, args.release, 'run');
     if (release?.slug == null) {
       throw new CliError(
         `${release?.label ?? 'The newest release'} of ${await context.app()} has no code to release again`,

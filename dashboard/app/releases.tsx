@@ -20,8 +20,13 @@ export function Releases({ app }: AppProps): VNode {
         from={releases}
         empty="No releases yet."
         columns={{
-          Release: ({ label, image_version: version }) =>
-            version === undefined ? (
+          Release: ({ label, office_label: office, image_version: version }) =>
+            office !== undefined ? (
+              <>
+                <b>{office === null ? `site-${label}` : `office-${office}`}</b>{' '}
+                <span class="muted">{[version, office && `site-${label}`].filter(Boolean).join(', ')}</span>
+              </>
+            ) : version === undefined ? (
               <b>{label}</b>
             ) : (
               <>

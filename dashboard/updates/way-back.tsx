@@ -122,7 +122,9 @@ function ToRelease({ app, release, title, onClose }: DialogProps): VNode {
   const point = info?.has_data === true ? fittingPoint(info, rollback) : null;
   const obstacle = point ? obstacleFor(app, point) : 'No restore point has the data of that time';
   const offered = info && point && obstacle === null ? { info, point } : null;
-  const isAdvised = point?.outcome === 'failed' || (warning !== null && point?.reason !== 'manual');
+  // A release that still serves has stored data since the point.
+  const isAdvised =
+    !target.current && (point?.outcome === 'failed' || (warning !== null && point?.reason !== 'manual'));
   const chosen = (wantsData ?? isAdvised) ? offered : null;
   const run = (): Promise<unknown> => api.post(`/apps/${app.id}/releases`, { release: target.id });
   return (

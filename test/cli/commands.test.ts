@@ -329,6 +329,32 @@ const CASES: readonly {
     sends: { 'POST /apps/blog/releases': { release } },
     says,
   })),
+  ...[
+    { held: [7, 6], says: /^Discarding v7, which failed.*as they are\.\n$/s },
+    { held: [6], says: /^Skipping v6/ },
+  ].map(({ held, says }) => ({
+    line: 'rollback',
+    api: {
+      'GET /kith/apps/blog/updates': { points: [] },
+      'GET /apps/blog/formation': [],
+      [newest]: [7, 6, 5, 4].map((n) =>
+        releaseOf(
+          n,
+          held.includes(n)
+            ? {
+                current: false,
+                never_served: true,
+                fallback: { id: 'r5', version: 5, label: 'v5', state: 'kept' },
+              }
+            : {},
+        ),
+      ),
+      ...(held.includes(7) && { 'GET /apps/blog/releases/current': releaseOf(5) }),
+      'POST /apps/blog/releases': releaseOf(8),
+    },
+    sends: { 'POST /apps/blog/releases': { release: 'r5' } },
+    says,
+  })),
   ...[true, false].map((may_restore) => ({
     line: 'compose:ps -p notes',
     api: {

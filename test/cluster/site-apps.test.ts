@@ -57,6 +57,8 @@ test('a new site sets up its own database and volume unattended', TEST, async ()
   await run(office, 'volumes:create data');
   await run(office, 'volumes:mount data web:/app/data');
   await run(office, 'config:set TILL_ID=7 --site leeds');
+  // The office's numbers thus run ahead of the site's.
+  for (const n of [1, 2]) await run(office, `config:set UNUSED=${n}`);
   await deployTill(office, 'good');
   await run(office, 'sites:deploy --first leeds --wait 0');
 
@@ -74,22 +76,49 @@ test("a local admin's deploy shows at the office", TEST, async () => {
   expect(await run(office, 'checks --site leeds')).toContain('kith checks:set --site leeds web');
 });
 
-test('a release that starts to crash goes back while the office is gone', TEST, async () => {
-  await deployTill(office, 'broken');
-  await answers(first, 'till', /^broken /);
-  await Promise.all([second, third].map((box) => box.start({ args: ['--join', invite] })));
-  // A box starts by itself, and joins the others only once it has reached the office.
-  await cluster.allAlive([first, second, third]);
-  office.kill();
-
-  await eventually(async () => (await first.request('till', '/crash')).status !== 200);
-  await answers(first, 'till', /^local 7 1 1$/);
-  const releases = await first.call<readonly ReleaseResource[]>('/apps/till/releases');
-  expect(releases.filter(({ description }) => description.startsWith('Rollback'))).toHaveLength(1);
-  await eventually(async () =>
-    (await run(first, 'logs -n 1500')).includes("Undoing the office's release: web.1 keeps crashing"),
-  );
+test("a change of a var keeps the site's own code", TEST, async () => {
+  for (const id of [8, 7]) {
+    await run(office, `config:set TILL_ID=${id} --site leeds`);
+    await answers(first, 'till', new RegExp(`^local ${id} 1 1$`));
+    await siteWhen(office, 'leeds', ({ releases }) => releases[0]?.outcome === 'changed');
+  }
 });
+
+test('a number that means other code at the site than at the office is refused', TEST, async () => {
+  const { label } = await office.call<ReleaseResource>('/apps/till/releases/current');
+  const atSite = (line: string) => office.tryKith([...line.split(' '), '--site', 'leeds', '-a', 'till']);
+  for (const line of [`rollback ${label}`, `releases:retry ${label}`, `ps:canary ${label}=5%`])
+    expect(await atSite(line)).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining(`Pass office-${label}`),
+    });
+  expect(await atSite(`releases:info ${label}`)).toMatchObject({
+    status: 0,
+    stderr: expect.stringContaining("the site's own number"),
+  });
+});
+
+test(
+  'without strict-deploys, a release that starts to crash goes back while the office is gone',
+  TEST,
+  async () => {
+    await office.kith(['cluster:set', 'strict-deploys=off']);
+    await deployTill(office, 'broken');
+    await answers(first, 'till', /^broken /);
+    await Promise.all([second, third].map((box) => box.start({ args: ['--join', invite] })));
+    // A box starts by itself, and joins the others only once it has reached the office.
+    await cluster.allAlive([first, second, third]);
+    office.kill();
+
+    await eventually(async () => (await first.request('till', '/crash')).status !== 200);
+    await answers(first, 'till', /^local 7 1 1$/);
+    const releases = await first.call<readonly ReleaseResource[]>('/apps/till/releases');
+    expect(releases.filter(({ description }) => description.startsWith('Rollback'))).toHaveLength(1);
+    await eventually(async () =>
+      (await run(first, 'logs -n 1500')).includes("Undoing the office's release: web.1 keeps crashing"),
+    );
+  },
+);
 
 test('boxes that joined later take over dyno, database and volume without the office', TEST, async () => {
   await first.kith(['protection:set', 'failover=fast']);

@@ -190,3 +190,28 @@ test('an automatic update that answers with errors goes back by itself, with its
     .toMatch(/was undone.*To return to what it replaced/);
   await answers(ash, 'shop-site', /one has one\n/);
 });
+
+test('without a volume, a failed update never replaces the old image, and is discarded', LONG, async () => {
+  const plain = ['-a', 'plain'];
+  const push = (script: string): Promise<string> =>
+    registry.push('plain', {
+      config: { Cmd: ['sh', '-c', script], ExposedPorts: { '80/tcp': {} }, StopSignal: 'SIGKILL' },
+    });
+  const isLive = (description: RegExp): Promise<void> =>
+    expect
+      .poll(() => ash.call('/apps/plain/releases/current'), { timeout: 120_000, interval: 500 })
+      .toMatchObject({ description: expect.stringMatching(description), outcome: { state: 'live' } });
+  await ash.kith(['apps:create', 'plain', '--no-remote']);
+  await ash.kith(['deploy', await push('echo good >/tmp/index.html; exec httpd -f -p 80 -h /tmp'), ...plain]);
+  await isLive(/^Deploy/);
+  await push(`${BROKEN_PAGE}; exec httpd -f -p 80 -h /tmp`);
+  expect(await ash.tryKith(['updates:apply', ...plain])).toMatchObject({ status: 1 });
+  expect((await ash.tryKith(['rollback', ...plain])).stderr).toContain('Discarding');
+  await isLive(/^Rollback/);
+  await push('exit 1');
+  await ash.kith(['images:auto-update', 'on', ...plain]);
+  await expect
+    .poll(async () => JSON.stringify(await ash.call('/kith/doctor')), { timeout: 120_000, interval: 1_000 })
+    .toMatch(/plain\W+was undone/);
+  expect((await ash.request('plain', '/')).body).toBe('good\n');
+});

@@ -1,6 +1,6 @@
 import type { ReleaseResource } from './release.ts';
 
-export type FailedRelease = Pick<ReleaseResource, 'label' | 'outcome' | 'fallback'> & {
+export type FailedRelease = Pick<ReleaseResource, 'label' | 'office_label' | 'outcome' | 'fallback'> & {
   readonly app: { readonly name: string };
 };
 
@@ -27,9 +27,12 @@ export function describeFallback(release: FailedRelease): readonly string[] {
 }
 
 /** The parts of `describeFallback`, for callers that lay them out differently. */
-export function fallbackStory({ label, outcome, fallback, app }: FailedRelease): FallbackStory | null {
+export function fallbackStory(release: FailedRelease): FallbackStory | null {
+  const { outcome, fallback, app } = release;
   if (outcome?.state !== 'failed' || fallback === undefined) return null;
-  const former = fallback.label;
+  // At a site, a plain number could be taken for the office's.
+  const prefix = release.office_label === undefined ? '' : 'site-';
+  const [label, former] = [prefix + release.label, prefix + fallback.label];
   const step = (tag: NextStep['tag'], lead: string, command: string): NextStep => ({
     tag,
     lead,

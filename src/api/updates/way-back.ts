@@ -16,23 +16,40 @@ export type Rollback = {
 const UPDATE_MS = 3_600_000;
 
 /**
- * Where a rollback leads if it names no release. From a failed or starting release it skips earlier failures, unless
- * nothing else is left. From any other it goes one back, so that a second rollback undoes the first.
+ * Where a rollback leads if it names no release. If the newest is held back, that is the release that serves. From a
+ * failed or starting release it skips earlier failures. From any other it skips only releases that never served, so that
+ * a second rollback undoes the first. It takes a failed release only if nothing else is left.
  */
 export function defaultTarget(newestFirst: readonly ReleaseResource[]): {
   readonly target: ReleaseResource | undefined;
   readonly skipped: readonly ReleaseResource[];
 } {
   const [current, ...earlier] = newestFirst.filter((each) => each.eligible_for_rollback);
+  const newest = newestFirst.find(({ status }) => status === 'succeeded');
+  if (newest !== undefined && isHeldBack(newest))
+    return { target: newestFirst.find((each) => each.current), skipped: [] };
   const state = current?.outcome?.state;
   // A person sees a crash before its verdict is recorded.
   const skips =
     state === 'failed' || (state === 'pending' && current?.description.startsWith('Rollback') === false);
+  // A release that was replaced before its verdict is judged by a later one with its code.
+  const isBad = (each: ReleaseResource): boolean =>
+    each.never_served === true ||
+    (skips && each.outcome?.state === 'failed') ||
+    (each.outcome?.state === 'superseded' &&
+      newestFirst.some(
+        ({ never_served, slug, version }) =>
+          never_served && slug?.id === each.slug?.id && version > each.version,
+      ));
   const at = Math.max(
     0,
-    earlier.findIndex(({ outcome }) => !skips || outcome?.state !== 'failed'),
+    earlier.findIndex((each) => !isBad(each)),
   );
   return { target: earlier[at], skipped: earlier.slice(0, at) };
+}
+
+export function isHeldBack({ status, fallback }: ReleaseResource): boolean {
+  return status === 'succeeded' && fallback?.state === 'kept';
 }
 
 export function describeSkip(skipped: readonly Release[]): string {

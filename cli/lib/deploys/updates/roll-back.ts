@@ -7,12 +7,13 @@ import {
   fittingPoint,
   newerCodeWarning,
   versionsIn,
+  isHeldBack,
 } from '../../../../src/api/updates/way-back.ts';
 import { followRelease } from '../push/follow-release.ts';
 import { CliError } from '../../line/cli-error.ts';
 import { askYesOrNo, confirm } from '../../line/confirm.ts';
 import type { Context } from '../../line/context.ts';
-import { newestReleases, releaseName } from '../releases.ts';
+import { newestReleases, releaseName, namedRelease } from '../releases.ts';
 import { goBack } from './go-back.ts';
 import { readUpdates } from './points.ts';
 
@@ -31,6 +32,7 @@ type Releases = {
   readonly target: ReleaseResource | undefined;
   readonly skipped: readonly ReleaseResource[];
   readonly current: ReleaseResource | undefined;
+  readonly held: ReleaseResource | undefined;
   /** The release that undoes the rollback. */
   readonly replaced: Pick<ReleaseResource, 'label' | 'office_label'> | undefined;
 };
@@ -47,16 +49,11 @@ export async function rollBack(context: Context, wish: RollbackWish): Promise<vo
   const named = info?.points.find(({ id }) => id === wish.to);
   if (info && named && wish.data !== 'leave') return rollBackData(context, info, named, wish);
   const label = named?.releases.find((each) => [each.app.name, each.app.id].includes(app))?.label;
-  const releases = await findReleases(context, label ?? wish.to);
+  const releases = await findReleases(
+    context,
+    label === undefined ? wish.to : context.site === null ? label : `site-${label}`,
+  );
   const { current, target = current, skipped } = releases;
-  if (
-    /^v?\d/.test(wish.to ?? '') &&
-    target?.office_label !== undefined &&
-    target.office_label !== target.label
-  )
-    screen.warn(
-      `${target.label} is the site's own number. For the office's ${target.label}, pass office-${target.label}`,
-    );
   const rollback = current && target && { current, target, skipped, isNamed: wish.to !== undefined };
   const point = named ?? (info && rollback && fittingPoint(info, rollback));
   if (wish.data === 'restore') {
@@ -91,31 +88,38 @@ async function findReleases(context: Context, wanted: string | undefined): Promi
   const { api } = context;
   const appPath = await context.appPath();
   const canary = (await api.get(`${appPath}/formation`)).find((entry) => entry.canary)?.canary;
-  const eligible = (await newestReleases(api, appPath, 50)).filter(
-    (release) => release.eligible_for_rollback,
-  );
+  const newest = await newestReleases(api, appPath, 50);
+  const eligible = newest.filter((release) => release.eligible_for_rollback);
+  const last = newest.find(({ status }) => status === 'succeeded');
+  const held = last !== undefined && isHeldBack(last) ? last : undefined;
   // The release before a canary may be an earlier canary.
-  const name = wanted ?? (canary?.release || canary?.percent === 0 ? 'current' : undefined);
+  const name = wanted ?? (held || canary?.release || canary?.percent === 0 ? 'current' : undefined);
   return {
     ...(name === undefined
       ? defaultTarget(eligible)
-      : { target: await api.get(`${appPath}/releases/${encodeURIComponent(name)}`), skipped: [] }),
+      : { target: await namedRelease(context, name, 'run'), skipped: [] }),
     // The newest release may have failed, and so never ran.
     current: eligible[0],
-    replaced: canary?.stable ?? eligible[0],
+    replaced: canary?.stable ?? (held ? eligible.find(({ current }) => current) : eligible[0]),
+    held,
   };
 }
 
-async function rollBackCode(context: Context, { target, skipped, replaced }: Releases): Promise<void> {
+async function rollBackCode(context: Context, { target, skipped, replaced, held }: Releases): Promise<void> {
   const { api, screen } = context;
   const [app, appPath] = [await context.app(), await context.appPath()];
   if (target === undefined)
     throw new CliError(`${app} has no release to roll back to`, { hint: 'See `kith releases -a APP`' });
-  if (!screen.isJson && skipped.length > 0) screen.note(describeSkip(skipped));
+  const nameOf = (release: Pick<ReleaseResource, 'label' | 'office_label'>): string =>
+    releaseName({ isForPerson: screen.isForPerson || context.site !== null }, release);
+  if (!screen.isJson && held !== undefined && held.id !== target.id)
+    screen.note(`Discarding ${nameOf(held)}, which failed and is held back`);
+  if (!screen.isJson && skipped.length > 0)
+    screen.note(describeSkip(skipped.map((each) => ({ ...each, label: nameOf(each) }))));
   if (!screen.isJson && target.outcome?.state === 'failed')
-    screen.warn(`${target.label} has failed before. For other releases, see \`kith releases -a APP\``);
+    screen.warn(`${nameOf(target)} has failed before. For other releases, see \`kith releases -a APP\``);
   const made = await screen.progress(
-    `Rolling back ${screen.app(app)} to ${screen.paintErr.green(releaseName(screen, target))}`,
+    `Rolling back ${screen.app(app)} to ${screen.paintErr.green(nameOf(target))}`,
     () => api.post(`${appPath}/releases`, { release: target.id }),
     (release) => `done, ${releaseName(screen, release)}`,
   );
@@ -124,7 +128,7 @@ async function rollBackCode(context: Context, { target, skipped, replaced }: Rel
   const undo =
     replaced === undefined || replaced.label === target.label
       ? ''
-      : `\nTo undo it, run: kith rollback ${releaseName(screen, replaced)} -a APP`;
+      : `\nTo undo it, run: kith rollback ${nameOf(replaced)} -a APP`;
   screen.warn(`Rollback affects code and config vars. Databases and volumes stay as they are.${undo}`);
 }
 
