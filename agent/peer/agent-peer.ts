@@ -61,6 +61,7 @@ import type { Examination, Focus } from '../../src/monitoring/problems/problem-t
 import { variantsOf } from '../../src/ledger/releases/variants.ts';
 import { nearApp } from '../../src/hosts/nearness/near-app.ts';
 import { BY_KITH } from '../lib/by-kith.ts';
+import { isTestDyno } from '../../src/lib/names/test-dyno.ts';
 
 const STOP_MS = 5_000;
 /** Facts usually arrive within 0.1 s. The dyno runs even if they are lost. */
@@ -352,7 +353,7 @@ export class AgentPeer implements LocalPeer {
 
   /** Counts the dynos that other peers can take over. Dynos with volumes or pins cannot move. */
   #movable(): number {
-    const lives = [...this.#parts.loop.state.dynos.values()];
+    const lives = [...this.#parts.loop.state.dynos.values()].filter(({ slot }) => !isTestDyno(slot));
     const pinOf = ({ app, type }: WantedSlot): PeerId | undefined =>
       this.view().apps.get(app)?.pins.get(type)?.peer;
     return lives.filter(({ slot }) => slot.volumes.length === 0 && pinOf(slot) !== this.self).length;

@@ -5,7 +5,7 @@ import type { App } from '../../src/ledger/apps/app-types.ts';
 import { settingReferences } from '../../src/ledger/containers/sealed-settings.ts';
 import { newestReleases } from '../../src/ledger/releases/release-history.ts';
 import type { Release } from '../../src/ledger/releases/release-types.ts';
-import { addonChanges } from '../../src/ledger/traffic/addon-changes.ts';
+import { runningConfig } from '../../src/ledger/traffic/addon-changes.ts';
 import type { View } from '../../src/ledger/view.ts';
 import type { ReleaseVar } from '../../src/lib/settings/platform-vars.ts';
 import type { DataKeys } from '../hosts/keys/data-keys.ts';
@@ -45,7 +45,7 @@ export function dynoEnvironment(
   keys: DataKeys,
 ): Record<string, string> {
   const env: Record<string, string> = {};
-  for (const [key, { value }] of new Map([...release.config, ...addonChanges(app, release.id)])) {
+  for (const [key, { value }] of runningConfig(app, release)) {
     if (value !== null) env[key] = keys.open(app.id, key, value);
   }
   return {

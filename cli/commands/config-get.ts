@@ -2,6 +2,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { shellLine } from '../lib/deploys/env-file.ts';
 import { storedName } from '../../src/lib/settings/dotted-names.ts';
 import { readVars, SITE_VARS_FLAG } from '../lib/sites/site-vars.ts';
+import { warnOfUnusedVars } from '../lib/deploys/serving-release.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -12,10 +13,11 @@ export default defineCommand({
   },
   async run(context) {
     const { screen, args, flags } = context;
+    const keys = [args.key, ...args.more];
     const vars = await readVars(context, flags.site);
+    if (flags.site === undefined) await warnOfUnusedVars(context, keys.map(storedName));
     const valueOf = (key: string): string | null =>
       Object.hasOwn(vars, storedName(key)) ? (vars[storedName(key)] ?? '') : null;
-    const keys = [args.key, ...args.more];
     if (screen.isJson) {
       const all = Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
       return screen.json(keys.length === 1 ? valueOf(args.key) : all);

@@ -2,6 +2,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { showVars } from '../lib/deploys/config-vars.ts';
 import { shellLine } from '../lib/deploys/env-file.ts';
 import { readVars, SITE_VARS_FLAG } from '../lib/sites/site-vars.ts';
+import { warnOfUnusedVars } from '../lib/deploys/serving-release.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -13,6 +14,7 @@ export default defineCommand({
   async run(context) {
     const { screen, flags } = context;
     const vars = await readVars(context, flags.site);
+    if (flags.site === undefined) await warnOfUnusedVars(context);
     if (screen.isJson) return screen.json(vars);
     if (flags.shell) {
       for (const [key, value] of Object.entries(vars)) screen.raw(shellLine(key, value));

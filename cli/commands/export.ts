@@ -5,6 +5,7 @@ import { ExportFolder } from '../lib/deploys/export/export-folder.ts';
 import { readApp } from '../lib/deploys/export/read-app.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatBytes } from '../lib/print/bytes.ts';
+import { newestReleases } from '../lib/deploys/releases.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -27,6 +28,9 @@ export default defineCommand({
     const { version } = app.release;
     if (screen.isJson) return screen.json({ app: app.name, version, path, bytes: folder.bytes, notes });
     for (const note of notes) screen.warn(note);
+    const [newest] = await newestReleases(api, `/apps/${app.id}`, 1).catch(() => []);
+    if (newest?.fallback?.current)
+      screen.warn(`${newest.label} failed, so the export has the code and config vars of v${version}`);
     screen.line(`Exported v${version} of ${app.name}: ${formatBytes(folder.bytes)} in ${path}`);
     screen.line(`To run it, see ${join(path, 'README.md')}`);
   },

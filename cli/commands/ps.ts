@@ -13,9 +13,7 @@ import { serversOf } from '../lib/data/databases/followers/read-status.ts';
 import { warnOfOutages } from '../lib/data/databases/followers/show-status.ts';
 import { warnOfUnaskedHosts } from '../lib/dynos/unasked-hosts.ts';
 import { shownCommand } from '../../src/lib/text/shown-command.ts';
-import { hasErrors } from '../../src/ledger/releases/outcomes/has-errors.ts';
-import { warnOfErrors } from '../lib/deploys/push/wait-for-verdict.ts';
-import { newestReleases } from '../lib/deploys/releases.ts';
+import { newestIfKnown, warnOfFailure } from '../lib/deploys/serving-release.ts';
 
 const UNASKED = 'Dynos there may be missing from this list, or out of date';
 
@@ -33,21 +31,20 @@ export default defineCommand({
     const app = await context.app();
     const wanted = (type: string): boolean => args.types.length === 0 || args.types.includes(type);
     const path = encodeURIComponent(app);
-    const [dynos, formation, unplaced, usage, servers, [release]] = await Promise.all([
+    const [dynos, formation, unplaced, usage, servers, release] = await Promise.all([
       api.get(`/apps/${path}/dynos`),
       api.get(`/apps/${path}/formation`),
       api.get(`/kith/apps/${path}/unplaced`),
       usageOf(api, app),
       screen.isJson ? [] : serversOf(api, app),
-      // The list of dynos matters more than the warning.
-      screen.isJson ? [] : newestReleases(api, `/apps/${path}`, 1).catch(() => []),
+      screen.isJson ? undefined : newestIfKnown(context),
       warnOfUnaskedHosts(context, UNASKED),
     ]);
     const shown = dynos.filter(({ type }) => wanted(type));
     if (screen.isJson)
       return screen.json(shown.map((dyno) => ({ ...dyno, usage: usage.get(dyno.id) ?? null })));
     warnOfOutages(screen, app, servers);
-    if (hasErrors(release?.outcome)) warnOfErrors(context, release);
+    warnOfFailure(screen, release);
     const missing = unplaced.filter(({ dyno }) => wanted(typeOf(dyno)));
     const types = [
       ...new Set([...shown.map(({ type }) => type), ...missing.map(({ dyno }) => typeOf(dyno))]),
@@ -119,9 +116,10 @@ function rowOf(
   const moment = formatMoment(dyno.updated_at, now);
   const command = dyno.type === 'run' ? `: ${shownCommand(dyno.command)}` : '';
   const end = dyno.state === 'crashed' && dyno.last_end ? `, ${dyno.last_end}` : '';
+  const mark = dyno.canary ? 'canary' : dyno.standby && 'standby';
   const role = dyno.role === undefined ? '' : `, ${dyno.role}`;
   return [
-    `${dyno.name}: ${colour(dyno.state)} ${moment}${role}${end}${command}${dyno.canary ? `, canary v${dyno.release.version}` : ''}`,
+    `${dyno.name}: ${colour(dyno.state)} ${moment}${role}${end}${command}${mark ? `, ${mark} v${dyno.release.version}` : ''}`,
     formatUsage(usage),
     paint.cyan(dyno.peer.name),
   ];

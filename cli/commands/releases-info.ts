@@ -3,6 +3,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { showVars } from '../lib/deploys/config-vars.ts';
 import { newestReleases, releaseName, namedRelease } from '../lib/deploys/releases.ts';
 import { formatMoment } from '../lib/print/time.ts';
+import { warnOfFailure } from '../lib/deploys/serving-release.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -42,5 +43,6 @@ export default defineCommand({
     screen.heading(`${releaseName(screen, release)} Config vars`);
     screen.line();
     showVars(context, vars);
+    if (release.fallback !== undefined) warnOfFailure(screen, release);
   },
 });

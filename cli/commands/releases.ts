@@ -5,7 +5,7 @@ import { newestVersions, releaseName } from '../lib/deploys/releases.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import { hasErrors } from '../../src/ledger/releases/outcomes/has-errors.ts';
-import { warnOfErrors } from '../lib/deploys/push/wait-for-verdict.ts';
+import { warnOfFailure } from '../lib/deploys/serving-release.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -19,7 +19,9 @@ export default defineCommand({
     if (screen.isJson) return screen.json(releases);
     const app = await context.app();
     if (releases.length === 0) return screen.line(`${app} has no releases.`);
-    const current = releases.find((release) => release.current);
+    const current =
+      releases.find((release) => release.current) ??
+      releases.find(({ fallback }) => fallback?.current)?.fallback;
     screen.heading(
       `${app} Releases${current === undefined ? '' : ` - Current: ${releaseName(screen, current)}`}`,
     );
@@ -39,18 +41,17 @@ export default defineCommand({
         formatMoment(release.created_at, world.now()),
       ]),
     );
-    for (const release of releases.filter(({ current, canary }) => current || canary)) {
-      if (release.outcome?.state !== 'failed') continue;
-      const { reason } = release.outcome;
-      if (hasErrors(release.outcome)) warnOfErrors({ screen }, release);
-      else screen.warn(`${releaseName(screen, release)} is not live: ${reason}`);
-    }
+    for (const release of releases.filter(({ current, canary }, at) => current || canary || at === 0))
+      warnOfFailure(screen, release);
     if (hasMore) screen.note('Older releases are not shown. Use --num to see more.');
   },
 });
 
 /** Uses Heroku's wording for release commands. Empty for successful releases other than the current one and the canary. */
-function paintStatus({ paint }: Screen, { status, current, canary, outcome }: ReleaseResource): string {
+function paintStatus(
+  { paint }: Screen,
+  { status, current, canary, outcome, fallback }: ReleaseResource,
+): string {
   if (status === 'pending') return paint.yellow('release command executing');
   if (status === 'failed') return paint.red('release command failed');
   const words = [
@@ -58,6 +59,7 @@ function paintStatus({ paint }: Screen, { status, current, canary, outcome }: Re
     canary !== undefined && paint.yellow(`canary ${canary.percent}%`),
     outcome?.state === 'pending' && paint.yellow('starting'),
     outcome?.state === 'failed' && paint.red(hasErrors(outcome) ? 'answers with errors' : 'failed to start'),
+    fallback?.current && paint.yellow('held back'),
   ];
   return words.filter(Boolean).join(', ');
 }

@@ -2,6 +2,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { commandLine, ONE_OFF_FLAGS, startOneOff } from '../lib/dynos/run/one-off.ts';
 import { tailOneOff } from '../lib/dynos/run/tail-one-off.ts';
 import { warnOfUnmounted } from '../lib/dynos/run/warn-of-unmounted.ts';
+import { newestIfKnown, warnOfOlderRelease } from '../lib/deploys/serving-release.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -25,6 +26,7 @@ export default defineCommand({
       () => startOneOff(context, args.command, flags, null),
       ({ name }) => `done, ${name}`,
     );
+    warnOfOlderRelease(screen, dyno, await newestIfKnown(context));
     warnOfUnmounted(context, dyno.unmounted);
     if (flags.tail) return tailOneOff(context, dyno.name);
     if (screen.isJson) return screen.json(dyno);

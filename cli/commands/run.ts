@@ -3,6 +3,7 @@ import { commandLine, ONE_OFF_FLAGS, startOneOff } from '../lib/dynos/run/one-of
 import { runAttached } from '../lib/dynos/run/run-attached.ts';
 import { terminalOf } from '../lib/line/terminal.ts';
 import { warnOfUnmounted } from '../lib/dynos/run/warn-of-unmounted.ts';
+import { newestIfKnown, warnOfOlderRelease } from '../lib/deploys/serving-release.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -34,12 +35,16 @@ export default defineCommand({
     const terminal = terminalOf(world, !flags['no-tty']);
     const app = screen.app(await context.app());
     const label = `Running ${screen.paintErr.cyan(commandLine(args.command))} on ${app}`;
+    const newest = await newestIfKnown(context);
     return runAttached(
       context,
       terminal,
       label,
       () => startOneOff(context, args.command, flags, terminal),
-      ({ unmounted }) => warnOfUnmounted(context, unmounted),
+      (dyno) => {
+        warnOfOlderRelease(screen, dyno, newest);
+        warnOfUnmounted(context, dyno.unmounted);
+      },
     );
   },
 });

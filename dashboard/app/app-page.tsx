@@ -5,6 +5,7 @@ import { appLink, projectLink } from '../lib/route.ts';
 import { Heading } from './heading.tsx';
 import type { TabProps } from './props.ts';
 import { pathOf, TABS } from './tabs.ts';
+import { FailedRelease } from './failed-release.tsx';
 
 export function AppPage({ app, overview, tab }: TabProps & { readonly tab: string }): VNode {
   const shown = TABS.find((each) => pathOf(each) === tab) ?? TABS[0];
@@ -49,6 +50,7 @@ export function AppPage({ app, overview, tab }: TabProps & { readonly tab: strin
           </nav>
         )}
       </div>
+      <FailedRelease app={app} />
       <shown.View app={app} overview={overview} />
     </>
   );

@@ -11,6 +11,8 @@ import { Remove } from '../parts/remove.tsx';
 import { List } from '../parts/table.tsx';
 import { EditSeveral, type ConfigVar } from './edit-several.tsx';
 import type { AppProps } from './props.ts';
+import { describeUnused } from '../../src/api/deploys/config-in-use.ts';
+import { Warnings } from '../parts/notice.tsx';
 
 type ConfigPath = `/apps/${string}/config-vars`;
 
@@ -22,6 +24,14 @@ export function Config({ app }: AppProps): VNode {
     everyMs: 30_000,
     version: app.release ?? '',
   });
+  const inUse = useResource(app.may.read_config ? `/kith/apps/${app.id}/config-in-use` : null, {
+    everyMs: 30_000,
+    version: [
+      app.release,
+      app.failed_release?.label,
+      ...app.dynos.map(({ state, standby }) => standby ?? state),
+    ].join(),
+  }).data;
   const [shown, setShown] = useState<string | null>(null);
   const [showsInternal, setShowsInternal] = useState(false);
   if (!app.may.read_config) {
@@ -41,6 +51,7 @@ export function Config({ app }: AppProps): VNode {
   );
   return (
     <Section title="Config vars" tools={tools}>
+      {inUse && <Warnings messages={describeUnused(inUse)} />}
       {app.project && (
         <p class="muted">
           If the project's file sets a var, change it in{' '}

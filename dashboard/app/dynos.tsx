@@ -40,9 +40,9 @@ export function Dynos({ app }: AppProps): VNode {
           empty="No dynos are running."
           columns={{
             Dyno: ({ name }) => <b>{name}</b>,
-            State: ({ state, last_end, check_problem }) => (
+            State: ({ state, standby, last_end, check_problem }) => (
               <>
-                <Badge state={state} />{' '}
+                <Badge state={standby ? 'standby' : state} /> {standby && 'Gets no visitors. '}
                 {state === 'crashed' ? last_end : check_problem && `Health check: ${check_problem}`}
               </>
             ),

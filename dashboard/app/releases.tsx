@@ -33,13 +33,14 @@ export function Releases({ app }: AppProps): VNode {
                 <b>{version}</b> <span class="muted">{label}</span>
               </>
             ),
-          Description: ({ description, status, current, outcome }) => (
+          Description: ({ description, status, current, outcome, fallback }) => (
             <>
               {description}{' '}
               {(current || status !== 'succeeded') && <Badge state={current ? 'current' : status} />}{' '}
               {status === 'succeeded' && ['pending', 'failed'].includes(outcome?.state ?? '') && (
                 <Badge state={outcome?.state === 'failed' ? 'failed' : 'starting'} />
               )}{' '}
+              {status === 'succeeded' && fallback?.current && <Badge state="held back" />}{' '}
               {outcome?.state === 'failed' && <span class="muted">{outcome.reason}</span>}
             </>
           ),

@@ -21,7 +21,14 @@ const RemedyButton = lazy(async () => (await import('../remedies/remedy-button.t
 /** The findings of `kith doctor`. Those that do not concern the open page are folded. */
 export function Findings({ overview }: { readonly overview: OverviewResource }): VNode | null {
   const { peers, apps } = overview;
-  const focus = focusOf(useRoute(), overview);
+  const route = useRoute();
+  const focus = focusOf(route, overview);
+  // An app's page has its own notice for this, with more buttons.
+  const isOnPage = ({ id, app }: ProblemResource): boolean =>
+    id === 'release_failed' &&
+    route.page === 'apps' &&
+    app === route.name &&
+    apps.some((each) => each.name === app && each.failed_release !== undefined);
   // An examination asks every host, so it is rare unless a host or an app changes state.
   const version = [
     ...peers.map(({ state, draining, runtime }) => `${state} ${draining} ${runtime}`),
@@ -36,7 +43,9 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
   const { data, error } = useSteady(doctor);
   useEffect(() => missing.set(doctor.data?.missing ?? []), [doctor.data]);
   if (!overview.sees_cluster) return null;
-  const problems = (data?.problems ?? []).filter(({ id }) => id !== 'upgrade_unfinished');
+  const problems = (data?.problems ?? []).filter(
+    (each) => each.id !== 'upgrade_unfinished' && !isOnPage(each),
+  );
   const steps = focus.tag === 'home' && mayAdminister() ? data?.upgrade_steps : undefined;
   const shown = shownFindings(problems, focus);
   const folded = problems.filter((problem) => !shown.includes(problem));

@@ -15,6 +15,7 @@ import { WayBack } from '../updates/way-back.tsx';
 import { Question } from './question.tsx';
 import { ACTION_TEXTS, Changes } from '../projects/action-outcome.tsx';
 import { UndoProject } from '../trash/destroyed-apps.tsx';
+import { FailedRelease } from '../app/failed-release.tsx';
 
 type Props = Pick<PageProps, 'overview'> & {
   readonly id: string;
@@ -161,6 +162,11 @@ function Result({ apps, notes, overview }: InstallResult & Pick<Props, 'overview
           </div>
         );
       })}
+      {overview.apps
+        .filter((app) => apps.some(({ name }) => name === app.name))
+        .map((app) => (
+          <FailedRelease key={app.id} app={app} isNamed />
+        ))}
       <Paragraphs texts={notes} />
     </div>
   );

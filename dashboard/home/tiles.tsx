@@ -8,6 +8,7 @@ import { appLink, projectLink } from '../lib/route.ts';
 import { Badge } from '../parts/basics.tsx';
 import { stateOfAll, type AppGroup } from './group-apps.ts';
 import { UndoErrors } from '../app/undo-errors.tsx';
+import { servingDynos } from '../lib/health.ts';
 
 type Props = { readonly groups: readonly AppGroup[]; readonly peers: readonly PeerResource[] };
 
@@ -33,6 +34,16 @@ export function Tiles({ groups, peers }: Props): VNode {
             </a>
             <p class="row">
               <Badge state={stateOfAll(apps, peers)} />
+              {apps.map(
+                (app) =>
+                  app.failed_release?.fallback.current &&
+                  servingDynos(app, peers).length > 0 && (
+                    <small key={app.id} class="muted">
+                      {apps.length > 1 && `${app.name} `}
+                      {app.release} still serves
+                    </small>
+                  ),
+              )}
               {apps.length > 1 && <small class="muted">{counted(apps.length, 'service')}</small>}
               {apps.some((app) => outdated.has(app.id)) && <small class="muted">update available</small>}
             </p>

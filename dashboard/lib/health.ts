@@ -15,12 +15,12 @@ export function healthOf(app: AppOverview, peers: readonly PeerResource[]): Heal
   return { state: stateOf(app, up, wanted), up, wanted };
 }
 
-/** Leaves out one-offs, followers, and dynos on unreachable hosts. */
+/** Leaves out one-offs, followers, standbys, and dynos on unreachable hosts. */
 export function servingDynos(app: AppOverview, peers: readonly PeerResource[]): AppOverview['dynos'] {
   const silent = new Set(peers.filter(({ state }) => state === 'unreachable').map(({ id }) => id));
   return app.dynos.filter(
-    ({ state, peer, role, one_off }) =>
-      state === 'up' && one_off !== true && role !== 'follower' && !silent.has(peer.id),
+    ({ state, peer, role, one_off, standby }) =>
+      state === 'up' && one_off !== true && standby !== true && role !== 'follower' && !silent.has(peer.id),
   );
 }
 

@@ -102,7 +102,9 @@ function ToRelease({ app, release, title, onClose }: DialogProps): VNode {
   const running = useResource(`/apps/${app.id}/releases/current`, ONCE);
   const attachments = useResource(`/apps/${app.id}/addon-attachments`, ONCE).data ?? [];
   const [wantsData, setWantsData] = useState<boolean | null>(null);
-  const current = running.data;
+  // A rollback undoes the changes of a release that is held back, although the current one does not have them.
+  const held = newest.data?.find(({ status, fallback }) => status === 'succeeded' && fallback?.current);
+  const current = newest.data && (held ?? running.data);
   const { target, skipped } = release ? { target: release, skipped: [] } : defaultTarget(newest.data ?? []);
   if (current === null || target === undefined || (info === null && error === null))
     return (

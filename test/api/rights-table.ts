@@ -63,6 +63,7 @@ manage         global          PATCH  /apps/:app/collaborators/:user
 view           global          DELETE /apps/:app/collaborators/:user
 view           read            GET    /apps/:app/collaborators/:user
 deploy         read-protected  GET    /apps/:app/config-vars
+deploy         read-protected  GET    /kith/apps/:app/config-in-use
 deploy         write-protected PATCH  /apps/:app/config-vars
 operate        write           POST   /apps/:app/domains
 view           read            GET    /apps/:app/domains

@@ -192,14 +192,28 @@ test("the console and a job get the app's volume while it crashes, and the CLI s
 });
 
 test(
-  'an app that answers with errors says so, and its tile rolls it back',
+  'a release with errors is held back, runs regardless on request, and its tile rolls it back',
   { timeout: 300_000 },
   async () => {
     const repo = await Repo.create(join(ui.cluster.dir, 'login'), LOGIN_APP);
     await ui.send('POST', '/apps', { name: 'login' });
     await repo.push(ui.ash, 'login');
     await ui.send('PATCH', '/apps/login/config-vars', { STATUS: '500' });
-    await ui.ash.kith(['ps:wait', '-a', 'login']);
+    const settle = (label: string) =>
+      expect
+        .poll(() => ui.send('GET', `/apps/login/releases/${label}`), SOON)
+        .toMatchObject({ outcome: { cause: 'errors' } });
+    await settle('v4');
+    for (const page of ['', 'apps/login/releases', 'apps/login/config']) {
+      await ui.go(page);
+      await ui.sees('v3 still serves');
+    }
+    await ui.sees('The new value of STATUS is not in use yet');
+    await ui.button('Roll back to v3').click();
+    await ui.sees('STATUS', 'dialog');
+    await ui.page.keyboard.press('Escape');
+    await ui.act('Run regardless: v4', {}, 'Run regardless');
+    await settle('v5');
     await ui.go('apps/login');
     await ui.sees('GET / returns 500');
     await ui.button('Roll back login').waitFor();

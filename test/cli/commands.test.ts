@@ -26,6 +26,8 @@ const afterChange = (version: number): Readonly<Record<string, Answer>> => ({
 });
 
 /** One case per command: API responses, expected requests and expected output. */
+const CONFIG_READS = ['GET /apps/blog/config-vars', 'GET /kith/apps/blog/config-in-use'];
+
 const CASES: readonly {
   readonly line: string;
   readonly stdin?: string;
@@ -113,21 +115,29 @@ const CASES: readonly {
   },
   {
     line: 'config',
+    asks: CONFIG_READS,
     api: { 'GET /apps/blog/config-vars': { A: '1', LONG: 'x y' } },
     shows: '=== blog Config Vars\n\nA:    1\nLONG: x y\n',
   },
   {
     line: 'config --shell',
+    asks: CONFIG_READS,
     api: { 'GET /apps/blog/config-vars': { A: '1', B: "it's", C: 'redis://h:1', D: 'a\r\n' } },
     shows: `A=1\nB="it's"\nC=redis://h:1\nD='a\r\n'\n`,
   },
-  { line: 'config:get A', api: { 'GET /apps/blog/config-vars': { A: '1' } }, shows: '1\n' },
+  {
+    line: 'config:get A',
+    asks: CONFIG_READS,
+    api: { 'GET /apps/blog/config-vars': { A: '1' } },
+    shows: '1\n',
+  },
   {
     line: 'config:get B A --shell',
+    asks: CONFIG_READS,
     api: { 'GET /apps/blog/config-vars': { A: '1', B: 'x y' } },
     shows: "B='x y'\nA=1\n",
   },
-  { line: 'config:get toString', api: { 'GET /apps/blog/config-vars': {} }, shows: '\n' },
+  { line: 'config:get toString', asks: CONFIG_READS, api: { 'GET /apps/blog/config-vars': {} }, shows: '\n' },
   {
     line: 'config:set A=1 B=x=y',
     api: { 'PATCH /apps/blog/config-vars': { A: '1', B: 'x=y', OLD: 'o' }, ...afterChange(7) },
@@ -503,7 +513,7 @@ const CASES: readonly {
   },
   {
     line: 'run:detached --size Basic -e A=1 rake db:migrate --trace',
-    api: { 'POST /apps/blog/dynos': dynoOf({ name: 'run.12', type: 'run' }) },
+    api: { 'POST /apps/blog/dynos': dynoOf({ name: 'run.12', type: 'run' }), 'GET /apps/blog/releases': [] },
     sends: {
       'POST /apps/blog/dynos': {
         attach: false,

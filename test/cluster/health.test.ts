@@ -90,3 +90,43 @@ test("without check-releases, visitors' answers fail a live release", SLOW, asyn
   await expect.poll(outcome, SOON).toMatchObject({ state: 'live' });
   await expect.poll(() => visit().then(outcome), SOON).toMatchObject({ cause: 'visitor_errors' });
 });
+
+test('commands say which release serves, and which config changes are not in use yet', SLOW, async () => {
+  const shop = (line: string) => ash.tryKith([...line.split(' '), '-a', 'shop']);
+  const notes = async (line: string) => (await shop(line)).stderr;
+  const repo = await Repo.create(join(cluster.dir, 'shop'), {
+    Procfile: 'web: [ $KEY != bad ] && busybox httpd -f -p 127.0.0.1:$PORT\nrelease: [ -z "$STOP" ]\n',
+  });
+  await ash.kith(['apps:create', 'shop', '--no-remote']);
+  await shop('config:set KEY=old GONE=1 SAME=1');
+  await repo.push(ash, 'shop');
+  const body = JSON.stringify({ KEY: 'bad', GONE: null });
+  await ash.call('/apps/shop/config-vars', { method: 'PATCH', body });
+  const story = /v5 failed: [^]*v4 still serves[^]*releases:retry v5 --force -a shop/;
+  for (const line of ['ps', 'releases', 'releases:info', 'config:set KEY=bad'])
+    await expect.poll(() => notes(line), SOON).toMatch(story);
+  expect((await shop('releases -n 1')).stdout).toMatch(/Current: v4[^]*held back/);
+  expect(await notes('config')).toMatch(/value of KEY is not in use yet[^]*the removed GONE/);
+  expect(await shop('config:get KEY')).toMatchObject({
+    stdout: 'bad\n',
+    stderr: expect.stringContaining('KEY'),
+  });
+  expect(await notes('config:get SAME')).toBe('');
+  expect(await shop('run printenv KEY')).toMatchObject({
+    stdout: 'old\n',
+    stderr: expect.stringContaining('of v4, because v5 failed'),
+  });
+  expect(await notes(`export -o ${join(cluster.dir, 'shop-export')}`)).toContain('v5 failed');
+  expect((await shop('events')).stdout).toContain('v4 still serves');
+  await expect.poll(async () => (await shop('logs')).stdout, SOON).toMatch(/web\.201.*crashed/);
+  const { stdout: findings } = await ash.tryKith(['doctor', '--json']);
+  expect(findings).toContain('v4 still serves');
+  expect(findings + (await ash.kith(['peers', '--json']))).not.toContain('web.201');
+
+  expect(await notes('config:set KEY=new')).toContain('in use only once v6 is live');
+  await expect.poll(async () => (await shop('releases:info')).stdout, SOON).toMatch(/Outcome: +live/);
+  expect(await notes('config')).toBe('');
+  await shop('config:set STOP=1');
+  await expect.poll(() => notes('ps'), SOON).toMatch(/release command failed[^]*v6 still serves/);
+  expect(await notes('config')).toContain('STOP is not in use yet');
+});

@@ -12,7 +12,8 @@ import { provenOps } from '../../src/ledger/cluster/standing.ts';
 import { applyOps, emptyFold } from '../../src/ledger/fold.ts';
 import { exposedSecrets } from '../../src/ledger/thefts/exposed-secrets.ts';
 import { mayReplace } from '../../src/ledger/thefts/exposed.ts';
-import { appId, clusterWithApp, refusal, sync, TestPeer } from './builders.ts';
+import { appId, clusterWithApp, refusal, slugOf, sync, TestPeer } from './builders.ts';
+import type { Launch } from '../../src/ledger/releases/outcomes/outcome-types.ts';
 
 type Four = [TestPeer, TestPeer, TestPeer, TestPeer];
 
@@ -52,6 +53,26 @@ test('a config var stays exposed until it has another value', () => {
   setKey(b, 'old');
   expect(listedVars(b)).toMatchObject([{ name: 'the config var KEY of "blog"', by: 'owner' }]);
   setKey(b, 'new');
+  expect(listedVars(b)).toEqual([]);
+});
+
+test('a config var stays exposed while the release with its new value is held back', () => {
+  const [a, b] = home();
+  const app = appId(1);
+  const judge = (launch: Omit<Launch, 'isCanary'>) =>
+    b.run({
+      type: 'release.outcome',
+      app,
+      release: b.app().heads[0]!,
+      launch: { ...launch, isCanary: false },
+    });
+  b.run({ type: 'release.deploy', app, slug: slugOf('good'), description: 'Good' });
+  judge({ failure: null });
+  report(b, a);
+  setKey(b, 'new');
+  judge({ failure: { cause: 'crash', reason: 'A crash' }, hold: { round: 0, stage: 'held', type: 'web' } });
+  expect(listedVars(b)).toMatchObject([{ name: 'the former config var KEY of "blog"' }]);
+  judge({ failure: null });
   expect(listedVars(b)).toEqual([]);
 });
 

@@ -10,10 +10,18 @@ import { ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { unusedChanges, type ConfigInUseResource } from '../../../src/api/deploys/config-in-use.ts';
+import { releaseUuid } from '../../../src/api/ids.ts';
+import { readyFallback } from '../../../src/ledger/releases/outcomes/fallback.ts';
+import { runningConfig } from '../../../src/ledger/traffic/addon-changes.ts';
+import { canaryRelease } from '../../../src/ledger/traffic/canary-dynos.ts';
+import { liveDynos } from '../../../src/peer/outcomes/live-dynos.ts';
+import { withoutStandbys } from '../../../src/peer/routes/serving-dynos.ts';
 
 export const configVarRoutes = [
   route(configVarEndpoints.show, (request) => ok(currentVars(request.api, request.app()))),
   route(configVarEndpoints.update, patch),
+  route(configVarEndpoints.inUse, inUse),
   route(configVarEndpoints.ofRelease, (request) => {
     const app = request.app();
     return ok(clearText(request.api, app, mustFindRelease(app, request.param('release'))));
@@ -35,6 +43,29 @@ async function patch(
     await request.command({ type: 'config.patch', app: app.id, config: Object.fromEntries(sealed) });
   }
   return ok(currentVars(api, request.app()));
+}
+
+function inUse(request: ApiRequest): Reply<ConfigInUseResource> {
+  const { api } = request;
+  const app = request.app();
+  const varsOf = (each: Release): ConfigVars => clearText(api, app, { config: runningConfig(app, each) });
+  const [release, canary] = [servingRelease(request, app), canaryRelease(app)];
+  const vars = varsOf(release);
+  return ok({
+    release: { id: releaseUuid(release.id), version: release.number, label: release.label },
+    vars,
+    unused: unusedChanges(currentVars(api, app), canary === undefined ? [vars] : [vars, varsOf(canary)]),
+  });
+}
+
+/** A new release is current at once, but its fallback serves until new web dynos take over. */
+function servingRelease(request: ApiRequest, app: App): Release {
+  const fallback = readyFallback(app);
+  const web = liveDynos(app, request.peers()).filter(({ type }) => type === 'web');
+  const serves = withoutStandbys(request.view(), app, web).some(
+    ({ release, phase }) => phase === 'up' && release === fallback?.id,
+  );
+  return fallback !== undefined && serves ? fallback : mustFindRelease(app, 'current');
 }
 
 function currentVars(api: Api, app: App): ConfigVars {

@@ -1,6 +1,5 @@
 import { isAllowed, seesAllApps, visibleApps } from '../../../src/api/access.ts';
 import { allowedActions, APP_ACTIONS, CLUSTER_ACTIONS } from '../../../src/api/people/allowed-actions.ts';
-import { dynoResource } from '../../../src/api/dynos/dyno.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import { dashboardEndpoints } from '../../../src/api/endpoints/kith-dashboard.ts';
 import { formationResource, processTypes } from '../../../src/api/dynos/formation.ts';
@@ -26,6 +25,9 @@ import { FORMAT_WITH_SKIPPED_ENTRYPOINTS } from '../../../src/ledger/format.ts';
 import { awaitsAnswer } from '../../../src/ledger/releases/outcomes/must-answer.ts';
 import { hasErrors } from '../../../src/ledger/releases/outcomes/has-errors.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
+import { fallbackFields } from '../../../src/api/deploys/fallback.ts';
+import { slugIdOf } from '../../../src/api/deploys/slug.ts';
+import { shownDynos } from '../../../src/peer/outcomes/shown-dynos.ts';
 
 export const dashboardRoutes = [
   route(dashboardEndpoints.overview, (request) => ok(overview(request))),
@@ -75,15 +77,25 @@ function appOverview({ api, caller }: ApiRequest, app: App, peers: readonly Peer
     ...(direct === null ? {} : { direct_url: direct }),
     maintenance: app.maintenance,
     release: app.current === null ? null : (app.releases.get(app.current)?.label ?? null),
-    ...(newestOutcome(app)?.outcome.state === 'failed' && { release_failed: true }),
+    ...failureOf(app),
     ...answersOf(app),
     formation: processTypes(app).map((type) => formationResource(app, type)),
     ...(reportedSleep(app, peers) === null ? {} : { idle: true }),
-    dynos: listedDynos(app, peers).map((dyno) => dynoResource(view, app, dyno)),
+    dynos: shownDynos(view, app, peers, listedDynos(app, peers)),
     ...(mounts.length > 0 && haveUpgraded(peers, FORMAT_WITH_SKIPPED_ENTRYPOINTS) && { mounts }),
     permissions,
     may: allowedActions(APP_ACTIONS, caller, permissions),
   };
+}
+
+function failureOf(app: App): Pick<AppOverview, 'release_failed' | 'failed_release'> {
+  const newest = newestOutcome(app);
+  if (newest?.outcome.state !== 'failed') return {};
+  const { label, slug } = newest.release;
+  const { fallback } = fallbackFields(app, newest.release);
+  const details = fallback &&
+    slug && { label, slug: { id: slugIdOf(slug) }, outcome: newest.outcome, fallback };
+  return { release_failed: true, ...(details && { failed_release: details }) };
 }
 
 function answersOf(app: App): Pick<AppOverview, 'release_errors' | 'awaits_answer'> {

@@ -19,7 +19,7 @@ export async function createdApp(request: ApiRequest, asked: AppId, ops: readonl
 
 /** The release created by a command. If another peer wrote the same release, its op may have a lower id than ours. */
 export function madeRelease(app: App, ops: readonly OpId[]): Release {
-  const id = ops.flatMap((op) => app.releaseIds.get(op) ?? []).at(-1) ?? app.current;
+  const id = ops.flatMap((op) => app.releaseIds.get(op) ?? []).at(-1) ?? app.heldBack ?? app.current;
   const found = id === null ? undefined : app.releases.get(id);
   if (found !== undefined) return found;
   throw notThere('release');

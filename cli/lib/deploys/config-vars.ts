@@ -6,8 +6,12 @@ import type { Context } from '../line/context.ts';
 import { patchSiteVars } from '../sites/site-vars.ts';
 import { newestReleases } from './releases.ts';
 import { isDotted, realName, storedName, withRealNames } from '../../../src/lib/settings/dotted-names.ts';
+import { warnOfFailedCode } from './serving-release.ts';
 
 export type ConfigVars = Readonly<Record<string, string>>;
+
+/** Several quick changes may follow a failed release before any of them has an outcome. */
+const RELEASES_SEARCHED = 10;
 
 /**
  * Applies a patch (null removes a config var) and reports the new release.
@@ -27,14 +31,16 @@ export async function patchConfig(
   const app = await context.app();
   const appPath = await context.appPath();
   const names = Object.keys(patch).map(realName).join(', ');
-  const { vars, made } = await screen.progress(
+  const { vars, releases } = await screen.progress(
     `${verb} ${names} and restarting ${screen.app(app)}`,
     async () => ({
       vars: await api.patch(`${appPath}/config-vars`, patch),
-      made: screen.isJson ? undefined : (await newestReleases(api, appPath, 1))[0],
+      releases: screen.isJson ? [] : await newestReleases(api, appPath, RELEASES_SEARCHED),
     }),
-    (done) => `done, ${done.made?.label ?? 'no release'}`,
+    (done) => `done, ${done.releases[0]?.label ?? 'no release'}`,
   );
+  const [made] = releases;
+  warnOfFailedCode(screen, releases);
   if (made?.status === 'pending') {
     screen.note(
       `Release command executing: this change takes effect once it succeeds. See kith releases:output ${made.label} -a APP`,

@@ -55,10 +55,10 @@ export async function listAll({
   const rows = all.flatMap(({ app, dynos, unplaced }) => [
     ...dynos
       .filter((dyno) => !isWaiting(dyno, unplaced))
-      .map(({ name, state, updated_at, peer }) => [
+      .map(({ name, state, standby, updated_at, peer }) => [
         app,
         name,
-        state,
+        standby && screen.isForPerson ? `${state}, standby` : state,
         formatMoment(updated_at, world.now()),
         peer.name,
       ]),

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { get, json, patch } from '../endpoint.ts';
 import { configKey, envValue } from '../fields.ts';
 import type { ConfigVars } from '../config-vars.ts';
+import type { ConfigInUseResource } from '../deploys/config-in-use.ts';
 
 /** Null unsets a var. `__proto__` is rejected, because parsing would silently drop it. */
 export const configPatch = z
@@ -22,6 +23,12 @@ export const configVarEndpoints = {
     body: configPatch,
     isProtected: true,
     result: json<ConfigVars>(),
+  }),
+  inUse: get('/kith/apps/:app/config-in-use', {
+    title: 'Show the config vars that serve, and the changes that are not in use yet',
+    needs: 'deploy',
+    isProtected: true,
+    result: json<ConfigInUseResource>(),
   }),
   ofRelease: get('/apps/:app/releases/:release/config-vars', {
     title: 'Show the config vars of a release',

@@ -9,6 +9,7 @@ import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import { releasesOfOps } from '../../ledger/releases/release-history.ts';
 import type { View } from '../../ledger/view.ts';
 import { lostSpanText } from '../../ledger/events/lost-writes.ts';
+import { storyOf } from '../deploys/story-of.ts';
 
 /** See "What can be lost" in docs/data/failover.md. */
 const SERVER_LOSSES = {
@@ -62,8 +63,10 @@ function aboutRelease(app: App, op: OpId, description: string): Partial<EventRes
   const [release] = releasesOfOps(app, [op]);
   if (release === undefined) return {};
   const [outcome, message] = [outcomeOf(app, release), `${release.label}: ${description}`];
-  if (outcome?.state === 'failed')
-    return { level: 'error', message: `${message} (failed). ${outcome.reason}` };
+  if (outcome?.state === 'failed') {
+    const sentences = [`${message} (failed)`, outcome.reason, ...(storyOf(app, release)?.state ?? [])];
+    return { level: 'error', message: sentences.join('. ') };
+  }
   if (outcome?.state === 'live') return { level: 'good', message: `${message} (went live)` };
   return { message: outcome?.state === 'pending' ? `${message} (starting)` : message };
 }

@@ -13,6 +13,7 @@ import { isoTime } from '../time.ts';
 import { unfinishedRecoveries } from '../../ledger/volumes/recovery.ts';
 import { leavingVolumes, stayingDynos, type StayingDyno } from './staying-dynos.ts';
 import { type PeerMirrors, peerMirrors, type PeerVolume, peerVolume } from '../data/peer-volumes.ts';
+import { withoutTestDynos } from '../../lib/reports/dynos-by-app.ts';
 
 /**
  * A member as `kith peers` shows it. Self-reported fields are null until the peer has been heard from. Live
@@ -131,7 +132,8 @@ function peerResource(
 ): PeerResource {
   const facts = status?.facts ?? null;
   // A dead peer's usage is stale: other peers have taken over its dynos.
-  const current = status?.verdict === 'down' || status?.verdict === 'gone' ? null : facts;
+  const current =
+    status?.verdict === 'down' || status?.verdict === 'gone' ? null : facts && withoutTestDynos(facts);
   const volumes = volumesAt(view, member.peer);
   const recovering = unfinishedRecoveries(view)
     .filter(({ volume }) => volume.ready && volume.from?.peer === member.peer)

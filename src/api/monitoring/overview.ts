@@ -3,6 +3,8 @@ import type { DynoResource } from '../dynos/dyno.ts';
 import type { FormationResource } from '../dynos/formation.ts';
 import type { PeerResource } from '../hosts/peer.ts';
 import type { TypeMounts } from '../dynos/type-mounts.ts';
+import type { Outcome } from '../../ledger/releases/outcomes/outcome-types.ts';
+import type { FallbackResource } from '../deploys/fallback.ts';
 
 export type ClusterAction = 'administer' | 'install' | 'change_account';
 
@@ -50,6 +52,13 @@ export type AppOverview = {
   readonly database_down?: true;
   /** Present if the outcome of the newest release is `failed`. Older dynos may still serve. */
   readonly release_failed?: true;
+  /** Present with `release_failed` if that release has a fallback. */
+  readonly failed_release?: {
+    readonly label: string;
+    readonly slug: { readonly id: string };
+    readonly outcome: Outcome;
+    readonly fallback: FallbackResource;
+  };
   /** The reason, if the current release runs but answers with errors. */
   readonly release_errors?: string;
   /** Present while the current release has yet to show that it answers as well as those before it. */

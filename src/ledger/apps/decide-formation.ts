@@ -206,6 +206,8 @@ function noSuchType(app: App, type: string): PlatformError {
 }
 
 export function missingTypeHint(app: App): string {
+  if (app.heldBack !== undefined)
+    return `A newer release is held back, so the process types are those of ${currentRelease(app)?.label}. See \`kith releases -a ${app.name}\``;
   return currentSlug(app) === null
     ? `"${app.name}" has no process types until its first deploy. Deploy it, then try again`
     : 'Process types are declared in the Procfile of the deployed code';

@@ -11,6 +11,11 @@ import type { View } from '../view.ts';
 import { isExposed, type Exposed } from './exposed.ts';
 import { isSameSealed } from '../same-sealed.ts';
 import { isOfficeTarget } from '../backups/backup-sites.ts';
+import { currentRelease } from '../releases/current-release.ts';
+import { readyFallback } from '../releases/outcomes/fallback.ts';
+import { newestOutcome } from '../releases/outcomes/outcome-of.ts';
+import type { Release } from '../releases/release-types.ts';
+import { runningConfig } from '../traffic/addon-changes.ts';
 
 type Setting = readonly [sealed: Sealed | null | undefined, name: string, hint: string];
 
@@ -110,6 +115,15 @@ function* ofApp(view: View, app: App): Generator<Setting> {
   for (const [key, { value }] of isKithServer(app) ? [] : app.config) {
     if (!attached.has(key)) yield [value, `the config var ${key} of "${name}"`, configHint(name, key)];
   }
+  const serving = isKithServer(app) ? undefined : keptRelease(app);
+  for (const [key, { value }] of serving === undefined ? [] : runningConfig(app, serving)) {
+    if (attached.has(key) || isSameSealed(value, app.config.get(key)?.value ?? null)) continue;
+    yield [
+      value,
+      `the former config var ${key} of "${name}"`,
+      `Your change is not in use yet, because ${serving?.label} still serves. See \`kith releases -a ${name}\``,
+    ];
+  }
   for (const { site, key, value } of siteVarsOf(view, app))
     yield [
       value,
@@ -150,4 +164,10 @@ function configHint(app: string, key: string): string {
   return FIRST_PASSWORD.test(key)
     ? `Change it in the database first, as with ALTER USER, because a new value here does not do that. Then run ${command}, and the same for its clients`
     : `Replace it in the system that checks it, then run ${command}. If it encrypts data, follow the program's manual`;
+}
+
+/** The release that serves because a newer one has failed. */
+function keptRelease(app: App): Release | undefined {
+  const hasFailed = app.heldBack !== undefined || newestOutcome(app)?.outcome.state === 'failed';
+  return hasFailed ? (readyFallback(app) ?? currentRelease(app)) : undefined;
 }

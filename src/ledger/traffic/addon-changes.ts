@@ -5,21 +5,24 @@
 import type { ReleaseId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import { digest } from '../codec.ts';
-import type { ConfigWrite } from '../releases/release-types.ts';
+import type { ConfigWrite, Release } from '../releases/release-types.ts';
 import { withUnsets } from '../releases/shared-config.ts';
 import { isSameSealed } from '../same-sealed.ts';
 import { readyFallback } from '../releases/outcomes/fallback.ts';
 
 /** The vars that add-ons changed after this release. Empty unless it runs beside or in place of a later one. */
-export function addonChanges(app: App, id: ReleaseId): readonly [string, ConfigWrite][] {
+function addonChanges(app: App, id: ReleaseId): readonly [string, ConfigWrite][] {
   const { canary, current, releases } = app;
   const newest = canary?.newest ?? app.heldBack ?? current;
   if (newest === null || newest === id) return [];
   if (id !== current && id !== canary?.release && id !== readyFallback(app)?.id) return [];
+  // A provider also replaces the app's own copies of a stolen login. Older agents leave those out during a canary.
+  const isOfAddon = (writer: Release | undefined): boolean =>
+    writer?.cause === 'addon' || (canary === null && writer?.user.endsWith('@addons.heroku.com') === true);
   const own = releases.get(id)?.config;
   return [...withUnsets(releases.get(newest)?.config ?? new Map())].filter(
     ([key, { value, by }]) =>
-      releases.get(by)?.cause === 'addon' && !isSameSealed(own?.get(key)?.value ?? null, value),
+      isOfAddon(releases.get(by)) && !isSameSealed(own?.get(key)?.value ?? null, value),
   );
 }
 
@@ -36,4 +39,9 @@ export function hasNewestAddonVars(
 ): boolean {
   if (![app.current, app.canary?.release, app.heldBack].includes(release)) return false;
   return addonMarks(app, release).every((mark) => generation.split('.').includes(mark));
+}
+
+/** The config that a release's dynos get. */
+export function runningConfig(app: App, { id, config }: Release): Release['config'] {
+  return new Map([...config, ...addonChanges(app, id)]);
 }

@@ -19,3 +19,10 @@ const grouped = remembered((dynos: readonly DynoFact[]): ByApp =>
 export function dynosByApp({ dynos }: Pick<PeerFacts, 'dynos'>): ByApp {
   return grouped(dynos);
 }
+
+/** A test dyno is expected to fail, and nothing waits for it. */
+export function withoutTestDynos(facts: PeerFacts): PeerFacts {
+  return facts.dynos.some(isTestDyno)
+    ? { ...facts, dynos: facts.dynos.filter((dyno) => !isTestDyno(dyno)) }
+    : facts;
+}

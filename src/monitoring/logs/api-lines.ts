@@ -5,6 +5,7 @@ import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { releasesOfOps } from '../../ledger/releases/release-history.ts';
 import { startLine } from '../../lib/text/shown-command.ts';
+import { outcomeLines } from './outcome-lines.ts';
 
 /**
  * The `app[api]` log lines for a completed command. They use Heroku's wording, because clients colour and parse them.
@@ -49,9 +50,9 @@ export function apiLogLines(
       ];
     }
     case 'release.outcome': {
-      const label = view.apps.get(command.app)?.releases.get(command.release)?.label ?? '';
-      const { failure } = command.launch;
-      return failure === null ? [] : [`Release ${label} failed: ${failure.reason}`];
+      const app = view.apps.get(command.app);
+      const release = app?.releases.get(command.release);
+      return app === undefined || release === undefined ? [] : outcomeLines(app, release, command.launch);
     }
     case 'canary.set': {
       const release =

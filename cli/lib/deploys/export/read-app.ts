@@ -67,7 +67,12 @@ export async function readApp(api: Client, wanted: string, skip: readonly string
   const { id, name } = await api.get(`/apps/${encodeURIComponent(wanted)}`);
   const path = `/apps/${id}` as const;
   const release = await api.get(`${path}/releases/current`);
-  const config = await api.get(`${path}/releases/${release.id}/config-vars`);
+  // A release that serves in place of a newer one has the newer vars of add-ons.
+  const inUse = await orAbsent(api.get(`/kith${path}/config-in-use`));
+  const config =
+    inUse?.release.id === release.id
+      ? inUse.vars
+      : await api.get(`${path}/releases/${release.id}/config-vars`);
   if (release.slug === null) {
     throw new CliError(`Cannot export "${name}": it has not been deployed`, {
       hint: `To save its config vars, run \`kith config --shell -a ${name}\``,

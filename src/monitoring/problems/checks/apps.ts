@@ -26,6 +26,8 @@ import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 import { liveFacts, type OwnSight } from '../sight.ts';
 import { jobName } from '../../../lib/text/job-name.ts';
+import { isTestDyno } from '../../../lib/names/test-dyno.ts';
+import { withoutTestDynos } from '../../../lib/reports/dynos-by-app.ts';
 
 const SLOW_START_MS = 60_000;
 const ERRORS_COUNT_MS = 3_600_000;
@@ -73,7 +75,7 @@ export function dynoProblems(
   unplaced: readonly Unplaced[],
   now: number,
 ): readonly Problem[] {
-  const live = liveFacts(statuses);
+  const live = liveFacts(statuses).map(withoutTestDynos);
   const crashing = new Map(live.flatMap((facts) => [...crashesAt(view, facts, now)]));
   const moved = new Map(
     live.flatMap((facts) => movedFrom(view, facts)).filter(([slot]) => !crashing.has(slot)),
@@ -95,7 +97,7 @@ export function slowStarts(view: View, { name, dynos, waits }: PeerFacts, now: n
     .filter(
       ({ phase, since }) => (phase === 'fetching' || phase === 'starting') && now - since > SLOW_START_MS,
     )
-    .filter(({ slot }) => waits?.[slot] === undefined)
+    .filter((dyno) => waits?.[dyno.slot] === undefined && !isTestDyno(dyno))
     .slice(0, SLOW_STARTS_MAX)
     .map(({ slot, phase, since }) => {
       const [isFetching, seconds] = [phase === 'fetching', Math.round((now - since) / 1_000)];
@@ -133,7 +135,7 @@ function* crashesAt(
  */
 function movedFrom(view: View, { peer, shy, dynos }: PeerFacts): readonly [SlotKey, Problem][] {
   return shy
-    .filter((slot) => !dynos.some((dyno) => dyno.slot === slot))
+    .filter((slot) => !isTestDyno(parseSlotKey(slot)) && !dynos.some((dyno) => dyno.slot === slot))
     .map((slot) => [
       slot,
       problem('dyno_crashing', {

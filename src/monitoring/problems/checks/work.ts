@@ -10,6 +10,7 @@ import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 import { plainLine } from '../../../lib/text/plain-text.ts';
 import { hasErrors, wayBack } from '../../../ledger/releases/outcomes/has-errors.ts';
+import { storyOf } from '../../../api/deploys/story-of.ts';
 
 const CAUSE_CHARS_MAX = 500;
 const SETUP_SHOWN_MS = 24 * 3_600_000;
@@ -20,7 +21,13 @@ export function releaseProblems(app: App): readonly Problem[] {
   if (newest?.outcome.state !== 'failed') return [];
   const { id: release, label, slug } = newest.release;
   const given = { app: app.name, id: app.id, release, label, slug: slug?.id ?? null };
-  const { reason: why, cause } = newest.outcome;
+  const { reason, cause } = newest.outcome;
+  const story = storyOf(app, newest.release);
+  const why = [reason, ...(story?.state ?? [])].join('. ');
+  if (story !== null && cause !== 'release_command') {
+    const fallback = { steps: story.steps, isKept: release !== app.current };
+    return [problem('release_failed', { ...given, why, isCommand: false, fallback })];
+  }
   const errors = hasErrors(newest.outcome) && { back: wayBack(app.name, release !== app.current) };
   return [problem('release_failed', { ...given, ...errors, why, isCommand: cause === 'release_command' })];
 }

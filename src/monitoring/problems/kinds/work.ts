@@ -2,6 +2,7 @@ import { CLUSTER_ALARM, DOWN_MS, HOST_ALARM, REPAIR_MS, type AlarmRule } from '.
 import { DISK_FAULTS } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import type { Remedy } from '../remedy.ts';
+import type { NextStep } from '../../../api/deploys/describe-fallback.ts';
 
 /** A host's lasting failure at unattended work. `work` identifies that work. */
 type Failure<Names extends string = never, More = unknown> = Given<
@@ -12,7 +13,12 @@ type Commit = Given<'app' | 'id' | 'commit', { why: string | null }>;
 /** `back` is the command that undoes a release that answers with errors. */
 type ReleaseFailed = Given<
   'app' | 'id' | 'release' | 'label' | 'why',
-  { isCommand: boolean; slug: string | null; back?: string }
+  {
+    isCommand: boolean;
+    slug: string | null;
+    back?: string;
+    fallback?: { steps: readonly NextStep[]; isKept: boolean };
+  }
 >;
 type SetupFailed = Given<'app' | 'id', { why: string | null; review: Given<'branch' | 'pipeline'> | null }>;
 type AddonGivenUp = Failure<'app' | 'name' | 'service', { again: Given<'plan' | 'prefix'> | null }>;
@@ -35,16 +41,18 @@ export const WORK_KINDS = {
     subject: 'app',
     severity: 'warning',
     alarm: { event: 'release.failed', topic: 'release', holdMs: 0 },
-    describe: ({ app, id, release, label, why, isCommand, slug, back }: ReleaseFailed) => ({
+    describe: ({ app, id, release, label, why, isCommand, slug, back, fallback }: ReleaseFailed) => ({
       about: id,
       occasion: { id: release, name: label },
-      // After a failed release command, the earlier release's dynos still run. Errors explain no crash either.
-      explainsNothing: isCommand || back !== undefined,
+      // A release that does not run explains no crash of the earlier release's dynos. Nor do errors.
+      explainsNothing: isCommand || fallback?.isKept === true || back !== undefined,
       what: `Release ${label} of "${app}" ${back === undefined ? 'failed' : 'answers with errors'}`,
       why,
-      hint: isCommand
-        ? `See \`kith releases:output ${label} -a ${app}\`. Deploy a fix, or run \`kith releases:retry -a ${app}\``
-        : `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`. Deploy a fix, or ${back === undefined ? 'roll back' : `run \`${back}\``}`,
+      hint:
+        fallback?.steps.map(({ lead, command }) => `${lead}: \`${command}\``).join('. ') ??
+        (isCommand
+          ? `See \`kith releases:output ${label} -a ${app}\`. Deploy a fix, or run \`kith releases:retry -a ${app}\``
+          : `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`. Deploy a fix, or ${back === undefined ? 'roll back' : `run \`${back}\``}`),
       remedy:
         isCommand && slug !== null
           ? { type: 'retry_release', app, release: label, slug }

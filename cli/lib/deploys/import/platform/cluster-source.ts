@@ -16,7 +16,7 @@ import { freeze, thaw } from './freeze.ts';
 import { isFrozen } from './is-frozen.ts';
 import { PlatformApi } from './platform-api.ts';
 import { listApps, readPlatformApp } from './read-app.ts';
-import { identified, named } from './resources.ts';
+import { configInUse, identified, named } from './resources.ts';
 import { orAbsent } from '../../../api/or-absent.ts';
 
 /** The states of dynos that cannot write. */
@@ -87,15 +87,27 @@ async function mustBeOtherCluster(context: Context, api: PlatformApi): Promise<v
 }
 
 async function readApp(context: Context, api: PlatformApi, name: string): Promise<SourceApp> {
-  const { common, app, slug } = await readPlatformApp(api, name, ({ id, service }) =>
+  const { common, app, slug, releases } = await readPlatformApp(api, name, ({ id, service }) =>
     dataOf(api, id, service),
   );
   const path = `/kith/apps/${app.id}`;
   const jobs = await api.get(`${path}/jobs`, job.array());
   const { settings, unmatched } = await clusterSettings(api, app.id);
   const gitUrl = `${api.access.endpoint.base}/${app.name}.git`;
+  const held = releases.find(({ status, fallback }) => status === 'succeeded' && fallback?.current === true);
+  // The newest config vars may be the reason for the failure.
+  const inUse = held && (await api.get(`${path}/config-in-use`, configInUse));
+  const left = [
+    ...(held
+      ? [`v${held.version} failed and is held back, so the import takes the release that serves`]
+      : []),
+    ...(inUse?.unused ?? []).map(
+      ({ name }) => `The last change of ${name} is not in use there, and is left out`,
+    ),
+  ];
   return {
     ...common,
+    config: inUse?.vars ?? common.config,
     hasKithStack: true,
     code:
       slug === null
@@ -114,7 +126,7 @@ async function readApp(context: Context, api: PlatformApi, name: string): Promis
       each.volume === null ? [] : [{ ...each, volume: each.volume }],
     ),
     settings,
-    unmatched: [...common.unmatched, ...unmatched, ...inClusterVars(common)],
+    unmatched: [...common.unmatched, ...unmatched, ...left, ...inClusterVars(common)],
   };
 }
 

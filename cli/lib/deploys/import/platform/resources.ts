@@ -25,10 +25,17 @@ export const release = z.object({
   description: z.string(),
   status: z.string(),
   current: z.boolean(),
+  /** Only from Kith. */
+  fallback: z.object({ current: z.boolean().optional() }).optional(),
   user: user.nullish(),
   slug: identified.nullish(),
   oci_image: identified.nullish(),
   artifacts: z.object({ type: z.string(), id: z.string().nullish() }).array().nullish(),
+});
+
+export const configInUse = z.object({
+  vars: z.record(z.string(), z.string()),
+  unused: z.object({ name: z.string() }).array(),
 });
 
 export const image = z.object({
