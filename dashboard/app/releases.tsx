@@ -48,9 +48,10 @@ export function Releases({ app }: AppProps): VNode {
           When: ({ created_at }) => <Time at={created_at} />,
           Actions: (release) => (
             <>
-              {app.may.roll_back && release.eligible_for_rollback && !release.current && (
-                <RollBack app={app} release={release} />
-              )}
+              {app.may.roll_back &&
+                release.eligible_for_rollback &&
+                !release.current &&
+                !release.fallback?.current && <RollBack app={app} release={release} />}
               <DialogButton label="Changes" title={`Changes in ${release.label}`}>
                 <Changes app={app} release={release} />
               </DialogButton>
