@@ -462,8 +462,10 @@ test("says whether a change keeps a site's own code", () => {
   office.hear(site, orderAt(peer, site) ?? expect.unreachable(), 'changed', 'own');
   const says = (command: Parameters<typeof peer.run>[0]): string =>
     office.says(() => peer.run(command)).join();
-  expect(says({ type: 'rollout.vars', subject: TILL, site, config: { A: sealed('1') } })).toMatch(/stays$/);
-  expect(says(setConfig({ B: '1' }))).toMatch(/stays$/);
+  expect(says({ type: 'rollout.vars', subject: TILL, site, config: { A: sealed('1') } })).toMatch(
+    /keeps its own code/,
+  );
+  expect(says(setConfig({ B: '1' }))).toMatch(/keeps its own code.*halts/);
   expect(says(deploy('two'))).toContain('replaces the change');
 });
 

@@ -41,7 +41,11 @@ type Outlook = Intent & {
   readonly isStarting: boolean;
 };
 
-const REPLACES = '. That replaces the change that was made there';
+const LOCAL_NOTES = {
+  none: '',
+  kept: '. It keeps its own code, from a deploy or rollback there',
+  replaced: '. That replaces the change that was made there',
+} as const;
 
 export const intentsOf = remembered((view: View): Intents => {
   const intents = new Map<AppId, Intent>();
@@ -102,30 +106,40 @@ function changeAt(outlook: Outlook, old: Intent | undefined, site: SiteId): stri
     isAwaitingWave ? (holds ?? {}) : holds?.[site],
     first.every((id) => holds?.[id]),
   ];
-  if (old === undefined || !dequal(terms(old), terms(outlook))) {
-    const { next, plan } = outlook;
-    const note =
-      next === null || 'why' in next || rollout.pinned.has(site) ? '' : localNote(outlook, site, next);
-    const isRetry = old !== undefined && old.plan.attempt !== plan.attempt;
-    return forecast(outlook, site) + (note !== '' && isRetry ? REPLACES : note);
-  }
+  if (old === undefined || !dequal(terms(old), terms(outlook))) return forecastWithLocal(outlook, old, site);
   if (varsMarkOf(old.rollout, site) === varsMarkOf(rollout, site)) return null;
   const edition = editionFor(view, rollout, site);
   if (edition === null) return 'gets its config vars with its first release';
   const restarts = `restarts with its new config vars ${timeAt(links, site, windowAt(outlook, site, edition))}`;
-  return restarts + localNote(outlook, site, edition.content);
+  return restarts + LOCAL_NOTES[localFate(outlook, site, edition.content)];
+}
+
+function forecastWithLocal(outlook: Outlook, old: Intent | undefined, site: SiteId): string {
+  const { next, plan, rollout } = outlook;
+  if (next === null || 'why' in next || rollout.pinned.has(site)) return forecast(outlook, site);
+  const fate = localFate(outlook, site, next);
+  if (fate === 'none') return forecast(outlook, site);
+  const isRetry = old !== undefined && old.plan.attempt !== plan.attempt;
+  if (fate === 'replaced' || isRetry) return forecast(outlook, site) + LOCAL_NOTES.replaced;
+  const halts =
+    plan.first.includes(site) && next.returnsTo === undefined
+      ? '. So the rollout halts there. Pass --retry to sites:deploy to replace that code, or name another --first site'
+      : '';
+  return `gets only the vars and settings that ${next.label} changes${LOCAL_NOTES.kept}${halts}`;
 }
 
 /** What an order with this content does to a change that was made at the site. */
-function localNote({ view, links, rollout }: Outlook, site: SiteId, content: Content | Source): string {
+function localFate(
+  { view, links, rollout }: Outlook,
+  site: SiteId,
+  content: Content | Source,
+): keyof typeof LOCAL_NOTES {
   const report = reportAbout(links, rollout.subject, site);
-  if (report?.state !== 'changed' || content.tag !== 'app') return '';
+  if (report?.state !== 'changed' || content.tag !== 'app') return 'none';
   const last = editionFor(view, rollout, site)?.content;
   const slug = 'slug' in content ? content.slug : content.shipment.slug;
   const isSame = last?.tag === 'app' && variantKey(last.shipment.slug) === variantKey(slug);
-  return report.code === 'own' && isSame
-    ? '. The code that was deployed or rolled back to there stays'
-    : REPLACES;
+  return report.code === 'own' && isSame ? 'kept' : 'replaced';
 }
 
 function forecast(outlook: Outlook, site: SiteId): string {
