@@ -154,6 +154,10 @@ test('a push that crashes fails, and can be repeated or amended at any host', SL
   await repo.commit(siteOf('four'));
   expect(must(await repo.push(ash, 'site')).stderr).toMatch(/v8 is live.*deployed to Kith/s);
   expect((await ash.dynos('site')).filter(({ state }) => state === 'up')).toHaveLength(1);
+  expect(await ash.tryKith(['rollback', 'v4', '-a', 'site'])).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('v8 still serves') as string,
+  });
 });
 
 test('a promotion takes the release that it names or that serves, and no failed one', SLOW, async () => {

@@ -16,6 +16,7 @@ import type { Context } from '../../line/context.ts';
 import { newestReleases, releaseName, namedRelease } from '../releases.ts';
 import { goBack } from './go-back.ts';
 import { readUpdates } from './points.ts';
+import { waitIfStrict } from '../push/wait-for-release.ts';
 
 /** A script may have a terminal too, and must still get its rollback. */
 const ASK_MS = 60_000;
@@ -123,7 +124,7 @@ async function rollBackCode(context: Context, { target, skipped, replaced, held 
     () => api.post(`${appPath}/releases`, { release: target.id }),
     (release) => `done, ${releaseName(screen, release)}`,
   );
-  const ended = await followRelease(context, appPath, made);
+  const ended = await waitIfStrict(context, await followRelease(context, appPath, made));
   if (screen.isJson) return screen.json(ended);
   const undo =
     replaced === undefined || replaced.label === target.label
