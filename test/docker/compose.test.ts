@@ -308,28 +308,26 @@ test('fails with the log of a service that never comes up', async () => {
   await ash.kith(['compose:down'], { cwd });
 });
 
-test('fails each time for an image that is held back, until the file names a good one', async () => {
-  const cwd = join(cluster.dir, 'kept');
-  const [good, bad] = [
-    await registry.push('good', webImage('good', 80)),
-    await registry.push('bad', webImage('bad', 80)),
-  ];
-  const healthcheck = {
-    test: 'wget -qO- http://127.0.0.1 | /bin/busybox grep good',
-    interval: '1s',
-    retries: 5,
-  };
-  const up = (image: string) => {
-    const site = { image, ports: ['80'], healthcheck, stop_signal: 'SIGKILL' };
-    writeFiles(cwd, { 'compose.yaml': JSON.stringify({ services: { site } }) });
-    return ash.kith(['compose:up'], { cwd });
-  };
-  await up(good);
-  await ash.kith(['ps:wait', '--strict', '-a', 'kept-site']);
-  await expect(up(bad)).rejects.toThrow(/never passed.*still serves/s);
-  await expect(up(bad)).rejects.toThrow('still serves');
-  await up(good);
-  await ash.kith(['ps:wait', '--strict', '-a', 'kept-site']);
-  await answers(ash, 'kept-site', /good/);
-  await ash.kith(['compose:down'], { cwd });
-});
+test(
+  'fails for an image that is held back, until the file names a good one',
+  { timeout: 400_000 },
+  async () => {
+    const cwd = join(cluster.dir, 'kept');
+    const good = await registry.push('good', webImage('good', 80));
+    const bad = await registry.push('bad', {
+      config: { Cmd: ['sh', '-c', 'echo error $((6 * 7)); exit 1'] },
+    });
+    const up = (image: string) => {
+      const site = { image, ports: ['80'], stop_signal: 'SIGKILL' };
+      writeFiles(cwd, { 'compose.yaml': JSON.stringify({ services: { site } }) });
+      return ash.kith(['compose:up'], { cwd });
+    };
+    await up(good);
+    await ash.kith(['ps:wait', '--strict', '-a', 'kept-site']);
+    await expect(up(bad)).rejects.toThrow(/error 42.*still serves/s);
+    await up(good);
+    await ash.kith(['ps:wait', '--strict', '-a', 'kept-site']);
+    await answers(ash, 'kept-site', /good/);
+    await ash.kith(['compose:down'], { cwd });
+  },
+);

@@ -54,7 +54,7 @@ export function planHold(
   if (isErring && !isHeldForErrors(view, app, release)) return { round, stage: 'accepted', type: 'web' };
   const type = isErring ? 'web' : (crashed ?? (serves ? undefined : stuckType(sight, fallback, failure)));
   if (type === undefined || endangersData(app, fallback))
-    return { round, stage: serves ? 'accepted' : 'trying', type: type ?? main[0] ?? '' };
+    return { round, stage: serves && !isErring ? 'accepted' : 'trying', type: type ?? main[0] ?? '' };
   if (failure.cause !== 'crash' && mayFinishStart(sight, type, watchedMs))
     return { round, stage: 'trying', type };
   if (round >= ROUNDS_MAX) return { round, stage: 'ended', type };
