@@ -195,6 +195,7 @@ test(
     await answersWith('H14');
     await ash.kith(['config:set', 'GREETING=crash', '-a', APP]);
     await ash.kith(['ps:scale', 'web=1', '-a', APP]);
+    await ash.tryKith(['releases:retry', '--force', '-a', APP]);
     await answersWith('H10');
   },
 );

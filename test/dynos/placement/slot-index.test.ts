@@ -87,7 +87,7 @@ test('planning the unsettled slots gives the same result as planning all', () =>
       resting: new Map(),
       now: 5_000,
     };
-    return [planOwn(context), planOpen(context, new Map())];
+    return [planOwn(context, input), planOpen(context, new Map())];
   };
   forHistories((inputs) => {
     for (const input of inputs) deepStrictEqual(plan(input, false), plan(input, true));
