@@ -2,22 +2,18 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import { hasAnswered, isChecked } from '../../../src/ledger/releases/outcomes/must-answer.ts';
 import { outcomeOf } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
-import { dynosByApp } from '../../../src/lib/reports/dynos-by-app.ts';
 import { writeAll, type OrderParts } from './parts.ts';
 import { isGoodAnswer } from '../../../src/lib/reports/answer-status.ts';
+import { liveDynos } from '../../../src/peer/outcomes/live-dynos.ts';
 
 /** Errors count only after a good answer, and a release from before `check-releases` was never asked for one. */
 export async function askOldRelease(parts: OrderParts, app: App, signal: AbortSignal): Promise<void> {
   const { localPeer, askFrontPage } = parts;
   const release = currentRelease(app);
   if (release === undefined || hasAnswered(release) || !isChecked(localPeer.view(), app)) return;
-  const [web] = localPeer
-    .peers()
-    .flatMap(({ peer, verdict, facts }) =>
-      (verdict === 'alive' && facts !== null ? (dynosByApp(facts).get(app.id) ?? []) : [])
-        .filter((each) => each.type === 'web' && each.phase === 'up' && each.release === release.id)
-        .map(({ dyno }) => ({ peer, dyno })),
-    );
+  const web = liveDynos(app, localPeer.peers()).find(
+    (each) => each.type === 'web' && each.phase === 'up' && each.release === release.id,
+  );
   if (web === undefined || outcomeOf(app, release)?.state !== 'live') return;
   const status = await askFrontPage(web.peer, web.dyno);
   if (status === null || !isGoodAnswer(status)) return;

@@ -79,7 +79,7 @@ export function begun(view: View, app: OrderedApp, order: AppOrder, { seal, open
       previous,
       stage: 'switching',
       request: '',
-      retries: order.retries ?? 0,
+      ...(order.retries !== undefined && { retries: order.retries }),
       ...(keepsOwnCode(app, order, open) && { keepsCode: true }),
       later: laterSettings(wanted, now),
       fallback: { ...fallback, settings: merged(before, fallback.settings) },

@@ -30,7 +30,7 @@ export function spareRestart(
     stage: attempt.stage === 'trial' ? 'trial' : 'live',
     request: request ?? '',
     reason: null,
-    retries: order.retries ?? 0,
+    ...(order.retries !== undefined && { retries: order.retries }),
   } as const;
   const own = ownCodeOf(app);
   if (own !== null && keepsOwnCode(app, order, sealer.open)) {
