@@ -14,6 +14,8 @@ export type PushedRelease = {
   readonly release: ReleaseId;
   /** Whether `strict-deploys` applies, if it is on. Otherwise the wait is short. */
   readonly mayFail: boolean;
+  /** Whether another push waits for this one to end. */
+  readonly isInTheWay?: (() => boolean) | undefined;
 };
 
 /** The release phase as seen by the API, git and builds. The release command may run on any peer. */

@@ -118,6 +118,14 @@ export function testBadReleases(cluster: Cluster, cutPower: (peer: Peer) => unkn
       expect(await peer.request('shop')).toEqual({ status: 200, body: 'none' });
   });
 
+  test('a Procfile that misspells web is refused', LONG, async () => {
+    await repo.commit({ Procfile: SHOP.Procfile.replace('web:', 'wbe:') });
+    expect((await repo.push(ash, 'shop')).stderr).toMatch(
+      /declares no web process[^]*ps:scale web=0[^]*remote rejected/,
+    );
+    await runsGood(ash);
+  });
+
   test('a config var that mends the failed code makes it live', LONG, async () => {
     const { slug } = await newestAt(ash);
     const failures = await visitDuring(ash, async () => {

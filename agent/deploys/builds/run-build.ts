@@ -22,6 +22,7 @@ import type { BuilderOptions } from './builder-options.ts';
 import { makeSlugWithRecipe } from './variants/with-recipe.ts';
 import { isVariantComing } from '../../../src/peer/outcomes/is-variant-coming.ts';
 import { removeTree } from '../../lib/files/remove-tree.ts';
+import { mustKeepWeb } from '../../../src/deploys/builds/must-keep-web.ts';
 
 /** What all builds on this peer share. */
 export type BuildSite = BuilderOptions & {
@@ -85,6 +86,7 @@ export async function runBuild(
     let { skipsPostdeploy } = slug;
     const release = await releaseSlug(site, slug.ref, request, print, signal, async () => {
       const app = mustFindApp(site, request.app);
+      if (!('make' in request)) mustKeepWeb(site.localPeer.view(), app, slug.ref);
       skipsPostdeploy ||= await mustSpareData(site, { app, slug: slug.ref, print, signal });
     });
     noteAwaitedVariant(site, request.app, release, print);

@@ -11,6 +11,10 @@ export class AppLocks {
     return this.#tails.has(app);
   }
 
+  isAwaited(app: string): boolean {
+    return (this.#tails.get(app)?.holders ?? 0) > 1;
+  }
+
   /**
    * Waits for the lock. Disposing the result releases it.
    * @throws PlatformError `unavailable` if too many pushes are waiting

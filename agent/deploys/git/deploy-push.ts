@@ -33,6 +33,7 @@ type Deploy = DeployParts & {
   readonly left?: AbortSignal;
   /** Used as the request id, so that a repeated deploy creates only one release. */
   readonly request?: string;
+  readonly isInTheWay?: () => boolean;
   readonly onOutcome?: (outcome: BuildOutcome) => void;
 };
 
@@ -139,9 +140,9 @@ async function build(
   );
   parts.onOutcome?.(outcome);
   if (outcome.status === 'failed') return false;
-  const { releases, user, gone, left } = parts;
+  const { releases, user, gone, left, isInTheWay } = parts;
   await releases.finish(app.id, outcome.release, user, say, gone, outcome);
-  const pushed = { app: app.id, release: outcome.release, mayFail: left !== undefined };
+  const pushed = { app: app.id, release: outcome.release, mayFail: left !== undefined, isInTheWay };
   if (await releases.watch(pushed, say, AbortSignal.any([gone, left ?? gone]))) return true;
   return reject(say, `${update.new.slice(0, 8)} is not live. Push a fix, or push the same commit again.`);
 }

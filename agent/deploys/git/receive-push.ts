@@ -138,7 +138,12 @@ async function answerHook(
     };
     ended.addEventListener('abort', end, { once: true });
     const siteChanges = watchSites?.(app.id);
-    isAccepted = await deployPush({ ...parts, repo, app: now, user, gone: gone.signal, left }, push, say);
+    const isInTheWay = (): boolean => repos.locks.isAwaited(app.id);
+    isAccepted = await deployPush(
+      { ...parts, repo, app: now, user, gone: gone.signal, left, isInTheWay },
+      push,
+      say,
+    );
     if (isAccepted) for (const line of siteChanges?.() ?? []) say(line);
   } catch (err) {
     log.warn({ app: app.id, err }, 'push failed');

@@ -21,6 +21,8 @@ import { servesWeb } from '../../../src/ledger/releases/outcomes/must-answer.ts'
 
 /** The report also depends on elapsed time, so recheck even without a change of state. */
 const RECHECK_MS = 1_000;
+/** By then, a good release is live, and the next push may well be the fix. */
+const GIVE_WAY_MS = 75_000;
 
 export type WatchParts = Pick<Releases, 'lastLines'> & {
   readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'unplaced' | 'when'>;
@@ -66,9 +68,11 @@ export async function watchLaunch(
       .filter(({ slot }) => parseSlotKey(slot).app === app.id)
       .map((each) => describeUnplaced(localPeer.view(), each));
     const { isOver, lines } = lookAtLaunch(app, release, verdict, dynos, unplaced, passedMs);
+    const givesWay = passedMs >= GIVE_WAY_MS && pushed.isInTheWay?.() === true;
     if (isOver) ending = lines;
-    else say(app, lines);
-    return isOver;
+    else
+      say(app, givesWay ? [` !     ${release.label} is not live yet, and another push is waiting`] : lines);
+    return isOver || givesWay;
   });
   if (ended === null) return true;
   const { app, release, verdict } = ended;
