@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { fallbackFields } from '../../src/api/deploys/fallback.ts';
-import type { ProcessType, VolumeId } from '../../src/ids.ts';
+import type { VolumeId } from '../../src/ids.ts';
 import { uuidOf } from '../../src/lib/names/uuid-of.ts';
 import { FallbackStage } from './fallback-stage.ts';
 
@@ -17,7 +17,7 @@ function withVolume(type: string): FallbackStage {
   stage.do(stage.at, {
     type: 'volume.mount',
     ...ref,
-    mount: { process: type as ProcessType, path: '/app/data' },
+    mount: { process: type, path: '/app/data' },
   });
   stage.run(40_000);
   expect(stage.running()).toEqual(['web.1 good 1', 'worker.1 good 1']);
@@ -63,4 +63,18 @@ test('an app with a volume goes back after a bad change of its config, because t
   stage.set(stage.at, stage.id, 'BROKEN', 1);
   stage.reach('held');
   expect([stage.shop.current, stage.routed()]).toEqual([current, ['good 1']]);
+});
+
+test.each([
+  ['good', 'worker 2'],
+  ['late', 'good 1'],
+])('a worker that crashes on its volume stays, and a %s web leaves visitors with "%s"', (flaw, serving) => {
+  const stage = withVolume('worker');
+  stage.flawOf = ({ type, command }) => (type === 'web' && command === 'worker 2' ? flaw : undefined);
+  stage.ship('worker');
+  stage.run(120_000);
+  expect([stage.routed(), fallbackFields(stage.shop, stage.newest).fallback?.state]).toEqual([
+    [serving],
+    'unsafe',
+  ]);
 });

@@ -34,6 +34,8 @@ export class FallbackStage extends Stage {
   readonly visited = new Set<string>();
   /** The longest time for which a router had no working dyno. */
   gapMsMax = 0;
+  /** Overrides the flaw that a dyno's command names. */
+  flawOf: (slot: DynoLife['slot']) => string | undefined = () => undefined;
   #deploys = 0;
 
   constructor(
@@ -130,7 +132,7 @@ export class FallbackStage extends Stage {
   }
 
   #flawOf({ slot }: DynoLife): string {
-    const [flaw = ''] = slot.command.split(' ');
+    const [flaw = ''] = (this.flawOf(slot) ?? slot.command).split(' ');
     return !this.isMended && (flaw === 'worker') === (slot.type === 'worker') ? flaw : 'good';
   }
 

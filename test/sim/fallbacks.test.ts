@@ -8,6 +8,7 @@ import { sleepsHere } from '../../src/peer/dynos/sleep-part.ts';
 import { FallbackStage, FLAWS } from './fallback-stage.ts';
 import type { FaultKind } from './faults.ts';
 import { Random } from './random.ts';
+import { isUndeployed } from '../../src/ledger/releases/outcomes/is-undeployed.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, at) => at + 1);
 const FIRST = ['web.1 good 1', 'worker.1 good 1'];
@@ -175,7 +176,7 @@ test('the daily restart keeps the last live release', () => {
   expect([stage.running(), stage.lives().filter(({ dyno }) => old.includes(dyno))]).toEqual([FIRST, []]);
 });
 
-test('a singleton goes back without a twin, and is tried again only after another fault', () => {
+test('a singleton goes back without a twin, and gets one more attempt, and another after a fault', () => {
   const stage = new FallbackStage(3);
   stage.do(stage.at, { type: 'formation.singleton', app: stage.id, process: WORKER, on: true });
   stage.run(60_000);
@@ -193,10 +194,10 @@ test('a singleton goes back without a twin, and is tried again only after anothe
     };
   }
   stage.ship('worker');
-  stage.reach('held');
+  stage.run(300_000);
   stage.isMended = true;
-  stage.run(120_000);
-  expect(stage.running()).toEqual(FIRST);
+  stage.run(300_000);
+  expect([stage.running(), holdOf(stage.newest)?.round]).toEqual([FIRST, 1]);
   for (let crashes = 0; crashes < 2; crashes += 1) {
     for (const { runtime, life } of workers()) runtime.crash(life.dyno);
     stage.run(3_000);
@@ -267,6 +268,76 @@ test('a canary that begins after a failure does not take the failed release', ()
   stage.do(stage.at, { type: 'canary.promote', app: stage.id });
   stage.reach('held');
   expect(stage.running()).toEqual(FIRST);
+});
+
+test('a host that was cut off does not overrule the others, who saw a singleton crash', () => {
+  const stage = new FallbackStage(3);
+  stage.do(stage.at, { type: 'formation.singleton', app: stage.id, process: WORKER, on: true });
+  stage.run(60_000);
+  const lone = stage.peers.findLast(({ state }) =>
+    state.dynos.values().every(({ slot }) => slot.type !== WORKER),
+  );
+  stage.ship('worker');
+  stage.run(500);
+  stage.split([lone!]);
+  stage.run(90_000);
+  stage.heal();
+  stage.run(300_000);
+  expect(stage.running()).toEqual(FIRST);
+});
+
+test('a worker whose host was away during the deploy can still fail the release', () => {
+  const stage = new FallbackStage(3);
+  const pin = { peer: stage.peer(2).peer, devices: [] };
+  stage.do(stage.at, { type: 'formation.pin', app: stage.id, process: WORKER, pin });
+  stage.peer(2).crash('power-off');
+  stage.run(30_000);
+  stage.ship('worker');
+  stage.reach('accepted');
+  stage.peer(2).start();
+  stage.reach('held');
+  expect(stage.running()).toEqual(FIRST);
+});
+
+test.each(['crash', 'worker'])(
+  'a failing worker holds nothing back if the old release has the flaw "%s"',
+  (flaw) => {
+    const stage = new FallbackStage(1);
+    stage.flawOf = ({ command }) => (command === 'good 1' ? flaw : undefined);
+    for (const { dyno } of stage.lives()) stage.at.runtime.crash(dyno);
+    stage.ship('worker');
+    stage.reach('accepted', 120_000);
+    stage.ship('worker');
+    stage.reach('failed');
+    expect([stage.routed(), isUndeployed(stage.shop, stage.newest)]).toEqual([['worker 3'], false]);
+  },
+);
+
+test('a failing worker does not undo a rollback', () => {
+  const stage = new FallbackStage(1);
+  const to = stage.newest.id;
+  stage.ship('good');
+  stage.reach('live');
+  stage.flawOf = ({ command }) => (command === 'good 1' ? 'worker' : undefined);
+  stage.do(stage.at, { type: 'release.rollback', app: stage.id, to });
+  stage.reach('failed');
+  expect(stage.routed()).toEqual(['good 1']);
+});
+
+test('a forced release whose web dynos work is the fallback of the next', () => {
+  const stage = new FallbackStage(1);
+  stage.ship('worker');
+  stage.do(stage.at, {
+    type: 'release.deploy',
+    app: stage.id,
+    slug: stage.newest.slug!,
+    description: 'Again',
+    isForced: true,
+  });
+  stage.reach('accepted');
+  stage.ship('crash');
+  stage.reach('held');
+  expect(stage.routed()).toEqual(['worker 2']);
 });
 
 test.each(SEEDS)(

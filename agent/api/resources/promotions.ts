@@ -18,6 +18,7 @@ import { mustFindRelease } from '../../../src/api/deploys/release.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { FORMAT_WITH_FALLBACKS } from '../../../src/ledger/format.ts';
+import { hasSameCode } from '../../../src/ledger/releases/outcomes/fallback.ts';
 
 export const promotionRoutes = [
   route(promotionEndpoints.create, create),
@@ -36,7 +37,7 @@ async function create(
   const targets = body.targets.map(({ app }) => request.appNamed(app.id, 'deploy').id);
   const named = body.source.release?.id ? mustFindRelease(source, body.source.release.id) : undefined;
   // An older agent would take the current release instead.
-  if (named !== undefined && named.slug?.id !== currentRelease(source)?.slug?.id)
+  if (named !== undefined && !hasSameCode(named, currentRelease(source)))
     mustHaveUpgraded(
       request.api.localPeer.peers(),
       FORMAT_WITH_FALLBACKS,

@@ -3,6 +3,7 @@ import { endangersData, fallbackOf, retriedRelease } from '../../ledger/releases
 import { standingOf } from '../../ledger/releases/outcomes/standing.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import { releaseUuid } from '../ids.ts';
+import { isUndeployed } from '../../ledger/releases/outcomes/is-undeployed.ts';
 
 export type FallbackResource = {
   readonly id: string;
@@ -22,7 +23,9 @@ export type FallbackResource = {
 export function fallbackFields(app: App, release: Release): { readonly fallback?: FallbackResource } {
   const standing = standingOf(release);
   const isKept = standing === 'held' || release.status === 'failed';
-  const isTried = standing === 'unproven' && (release.id === app.current || release.status === 'pending');
+  // A release stays in spite of a crash if the app has a volume.
+  const isOpen = standing === 'unproven' || isUndeployed(app, release);
+  const isTried = isOpen && (release.id === app.current || release.status === 'pending');
   const found = isKept || isTried ? fallbackOf(app, release) : undefined;
   if (found === undefined) return {};
   const ref = { id: releaseUuid(found.id), version: found.number, label: found.label };

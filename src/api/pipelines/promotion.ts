@@ -6,12 +6,13 @@ import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { releaseUuid, uuidOf } from '../ids.ts';
 import { isoTime } from '../time.ts';
-import { newestReleases, releasesOfOps } from '../../ledger/releases/release-history.ts';
+import { newestReleases, releasesOfOps, compareReleases } from '../../ledger/releases/release-history.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Outcome } from '../../ledger/releases/outcomes/outcome-types.ts';
 import { isUndeployed, servesWithErrors } from '../../ledger/releases/outcomes/is-undeployed.ts';
 import { isAllOrNothing } from '../../ledger/releases/release-status.ts';
 import { slugKey } from '../../ledger/releases/type-images.ts';
+import { hasSameCode } from '../../ledger/releases/outcomes/fallback.ts';
 
 export type PromotionStatus = 'pending' | 'completed';
 
@@ -131,6 +132,14 @@ function statusOf(
   const outcome = outcomeOf(app, release);
   // Heroku's clients read only the status.
   const isStrict = view.safeguards.has('strict-deploys') && isUndeployed(app, release);
+  if (isStrict && outcome?.state === 'superseded') {
+    // A config change keeps the code, so its release decides.
+    const next = [...app.releases.values()]
+      .filter(({ number, status }) => number > release.number && status === 'succeeded')
+      .sort(compareReleases)[0];
+    if (next !== undefined && hasSameCode(next, release)) return statusOf(view, app, next);
+    return { status: 'failed', error: `${release.label} was replaced before it was live` };
+  }
   const status =
     isStrict && (outcome?.state === 'pending' || outcome?.state === 'failed')
       ? outcome.state

@@ -33,8 +33,9 @@ import {
   retriedRelease,
   withFallbackCurrent,
 } from '../../ledger/releases/outcomes/fallback.ts';
-import { holdOf, standingOf } from '../../ledger/releases/outcomes/standing.ts';
+import { holdOf } from '../../ledger/releases/outcomes/standing.ts';
 import { TEST_INDEX } from '../../lib/names/test-dyno.ts';
+import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 
 type Made = { readonly members: View['members']; readonly slots: readonly WantedSlot[] };
 type Chunk = { readonly apps: readonly App[]; readonly ids: ReadonlySet<AppId>; made?: Made };
@@ -223,7 +224,7 @@ function slotsOf(
       ...(isSingleton(app, entry.type) ? { singleton: true } : {}),
       ...pinOf(view, app, entry),
       ...(checks.length === 0 ? {} : { checks }),
-      ...(release.isForced && standingOf(release) === 'unguarded' && { isForced: true }),
+      ...(release.isForced && outcomeOf(app, release)?.state === 'failed' && { isForced: true }),
     });
   }
   return slots;

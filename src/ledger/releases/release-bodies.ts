@@ -134,7 +134,14 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
       failure: z.object({ cause: text(64), reason: text(2_000) }).nullable(),
       hasAnswered: z.literal(true).exactOptional(),
       isAboutErrors: z.literal(true).exactOptional(),
-      hold: z.object({ round: count, stage: z.enum(HOLD_STAGES), type: text(128) }).exactOptional(),
+      hold: z
+        .object({
+          round: count,
+          stage: z.enum(HOLD_STAGES),
+          type: text(128),
+          isTolerated: z.literal(true).exactOptional(),
+        })
+        .exactOptional(),
     }),
   }),
   'variant.set': z.object({

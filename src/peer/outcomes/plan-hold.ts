@@ -5,20 +5,22 @@ import { knownSlots } from '../../dynos/placement/wanted.ts';
 import { FORMAT_WITH_FALLBACKS } from '../../ledger/format.ts';
 import { isInReach } from '../../ledger/reach.ts';
 import { endangersData, fallbackOf, withFallbackCurrent } from '../../ledger/releases/outcomes/fallback.ts';
-import { isHeldForErrors } from '../../ledger/releases/outcomes/must-answer.ts';
-import { wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
+import { isHeldForErrors, servesWeb } from '../../ledger/releases/outcomes/must-answer.ts';
+import { wantedFormation, outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Failure, Hold } from '../../ledger/releases/outcomes/outcome-types.ts';
 import { holdOf, standingOf } from '../../ledger/releases/outcomes/standing.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { isSound } from '../routes/serving-dynos.ts';
-import { liveDynos } from './live-dynos.ts';
+import { liveDynos, type LiveDyno } from './live-dynos.ts';
 import type { AnswerSight } from './step-answers.ts';
 import { longStarts } from '../dynos/long-starts.ts';
 import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
+import { DOUBT_FACTOR } from '../../api/deploys/steadiness.ts';
 
 /** A release that passes as a test dyno but fails with visitors must not come back for ever. */
 const ROUNDS_MAX = 3;
+const WAIT_MS_MAX = 5 * 60_000;
 
 export type Evidence = {
   readonly failure: Failure;
@@ -27,38 +29,91 @@ export type Evidence = {
   /** Whether something that the app needs was away meanwhile. */
   readonly isExcused: boolean;
   readonly watchedMs: number;
+  /** For how long each dyno of the release has been up, by its id. */
+  readonly upMs: (dyno: string) => number;
 };
 
-/** Undefined if Kith has no release to go back to. */
-export function planHold(
-  sight: AnswerSight,
-  { failure, crashed, isExcused, watchedMs }: Evidence,
-): Hold | undefined {
+/** Undefined if Kith has no release to go back to. `wait` puts off the record until the other dynos have shown more. */
+export function planHold(sight: AnswerSight, evidence: Evidence): Hold | 'wait' | undefined {
   const { view, app, release, peers } = sight;
-  const fallback = fallbackOf(app, release);
-  if (fallback?.slug == null || release.id !== app.current || failure.cause === 'visitor_errors')
+  const { failure, crashed, isExcused, watchedMs } = evidence;
+  if (
+    release.id !== app.current ||
+    failure.cause === 'visitor_errors' ||
+    !haveUpgraded(peers, FORMAT_WITH_FALLBACKS)
+  )
     return undefined;
-  if (!haveUpgraded(peers, FORMAT_WITH_FALLBACKS) || !isInReach(app, fallback.slug)) return undefined;
-  const types = wantedFormation(app, release).map(({ type }) => type);
-  const main = types.includes('web') ? ['web'] : types;
-  const up = liveDynos(app, peers).filter(({ type, phase }) => phase === 'up' && main.includes(type));
-  const serves = up.some(
-    (dyno) =>
-      dyno.release === release.id && dyno.crashes === 0 && (dyno.type !== 'web' || isSound(view, app, dyno)),
-  );
-  // The failure is older than the upgrade, so Kith only keeps what has been serving since.
-  if (standingOf(release) === 'unguarded' && (serves || !up.some((dyno) => dyno.release === fallback.id)))
-    return undefined;
-  const round = holdOf(release)?.round ?? 0;
+  const before = holdOf(release);
+  // Only a type that had no host until now can still fail a release that serves.
+  if (
+    before?.stage === 'accepted' &&
+    (outcomeOf(app, release)?.cause !== 'unplaced' || crashed !== before.type)
+  )
+    return before;
+  const { serves, mayServe, oldServes, unsteady } = lookAtTypes(sight, evidence);
   const isErring = failure.cause === 'errors';
+  const round = before?.round ?? 0;
+  const stay: Hold = {
+    round,
+    stage: serves && !isErring ? 'accepted' : 'trying',
+    type: crashed ?? unsteady ?? '',
+  };
+  const fallback = fallbackOf(app, release);
+  if (fallback?.slug == null || !isInReach(app, fallback.slug))
+    return release.isForced === true && stay.stage === 'accepted' ? stay : undefined;
+  // The failure is older than the upgrade, so Kith only keeps what has been serving since.
+  if (standingOf(release) === 'unguarded' && (serves || mayServe || !oldServes))
+    return serves ? stay : undefined;
   if (isErring && !isHeldForErrors(view, app, release)) return { round, stage: 'accepted', type: 'web' };
   const type = isErring ? 'web' : (crashed ?? (serves ? undefined : stuckType(sight, fallback, failure)));
-  if (type === undefined || endangersData(app, fallback))
-    return { round, stage: serves && !isErring ? 'accepted' : 'trying', type: type ?? main[0] ?? '' };
+  if (type === undefined) return stay;
+  if (type !== 'web' && servesWeb(app, release) && (serves || mayServe) && isNoBetter(sight, fallback, type))
+    return serves || watchedMs > WAIT_MS_MAX ? { ...stay, isTolerated: true } : 'wait';
+  if (endangersData(app, fallback)) return stay;
   if (failure.cause !== 'crash' && mayFinishStart(sight, type, watchedMs))
     return { round, stage: 'trying', type };
   if (round >= ROUNDS_MAX) return { round, stage: 'ended', type };
   return { round, stage: isExcused ? 'excused' : 'held', type };
+}
+
+/** All but `unsteady` are about the main dynos: those of `web`, or any in an app without it. */
+type Types = {
+  /** One of the release has stayed up, and owes no answer. */
+  readonly serves: boolean;
+  /** One of the release has not crashed. */
+  readonly mayServe: boolean;
+  /** One of the fallback is up. */
+  readonly oldServes: boolean;
+  /** A type of which no dyno has stayed up. */
+  readonly unsteady: string | undefined;
+};
+
+function lookAtTypes({ view, app, release, peers, steadyMs }: AnswerSight, { upMs }: Evidence): Types {
+  const isSteady = (dyno: LiveDyno): boolean =>
+    dyno.release === release.id &&
+    upMs(dyno.dyno) >= steadyMs * (dyno.crashes > 0 ? DOUBT_FACTOR : 1) &&
+    (dyno.type !== 'web' || isSound(view, app, { ...dyno, crashes: 0 }));
+  const all = liveDynos(app, peers);
+  const main = servesWeb(app, release) ? all.filter(({ type }) => type === 'web') : all;
+  return {
+    serves: main.some(isSteady),
+    mayServe: main.some((dyno) => dyno.release === release.id && dyno.crashes === 0),
+    oldServes: main.some((dyno) => dyno.release === release.fallback && dyno.phase === 'up'),
+    unsteady: wantedFormation(app, release).find(
+      ({ type }) => !all.some((dyno) => dyno.type === type && isSteady(dyno)),
+    )?.type,
+  };
+}
+
+/** Whether a return would gain nothing for this type, or send visitors to what is broken or was rolled back from. */
+function isNoBetter({ app, release }: AnswerSight, fallback: Release, type: string): boolean {
+  const cause = outcomeOf(app, fallback)?.cause;
+  return (
+    release.cause === 'rollback' ||
+    holdOf(release)?.isTolerated === true ||
+    cause === 'errors' ||
+    ((cause === 'crash' || cause === 'health_check') && holdOf(fallback)?.type === type)
+  );
 }
 
 /** An image may migrate a database before it listens. It gets hours for that, and any time while its fallback serves. */

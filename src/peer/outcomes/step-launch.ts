@@ -140,11 +140,13 @@ function stepRunning(
   const verdict = hasStarted || isBlocked || steadiness.tag === 'steady' ? judged : null;
   const failure = verdict?.tag === 'failing' ? verdict.failure : looked.failure;
   if (verdict?.tag !== 'sound' && failure === null) return { state, effects };
+  const upMs = (dyno: string): number => now - (steadiness.upSince.get(dyno) ?? Infinity);
   const crashed = steadiness.tag === 'failed' ? steadiness.dyno.type : undefined;
   const hold =
     failure === null
       ? undefined
-      : planHold(sight, { failure, crashed, isExcused, watchedMs: now - state.beganAt });
+      : planHold(sight, { failure, crashed, isExcused, watchedMs: now - state.beganAt, upMs });
+  if (hold === 'wait') return { state, effects };
   const hadErrors =
     !isLive && release.launches?.some((each) => each.isCanary === isCanary && each.isAboutErrors);
   const launch: Launch = {

@@ -2,7 +2,8 @@
  * Gives a release that is held back another chance, since its database may have been away or its host slow.
  *
  * A test dyno shows when that is worth it. A type that stops first cannot have one, and each attempt interrupts it. It is
- * therefore tried again only if something else was broken too, and has recovered.
+ * therefore tried again once something else that was broken has recovered. If no visitor would notice, it gets one
+ * attempt without that.
  */
 import { DOUBT_FACTOR } from '../../api/deploys/steadiness.ts';
 import { knownSlots } from '../../dynos/placement/wanted.ts';
@@ -17,15 +18,22 @@ import { othersOf } from '../updates/return-guards.ts';
 import { liveDynos, type LiveDyno } from './live-dynos.ts';
 import type { AnswerSight, Question, Reply } from './step-answers.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
+import { listens } from '../../ledger/apps/generation.ts';
+import type { ProcessType } from '../../ids.ts';
 
 /** Later, nobody expects a deploy that failed to go live. The time counts from the last sign of another fault. */
 const RETRY_MS_MAX = 3_600_000;
+const EXCUSED_MS_MAX = 24 * 3_600_000;
+const BLIND_RETRY_MS = 120_000;
+/** A host avoids a slot after so many crashes in a row, so a higher count may never be seen. */
+const CRASHES_OF_BROKEN = 3;
 const ASK_PAUSE_MS = 10_000;
 
 const servers = valuesWhere((app: App) => !app.destroyed && isKithServer(app));
 
 /** Times are by the judging peer's monotonic clock. */
 export type Retry = {
+  readonly beganAt: number;
   /** The last look at which something else was broken, or else the first look. */
   readonly troubledAt: number;
   /** The dynos that were up at the last look, and since when all of them have been. */
@@ -38,7 +46,7 @@ export type Retry = {
 type RetryStep = { readonly state: Retry; readonly questions: readonly Question[]; readonly hold: Hold };
 
 export function beginRetry(now: number): Retry {
-  return { troubledAt: now, up: { dynos: '', since: now }, askAt: now, hasAnswered: false };
+  return { beganAt: now, troubledAt: now, up: { dynos: '', since: now }, askAt: now, hasAnswered: false };
 }
 
 /** Takes one look, and returns the hold that should apply now. */
@@ -62,6 +70,7 @@ export function stepRetry(
   const statuses = replies.flatMap((reply) => (reply.type === 'ask' ? [reply.status] : []));
   const isSame = dynos === before.up.dynos;
   const state: Retry = {
+    ...before,
     troubledAt: isTroubled ? now : before.troubledAt,
     up: isSame ? before.up : { dynos, since: now },
     askAt: statuses.length > 0 ? now + ASK_PAUSE_MS : before.askAt,
@@ -69,8 +78,15 @@ export function stepRetry(
       isSame && (before.hasAnswered || statuses.some((status) => status !== null && isGoodAnswer(status))),
   };
   const to = (change: Partial<Hold>): RetryStep => ({ state, questions: [], hold: { ...hold, ...change } });
-  if (now - state.troubledAt >= RETRY_MS_MAX) return to({ stage: 'ended' });
-  if (!hasTest && hold.stage === 'held') return to(isTroubled ? { stage: 'excused' } : {});
+  const again = { round: hold.round + 1, stage: 'trying' } as const;
+  if (now - state.troubledAt >= RETRY_MS_MAX || now - state.beganAt >= EXCUSED_MS_MAX)
+    return to({ stage: 'ended' });
+  if (isFallbackBroken(serving, hold) && !lacksService(sight)) return to({ ...again, isTolerated: true });
+  if (!hasTest && hold.stage === 'held') {
+    if (isTroubled) return to({ stage: 'excused' });
+    const isUnseen = !listens(app, hold.type as ProcessType) && app.group === null;
+    return to(isUnseen && hold.round === 0 && now - state.beganAt >= BLIND_RETRY_MS ? again : {});
+  }
   const [first] = up;
   if (first === undefined) return to({});
   if (hasTest && hold.type === 'web' && !state.hasAnswered && isHeldForErrors(view, app, release)) {
@@ -83,7 +99,18 @@ export function stepRetry(
   }
   // The release has crashed before, even if this dyno has not.
   const factor = outcomeOf(app, release)?.cause === 'crash' ? DOUBT_FACTOR : 1;
-  return to(now - state.up.since >= steadyMs * factor ? { round: hold.round + 1, stage: 'trying' } : {});
+  return to(now - state.up.since >= steadyMs * factor ? again : {});
+}
+
+/** Whether the release's web dynos are held back for a type that the fallback cannot run either, or for a broken web. */
+function isFallbackBroken(serving: readonly LiveDyno[], hold: Hold): boolean {
+  if (hold.type === 'web' || !serving.some(({ type }) => type === 'web')) return false;
+  return ['web', hold.type].some((wanted) => {
+    const dynos = serving.filter(({ type }) => type === wanted);
+    return (
+      dynos.length > 0 && dynos.every(({ phase, crashes }) => phase !== 'up' && crashes >= CRASHES_OF_BROKEN)
+    );
+  });
 }
 
 /** Whether a database server or another service of the project is down. Which server an add-on uses is sealed. */

@@ -48,7 +48,7 @@ function formationAfterLaunch(
  */
 export function isNews(release: Release, launch: Launch): boolean {
   if (launch.hasAnswered === true && !hasAnswered(release)) return true;
-  if (standingOf(release) !== 'proven' && holdRank(launch.hold) > holdRank(holdOf(release))) return true;
+  if (holdRank(launch.hold) > holdRank(holdOf(release))) return true;
   const known = (release.launches ?? []).filter(({ isCanary }) => isCanary === launch.isCanary);
   return known.every((each) => rankOf(each) < rankOf(launch));
 }

@@ -73,12 +73,15 @@ export function endangersData(app: App, fallback: Release): boolean {
 
 /** The releases after the fallback that may have run other code, newest first. */
 export function* otherCodeSince(app: App, fallback: Release): Generator<Release, undefined> {
-  const own = fallback.slug && slugKey(fallback.slug);
   for (const release of newestReleases(app)) {
     if (release.number < fallback.number) return;
-    if (release.status === 'succeeded' && release.slug !== null && slugKey(release.slug) !== own)
+    if (release.status === 'succeeded' && release.slug !== null && !hasSameCode(release, fallback))
       yield release;
   }
+}
+
+export function hasSameCode(a: Release, b: Release | undefined): boolean {
+  return (a.slug && slugKey(a.slug)) === (b?.slug && slugKey(b.slug));
 }
 
 /** A volume counts without a mount too, because it may have had one a moment ago. */

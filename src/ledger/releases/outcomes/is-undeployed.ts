@@ -12,7 +12,7 @@ export function isUndeployed(app: App, release: Release): boolean {
   const outcome = release.fallback === undefined ? null : outcomeOf(app, release);
   if (outcome === null || outcome.state === 'live' || outcome.state === 'idle') return false;
   // With these failures, Kith may let the release serve.
-  if (outcome.cause === 'unplaced' || hasErrors(outcome))
+  if (outcome.cause === 'unplaced' || hasErrors(outcome) || holdOf(release)?.isTolerated === true)
     return holdOf(release) !== undefined && standingOf(release) !== 'proven';
   return true;
 }

@@ -33,17 +33,19 @@ export type Launch = {
  * In the order in which they can follow each other within a round:
  *
  * - `trying`: the release stays current, and its fallback covers what it can
+ * - `accepted`: the release serves in spite of the failure, and needs its fallback no more
  * - `held`: the fallback is current
  * - `excused`: like `held`, and something else was broken too
  * - `ended`: like `held`, and Kith does not try the release again
- * - `accepted`: the release serves in spite of the failure, and needs its fallback no more
  */
-export const HOLD_STAGES = ['trying', 'held', 'excused', 'ended', 'accepted'] as const;
+export const HOLD_STAGES = ['trying', 'accepted', 'held', 'excused', 'ended'] as const;
 
 export type Hold = {
   /** How often the release has become current again after it was held back. */
   readonly round: number;
   readonly stage: (typeof HOLD_STAGES)[number];
-  /** The process type that failed. */
+  /** The process type that failed, or has never stayed up. Empty if only some dynos lack a host. */
   readonly type: string;
+  /** The fallback is no better, so the failure of that type does not hold the release back. */
+  readonly isTolerated?: true;
 };

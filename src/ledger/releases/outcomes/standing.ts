@@ -62,9 +62,8 @@ export function rankOf({ failure, isAboutErrors }: Launch): number {
   return (isAboutErrors === true ? 2 : 0) + (failure === null ? 1 : 0);
 }
 
-/** Orders decisions without a clock. A release that has served on one side of a split stays. */
+/** Orders decisions without a clock. */
 export function holdRank(hold: Hold | undefined): number {
   if (hold === undefined) return -1;
-  if (hold.stage === 'accepted') return Number.MAX_SAFE_INTEGER;
   return hold.round * HOLD_STAGES.length + HOLD_STAGES.indexOf(hold.stage);
 }
