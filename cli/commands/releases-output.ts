@@ -31,6 +31,7 @@ export default defineCommand({
     try {
       const stream = await api.stream(release.output_stream_url, { timeoutMs: SILENCE_MS });
       for await (const text of shownOutput(stream)) world.stdout.write(text);
+      if (release.outcome?.cause === 'release_command') screen.note(release.outcome.reason);
     } catch (error) {
       if (!(error instanceof ApiError) || error.status !== 404) throw error;
       screen.note('The release command has not been started yet. Try again in a moment.');

@@ -1,6 +1,16 @@
 import { z } from 'zod';
 import { CONFIG_KEY_PATTERN, PROCESS_TYPE_PATTERN } from '../ids.ts';
-import type { AddonId, AppId, BlobId, CertId, OpId, PeerId, PipelineId, ProcessType } from '../ids.ts';
+import type {
+  AddonId,
+  AppId,
+  BlobId,
+  CertId,
+  OpId,
+  PeerId,
+  PipelineId,
+  ProcessType,
+  ReleaseId,
+} from '../ids.ts';
 import type { Sealed } from './values.ts';
 
 export const matching = <T extends string>(pattern: RegExp) =>
@@ -29,3 +39,4 @@ export const configKey = matching<string>(CONFIG_KEY_PATTERN);
 export type BodySchemas<Body extends { readonly kind: string }> = {
   readonly [Kind in Body['kind']]: z.ZodType<Omit<Extract<Body, { kind: Kind }>, 'kind'>>;
 };
+export const releaseId = matching<ReleaseId>(/^[a-z2-7]{52}$/);

@@ -169,13 +169,16 @@ export class FallbackStage extends Stage {
 }
 
 function mustHaveLastLive({ name }: SimPeer, app: App): void {
-  const last = newestReleases(app).find(
-    (each) => each.isForced === true || outcomeOf(app, each)?.state === 'live',
-  );
+  const last = newestReleases(app).find((each) => isChosen(each) || outcomeOf(app, each)?.state === 'live');
   // Until the two sides of a split are merged, either may be current.
-  if (last?.slug == null || last.isForced === true || app.volumes.size > 0 || app.heads.length > 1) return;
+  if (last?.slug == null || isChosen(last) || app.volumes.size > 0 || app.heads.length > 1) return;
   const isKept = releasesInUse(app).some(
     (each) => each.number === last.number || holdOf(each)?.stage === 'accepted',
   );
   assert(isKept && isInReach(app, last.slug), `${name} has given up ${last.label}`);
+}
+
+/** A person has given up the release before this one. */
+function isChosen({ isForced, cause }: Release): boolean {
+  return isForced === true || cause === 'rollback';
 }

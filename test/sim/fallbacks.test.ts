@@ -253,6 +253,9 @@ test.each(['errors', 'crash'] as const)(
     stage.reach('failed');
     expect(stage.running()).toEqual([...(flaw === 'errors' ? [`web.1 ${bad}`] : []), `worker.1 ${bad}`]);
     expect(fallbackFields(stage.shop, stage.newest)).toEqual({});
+    stage.ship('crash');
+    stage.reach('held');
+    expect(stage.routed()).toEqual([flaw === 'errors' ? bad : 'good 1']);
   },
 );
 
@@ -312,6 +315,18 @@ test.each(['crash', 'worker'])(
     expect([stage.routed(), isUndeployed(stage.shop, stage.newest)]).toEqual([['worker 3'], false]);
   },
 );
+
+test('a bad release right after a rollback does not undo it', () => {
+  const stage = new FallbackStage(1);
+  const to = stage.newest.id;
+  stage.ship('good');
+  stage.reach('live');
+  stage.do(stage.at, { type: 'release.rollback', app: stage.id, to });
+  stage.run(3_000);
+  stage.ship('crash');
+  stage.reach('held');
+  expect([stage.running(), stage.gapMsMax]).toEqual([FIRST, 0]);
+});
 
 test('a failing worker does not undo a rollback', () => {
   const stage = new FallbackStage(1);

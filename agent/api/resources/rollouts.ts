@@ -33,7 +33,7 @@ import { mayView } from '../../../src/api/access.ts';
 import type { SiteChange } from '../../../src/api/sites/site-change.ts';
 import { editionToHold } from '../../../src/sites/rollouts/edition-to-hold.ts';
 import { siteChanges } from '../../../src/sites/rollouts/site-changes.ts';
-import { intendedRelease } from '../../../src/ledger/releases/outcomes/fallback.ts';
+import { intendedRelease } from '../../../src/ledger/releases/current-release.ts';
 
 type Update = BodyOf<typeof rolloutEndpoints.update>;
 

@@ -55,6 +55,12 @@ export function warnOfFailedCode(screen: Screen, [made, ...earlier]: readonly Re
     screen.warn(`The changes since ${fallback.label} are not in use yet`);
     return warnOfFailure(screen, made);
   }
+  const deploy = earlier.find((each) => each.inherits_code !== true);
+  if (made.inherits_code === true && deploy?.status === 'failed' && deploy.slug?.id !== slug?.id)
+    screen.warn(
+      `${label} keeps the former code, because the release command of ${deploy.label} failed\n` +
+        `To try the new code with this change: kith releases:retry ${deploy.label} -a APP`,
+    );
   const failed = earlier.find(
     (each) =>
       each.version > fallback.version && each.outcome?.state === 'failed' && each.slug?.id === slug?.id,

@@ -48,9 +48,16 @@ export function fallbackStory(release: FailedRelease): FallbackStory | null {
   const rollback = step('rollback', 'To undo the change', `rollback ${former}`);
   if (fallback.state === 'unsafe')
     return tell(
-      [`Kith does not go back to ${former} by itself, because ${label} may have changed the app's files`],
+      [
+        `${label} stays in place, so the app may be down`,
+        `Kith does not go back to ${former} by itself, because ${label} may have changed the app's files`,
+      ],
       logs,
-      step('rollback_data', 'To go back with the data of a restore point', `rollback ${former} --with-data`),
+      step(
+        'rollback_data',
+        'If you saved a restore point, to go back with its data',
+        `rollback ${former} --with-data`,
+      ),
       step('rollback', `To run ${former} on the files as they are`, `rollback ${former} --code-only`),
     );
   if (fallback.state === 'ready')

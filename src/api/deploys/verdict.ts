@@ -2,14 +2,13 @@
  * Reads the recorded outcome for everything that waits for a release. A push looks at each change of the ledger
  * (`agent/deploys/release-phase/watch-launch.ts`), and the CLI polls (`cli/lib/deploys/push/wait-for-release.ts`).
  */
-import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
 import { describeErrors, hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
 import type { DynoResource } from '../dynos/dyno.ts';
 import { describeFallback } from './describe-fallback.ts';
 import type { ReleaseResource } from './release.ts';
 
-/** Longer than the judging peer's own limits, so it matters only if no peer can record an outcome. */
-export const OUTCOME_MS_MAX = LONG_START_MS + 3_600_000;
+/** Longer than the judging peer's own limits, such as `LONG_START_MS`, so it matters only if no peer can record an outcome. */
+export const OUTCOME_MS_MAX = 4 * 3_600_000;
 /** How many of the newest releases `verdictOn` needs. */
 export const VERDICT_RELEASES = 10;
 const STANDBY_MS_MAX = 15_000;

@@ -31,7 +31,7 @@ import { exactDuration } from '../../lib/text/duration.ts';
 import { plainLine } from '../../lib/text/plain-text.ts';
 import { typesAtSites } from '../../sites/rollouts/closing.ts';
 import { listSome } from '../../lib/text/list-some.ts';
-import { intendedRelease } from '../../ledger/releases/outcomes/fallback.ts';
+import { intendedRelease } from '../../ledger/releases/current-release.ts';
 
 /** Sites are given by name. */
 export type RolloutResource = {

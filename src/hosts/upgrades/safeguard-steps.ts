@@ -151,7 +151,7 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
     docs: 'deploys/updates.md#updates-of-images',
   },
   'strict-deploys': {
-    gain: 'A deploy that did not happen fails, and visitors never reach a release that answers with errors',
+    gain: 'A deploy that did not happen fails, and a release that answers with errors is held back like one that crashes',
     cost: 'With `check-releases`, each new web dyno gets `GET /` before its first visitor. If new code fails on a volume at one of your sites, that site waits for you instead of going back',
     forScripts:
       '`git push` and the other deploys exit with 1 if Kith keeps the former release. A failed release is not promoted',

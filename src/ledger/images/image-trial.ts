@@ -3,7 +3,7 @@ import type { Register } from '../register.ts';
 import { outcomeOf } from '../releases/outcomes/outcome-of.ts';
 import type { Release } from '../releases/release-types.ts';
 import type { ImageTrial } from './image-types.ts';
-import { intendedRelease } from '../releases/outcomes/fallback.ts';
+import { intendedRelease } from '../releases/current-release.ts';
 
 /** A host that saw the image serve overrules a peer that concluded at the same time that it never came up. */
 export function toImageTrial(register: Register<ImageTrial>): ImageTrial | null {

@@ -11,3 +11,8 @@ export function currentRelease({ current, releases }: Released): Release | undef
 export function currentSlug(app: Released): SlugRef | null {
   return currentRelease(app)?.slug ?? null;
 }
+
+/** The release that was asked for last, whether it serves or is held back. */
+export function intendedRelease({ current, heldBack, releases }: App): Release | undefined {
+  return currentRelease({ current: heldBack ?? current, releases });
+}

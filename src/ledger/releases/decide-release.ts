@@ -107,7 +107,14 @@ export function rollback(
   // If the data goes back too, the newer code must not return and convert it again.
   const isForced = runningJob(app)?.to != null || isRestoring(app);
   return [
-    releaseDraft(state, by, { cause: 'rollback', description, slug, config, ...(isForced && { isForced }) }),
+    releaseDraft(state, by, {
+      cause: 'rollback',
+      description,
+      slug,
+      config,
+      returnsTo: target.id,
+      ...(isForced && { isForced }),
+    }),
     // A rollback ends any canary.
     ...formationNow({ state, app: { ...app, canary: null } }, slug, by),
   ];

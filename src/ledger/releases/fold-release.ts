@@ -231,7 +231,8 @@ export class ReleaseEdit {
       attempts: attemptsOf(phase, snapshot.slug),
       settled,
       ...(body.isWatched && { launches: phase.outcomes.map((each) => each.body.launch) }),
-      ...(isForced ? { isForced } : inheritedFallback(parents, (each) => lookup.release(each))),
+      ...(isForced ? { isForced } : inheritedFallback(parents, (each) => releases.get(each))),
+      ...(body.returnsTo !== undefined && { returnsTo: body.returnsTo }),
       ...jobsSince(
         { status, slug: snapshot.slug, hlc: op.hlc },
         parents.map((parent) => lookup.release(parent)),

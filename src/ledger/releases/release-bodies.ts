@@ -14,6 +14,7 @@ import {
   text,
   user,
   type BodySchemas,
+  releaseId,
 } from '../body-fields.ts';
 import { healthCheck } from '../health-checks/check-bodies.ts';
 import { jobSpec } from '../jobs/job-bodies.ts';
@@ -107,6 +108,7 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
       runsCommand: z.literal(true).exactOptional(),
       skipsCommand: z.literal(true).exactOptional(),
       isWatched: z.literal(true).exactOptional(),
+      returnsTo: releaseId.exactOptional(),
       isForced: z.literal(true).exactOptional(),
       request,
     })

@@ -139,6 +139,8 @@ export type ReleaseBody =
       readonly skipsCommand?: true;
       /** Requests a `release.outcome`. Without this mark, an upgrade would judge releases that are months old. */
       readonly isWatched?: true;
+      /** The target of a rollback. Absent before format 22. */
+      readonly returnsTo?: ReleaseId;
       /** The release runs even if its dynos fail. */
       readonly isForced?: true;
       readonly request: string | null;
@@ -282,6 +284,8 @@ export type Release = {
   readonly launches?: readonly Launch[];
   /** The last release before this one that served; see `outcomes/fallback.ts`. A forced release has none. */
   readonly fallback?: ReleaseId;
+  /** The target of a rollback. */
+  readonly returnsTo?: ReleaseId;
   readonly isForced?: true;
   /** Since when successful releases have had each job of app.json, in wall ms by `jobKey`. */
   readonly jobsSince?: ReadonlyMap<string, number>;

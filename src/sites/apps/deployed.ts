@@ -1,12 +1,11 @@
 import { remembered } from '../../lib/collections/remembered.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { ORDER_USER } from '../../ledger/ordered-apps/ordered-types.ts';
-import { currentRelease } from '../../ledger/releases/current-release.ts';
+import { currentRelease, intendedRelease } from '../../ledger/releases/current-release.ts';
 import { newestReleases } from '../../ledger/releases/release-history.ts';
 import { isAllOrNothing } from '../../ledger/releases/release-status.ts';
 import { isSameSealed } from '../../ledger/same-sealed.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
-import { intendedRelease } from '../../ledger/releases/outcomes/fallback.ts';
 
 /** A deploy or rollback. `request` is null if a local admin made it, or has changed its vars. */
 export type Deployed = {

@@ -17,7 +17,7 @@ import type { AppId } from '../../ids.ts';
 import { FORMAT_WITH_SITE_REPAIRS } from '../../ledger/format.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { returnOf } from './returns.ts';
-import { intendedRelease } from '../../ledger/releases/outcomes/fallback.ts';
+import { intendedRelease } from '../../ledger/releases/current-release.ts';
 
 /** What the next edition is made from. */
 export type Source = Pick<EditionFields, 'label' | 'mark' | 'returnsTo'> &

@@ -118,7 +118,9 @@ export async function explainVerdict({ api, screen }: Context, verdict: Verdict)
   if (verdict.tag === 'failed' && status !== 'failed') {
     // The release's failure matters more than that of this request, which older agents do not know.
     const last = await api.get(`/kith/apps/${app.name}/releases/${id}/last-lines`).catch(() => null);
-    for (const line of last === null ? [] : describeLastLines(label, last)) screen.note(line);
+    const lines = last === null ? [] : describeLastLines(label, last);
+    // The empty line ends a line of progress.
+    if (lines.length > 0) for (const line of ['', ...lines]) screen.note(line);
   }
   const [message = '', ...steps] = describeVerdict(verdict);
   // An update names its own way back.

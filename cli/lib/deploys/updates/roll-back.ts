@@ -126,6 +126,7 @@ async function rollBackCode(context: Context, { target, skipped, replaced, held 
   );
   const ended = await waitIfStrict(context, await followRelease(context, appPath, made));
   if (screen.isJson) return screen.json(ended);
+  if (ended.outcome?.state === 'live') screen.note(`${nameOf(ended)} is live`);
   const undo =
     replaced === undefined || replaced.label === target.label
       ? ''

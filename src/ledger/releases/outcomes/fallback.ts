@@ -44,11 +44,6 @@ export function servesInstead({ heldBack, current }: App, { id }: Release): bool
   return heldBack !== undefined && id === current;
 }
 
-/** The release that was asked for last, whether it serves or is held back. */
-export function intendedRelease(app: App): Release | undefined {
-  return heldRelease(app) ?? currentRelease(app);
-}
-
 /**
  * Whether a failed release is getting another chance because something else was broken too. Sites and automatic updates
  * wait for that. They discard any other held release at once, because nobody is there to mend it.

@@ -39,17 +39,33 @@ export function runInstead(release: Release): ReleaseId {
   return (standingOf(release) === 'held' ? release.fallback : undefined) ?? release.id;
 }
 
-export function inheritedFallback(
-  parents: readonly ReleaseId[],
-  find: (id: ReleaseId) => Release,
-): Pick<Release, 'fallback'> {
-  const candidates = parents.map(find).flatMap((parent) => {
-    const standing = standingOf(parent);
-    if (standing === 'proven') return parent;
-    return standing === 'unguarded' || parent.fallback === undefined ? [] : find(parent.fallback);
-  });
-  const newest = candidates.sort(compareReleases).at(-1);
+type Find = (id: ReleaseId) => Release | undefined;
+
+export function inheritedFallback(parents: readonly ReleaseId[], find: Find): Pick<Release, 'fallback'> {
+  const newest = lastServed(parents, find);
   return newest === undefined ? {} : { fallback: newest.id };
+}
+
+function lastServed(ids: readonly ReleaseId[], find: Find): Release | undefined {
+  return ids
+    .flatMap((id) => find(id) ?? [])
+    .flatMap((release) => passedOnBy(release, find) ?? [])
+    .sort(compareReleases)
+    .at(-1);
+}
+
+/** The fallback that a release gives to the next. */
+function passedOnBy(release: Release, find: Find): Release | undefined {
+  const standing = standingOf(release);
+  if (standing === 'proven') return release;
+  // A rollback that is replaced before its outcome has still rejected what ran before it.
+  const isOpen = release.status === 'succeeded' && release.launches?.length === 0;
+  const target = isOpen && release.returnsTo !== undefined ? find(release.returnsTo) : undefined;
+  if (target !== undefined && standingOf(target) === 'proven') return target;
+  // Force applies to one release. But after data has gone back, the code from before must not return.
+  if (release.isForced === true)
+    return release.cause === 'rollback' ? undefined : lastServed(release.parents, find);
+  return standing === 'unguarded' || release.fallback === undefined ? undefined : find(release.fallback);
 }
 
 /** The highest rank wins, then the latest decision, and then the earliest record. */
