@@ -24,6 +24,7 @@ export const pipeline = matching<PipelineId>(UUID);
 export const peer = matching<PeerId>(/^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/);
 export const blob = matching<BlobId>(/^[0-9a-f]{64}$/);
 export const opId = matching<OpId>(/^[a-z2-7]{52}$/);
+export const releaseId = matching<ReleaseId>(/^[a-z2-7]{52}$/);
 export const processType = matching<ProcessType>(PROCESS_TYPE_PATTERN);
 export const cert = matching<CertId>(UUID);
 export const addon = matching<AddonId>(UUID);
@@ -39,4 +40,3 @@ export const configKey = matching<string>(CONFIG_KEY_PATTERN);
 export type BodySchemas<Body extends { readonly kind: string }> = {
   readonly [Kind in Body['kind']]: z.ZodType<Omit<Extract<Body, { kind: Kind }>, 'kind'>>;
 };
-export const releaseId = matching<ReleaseId>(/^[a-z2-7]{52}$/);

@@ -27,6 +27,8 @@ export type ReleaseResource = {
   readonly label: string;
   /** Kith extension, present at a site: the office's label, or null for a release that the site made itself. */
   readonly office_label?: string | null;
+  /** Kith extension, present at a site whose office has the safeguard `strict-deploys`. */
+  readonly strict_office?: true;
   readonly description: string;
   /** Kith extension: the version of the program in a pulled image, as text for people. */
   readonly image_version?: string;
@@ -80,6 +82,7 @@ export function releaseResource(
     version: release.number,
     label: release.label,
     ...(app.ordered && { office_label: officeLabelsOf(app, release)[0] ?? null }),
+    ...(app.ordered?.isStrict === true && { strict_office: true }),
     description: release.description,
     ...(release.slug?.origin && { image_version: imageVersion(release.slug.origin) }),
     status: release.status,
