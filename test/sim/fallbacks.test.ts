@@ -9,6 +9,9 @@ import { FallbackStage, FLAWS } from './fallback-stage.ts';
 import type { FaultKind } from './faults.ts';
 import { Random } from './random.ts';
 import { isUndeployed } from '../../src/ledger/releases/outcomes/is-undeployed.ts';
+import { FEATURES } from './features.ts';
+import { hasNewestAddonVars, runningConfig } from '../../src/ledger/traffic/addon-changes.ts';
+import { currentRelease } from '../../src/ledger/releases/current-release.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, at) => at + 1);
 const FIRST = ['web.1 good 1', 'worker.1 good 1'];
@@ -326,6 +329,45 @@ test('a bad release right after a rollback does not undo it', () => {
   stage.ship('crash');
   stage.reach('held');
   expect([stage.running(), stage.gapMsMax]).toEqual([FIRST, 0]);
+});
+
+test.each([1, 2, 3])('no host avoids the last live release for the crashes of another (seed %i)', (seed) => {
+  const stage = new FallbackStage(2, { seed });
+  stage.ship('late');
+  stage.reach('held');
+  const avoided = stage.peers.flatMap(({ state }) => [...state.placement.resting.keys()]);
+  expect(avoided.filter((slot) => slot.endsWith('/web.1'))).toEqual([]);
+});
+
+test.each(['deaf', 'silent'] as const)('a drain ends without a gap while a %s release is pending', (flaw) => {
+  const stage = new FallbackStage(3);
+  const host = stage.hostOfWeb();
+  stage.ship(flaw);
+  stage.run(3_000);
+  host.dispatch({ tag: 'draining', on: true });
+  stage.run(45_000);
+  expect([host.state.dynos.size, stage.routed(), stage.gapMsMax]).toEqual([0, ['good 1'], 0]);
+});
+
+test('new vars of an add-on reach the last live release, and leave the failed code held back', () => {
+  const stage = new FallbackStage(1);
+  const [create] = FEATURES['addon']?.(stage, stage.id).on ?? [];
+  assert(typeof create === 'object' && create.type === 'addon.create');
+  stage.do(stage.at, create);
+  stage.run(30_000);
+  stage.ship('late');
+  stage.reach('held');
+  stage.visited.clear();
+  stage.do(stage.at, {
+    type: 'addon.config',
+    app: stage.id,
+    addon: create.addon,
+    config: { REDIS_URL: Uint8Array.of(3, 9) },
+  });
+  stage.run(40_000);
+  expect([stage.newest.cause, stage.running(), [...stage.visited]]).toEqual(['addon', FIRST, ['good 1']]);
+  expect(runningConfig(stage.shop, currentRelease(stage.shop)!)).toEqual(new Map(stage.newest.config));
+  for (const { slot } of stage.lives()) expect(hasNewestAddonVars(stage.shop, slot)).toBe(true);
 });
 
 test('a failing worker does not undo a rollback', () => {

@@ -5,6 +5,7 @@ import { isLeaving, type ClusterSnapshot, isWilling, runsAsWanted } from './clus
 import { misfitOf } from './eligible.ts';
 import type { Claim, WantedSlot } from './types.ts';
 import { compareText } from './wanted.ts';
+import { hasFallback, standsBy } from './renew-unproven.ts';
 
 /** One peer's claim on a slot, represented by its best dyno in that slot. */
 type Hold = {
@@ -58,13 +59,15 @@ function holdsOf(snapshot: ClusterSnapshot, slot: WantedSlot, claims: readonly C
       peer,
       isWilling:
         known !== undefined &&
-        (isWilling(known, slot.slot) || slot.pin?.peer === peer) &&
+        // An unproven release may crash on every host, and the ranks must not swing with that.
+        ((hasFallback(snapshot, slot) ? !isLeaving(known) : isWilling(known, slot.slot)) ||
+          slot.pin?.peer === peer) &&
         misfitOf(known, slot) === null,
       isPrepared: facts.some(({ dyno, phase }) =>
         phase === 'fetching' ? known?.facts.slugWaits?.[dyno] === undefined : phase !== 'crashed',
       ),
       mustLeave: slot.singleton === true && known !== undefined && isLeaving(known),
-      standing: Math.max(...facts.map((fact) => standingOf(fact, slot))),
+      standing: Math.max(...facts.map((fact) => standingOf(snapshot, fact, slot))),
       claimedAt: facts.map((fact) => fact.claimedAt).reduce((a, b) => (compareHlc(b, a) < 0 ? b : a)),
     };
   });
@@ -80,7 +83,9 @@ function compareHolds(a: Hold, b: Hold): number {
   );
 }
 
-function standingOf(fact: DynoFact, slot: WantedSlot): number {
-  if (fact.phase === 'up') return runsAsWanted(fact, slot) ? UP_AS_WANTED : UP;
+/** While a release is unproven, only a host whose fallback is up can relieve another. */
+function standingOf(snapshot: ClusterSnapshot, fact: DynoFact, slot: WantedSlot): number {
+  const isWanted = hasFallback(snapshot, slot) ? standsBy(snapshot, slot, fact) : runsAsWanted(fact, slot);
+  if (fact.phase === 'up') return isWanted ? UP_AS_WANTED : UP;
   return fact.phase === 'crashed' ? CRASHED : BOOTING;
 }

@@ -11,7 +11,7 @@ import { vacancyOf } from './vacancy.ts';
 import { stopsFirst } from './wanted.ts';
 import { awaitsSwitch } from './seat-slots.ts';
 import { lacksLender } from './shared-networks.ts';
-import { hasFallback, isLastFallback, renewUnproven, untilAnswered } from './renew-unproven.ts';
+import { hasFallback, renewUnproven, untilAnswered } from './renew-unproven.ts';
 
 /** Plans this peer's dynos: stops those that are unwanted or have lost their slot, and updates the rest. */
 export function planOwn(
@@ -53,11 +53,7 @@ export function planOwn(
     const duplicate = settleDuplicate(snapshot, slot);
     if (duplicate.isBelow) {
       const why = isWillingHere(snapshot, slot) ? 'duplicate' : 'moved';
-      actions.push(
-        ...duplicate.stop
-          .filter((fact) => !isLastFallback(snapshot, slot, fact))
-          .map(({ dyno }) => stop(dyno, slot.slot, why)),
-      );
+      actions.push(...duplicate.stop.map(({ dyno }) => stop(dyno, slot.slot, why)));
       continue;
     }
     const count = rolling.get(slot.app) ?? 0;

@@ -50,9 +50,11 @@ export function renewUnproven(
   const me = snapshot.byId.get(snapshot.me);
   if (me === undefined || misfitOf(me, fallback) !== null) return renewal;
   const next = own.find((fact) => runsAsWanted(fact, slot));
+  const isTakeover = (snapshot.claims.get(slot.slot) ?? []).some(
+    ({ peer, fact }) => peer !== snapshot.me && standsBy(snapshot, slot, fact),
+  );
   const isAwaited = ({ dyno }: DynoFact): boolean =>
-    own.every(({ phase }) => phase !== 'up') &&
-    (late?.has(dyno) === true || formerElsewhere(snapshot, slot).length > 0);
+    own.every(({ phase }) => phase !== 'up') && (late?.has(dyno) === true || isTakeover);
   const isNeeded = next !== undefined && (next.crashes > 0 || next.answer === 'bad' || isAwaited(next));
   const hasRoom = hasRoomFor(context, me, slot, former.length === 0 ? fallback.memoryMiB : 0);
   // Without room, the fallback takes no more extra memory than a rolling replacement.
@@ -61,21 +63,9 @@ export function renewUnproven(
   return hasRoom ? sparing(former.filter(({ phase }) => phase !== 'crashed')) : renewal;
 }
 
-/** Whether this dyno must stay although its slot has moved, because the new host's fallback is not up yet. */
-export function isLastFallback(snapshot: ClusterSnapshot, slot: WantedSlot, fact: DynoFact): boolean {
-  if (!hasFallback(snapshot, slot) || fact.release !== slot.fallback.release || fact.phase !== 'up')
-    return false;
-  return !formerElsewhere(snapshot, slot).some(({ verdict }) => verdict === 'alive');
-}
-
-/** The other hosts, alive or not, that last reported the fallback as up in this slot. */
-function formerElsewhere(
-  { me, claims, byId }: ClusterSnapshot,
-  { slot, fallback }: UnprovenSlot,
-): readonly PlacementPeer[] {
-  return (claims.get(slot) ?? [])
-    .filter(({ peer, fact }) => peer !== me && fact.release === fallback.release && fact.phase === 'up')
-    .flatMap(({ peer }) => byId.get(peer) ?? []);
+/** Whether the dyno is the slot's fallback, and is up. */
+export function standsBy(snapshot: ClusterSnapshot, slot: WantedSlot, fact: DynoFact): boolean {
+  return hasFallback(snapshot, slot) && fact.release === slot.fallback.release && fact.phase === 'up';
 }
 
 /** The release cannot become live while one of its dynos waits for memory, so that dyno comes first. */

@@ -16,7 +16,14 @@ export function nextResting(resting: Resting, snapshot: ClusterSnapshot, now: nu
   const crashed = new Set<SlotKey>();
   for (const slot of me?.facts.shy ?? []) {
     const claims = snapshot.claims.get(slot) ?? [];
-    if (claims.some(({ peer, fact }) => peer === snapshot.me && fact.phase === 'crashed')) crashed.add(slot);
+    // The crashes of a release that was just held back say nothing about its fallback.
+    const release = snapshot.slots.get(slot)?.release;
+    if (
+      claims.some(
+        ({ peer, fact }) => peer === snapshot.me && fact.phase === 'crashed' && fact.release === release,
+      )
+    )
+      crashed.add(slot);
   }
   const next = new Map<SlotKey, { readonly generation: string; readonly until: number }>();
   for (const key of [...resting.keys(), ...crashed]) {

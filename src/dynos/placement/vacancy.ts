@@ -5,6 +5,7 @@ import { heldUntil, type Brake } from './takeover.ts';
 import type { Claim, PlacementPeer, WantedSlot } from './types.ts';
 import { boundTo } from './wanted.ts';
 import { needsVariant } from './slot-on.ts';
+import { standsBy } from './renew-unproven.ts';
 
 /** A slot is either held by a peer or open to candidates. */
 export type Vacancy =
@@ -52,6 +53,7 @@ function keptUntil(
   if (holder === undefined) return -Infinity;
   if (holder.verdict === 'alive' && misfitOf(holder, slot) !== null) return -Infinity;
   if (holder.verdict !== 'alive' || isWilling(holder, fact.slot)) return heldUntil(holder, fact.type, brake);
+  if (!isLeaving(holder) && standsBy(snapshot, slot, fact)) return Infinity;
   // A drain does not open a slot that no other peer can run.
   if (boundTo(slot) === peer && (fact.phase === 'fetching' || fact.phase === 'starting')) return Infinity;
   if (isLeaving(holder) || fact.phase === 'crashed' || fact.phase === 'up') return -Infinity;

@@ -9,7 +9,7 @@ import { NO_PHASE, attemptsOf, isAllOrNothing, settlementOf, statusOf } from './
 import type { ReleasePhase } from './release-status.ts';
 import type { Release } from './release-types.ts';
 import { jobsSince } from '../jobs/jobs-of.ts';
-import { inheritedFallback } from './outcomes/standing.ts';
+import { inheritedFallback, standingOf } from './outcomes/standing.ts';
 
 type ReleaseOp = Pick<OpOf<'release'>, 'id' | 'hlc' | 'parents' | 'body'>;
 type PhaseOp<Kind extends 'release.attempt' | 'release.settle' | 'release.outcome'> = Pick<
@@ -210,6 +210,11 @@ export class ReleaseEdit {
     const before = parents.map((parent) => lookup.release(parent).status);
     const status = statusOf(body, snapshot.slug, before, settled);
     bases.set(id, status !== 'succeeded' && isAllOrNothing(body.cause) ? inherited : snapshot);
+    // A provider changes its vars unasked, which must not bring back code that is held back.
+    const isOfProvider = body.cause === 'addon' && body.runsCommand !== true && parents.length === 1;
+    const held = (isOfProvider ? parents.map((parent) => lookup.release(parent)) : []).flatMap((parent) =>
+      standingOf(parent) === 'held' ? (parent.launches ?? []) : [],
+    );
     // A forced release whose command fails never runs, so it must pass the fallback on.
     const isForced = body.isForced === true && status === 'succeeded';
     const release: Release = {
@@ -230,7 +235,7 @@ export class ReleaseEdit {
       status,
       attempts: attemptsOf(phase, snapshot.slug),
       settled,
-      ...(body.isWatched && { launches: phase.outcomes.map((each) => each.body.launch) }),
+      ...(body.isWatched && { launches: [...held, ...phase.outcomes.map((each) => each.body.launch)] }),
       ...(isForced ? { isForced } : inheritedFallback(parents, (each) => releases.get(each))),
       ...(body.returnsTo !== undefined && { returnsTo: body.returnsTo }),
       ...jobsSince(

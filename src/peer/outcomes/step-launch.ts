@@ -256,7 +256,7 @@ export function crashFailure(dyno: DynoResource): Failure {
   return { cause: checkFailure(dyno) !== null ? 'health_check' : 'crash', reason };
 }
 
-/** Ignores dynos that wait for the copy of a volume, and those that hosts avoid after crashes. */
+/** Ignores dynos that wait for the copy of a volume or a gradual takeover, and those that hosts avoid after crashes. */
 function whyUnplaced({ view, app, release, peers, unplaced }: LaunchSight): string | null {
   const slots = new Set(
     knownSlots(view, app)
@@ -264,7 +264,8 @@ function whyUnplaced({ view, app, release, peers, unplaced }: LaunchSight): stri
       .map(({ slot }) => slot),
   );
   const found = unplaced.find(
-    ({ slot }) => slots.has(slot) && !peers.some(({ facts }) => facts?.shy.includes(slot)),
+    ({ slot, tag }) =>
+      slots.has(slot) && tag !== 'braked' && !peers.some(({ facts }) => facts?.shy.includes(slot)),
   );
   return found === undefined ? null : nameApp(describeUnplaced(view, found), app.name);
 }
