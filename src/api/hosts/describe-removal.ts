@@ -31,7 +31,9 @@ export function describeHostRecovery(host: string): string {
   return `This continues the data of ${host} on other hosts. ${mustBeOff(host)}`;
 }
 
-/** No lease stops the apps of a volume with manual failover. */
+export const TWO_WRITERS = 'its apps may go on writing, and those writes are never merged';
+
+/** For a host on which Kith cannot stop anything. */
 export function mustBeOff(host: string): string {
-  return `Make sure that ${host} is really off: if it is only cut off or its agent has stopped, its apps may go on writing, and those writes are never merged`;
+  return `Make sure that ${host} is really off. If it still runs, ${TWO_WRITERS}`;
 }

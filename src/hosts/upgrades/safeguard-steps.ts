@@ -157,6 +157,13 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
       '`git push` and the other deploys exit with 1 if Kith keeps the former release. A failed release is not promoted',
     docs: 'deploys/releases.md#when-a-release-fails',
   },
+  'strict-takeovers': {
+    gain: 'A host that is cut off does not overrule the healthy majority by mistake',
+    cost: 'If at least half of three or more hosts are really dead, a takeover needs `--force`',
+    forScripts:
+      'On a host that sees no majority, takeovers and removals of silent hosts fail without `--force`',
+    docs: 'trouble/dead-host.md#if-most-hosts-are-silent',
+  },
 };
 
 export const SAFEGUARD_STEPS = Object.fromEntries(

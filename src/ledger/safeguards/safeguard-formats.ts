@@ -12,6 +12,7 @@ const NEEDS: Readonly<Partial<Record<Safeguard, Need>>> = {
   'strict-root': [formats.FORMAT_WITH_STRICT_ROOT, 'that safeguard'],
   'heroku-push': [formats.FORMAT_WITH_HEROKU_PUSH, 'that safeguard'],
   'strict-deploys': [formats.FORMAT_WITH_FALLBACKS, 'that safeguard'],
+  'strict-takeovers': [formats.FORMAT_WITH_FALLBACKS, 'that safeguard'],
 };
 
 /** The format that all members need before the safeguard is turned on, and what an older one would ignore. */

@@ -25,6 +25,7 @@ export const SAFEGUARDS = [
   'check-releases',
   'save-before-updates',
   'strict-deploys',
+  'strict-takeovers',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 

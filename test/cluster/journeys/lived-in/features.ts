@@ -139,11 +139,14 @@ export const FEATURES: Readonly<Record<string, (owner: Owner) => Promise<void>>>
     const live = (): Promise<void> =>
       owner.awaits('/apps/blog/releases/current', { outcome: { state: 'live' } });
     await owner.runs(
-      'cluster:set check-releases=off save-before-updates=off',
+      'cluster:set check-releases=off save-before-updates=off strict-takeovers=off',
       'config:set MISTAKE=1 -a blog',
     );
     await live();
-    await owner.runs('cluster:set check-releases=on save-before-updates=on', 'rollback -a blog');
+    await owner.runs(
+      'cluster:set check-releases=on save-before-updates=on strict-takeovers=on',
+      'rollback -a blog',
+    );
     await live();
   },
   async 'a release that is held back'(owner) {
