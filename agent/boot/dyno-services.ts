@@ -33,6 +33,7 @@ import type { VolumeAccess } from '../../src/interfaces/file-browser.ts';
 import { holdsLease } from '../../src/peer/leases/leased-writers.ts';
 import { now } from '../peer/clock.ts';
 import { LastLines } from '../deploys/release-phase/last-lines.ts';
+import { underOrders } from '../../src/peer/leases/stop-orders.ts';
 
 /** The parts that run dynos on this host. */
 export type DynoServices = LocalPeerServices &
@@ -137,7 +138,7 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
     container: (app, type, slug) => withLocalLender(loop.state, dynoContainer(app, type, slug, keys)),
     volumesOf(id, type) {
       const app = view().apps.get(id);
-      return app === undefined ? [] : volumesOf(view(), app, type);
+      return app === undefined ? [] : underOrders(loop.state, volumesOf(view(), app, type));
     },
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
     leases: new OneOffLeases({

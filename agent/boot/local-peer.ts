@@ -30,12 +30,17 @@ import { unsentProblems } from '../../src/monitoring/problems/checks/hosts.ts';
 import type { Problem } from '../../src/monitoring/problems/problem-types.ts';
 import { usedUpWatches } from '../data/live-copies/used-up-watches.ts';
 import { FolderAges } from '../data/lib/folder-ages.ts';
+import { AgentOldHosts } from '../peer/old-hosts/old-hosts.ts';
+import { askOldRouter } from '../peer/old-hosts/ask-old-router.ts';
+import { PeerTls } from '../network/router/links/peer-tls.ts';
+import { lastRouterPlaces } from '../../src/peer/routes/reach.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
 export type LocalPeerServices = {
   readonly localPeer: AgentPeer;
   /** Runs commands in running dynos, and copies files out of them. */
   readonly inside: Inside;
+  readonly oldHosts: AgentOldHosts;
   readonly usage: UsageWatch;
   readonly disk: DiskWatch;
   readonly collector: Collector;
@@ -113,8 +118,16 @@ export function createLocalPeer(
       restore,
     ].filter((problem) => problem !== null);
   };
+  const tls = new PeerTls(dir.path);
+  const oldHosts = new AgentOldHosts({
+    ...agent,
+    state: () => loop.state,
+    orders: router.stopOrders,
+    ask: (peer, scope) => askOldRouter(tls, { peer, places: lastRouterPlaces(loop.state, peer) }, scope),
+  });
   const localPeer: AgentPeer = new AgentPeer({
     ...agent,
+    oldHosts,
     write: openCommands(loop, disk),
     oneOffs,
     inside,
@@ -131,5 +144,5 @@ export function createLocalPeer(
     localPeer,
     folderOf: ({ volume, copy }) => folders.path(volume, copy),
   });
-  return { localPeer, inside, usage, disk, collector, examine, indexes };
+  return { localPeer, oldHosts, inside, usage, disk, collector, examine, indexes };
 }

@@ -25,6 +25,7 @@ export type Past = {
   readonly incarnation: number;
   readonly addresses: AddressBook;
   readonly formats: Readonly<Record<string, number>>;
+  readonly routerPorts: Readonly<Record<string, number>>;
   readonly near: readonly PeerId[] | undefined;
   readonly ports: Partial<ListenPorts>;
   /** The original agent, if this host runs on a copy of its data directory. */
@@ -45,6 +46,7 @@ export async function readPast(store: Store): Promise<Past> {
     incarnation,
     addresses: readAddressRecords(await store.getRecord('addresses'), await store.getRecord('addressDates')),
     formats: ((await store.getRecord('formats')) ?? {}) as Past['formats'],
+    routerPorts: ((await store.getRecord('router-ports')) ?? {}) as Past['routerPorts'],
     near: ((await store.getRecord('near')) ?? undefined) as Past['near'],
     ports: (await store.getRecord('ports')) ?? {},
     copyOf: ((await store.getRecord('copyOf')) ?? null) as TwinEnd | null,

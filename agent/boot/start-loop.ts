@@ -43,7 +43,16 @@ export async function startLoop(parts: AsyncDisposableStack, agent: AllServices)
     saveLeases(store, loop.state).catch((err: unknown) => log.warn({ err }, 'cannot save leases')),
   );
   parts.defer(() => loop.close());
-  loop.start(startPeer(loop.state, identity, { adopted, held, blobs: blobs.list() }, now()));
+  const { stopOrders } = router;
+  loop.start(
+    startPeer(
+      loop.state,
+      identity,
+      { adopted, held, blobs: blobs.list(), stopOrders: stopOrders.all },
+      now(),
+    ),
+  );
+  stopOrders.onChange(() => loop.dispatch({ tag: 'stopOrders', orders: stopOrders.all }));
 
   // Addresses come first, so that they are current before any other peer hears them.
   followAddresses(agent, ports);

@@ -70,7 +70,10 @@ const DRAIN_MS_MAX = 10 * 60_000;
 /** How long a follower or mirror has to catch up and take over. On a drained host, it also does so later. */
 const SWITCH_MS = 45_000;
 
-export type AgentPeerParts = Pick<LocalPeer, 'join' | 'trashTime' | 'checkAddress' | 'checkFolder'> & {
+export type AgentPeerParts = Pick<
+  LocalPeer,
+  'oldHosts' | 'join' | 'trashTime' | 'checkAddress' | 'checkFolder'
+> & {
   readonly loop: PeerLoop;
   readonly write: LocalPeer['command'];
   readonly mesh: Mesh;
@@ -88,6 +91,7 @@ export type AgentPeerParts = Pick<LocalPeer, 'join' | 'trashTime' | 'checkAddres
 /** The running peer as seen by the API, git and builds. */
 export class AgentPeer implements LocalPeer {
   readonly when: When;
+  readonly oldHosts: LocalPeer['oldHosts'];
   readonly join: LocalPeer['join'];
   readonly trashTime: LocalPeer['trashTime'];
   readonly checkAddress: LocalPeer['checkAddress'];
@@ -97,6 +101,7 @@ export class AgentPeer implements LocalPeer {
   constructor(parts: AgentPeerParts) {
     this.#parts = parts;
     this.when = parts.loop.changes.when;
+    this.oldHosts = parts.oldHosts;
     this.join = parts.join;
     this.trashTime = parts.trashTime;
     this.checkAddress = parts.checkAddress;

@@ -12,6 +12,7 @@ import type { DynoSpec, ExecSpec } from './runtime.ts';
 import type { When } from './when.ts';
 import type { Unplaced } from '../dynos/placement/types.ts';
 import type { Examination, Focus } from '../monitoring/problems/problem-types.ts';
+import type { OldHosts } from './old-hosts.ts';
 
 /** The owner of a sealed value. Unsealing fails with any other owner. */
 export type SealOwner = AppId | AddonId | PipelineId | 'cluster';
@@ -93,6 +94,7 @@ export interface LocalPeer {
   /** The view still includes ops that a removal has undone, so its tokens and rights prove nothing. */
   readonly hasUndoneOps: boolean;
   readonly when: When;
+  readonly oldHosts: OldHosts;
   peers(): readonly PeerStatus[];
   /** Slots that no peer can run now, and why. */
   unplaced(): readonly Unplaced[];

@@ -119,8 +119,11 @@ export interface Mirrors {
    * host go with it. Resolves once they are ready.
    */
   promote(ref: VolumeRef): Promise<void>;
-  /** Comes before every recovery by command. Rejects if the volume fails over, and its host may go on writing. */
-  untilWriterStopped(ref: VolumeRef): Promise<void>;
+  /**
+   * Stops the old host's dynos, before every recovery by command. Rejects if that host is on, and may go on writing.
+   * Dispose the result once the ledger has the recovery.
+   */
+  untilWriterStopped(ref: VolumeRef): Promise<Disposable>;
 }
 
 /** Keeps sending rounds until it is disposed of. */

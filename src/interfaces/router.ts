@@ -4,6 +4,7 @@ import type { PublishedReport } from '../network/routing/published/report-types.
 import type { CertTable } from '../network/routing/choose-certificate.ts';
 import type { RouteTable } from '../network/routing/table.ts';
 import type { PageTable } from '../network/routing/custom-pages.ts';
+import type { StopOrder } from '../network/routing/stop-request.ts';
 
 /** A `heroku[router]` line for an app's log. */
 export type RouterLog = { readonly app: AppId; readonly timeUs: number; readonly text: string };
@@ -25,6 +26,14 @@ export type WebPortReport = {
 /** A proxy in front of this router whose forwarding headers are not trusted. */
 export type UntrustedProxy = { readonly address: string; /** Wall-clock ms. */ readonly atMs: number };
 
+/** The orders that keep this host from running volumes. See `src/peer/leases/stop-orders.ts`. */
+export interface StopOrders {
+  readonly all: readonly StopOrder[];
+  add(order: StopOrder): Promise<void>;
+  end(order: StopOrder): Promise<void>;
+  onChange(handler: () => void): void;
+}
+
 /** Controls the router process, which outlives the agent. */
 export interface RouterHandle extends AsyncDisposable {
   /** Accepts both HTTP and TLS. */
@@ -45,6 +54,7 @@ export interface RouterHandle extends AsyncDisposable {
   readonly hasFailedReplacement: boolean;
   /** The router's replacement failed, or it is too old to be replaced. */
   readonly isOtherVersion: boolean;
+  readonly stopOrders: StopOrders;
   /** Resolves once the router is using the table. */
   setTable(table: RouteTable): Promise<void>;
   /** Sets the TLS certificates. They are sent again if the router restarts. */

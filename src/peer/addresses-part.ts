@@ -16,7 +16,7 @@
 
 import type { PeerFacts } from '../facts.ts';
 import type { PeerId } from '../ids.ts';
-import { multiaddrOfPlace, placeOfMultiaddr } from '../place.ts';
+import { multiaddrOfPlace, placeOfMultiaddr, parsePlace } from '../place.ts';
 import type { LinkEnd } from '../interfaces/mesh.ts';
 import { addressRecords, type KnownAddress, withAnnounced, withWorked } from './address-book.ts';
 import { pushMembers } from './membership-part.ts';
@@ -30,7 +30,9 @@ const DATES_WAIT_MS = 2_000;
 
 /** Saves a peer's announced addresses and format, so that we still know them after a restart. */
 export function noteAnnounced(work: Work, { peer, addrs, format = 1 }: PeerFacts): void {
-  if (work.state.formats[peer] !== format) {
+  const port = parsePlace(addrs.proxy)?.port ?? 0;
+  if (work.state.formats[peer] !== format || work.state.routerPorts[peer] !== port) {
+    work.state.routerPorts = { ...work.state.routerPorts, [peer]: port };
     work.state.formats = { ...work.state.formats, [peer]: format };
     work.state.saveDatesAt ??= work.now.mono + DATES_WAIT_MS;
   }
@@ -86,6 +88,10 @@ function save({ state, effects }: Work): void {
   effects.push({
     tag: 'persist',
     ops: [],
-    records: { ...addressRecords(state.addresses), formats: state.formats },
+    records: {
+      ...addressRecords(state.addresses),
+      formats: state.formats,
+      'router-ports': state.routerPorts,
+    },
   });
 }

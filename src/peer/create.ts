@@ -27,6 +27,7 @@ import { emptyLedger, withStoredOps, type Ledger } from '../ledger/ledger.ts';
 import { ChunkedMap } from '../lib/collections/chunked-map.ts';
 import { adoptGuard } from './leases/guards-part.ts';
 import { NO_NEARNESS } from '../hosts/nearness/nearness-state.ts';
+import type { StopOrder } from '../network/routing/stop-request.ts';
 
 /** A local dyno that outlived the previous agent. */
 export type AdoptedDyno = Parameters<typeof adoptLife>[0] & {
@@ -47,6 +48,7 @@ export type PeerBoot = {
   readonly shunned?: ReadonlyMap<OpId, string>;
   readonly addresses: AddressBook;
   readonly formats?: PeerState['formats'];
+  readonly routerPorts?: PeerState['routerPorts'];
   readonly near?: PeerState['nearness']['fact'];
   readonly adopted: readonly AdoptedDyno[];
   /** Saved by an earlier run; see `PeerState.copyOf`. */
@@ -56,6 +58,8 @@ export type PeerBoot = {
   readonly fences?: Fences;
   readonly naps?: Naps;
   readonly blobs: readonly BlobId[];
+  /** The orders that the router has stored. */
+  readonly stopOrders?: readonly StopOrder[];
   /** The floating addresses that this host still has. */
   readonly held?: readonly string[];
 };
@@ -94,6 +98,7 @@ export function restorePeer(
     unsent: null,
     addresses: boot.addresses,
     formats: boot.formats ?? {},
+    routerPorts: boot.routerPorts ?? {},
     saveDatesAt: null,
     linkEnds: new Map(),
     nearness: { ...NO_NEARNESS, fact: boot.near },
@@ -115,6 +120,7 @@ export function restorePeer(
     pledgedBy: new Map(),
     guards: new Map(),
     oneOffMounts: new Map(),
+    stopOrders: [],
     oneOffs: [],
     tookOneOffs: [],
     blobs: [],
@@ -180,7 +186,7 @@ export function restorePeer(
 export function startPeer(
   restored: PeerState,
   identity: PeerIdentity,
-  found: Pick<PeerBoot, 'adopted' | 'blobs' | 'held'>,
+  found: Pick<PeerBoot, 'adopted' | 'blobs' | 'held' | 'stopOrders'>,
   now: Now,
 ): Step<PeerState, PeerEffect> {
   const adopted = found.adopted.map((dyno) => adoptLife(dyno, now));
@@ -192,6 +198,7 @@ export function startPeer(
     dynos: ChunkedMap.from(adopted.map(({ state: life }) => [life.dyno, life])),
     cycleAt: Math.min(Infinity, ...adopted.map(({ state: life }) => cycleAt(life))),
     blobs: found.blobs,
+    stopOrders: found.stopOrders ?? [],
     floating: createFloating(found.held),
     syncAt: now.mono,
     bootedAt: now.mono,

@@ -10,6 +10,7 @@ import type { GossipMessage, PeerMessage } from './messages.ts';
 import type { MirrorFact } from '../lib/reports/mirror.ts';
 import type { Mount } from '../dynos/leases/volume-lease.ts';
 import type { Stance } from '../data/live-copies/stance.ts';
+import type { StopOrder } from '../network/routing/stop-request.ts';
 
 /** Every input to the state machine. Nothing else changes a peer's state. */
 export type PeerEvent =
@@ -75,6 +76,8 @@ export type PeerEvent =
   | { readonly tag: 'draining'; readonly on: boolean; readonly lasts?: boolean }
   /** This peer's votes on a volume's mirror have changed, or are about to. */
   | { readonly tag: 'stance'; readonly volume: VolumeId; readonly base: string; readonly stance: Stance }
+  /** All orders that bind this host now. */
+  | { readonly tag: 'stopOrders'; readonly orders: readonly StopOrder[] }
   /** Tell all peers that this agent will exit soon. */
   | { readonly tag: 'closing'; readonly why: 'shutdown' | 'restart' }
   /** Stop every dyno here, whether or not another peer has taken over. */

@@ -28,6 +28,7 @@ import type { Sleeper } from '../dynos/life/sleeper.ts';
 import type { NapFact, Naps } from '../lib/reports/nap.ts';
 import type { NearnessState } from '../hosts/nearness/nearness-state.ts';
 import type { Pledge } from '../data/live-copies/pledge.ts';
+import type { StopOrder } from '../network/routing/stop-request.ts';
 
 /** What a peer knows about itself at startup. Only its addresses and isolation change while the agent runs. */
 export type PeerIdentity = {
@@ -181,6 +182,8 @@ export type PeerState = {
   readonly addresses: AddressBook;
   /** The format that each peer announced last. Stored with the addresses, so that a host that is off still counts. */
   readonly formats: Readonly<Record<PeerId, number>>;
+  /** The ports on which the other peers' routers last listened for routers. Stored with `formats`. */
+  readonly routerPorts: Readonly<Record<PeerId, number>>;
   /** When to store new formats and the address book's new dates, in mono ms. Null if there are none. */
   readonly saveDatesAt: number | null;
   /** The remote end of the latest link to each member, even if that link has closed. */
@@ -215,6 +218,7 @@ export type PeerState = {
   readonly guards: ReadonlyMap<DynoId, Guard>;
   /** The volumes of the one-off dynos that run or are about to. */
   readonly oneOffMounts: ReadonlyMap<DynoId, readonly Mount[]>;
+  readonly stopOrders: readonly StopOrder[];
   readonly oneOffs: readonly OneOffFact[];
   readonly tookOneOffs: readonly TookOneOff[];
   readonly blobs: readonly BlobId[];

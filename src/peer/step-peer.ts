@@ -21,7 +21,7 @@ import { onCommand, onResult, onTurn, settlePending } from './commands-part.ts';
 import { onReleaseAnswer, onReleaseAsk } from './release-start-part.ts';
 import { noteStall, resumeIfDue } from './stall-part.ts';
 import { endTurns, grantTurns, onTurnAsked, onTurnEnded } from './turns-part.ts';
-import { onDyno, restartCrashed, stopAll, tickDynos } from './dynos/dynos-part.ts';
+import { onDyno, restartCrashed, stopAll, stopBound, tickDynos } from './dynos/dynos-part.ts';
 import { cycleOld } from './dynos/cycling-part.ts';
 import { loseDynos, lossAt, onRuntime } from './dynos/runtime-part.ts';
 import { shareDuties } from './duties-part.ts';
@@ -169,6 +169,10 @@ function take(work: Work, event: PeerEvent): void {
     case 'stance':
       onStance(work, event);
       break;
+    case 'stopOrders':
+      state.stopOrders = event.orders;
+      work.replan = true;
+      break;
     case 'closing':
       state.closing = event.why;
       break;
@@ -281,6 +285,7 @@ function settle(work: Work): void {
   // A pending write may have just changed the members.
   followMembers(work);
   if (isOut(state) && !state.stopping) stopAll(work);
+  stopBound(work);
   tickDynos(work);
   tendHealth(work);
   restartCrashed(work);
@@ -306,6 +311,7 @@ function noticeRoutes(work: Work): void {
     state.facts,
     state.own.near,
     state.dynos,
+    state.oneOffMounts,
     state.verdictChanges,
     state.linkEnds,
     state.copyOf,

@@ -33,6 +33,13 @@ const SEALED = 'sealed ';
 /** A single peer with a real in-memory ledger. It runs nothing, and records calls for tests to inspect. */
 export class LedgerPeer implements LocalPeer {
   hasUndoneOps = false;
+  /** No other host has a router. */
+  readonly oldHosts: LocalPeer['oldHosts'] = {
+    look: async () => ({ isOn: false, obeys: false, apps: [] }),
+    stop: async () => ({ outcome: 'silent', [Symbol.dispose]() {} }),
+    dismiss: async () => 'silent',
+    overrule: async () => [],
+  };
   readonly #signer = createSigner(randomBytes(32));
   readonly #epoch = 'abcdefghijklmnop' as Epoch;
   readonly #stored = new Map<OpId, StoredOp>();

@@ -12,6 +12,7 @@ import { dynoSpec } from '../dynos/runtimes/dyno-spec.ts';
 import { Recorder } from '../dynos/runtimes/recorder.ts';
 import { makeSlug } from '../dynos/runtimes/slug.ts';
 import type { RuntimeMaker } from './runtime.ts';
+import { killDynos } from '../../agent/network/router/stops/kill-dynos.ts';
 
 const DIALOUT = 20;
 
@@ -46,6 +47,18 @@ export function leaseAndDevicesContract(name: string, makeRuntime: RuntimeMaker)
       await events.line(dyno, 'no');
       leases.extend(dyno, uptime() * 1_000);
       expect((await events.exited(dyno)).status).toBe(137);
+    });
+
+    test('a stop order kills a dyno that has no guard, and spares the others', async () => {
+      const spared = await startLeased('exit 7');
+      const spec = dynoSpec(slug, 'setsid sleep 600 & echo ready; exec sleep 600');
+      await runtime.start(spec);
+      await events.line(spec.dyno, 'ready');
+      const doomed = { dynos: [spec.dyno], folders: [], areContainers: runtime.kind === 'docker' };
+      expect(await killDynos('/no-such-folder', doomed)).toBe(true);
+      expect((await events.exited(spec.dyno)).status).toBe(137);
+      await runtime.signal(spared, 'SIGTERM');
+      expect((await events.exited(spared)).status).toBe(7);
     });
 
     test('a dyno with a lease shuts down gracefully', async () => {

@@ -49,6 +49,7 @@ async function recover(request: ApiRequest): Promise<Reply<HostRecoveryResource>
   await inView(request, VERDICT_MS, isKnown);
   closing.throwIfAborted();
   if (request.response.destroyed) throw new PlatformError('conflict', 'The command was cancelled');
+  const resumed = await localPeer.oldHosts.overrule(silentHost(request));
   const { notes, failures } = await recoverHost(
     silentVolumes(request.view(), presentOf(request), silentHost(request)),
     (owned) => promote(request, owned),
@@ -56,7 +57,7 @@ async function recover(request: ApiRequest): Promise<Reply<HostRecoveryResource>
   );
   return ok({
     // Tied volumes report each other.
-    notes: [...new Set(notes)],
+    notes: [...new Set([...resumed, ...notes])],
     failures: failures.map(({ volume: { app, volume }, error }) => ({
       app: app.name,
       volume: volume.name,

@@ -63,6 +63,7 @@ async function remove(
   const before = request.view();
   const keep = request.caller.token === null ? [] : [request.caller.token];
   await request.command({ type: 'member.remove', peer: peer.id as PeerId, force, keep });
+  if (peer.state !== 'alive') await request.api.localPeer.oldHosts.dismiss(peer.id as PeerId);
   return ok({
     ...peer,
     access: accessChange(before, request.view(), [{ host: peer.id as PeerId }], Date.now()),

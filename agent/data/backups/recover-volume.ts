@@ -64,7 +64,7 @@ async function recoverFiles(
   notes: string[],
 ): Promise<RecoveryPlan> {
   const { localPeer } = parts;
-  await untilStopped(parts, lost);
+  mustBeDead(parts, lost);
   const sources = volumeCopies(localPeer.view(), presentOf(parts), lost)
     .filter(isSaved)
     .filter(({ id }) => id === (asked.backup ?? id));
@@ -142,7 +142,9 @@ async function takeOver(
   const { app, volume } = lost;
   const to = { peer: localPeer.self, copy };
   // The host may have returned during the transfer. A staged copy that is not used expires.
-  await untilStopped(parts, lost);
+  mustBeDead(parts, lost);
+  using _ = await parts.mirrors.untilWriterStopped({ app: app.id, volume: volume.id });
+  mustBeDead(parts, lost);
   await localPeer.command(
     { type: 'volume.recover', app: app.id, volume: volume.id, from: volume.place, to, recovery },
     BY_KITH,
@@ -158,12 +160,6 @@ export async function untilReady(
   throw new PlatformError('timeout', `The volume "${volume.name}" is not ready yet`, {
     hint: `See \`kith volumes:info ${volume.name} -a ${app.name}\``,
   });
-}
-
-async function untilStopped(parts: BackupParts, lost: AppVolume): Promise<void> {
-  mustBeDead(parts, lost);
-  await parts.mirrors.untilWriterStopped({ app: lost.app.id, volume: lost.volume.id });
-  mustBeDead(parts, lost);
 }
 
 function mustBeDead(parts: BackupParts, { app, volume: { name, place, from, ready } }: AppVolume): void {

@@ -31,7 +31,6 @@ import { dequal } from 'dequal';
 import { bidderOf, type Mount } from '../../../src/dynos/leases/volume-lease.ts';
 import type { Stance } from '../../../src/data/live-copies/stance.ts';
 import type { PeerEvent } from '../../../src/peer/events.ts';
-import { forcedWaitMs, runsOnPledges } from '../../../src/peer/leases/forced-wait.ts';
 import type { MirrorFact } from '../../../src/lib/reports/mirror.ts';
 import { stanceOf, stanceWhileStoring } from '../../../src/data/roles/live-copies/fencing.ts';
 
@@ -64,7 +63,7 @@ export class MirrorKeepers {
     this.#parts = parts;
     this.#feeds = feeds;
     this.#voters = new Voters(parts);
-    this.#routers = new RouterWatch(parts.state);
+    this.#routers = new RouterWatch(async (peer) => (await parts.localPeer.oldHosts.look(peer)).isOn);
   }
 
   start(): void {
@@ -95,13 +94,6 @@ export class MirrorKeepers {
     if (state == null) return {};
     const hasLostRounds = this.#guard.heldPosition(id, volume.place.peer) < confirmedOf(state);
     return { ...waitFact(state), ...(hasLostRounds && { hasLostRounds }) };
-  }
-
-  async forcedWaitMs(owned: OwnedVolume): Promise<number> {
-    const { state, uptime } = this.#parts;
-    if (!runsOnPledges(state(), owned)) return 0;
-    const isOn = await this.#routers.ask(owned.volume.place.peer);
-    return forcedWaitMs(state(), owned, { isOn, now: performance.now(), uptime: uptime() });
   }
 
   /** A guard that has missed the first lease would never kill its dyno. */

@@ -51,6 +51,8 @@ import { wasReplacedWithCopy } from '../../../src/ledger/volumes/lost-volume.ts'
 import type { CommandOf } from '../../../src/ledger/command.ts';
 import { isAlive } from '../../../src/api/survival/live-copy.ts';
 import { hasMissedProbe } from '../../../src/hosts/membership/missed-probe.ts';
+import { forcedWaitMs } from '../../../src/peer/leases/forced-wait.ts';
+import { stillRunning } from '../../../src/data/live-copies/still-running.ts';
 
 /** A round, a slug or the stored rounds of a mirror can be large. */
 const WORK_MS = 3_600_000;
@@ -166,24 +168,21 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     if (!isReady()) throw this.#failure(ref, 'the host of its live copy has not confirmed that it took over');
   }
 
-  async untilWriterStopped(ref: VolumeRef): Promise<void> {
-    const { localPeer, closing } = this.#parts;
+  async untilWriterStopped(ref: VolumeRef, volumes: readonly VolumeId[] = [ref.volume]): Promise<Disposable> {
+    const { localPeer, state, uptime, closing } = this.#parts;
     const owned = this.#must(ref);
     const writer = writerOf(owned.volume);
-    const withinMs = writer === localPeer.self ? 0 : await this.#keepers.forcedWaitMs(owned);
-    if (withinMs === 0) return;
+    using held = new DisposableStack();
+    if (writer === localPeer.self) return held;
     const { name } = peerRef(localPeer.view(), writer);
-    if (withinMs === Infinity)
-      throw new PlatformError(
-        'conflict',
-        `Cannot recover volume "${owned.volume.name}": "${name}" is on, and may still run the app`,
-        {
-          hint: 'Start Kith there, which loses nothing. Or turn that host off, and try again',
-        },
-      );
-    if (await localPeer.when(() => isAlive(localPeer.peers(), writer), { withinMs, signal: closing }))
+    const isBack = (): boolean => isAlive(localPeer.peers(), writer);
+    const { outcome: stop } = held.use(await localPeer.oldHosts.stop(writer, volumes));
+    const withinMs = forcedWaitMs(state(), owned, { stop, now: performance.now(), uptime: uptime() });
+    if (withinMs === Infinity) throw stillRunning(`volume "${owned.volume.name}"`, name);
+    if (withinMs > 0 && (await localPeer.when(isBack, { withinMs, signal: closing })))
       throw new PlatformError('conflict', `Cannot recover volume "${owned.volume.name}": "${name}" is back`);
     closing.throwIfAborted();
+    return held.move();
   }
 
   feed(to: PeerId, parts: readonly MirrorPart[]): MoveFeed {
@@ -319,10 +318,19 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
   }
 
   async #promoteHere(ref: VolumeRef): Promise<void> {
+    const { localPeer } = this.#parts;
+    // Nobody could start the old dynos again, so they stop only for a copy that can take over.
+    const volumes = this.#forcedTakeover(ref)?.parts.map(({ volume }) => volume);
+    using _ = await this.untilWriterStopped(ref, volumes);
+    const command = this.#forcedTakeover(ref);
+    if (command !== null) await localPeer.command(command, BY_KITH);
+  }
+
+  /** Null if this host has the volume already. */
+  #forcedTakeover(ref: VolumeRef): CommandOf<'volume.handOver'> | null {
     const { localPeer, engine } = this.#parts;
-    await this.untilWriterStopped(ref);
     const owned = this.#must(ref);
-    if (writerOf(owned.volume) === localPeer.self) return;
+    if (writerOf(owned.volume) === localPeer.self) return null;
     const command = takeOver(
       localPeer.view(),
       owned,
@@ -331,7 +339,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     );
     if (!command.parts.some(({ volume }) => volume === ref.volume))
       throw this.#failure(ref, 'its live copy is not complete');
-    await localPeer.command(command, BY_KITH);
+    return command;
   }
 
   #find(id: VolumeId): Volume | null {

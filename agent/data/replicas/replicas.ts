@@ -15,7 +15,9 @@ import { serve } from '../../lib/peer-service/serve.ts';
 import { observeLoneServers, type LoneServersParts } from './lone-servers.ts';
 import { RolesKeepers, type RolesKeepersParts } from './roles-keepers.ts';
 import { rolesService, type RolesRequest } from './roles-service.ts';
-import { writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { writerOf, holdersOf } from '../../../src/ledger/volumes/holders.ts';
+import { isAlive } from '../../../src/api/survival/live-copy.ts';
+import { stillRunning } from '../../../src/data/live-copies/still-running.ts';
 
 /** A switch may have to copy the whole database first. */
 const SWITCH_MS = 6 * 3_600_000;
@@ -174,7 +176,25 @@ export class AgentReplicas implements Replicas {
     };
     if (!(await this.#when(isAble, OBSTACLE_MS)))
       throw this.#failure(ref, 'that host runs no server with a complete copy');
+    using _ = await this.#stopOthers(this.#must(ref));
     keeper.dispatch({ tag: 'force' });
+    await this.#when(() => writerOf(this.#must(ref).volume) === localPeer.self, OBSTACLE_MS);
+  }
+
+  /** A silent follower counts too, because someone may have promoted it. */
+  async #stopOthers({ app, volume }: Replicated): Promise<Disposable> {
+    const { localPeer } = this.#parts;
+    using held = new DisposableStack();
+    for (const { peer } of holdersOf(volume)) {
+      if (isAlive(localPeer.peers(), peer)) continue;
+      const { outcome } = held.use(await localPeer.oldHosts.stop(peer, [volume.id]));
+      const host = localPeer.view().members.get(peer);
+      // A primary in sync can acknowledge nothing without its follower.
+      const mayWrite = peer === writerOf(volume) && volume.roles?.isInSync !== true;
+      if (outcome === 'running' && mayWrite && host?.state === 'member')
+        throw stillRunning(`"${app.name}"`, host.name);
+    }
+    return held.move();
   }
 
   #when(condition: () => boolean, withinMs: number): Promise<boolean> {

@@ -14,6 +14,7 @@
  * | requests/ | A request on its way to a dyno, and the response |
  * | dynos/ | Connections to local dynos |
  * | links/ | Connections to other routers |
+ * | stops/ | Other hosts' orders to stop dynos, which work without the agent |
  * | ports/ | Traffic that is not HTTP |
  * | http2/, logs/, workers/ | HTTP/2; log lines and counters; additional processes |
  *

@@ -30,6 +30,7 @@ import { BACKLOG, listenAll, portsOf, type Servers } from './io/listen.ts';
 import type { PrimaryLink } from './workers/primary-link.ts';
 import { Workers } from './workers/workers.ts';
 import { watchAgent } from './control/agent-watch.ts';
+import { Stops } from './stops/stops.ts';
 
 /** Connects this process to the agent and to the other router processes, and owns its listeners. */
 export class RouterProcess {
@@ -52,6 +53,7 @@ export class RouterProcess {
   readonly #processes: number;
   readonly #workers = new Workers();
   #hasSuccessor = false;
+  #stops: Stops | null = null;
   #ports: PortListeners | null = null;
   #published: PublishedPorts | null = null;
 
@@ -99,11 +101,18 @@ export class RouterProcess {
     this.#state = new RouterState(core, tls);
     const near = createNearServer(core, core.clientTls, this.#connections);
     const secure = createNearServer(core, core.clientTls, this.#connections);
+    this.#stops = new Stops({
+      dir,
+      table: () => core.routes.table,
+      tellAgent: (order) => this.#control.send({ t: 'stop-order', order }),
+      close: () => this.#closeToVisitors(),
+    });
     const far = createFarServer(
       core,
       tls,
       this.#connections,
       () => this.#hasSuccessor || this.#predecessor?.isRunning === true,
+      this.#stops,
     );
     const servers = { near, secure, far };
     this.#servers = [['far', far]];
@@ -252,6 +261,7 @@ export class RouterProcess {
   #onAgent(): void {
     if (this.#hasFailed) setTimeout(() => process.exit(1), EXIT_AFTER_MS);
     else {
+      for (const order of this.#stops?.orders.values() ?? []) this.#control.send({ t: 'stop-order', order });
       this.#logs.flush();
       this.#backlog.flush();
       if (this.#ports !== null) this.#tellPorts(this.#ports.report);
@@ -268,6 +278,12 @@ export class RouterProcess {
     // The exit itself may wait for the disk.
     this.#connections.each((connection) => connection.destroy());
     this.ending.shutdown(0);
+  }
+
+  /** Does what the agent of a removed host would ask for. The network helper then drops the floating addresses. */
+  #closeToVisitors(): void {
+    const last = [...(this.#state?.messages ?? [])].find((message) => message.t === 'table');
+    if (last !== undefined) this.#onState({ ...last, table: { ...last.table, isClosed: true } });
   }
 
   #tellPorts(report: PortReport): void {
@@ -303,6 +319,9 @@ export class RouterProcess {
       case 'watch':
         clearInterval(this.#agentWatch);
         this.#agentWatch = watchAgent(message.pid, () => this.#onAgentBlocked());
+        return;
+      case 'end-order':
+        this.#stops?.orders.delete(message.id);
         return;
       case 'pack-logs':
         this.#control.takesPacked = true;

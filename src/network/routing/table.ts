@@ -5,6 +5,7 @@ import type { Place } from '../../place.ts';
 import type { Hosts } from './hosts.ts';
 import type { DynoPorts, RoutingRules } from '../../ledger/traffic/rule-types.ts';
 import type { TimeSpan } from '../../ledger/releases/file-times.ts';
+import type { Resident } from './stop-request.ts';
 
 /**
  * Where to reach a dyno. `host` and `port` point to the dyno if it is local, and otherwise to its peer's proxy
@@ -157,6 +158,9 @@ export type RouteTable = {
   readonly open?: OpenLookups & { readonly clients: Readonly<Record<string, OpenClient>> };
   /** Addresses of the local dynos that other routers may request, by dyno id. Includes draining dynos. */
   readonly localDynos: Readonly<Record<string, { readonly port: number; readonly host: string }>>;
+  /** The local dynos that an order of another peer can stop, by id. */
+  readonly residents?: Readonly<Record<string, Resident>>;
+  readonly runtime?: string;
   /** The local dynos whose app has allowed networks or a login. */
   readonly guardedDynos?: readonly DynoId[];
   /** The networks of this host's containers. */

@@ -15,6 +15,7 @@ import { isWaking, sleepsHere } from './sleep-part.ts';
 import { evadesLease } from '../leases/leased-writers.ts';
 import { lastLiveStart } from './last-live.ts';
 import { slotOn } from '../../dynos/placement/slot-on.ts';
+import { whyBound } from '../leases/stop-orders.ts';
 
 const FRESH_DEADLINE_MS = 0.75 * FETCH_TIMEOUT_MS;
 
@@ -51,6 +52,14 @@ export function tickDynos(work: Work): void {
 export function stopAll(work: Work): void {
   work.state.stopping = true;
   for (const life of work.state.dynos.values()) live(work, life, { tag: 'stop' });
+}
+
+/** Comes before placement, because a dyno that the router has killed would otherwise restart like a crashed one. */
+export function stopBound(work: Work): void {
+  const { state } = work;
+  if (state.stopOrders.length === 0) return;
+  for (const life of state.dynos.values())
+    if (life.slot.volumes.some((mount) => whyBound(state, mount) !== null)) live(work, life, { tag: 'stop' });
 }
 
 function live(work: Work, life: DynoLife, event: DynoEvent): void {

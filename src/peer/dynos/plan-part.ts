@@ -18,6 +18,7 @@ import { asksNewDynos } from '../../ledger/releases/outcomes/must-answer.ts';
 import type { View } from '../../ledger/view.ts';
 import type { DynoId } from '../../ids.ts';
 import { readyFallback } from '../../ledger/releases/outcomes/fallback.ts';
+import { underOrders } from '../leases/stop-orders.ts';
 
 /** The pause between plans grows with the cluster. A small cluster has none. */
 const SLOTS_WITHOUT_PAUSE = 100;
@@ -78,7 +79,11 @@ function place(work: Work): void {
     const lagMs = travelMs(member?.distanceMs ?? 0, 1);
     peers.push({ facts, verdict: member?.verdict ?? 'gone', verdictAt: member?.verdictAt ?? 0, lagMs });
   }
-  const { awake: wanted, asleep } = state.wanted;
+  const { awake, asleep } = state.wanted;
+  const wanted =
+    state.stopOrders.length === 0
+      ? awake
+      : awake.map((slot) => ({ ...slot, volumes: underOrders(state, slot.volumes) }));
   const members = state.electorate.peers.length;
   // Without a majority, no lease will come, and the other hosts may be taking the volume over.
   const lacksLease = ({ volumes }: WantedSlot): boolean =>

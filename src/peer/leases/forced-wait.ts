@@ -5,28 +5,29 @@ import { votersOf } from '../../data/roles/ballot.ts';
 import { pledgedMs } from '../mirror-world.ts';
 import type { PeerState } from '../state.ts';
 import { latestRoles, needsMajority } from './volume-terms.ts';
+import type { StopOutcome } from '../../interfaces/old-hosts.ts';
 
 type Moment = {
-  /** The router of the writer's host answers. */
-  readonly isOn: boolean;
+  /** What came of the order to stop the writer's dynos. */
+  readonly stop: StopOutcome;
   readonly now: number;
   readonly uptime: number;
 };
 
-/** Other volumes have no lease, or one for which their next dyno waits. */
-export function runsOnPledges(state: PeerState, { volume }: OwnedVolume): boolean {
-  return failsOver(volume) && !needsMajority(state, { volume: volume.id });
-}
-
 /**
- * How long a takeover by command must wait for the dynos of a volume that runs on pledges. A user may vouch that a silent
- * host is off, which spares a patient volume its wait. Infinity if the host is on, and its dynos need no lease.
+ * How long a takeover by command must wait for the old dynos of a volume. A user may vouch that a silent
+ * host is off, which spares a patient volume its wait. Infinity if dynos without a lease still run.
  */
-export function forcedWaitMs(state: PeerState, owned: OwnedVolume, { isOn, now, uptime }: Moment): number {
+export function forcedWaitMs(state: PeerState, owned: OwnedVolume, { stop, now, uptime }: Moment): number {
+  if (stop === 'stopped') return 0;
+  const isOn = stop === 'running';
   const { peer } = owned.volume.place;
   const roles = latestRoles(state, owned.volume);
   // A removed host may be in a thief's hands, so it must not block a recovery for ever.
   const isMember = state.fold.view.members.get(peer)?.state === 'member';
+  if (!failsOver(owned.volume)) return isOn && isMember ? Infinity : 0;
+  // The next dyno waits for this kind of lease by itself.
+  if (needsMajority(state, { volume: owned.volume.id })) return 0;
   if (!roles.isInSync) return isOn && isMember && roles.primary.peer === peer ? Infinity : 0;
   if (!isOn && roles.waitMs !== WAIT_MS.fast) return 0;
   if (votersOf(roles).includes(state.self)) return pledgedMs(state, owned, roles, uptime);

@@ -50,3 +50,13 @@ export function isUsable({ identity, linkEnds }: PeerState, peer: PeerId, host: 
   const end = linkEnds.get(peer)?.host;
   return own.every(isLoopback) || (end !== undefined && (isLoopback(end) || own.includes(end)));
 }
+
+/** Where the router of a silent or removed peer may listen. Only its key proves that it is the one that answers. */
+export function lastRouterPlaces(state: PeerState, peer: PeerId): readonly Place[] {
+  const facts = state.facts.get(peer);
+  if (facts !== undefined) return routerPlaces(state, facts);
+  // An older agent stored no ports, but hosts normally have the same ones.
+  const port = state.routerPorts[peer] ?? parsePlace(state.identity.addrs.proxy)?.port ?? 0;
+  const agents = (state.addresses.get(peer) ?? []).flatMap(({ addr }) => placeOfMultiaddr(addr) ?? []);
+  return agents.map(({ host }) => ({ host, port }));
+}

@@ -26,6 +26,7 @@ import { bufferingFields } from './buffered-dynos.ts';
 import { compresses } from '../../ledger/traffic/routing-rules.ts';
 import { dateFields } from './route-dates.ts';
 import { withoutStandbys } from './serving-dynos.ts';
+import { residentsOf } from '../leases/stop-orders.ts';
 
 const WEB = 'web' as ProcessType;
 
@@ -51,6 +52,7 @@ export type BuiltRoutes = {
   readonly view: View;
   readonly isOut: boolean;
   readonly index: RouteIndex;
+  readonly oneOffMounts: PeerState['oneOffMounts'];
 };
 
 /** Builds this peer's route table. Its only targets are the dynos that live peers announce. */
@@ -69,6 +71,7 @@ export function nextRoutes(
   settings: RouteSettings,
 ): BuiltRoutes {
   const { view } = state.fold;
+  const { oneOffMounts } = state;
   const last = previous?.isOut === isOut(state) ? previous : null;
   const index = nextIndex(last?.index ?? EMPTY_INDEX, state);
   const hasLocalNames = view.safeguards.has('local-names');
@@ -86,6 +89,11 @@ export function nextRoutes(
     challenges: (last?.view === view ? last.table.challenges : null) ?? challengesOf(view),
     internalHost: settings.internalHost,
     localDynos: last?.index.dynos === state.dynos ? last.table.localDynos : localDynosOf(state),
+    residents:
+      (last?.index.dynos === state.dynos && last.oneOffMounts === oneOffMounts
+        ? last.table.residents
+        : null) ?? residentsOf(state),
+    runtime: state.identity.runtime,
     ...dynoPortFields(state),
     ...bufferingFields(state),
     ...dateFields(state),
@@ -95,7 +103,7 @@ export function nextRoutes(
     ...gateFields(state, settings.domain),
     dynoNetworks: settings.dynoNetworks ?? [],
   };
-  return { table, view, isOut: isOut(state), index };
+  return { table, view, isOut: isOut(state), index, oneOffMounts };
 }
 
 function appsAndPorts(

@@ -48,12 +48,9 @@ function lostVolume() {
   return { report, stage, recover, untilWriterStopped };
 }
 
-test('a backup does not replace a volume whose app may run, before or after the transfer', async () => {
+test('a backup does not replace a volume whose app may run, and stops that app only after the transfer', async () => {
   const { stage, recover, untilWriterStopped } = lostVolume();
   untilWriterStopped.mockRejectedValue(new Error('Still on'));
-  await expect(recover()).rejects.toThrow('Still on');
-  expect(stage).not.toHaveBeenCalled();
-  untilWriterStopped.mockResolvedValueOnce();
   await expect(recover()).rejects.toThrow('Still on');
   expect(stage).toHaveBeenCalledOnce();
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { familyOf } from '../../../agent/dynos/runtimes/keeper/process-tree.ts';
+import { familyOf } from '../../../agent/lib/processes/process-tree.ts';
 
 test("signals a dyno's first process before its children", () => {
   const all = [

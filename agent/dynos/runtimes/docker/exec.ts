@@ -8,7 +8,7 @@ import type { ExecSession, ExecSpec } from '../../../../src/interfaces/runtime.t
 import { isGone } from '../../../lib/docker/docker.ts';
 import { splitsOutput } from '../../lib/splits-output.ts';
 import type { Tasks } from '../../../lib/waiting/tasks.ts';
-import { familyOf, listProcesses, signalAll } from '../keeper/process-tree.ts';
+import { familyOf, listProcesses, signalAll } from '../../../lib/processes/process-tree.ts';
 import { holdStdio, type HeldStdio } from './output/container-stdio.ts';
 import { engineError, statusOf, unlessGone, within } from '../../../lib/docker/engine.ts';
 import { onlyInside } from './inside.ts';

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Container } from 'dockerode';
-import { signalAll } from '../keeper/process-tree.ts';
+import { signalAll } from '../../../lib/processes/process-tree.ts';
 import { inspectContainer, reasonOf, statusOf, unlessGone, within } from '../../../lib/docker/engine.ts';
 
 const ASK_MS_MAX = 10_000;

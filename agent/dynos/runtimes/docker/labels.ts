@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { ContainerCreateOptions } from 'dockerode';
 import { helperName } from '../../../lib/docker/helper-name.ts';
+import { DYNO_LABEL } from '../../../lib/dyno-marks.ts';
 
 /** Identifies a peer within an Engine by the real path of its data directory. */
 export function peerHash(dir: string): string {
@@ -15,7 +16,7 @@ export const LABEL = {
   peer: 'kith.peer',
   /** `dyno`, `berth` (a network holder), or `image` (an image or a temporary helper container). */
   role: 'kith.role',
-  dyno: 'kith.dyno',
+  dyno: DYNO_LABEL,
   app: 'kith.app',
   name: 'kith.name',
   /** JSON of `DynoSpec.labels`. */

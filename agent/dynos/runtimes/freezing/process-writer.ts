@@ -3,7 +3,12 @@ import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { Child } from '../../../../outside/run.ts';
 import { PlatformError } from '../../../../src/errors.ts';
-import { dynoProcesses, familyOf, listProcesses, type ProcessEntry } from '../keeper/process-tree.ts';
+import {
+  dynoProcesses,
+  familyOf,
+  listProcesses,
+  type ProcessEntry,
+} from '../../../lib/processes/process-tree.ts';
 import type { CgroupFiles, DynoRecord } from '../keeper/protocol.ts';
 import type { DynoFiles } from '../process/dyno-files.ts';
 import { CgroupPause } from './cgroup-pause.ts';

@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import { signalAll } from '../keeper/process-tree.ts';
+import { signalAll } from '../../../lib/processes/process-tree.ts';
 import { readKernelFile, unlessEnded } from './kernel-file.ts';
 import { mustBeInTime, untilPaused, type Pausable, type PauseOrder } from './pausable.ts';
 

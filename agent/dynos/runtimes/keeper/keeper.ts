@@ -4,7 +4,7 @@ import { onJsonLines } from '../../../lib/processes/json-lines.ts';
 import { AgentLink } from './agent-link.ts';
 import { KeptDyno } from './kept-dyno.ts';
 import { watchKills } from './memory-use.ts';
-import { listProcesses, type ProcessEntry } from './process-tree.ts';
+import { listProcesses, type ProcessEntry } from '../../../lib/processes/process-tree.ts';
 import { NOT_RUNNING, type AttachAnswer, type Greeting, type Launch, type Request } from './protocol.ts';
 import { readLine } from './read-line.ts';
 import { startOrphanKiller } from './orphan-killer.ts';

@@ -9,7 +9,12 @@ import { Attachment } from './attachment.ts';
 import type { LogRing } from './log-ring.ts';
 import { LogSink } from './log-sink.ts';
 import { exceedsMemory, forbidForks } from './memory-use.ts';
-import { dynoProcesses, killTargets, signalAll, type ProcessEntry } from './process-tree.ts';
+import {
+  dynoProcesses,
+  killTargets,
+  signalAll,
+  type ProcessEntry,
+} from '../../../lib/processes/process-tree.ts';
 import type { DynoRecord, Exit, Launch } from './protocol.ts';
 import { closeChildEnds, openStdio, type Stdio } from './stdio.ts';
 

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
-import { familyOf, type ProcessEntry } from './process-tree.ts';
+import { familyOf, type ProcessEntry } from '../../../lib/processes/process-tree.ts';
 import type { CgroupFiles, Launch } from './protocol.ts';
 
 /**

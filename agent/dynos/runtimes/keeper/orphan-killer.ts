@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readScript } from '../../../../outside/read-script.ts';
-import { markedProcesses, signalAll } from './process-tree.ts';
+import { markedProcesses, signalAll } from '../../../lib/processes/process-tree.ts';
 
 const SWEEP_ROUNDS_MAX = 300;
 

@@ -1,3 +1,5 @@
+import type { Containment } from '../../../lib/processes/process-tree.ts';
+
 /**
  * The agent and the keeper exchange newline-delimited JSON on DIR/keeper/keeper.sock. A keeper keeps running across
  * agent upgrades, so records may only gain optional fields.
@@ -12,17 +14,6 @@ export type CgroupFiles = {
   readonly oom: string | null;
   readonly pidsMax: string | null;
 };
-
-/** How the keeper finds every process of a dyno. */
-export type Containment =
-  /** A pid namespace: every process descends from bubblewrap's first process, even if it detaches. */
-  | { readonly tag: 'namespace' }
-  /**
-   * No namespace: descendants, the session, and processes that have `marker` in their environment or run as `ownUid`.
-   */
-  | { readonly tag: 'marker'; readonly marker: string; readonly ownUid: number | null }
-  /** An exec command: descendants and the session. Processes that escape belong to the dyno. */
-  | { readonly tag: 'family' };
 
 /** A dyno that is ready to run. The agent makes all decisions, so the keeper stays small and old keepers still work. */
 export type Launch = {

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { run } from '../../../../outside/run.ts';
 import type { DynoSize } from '../../../../src/dyno-sizes.ts';
 import type { DynoStats } from '../../../../src/interfaces/runtime.ts';
-import { signalAll } from '../keeper/process-tree.ts';
+import { signalAll } from '../../../lib/processes/process-tree.ts';
 import type { CgroupFiles } from '../keeper/protocol.ts';
 import { makeHierarchies, type Controller, type Hierarchies } from './cgroup-hierarchies.ts';
 import { usageOf } from './cgroup-usage.ts';

@@ -1,7 +1,8 @@
 import type { VolumeMount } from '../../../../src/interfaces/runtime.ts';
-import type { CgroupFiles, Containment, Launch } from '../keeper/protocol.ts';
+import type { CgroupFiles, Launch } from '../keeper/protocol.ts';
 import type { DynoFiles } from './dyno-files.ts';
 import type { Device } from '../lib/devices.ts';
+import type { Containment } from '../../../lib/processes/process-tree.ts';
 
 export type ConfineOptions = {
   readonly dyno: string;

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { readScript } from '../../../../outside/read-script.ts';
-import { listProcesses } from '../keeper/process-tree.ts';
+import { listProcesses } from '../../../lib/processes/process-tree.ts';
 import type { CgroupFiles, DynoRecord, Launch } from '../keeper/protocol.ts';
 import { dropCapabilities } from '../../../lib/processes/capabilities.ts';
 import type { DynoFiles } from './dyno-files.ts';

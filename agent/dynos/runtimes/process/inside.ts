@@ -7,7 +7,7 @@ import type { ExecSession, ExecSpec } from '../../../../src/interfaces/runtime.t
 import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
 import { splitsOutput } from '../../lib/splits-output.ts';
 import type { Tasks } from '../../../lib/waiting/tasks.ts';
-import { familyOf, listProcesses } from '../keeper/process-tree.ts';
+import { familyOf, listProcesses } from '../../../lib/processes/process-tree.ts';
 import { NOT_RUNNING, type DynoRecord, type Launch } from '../keeper/protocol.ts';
 import { launchText } from '../lib/launch-text.ts';
 import type { Cgroups } from './cgroups.ts';

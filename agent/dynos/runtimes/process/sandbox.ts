@@ -8,9 +8,7 @@ import { changeUser } from './users.ts';
 import { wrapperArgv } from './wrapper.ts';
 import { groupsOf } from '../lib/devices.ts';
 import { guardLease } from './guard-lease.ts';
-
-/** Environment variable that marks the processes of a dyno which has no namespace. */
-const OWNER = 'KITH_OWNER';
+import { OWNER_VARIABLE } from '../../../lib/dyno-marks.ts';
 
 export type Sandbox = {
   readonly kind: 'bubblewrap' | 'none';
@@ -23,7 +21,7 @@ export type Sandbox = {
 
 /** The `NAME=value` environment entry, or its prefix, that marks a keeper's dynos without a namespace. */
 export function ownerMarker(owner: string): string {
-  return `${OWNER}=${owner}`;
+  return `${OWNER_VARIABLE}=${owner}`;
 }
 
 /** Uses bubblewrap if a trial run succeeds. Otherwise runs dynos without namespaces. */
@@ -88,7 +86,7 @@ function confineWithoutNamespaces(options: ConfineOptions): Confinement {
   return {
     argv: [...(tty ? ['setsid', '--ctty'] : []), ...wrapper] as unknown as Confinement['argv'],
     cwd: files.app,
-    env: { PATH: '/usr/local/bin:/usr/bin:/bin', [OWNER]: owner },
+    env: { PATH: '/usr/local/bin:/usr/bin:/bin', [OWNER_VARIABLE]: owner },
     uid: switchesLate ? null : uid,
     // Dynos that share a volume also share its user, so the uid does not identify this dyno's processes.
     containment: { tag: 'marker', marker: ownerMarker(owner), ownUid: volumes.length === 0 ? uid : null },

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { DynoStats } from '../../../../src/interfaces/runtime.ts';
 import { kiBIn } from '../keeper/memory-use.ts';
-import { familyOf, listProcesses, type ProcessEntry } from '../keeper/process-tree.ts';
+import { familyOf, listProcesses, type ProcessEntry } from '../../../lib/processes/process-tree.ts';
 
 /** USER_HZ, the time unit in /proc. It is 100 on every Linux that Node supports. */
 const TICKS_PER_SECOND = 100;

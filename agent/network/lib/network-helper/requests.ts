@@ -55,6 +55,8 @@ export const REQUESTS = {
     address: IP_ADDRESS,
     standbys: z.array(z.strictObject({ host: IP_ADDRESS, port: PORT })).max(STANDBYS_MAX),
   }),
+  /** From the router: give up each address now if one of its standbys is up. */
+  agentAway: z.strictObject({}),
   /** Replaces the rules for published ports and databases. They lapse unless the request is repeated. */
   forward: z.strictObject({
     forwards: z.array(FORWARD).max(FORWARDS_MAX),
@@ -76,6 +78,7 @@ export type Results = {
   readonly held: readonly string[];
   readonly announce: null;
   readonly standbys: null;
+  readonly agentAway: null;
   /** Why some forwards are missing. */
   readonly forward: string | null;
   readonly exit: never;

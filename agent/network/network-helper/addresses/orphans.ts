@@ -13,7 +13,10 @@ const CONNECT_MS = 2_000;
 
 /** Watches for addresses that their agent has stopped looking after. */
 export class Orphans {
-  readonly #timers = new Map<string, NodeJS.Timeout>();
+  readonly #timers = new Map<
+    string,
+    { readonly timer: NodeJS.Timeout; readonly standbys: readonly Place[] }
+  >();
   readonly #addresses: Pick<Addresses, 'held' | 'abandon'>;
   readonly #awayMs: number;
 
@@ -24,10 +27,19 @@ export class Orphans {
 
   /** Records a sign of life from the agent. */
   setStandbys(address: string, standbys: readonly Place[]): null {
-    clearTimeout(this.#timers.get(address));
+    clearTimeout(this.#timers.get(address)?.timer);
     this.#timers.delete(address);
     if (standbys.length > 0 && this.#addresses.held.includes(address))
       this.#lookAfter(this.#awayMs, address, standbys);
+    return null;
+  }
+
+  /** Ends the wait for the agent. */
+  lookNow(): null {
+    for (const [address, { timer, standbys }] of this.#timers) {
+      clearTimeout(timer);
+      this.#lookAfter(0, address, standbys);
+    }
     return null;
   }
 
@@ -36,12 +48,12 @@ export class Orphans {
       const isHeld = this.#addresses.held.includes(address);
       const isUp = (standby: Place): Promise<boolean> => accepts({ ...standby, timeout: CONNECT_MS });
       const hasHeir = isHeld && (await Promise.all(standbys.map(isUp))).includes(true);
-      if (this.#timers.get(address) !== timer) return;
+      if (this.#timers.get(address)?.timer !== timer) return;
       this.#timers.delete(address);
       if (hasHeir) this.#addresses.abandon(address);
       else if (isHeld) this.#lookAfter(Math.min(AGAIN_MS, this.#awayMs), address, standbys);
     };
     const timer = setTimeout(() => void look(), ms).unref();
-    this.#timers.set(address, timer);
+    this.#timers.set(address, { timer, standbys });
   }
 }

@@ -14,5 +14,6 @@ export async function openRouter(options: OpenRouterOptions): Promise<RouterHand
   await ensureCertificate(options.dir);
   const client = new RouterClient(options);
   await client.open();
+  await client.stopOrders.load();
   return client;
 }

@@ -14,6 +14,7 @@ import { RouterOutbox } from './router-outbox.ts';
 import { RouterNews } from './router-news.ts';
 import { openLogServer } from './log-server.ts';
 import type { PageTable } from '../../../../src/network/routing/custom-pages.ts';
+import { HeldOrders } from './held-orders.ts';
 
 const RECONNECT: BackOff = { firstMs: 50, maxMs: 2_000 };
 
@@ -27,6 +28,7 @@ export class RouterClient extends RouterNews implements RouterHandle {
   proxyPort: number;
   hasFailedReplacement = false;
   isOtherVersion = false;
+  readonly stopOrders: HeldOrders;
   readonly #options: OpenRouterOptions;
   readonly #log: Logger;
   readonly #closed = new AbortController();
@@ -44,6 +46,7 @@ export class RouterClient extends RouterNews implements RouterHandle {
     this.#log = options.log;
     this.#outbox = new RouterOutbox(options.log);
     this.#outbox.set({ t: 'proxies', ranges: options.trustProxy });
+    this.stopOrders = new HeldOrders(options.dir, (id) => this.#outbox.send({ t: 'end-order', id }));
     this.httpPort = options.port;
     this.httpsPort = options.httpsPort;
     this.proxyPort = options.proxyPort;
@@ -144,6 +147,8 @@ export class RouterClient extends RouterNews implements RouterHandle {
         return this.#warnOfOldRouter();
       case 'drained':
         return this.#outbox.onDrained(message.n);
+      case 'stop-order':
+        return this.stopOrders.hear(message.order);
       case 'logs':
         if (message.dropped > 0) this.#log.warn({ dropped: message.dropped }, 'router log lines dropped');
         return this.tell(message);

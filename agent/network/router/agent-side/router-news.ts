@@ -81,7 +81,9 @@ export class RouterNews {
     });
   }
 
-  tell(message: Exclude<RouterMessage, { t: 'hello' | 'failed' | 'served' | 'drained' }>): void {
+  tell(
+    message: Exclude<RouterMessage, { t: 'hello' | 'failed' | 'served' | 'drained' | 'stop-order' }>,
+  ): void {
     switch (message.t) {
       case 'logs':
         for (const [app, count] of message.lost ?? []) this.#lose(app, count);

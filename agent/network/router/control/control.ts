@@ -7,6 +7,7 @@ import type { PublishedReport } from '../../../../src/network/routing/published/
 import type { LogBatch } from '../logs/log-buffer.ts';
 import type { RouterSettings } from '../settings.ts';
 import type { PageTable } from '../../../../src/network/routing/custom-pages.ts';
+import type { StopOrder } from '../../../../src/network/routing/stop-request.ts';
 
 /** Where a router process listens. Passed as JSON in the argument after DIR. */
 export type ListenOptions = {
@@ -38,6 +39,7 @@ export type AgentMessage =
   /** See `Proxies`. */
   | { readonly t: 'proxies'; readonly ranges: readonly string[] | null }
   | { readonly t: 'count' }
+  | { readonly t: 'end-order'; readonly id: string }
   /** From now on, log lines may come as in packed-lines.ts instead of as `logs` messages. */
   | { readonly t: 'pack-logs' }
   /** See agent-watch.ts. Older routers ignore it. */
@@ -82,6 +84,8 @@ export type RouterMessage =
   | { readonly t: 'drained'; readonly n: number }
   | { readonly t: 'counts'; readonly counts: RouterCounts }
   | { readonly t: 'suspect'; readonly dyno: DynoId; readonly peer: PeerId }
+  /** Repeated for each new agent, until one answers with `end-order`. */
+  | { readonly t: 'stop-order'; readonly order: StopOrder }
   /** See `Activity`. */
   | { readonly t: 'activity'; readonly apps: readonly AppId[] }
   /** See `Keepalives`. */

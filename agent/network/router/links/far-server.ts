@@ -14,6 +14,8 @@ import type { PeerTls } from './peer-tls.ts';
 import { rejectionReply } from '../clients/reply.ts';
 import type { Roster } from '../io/roster.ts';
 import type { Connection, RouterCore } from '../router-core.ts';
+import { parseStopRequest } from '../../../../src/network/routing/stop-request.ts';
+import type { Stops } from '../stops/stops.ts';
 
 /** Serves other peers' routers. Reads no request until the handshake has authenticated a member. */
 export function createFarServer(
@@ -21,6 +23,7 @@ export function createFarServer(
   tls: PeerTls,
   connections: Roster<Connection>,
   isPortShared: () => boolean,
+  stops: Stops,
 ): Server {
   const context = {
     settings: { ...core.settings, keepAliveMs: FAR_KEEP_ALIVE_MS, headMs: FAR_KEEP_ALIVE_MS },
@@ -28,7 +31,7 @@ export function createFarServer(
   };
   const links = new FarLinks(isPortShared);
   const owner = (peer: PeerId): InboundOwner =>
-    farOwner(core, peer, links, (inbound) => {
+    farOwner(core, peer, links, stops, (inbound) => {
       connections.delete(inbound);
       links.delete(peer, inbound);
     });
@@ -55,6 +58,7 @@ function farOwner(
   core: RouterCore,
   peer: PeerId,
   links: FarLinks,
+  stops: Stops,
   onClose: (inbound: Inbound) => void,
 ): InboundOwner {
   return {
@@ -67,6 +71,8 @@ function farOwner(
       }
       const port = parseInternalPortRequest(head);
       if (port !== null) return serveFarPort(core, inbound, peer, port);
+      const scope = parseStopRequest(head);
+      if (scope !== null) return stops.serve(inbound, peer, scope);
       const sent = parseLinkRequest(head);
       if (sent !== null) {
         inbound.write(writeFates(sent.map((each) => links.fateOf(peer, each))));

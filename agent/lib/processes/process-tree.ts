@@ -1,6 +1,16 @@
 import { readdirSync, statSync } from 'node:fs';
-import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
-import type { Containment } from './protocol.ts';
+import { textOrEmpty } from '../files/text-or-empty.ts';
+
+/** How the keeper finds every process of a dyno. */
+export type Containment =
+  /** A pid namespace: every process descends from bubblewrap's first process, even if it detaches. */
+  | { readonly tag: 'namespace' }
+  /**
+   * No namespace: descendants, the session, and processes that have `marker` in their environment or run as `ownUid`.
+   */
+  | { readonly tag: 'marker'; readonly marker: string; readonly ownUid: number | null }
+  /** An exec command: descendants and the session. Processes that escape belong to the dyno. */
+  | { readonly tag: 'family' };
 
 export type ProcessEntry = {
   readonly pid: number;

@@ -1,0 +1,118 @@
+/*
+ * A takeover by command skips the lease and the vote, so it stops the old writer directly:
+ *
+ * 1. The host that takes over sends an order to the old host's router, which outlives its agent.
+ * 2. That router stores the order, kills the dynos on those volumes, and answers once they have exited.
+ * 3. The order binds every later agent of that host, which runs nothing on the volumes while its ledger says that they
+ *    are its own. The order ends once its sender has finished, and both ledgers agree. If the sender died halfway, only
+ *    a person can end it, because the volumes may have moved.
+ * 4. A router that was out of reach is asked again while its agent stays silent. If both hosts then run a volume, the
+ *    one on the replaced copy stops (`planMeeting`).
+ */
+import { volumesById } from '../../data/live-copies/held-mirrors.ts';
+import type { SlotVolume } from '../../dynos/placement/types.ts';
+import { verdictOf } from '../../hosts/membership/membership.ts';
+import type { PeerId, VolumeId } from '../../ids.ts';
+import type { View } from '../../ledger/view.ts';
+import { writerOf } from '../../ledger/volumes/holders.ts';
+import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
+import { isInScope, type Folder, type Resident, type StopOrder } from '../../network/routing/stop-request.ts';
+import type { PeerState } from '../state.ts';
+
+/** How long the members try to tell a host of its removal. */
+const DISMISSAL_MS = 24 * 3_600_000;
+
+/** What the sender of an order says about its takeovers. */
+export type SenderReport = {
+  readonly isTakingOver: boolean;
+  /** The volumes that its ledger places on the host that asks. */
+  readonly yours: readonly string[];
+};
+
+export function residentsOf({ dynos, oneOffMounts }: PeerState): Readonly<Record<string, Resident>> {
+  const found: Record<string, Resident> = {};
+  for (const { dyno, slot, state } of dynos.values())
+    if (state.tag !== 'crashed') found[dyno] = { app: slot.app, folders: foldersOf(slot.volumes) };
+  for (const [dyno, mounts] of oneOffMounts) found[dyno] = { folders: foldersOf(mounts) };
+  return found;
+}
+
+export function volumesAt(view: View, peer: PeerId): readonly OwnedVolume[] {
+  return [...view.apps.values()].flatMap((app) =>
+    [...app.volumes.values()].flatMap((volume) =>
+      !app.destroyed && writerOf(volume) === peer ? { app, volume } : [],
+    ),
+  );
+}
+
+/** The volumes that this peer would run without the order. */
+export function boundBy({ fold, self }: PeerState, order: StopOrder): readonly OwnedVolume[] {
+  return volumesAt(fold.view, self).filter(({ volume }) => isInScope(order.volumes, [{ volume: volume.id }]));
+}
+
+/** The `SlotVolume.stopped` text of a volume that an order binds, or null. */
+export function whyBound(
+  { stopOrders, fold, self }: PeerState,
+  mount: Pick<Folder, 'volume'>,
+): string | null {
+  const order = stopOrders.find(({ volumes }) => isInScope(volumes, [mount]));
+  if (order === undefined || volumesById(fold.view.apps).get(mount.volume)?.place.peer !== self) return null;
+  const host = fold.view.members.get(order.by)?.name ?? order.by;
+  return `was stopped for a takeover by "${host}", and waits to hear from that host. If it is dead, run \`kith peers:recover ${host}\``;
+}
+
+export function underOrders(state: PeerState, mounts: readonly SlotVolume[]): readonly SlotVolume[] {
+  return mounts.map((mount) => ({
+    ...mount,
+    stopped: mount.stopped ?? (mount.peer === state.self ? whyBound(state, mount) : null),
+  }));
+}
+
+/** @param report null if the sender has not answered since the order arrived */
+export function hasEnded(state: PeerState, order: StopOrder, report: SenderReport | null): boolean {
+  const { members } = state.fold.view;
+  if ([order.by, state.self].some((peer) => members.get(peer)?.state !== 'member')) return true;
+  if (report === null || report.isTakingOver) return false;
+  return boundBy(state, order).every(({ volume }) => report.yours.includes(volume.id));
+}
+
+/** The hosts whose routers are worth asking, because they may run what this host or its cluster has taken over. */
+export function hostsToMeet({ fold, membership, self }: PeerState, wallMs: number): readonly PeerId[] {
+  const { view } = fold;
+  const absent = [...view.members.values()].filter(
+    ({ peer, state }) => peer !== self && (state === 'removed' || verdictOf(membership, peer) === 'down'),
+  );
+  if (absent.length === 0 || view.members.get(self)?.state !== 'member') return [];
+  const isWriter = volumesAt(view, self).length > 0;
+  return absent.flatMap(({ peer, state, since }) =>
+    (state === 'removed' ? Math.abs(wallMs - since.ms) < DISMISSAL_MS : isWriter) ? peer : [],
+  );
+}
+
+/**
+ * Decides where to stop the volumes that both this host and a silent one run.
+ * @param theirs the folders that the silent host's dynos use
+ */
+export function planMeeting(
+  state: PeerState,
+  theirs: readonly Folder[],
+): { readonly there: readonly VolumeId[]; readonly here: readonly VolumeId[] } {
+  const [there, here]: [VolumeId[], VolumeId[]] = [[], []];
+  for (const { app, volume } of volumesAt(state.fold.view, state.self)) {
+    const copy = theirs.find((folder) => folder.volume === volume.id)?.copy;
+    if (copy === undefined || copy === volume.roles?.follower?.copy) continue;
+    const isReplaced =
+      copy === volume.from?.copy ||
+      volume.overruled?.includes(copy) === true ||
+      state.fold.state.apps.get(app.id)?.volumes.get(volume.id)?.ready.has(copy) === true;
+    if (isReplaced) there.push(volume.id);
+    // A database's former follower also runs on a copy that the ledger has forgotten.
+    else if (volume.replication === undefined && whyBound(state, { volume: volume.id }) === null)
+      here.push(volume.id);
+  }
+  return { there, here };
+}
+
+function foldersOf(mounts: readonly Folder[]): readonly Folder[] {
+  return mounts.map(({ volume, copy }) => ({ volume, copy }));
+}
