@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { View } from '../../src/ledger/view.ts';
 import { takeoverOf } from '../../src/api/survival/takeover.ts';
 import { ownedVolumes } from '../../src/api/data/volume.ts';
-import { serverKind, isMarkedExtra } from '../../src/lib/databases/servers.ts';
+import { serverKind, isMarkedExtra, PROVIDER_VAR } from '../../src/lib/databases/servers.ts';
 import { appOfKept, lostMsOfKept } from '../../src/api/data/kept-copy.ts';
 import { keptFolders, type LocalCopy } from '../lib/files/disk-copies.ts';
 import type { Given, Problem } from '../../src/monitoring/problems/problem-types.ts';
@@ -24,9 +24,10 @@ export async function keptCopies(
     const app = appOfKept(view, folder);
     const isMirrored =
       app?.volumes.values().some(({ id, mirror }) => mirror && folder.path.includes(id)) === true;
+    const hasFiles = isMirrored || app?.config.has(PROVIDER_VAR) === false;
     const lostMs = lostMsOfKept(view, folder);
     const given = { ...folder, host, lostMs, app: app?.name, database: databaseFor(view, folder, app) };
-    return problem(isMirrored ? 'volume_copy_kept' : 'database_copy_kept', given);
+    return problem(hasFiles ? 'volume_copy_kept' : 'database_copy_kept', given);
   });
 }
 

@@ -87,8 +87,8 @@ export interface MirrorEngine extends AsyncDisposable {
   take(volume: VolumeId, folder: string): Promise<void>;
   /** Like `take`, for files that no dyno will use. They may be incomplete. */
   setAside(volume: VolumeId, folder: string): Promise<void>;
-  /** Makes a former writer's folder this peer's mirror, so that the first round sends little. It has the instant of `source`, now. */
-  adopt(part: MirrorPart, folder: string): Promise<void>;
+  /** Makes a former writer's folder this peer's mirror, so that the first round sends little. It has the instant of `source`, at `writtenAt` (wall ms) or now. */
+  adopt(part: MirrorPart, folder: string, writtenAt?: number): Promise<void>;
   drop(volume: VolumeId): Promise<void>;
   /** Deletes what the engine stored about all sources except these copies. */
   collect(sources: ReadonlySet<string>): Promise<void>;

@@ -1,8 +1,8 @@
 import type { BlobId, PeerId } from '../ids.ts';
 import type { View } from '../ledger/view.ts';
-import { mirrorOf, writerOf } from '../ledger/volumes/holders.ts';
+import { mirrorOf, seedOf, writerOf } from '../ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
-import { seedOf, volumesById } from '../data/live-copies/held-mirrors.ts';
+import { volumesById } from '../data/live-copies/held-mirrors.ts';
 import { drainTarget, mirrorHosts, tiedUsers } from '../data/live-copies/mirror-hosts.ts';
 import { mirroredIn } from '../data/live-copies/plan-feeds.ts';
 import { slotOn } from '../dynos/placement/slot-on.ts';
@@ -99,12 +99,13 @@ export function blobsToRun(view: View, owned: OwnedVolume, arch?: string): reado
 }
 
 function previousHolder(state: PeerState, { volume }: OwnedVolume): PeerId | null {
-  const holder = livePeersIn(state).find(
+  const holders = livePeersIn(state).filter(
     (peer) => state.facts.get(peer)?.mirrors?.[volume.id]?.ageSeconds !== undefined,
   );
   // Without a wish at the time of the move, the previous writer has discarded its folder.
   const seed = volume.mirror?.isAfterMove === true ? null : seedOf(volume);
-  return holder ?? seed?.peer ?? null;
+  // A move to a third host leaves the mirror where it was.
+  return holders.find((peer) => peer !== seed?.peer) ?? seed?.peer ?? null;
 }
 
 function tiedHolder({ fold }: PeerState, owned: OwnedVolume): PeerId | null | undefined {

@@ -4,6 +4,7 @@ import { afterFailedPrefetch, blobsToRun } from '../../src/peer/mirror-moves.ts'
 import { volumesAtRisk } from '../../src/data/volumes/plan-volumes.ts';
 import type { PeerFacts } from '../../src/facts.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
+import { planRecovery } from '../../src/data/backups/plan-recovery.ts';
 import { MirrorStage, playMirrors } from './mirror-stage.ts';
 import type { SimPeer } from './sim-peer.ts';
 
@@ -38,6 +39,46 @@ function statusesAt({ state }: SimPeer, change?: Change) {
 test.each(SEEDS)('keeps one writer, bounds the loss, and recovers, under the faults of seed %i', (seed) => {
   expect(() => playMirrors(seed)).not.toThrow();
 });
+
+test.for([
+  { hosts: 2, to: 'holder', isConfirmed: false },
+  { hosts: 2, to: 'holder', isConfirmed: true },
+  { hosts: 3, to: 'witness', isConfirmed: false },
+  { hosts: 3, to: 'witness', isConfirmed: true },
+] as const)(
+  'the folders that a move leaves take over, but only by command: %o',
+  ({ hosts, to, isConfirmed }) => {
+    const stage = new MirrorStage(hosts);
+    const { writer, [to]: target } = stage.cast();
+    const hasMoved = () =>
+      stage.volumes(writer).every(({ place, ready }) => place.peer === target.peer && ready === isConfirmed);
+    stage.mirrors.move(writer, target.peer);
+    for (let ms = 0; ms < 60_000 && !hasMoved(); ms += 5) stage.run(5);
+    target.crash('power-off');
+    stage.run(400_000);
+    expect(hasMoved()).toBe(true);
+    const present = { peers: statusesAt(writer), now: writer.now().wall };
+    for (const volume of stage.volumes(writer))
+      expect(
+        planRecovery(
+          writer.state.fold.view,
+          present,
+          { app: stage.app(writer, stage.id), volume },
+          { backup: null },
+        ),
+      ).toEqual({
+        tag: 'mirror',
+        peer: writer.peer,
+        at: expect.toSatisfy((at: number) => at <= volume.handover!.at),
+      });
+    stage.mirrors.voters[0].promote(writer, 'forced');
+    stage.until('the former writer serves', () => stage.serves(writer), 60_000);
+    target.start();
+    stage.untilSafe();
+    expect(stage.files.losses).toEqual([]);
+    expect(stage.files.trash.filter(({ host, isKept }) => host !== target || !isKept)).toEqual([]);
+  },
+);
 
 describe('three hosts with fast failover', () => {
   test('the holder takes over from a writer that lost power, whose folders are later set aside', () => {

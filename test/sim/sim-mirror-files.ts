@@ -5,6 +5,7 @@ import {
   keepsNewerMirror,
   needOf,
   volumesById,
+  withSeeds,
 } from '../../src/data/live-copies/held-mirrors.ts';
 import { areCountsFrozen, contains, extended, type Lineage } from '../../src/data/live-copies/lineage.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
@@ -92,6 +93,10 @@ export class SimMirrorFiles {
         instant: journal.hasInstant ? { source, ageMs, isMeasured: run === host.run } : null,
       };
     });
+  }
+
+  usable(host: SimPeer): readonly HeldMirror[] {
+    return withSeeds(host.state.fold.view, this.held(host), at(this.folders, host), host.now().wall);
   }
 
   copies(host: SimPeer): readonly HeldCopy[] {

@@ -4,6 +4,7 @@ import { mirrorOf, writerOf } from '../../src/ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../src/ledger/volumes/tied-volumes.ts';
 import { heldFact, takeOver } from '../../src/data/live-copies/held-mirrors.ts';
 import { mirroredIn, planFeeds } from '../../src/data/live-copies/plan-feeds.ts';
+import { ownedVolumes } from '../../src/api/data/volume.ts';
 import { drainMoves } from '../../src/peer/mirror-moves.ts';
 import { mirrorWorldOf } from '../../src/peer/mirror-world.ts';
 import { restoreMirror, waitFact } from '../../src/data/roles/live-copies/mirror-state.ts';
@@ -62,8 +63,9 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
   }
 
   promote(peer: SimPeer, cause: 'failover' | 'forced'): void {
-    const here = { self: peer.peer, held: this.#files.held(peer), now: peer.now().wall };
-    const command = takeOver(peer.state.fold.view, this.at(peer) as OwnedVolume, here, cause);
+    const here = { self: peer.peer, held: this.#files.usable(peer), now: peer.now().wall };
+    const owned = ownedVolumes(peer.state.fold.view).find(({ volume }) => volume.id === this.#volume);
+    const command = takeOver(peer.state.fold.view, owned as OwnedVolume, here, cause);
     if (
       cause === 'failover' &&
       [...this.#files.mirrors].some(({ host, isBelow }) => host === peer && isBelow)
@@ -190,7 +192,7 @@ export class SimMirrors {
       if (peer.trouble === null) files.dropSpare(peer);
       for (const { to } of drainMoves(peer.state)) this.move(peer, to);
       const facts = Object.fromEntries(
-        files.held(peer).map((held) => {
+        files.usable(peer).map((held) => {
           const state = this.voters.find((each) => each.at(peer)?.volume.id === held.volume)?.stateAt(peer);
           return [
             held.volume,
@@ -249,7 +251,7 @@ export class SimMirrors {
   #keep(peer: SimPeer): void {
     if (!peer.isRunning() || peer.trouble !== null) return;
     const busy = this.#moves.has(peer) ? this.#volumes : new Set<VolumeId>();
-    const trashed = this.files.trash.filter(({ host, isKept }) => host === peer && !isKept);
+    const trashed = this.files.trash.filter(({ host }) => host === peer);
     const [step] = planVolumes(peer.state.fold.view, peer.peer, this.files.copies(peer), busy, trashed);
     if (step !== undefined && 'copy' in step && !this.files.keep(peer, step)) return;
     if (step === undefined || !('app' in step)) return;

@@ -1,9 +1,15 @@
 import { dequal } from 'dequal';
 import type { VolumeId } from '../../../src/ids.ts';
 import type { HeldMirror, MirrorEngine, MirrorVerifier } from '../../../src/interfaces/mirrors.ts';
-import { holdersOf, mirrorOf } from '../../../src/ledger/volumes/holders.ts';
+import { holdersOf, mirrorOf, seedOf } from '../../../src/ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
-import { heldFact, needOf, seedOf, volumesById } from '../../../src/data/live-copies/held-mirrors.ts';
+import {
+  heldFact,
+  needOf,
+  seedName,
+  volumesById,
+  withSeeds,
+} from '../../../src/data/live-copies/held-mirrors.ts';
 import { tiedUsers, whyNotRunOn } from '../../../src/data/live-copies/mirror-hosts.ts';
 import { mirroredIn, REST_MS } from '../../../src/data/live-copies/plan-feeds.ts';
 import type { WantedSlot } from '../../../src/dynos/placement/types.ts';
@@ -13,6 +19,7 @@ import { UNTIL_STUCK, type KeptChore } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import type { MirrorKeepers } from './mirror-keepers.ts';
 import type { Feeds, FeedsParts } from './feeds.ts';
+import type { HeldCopy } from '../../../src/data/volumes/plan-volumes.ts';
 import { slotOn } from '../../../src/dynos/placement/slot-on.ts';
 import { isAway } from '../../../src/ledger/volumes/home-of.ts';
 
@@ -31,6 +38,7 @@ type Facts = Readonly<Record<VolumeId, MirrorFact>>;
 
 export type MirrorUpkeepParts = FeedsParts & {
   readonly engine: MirrorEngine;
+  readonly folders: { held(): readonly HeldCopy[] };
   readonly chores: Chores;
   /** Counts the changes of `engine.held()`. */
   readonly heldChanges: () => number;
@@ -123,6 +131,12 @@ export class MirrorUpkeep {
     this.#looks?.wake();
   }
 
+  /** The copies on this peer that a user can let take over. */
+  usable(): readonly HeldMirror[] {
+    const { localPeer, engine, folders } = this.#parts;
+    return withSeeds(localPeer.view(), engine.held(), folders.held(), Date.now());
+  }
+
   /** Ages grow without an event, so even calm mirrors need a look. */
   #lookMs(): number {
     const facts = Object.values(this.#reported);
@@ -133,7 +147,7 @@ export class MirrorUpkeep {
   #report(): void {
     const { localPeer, engine, report } = this.#parts;
     const facts: Record<VolumeId, MirrorFact> = {};
-    for (const held of engine.held())
+    for (const held of this.usable())
       facts[held.volume] = {
         ...heldFact(localPeer.view(), held, Date.now()),
         ...this.#keepers.factOf(held.volume),
@@ -204,7 +218,9 @@ export class MirrorUpkeep {
       const volume = volumesById(view.apps).get(held.volume);
       const need = needOf(view, localPeer.peers(), localPeer.self, held, localPeer.trashTime());
       const wasNamed =
-        before.get(held.copy) === 0 || (volume != null && mirrorOf(volume)?.copy === held.copy);
+        before.get(held.copy) === 0 ||
+        held.copy === seedName(held.instant?.source ?? '') ||
+        (volume != null && mirrorOf(volume)?.copy === held.copy);
       let at = wasNamed ? 0 : now + SPARE_MS;
       if (need !== 'needed')
         at = Math.min(before.get(held.copy) ?? at, need === 'none' ? now + AGAIN_MS : at);

@@ -16,7 +16,7 @@ import type {
   MoveFeed,
 } from '../../../src/interfaces/mirrors.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
-import { failsOver, mirrorOf, writerOf } from '../../../src/ledger/volumes/holders.ts';
+import { failsOver, mirrorOf, seedOf, writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 import {
@@ -148,7 +148,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
   async promote(ref: VolumeRef): Promise<void> {
     const { localPeer, closing } = this.#parts;
     const before = this.#must(ref).volume;
-    const holder = mirrorStatus(localPeer.peers(), before)?.peer;
+    const holder = (mirrorStatus(localPeer.peers(), before) ?? seedOf(before))?.peer;
     if (holder === undefined) throw this.#failure(ref, 'it has no live copy');
     await this.#ask(holder, { do: 'promote', app: ref.app, volume: ref.volume }, closing);
     const isReady = (): boolean =>
@@ -328,13 +328,13 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
 
   /** Null if this host has the volume already. */
   #forcedTakeover(ref: VolumeRef): CommandOf<'volume.handOver'> | null {
-    const { localPeer, engine } = this.#parts;
+    const { localPeer } = this.#parts;
     const owned = this.#must(ref);
     if (writerOf(owned.volume) === localPeer.self) return null;
     const command = takeOver(
       localPeer.view(),
       owned,
-      { self: localPeer.self, held: engine.held(), now: Date.now() },
+      { self: localPeer.self, held: this.#upkeep.usable(), now: Date.now() },
       'forced',
     );
     if (!command.parts.some(({ volume }) => volume === ref.volume))

@@ -96,8 +96,13 @@ export class Holder implements AsyncDisposable {
   }
 
   /** @param index that of the folder's last feed */
-  adopt({ volume, source, copy }: MirrorPart, folder: string, index: string | null): Promise<void> {
-    const moment = now();
+  adopt(
+    { volume, source, copy }: MirrorPart,
+    folder: string,
+    index: string | null,
+    at: number = Infinity,
+  ): Promise<void> {
+    const moment = { ...now(), wall: Math.min(at, Date.now()) };
     return this.#alone(volume, async () => {
       if (this.#mirrors.has(volume) && !existsSync(folder)) return;
       // The app may not have synced its last writes.

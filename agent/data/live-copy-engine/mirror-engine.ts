@@ -134,9 +134,9 @@ export async function openMirrorEngine(
       feeds.add(feed);
       return feed;
     },
-    async adopt(part, folder) {
+    async adopt(part, folder, at) {
       await close(feedsWith((paths) => paths.folder === folder));
-      await holder.adopt(part, folder, await latestIndex(indexes, part.volume)).catch(explain);
+      await holder.adopt(part, folder, await latestIndex(indexes, part.volume), at).catch(explain);
     },
     async collect(sources) {
       for (const name of await namesOf(indexes)) {

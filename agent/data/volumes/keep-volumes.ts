@@ -83,7 +83,7 @@ async function attempt(parts: KeeperParts, steps: readonly VolumeStep[]): Promis
     if (busy.has(step.volume)) break;
     try {
       // A power cut could otherwise undo the op, and leave a live volume in the trash.
-      if (step.tag === 'discard' || step.tag === 'erase') await parts.stored();
+      if (['discard', 'erase', 'adopt'].includes(step.tag)) await parts.stored();
       await perform(parts, step);
       log.info({ volume: step.volume, step: step.tag }, 'volume reconciled');
     } catch (error) {
@@ -106,8 +106,10 @@ async function perform(parts: KeeperParts, step: VolumeStep): Promise<unknown> {
       return localPeer.command({ type: 'volume.ready', app, volume, by: self, copy }, BY_KITH);
     }
     case 'adopt': {
-      const { source, copy } = step;
-      return folders.exchange(volume, source, (path) => mirrorEngine.adopt({ volume, source, copy }, path));
+      const { source, copy, at } = step;
+      return folders.exchange(volume, source, (path) =>
+        mirrorEngine.adopt({ volume, source, copy }, path, at),
+      );
     }
     case 'return':
       return localPeer.command({ type: 'volume.return', app: step.app, volume, by: self }, BY_KITH);

@@ -135,7 +135,8 @@ export class VolumeFolders {
   /** Deletes all that the trash has of a volume. */
   async erase(volume: VolumeId): Promise<void> {
     await this.#readTrash();
-    for (const each of this.#trashed) if (each.volume === volume) await deleteCopy(each.path);
+    for (const each of this.#trashed)
+      if (each.volume === volume && each.isKept !== true) await deleteCopy(each.path);
     await this.#readTrash();
   }
 
@@ -167,6 +168,7 @@ export class VolumeFolders {
     // A failover also follows the loss of the folder.
     if (existsSync(this.path(volume, copy)))
       await moveDurably(this.path(volume, copy), await this.keptPath(volume, copy));
+    await this.#readTrash();
     this.#held.delete(nameOf(volume, copy));
   }
 
@@ -199,13 +201,16 @@ export class VolumeFolders {
     }
   }
 
-  /** Oldest first. */
+  /** Oldest first, and kept data before the trash. A restored app may need either. */
   async #readTrash(): Promise<void> {
-    const trash = join(this.#dir, '.trash');
-    this.#trashed = (await namesOf(trash)).sort().flatMap((name) => {
-      const [, volume, copy = null] = TRASHED_NAME.exec(name) ?? [];
-      return volume === undefined ? [] : { volume: volume as VolumeId, copy, path: join(trash, name) };
-    });
+    const lists = ['.kept', '.trash'].map(async (folder) =>
+      (await namesOf(join(this.#dir, folder))).sort().flatMap((name) => {
+        const [, volume, copy = null] = TRASHED_NAME.exec(name) ?? [];
+        const [path, isKept] = [join(this.#dir, folder, name), folder === '.kept'];
+        return volume === undefined ? [] : { volume: volume as VolumeId, copy, path, isKept };
+      }),
+    );
+    this.#trashed = (await Promise.all(lists)).flat();
   }
 
   #inTrash(what: string): string {

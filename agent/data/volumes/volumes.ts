@@ -10,7 +10,7 @@
  *    the packed folder now, and unpacks it into `.arrived/VOLUME.COPY`, which is never mounted.
  * 3. The owner writes `volume.move`.
  * 4. The target makes its copy live, writes `volume.ready` and releases the hold. Only then does the previous
- *    owner discard its copy, or make it the mirror.
+ *    owner discard its copy, or make it a mirror. If the target dies, a user can let that copy take over.
  *
  * After a crash at any point, src/data/volumes/plan-volumes.ts derives the remaining steps from the ledger and the
  * disk: activate a received copy, return a volume whose copy is missing, or release an abandoned hold.

@@ -50,7 +50,11 @@ export function keptCopyResource(view: View, copy: DiskCopy): KeptCopyResource {
 }
 
 export function appOfKept({ apps }: Pick<View, 'apps'>, { folder }: Placed): App | undefined {
-  return apps.values().find(({ volumes }) => volumes.keys().some((id) => folder.includes(id)));
+  return apps
+    .values()
+    .find(({ volumes, destroyedVolumes }) =>
+      [...volumes.keys(), ...destroyedVolumes.keys()].some((id) => folder.includes(id)),
+    );
 }
 
 export function copyOfKept({ folder }: Placed): string {

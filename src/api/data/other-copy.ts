@@ -75,7 +75,7 @@ export function destroyedResource(
   const parts = apps.flatMap((app) => [
     // A volume on a silent host keeps its own id, so that a download fails instead of lacking it.
     ...[...app.volumes.values()].map(
-      (volume) => disks.find((copy) => isLastCopy(copy, volume))?.id ?? volume.id,
+      (volume) => disks.find((copy) => isLastCopy(copy, app, volume))?.id ?? volume.id,
     ),
     ...dumpsInReach(app, now).map((addon) => addon.id.slice(0, 8)),
   ]);
@@ -95,7 +95,7 @@ export function destroyedResource(
 export function mustBeSpare(view: View, present: Present, copy: DiskCopy): void {
   const owner = ownerOfFolder(view, copy);
   const volume = owner?.app.volumes.get(owner.volume);
-  if (owner === undefined || volume === undefined || !isLastCopy(copy, volume)) return;
+  if (owner === undefined || volume === undefined || !isLastCopy(copy, owner.app, volume)) return;
   if (!isInTrash(owner.app, present.now) && !isAwaitedVolume(owner.app, volume)) return;
   throw new PlatformError(
     'conflict',
@@ -106,10 +106,11 @@ export function mustBeSpare(view: View, present: Present, copy: DiskCopy): void 
   );
 }
 
-function isLastCopy({ folder }: DiskCopy, volume: Volume): boolean {
-  return (
-    folder.startsWith('.trash/') &&
-    returningPlaces(volume).some(({ copy }) => folder.endsWith(`${volume.id}.${copy}`))
+function isLastCopy({ folder }: DiskCopy, { sparedCopies = [] }: App, volume: Volume): boolean {
+  return returningPlaces(volume).some(
+    ({ copy }) =>
+      folder.endsWith(`${volume.id}.${copy}`) &&
+      (folder.startsWith('.trash/') || sparedCopies.includes(copy)),
   );
 }
 

@@ -26,15 +26,21 @@ export function planRecovery(
 ): RecoverySource {
   const { app, volume } = owned;
   const { from, handover, ready } = volume;
+  const wantsMirror = asked.backup === null || asked.backup.startsWith('live-');
   if (isReachable(present, writerOf(volume))) {
     const hasTakenOver = handover !== undefined && from !== null && !isReachable(present, from.peer);
-    const wantsMirror = asked.backup === null || asked.backup.startsWith('live-');
     return hasTakenOver && wantsMirror ? { tag: 'promoted' } : { tag: 'backup', backup: null };
   }
   // A failover took it from the replaced host. The user has not given up its new host.
   if (ready && handover !== undefined && from !== null && asked.replaces === from.peer)
     return { tag: 'promoted' };
-  if (!ready && from !== null && isReachable(present, from.peer)) return { tag: 'backup', backup: null };
+  if (!ready && from !== null && isReachable(present, from.peer)) {
+    // An older agent does not report the folder that the move left, and cannot continue with it.
+    const seed = present.peers.find(({ peer }) => peer === from.peer)?.facts?.mirrors?.[volume.id];
+    return handover?.cause === 'switch' && seed?.ageSeconds !== undefined && wantsMirror
+      ? { tag: 'mirror', peer: from.peer, at: Math.min(handover.at, present.now) }
+      : { tag: 'backup', backup: null };
+  }
   const copies = volumeCopies(view, present, owned).filter(({ id }) => id === (asked.backup ?? id));
   const backup =
     copies

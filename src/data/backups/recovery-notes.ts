@@ -23,7 +23,7 @@ export function recoveryLosses(
   if (plan.tag === 'backup' && plan.backup !== null && !owned.app.config.has(PROVIDER_VAR)) {
     const mirror = mirrorStatus(peers, owned.volume);
     const replaced =
-      mirror === null ? [] : [`Its live copy on ${hostOf(view, mirror.peer)} will be overwritten`];
+      mirror === null ? [] : [`Its live copy on ${hostOf(view, mirror.peer)} will be replaced`];
     return [loss(`backup ${plan.backup.id}`, plan.backup.at), ...replaced];
   }
   if (plan.tag !== 'mirror') return [];

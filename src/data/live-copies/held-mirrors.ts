@@ -1,9 +1,10 @@
+import { hash } from 'node:crypto';
 import type { PeerId, VolumeId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { HeldMirror, MirrorPart } from '../../interfaces/mirrors.ts';
 import type { Command } from '../../ledger/command.ts';
 import type { View } from '../../ledger/view.ts';
-import { holdersOf, mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
+import { holdersOf, mirrorOf, seedOf, writerOf } from '../../ledger/volumes/holders.ts';
 import { tiedVolumes, type OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import type { Volume, VolumePlace } from '../../ledger/volumes/volume-types.ts';
 import type { MirrorFact } from '../../lib/reports/mirror.ts';
@@ -37,9 +38,28 @@ export function admitsFeed(
   return !folders.some(({ copy }) => copy === seedOf(volume)?.copy);
 }
 
-/** The previous writer's copy, if it has no later writes and so can become the mirror. */
-export function seedOf({ from, handover, mirror }: Volume): VolumePlace | null {
-  return handover?.cause === 'switch' && mirror?.isOn === true ? from : null;
+/** The name under which a seed becomes a mirror. It is derived, so that a takeover can name it in advance. */
+export function seedName(copy: string): string {
+  return hash('sha256', `seed ${copy}`).slice(0, 16);
+}
+
+/**
+ * This peer's mirrors, and its seeds that are not mirrors yet. A user can let either take over.
+ * @param now wall ms
+ */
+export function withSeeds(
+  view: View,
+  mirrors: readonly HeldMirror[],
+  folders: readonly { readonly volume: VolumeId; readonly copy: string }[],
+  now: number,
+): readonly HeldMirror[] {
+  const seeds = folders.flatMap(({ volume: id, copy }): readonly HeldMirror[] => {
+    const volume = volumesById(view.apps).get(id);
+    if (volume?.handover === undefined || seedOf(volume)?.copy !== copy) return [];
+    const instant = { source: copy, ageMs: Math.abs(now - volume.handover.at), isMeasured: false };
+    return [{ volume: id, copy: seedName(copy), isFed: false, instant }];
+  });
+  return [...mirrors.filter(({ volume }) => !seeds.some((seed) => seed.volume === volume)), ...seeds];
 }
 
 /**

@@ -4,12 +4,12 @@ import type { View } from '../../ledger/view.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { valuesWhere } from '../../lib/collections/from-values.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { holdersOf, mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
-import { seedOf } from '../live-copies/held-mirrors.ts';
+import { holdersOf, seedOf, writerOf } from '../../ledger/volumes/holders.ts';
+import { seedName } from '../live-copies/held-mirrors.ts';
 import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { isInTrash } from '../../ledger/apps/trash/trashed-apps.ts';
 import { hasSoundWriter } from '../live-copies/has-sound-writer.ts';
-import { returningPlaces } from '../../ledger/apps/trash/awaited-data.ts';
+import { isAwaitedVolume, returningPlaces } from '../../ledger/apps/trash/awaited-data.ts';
 
 /**
  * A copy of a volume on this peer's disk. A `live` copy can be mounted; an `arrived` copy was received and may become
@@ -21,8 +21,12 @@ export type HeldCopy = {
   readonly state: 'live' | 'arrived';
 };
 
-/** A folder in this peer's trash. `copy` is null unless it is a whole copy. */
-export type TrashedCopy = { readonly volume: VolumeId; readonly copy: string | null };
+/** A folder in this peer's trash or kept data. `copy` is null unless it is a whole copy. */
+export type TrashedCopy = {
+  readonly volume: VolumeId;
+  readonly copy: string | null;
+  readonly isKept?: boolean;
+};
 
 /** A volume task for this peer. If a crash interrupts a step, it is planned again after the restart. */
 export type VolumeStep =
@@ -35,8 +39,14 @@ export type VolumeStep =
       readonly isNew: boolean;
     }
   | { readonly tag: 'return'; readonly app: AppId; readonly volume: VolumeId }
-  /** Turn the previous writer's copy, `source`, into the mirror. */
-  | { readonly tag: 'adopt'; readonly volume: VolumeId; readonly source: string; readonly copy: string }
+  /** Turn the previous writer's copy, `source`, into a mirror. `at` is the time of its last write, in wall ms. */
+  | {
+      readonly tag: 'adopt';
+      readonly volume: VolumeId;
+      readonly source: string;
+      readonly copy: string;
+      readonly at: number;
+    }
   /** Take a restored app's copy out of the trash. */
   | { readonly tag: 'retrieve'; readonly volume: VolumeId; readonly copy: string }
   /** Delete all that the trash has of a purged app's volume. */
@@ -72,20 +82,24 @@ export function planVolumes(
   const withRoles = new Set<VolumeId>();
   // Keep copies of unknown volumes, because their ops may not have arrived yet.
   const known = new Set<VolumeId>();
-  for (const { id: app, volumes, destroyedVolumes, destroyed, fate } of appsWithVolumes(view.apps)) {
+  const expiring = trashed.filter(({ isKept }) => isKept !== true);
+  for (const app of appsWithVolumes(view.apps)) {
+    const { volumes, destroyedVolumes, destroyed, fate, sparedCopies = [] } = app;
+    for (const copy of sparedCopies) overruled.add(copy);
     for (const id of [...volumes.keys(), ...destroyedVolumes.keys()]) {
       known.add(id);
-      if (fate?.tag === 'purged' && trashed.some(({ volume }) => volume === id))
+      if (fate?.tag === 'purged' && expiring.some(({ volume }) => volume === id))
         steps.push({ tag: 'erase', volume: id });
     }
     if (destroyed) continue;
     for (const volume of volumes.values()) {
-      for (const copy of copiesToKeep(volume, self)) kept.add(keyOf(volume.id, copy));
+      for (const copy of copiesToKeep(volume, self, held)) kept.add(keyOf(volume.id, copy));
       for (const copy of volume.overruled ?? []) overruled.add(copy);
       if (volume.roles !== undefined) withRoles.add(volume.id);
       if (busy.has(volume.id)) continue;
-      const first = fate === undefined ? [] : retrievals(volume, self, held, trashed);
-      steps.push(...(first.length > 0 ? first : stepsFor(view, app, volume, self, held)));
+      const sources = isAwaitedVolume(app, volume) ? trashed : expiring;
+      const first = fate === undefined ? [] : retrievals(volume, self, held, sources);
+      steps.push(...(first.length > 0 ? first : stepsFor(view, app.id, volume, self, held)));
     }
   }
   for (const { volume, copy, state } of held) {
@@ -136,7 +150,9 @@ function stepsFor(
   const { id, place, from, ready, hold } = volume;
   const isLost = view.members.get(writerOf(volume))?.state === 'removed';
   if (!ready && isLost && from?.peer === self) return [{ tag: 'return', app, volume: id }];
-  if (writerOf(volume) !== self) return adoptions(volume, self, held);
+  const adoption = adoptionOf(volume, held);
+  if (adoption !== null) return [adoption];
+  if (writerOf(volume) !== self) return [];
   if (ready) return hold === null ? [] : [{ tag: 'release', app, volume: id }];
   const isHere = held.some((each) => each.volume === id && each.copy === place.copy);
   if (isHere || from === null)
@@ -160,18 +176,22 @@ function retrievals(
   });
 }
 
-function adoptions(volume: Volume, self: PeerId, held: readonly HeldCopy[]): readonly VolumeStep[] {
-  const mirror = mirrorOf(volume);
-  const seed = held.find(({ copy, state }) => copy === seedOf(volume)?.copy && state === 'live');
-  if (!volume.ready || seed === undefined || mirror?.peer !== self) return [];
-  return [{ tag: 'adopt', volume: volume.id, source: seed.copy, copy: mirror.copy }];
+/** A seed becomes a mirror once the move can no longer be undone, or when a user has let it take over. */
+function adoptionOf(volume: Volume, held: readonly HeldCopy[]): (VolumeStep & { tag: 'adopt' }) | null {
+  const { id, place, ready, handover } = volume;
+  if (handover === undefined) return null;
+  const isDue = (copy: string): boolean =>
+    ready ? copy === seedOf(volume)?.copy : seedName(copy) === place.copy;
+  const source = held.find((each) => each.volume === id && each.state === 'live' && isDue(each.copy))?.copy;
+  const at = handover.cause === 'switch' ? handover.at : handover.asOf;
+  return source === undefined ? null : { tag: 'adopt', volume: id, source, copy: seedName(source), at };
 }
 
-/** A copy that could become the mirror stays until the new writer has chosen another host. */
-function copiesToKeep(volume: Volume, self: PeerId): readonly string[] {
-  const seed = (mirrorOf(volume)?.peer ?? self) === self ? seedOf(volume) : null;
-  const places = holdersOf(volume).concat(seed ?? [], volume.roles?.former ?? []);
-  return places.filter(({ peer }) => peer === self).map(({ copy }) => copy);
+function copiesToKeep(volume: Volume, self: PeerId, held: readonly HeldCopy[]): readonly string[] {
+  return holdersOf(volume)
+    .concat(volume.roles?.former ?? [])
+    .flatMap(({ peer, copy }) => (peer === self ? copy : []))
+    .concat(adoptionOf(volume, held)?.source ?? []);
 }
 
 function keyOf(volume: VolumeId, copy: string): string {

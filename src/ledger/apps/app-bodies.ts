@@ -28,7 +28,11 @@ export const appBodies: BodySchemas<AppBody> = {
     namesStack: z.literal(true).exactOptional(),
     features: z.record(name, z.boolean()).exactOptional(),
   }),
-  'app.destroy': z.object({ app, project: entry.exactOptional() }),
+  'app.destroy': z.object({
+    app,
+    project: entry.exactOptional(),
+    copies: z.array(z.string().max(16)).exactOptional(),
+  }),
   'app.restore': z.object({
     app,
     name: appName,

@@ -29,7 +29,13 @@ import { currentOf, emptyReleases, snapshotOfHeads, type ReleaseGraph } from '..
 import type { Build, SlugUpload } from '../releases/release-types.ts';
 import { NO_REPOSITORY, toRepository, type RepositoryState } from '../repositories/fold-repository.ts';
 import type { UserEmail } from '../values.ts';
-import { destroyedVolumes, toBackups, toVolumes, type VolumeState } from '../volumes/fold-volume.ts';
+import {
+  destroyedVolumes,
+  toBackups,
+  toSparedCopies,
+  toVolumes,
+  type VolumeState,
+} from '../volumes/fold-volume.ts';
 import type { VolumeShare } from '../volumes/volume-types.ts';
 import { toCanary } from '../traffic/fold-traffic.ts';
 import type { CanaryOrder, Hsts, HttpsRedirect } from '../traffic/traffic-types.ts';
@@ -230,6 +236,7 @@ export function toApp(
     volumes: toVolumes(state.volumes),
     shares: latest(state.shares, ({ value, id: by }) => value && { ...value, by }),
     destroyedVolumes: destroyedVolumes(state.volumes),
+    ...toSparedCopies(state.volumes, destroyed, state.trash.givenUp),
     backups: toBackups(state.volumes),
     addons: toAddons(state.addons, id, destroyed, addonNames),
     attachments: attachmentsOf(snapshot),

@@ -224,6 +224,8 @@ export type App = Traffic & {
   /** Further mounts in this app's dynos, by `shareKey`. */
   readonly shares: ReadonlyMap<string, VolumeShare>;
   readonly destroyedVolumes: ReadonlyMap<VolumeId, string>;
+  /** Copies with writes that the user did not know of when destroying their volume or app. They become kept data. */
+  readonly sparedCopies?: readonly string[];
   readonly backups: ReadonlyMap<BackupId, Backup>;
   /** The app's pipeline and stage. The pipeline may have been removed. */
   readonly coupling: Coupling | null;

@@ -7,7 +7,7 @@ import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { lostWith, mirrorHostName } from './lost-volume.ts';
-import { progressKey, type VolumeMove, type VolumeState } from './fold-volume.ts';
+import { copiesInUse, progressKey, type VolumeMove, type VolumeState } from './fold-volume.ts';
 import { mustShareNothing, mustSuitType } from './mount-rules.ts';
 import { shareKey, sharesFrom } from './shares.ts';
 import type { Volume } from './volume-types.ts';
@@ -50,7 +50,10 @@ export function createVolume(
   if (namesake === undefined) return [created];
   // The new volume replaces a lost one of the same name, and inherits its mount and shares.
   const { mount } = namesake;
-  const ended: OpDraft = { parents: [], body: { kind: 'volume.destroy', app: id, volume: namesake.id } };
+  const ended: OpDraft = {
+    parents: [],
+    body: { kind: 'volume.destroy', app: id, volume: namesake.id, copies: [] },
+  };
   const shares = sharesFrom(fold.view, id, namesake.id).map(
     ({ app: user, type, path, isReadOnly }): OpDraft => ({
       parents: headsOf(mustApp(fold, user.id).state.shares.get(shareKey({ type, path }))),
@@ -208,7 +211,7 @@ export function destroyVolume(
       { hint: `Unmount it first: \`kith volumes:unmount ${volume.name} -a APP\`` },
     );
   }
-  return [{ parents: [], body: { kind: 'volume.destroy', app, volume: id } }];
+  return [{ parents: [], body: { kind: 'volume.destroy', app, volume: id, copies: copiesInUse(volume) } }];
 }
 
 /** The parents for an op about the volume's location: its creation and its latest moves. */

@@ -25,8 +25,21 @@ export function newestRoles(lines: RoleLines, base: string): Roles | undefined {
     .sort((a, b) => (isNewer(a, b) ? -1 : 1))[0];
 }
 
-/** @param from the place that the latest move replaced */
-export function rolesView(lines: RoleLines, base: string, from: VolumePlace | undefined): Partial<Volume> {
+export function rolesView(lines: RoleLines, base: string): Partial<Volume> {
+  const roles = newestRoles(lines, base);
+  return roles ? { roles, place: { peer: roles.primary.peer, copy: roles.primary.copy }, ready: true } : {};
+}
+
+/**
+ * @param from the place that the latest move replaced
+ * @param abandoned see `Succession`
+ */
+export function overruledSeats(
+  lines: RoleLines,
+  base: string,
+  from: VolumePlace | undefined,
+  abandoned: ReadonlySet<string>,
+): readonly string[] {
   const all = [...lines.values()];
   const roles = newestRoles(lines, base);
   // The writes of these copies went on into the current line, or were replaced on purpose.
@@ -34,11 +47,9 @@ export function rolesView(lines: RoleLines, base: string, from: VolumePlace | un
   const left = all.map((line) => line.roles.primary.copy).filter((copy) => !continued.includes(copy));
   // A former follower may be newer than the backup that ended its line.
   const stranded = all.flatMap((line) => (line.base === base ? [] : (line.roles.former?.copy ?? [])));
-  const overruled = [
-    ...new Set([...left, ...stranded, ...all.flatMap((line) => line.roles.overruled)]),
-  ].sort();
-  return {
-    ...(roles && { roles, place: { peer: roles.primary.peer, copy: roles.primary.copy }, ready: true }),
-    ...(overruled.length > 0 && { overruled }),
-  };
+  // An abandoned primary may never return, and its follower then has the last writes.
+  const orphaned = all.flatMap(({ roles: { primary, follower } }) =>
+    abandoned.has(primary.copy) ? (follower?.copy ?? []) : [],
+  );
+  return [...left, ...stranded, ...orphaned, ...all.flatMap((line) => line.roles.overruled)];
 }

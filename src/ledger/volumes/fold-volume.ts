@@ -7,12 +7,14 @@ import { headsOf, writtenBy, type Register } from '../register.ts';
 import type { Backup, KeptBackup, Volume, VolumeBody, VolumeHold, VolumePlace } from './volume-types.ts';
 import type { Recovery, RecoveryProgress } from './recovery-types.ts';
 import type { Replication } from './roles-types.ts';
-import { newestRoles, rolesView, withRoles, type RoleLines } from './fold-roles.ts';
+import { newestRoles, overruledSeats, rolesView, withRoles, type RoleLines } from './fold-roles.ts';
 import { gapsAfterRoles, gapsAfterWish, hasOpenGap, NO_GAPS, type LeaseGaps } from './lease-gaps.ts';
 import type { MirrorWish } from './mirror-types.ts';
 import { isSameSealed } from '../same-sealed.ts';
 import type { Sealed } from '../values.ts';
 import type { Home } from './home-types.ts';
+import { lastCopies, NO_SUCCESSION, withMove, type Succession } from './succession.ts';
+import { returningPlaces } from '../apps/trash/awaited-data.ts';
 
 export type VolumeMove = Pick<OpBodyOf<'volume.move'>, 'to' | 'from' | 'recovery' | 'handover'>;
 
@@ -38,13 +40,14 @@ export type VolumeState = {
   readonly mirror: Register<MirrorWish>;
   readonly mirrorRoles: RoleLines;
   readonly leaseGaps: LeaseGaps;
-  /** Copies whose mirror took over without them. They may have later writes. */
-  readonly left?: readonly string[];
+  readonly succession: Succession;
   readonly home?: Register<Home>;
   readonly silence: Register<boolean>;
   /** The moves that are only for older agents. */
   readonly echoes: Register<null>;
   readonly destroyed: boolean;
+  /** The copies that its destroy ops name. */
+  readonly givenUp?: ReadonlySet<string>;
 };
 
 const NEW: VolumeState = {
@@ -60,6 +63,7 @@ const NEW: VolumeState = {
   mirror: [],
   mirrorRoles: new Map(),
   leaseGaps: NO_GAPS,
+  succession: NO_SUCCESSION,
   silence: [],
   echoes: [],
   destroyed: false,
@@ -80,14 +84,10 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
       return { ...state, hold: writtenBy(op, state.hold, body.why) };
     case 'volume.move': {
       const { to, from, recovery, handover, isEcho } = body;
-      if (isEcho === true) return { ...state, echoes: writtenBy(op, state.echoes, null) };
+      const succession = withMove(state.succession, op.author, body);
+      if (isEcho === true) return { ...state, succession, echoes: writtenBy(op, state.echoes, null) };
       const value = { to, from, ...(recovery && { recovery }), ...(handover && { handover }) };
-      const left = handover && handover.cause !== 'switch' && [...new Set(state.left).add(from.copy)].sort();
-      return {
-        ...state,
-        ...(left && { left }),
-        moved: writtenBy(op, state.moved, value),
-      };
+      return { ...state, succession, moved: writtenBy(op, state.moved, value) };
     }
     case 'volume.ready': {
       const ready = new Set([...state.ready, body.copy]);
@@ -132,7 +132,11 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
     case 'volume.home':
       return { ...state, home: writtenBy(op, state.home, body.home) };
     case 'volume.destroy':
-      return { ...state, destroyed: true };
+      return {
+        ...state,
+        destroyed: true,
+        ...(body.copies && { givenUp: new Set([...(state.givenUp ?? []), ...body.copies]) }),
+      };
     default:
       return assertNever(body);
   }
@@ -162,6 +166,11 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
     const hasLeaseGap =
       mirror?.value.failover === 'auto' && hasOpenGap(state.leaseGaps, headsOf(state.mirror), base);
     const recovery = moved && unfinishedRecovery(state, moved.value);
+    const seats = rolesView(state.roles, base);
+    const overruled = new Set([
+      ...lastCopies(state.succession, state.ready).filter((copy) => copy !== (seats.place ?? place).copy),
+      ...overruledSeats(state.roles, base, moved?.value.from, state.succession.abandoned),
+    ]);
     shown.set(id, {
       id,
       name: created.value.name,
@@ -189,8 +198,8 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       ...(moved?.value.handover && { handover: { ...moved.value.handover, at: moved.hlc.ms } }),
       ...(state.silence[0]?.value === true && { isSilenced: true }),
       ...(home && { home: { ...home.value, by: home.id } }),
-      ...(state.left && { overruled: state.left }),
-      ...rolesView(state.roles, base, moved?.value.from),
+      ...(overruled.size > 0 && { overruled: [...overruled].sort() }),
+      ...seats,
     });
   }
   return shown;
@@ -217,6 +226,31 @@ export function destroyedVolumes(states: ReadonlyMap<VolumeId, VolumeState>): Re
       destroyed ? [[id, created.at(-1)?.value.name ?? id] as const] : [],
     ),
   );
+}
+
+/** What a volume would be if it had not been destroyed. */
+export function lastViewOf(id: VolumeId, state: VolumeState): Volume | undefined {
+  return toVolumes(new Map([[id, { ...state, destroyed: false }]])).get(id);
+}
+
+/** The copies that a user gives up by destroying the volume now. */
+export function copiesInUse(volume: Volume): readonly string[] {
+  return returningPlaces(volume).map(({ copy }) => copy);
+}
+
+/** See `App.sparedCopies`. An older agent's destroy op names no copies, and counts for the current ones. */
+export function toSparedCopies(
+  states: ReadonlyMap<VolumeId, VolumeState>,
+  isAppDestroyed: boolean,
+  givenUpWithApp: ReadonlySet<string> | undefined,
+): { readonly sparedCopies?: readonly string[] } {
+  const spared = [...states].flatMap(([id, state]) => {
+    const volume = state.destroyed || isAppDestroyed ? lastViewOf(id, state) : undefined;
+    if (volume === undefined) return [];
+    const givenUp = (state.destroyed ? state.givenUp : givenUpWithApp) ?? new Set(copiesInUse(volume));
+    return [volume.place.copy, ...(volume.overruled ?? [])].filter((copy) => !givenUp.has(copy));
+  });
+  return spared.length === 0 ? {} : { sparedCopies: spared.sort() };
 }
 
 /** Builds the view of the backups, including those of destroyed volumes. */

@@ -18,6 +18,11 @@ export function mirrorOf({ place, mirror }: Volume): VolumePlace | null {
   return primary === undefined || primary.copy === place.copy ? follower : primary;
 }
 
+/** The folder that the latest move left, while it stays as a copy. It has all writes up to that move, and none after it. */
+export function seedOf({ from, handover, mirror, ready }: Volume): VolumePlace | null {
+  return handover?.cause === 'switch' && (mirror?.isOn === true || !ready) ? from : null;
+}
+
 /** Whether the volume's dynos need leases, because its mirror may take over unattended. */
 export function failsOver({ mirror }: Volume): boolean {
   return mirror?.isOn === true && mirror.failover === 'auto';

@@ -1,9 +1,9 @@
 import type { View } from '../view.ts';
 import type { Volume } from './volume-types.ts';
-import { mirrorOf } from './holders.ts';
+import { mirrorOf, seedOf } from './holders.ts';
 import type { Fold } from '../fold-state.ts';
 import type { VolumeId } from '../../ids.ts';
-import { toVolumes } from './fold-volume.ts';
+import { lastViewOf } from './fold-volume.ts';
 
 /** The name of the removed host that had a volume's files, or null if a member has them or is receiving them. */
 export function lostWith(view: Pick<View, 'members'>, { place, from, ready, roles }: Volume): string | null {
@@ -15,7 +15,8 @@ export function lostWith(view: Pick<View, 'members'>, { place, from, ready, role
 
 /** The name of the member that has the volume's mirror, if any. */
 export function mirrorHostName(view: Pick<View, 'members'>, volume: Volume): string | null {
-  const place = volume.mirror?.isOn === true ? mirrorOf(volume) : null;
+  const seed = volume.ready && volume.mirror?.isAfterMove !== true ? seedOf(volume) : null;
+  const place = volume.mirror?.isOn === true ? (mirrorOf(volume) ?? seed) : null;
   const holder = place && view.members.get(place.peer);
   return holder?.state === 'member' ? holder.name : null;
 }
@@ -44,7 +45,7 @@ export function wasReplacedWithCopy({ view, state }: Fold, id: VolumeId): boolea
     .values()
     .find(({ destroyed, destroyedVolumes }) => !destroyed && destroyedVolumes.has(id));
   const last = app && state.apps.get(app.id)?.volumes.get(id);
-  const volume = last && toVolumes(new Map([[id, { ...last, destroyed: false }]])).get(id);
+  const volume = last && lastViewOf(id, last);
   if (volume?.mirror?.isOn !== true || volume.mirror.inherits !== 'all' || lostWith(view, volume) === null)
     return false;
   return app?.volumes.values().some(({ name }) => name === volume.name) === true;

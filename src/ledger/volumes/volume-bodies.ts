@@ -113,5 +113,5 @@ export const volumeBodies: BodySchemas<VolumeBody> = {
       failures: z.object({ count, at: count, stay: text(100) }).exactOptional(),
     }),
   }),
-  'volume.destroy': z.object({ app, volume }),
+  'volume.destroy': z.object({ app, volume, copies: z.array(copy).exactOptional() }),
 };

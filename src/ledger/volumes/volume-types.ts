@@ -105,7 +105,13 @@ export type VolumeBody =
       readonly roles: Roles;
     }
   | { readonly kind: 'volume.home'; readonly app: AppId; readonly volume: VolumeId; readonly home: Home }
-  | { readonly kind: 'volume.destroy'; readonly app: AppId; readonly volume: VolumeId };
+  /** `copies` are those that the user has given up; see `succession.ts`. */
+  | {
+      readonly kind: 'volume.destroy';
+      readonly app: AppId;
+      readonly volume: VolumeId;
+      readonly copies?: readonly string[];
+    };
 
 export type VolumeCommand =
   | MirrorCommand
@@ -246,7 +252,7 @@ export type Volume = {
   };
   /** Present once a follower was chosen. `place` is then the primary's. */
   readonly roles?: Roles;
-  /** Copies that may hold acknowledged writes which the primary lacks. */
+  /** Copies that may hold acknowledged writes which the current one lacks; see `succession.ts`. */
   readonly overruled?: readonly string[];
   readonly mirror?: Mirror;
   /** The latest record. For the host, see `homeOf`. */

@@ -1,7 +1,7 @@
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { FORMAT_WITH_VERIFIED_COPIES } from '../../ledger/format.ts';
-import { mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
+import { mirrorOf, seedOf, writerOf } from '../../ledger/volumes/holders.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import type { MirrorFact, VerificationFact } from '../reports/mirror.ts';
 import { isOlderCopyAhead } from '../reports/older-texts.ts';
@@ -35,12 +35,9 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
   );
   const factAt = (peer: PeerId): MirrorFact | undefined => live.get(peer)?.mirrors?.[volume.id];
   const ageAt = (peer: PeerId): number => factAt(peer)?.ageSeconds ?? Infinity;
-  const recorded = mirrorOf(volume)?.peer;
-  const [youngest] = [...live.keys()]
-    .filter((each) => ageAt(each) < Infinity)
-    .sort((a, b) => ageAt(a) - ageAt(b));
-  const isRecorded = live.has(writerOf(volume)) || (recorded !== undefined && ageAt(recorded) < Infinity);
-  const peer = isRecorded ? recorded : (youngest ?? recorded);
+  const peer = live.has(writerOf(volume))
+    ? mirrorOf(volume)?.peer
+    : bestHolder(volume, [...live.keys()], factAt);
   if (peer === undefined) return null;
   const { sentBytes = null, problem = null, verification = null } = factAt(writerOf(volume)) ?? {};
   const isTooOld = peers.some(
@@ -65,4 +62,22 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
     problem,
     isAhead: factAt(writerOf(volume))?.isAhead ?? isOlderCopyAhead(problem),
   };
+}
+
+/** The host with the newest files of a volume whose writer is lost. */
+function bestHolder(
+  volume: Volume,
+  live: readonly PeerId[],
+  factAt: (peer: PeerId) => MirrorFact | undefined,
+): PeerId | undefined {
+  const ageAt = (peer: PeerId): number => factAt(peer)?.ageSeconds ?? Infinity;
+  const complete = live.filter((peer) => ageAt(peer) < Infinity).sort((a, b) => ageAt(a) - ageAt(b));
+  const recorded = mirrorOf(volume);
+  const other = complete.find((peer) => peer === recorded?.peer) ?? complete[0];
+  const seed = complete.find((peer) => peer === seedOf(volume)?.peer);
+  if (seed === undefined || other === undefined) return other ?? recorded?.peer;
+  if (recorded === null) return seed;
+  // Ages are rounded. A mirror that the new writer has not fed yet lacks the seed's last writes.
+  const isFed = factAt(other)?.copy === recorded.copy;
+  return ageAt(other) < ageAt(seed) || (isFed && ageAt(other) === ageAt(seed)) ? other : seed;
 }

@@ -82,6 +82,7 @@ async function holder(self = B, held = () => [HELD]) {
     self,
     countsDir: dir,
     engine: { held, verifierOf: () => undefined, drop: async () => void done.push('deleted') },
+    folders: { held: () => [] },
     setAside: async () => void done.push('kept'),
     lostFolders: new LostFolders({ ...stage.parts, dir: join(dir, 'notes'), folderOf: () => dir }),
     state: () => ({ ...state, self, fold: stage.ledger.fold }),
@@ -367,9 +368,8 @@ test("a move's last round begins after its request, and a live copy is as old as
 });
 
 test('an incomplete live copy is not promoted', async () => {
-  const { parts, show, mirrors } = await holder();
+  const { show, mirrors } = await holder(B, () => [{ ...HELD, instant: null }]);
   show({ mirror: mirrorWith() });
-  parts.engine.held = () => [{ ...HELD, instant: null }];
   await expect(mirrors.promote(REF)).rejects.toThrow('is not complete');
 });
 

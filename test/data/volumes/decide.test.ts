@@ -228,6 +228,85 @@ test('a volume is lost when its host is removed, and a new one with the same nam
   expect(wantedSlots(b.view)[0]?.volumes).toMatchObject([{ peer: b.id, stopped: null }]);
 });
 
+const REF = { app: APP, volume: id(1) };
+type Deed = (peer: TestPeer, copy: string) => void;
+
+function placeAt(peer: TestPeer) {
+  return peer.app().volumes.get(id(1))!.place;
+}
+
+const restore: Deed = (peer, copy) => {
+  const [hold] = peer.run({ type: 'volume.hold', ...REF, by: peer.id, why: 'restore' });
+  peer.run({ type: 'volume.move', ...REF, by: peer.id, hold: hold!.id, to: { peer: peer.id, copy } });
+  peer.run({ type: 'volume.ready', ...REF, by: peer.id, copy });
+};
+const recovery: Deed = (peer, copy) => {
+  peer.run({ type: 'volume.recover', ...REF, from: placeAt(peer), to: { peer: peer.id, copy } });
+  peer.run({ type: 'volume.ready', ...REF, by: peer.id, copy });
+};
+const takeover: Deed = (peer, copy) => {
+  const part = { ...REF, source: placeAt(peer).copy, copy, handover: { cause: 'forced', asOf: 0 } } as const;
+  peer.run({ type: 'volume.handOver', to: peer.id, parts: [part] });
+  peer.run({ type: 'volume.ready', ...REF, by: peer.id, copy });
+};
+
+function fateOf(peer: TestPeer, copy: string) {
+  const steps = planVolumes(peer.view, peer.id, [{ volume: id(1), copy, state: 'live' }], new Set());
+  const step = steps.find((each) => each.tag === 'discard');
+  return step === undefined ? 'used' : step.isOverruled ? 'kept' : 'trash';
+}
+
+test.for([
+  ['a restore and a takeover', restore, takeover],
+  ['a restore and a recovery', restore, recovery],
+  ['a recovery and a takeover', recovery, takeover],
+  ['two takeovers', takeover, takeover],
+] as const)('of %s on two sides of a split, the loser is kept', ([, atA, atB]) => {
+  for (const leadMs of [-5_000, 5_000]) {
+    const [a, b] = withVolume();
+    (leadMs > 0 ? a : b).wall += Math.abs(leadMs);
+    atA(a, 'a'.repeat(16));
+    atB(b, 'b'.repeat(16));
+    sync(a, b);
+    const fates = [fateOf(a, 'a'.repeat(16)), fateOf(b, 'b'.repeat(16))];
+    expect(fates).toEqual(leadMs > 0 ? ['used', 'kept'] : ['kept', 'used']);
+  }
+});
+
+test('a folder that a recovery replaces is kept, and those that restores replace go to the trash', () => {
+  const [a, b] = withVolume();
+  recovery(b, 'b'.repeat(16));
+  restore(b, 'c'.repeat(16));
+  restore(b, 'd'.repeat(16));
+  sync(a, b);
+  expect(fateOf(a, COPY)).toBe('kept');
+  expect(['b', 'c', 'd'].map((each) => fateOf(b, each.repeat(16)))).toEqual(['trash', 'trash', 'used']);
+});
+
+test.for<[string, Command[]]>([
+  ['destroying a volume', [{ type: 'volume.destroy', ...REF }]],
+  ['destroying an app', [{ type: 'app.destroy', app: APP }]],
+  [
+    'purging an app',
+    [
+      { type: 'app.destroy', app: APP },
+      { type: 'app.purge', apps: [APP] },
+    ],
+  ],
+])('%s spares a copy that took over behind a split', ([, commands]) => {
+  const [a, b] = withVolume();
+  takeover(b, 'b'.repeat(16));
+  for (const command of commands) a.run(command);
+  sync(a, b);
+  expect([fateOf(a, COPY), fateOf(b, 'b'.repeat(16))]).toEqual(['trash', 'kept']);
+});
+
+test("an older agent's destroy op gives up the current copy", () => {
+  const [a] = withVolume();
+  a.write({ kind: 'volume.destroy', ...REF });
+  expect(fateOf(a, COPY)).toBe('trash');
+});
+
 /** Two peers that know the second as the follower. */
 function withRoles() {
   const [a, b] = withVolume();
@@ -288,6 +367,19 @@ test('a former follower is kept when a backup replaces the primary', () => {
     to: { peer: b.id, copy: '00000000000000c3' },
   });
   expect(b.app().volumes.get(id(1))?.overruled).toContain(seat.copy);
+});
+
+test('a primary and its follower are kept when a backup replaces them without their host', () => {
+  const { a, b, seat } = withRoles();
+  recovery(b, 'b'.repeat(16));
+  sync(a, b);
+  expect([fateOf(a, COPY), fateOf(b, seat.copy)]).toEqual(['kept', 'kept']);
+});
+
+test('a former primary that followed after a switch goes to the trash', () => {
+  const { a, seat, roles, publish } = withRoles();
+  a.run(publish(withFollower({ ...roles, epoch: 2, primary: seat }, null)));
+  expect(fateOf(a, COPY)).toBe('trash');
 });
 
 test('the later primary wins if a forgetful voter gave one version two successors', () => {

@@ -147,10 +147,6 @@ test.for<[string, Partial<Volume>]>([
   ['the source of an unconfirmed move', { from: AT_A, ready: false }],
   ['the follower', { roles: FOLLOWED_BY_A }],
   ['the last complete follower', { roles: { ...withFollower(FOLLOWED_BY_A, AT_C), former: AT_A } }],
-  [
-    'about to become the live copy',
-    { from: AT_A, handover: { cause: 'switch', at: 0 }, mirror: mirrorWith(firstRoles(AT_B)) },
-  ],
 ])('a folder stays while it is %s', ([, change]) => {
   expect(planVolumes(volumeStage().show({ place: AT_B, ...change }), A, [LIVE], new Set())).toEqual([]);
 });
@@ -180,9 +176,9 @@ test.for([false, true])(
       from: AT_A,
       ready,
       handover: { cause: 'switch', at: 0 },
-      mirror: mirrorWith(FOLLOWED_BY_A),
+      mirror: mirrorWith(firstRoles(AT_B)),
     });
-    expect(planVolumes(view, A, [LIVE], new Set())).toHaveLength(Number(ready));
+    expect(planVolumes(view, A, [LIVE], new Set())).toMatchObject(ready ? [{ tag: 'adopt', at: 0 }] : []);
   },
 );
 
@@ -378,6 +374,22 @@ test("a destroyed app's files return with it, and only a purge erases them early
   expect([content(), volume().hold]).toEqual(['old', null]);
   expect(await after({ type: 'app.destroy', app: REF.app })).toBe(1);
   expect(await after({ type: 'app.purge', apps: [REF.app] })).toBe(0);
+});
+
+test('files that the destroyer of an app did not know of return with it, and outlast a purge', async () => {
+  const { ledger, folders, reconcile, count, content } = await host();
+  const destroy = async () => {
+    ledger.write({ kind: 'app.destroy', app: REF.app, copies: [AT_B.copy] });
+    await reconcile();
+    expect([count('.trash'), count('.kept')]).toEqual([0, 1]);
+  };
+  await destroy();
+  ledger.run(restoreApp(ledger.app()));
+  await reconcile();
+  expect(content()).toBe('old');
+  await destroy();
+  await folders.erase(VOLUME);
+  expect(count('.kept')).toBe(1);
 });
 
 test("older copies of a destroyed app's volume do not expire while its host is away and it can return", () => {

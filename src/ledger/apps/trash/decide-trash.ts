@@ -25,6 +25,7 @@ import type { OpDraft } from '../../op.ts';
 import { headsOf } from '../../register.ts';
 import { failPendingReleases } from '../../releases/decide-release-phase.ts';
 import type { View } from '../../view.ts';
+import { copiesInUse } from '../../volumes/fold-volume.ts';
 import { mustShareNothing } from '../../volumes/mount-rules.ts';
 import type { App } from '../app-types.ts';
 import { mustApp, mustFreeName } from '../decide-app.ts';
@@ -109,9 +110,10 @@ function destroyDraft(fold: Fold, view: View, id: AppId, project?: EntryRef): Op
   const { state, app } = mustApp(fold, id);
   mustLendNothing(view, app);
   mustShareNothing(view, app);
+  const copies = [...app.volumes.values()].flatMap(copiesInUse);
   return {
     parents: headsOf(state.trash.fates),
-    body: { kind: 'app.destroy', app: id, ...(project && { project }) },
+    body: { kind: 'app.destroy', app: id, copies, ...(project && { project }) },
   };
 }
 

@@ -7,8 +7,8 @@ import type { Fate, TrashBody } from './trash-types.ts';
 import { fateOf } from './trash-state.ts';
 
 export const trashFolds: Folds<TrashBody> = {
-  'app.destroy': (app, op, { project = null }) =>
-    record(app, op, { tag: 'destroyed', at: op.hlc.ms, user: op.actor ?? null, project }),
+  'app.destroy': (app, op, { project = null, copies }) =>
+    record(app, op, { tag: 'destroyed', at: op.hlc.ms, user: op.actor ?? null, project }, copies),
   'app.restore': (app, op, { name, entry, losses }) => {
     // A new claim to the name, so that an app that has had it for longer keeps it.
     app.set({ name: writtenBy(op, app.state.name, name) });
@@ -17,9 +17,11 @@ export const trashFolds: Folds<TrashBody> = {
   'app.purge': (app, op) => record(app, op, { tag: 'purged', at: op.hlc.ms }),
 };
 
-function record(app: AppEdit, op: FoldOp, fate: Fate): void {
-  const { fates, ends, wasRestored } = app.state.trash;
+function record(app: AppEdit, op: FoldOp, fate: Fate, copies?: readonly string[]): void {
+  const { fates, ends, wasRestored, givenUp = [] } = app.state.trash;
   const trash = {
+    ...app.state.trash,
+    ...(copies && { givenUp: new Set([...givenUp, ...copies]) }),
     fates: writtenBy(op, fates, fate),
     ends: fate.tag === 'destroyed' ? [...ends, op.hlc].sort(compareHlc) : ends,
     wasRestored: wasRestored || fate.tag === 'restored',

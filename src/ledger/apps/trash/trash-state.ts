@@ -7,6 +7,8 @@ export type TrashState = {
   /** The times of all destroy ops, earliest first. */
   readonly ends: readonly Hlc[];
   readonly wasRestored: boolean;
+  /** The copies of volumes that the destroy ops name. */
+  readonly givenUp?: ReadonlySet<string>;
 };
 
 export const NEVER_DESTROYED: TrashState = { fates: [], ends: [], wasRestored: false };

@@ -9,7 +9,13 @@ export type EntryRef = { readonly id: AppId; readonly name: string };
 
 export type TrashBody =
   /** `project` is set if the app was stopped and destroyed as a service of a project. */
-  | { readonly kind: 'app.destroy'; readonly app: AppId; readonly project?: EntryRef }
+  | {
+      readonly kind: 'app.destroy';
+      readonly app: AppId;
+      readonly project?: EntryRef;
+      /** As in `volume.destroy`, for all of its volumes. */
+      readonly copies?: readonly string[];
+    }
   | {
       readonly kind: 'app.restore';
       readonly app: AppId;
