@@ -14,7 +14,7 @@ export type PlannerParts = {
   readonly addons: ServerApps;
   readonly volumes: Pick<Volumes, 'status'>;
 };
-type Options = Pick<Sight, 'settleMs' | 'adopts'> & { readonly policy?: Policy };
+type Options = Pick<Sight, 'settleMs' | 'adopts' | 'newDrains'> & { readonly policy?: Policy };
 
 /** Measuring reads a volume's whole tree, and one that fits nowhere is asked about in every plan. */
 const SIZE_MS = 10 * 60_000;

@@ -15,7 +15,7 @@ export default defineCommand({
     ...FIND_FLAGS,
   },
   details:
-    'A partial backup can be restored, but it lacks some data or did not reach its target. The list also has live copies, restore points, the trash, and data that hosts have set aside. `backups:restore`, `:download` and `:destroy` take the ids.',
+    'A partial backup can be restored, but it lacks some data or did not reach its target. An unreachable one is on a host that is down or removed. The list also has live copies, restore points, the trash, and data that hosts have set aside. `backups:restore`, `:download` and `:destroy` take the ids.',
   examples: ['kith backups -a blog', 'kith backups --find invoice'],
   async run({ api, screen, flags, world }) {
     const only = flags.app === undefined ? null : await api.get(`/apps/${encodeURIComponent(flags.app)}`);

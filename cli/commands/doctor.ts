@@ -12,6 +12,7 @@ import { describeSubject, QUESTIONS, VERDICTS } from '../../src/api/inventory/de
 import type { DataResource, PlannedSwitch } from '../../src/api/inventory/inventory-types.ts';
 import { printRuntimes } from '../lib/deploys/host-runtimes.ts';
 import { printStepsInShort } from '../lib/hosts/upgrade/print-steps.ts';
+import { foldEffects } from '../../src/api/monitoring/fold-effects.ts';
 
 export default defineCommand({
   details:
@@ -29,8 +30,9 @@ export default defineCommand({
     const problems = found.problems.filter(({ id }) => id !== 'upgrade_unfinished');
     if (problems.length === 0) screen.line(paint.green('No problems found.'));
     const mark = { error: paint.red('✘'), warning: paint.yellow('!'), info: paint.cyan('i') };
-    for (const { severity, message, hint } of problems) {
+    for (const { severity, message, hint, effects } of foldEffects(problems)) {
       screen.line(`${mark[severity]} ${message}`);
+      for (const effect of effects) screen.line(paint.dim(`  - ${effect.message}`));
       screen.line(`  ${paint.dim(screen.completed(hint))}`);
     }
     for (const { op, reason } of found.quarantined)

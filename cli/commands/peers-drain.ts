@@ -7,6 +7,7 @@ import { poll } from '../lib/api/poll.ts';
 import { parseDuration } from '../../src/lib/text/duration.ts';
 import { describeDrained, isDrained, leftToMove } from '../../src/api/hosts/describe-drain.ts';
 import type { Client } from '../lib/api/client.ts';
+import { sayEvidence } from '../lib/hosts/say-evidence.ts';
 
 export default defineCommand({
   args: { peer: { is: 'optional', summary: 'peer name or id (default: the peer you are connected to)' } },
@@ -47,6 +48,7 @@ export default defineCommand({
       },
       (peer) => `done, ${describeDrained(peer)}`,
     );
+    await sayEvidence({ api, screen }, `/kith/peers/${first.id}/evidence?step=drain`, null);
     if (screen.isJson) return screen.json(drained);
     const lasting = describeDrain(drained);
     if (lasting !== null) screen.note(lasting);

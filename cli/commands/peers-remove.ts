@@ -5,17 +5,21 @@ import { peerPath } from '../lib/hosts/peers.ts';
 import { describeLostCopies, describeRemoval } from '../../src/api/hosts/describe-removal.ts';
 import { showAccessChange } from '../lib/hosts/issued.ts';
 import { removeStolen } from '../lib/hosts/stolen/remove-stolen.ts';
+import { sayEvidence } from '../lib/hosts/say-evidence.ts';
 
 export default defineCommand({
   args: { peer: { is: 'required', summary: 'name or id' } },
   flags: {
     peer: PEER_AS_FLAG,
     confirm: confirmFlag('NAME', 'peer name, to confirm'),
-    force: { kind: 'boolean', summary: 'remove the peer even if its volumes will be lost' },
+    force: {
+      kind: 'boolean',
+      summary: 'remove the peer even if its volumes will be lost, or this host sees no majority',
+    },
     stolen: { kind: 'boolean', summary: 'also end all access that its disk gives, and replace its secrets' },
   },
   details:
-    'All peers disconnect from the removed peer immediately, and the key that encrypts new config vars is rotated. The token on its disk and its open invites end, and the command lists what still works. Removing a peer that has volumes requires --force and loses them, so move them first, or use `kith peers:replace` if the host is dead. A follower is built again elsewhere. To take a host out of service temporarily, use `kith peers:drain`. If someone else may have its disk, use --stolen, which also recovers its volumes. You can repeat that, and use it after a removal.',
+    'All peers disconnect from the removed peer immediately, and the key that encrypts new config vars is rotated. The token on its disk and its open invites end, and the command lists what still works. Removing a peer that has volumes requires --force and loses them, so move them first, or use `kith peers:replace` if the host is dead. Backups on the host are lost, and the command first names them. A follower is built again elsewhere. To take a host out of service temporarily, use `kith peers:drain`. If someone else may have its disk, use --stolen, which also recovers its volumes. You can repeat that, and use it after a removal.',
   examples: ['kith peers:remove attic', 'kith peers:remove attic --stolen'],
   async run(context) {
     const { api, screen, args, flags, world } = context;
@@ -29,6 +33,11 @@ export default defineCommand({
       screen.warn(
         `To continue with the live copy of ${name} afterwards, run \`kith volumes:recover ${name} -a ${app}\``,
       );
+    await sayEvidence(
+      context,
+      `/kith/peers/${peer.id}/evidence?step=removal`,
+      peer.state === 'alive' ? null : peer.name,
+    );
     await confirm(world, peer.name, flags.confirm, what);
     const removed = await screen.progress(`Removing ${peer.name}`, () =>
       api.delete(peerPath(peer.id), flags.force ? { force: true } : undefined),

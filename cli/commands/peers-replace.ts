@@ -12,6 +12,8 @@ import { volumesPath } from '../lib/data/volumes.ts';
 import { describeReplacement, describeLostCopies } from '../../src/api/hosts/describe-removal.ts';
 import { recoverHost, volumesToRecover } from '../../src/api/hosts/recover-host.ts';
 import { showAccessChange } from '../lib/hosts/issued.ts';
+import { FORCE_FLAG, sayEvidence } from '../lib/hosts/say-evidence.ts';
+import { consentOf, type EvidencePath } from '../../src/api/hosts/evidence.ts';
 
 export default defineCommand({
   args: { dead: { is: 'required', summary: 'name or id of the dead peer' } },
@@ -19,6 +21,7 @@ export default defineCommand({
     with: { isOld: true, summary: 'the same as --peer' },
     peer: { value: 'PEER', summary: 'host for the volumes that come from backups (default: Kith chooses)' },
     confirm: confirmFlag('NAME', 'name of the dead peer, to confirm'),
+    force: FORCE_FLAG,
   },
   details:
     "Recovers the peer's volumes and databases from their live copies or newest backups, then removes the peer. A database server with a follower goes on with that instead. If a volume cannot be recovered, the peer stays a member, and you can repeat the command. If the host may return, use `kith peers:recover` instead.",
@@ -43,6 +46,7 @@ export default defineCommand({
     if (obstacles.length > 0 && state !== null)
       screen.warn(`If you go on now, Kith recovers only what it can, and "${name}" stays a member`);
     for (const loss of describeLostCopies(dead)) screen.warn(loss);
+    await sayEvidence(context, evidencePath(dead), name);
     await confirm(world, name, flags.confirm, describeReplacement(name));
     const { notes, failures } = await recoverHost(
       volumesToRecover(dead),
@@ -50,19 +54,22 @@ export default defineCommand({
         requestRecovery(context, volume, {
           peer: flags.peer ?? flags.with,
           ...(state !== null && { replaces: id }),
+          ...consentOf(flags.force),
         }),
       (error) => error instanceof ApiError,
     );
     if (failures.length > 0) {
       throw new CliError(
-        `"${name}" was not ${state === null ? 'replaced' : 'removed'}. ${failures.map(({ error }) => error.message).join('. ')}`,
+        `"${name}" was not ${state === null ? 'replaced' : 'removed'}. ${[...new Set(failures.map(({ error }) => error.message))].join('. ')}`,
         {
           hint: failures[0]?.error.hint ?? 'See `kith doctor`',
         },
       );
     }
     const removed =
-      state === null ? null : await screen.progress(`Removing ${name}`, () => api.delete(peerPath(id)));
+      state === null
+        ? null
+        : await screen.progress(`Removing ${name}`, () => api.delete(peerPath(id), consentOf(flags.force)));
     showAccessChange(screen, removed?.access, { kind: 'peer', name });
     if (screen.isJson) screen.json({ notes, access: removed?.access });
   },
@@ -75,6 +82,12 @@ type Dead = Pick<
 > & {
   readonly state: PeerResource['state'] | null;
 };
+
+function evidencePath({ id, state, volumes: [lost] }: Dead): EvidencePath {
+  return state === null && lost !== undefined
+    ? `${volumesPath(lost.app, lost.name)}/evidence?step=takeover`
+    : `/kith/peers/${id}/evidence?step=removal`;
+}
 
 /** A removed peer is known only by the volumes that were lost with it. */
 async function findDead(api: Client, name: string): Promise<Dead> {

@@ -6,6 +6,8 @@ import { peerPath } from '../lib/hosts/peers.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { volumesPath } from '../lib/data/volumes.ts';
 import { verifyLiveCopy } from '../lib/data/verification.ts';
+import { FORCE_FLAG, sayEvidence } from '../lib/hosts/say-evidence.ts';
+import { consentOf } from '../../src/api/hosts/evidence.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -16,6 +18,7 @@ export default defineCommand({
     off: { kind: 'boolean', summary: 'stop copying and delete the copy' },
     verify: { kind: 'boolean', summary: 'read the volume and its copy now, and mend damaged files' },
     'no-wait': { kind: 'boolean', summary: 'return before the first copy or the verification is complete' },
+    force: FORCE_FLAG,
   },
   details:
     'Copies the volume to another host while the app runs, and then sends its changes every few seconds. Applies to all volumes that are mounted together with it. Settings that you do not name stay as they are. With `--failover auto`, the copy takes over once the host has been silent for 30 seconds, and the dynos stop if their host is cut off for 25. `kith protection:reset` returns to the policy, which waits five minutes by default. A live copy is not a backup: it also copies deletions.',
@@ -38,7 +41,14 @@ export default defineCommand({
     const app = await context.app();
     const peer = flags.peer === undefined ? undefined : (await api.get(peerPath(flags.peer))).id;
     const known = await api.get(volumesPath(app));
-    const { tied, ...named } = await requestLiveCopy(api, app, args.name, { enabled: !off, peer, failover });
+    if (off || failover === 'manual')
+      await sayEvidence(context, `${volumesPath(app, args.name)}/evidence?step=alone`, null);
+    const { tied, ...named } = await requestLiveCopy(api, app, args.name, {
+      enabled: !off,
+      peer,
+      failover,
+      ...consentOf(flags.force),
+    });
     const before = known.find(({ id }) => id === named.id)?.live_copy;
     const copy = named.live_copy;
 

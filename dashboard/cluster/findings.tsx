@@ -15,6 +15,8 @@ import { shownFindings, type Focus } from '../lib/shown-findings.ts';
 import { STEPS_LINK, useRoute, type Route } from '../lib/route.ts';
 import type { ProblemResource } from '../../src/monitoring/problems/problem-types.ts';
 import { batchesOf, countSteps, isOpen } from '../../src/hosts/upgrades/finish/step-lists.ts';
+import { foldEffects, type FoldedProblem } from '../../src/api/monitoring/fold-effects.ts';
+import { Paragraphs } from '../parts/basics.tsx';
 
 const RemedyButton = lazy(async () => (await import('../remedies/remedy-button.tsx')).RemedyButton);
 
@@ -43,18 +45,26 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
   const { data, error } = useSteady(doctor);
   useEffect(() => missing.set(doctor.data?.missing ?? []), [doctor.data]);
   if (!overview.sees_cluster) return null;
-  const problems = (data?.problems ?? []).filter(
-    (each) => each.id !== 'upgrade_unfinished' && !isOnPage(each),
-  );
+  const listed = (data?.problems ?? []).filter((each) => each.id !== 'upgrade_unfinished' && !isOnPage(each));
+  // Only an admin has the host's button. The others keep those of their own volumes.
+  const problems: readonly FoldedProblem[] = mayAdminister()
+    ? foldEffects(listed)
+    : listed.map((each) => ({ ...each, effects: [] }));
   const steps = focus.tag === 'home' && mayAdminister() ? data?.upgrade_steps : undefined;
   const shown = shownFindings(problems, focus);
   const folded = problems.filter((problem) => !shown.includes(problem));
   if (!mayAdminister() && focus.tag !== 'cluster' && shown.length === 0) return null;
   // Above a failed install or an app without backups, a green banner would read as a verdict on that.
   if (focus.tag !== 'home' && error === null && problems.length === 0) return null;
-  const notice = ({ id, app, severity, message, hint, remedy }: ProblemResource): VNode => (
+  const notice = ({ id, app, severity, message, hint, remedy, effects }: FoldedProblem): VNode => (
     <Notice tone={severity} message={message} hint={hint}>
       <ProblemLink id={id} />
+      {effects.length > 0 && (
+        <details>
+          <summary>{counted(effects.length, 'effect')}</summary>
+          <Paragraphs texts={effects.map((each) => each.message)} />
+        </details>
+      )}
       {(id === 'volume_copy_kept' || id === 'database_copy_kept') && mayAdminister() && (
         <div class="remedy">
           <a class="button" href={apps.some(({ name }) => name === app) ? `#/apps/${app}/files` : '#/files'}>

@@ -1,10 +1,10 @@
 import type { VNode } from 'preact';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
-import { DialogButton } from '../parts/dialog.tsx';
 import { Select, optionalOf } from '../parts/fields.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import { HostSelect } from './host-select.tsx';
+import { consentIn, EvidenceButton } from '../hosts/evidence-dialog.tsx';
 
 /** Both are names. */
 type Props = { readonly app: string; readonly volume: string };
@@ -22,15 +22,21 @@ export function LiveCopy({ app, volume }: Props): VNode {
       enabled: true,
       peer: optionalOf(form, 'peer'),
       failover: MODES.find(({ value }) => value === form.get('failover'))?.value,
+      ...consentIn(form),
     });
   return (
-    <DialogButton label="Live copy" title={`Live copy of ${volume}`} action={{ name: 'Save', run }}>
+    <EvidenceButton
+      evidence={`/kith/apps/${app}/volumes/${volume}/evidence?step=alone`}
+      label="Live copy"
+      title={`Live copy of ${volume}`}
+      action={{ name: 'Save', run }}
+    >
       <p>
         Another host gets all changes within seconds, also of volumes that are mounted together with this one.
         A live copy is not a backup: it copies deletions too.
       </p>
       <Settings app={app} volume={volume} />
-    </DialogButton>
+    </EvidenceButton>
   );
 }
 
@@ -60,10 +66,11 @@ function Settings({ app, volume }: Props): VNode {
 }
 
 export function RemoveLiveCopy({ app, volume }: Props): VNode {
-  const run = (): Promise<unknown> =>
-    api.put(`/kith/apps/${app}/volumes/${volume}/live-copy`, { enabled: false });
+  const run = (form: FormData): Promise<unknown> =>
+    api.put(`/kith/apps/${app}/volumes/${volume}/live-copy`, { enabled: false, ...consentIn(form) });
   return (
-    <DialogButton
+    <EvidenceButton
+      evidence={`/kith/apps/${app}/volumes/${volume}/evidence?step=alone`}
       label="Remove the live copy"
       title={`Remove the live copy of ${volume}`}
       action={{ name: 'Remove', run, confirm: volume }}
@@ -72,6 +79,6 @@ export function RemoveLiveCopy({ app, volume }: Props): VNode {
         This deletes the live copy of {volume}, and of volumes that are mounted together with it. The
         originals stay.
       </p>
-    </DialogButton>
+    </EvidenceButton>
   );
 }

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useRef } from 'preact/hooks';
 import type { PeerRef } from '../../src/api/peer-names.ts';
-import { planSwitch } from '../../src/api/servers/plan-switch.ts';
+import { overruledHost, planSwitch } from '../../src/api/servers/plan-switch.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
 import { Dialog, DialogButton, Opener, type Opened } from '../parts/dialog.tsx';
@@ -9,6 +9,7 @@ import { optionalOf } from '../parts/fields.tsx';
 import { Loaded, Notice } from '../parts/notice.tsx';
 import { HostSelect } from './host-select.tsx';
 import { WHILE_COPYING } from './limits.ts';
+import { consentIn, EvidenceDialog } from '../hosts/evidence-dialog.tsx';
 
 type Props = { readonly provider: string };
 
@@ -37,10 +38,19 @@ function PromoteDialog({ provider, ...opened }: Props & Opened): VNode {
   }
   chosen.current = plan.to;
   const force = plan.tag === 'force';
-  const run = (): Promise<unknown> =>
-    api.post(`/kith/providers/${provider}/actions/switch`, { peer: plan.to.id, force }, WHILE_COPYING);
+  const silent = overruledHost(status.data);
+  const run = (form: FormData): Promise<unknown> =>
+    api.post(
+      `/kith/providers/${provider}/actions/switch`,
+      { peer: plan.to.id, force, ...consentIn(form) },
+      WHILE_COPYING,
+    );
   return (
-    <Dialog {...opened} action={{ name: 'Promote', run, ...(force && { confirm: status.data.app.name }) }}>
+    <EvidenceDialog
+      {...opened}
+      evidence={silent && `/kith/peers/${silent.id}/evidence?step=takeover`}
+      action={{ name: 'Promote', run, ...(force && { confirm: status.data.app.name }) }}
+    >
       <p>
         {plan.to.name} {plan.tag === 'done' ? 'is now' : 'becomes'} the primary. Apps reconnect with the same
         URLs.
@@ -50,7 +60,7 @@ function PromoteDialog({ provider, ...opened }: Props & Opened): VNode {
       ) : (
         plan.tag === 'switch' && <p>Nothing is lost.</p>
       )}
-    </Dialog>
+    </EvidenceDialog>
   );
 }
 

@@ -1,6 +1,5 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { mustBeOff } from '../../src/api/hosts/describe-removal.ts';
 import type { RecoveryResource } from '../../src/api/data/backup.ts';
 import type { RecoveryPreviewResource } from '../../src/api/data/copy.ts';
 import { promotionWarnings } from '../../src/api/servers/describe-server.ts';
@@ -11,6 +10,7 @@ import { type Option, Select, optionalOf } from '../parts/fields.tsx';
 import { Loaded, Notes, Warnings } from '../parts/notice.tsx';
 import { HostSelect } from './host-select.tsx';
 import { WHILE_COPYING } from './limits.ts';
+import { consentIn, EvidenceDialog } from '../hosts/evidence-dialog.tsx';
 
 /** Both are names. */
 type Props = { readonly app: string; readonly volume: string };
@@ -40,7 +40,11 @@ function RecoverDialog({ app, volume, ...opened }: Props & Opened): VNode {
       </Dialog>
     );
   const run = (form: FormData): Promise<RecoveryResource> =>
-    api.post(path, { peer: optionalOf(form, 'peer'), backup: backup || undefined }, WHILE_COPYING);
+    api.post(
+      path,
+      { peer: optionalOf(form, 'peer'), backup: backup || undefined, ...consentIn(form) },
+      WHILE_COPYING,
+    );
   const result = ({ notes }: RecoveryResource): VNode => (
     <Notes outcome={`Recovered ${volume} of ${app}.`} notes={notes} />
   );
@@ -51,16 +55,20 @@ function RecoverDialog({ app, volume, ...opened }: Props & Opened): VNode {
   const warnings = backup === '' ? promotionWarnings(app, servers.data) : isServer ? [ONLY_FILES] : [];
   const isBegun = newest.data.unfinished === true;
   return (
-    <Dialog {...opened} action={action}>
+    <EvidenceDialog
+      {...opened}
+      evidence={`/kith/apps/${app}/volumes/${volume}/evidence?step=takeover`}
+      action={action}
+    >
       <p>
         {isBegun
           ? `This finishes the recovery of ${app}, and opens its databases.`
-          : `This continues the volume ${volume} of ${app} on another host, from a copy. Later writes are lost. ${mustBeOff('its host')}. If you can start its host again, do that instead.`}
+          : `This continues the volume ${volume} of ${app} on another host, from a copy. Later writes are lost. If you can start its host again, do that instead.`}
       </p>
       <Select label="From" name="backup" options={sourcesOf(newest.data)} onChange={setBackup} />
       <Loaded from={preview}>{({ losses }) => <Warnings messages={[...warnings, ...losses]} />}</Loaded>
       {!isBegun && <HostSelect none="Let Kith choose" />}
-    </Dialog>
+    </EvidenceDialog>
   );
 }
 

@@ -4,11 +4,13 @@ import { api } from '../lib/api.ts';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Notice } from '../parts/notice.tsx';
 import type { HostProps, HostsProps } from './props.ts';
+import { EvidenceButton } from './evidence-dialog.tsx';
 
 export function Drain({ peer: { id, name }, peers }: HostProps & HostsProps): VNode {
   const isLast = !peers.some((other) => other.id !== id && other.state === 'alive' && !other.draining);
   return (
-    <DialogButton
+    <EvidenceButton
+      evidence={`/kith/peers/${id}/evidence?step=drain`}
       title={`Drain ${name}`}
       action={{ name: 'Drain', run: () => api.patch(`/kith/peers/${id}`, { draining: true }) }}
     >
@@ -17,7 +19,7 @@ export function Drain({ peer: { id, name }, peers }: HostProps & HostsProps): VN
         drain lasts until you end it, even after a reboot.
       </p>
       {isLast && <Notice tone="warning" message="No other host can take dynos now" />}
-    </DialogButton>
+    </EvidenceButton>
   );
 }
 

@@ -4,9 +4,10 @@ import { describeHostRecovery } from '../../src/api/hosts/describe-removal.ts';
 import { WHILE_COPYING } from '../data/limits.ts';
 import { api } from '../lib/api.ts';
 import { useResource } from '../lib/resource.ts';
-import { Dialog, Opener, type Opened } from '../parts/dialog.tsx';
+import { Opener, type Opened } from '../parts/dialog.tsx';
 import { Loaded, Notes, Warnings } from '../parts/notice.tsx';
 import type { HostProps } from './props.ts';
+import { consentIn, EvidenceDialog } from './evidence-dialog.tsx';
 
 /** Lets the live copies and followers of a silent host's data take over now. */
 export function RecoverHost({ peer }: HostProps): VNode {
@@ -22,7 +23,8 @@ export function RecoverHost({ peer }: HostProps): VNode {
 function RecoverDialog({ peer, ...opened }: HostProps & Opened): VNode {
   const path = `/kith/peers/${peer.id}/recover` as const;
   const preview = useResource(path, { everyMs: null });
-  const run = (): Promise<HostRecoveryResource> => api.post(path, undefined, WHILE_COPYING);
+  const run = (form: FormData): Promise<HostRecoveryResource> =>
+    api.post(path, consentIn(form), WHILE_COPYING);
   const result = ({ notes, failures }: HostRecoveryResource): VNode => (
     <>
       <Notes
@@ -35,9 +37,9 @@ function RecoverDialog({ peer, ...opened }: HostProps & Opened): VNode {
   // Nobody should agree before the losses are shown.
   const action = preview.data === null ? undefined : { name: 'Take over', run, result, confirm: peer.name };
   return (
-    <Dialog {...opened} action={action}>
+    <EvidenceDialog {...opened} evidence={`/kith/peers/${peer.id}/evidence?step=takeover`} action={action}>
       <p>{describeHostRecovery(peer.name)}. If you can start the host again, do that instead.</p>
       <Loaded from={preview}>{({ warnings }) => <Warnings messages={warnings} />}</Loaded>
-    </Dialog>
+    </EvidenceDialog>
   );
 }

@@ -3,10 +3,11 @@ import { describeLostCopies, describeRemoval } from '../../src/api/hosts/describ
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
 import { api } from '../lib/api.ts';
 import { Store } from '../lib/store.ts';
-import { DialogButton } from '../parts/dialog.tsx';
 import { Checkbox, isChecked } from '../parts/fields.tsx';
 import { Warnings } from '../parts/notice.tsx';
 import type { HostProps } from './props.ts';
+import { consentIn, EvidenceButton } from './evidence-dialog.tsx';
+import type { Consent } from '../../src/api/hosts/evidence.ts';
 
 /** A host's dialogs disappear with it, so the list of hosts shows the outcome. */
 export const lastRemoval = new Store<{ readonly name: string; readonly notes: readonly string[] } | null>(
@@ -16,15 +17,16 @@ export const lastRemoval = new Store<{ readonly name: string; readonly notes: re
 export function Remove({ peer }: HostProps): VNode {
   const { name, volumes } = peer;
   return (
-    <DialogButton
+    <EvidenceButton
+      evidence={`/kith/peers/${peer.id}/evidence?step=removal`}
       title={`Remove ${name}`}
       action={{
         name: 'Remove',
         confirm: name,
-        run: (form) => removeHost(peer, { force: isChecked(form, 'force'), notes: [] }),
+        run: (form) => removeHost(peer, { force: isChecked(form, 'force'), notes: [], ...consentIn(form) }),
       }}
     >
-      <p>{describeRemoval(name, volumes)}. Backups that are stored on it are lost too.</p>
+      <p>{describeRemoval(name, volumes)}.</p>
       <Warnings messages={describeLostCopies(peer)} />
       {volumes.length > 0 && (
         <Checkbox
@@ -34,15 +36,15 @@ export function Remove({ peer }: HostProps): VNode {
           hint="To keep them, move them first, or replace the host if it is dead."
         />
       )}
-    </DialogButton>
+    </EvidenceButton>
   );
 }
 
 export async function removeHost(
   { id, name }: PeerResource,
-  { force, notes }: { readonly force: boolean; readonly notes: readonly string[] },
+  { notes, ...body }: Consent & { readonly force: boolean; readonly notes: readonly string[] },
 ): Promise<void> {
-  await api.delete(`/kith/peers/${id}`, { force });
+  await api.delete(`/kith/peers/${id}`, body);
   lastRemoval.set({ name, notes });
   location.hash = '#/hosts';
 }

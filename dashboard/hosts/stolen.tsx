@@ -4,16 +4,17 @@ import { recoverHost, volumesToRecover } from '../../src/api/hosts/recover-host.
 import { WHILE_COPYING } from '../data/limits.ts';
 import { api, ApiError } from '../lib/api.ts';
 import { replaceToken } from '../lib/session.ts';
-import { DialogButton } from '../parts/dialog.tsx';
 import { Checkbox, isChecked } from '../parts/fields.tsx';
 import { InputError } from '../parts/form.tsx';
 import { Notice } from '../parts/notice.tsx';
 import type { HostProps } from './props.ts';
 import { lastRemoval } from './remove.tsx';
+import { EvidenceButton } from './evidence-dialog.tsx';
 
 export function Stolen({ peer: { id, name, state, volumes } }: HostProps): VNode {
   return (
-    <DialogButton
+    <EvidenceButton
+      evidence={`/kith/peers/${id}/evidence?step=removal`}
       label="Stolen"
       title={`Report ${name} as stolen`}
       action={{ name: 'Remove', confirm: name, run: (form) => reportTheft(id, isChecked(form, 'force')) }}
@@ -29,7 +30,7 @@ export function Stolen({ peer: { id, name, state, volumes } }: HostProps): VNode
       {state === 'alive' && volumes.length > 0 && (
         <Checkbox label="Give up the volumes that it still runs" name="force" isRequired />
       )}
-    </DialogButton>
+    </EvidenceButton>
   );
 }
 
@@ -44,7 +45,8 @@ export async function reportTheft(peer: string, force: boolean): Promise<void> {
   location.hash = '#/hosts';
   const { notes, failures } = await recoverHost(
     volumesToRecover(reported.host),
-    ({ app, name }) => api.post(`/kith/apps/${app}/volumes/${name}/recover`, {}, WHILE_COPYING),
+    ({ app, name }) =>
+      api.post(`/kith/apps/${app}/volumes/${name}/recover`, { without_majority: true }, WHILE_COPYING),
     (error) => error instanceof ApiError,
   );
   lastRemoval.set({ ...removal, notes: [...removal.notes, ...notes] });

@@ -8,10 +8,10 @@ export type Focus =
   | { readonly tag: 'apps'; readonly names: readonly string[]; readonly isDatabaseDown: boolean };
 
 /** The findings that stay unfolded at the top of a page. */
-export function shownFindings(
-  problems: readonly ProblemResource[],
+export function shownFindings<Found extends ProblemResource>(
+  problems: readonly Found[],
   focus: Focus,
-): readonly ProblemResource[] {
+): readonly Found[] {
   const relevant = problems.filter((each) => concerns(each, focus));
   // Other findings must not fold away a button that ends an outage, or the progress that deploys wait for.
   const kept = new Set([
@@ -22,7 +22,7 @@ export function shownFindings(
     ...relevant.filter(bringsDataBack).slice(0, SHOWN_MAX),
     ...relevant.filter(({ id }) => id === 'stack_pending'),
   ]);
-  // Starting a host loses nothing, so that button comes first.
+  // A silent host explains the most, so it comes first.
   const hosts = relevant.filter(({ remedy }) => remedy?.type === 'retire_host').slice(0, SHOWN_MAX);
   return [...new Set([...hosts, ...relevant.filter((each) => kept.has(each))])];
 }

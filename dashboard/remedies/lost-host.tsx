@@ -7,13 +7,16 @@ import { Replace } from '../hosts/replace.tsx';
 import { useSteady } from '../lib/steady.ts';
 import { BringBack } from '../hosts/bring-back.tsx';
 
-/** Removing a host cannot be undone, so that button is folded away behind the step that loses nothing. */
-export function LostHost({ peer, peers }: HostProps & HostsProps): VNode {
+/** One button for the next step. Removing a host cannot be undone, so that is folded away. */
+export function LostHost({
+  peer,
+  peers,
+  takesOver,
+}: HostProps & HostsProps & { readonly takesOver: boolean }): VNode {
   const hasData = useSteady(volumesToRecover(peer).length > 0);
   return (
     <>
-      <BringBack peer={peer} />
-      <RecoverHost peer={peer} />
+      {takesOver ? <RecoverHost peer={peer} /> : <BringBack peer={peer} />}
       <details>
         <summary>Is {peer.name} gone for good?</summary>
         {hasData ? <Replace peer={peer} peers={peers} /> : <Remove peer={peer} />}

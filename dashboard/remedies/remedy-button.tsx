@@ -46,7 +46,7 @@ export function RemedyButton({ remedy, overview: { peers, apps } }: Props): VNod
     return {
       end_drain: <EndDrain peer={peer} />,
       free_space: <FreeSpace peer={peer} />,
-      retire_host: <LostHost peer={peer} peers={peers} />,
+      retire_host: <LostHost peer={peer} peers={peers} takesOver={'take_over' in remedy} />,
     }[remedy.type];
   }
   if ('provider' in remedy) {

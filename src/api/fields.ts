@@ -59,3 +59,6 @@ export const hostname = z
 
 /** Never rejected: a value that does not name one of Kith's stacks selects the default. */
 export const newAppStack = z.string().nullish().catch(null);
+
+/** The field of every request that can overrule a silent host. See `Consent`. */
+export const consentFields = { without_majority: z.boolean().optional() };

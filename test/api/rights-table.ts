@@ -245,6 +245,7 @@ operate        write           PUT    /kith/apps/:app/volumes/:volume/live-copy
 operate        write           POST   /kith/apps/:app/volumes/:volume/live-copy/verifications
 operate        write           POST   /kith/apps/:app/volumes/:volume/move
 operate        write           PUT    /kith/apps/:app/volumes/:volume/files
+operate        read            GET    /kith/apps/:app/volumes/:volume/evidence
 operate        read            GET    /kith/apps/:app/volumes/:volume/recover
 operate        write           POST   /kith/apps/:app/volumes/:volume/recover
 operate        write           POST   /kith/apps/:app/volumes/:volume/restore
@@ -337,6 +338,7 @@ user           read            GET    /kith/peers
 admin          global          DELETE /kith/peers/:peer
 admin          global          PATCH  /kith/peers/:peer
 user           read            GET    /kith/peers/:peer
+admin          global          GET    /kith/peers/:peer/evidence
 admin          global          GET    /kith/peers/:peer/recover
 admin          global          POST   /kith/peers/:peer/recover
 admin          global          GET    /kith/thefts

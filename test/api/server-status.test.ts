@@ -216,7 +216,7 @@ test.each<[Scene, string]>([
 
 test.each<[Scene, string, RegExp]>([
   [{ roles: TWO, off: ['ash'] }, 'host/ash', /Redis accepts no writes.*kith peers:recover ash/],
-  [{ ash: WAITING, off: ['birch', 'pi'] }, 'host/birch', /Redis accepts no writes.*kith doctor/],
+  [{ ash: WAITING, off: ['birch', 'pi'] }, 'host/birch', /cut off.*Redis accepts no writes/],
 ])("with %j, a host's message stands for that of the server", (scene, cause, text) => {
   const { view, peers, server } = build(scene);
   const alarms = alarmsAbout(/^(host|database)/, sightOf(view, peers, { servers: [server] }));

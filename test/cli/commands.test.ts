@@ -732,7 +732,8 @@ test.each(CASES)('kith $line', async ({ line, stdin, api, asks, sends = {}, show
   for (const [route, answer] of Object.entries(api)) stub.on(route, answer);
   const ran = await kith(stub, line, stdin);
   expect({ status: ran.status, stderr: ran.stderr }).toMatchObject({ status });
-  expect(stub.asked).toEqual(asks ?? Object.keys(api));
+  // The stub gathers no evidence, like an older agent.
+  expect(stub.asked.filter((route) => !route.includes('/evidence?'))).toEqual(asks ?? Object.keys(api));
   for (const [route, body] of Object.entries(sends)) expect(stub.sent(route).body).toEqual(body);
   if (typeof shows === 'string') expect(ran.stdout).toBe(shows);
   if (shows instanceof RegExp) expect(ran.stdout).toMatch(shows);
@@ -803,7 +804,7 @@ test('peers:drain waits until the peer runs no dynos', async () => {
   });
   const ran = await kith(stub, 'peers:drain');
   expect(ran.stderr).toBe('Moving all dynos elsewhere... done, pi-1 runs no dynos\n');
-  expect(stub.asked).toHaveLength(5);
+  expect(stub.asked).toHaveLength(6);
   left = 1_000;
   const late = await kith(stub, 'peers:drain --timeout 0');
   expect(late).toMatchObject({ status: 1 });

@@ -176,3 +176,31 @@ test('with --failover auto, the app follows its files to another host by itself'
   expect(await addOn(cedar)).toBe(4);
   expect(await cedar.call(`${source}/text?path=last`)).toMatchObject({ base64: btoa('words') });
 });
+
+test(
+  'a host that sees no majority overrules the others only with --force, and warns even then',
+  TEST,
+  async () => {
+    await cedar.kith(['volumes:create', 'far', '--peer', 'birch', '-a', 'plain']);
+    await cedar.kith(['volumes:backup', 'far', '--peer', 'cedar', '-a', 'plain']);
+    birch.kill();
+    await eventually(
+      async () => (await cedar.tryKith(['doctor'])).stdout.includes('sees only 1 of 3'),
+      WITHIN,
+    );
+    for (const line of [
+      'peers:recover ash --confirm ash',
+      'peers:replace birch --confirm birch',
+      'peers:remove birch --confirm birch',
+      'volumes:recover far -a plain',
+    ])
+      expect(await cedar.tryKith(line.split(' '))).toMatchObject({
+        status: 1,
+        stderr: expect.stringMatching(/splits the cluster.*Cannot .*cut off.*--force/s),
+      });
+    expect(await cedar.tryKith(['peers:replace', 'birch', '--confirm', 'birch', '--force'])).toMatchObject({
+      status: 0,
+      stderr: expect.stringContaining('splits the cluster'),
+    });
+  },
+);

@@ -96,6 +96,7 @@ import { folderRoutes } from './kith-folders.ts';
 import { siteRoutes } from './kith-sites.ts';
 import { zoneRoutes } from './kith-zones.ts';
 import { routingRoutes } from './routing.ts';
+import { evidenceRoutes } from './evidence.ts';
 
 const RESOURCES: readonly Route[] = [
   ...catalogRoutes,
@@ -166,6 +167,7 @@ const RESOURCES: readonly Route[] = [
   ...liveCopyRoutes,
   ...backupRoutes,
   ...hostRecoveryRoutes,
+  ...evidenceRoutes,
   ...copyRoutes,
   ...downloadRoutes,
   ...backupScheduleRoutes,

@@ -30,6 +30,8 @@ import { copiesOf, isSaved } from '../../../src/ledger/backups/copies.ts';
 import { mustFindSite } from '../../../src/ledger/sites/links.ts';
 import { findCopy, presentOf } from './copies.ts';
 import { proofResource } from '../../../src/api/data/proof.ts';
+import { mustNotBeCutOff } from './evidence.ts';
+import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 
 export const backupRoutes = [
   route(backupEndpoints.list, (request) => ok(visible(request))),
@@ -94,20 +96,22 @@ function previewRecovery(request: ApiRequest): Reply<RecoveryPreviewResource> {
 
 async function recover(
   request: ApiRequest,
-  { peer, backup, replaces }: BodyOf<typeof backupEndpoints.recover>,
+  { peer, backup, replaces, ...consent }: BodyOf<typeof backupEndpoints.recover>,
 ): Promise<Reply<RecoveryResource>> {
   const app = request.app();
-  const { id: volume, name } = mustFindVolume(app, request.param('volume'));
+  const volume = mustFindVolume(app, request.param('volume'));
+  const { name } = volume;
   const copy = backup == null ? undefined : findCopy(request, backup);
   if (copy !== undefined) {
     const own = copiesOf(request.view(), { type: 'volume', app: app.id, name }, presentOf(request));
     if (copy.kind === 'history' || copy.kind === 'follower' || !own.some(({ id }) => id === copy.id))
       throw unsuitableCopy(request.view(), copy, `Cannot recover volume "${name}" from it`);
   }
+  await mustNotBeCutOff(request, { tag: 'takeover', host: writerOf(volume) }, consent);
   return ok({
     notes: await recoverWithHint(request, {
       app: app.id,
-      volume,
+      volume: volume.id,
       peer: peer == null ? null : peerNamed(request, peer),
       backup: backup ?? null,
       replaces: replaces == null ? undefined : peerNamed(request, replaces),

@@ -2,7 +2,7 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { followerEndpoints } from '../../../src/api/endpoints/followers.ts';
 import { peerRef } from '../../../src/api/peer-names.ts';
 import { serverKey, serverCommand } from '../../../src/api/servers/engines.ts';
-import { isOpen, planSwitch } from '../../../src/api/servers/plan-switch.ts';
+import { isOpen, overruledHost, planSwitch } from '../../../src/api/servers/plan-switch.ts';
 import { concerns, watchedServers, type WatchedServer } from '../../../src/api/servers/watched-servers.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
@@ -17,6 +17,7 @@ import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import type { ServerStatus } from '../../../src/api/servers/status-types.ts';
 import { extraServerOf } from '../../../src/data/databases/redis/extra-servers.ts';
 import { choiceRecord } from '../../../src/data/volumes/plan-returns.ts';
+import { mustNotBeCutOff } from './evidence.ts';
 
 export const followerRoutes = [
   route(followerEndpoints.status, (request) => ok(mustServer(request).status)),
@@ -78,16 +79,18 @@ async function follow(
 
 async function switchPrimary(
   request: ApiRequest,
-  { peer, force = false }: BodyOf<typeof followerEndpoints.switch>,
+  { peer, force = false, ...consent }: BodyOf<typeof followerEndpoints.switch>,
 ): Promise<Reply<ServerStatus>> {
   const { api } = request;
   const { app, volume, status } = mustServer(request);
   // The host is chosen before the wait, so that a failover in the meantime is not reversed.
   const first = planSwitch(status, peer == null ? null : peerRef(request.view(), peerNamed(request, peer)));
-  const plan =
-    first.tag === 'force'
-      ? planSwitch(await settledStatus(api, () => mustServer(request).status), first.to)
-      : first;
+  if (first.tag === 'force') {
+    const silent = overruledHost(await settledStatus(api, () => mustServer(request).status));
+    if (force && silent !== null)
+      await mustNotBeCutOff(request, { tag: 'takeover', host: silent.id as PeerId }, consent);
+  }
+  const plan = first.tag === 'force' ? planSwitch(mustServer(request).status, first.to) : first;
   if (plan.tag === 'refuse') throw new PlatformError('conflict', plan.message, { hint: plan.hint });
   if (plan.tag === 'force' && !force) {
     throw new PlatformError(

@@ -21,10 +21,8 @@ import { route } from '../router.ts';
 import { peerNamed } from './backup-schedules.ts';
 import { presentOf } from './copies.ts';
 import { serversOf } from './followers.ts';
-import { inView } from './in-view.ts';
-
-/** Within this time, a host that has missed a probe answers again or counts as down. */
-const VERDICT_MS = 30_000;
+import { mustNotBeCutOff, untilJudged } from './evidence.ts';
+import type { Consent } from '../../../src/api/hosts/evidence.ts';
 
 export const hostRecoveryRoutes = [
   route(backupEndpoints.previewHostRecovery, preview),
@@ -41,15 +39,11 @@ function preview(request: ApiRequest): Reply<HostRecoveryPreviewResource> {
   return ok({ warnings });
 }
 
-async function recover(request: ApiRequest): Promise<Reply<HostRecoveryResource>> {
-  const { localPeer, closing } = request.api;
+async function recover(request: ApiRequest, consent: Consent): Promise<Reply<HostRecoveryResource>> {
   const host = peerNamed(request, request.param('peer'));
-  const isKnown = (): boolean =>
-    localPeer.peers().find(({ peer }) => peer === host)?.verdict !== 'unreachable';
-  await inView(request, VERDICT_MS, isKnown);
-  closing.throwIfAborted();
-  if (request.response.destroyed) throw new PlatformError('conflict', 'The command was cancelled');
-  const resumed = await localPeer.oldHosts.overrule(silentHost(request));
+  await untilJudged(request, (peer) => peer === host);
+  await mustNotBeCutOff(request, { tag: 'takeover', host }, consent);
+  const resumed = await request.api.localPeer.oldHosts.overrule(silentHost(request));
   const { notes, failures } = await recoverHost(
     silentVolumes(request.view(), presentOf(request), silentHost(request)),
     (owned) => promote(request, owned),

@@ -19,6 +19,7 @@ import { issuerOf } from '../sign-in/issuer-of.ts';
 import { openSteps } from './upgrade-steps.ts';
 import { formatForSafeguard } from '../../../src/ledger/safeguards/safeguard-formats.ts';
 import { SAFEGUARDS } from '../../../src/ledger/safeguards/safeguard-types.ts';
+import { lookAtSilentHosts } from './evidence.ts';
 
 export const clusterRoutes = [
   route(clusterEndpoints.info, show),
@@ -92,13 +93,14 @@ async function join(
 
 async function doctor(request: ApiRequest): Promise<Reply<DoctorResource>> {
   const { api } = request;
-  const [examinations, errorRates, networks, spread, steps] = await Promise.all([
+  const [examinations, errorRates, networks, spread, steps, looks] = await Promise.all([
     api.localPeer.examine(),
     api.metrics.errorRates(),
     api.targetLookups.networks(api.localPeer.view()),
     spreadOf(request),
     openSteps(request),
+    lookAtSilentHosts(request),
   ]);
-  const sight = { ...ownSight(api, errorRates, Date.now()), programs: programSight(api) };
+  const sight = { ...ownSight(api, errorRates, Date.now()), programs: programSight(api), looks };
   return ok(doctorResource(sight, examinations, networks, spread, steps.upgrade_steps));
 }

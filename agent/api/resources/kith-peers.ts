@@ -14,6 +14,7 @@ import { route } from '../router.ts';
 import { accessChange, type AccessChange } from '../../../src/api/people/pass.ts';
 import { trashedVolumes } from '../../../src/api/data/peer-volumes.ts';
 import { visibleTrash } from '../../../src/api/data/app-trash.ts';
+import { mustNotBeCutOff } from './evidence.ts';
 
 export const peerRoutes = [
   route(peerEndpoints.list, (request) => request.list(visiblePeers(request), ['name', 'id'])),
@@ -49,10 +50,10 @@ function withVisible(request: ApiRequest, peer: PeerResource): PeerResource {
   };
 }
 
-/** With `force`, removes the peer even if it holds the only copy of a volume. */
+/** With `force`, removes the peer even if it holds the only copy of a volume, or this host sees no majority. */
 async function remove(
   request: ApiRequest,
-  { force }: BodyOf<typeof peerEndpoints.remove>,
+  { force, without_majority = force }: BodyOf<typeof peerEndpoints.remove>,
 ): Promise<Reply<PeerResource & { readonly access?: AccessChange }>> {
   const peer = mustFind(request);
   if (peer.self && peersOf(request).length > 1) {
@@ -60,6 +61,7 @@ async function remove(
       hint: 'Send the request to another peer',
     });
   }
+  await mustNotBeCutOff(request, { tag: 'removal', host: peer.id as PeerId }, { without_majority });
   const before = request.view();
   const keep = request.caller.token === null ? [] : [request.caller.token];
   await request.command({ type: 'member.remove', peer: peer.id as PeerId, force, keep });

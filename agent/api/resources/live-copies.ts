@@ -17,6 +17,8 @@ import { serversOf } from './followers.ts';
 import { hostLosses } from '../../../src/api/survival/host-losses.ts';
 import type { HostLoss } from '../../../src/api/survival/loss-types.ts';
 import { peerNamed } from './backup-schedules.ts';
+import { mustNotBeCutOff } from './evidence.ts';
+import { runningAlone } from '../../../src/data/backups/takeover-evidence.ts';
 
 export const liveCopyRoutes = [
   route(volumeEndpoints.replicate, replicate),
@@ -31,8 +33,11 @@ export function lossesOf(request: ApiRequest): readonly HostLoss[] {
 /** Responds at once. A `GET` of the volume then shows the copy's progress. */
 async function replicate(
   request: ApiRequest,
-  { enabled, peer, failover }: BodyOf<typeof volumeEndpoints.replicate>,
+  { enabled, peer, failover, ...consent }: BodyOf<typeof volumeEndpoints.replicate>,
 ): Promise<Reply<ReplicatedResource>> {
+  const alone =
+    !enabled || failover === 'manual' ? runningAlone(request.peers(), mustFind(request).volume) : null;
+  if (alone !== null) await mustNotBeCutOff(request, alone, consent);
   const [view, peers] = [request.view(), request.peers()];
   const owned = mustFind(request);
   if (owned.volume.mirror?.isOn !== true) mustNotBeServer(request, owned, enabled);

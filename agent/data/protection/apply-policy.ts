@@ -13,6 +13,7 @@ import { authorOf } from '../../../src/data/protection/failover-rules.ts';
 import type { Mirrors } from '../../../src/interfaces/mirrors.ts';
 import { backOffMs, NO_JITTER, type BackOff } from '../../../src/back-off.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
+import type { PeerId } from '../../../src/ids.ts';
 
 type Parts = PlannerParts & {
   readonly backups: Backups;
@@ -35,10 +36,19 @@ export async function applyPolicy(parts: Parts, duty: Duty, signal: AbortSignal)
   const { localPeer, setbacks, config } = parts;
   const planner = new PolicyPlanner(parts);
   const countAlive = (): number => localPeer.peers().filter(({ verdict }) => verdict === 'alive').length;
+  const draining = (): readonly PeerId[] =>
+    localPeer
+      .peers()
+      .flatMap(({ peer, verdict, facts }) => (verdict === 'alive' && facts?.draining === true ? peer : []));
+  const settleMs = SETTLE_FACTOR * config.steadyMs;
+  let drainedSince = new Map<PeerId, number>();
   for (let quietLooks = 1; !signal.aborted;) {
     const [{ known, apps }, alive] = [localPeer.view(), countAlive()];
+    const now = performance.now();
+    drainedSince = new Map(draining().map((peer) => [peer, drainedSince.get(peer) ?? now]));
+    const newDrains = [...drainedSince].flatMap(([peer, since]) => (now - since < settleMs ? peer : []));
     const findings = haveUpgraded(localPeer.peers(), FORMAT_WITH_PROTECTION)
-      ? await planner.plan({ settleMs: SETTLE_FACTOR * config.steadyMs })
+      ? await planner.plan({ settleMs, newDrains })
       : [];
     const failures: unknown[] = [];
     for (const finding of wishesFirst(findings)) {
@@ -48,7 +58,9 @@ export async function applyPolicy(parts: Parts, duty: Duty, signal: AbortSignal)
     if (failures.length > 0) setbacks.failed(duty, failures[0]);
     else setbacks.succeeded(duty);
     await pause(BETWEEN_MS + BETWEEN_MS_PER_APP * apps.size, signal);
-    const hasNews = await localPeer.when(() => localPeer.view().known !== known || countAlive() !== alive, {
+    const hasChanged = (): boolean =>
+      localPeer.view().known !== known || countAlive() !== alive || draining().length !== drainedSince.size;
+    const hasNews = await localPeer.when(hasChanged, {
       withinMs: lookAfterMs(findings, quietLooks),
       signal,
     });

@@ -20,6 +20,7 @@ import { COPY_MS, volumesPath } from './volumes.ts';
 import { writeWhole } from '../write-whole.ts';
 import { orAbsent } from '../api/or-absent.ts';
 import type { UpdateProgress } from '../print/screen.ts';
+import type { Consent } from '../../../src/api/hosts/evidence.ts';
 
 export type Fields = { readonly type: string } & Readonly<Record<string, string | undefined>>;
 type Session = Pick<Context, 'api' | 'screen' | 'world'>;
@@ -145,7 +146,7 @@ export async function warnOfLosses(
 export async function requestRecovery(
   { api, screen }: Session,
   { app, name }: { readonly app: string; readonly name: string },
-  body: {
+  body: Consent & {
     readonly peer: string | undefined;
     readonly backup?: string | undefined;
     readonly replaces?: string;

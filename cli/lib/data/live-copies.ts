@@ -8,8 +8,9 @@ import type { UpdateProgress } from '../print/screen.ts';
 import { COPY_MS, volumesPath } from './volumes.ts';
 import { unchecked } from '../api/unchecked.ts';
 import { isOlderPreparation } from '../../../src/lib/reports/older-texts.ts';
+import type { Consent } from '../../../src/api/hosts/evidence.ts';
 
-type Wish = {
+type Wish = Consent & {
   readonly enabled: boolean;
   readonly peer?: string | undefined;
   readonly failover?: string | undefined;

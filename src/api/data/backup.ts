@@ -6,6 +6,7 @@ import type {
 } from '../../ledger/backups/backup-types.ts';
 import {
   shortBackupId,
+  hostOfTarget,
   locationOfRun,
   backupSubjectText,
   backupTargetText,
@@ -15,6 +16,7 @@ import { type AppRef, appRef } from '../app.ts';
 import { isoTime } from '../time.ts';
 import { standingsOf } from '../../ledger/backups/proofs.ts';
 import { type ProofResource, proofResource } from './proof.ts';
+import type { PeerId } from '../../ids.ts';
 
 /** Carries a passphrase as base64 of its UTF-8, in requests whose body is a file or absent. */
 export const PASSPHRASE_HEADER = 'kith-passphrase';
@@ -36,8 +38,8 @@ type About = {
 export type BackupResource = About & {
   readonly id: string;
   readonly schedule: string;
-  /** A `partial` backup can be restored, but lacks some data or did not reach its target. */
-  readonly status: 'succeeded' | 'partial' | 'failed';
+  /** A `partial` backup can be restored, but lacks some data or did not reach its target. An `unreachable` one is on a removed host. */
+  readonly status: 'succeeded' | 'partial' | 'failed' | 'unreachable';
   readonly error: string | null;
   readonly file: string | null;
   readonly bytes: number | null;
@@ -76,11 +78,16 @@ export type UndeletionResource = { readonly files: number; readonly backups: num
 
 export function backupResource(view: View, schedule: BackupSchedule, run: BackupRun): BackupResource {
   const { file, error } = run;
-  const stored = error === null ? 'succeeded' : 'partial';
+  const location = locationOfRun(schedule, run);
+  const stored = isOnRemovedHost(view, hostOfTarget(location))
+    ? 'unreachable'
+    : error === null
+      ? 'succeeded'
+      : 'partial';
   return {
     id: shortBackupId(run),
     schedule: schedule.id,
-    ...aboutBackup(view, schedule.subject, locationOfRun(schedule, run)),
+    ...aboutBackup(view, schedule.subject, location),
     status: file === null ? 'failed' : stored,
     error,
     file: file?.name ?? null,
@@ -88,6 +95,10 @@ export function backupResource(view: View, schedule: BackupSchedule, run: Backup
     sealed: file?.passphrase != null,
     created_at: isoTime(run.at),
   };
+}
+
+export function isOnRemovedHost({ members }: View, host: PeerId | null): boolean {
+  return host !== null && members.get(host)?.state === 'removed';
 }
 
 export function backupScheduleResource(view: View, schedule: BackupSchedule): BackupScheduleResource {

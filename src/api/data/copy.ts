@@ -7,7 +7,7 @@ import type { DataCopy, FollowingCopy, RecordedCopy } from '../../ledger/backups
 import { backupSubjectText } from '../../ledger/backups/describe-backup.ts';
 import type { View } from '../../ledger/view.ts';
 import { CURRENT_MS, mirrorStatus } from '../../lib/reports/mirror-status.ts';
-import { aboutBackup, type BackupResource } from './backup.ts';
+import { aboutBackup, isOnRemovedHost, type BackupResource } from './backup.ts';
 import { isoTime } from '../time.ts';
 import { followCommand } from '../../lib/databases/servers.ts';
 
@@ -17,7 +17,7 @@ type About = Pick<BackupResource, 'type' | 'app' | 'subject' | 'location'>;
 export type CopyResource = About & {
   readonly id: string;
   readonly kind: 'archive' | 'restic' | 'manual' | 'trash' | 'live' | 'follower' | 'history';
-  readonly status: BackupResource['status'] | 'current' | 'stale' | 'copying' | 'kept' | 'unreachable';
+  readonly status: BackupResource['status'] | 'current' | 'stale' | 'copying' | 'kept';
   readonly error: string | null;
   /** For a live copy, the progress of a long round. */
   readonly bytes: number | null;
@@ -64,8 +64,11 @@ export function copyResource(view: View, present: Present, copy: RecordedCopy): 
     restore_command: restoreCommand(view, copy),
   };
   if (!isSaved(copy)) return { ...common, kind: copy.kind, ...followingState(view, present, copy) };
+  const verdict = present.peers.find(({ peer }) => peer === copy.peer)?.verdict;
+  const away =
+    verdict === 'down' || verdict === 'gone' || isOnRemovedHost(view, copy.peer) ? 'unreachable' : null;
   if (copy.kind !== 'scheduled')
-    return { ...common, kind: copy.kind, status: 'succeeded', error: null, bytes: copy.bytes };
+    return { ...common, kind: copy.kind, status: away ?? 'succeeded', error: null, bytes: copy.bytes };
   const {
     run: { error },
     file: { restic, bytes },
@@ -73,7 +76,7 @@ export function copyResource(view: View, present: Present, copy: RecordedCopy): 
   return {
     ...common,
     kind: restic === undefined ? 'archive' : 'restic',
-    status: error === null ? 'succeeded' : 'partial',
+    status: away ?? (error === null ? 'succeeded' : 'partial'),
     error,
     bytes,
   };

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { del, get, json, post, put } from '../endpoint.ts';
-import { label } from '../fields.ts';
+import { consentFields, label } from '../fields.ts';
 import { PASSPHRASE_LENGTH_MIN } from '../data/backup.ts';
 import type { Warned } from '../data/volume.ts';
 import type {
@@ -82,6 +82,7 @@ const recover = z.object({
   peer: label(200).nullish(),
   backup: label(100).nullish(),
   replaces: label(200).nullish(),
+  ...consentFields,
 });
 const longText = z.string().max(5_000);
 const restoreOptions = z.object({
@@ -197,6 +198,7 @@ export const backupEndpoints = {
   recoverHost: post('/kith/peers/:peer/recover', {
     title: "Let the live copies and followers of a silent host's data take over now",
     needs: 'admin',
+    body: z.object(consentFields),
     status: 200,
     result: json<HostRecoveryResource>(),
   }),

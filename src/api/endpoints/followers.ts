@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { get, json, post, put } from '../endpoint.ts';
-import { label } from '../fields.ts';
+import { consentFields, label } from '../fields.ts';
 import type { ServerStatus } from '../servers/status-types.ts';
 
 const peer = label(200).nullish();
@@ -32,7 +32,7 @@ export const followerEndpoints = {
   switch: post('/kith/providers/:provider/actions/switch', {
     title: "Change the primary of a provider's server",
     needs: 'admin',
-    body: z.object({ peer, force: z.boolean().optional() }),
+    body: z.object({ peer, force: z.boolean().optional(), ...consentFields }),
     status: 200,
     result: json<ServerStatus>(),
   }),

@@ -4,14 +4,21 @@ import type { CollectionResource } from '../data/collection.ts';
 import type { PeerResource } from '../hosts/peer.ts';
 import type { AccessChange } from '../people/pass.ts';
 import type { TheftReportResource, TheftsResource } from '../hosts/thefts.ts';
+import { consentFields } from '../fields.ts';
+import type { EvidenceResource } from '../hosts/evidence.ts';
 
 export const peerEndpoints = {
   list: get('/kith/peers', { title: 'List peers', needs: 'user', result: json<readonly PeerResource[]>() }),
   info: get('/kith/peers/:peer', { title: 'Show a peer', needs: 'user', result: json<PeerResource>() }),
+  evidence: get('/kith/peers/:peer/evidence', {
+    title: 'Show the warnings before a takeover from a peer, its removal or its drain',
+    needs: 'admin',
+    result: json<EvidenceResource>(),
+  }),
   remove: del('/kith/peers/:peer', {
     title: 'Remove a peer from the cluster',
     needs: 'admin',
-    body: z.object({ force: z.boolean().default(false) }),
+    body: z.object({ force: z.boolean().default(false), ...consentFields }),
     result: json<PeerResource & { readonly access?: AccessChange }>(),
   }),
   update: patch('/kith/peers/:peer', {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { del, get, json, patch, post, put } from '../endpoint.ts';
-import { label } from '../fields.ts';
+import { consentFields, label } from '../fields.ts';
 import type {
   PlacedVolumeResource,
   ReplicatedResource,
@@ -9,6 +9,7 @@ import type {
 } from '../data/volume.ts';
 import type { VolumeBackupResource } from '../data/volume-backup.ts';
 import type { VolumeShareResource } from '../data/volume-share.ts';
+import type { EvidenceResource } from '../hosts/evidence.ts';
 
 const create = z.object({ name: label(100), peer: label(200).nullish() });
 const update = z.object({ mount: z.object({ type: label(128), path: label(1_000) }).nullable() });
@@ -22,6 +23,7 @@ const replicate = z.object({
   enabled: z.boolean(),
   peer: label(200).nullish(),
   failover: z.enum(['auto', 'manual']).nullish(),
+  ...consentFields,
 });
 const move = z.object({ peer: label(200) });
 const store = z.object({ peer: label(200) });
@@ -71,6 +73,11 @@ export const volumeEndpoints = {
     title: 'Stop sharing a volume',
     needs: 'operate',
     result: json<VolumeShareResource>(),
+  }),
+  evidence: get('/kith/apps/:app/volumes/:volume/evidence', {
+    title: "Show the warnings before a volume's recovery, or the end of its automatic failover",
+    needs: 'operate',
+    result: json<EvidenceResource>(),
   }),
   replicate: put('/kith/apps/:app/volumes/:volume/live-copy', {
     title: 'Add, change or remove the live copy of a volume',

@@ -24,16 +24,9 @@ export function describeLostCopies({
 }
 
 export function describeReplacement(host: string): string {
-  return `This permanently removes ${host}, and returns its data to the newest backups, unless a live copy or follower has it. ${mustBeOff(host)}`;
+  return `This permanently removes ${host}, and returns its data to the newest backups, unless a live copy or follower has it`;
 }
 
 export function describeHostRecovery(host: string): string {
-  return `This continues the data of ${host} on other hosts. ${mustBeOff(host)}`;
-}
-
-export const TWO_WRITERS = 'its apps may go on writing, and those writes are never merged';
-
-/** For a host on which Kith cannot stop anything. */
-export function mustBeOff(host: string): string {
-  return `Make sure that ${host} is really off. If it still runs, ${TWO_WRITERS}`;
+  return `This continues the data of ${host} on other hosts`;
 }

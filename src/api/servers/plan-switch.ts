@@ -8,6 +8,7 @@ export type SwitchPlan =
   | { readonly tag: 'force'; readonly to: PeerRef; readonly warning: string }
   | { readonly tag: 'refuse'; readonly message: string; readonly hint: string };
 
+const NEVER_MERGED = 'An overruled copy is kept, but never merged';
 const WITH_DATA: readonly CopyStatus['state'][] = ['idle', 'following', 'streaming', 'leading'];
 
 /**
@@ -33,7 +34,7 @@ export function planSwitch(status: ServerStatus, asked: PeerRef | null): SwitchP
   }
   const hasBetter = [primary, follower].some((copy) => copy !== null && WITH_DATA.includes(copy.state));
   if (former?.alive === true && (asked === null ? !hasBetter : asked.id === former.peer.id)) {
-    const warning = `"${former.peer.name}" has the copy of a former follower. All writes since it stopped following will be missing, and a backup may be newer. ${otherCopyAdvice(`"${primary.peer.name}"`)}`;
+    const warning = `"${former.peer.name}" has the copy of a former follower. All writes since it stopped following will be missing, and a backup may be newer. ${NEVER_MERGED}`;
     return { tag: 'force', to: former.peer, warning };
   }
   if (follower === null) return refuse(status.why_down ?? '', 'See `kith doctor`');
@@ -47,6 +48,12 @@ export function planSwitch(status: ServerStatus, asked: PeerRef | null): SwitchP
     return refuse(`It is down, and the copy on "${copy.peer.name}" is ${state}`);
   }
   return { tag: 'force', to: copy.peer, warning: lossWarning(status, follower, copy) };
+}
+
+/** The silent host whose copy a forced switch would overrule. */
+export function overruledHost(status: ServerStatus): PeerRef | null {
+  if (isOpen(status)) return null;
+  return [status.primary, status.follower].find((copy) => copy?.state === 'unreachable')?.peer ?? null;
 }
 
 /** Whether clients reach the primary. A switch then loses nothing, even if their writes fail. */
@@ -69,16 +76,12 @@ function lossWarning({ engine, primary }: ServerStatus, follower: FollowerStatus
   const other = `"${(copy === primary ? follower : primary).peer.name}"`;
   const lag = engine === 'redis' ? ', apart from up to 3 seconds of writes' : '';
   if (copy.doubt === 'behind')
-    return `${chosen} has lost acknowledged writes, and a backup may be newer. ${otherCopyAdvice(other)}`;
+    return `${chosen} has lost acknowledged writes, and a backup may be newer. ${NEVER_MERGED}`;
   const loss =
     copy === primary
       ? `${chosen} cannot know whether ${other} has taken over. If it has, the writes on one of the two will be missing`
       : follower.in_sync
         ? `${chosen} was in sync when it last heard from ${other}${lag}. It cannot know whether ${other} went on alone. If it did, those writes will be missing`
         : `${chosen} was not in sync. All writes that it had not received from ${other} will be missing, and a backup may be newer`;
-  return `${loss}. ${otherCopyAdvice(other)}`;
-}
-
-function otherCopyAdvice(other: string): string {
-  return `If ${other} still serves apps, switch that host off first. An overruled copy is kept, but never merged`;
+  return `${loss}. ${NEVER_MERGED}`;
 }

@@ -2,23 +2,19 @@
  * A failover has a lease and a vote. A command has neither, so each one that overrules a host first says what this peer
  * knows of that host. The agent decides here, and the CLI and the dashboard only show the result.
  */
-import { TWO_WRITERS, mustBeOff } from '../../api/hosts/describe-removal.ts';
-import { cutOffText, CUT_OFF_ADVICE } from '../../api/hosts/cut-off.ts';
-import { peerRef } from '../../api/peer-names.ts';
+import { cutOffText, CUT_OFF_ADVICE, mustBeOff, TWO_WRITERS } from '../../lib/text/silent-host.ts';
 import { PlatformError } from '../../errors.ts';
-import type { AppId, PeerId } from '../../ids.ts';
+import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { View } from '../../ledger/view.ts';
 import { failsOver, mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { volumesAt } from '../../ledger/volumes/volumes-at.ts';
 import { listed } from '../../monitoring/problems/kinds/shared.ts';
+import type { SignsOfLife } from '../../interfaces/old-hosts.ts';
 
 /** `host` is the one that is overruled. With `alone`, it has the live copy of a volume that goes on without a lease. */
 export type Overruling = { readonly tag: 'takeover' | 'removal' | 'alone'; readonly host: PeerId };
-
-/** What the router of a silent host says. */
-export type RouterLook = { readonly isOn: boolean; readonly obeys: boolean; readonly apps: readonly AppId[] };
 
 export type TakeoverEvidence = {
   readonly warnings: readonly string[];
@@ -35,7 +31,7 @@ export function takeoverEvidence(
   view: View,
   peers: Verdicts,
   step: Overruling,
-  look?: RouterLook,
+  look?: SignsOfLife,
 ): TakeoverEvidence {
   if (answers(peers, step.host)) return { warnings: [], refusal: null };
   const cutOff = cutOffText(peers.map(({ verdict }) => verdict));
@@ -51,21 +47,24 @@ export function takeoverEvidence(
 /** Whom the end of a volume's automatic failover overrules. Null if the copy cannot take over unnoticed. */
 export function runningAlone(peers: Verdicts, volume: Volume): Overruling | null {
   const [host, roles] = [mirrorOf(volume)?.peer, volume.mirror?.roles];
-  if (!failsOver(volume) || host === undefined || roles?.isInSync !== true) return null;
+  if (!failsOver(volume) || roles == null) return null;
+  // The copy has won the vote, and may run already.
+  if (roles.primary.copy !== volume.place.copy) return { tag: 'alone', host: roles.primary.peer };
+  if (host === undefined || !roles.isInSync) return null;
   const isAlone = answers(peers, writerOf(volume)) && !answers(peers, host) && !answers(peers, roles.witness);
   return isAlone ? { tag: 'alone', host } : null;
 }
 
 /** Null unless the host's router answers. */
-export function stillOnText(view: View, host: PeerId, look: RouterLook | undefined): string | null {
+export function stillOnText(view: View, host: PeerId, look: SignsOfLife | undefined): string | null {
   if (look?.isOn !== true) return null;
   const apps = look.apps.flatMap((id) => view.apps.get(id)?.name ?? []).sort();
   const running = apps.length > 0 ? `. It still runs ${listed(apps)}` : '';
-  return `"${peerRef(view, host).name}" is on, and only its agent is silent${running}`;
+  return `"${nameOf(view, host)}" is on, and only its agent is silent${running}`;
 }
 
-function hostWarning(view: View, { tag, host }: Overruling, look: RouterLook | undefined): string {
-  const name = `"${peerRef(view, host).name}"`;
+function hostWarning(view: View, { tag, host }: Overruling, look: SignsOfLife | undefined): string {
+  const name = `"${nameOf(view, host)}"`;
   if (tag === 'alone')
     return `Without automatic failover, the app runs on alone. Make sure that ${name} is really off: otherwise its live copy takes over too, and the writes of the two are never merged`;
   const stillOn = stillOnText(view, host, look);
@@ -79,7 +78,7 @@ function hostWarning(view: View, { tag, host }: Overruling, look: RouterLook | u
 }
 
 function refusalOf(view: View, { tag, host }: Overruling, cutOff: string): PlatformError {
-  const { name } = peerRef(view, host);
+  const name = nameOf(view, host);
   const verb = { takeover: 'take over from', removal: 'remove', alone: 'go on without' }[tag];
   // The flag of `peers:remove` would also give up the volumes.
   const force =
@@ -93,4 +92,8 @@ function refusalOf(view: View, { tag, host }: Overruling, cutOff: string): Platf
 
 function answers(peers: Verdicts, host: PeerId | null): boolean {
   return peers.some(({ peer, verdict }) => peer === host && verdict === 'alive');
+}
+
+function nameOf({ members }: View, host: PeerId): string {
+  return members.get(host)?.name ?? host;
 }

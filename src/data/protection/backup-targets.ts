@@ -13,12 +13,34 @@ import { areNear, placesOf } from '../../hosts/nearness/places.ts';
 import { fitsNextBackup, type Room } from './room.ts';
 import { liveHost, type Sight } from './sight.ts';
 
-/** The host for a volume's backups. It changes only for a reason, because a new one needs all files again. */
-export function backupHost(
+/**
+ * The hosts for a volume's backups. There is a second while the first is drained, because a drain may end with a removal.
+ * It may also end with a reboot, so the first keeps its place.
+ */
+export function backupHosts(
   sight: Sight,
   room: Room,
   owned: OwnedVolume,
   active: readonly BackupSchedule[],
+): readonly PeerId[] {
+  const oldestFirst = active.toSorted((a, b) => (a.firstAt ?? 0) - (b.firstAt ?? 0));
+  const first = backupHost(sight, room, owned, oldestFirst, null);
+  if (first === null) return [];
+  if (liveHost(sight, first)?.draining !== true) return [first];
+  const others = oldestFirst.filter(({ target }) => hostOfTarget(target) !== first);
+  if (sight.newDrains?.includes(first) === true && !others.some(({ target }) => target.type === 'peer'))
+    return [first];
+  const second = backupHost(sight, room, owned, others, first);
+  return second === null ? [first] : [first, second];
+}
+
+/** It changes only for a reason, because a new host needs all files again. */
+function backupHost(
+  sight: Sight,
+  room: Room,
+  owned: OwnedVolume,
+  active: readonly BackupSchedule[],
+  except: PeerId | null,
 ): PeerId | null {
   const { view, peers } = sight;
   const writer = writerOf(owned.volume);
@@ -40,7 +62,7 @@ export function backupHost(
     .flatMap(({ peer }) => liveHost(sight, peer) ?? [])
     .filter(
       ({ peer, draining }) =>
-        peer !== known && (peer === writer || !draining) && areNear(places, writer, peer),
+        peer !== known && peer !== except && (peer === writer || !draining) && areNear(places, writer, peer),
     )
     .filter((host) => room.fits(host, [owned], 'backup'));
   const [best] = bestFirst(hosts, [

@@ -10,7 +10,7 @@ import { policyOf } from '../../ledger/protection/policy.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
-import { backupHost, outsideModel } from './backup-targets.ts';
+import { backupHosts, outsideModel } from './backup-targets.ts';
 import type { Room } from './room.ts';
 import { type DataSubject, dynosOn, type Finding, isNew, isOfServer, liveHost, type Sight } from './sight.ts';
 import { standingOf } from '../../ledger/backups/proofs.ts';
@@ -50,10 +50,10 @@ export function* planBackups(
       yield { tag: 'wait', subject, text: 'gets backups once it is in use' };
       return;
     }
-    const peer = backupHost(sight, room, owned, active);
-    if (peer === null)
+    const hosts = backupHosts(sight, room, owned, active);
+    if (hosts.length === 0)
       yield { tag: 'gap', subject, text: `has no backups on a host, because ${room.whyNone([owned])}` };
-    else places.push({ target: { type: 'peer', peer }, passphrase: null });
+    for (const peer of hosts) places.push({ target: { type: 'peer', peer }, passphrase: null });
     const model = usesOutside ? outsideModel(view, active) : undefined;
     if (model !== undefined) places.push(model);
   }

@@ -26,6 +26,8 @@ export type Sight = {
   readonly settleMs: number | null;
   /** Treats live copies that wait for a command as if nobody had chosen that. */
   readonly adopts?: boolean;
+  /** Hosts that have only just begun to drain. An agent that stops reports the same. */
+  readonly newDrains?: readonly PeerId[];
   /** Null if the volume could not be measured. Called only if a decision depends on it. */
   readonly bytesOf: (owned: OwnedVolume) => number | null;
   readonly isSamePassphrase: (a: Sealed, b: Sealed) => boolean;

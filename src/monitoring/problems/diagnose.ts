@@ -47,6 +47,7 @@ import { variantProblems } from './checks/variants.ts';
 import { issuedProblems } from './checks/issued.ts';
 import { backupSiteProblems, officeBackupProblems } from './checks/backup-sites.ts';
 import { safeguardProblems } from '../../hosts/upgrades/safeguard-steps.ts';
+import { withoutTakeovers } from './silent-hosts.ts';
 
 /** The cluster's problems as this peer sees them, each cause before its effects. */
 export function diagnose(sight: OwnSight, examinations: readonly Examination[]): readonly Problem[] {
@@ -99,7 +100,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
  */
 export function vitalProblems(sight: OwnSight): readonly Problem[] {
   const { view, statuses, servers, now } = sight;
-  return [
+  return withoutTakeovers(sight, [
     ...absentHosts(sight),
     ...liveFacts(statuses).flatMap((facts) => [...diskProblems(view, facts), ...unsentProblems(view, facts)]),
     ...expiryProblems(view, now),
@@ -109,7 +110,7 @@ export function vitalProblems(sight: OwnSight): readonly Problem[] {
     ...liveApps(view).flatMap((app) => [...appOutages(sight, app), ...releaseProblems(app)]),
     ...liveApps(view).flatMap((app) => unfinishedUpdates(sight, app)),
     ...recordedEvents(view, statuses),
-  ];
+  ]);
 }
 
 /** Single events that the ledger remembers. */

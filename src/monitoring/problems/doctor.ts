@@ -13,6 +13,7 @@ import type { HostRuntime } from '../../deploys/stack/runtime-types.ts';
 import { uplinkLosses } from '../../api/survival/uplink-losses.ts';
 import type { UpgradeStepsResource } from '../../api/hosts/upgrade-step.ts';
 import { unfinishedUpgrade } from './checks/upgrade-steps.ts';
+import { markEffects } from './silent-hosts.ts';
 
 export type DoctorResource = {
   readonly problems: readonly ProblemResource[];
@@ -50,7 +51,9 @@ export function doctorResource(
   const uplinks = uplinkLosses(scene);
   const data = isRemoved ? [] : inventoryOf({ ...scene, networks, showsTargets: true });
   return {
-    problems: [...diagnose(sight, examinations), ...unfinishedUpgrade(steps)].map(problemResource),
+    problems: [...markEffects(diagnose(sight, examinations)), ...unfinishedUpgrade(steps)].map(
+      problemResource,
+    ),
     quarantined: isRemoved ? [] : [...view.quarantined].map(([op, reason]) => ({ op, reason })),
     waiting: isRemoved ? 0 : view.waiting,
     ...(runtimes.length > 0 && { runtimes }),

@@ -14,6 +14,8 @@ export type ProblemResource = {
   readonly app?: string | undefined;
   /** The hint's step as data, if the API can take it. */
   readonly remedy?: Remedy | undefined;
+  /** The id of a peer that is down. Its `peer_not_alive` has it, and so has each problem that only follows from that. */
+  readonly silent_peer?: string;
 };
 
 /** What a kind says about one case. The message is "what: why. detail", and `what` is the title of a notification. */

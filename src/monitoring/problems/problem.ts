@@ -59,7 +59,15 @@ export function problem<Id extends ProblemId>(id: Id, given: GivenFor<Id>): Prob
 }
 
 export function problemResource(found: Problem): ProblemResource {
-  const { id, severity, message, hint, remedy, involves } = found;
+  const { id, severity, message, hint, remedy, involves, silent_peer } = found;
   const app = found.app ?? involves?.app ?? (remedy && 'app' in remedy ? remedy.app : undefined);
-  return { id, severity, message, hint, ...(app !== undefined && { app }), ...(remedy && { remedy }) };
+  return {
+    id,
+    severity,
+    message,
+    hint,
+    ...(app !== undefined && { app }),
+    ...(remedy && { remedy }),
+    ...(silent_peer !== undefined && { silent_peer }),
+  };
 }

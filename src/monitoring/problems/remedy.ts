@@ -9,7 +9,9 @@ export type ChoiceRemedy = {
 };
 
 export type HostRemedy =
-  | { readonly type: 'end_drain' | 'retire_host' | 'free_space'; readonly peer: string }
+  | { readonly type: 'end_drain' | 'free_space'; readonly peer: string }
+  /** With `take_over`, the next step is to let the copies of the host's data take over. */
+  | { readonly type: 'retire_host'; readonly peer: string; readonly take_over?: true }
   | { readonly type: 'invite_host' }
   | { readonly type: 'upgrade' };
 

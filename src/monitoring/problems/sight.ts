@@ -10,6 +10,8 @@ import type { AppUrls } from '../../lib/names/app-urls.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { SiteLinks } from '../../interfaces/site-links.ts';
 import type { Servers, ServerScripts } from '../../interfaces/servers.ts';
+import { cutOffText } from '../../lib/text/silent-host.ts';
+import type { SignsOfLife } from '../../interfaces/old-hosts.ts';
 
 /** What every peer knows without asking the others. */
 export type OwnSight = {
@@ -25,6 +27,8 @@ export type OwnSight = {
   /** The latest that this peer has collected. */
   readonly errorRates: ReadonlyMap<AppId, ErrorRate>;
   readonly siteLinks?: Pick<SiteLinks, 'contact' | 'reportOf'> | undefined;
+  /** What the routers of silent hosts say. Only `kith doctor` asks them. */
+  readonly looks?: ReadonlyMap<PeerId, SignsOfLife>;
   /** Wall-clock ms. */
   readonly now: number;
   /** Notifications leave it out, because it leads only to advice. */
@@ -74,4 +78,12 @@ export function ownSight(
 
 export function liveFacts(statuses: readonly PeerStatus[]): readonly PeerFacts[] {
   return statuses.flatMap(({ verdict, facts }) => (verdict === 'alive' ? (facts ?? []) : []));
+}
+
+/** Null unless this host is probably the one that is cut off. Announced restarts do not show that. */
+export function whyCutOff(statuses: readonly PeerStatus[]): string | null {
+  const verdicts = statuses.map(({ verdict }) => verdict);
+  return verdicts.some((verdict) => verdict !== 'alive' && verdict !== 'restarting')
+    ? cutOffText(verdicts)
+    : null;
 }

@@ -115,13 +115,13 @@ export class Scene {
     for (const { volume } of volumes) at.run({ type: 'volume.mirror', app, volume: volume.id, wish });
   }
 
-  backUp(schedule: string, error: string | null = null): void {
+  backUp(schedule: string, error: string | null = null, peer = this.id(0)): void {
     this.now += 1;
     const file =
       error === null ? { name: null, sha256: blobId(`${this.now}`), bytes: 1, passphrase: null } : null;
     this.ledger.run({
       type: 'backup.run',
-      outcome: { schedule, attempts: 1, peer: this.id(0), at: this.now, file, error },
+      outcome: { schedule, attempts: 1, peer, at: this.now, file, error },
     });
   }
 }

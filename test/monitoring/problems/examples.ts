@@ -33,6 +33,8 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
     isDown: true,
     hasVolumes: true,
     isInMinority: false,
+    cutOff: null,
+    stillOn: null,
     effects: [
       { event: 'database.failover', about: id, apps: ['shop'], note: 'PostgreSQL failed over to "birch"' },
     ],

@@ -11,6 +11,7 @@ import { confirm } from '../../line/confirm.ts';
 import type { Context } from '../../line/context.ts';
 import { peerPath } from '../peers.ts';
 import { printExposed } from './print-exposed.ts';
+import { sayEvidence } from '../say-evidence.ts';
 
 type Asked = { readonly peer: string; readonly force: boolean };
 
@@ -32,11 +33,13 @@ export async function removeStolen(
   const known = await orAbsent(context.api.get(peerPath(asked.peer)));
   const name = known?.name ?? asked.peer;
   for (const volume of known?.volumes ?? []) await warnOfLosses(context, volume);
+  if (known !== null) await sayEvidence(context, `/kith/peers/${known.id}/evidence?step=removal`, null);
   await confirm(world, name, confirmed, describeTheft(name));
   const report = await endAccess(context, asked, name);
   const { notes, failures } = await recoverHost(
     volumesToRecover(report.host),
-    (volume) => requestRecovery(context, volume, { peer: undefined }),
+    // A thief may have taken most of the hosts.
+    (volume) => requestRecovery(context, volume, { peer: undefined, without_majority: true }),
     (error) => error instanceof ApiError,
   );
   // A database that is not recovered would hold the command up in vain.

@@ -24,7 +24,7 @@ import { hadOutage } from '../host-effects.ts';
 import type { NamedDyno } from '../kinds/apps.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
-import { liveFacts, type OwnSight } from '../sight.ts';
+import { liveFacts, whyCutOff, type OwnSight } from '../sight.ts';
 import { jobName } from '../../../lib/text/job-name.ts';
 import { isTestDyno } from '../../../lib/names/test-dyno.ts';
 import { withoutTestDynos } from '../../../lib/reports/dynos-by-app.ts';
@@ -86,7 +86,7 @@ export function dynoProblems(
     ...live.flatMap((facts) => [...unreadyDynos(view, facts)]),
     ...unplaced
       .filter(({ slot }) => !crashing.has(slot))
-      .map((each) => unplacedProblem(view, live, each, now)),
+      .map((each) => unplacedProblem(view, live, each, whyCutOff(statuses) !== null, now)),
     ...liveApps(view).flatMap((app) => fragileSingletons(view, app)),
   ];
 }
@@ -162,6 +162,7 @@ function unplacedProblem(
   view: View,
   live: readonly PeerFacts[],
   { slot, tag, reason, peers }: Unplaced,
+  isCutOff: boolean,
   now: number,
 ): Problem {
   const isOverdue =
@@ -174,6 +175,7 @@ function unplacedProblem(
     type: parseSlotKey(slot).type,
     isFollower: slotDyno(view, slot).isFollower,
     tag: isOverdue ? 'lease' : tag,
+    lacksVotes: isCutOff && tag === 'lease',
     reason,
     hosts: peers.map((peer) => peerRef(view, peer).name),
   });

@@ -12,7 +12,7 @@ import { effectsOf, waitingVolumes } from '../host-effects.ts';
 import type { LimitController } from '../kinds/runtimes.ts';
 import type { Examination, Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
-import { liveFacts, type OwnSight } from '../sight.ts';
+import { liveFacts, whyCutOff, type OwnSight } from '../sight.ts';
 import { needsDefault } from '../../../deploys/stack/host-stack.ts';
 import { mergeRuntimes } from '../../../deploys/stack/merge-runtimes.ts';
 import type { HostRuntime } from '../../../deploys/stack/runtime-types.ts';
@@ -21,6 +21,7 @@ import { currentName } from '../../../api/hosts/peer.ts';
 import { isoTime } from '../../../api/time.ts';
 import { volumesAt } from '../../../ledger/volumes/volumes-at.ts';
 import { enforcesReserve } from '../../../lib/limits/disk-reserve.ts';
+import { stillOnText } from '../../../data/backups/takeover-evidence.ts';
 
 /**
  * Tolerated clock skew. Invites, tokens and certificates depend on the time, and a clock that is more than a minute
@@ -47,7 +48,7 @@ const RUNTIME_IDS = {
 
 export function* absentHosts(sight: OwnSight): Generator<Problem> {
   const { view, statuses, self, now } = sight;
-  const isInMinority = !seesMajority(statuses);
+  const [isInMinority, cutOff] = [!seesMajority(statuses), whyCutOff(statuses)];
   const byPeer = new Map(statuses.map((status) => [status.peer, status]));
   for (const { peer, since } of view.members.values().filter(({ state }) => state === 'member')) {
     const { verdict, facts = null } = byPeer.get(peer) ?? {};
@@ -55,7 +56,13 @@ export function* absentHosts(sight: OwnSight): Generator<Problem> {
     if (state === 'alive') continue;
     const host = currentName(view, peer, facts);
     const [isDown, hasVolumes] = [state === 'down' || state === 'gone', volumesAt(view, peer).length > 0];
-    const harm = { effects: effectsOf(sight, peer), waiting: waitingVolumes(sight, peer), isInMinority };
+    const harm = {
+      effects: effectsOf(sight, peer),
+      waiting: waitingVolumes(sight, peer),
+      isInMinority,
+      cutOff,
+      stillOn: stillOnText(view, peer, sight.looks?.get(peer)),
+    };
     yield isJoining({ state, version: facts?.version ?? null, since: isoTime(since.ms) }, now)
       ? problem('peer_joining', { host })
       : onHost(view, peer, problem('peer_not_alive', { host, peer, state, isDown, hasVolumes, ...harm }));

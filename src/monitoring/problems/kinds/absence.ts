@@ -2,7 +2,8 @@ import { RECONNECT_MS } from '../../notifications/watch.ts';
 import { DOWN_MS, URGENT_MS, type HostEffect } from '../alarm-rules.ts';
 import type { Description, Given } from '../problem-types.ts';
 import { forecastText, type Forecast, type WaitingVolume } from '../takeover-forecast.ts';
-import { listed } from './shared.ts';
+import { CUT_OFF_HINT, listed } from './shared.ts';
+import { START_AGENT } from '../../../data/backups/takeover-evidence.ts';
 
 type Absence = Given<
   'host' | 'peer' | 'state',
@@ -10,6 +11,10 @@ type Absence = Given<
     isDown: boolean;
     hasVolumes: boolean;
     isInMinority: boolean;
+    /** Says that this host is probably the one that is cut off. */
+    cutOff: string | null;
+    /** Says that the host's router answers. */
+    stillOn: string | null;
     effects: readonly HostEffect[];
     waiting: readonly WaitingVolume[];
   }
@@ -17,17 +22,15 @@ type Absence = Given<
 
 /** Describes a silent host with all that follows from it, in the same words for `doctor` and for notifications. */
 export function absenceText(given: Absence): Description {
-  const { host, peer, state, isDown, hasVolumes, effects, waiting } = given;
+  const { host, peer, state, isDown, cutOff, stillOn, effects, waiting } = given;
   const apps = unique([...effects.flatMap((each) => each.apps ?? []), ...waiting.map(({ app }) => app)]);
   const detail = sentences(
+    stillOn ?? cutOff,
     apps.length > 0 && `This affects ${listed(apps)}`,
-    ...forecastsOf(waiting),
+    ...(cutOff === null ? forecastsOf(waiting) : []),
     ...unique(effects.flatMap(({ note }) => note ?? [])),
   );
-  const recover =
-    (waiting.length > 0 || effects.some(({ hasCopy }) => hasCopy === true)) &&
-    `To go on with the copies now, without the last writes, switch the host off and run \`kith peers:recover ${host}\``;
-  const retire = `If the host is gone for good, run \`kith peers:${hasVolumes ? 'replace' : 'remove'} ${host}\``;
+  const check = `Check its power, network and agent. ${recoverAdvice(given) ?? 'See `kith doctor`'}`;
   return {
     about: peer,
     what: `The peer "${host}" is ${state}`,
@@ -35,19 +38,37 @@ export function absenceText(given: Absence): Description {
     ...(isDown && {
       severity: 'error',
       detail,
-      hint: sentences('Start the host or its agent', recover, retire),
-      remedy: { type: 'retire_host', peer },
+      ...adviceOf(given),
     }),
     effects,
     holdMs: holdOf(given),
     notice: {
       title: `Host "${host}" is down`,
-      text: sentences(detail, 'Check its power, network and agent', recover || 'See `kith doctor`'),
+      text: sentences(detail, cutOff === null ? check : CUT_OFF_HINT),
       hosts: [host],
       apps,
       covers: unique(effects.map(({ event }) => event)),
     },
   };
+}
+
+/** The step that loses nothing, and at most one command. Retiring the host is offered once no copy waits to take over. */
+function adviceOf(given: Absence): Pick<Description, 'hint' | 'remedy'> {
+  const { host, peer, hasVolumes, cutOff, stillOn } = given;
+  if (cutOff !== null) return { hint: stillOn === null ? CUT_OFF_HINT : START_AGENT };
+  const recover = recoverAdvice(given);
+  const retire = `If the host is gone for good, run \`kith peers:${hasVolumes ? 'replace' : 'remove'} ${host}\``;
+  const remedy = { type: 'retire_host', peer } as const;
+  if (stillOn !== null) return { hint: sentences(START_AGENT, recover), remedy };
+  return {
+    hint: sentences('Start the host or its agent', recover ?? retire),
+    remedy: recover === null ? remedy : { ...remedy, take_over: true },
+  };
+}
+
+function recoverAdvice({ host, stillOn, effects, waiting }: Absence): string | null {
+  if (waiting.length === 0 && !effects.some(({ hasCopy }) => hasCopy === true)) return null;
+  return `To go on with the copies now, without the last writes, ${stillOn === null ? 'switch the host off and ' : ''}run \`kith peers:recover ${host}\``;
 }
 
 function holdOf({ isDown, isInMinority, effects, waiting }: Absence): number {
@@ -83,6 +104,6 @@ function unique(names: readonly string[]): readonly string[] {
   return [...new Set(names)].sort();
 }
 
-function sentences(...parts: readonly (string | false)[]): string {
+function sentences(...parts: readonly (string | false | null)[]): string {
   return parts.filter(Boolean).join('. ');
 }

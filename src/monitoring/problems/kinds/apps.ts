@@ -2,7 +2,7 @@ import { twoHostsWarning } from '../../../api/hosts/two-hosts.ts';
 import { CRASHES_FORGIVEN_MS } from '../../../lib/limits/crashes.ts';
 import type { UnplacedTag } from '../../../dynos/placement/types.ts';
 import { CLUSTER_ALARM, DOWN_MS, EXPECTED_MS, HOST_ALARM, REPAIR_MS } from '../alarm-rules.ts';
-import { DISK_FAULTS } from './shared.ts';
+import { CUT_OFF_HINT, DISK_FAULTS } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import type { Remedy } from '../remedy.ts';
 import { assertNever } from '../../../step.ts';
@@ -11,7 +11,10 @@ import { nameApp } from '../../../lib/text/name-app.ts';
 /** `process` is `APP_ID/TYPE`. */
 export type NamedDyno = Given<'app' | 'dyno' | 'process'>;
 type UnplacedDyno = NamedDyno &
-  Given<'type' | 'reason', { tag: UnplacedTag; hosts: readonly string[]; isFollower: boolean }>;
+  Given<
+    'type' | 'reason',
+    { tag: UnplacedTag; hosts: readonly string[]; isFollower: boolean; lacksVotes?: boolean }
+  >;
 type AppDown = Given<'app' | 'type' | 'process', { isExpected: boolean }>;
 type DynoCrashing = Given<
   'app' | 'dyno' | 'process' | 'host',
@@ -98,6 +101,11 @@ export const APP_KINDS = {
       what: `${given.dyno} of "${given.app}" ${given.tag === 'outgrown' ? 'cannot be updated' : 'is not running'}`,
       detail: nameApp(given.reason, given.app),
       ...unplacedAdvice(given),
+      // The usual words would offer to go on without the majority.
+      ...(given.lacksVotes === true && {
+        detail: 'It needs a lease from the other hosts, and this host sees no majority',
+        hint: CUT_OFF_HINT,
+      }),
     }),
   },
   health_check_failing: {

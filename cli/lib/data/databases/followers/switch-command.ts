@@ -1,5 +1,5 @@
 import { ENGINE_NAMES } from '../../../../../src/api/servers/engines.ts';
-import { planSwitch } from '../../../../../src/api/servers/plan-switch.ts';
+import { overruledHost, planSwitch } from '../../../../../src/api/servers/plan-switch.ts';
 import type { Engine } from '../../../../../src/ledger/volumes/roles-types.ts';
 import { CliError } from '../../../line/cli-error.ts';
 import { confirmFlag, defineCommand, type Command } from '../../../line/command.ts';
@@ -9,6 +9,8 @@ import { COPY_MS } from '../../volumes.ts';
 import { mustStatus, providerPath, mustUseOneServer } from './read-status.ts';
 import { showStatus } from './show-status.ts';
 import { APP_SERVER_FLAGS } from '../server-flags.ts';
+import { FORCE_FLAG, sayEvidence } from '../../../hosts/say-evidence.ts';
+import { consentOf } from '../../../../../src/api/hosts/evidence.ts';
 
 /** Defines `pg:switch` and `redis:switch`. */
 export function switchCommand(engine: Engine): Command {
@@ -17,6 +19,7 @@ export function switchCommand(engine: Engine): Command {
     flags: {
       peer: { value: 'NAME', summary: "host of the new primary (default: the follower's)" },
       confirm: confirmFlag('APP', 'name of the server app, to accept a loss of writes'),
+      force: FORCE_FLAG,
       ...APP_SERVER_FLAGS,
     },
     details:
@@ -31,10 +34,13 @@ export function switchCommand(engine: Engine): Command {
       if (plan.tag === 'refuse') throw new CliError(plan.message, { hint: plan.hint });
       if (plan.tag === 'force') {
         screen.warn(`${name} is down. ${status.why_down}\n${plan.warning}`);
+        const silent = overruledHost(status);
+        if (silent !== null)
+          await sayEvidence({ api, screen }, `/kith/peers/${silent.id}/evidence?step=takeover`, silent.name);
         await confirm(world, name, flags.confirm, `This goes on with the copy on ${plan.to.name}`);
       }
       // With the host named, a repeated request does not switch back.
-      const body = { peer: plan.to.id, force: plan.tag === 'force' };
+      const body = { peer: plan.to.id, force: plan.tag === 'force', ...consentOf(flags.force) };
       const after = await screen.progress(`Making ${plan.to.name} the primary of ${screen.app(name)}`, () =>
         api.post(providerPath(status, 'actions/switch'), body, { timeoutMs: COPY_MS }),
       );

@@ -10,3 +10,10 @@ export function cutOffText(states: readonly string[]): string | null {
   if (states.length < 3 || 2 * seen > states.length) return null;
   return `This host sees only ${seen} of ${states.length} hosts, so it is probably the one that is cut off`;
 }
+
+export const TWO_WRITERS = 'its apps may go on writing, and those writes are never merged';
+
+/** For a host on which Kith cannot stop anything. */
+export function mustBeOff(host: string): string {
+  return `Make sure that ${host} is really off. If it still runs, ${TWO_WRITERS}`;
+}

@@ -1,0 +1,20 @@
+import { mustBeOff } from '../../../src/lib/text/silent-host.ts';
+import type { EvidencePath } from '../../../src/api/hosts/evidence.ts';
+import { orAbsent } from '../api/or-absent.ts';
+import type { Context } from '../line/context.ts';
+
+export const FORCE_FLAG = { kind: 'boolean', summary: 'go on even if this host sees no majority' } as const;
+
+/**
+ * The step before every takeover and removal. `--confirm` and `--force` do not skip it.
+ * @param silent the host that is overruled, if any. It gets a general warning from an agent that gathers no evidence
+ */
+export async function sayEvidence(
+  { api, screen }: Pick<Context, 'api' | 'screen'>,
+  path: EvidencePath,
+  silent: string | null,
+): Promise<void> {
+  const evidence = await orAbsent(api.get(path));
+  for (const warning of evidence?.warnings ?? (silent === null ? [] : [mustBeOff(silent)]))
+    screen.warn(warning);
+}

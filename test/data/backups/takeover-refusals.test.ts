@@ -1,0 +1,129 @@
+import { expect, test } from 'vitest';
+import { copyResource } from '../../../src/api/data/copy.ts';
+import { foldEffects } from '../../../src/api/monitoring/fold-effects.ts';
+import { backupWarnings } from '../../../src/data/backups/backup-warnings.ts';
+import { runningAlone, takeoverEvidence } from '../../../src/data/backups/takeover-evidence.ts';
+import { planProtection } from '../../../src/data/protection/plan-protection.ts';
+import { copiesOf, isSaved } from '../../../src/ledger/backups/copies.ts';
+import { hostOfTarget } from '../../../src/ledger/backups/describe-backup.ts';
+import { mirrorOf } from '../../../src/ledger/volumes/holders.ts';
+import { doctorResource } from '../../../src/monitoring/problems/doctor.ts';
+import { alarmsAbout, sightOf } from '../../monitoring/problems/sights.ts';
+import { app, Scene } from '../protection/scene.ts';
+import type { SignsOfLife } from '../../../src/interfaces/old-hosts.ts';
+
+const RUNNING = { isOn: true, obeys: true, apps: [app] };
+
+/** Host 0 has the volume, and host 1 its live copy. */
+function outage(hosts: number, off: readonly number[], isStrict = true): Scene {
+  const scene = new Scene(hosts);
+  scene.ledger.run({ type: 'safeguard.set', changes: { 'strict-takeovers': isStrict } });
+  scene.replicate({ peer: scene.id(1) });
+  const volume = scene.settle().volume();
+  const fact = { copy: mirrorOf(volume)!.copy, ageSeconds: 5 };
+  scene.facts[1] = { mirrors: { [volume.id]: fact } };
+  for (const host of off) scene.off.add(host);
+  return scene;
+}
+
+const evidenceIn = (scene: Scene, look?: SignsOfLife) =>
+  takeoverEvidence(scene.ledger.view, scene.peers, { tag: 'takeover', host: scene.id(0) }, look);
+
+const sightIn = (scene: Scene, look?: SignsOfLife) =>
+  sightOf(scene.ledger.view, scene.peers, {
+    self: scene.id(1),
+    now: scene.now,
+    looks: new Map(look && [[scene.id(0), look]]),
+  });
+
+test.each([
+  [2, [0], false],
+  [3, [0], false],
+  [3, [0, 2], true],
+  [4, [0, 2], true],
+  [5, [0, 2], false],
+  [5, [2, 3, 4], false],
+])(
+  'with %i hosts, of which %j are silent, a takeover from the first needs force: %s',
+  (hosts, off, isCutOff) => {
+    for (const isStrict of [true, false]) {
+      const { warnings, refusal } = evidenceIn(outage(hosts, off, isStrict));
+      expect(warnings.join().includes('the one that is cut off')).toBe(isCutOff);
+      expect(refusal !== null).toBe(isCutOff && isStrict);
+    }
+  },
+);
+
+test('promises to stop the old apps only if their router can', () => {
+  const said = (look: SignsOfLife) => evidenceIn(outage(2, [0]), look).warnings.join();
+  expect(said(RUNNING)).toMatch(/still runs ".+loses nothing.+Kith first stops/);
+  expect(said({ ...RUNNING, obeys: false })).toMatch(/cannot stop apps.+switch it off/);
+  expect(said({ isOn: false, obeys: false, apps: [] })).toMatch(/^Make sure/);
+});
+
+test('ending failover overrules the copy only while it could take over unnoticed', () => {
+  const overrules = (off: readonly number[], isInSync: boolean): boolean => {
+    const scene = outage(3, off);
+    const { mirror, ...volume } = scene.volume();
+    const roles = { ...mirror!.roles!, witness: scene.id(2), isInSync };
+    return runningAlone(scene.peers, { ...volume, mirror: { ...mirror!, failover: 'auto', roles } }) !== null;
+  };
+  expect(overrules([1, 2], true)).toBe(true);
+  expect([overrules([1, 2], false), overrules([1], true), overrules([2], true)]).not.toContain(true);
+});
+
+test('a dead host is one finding with one command, and programs still get its effects', () => {
+  const { problems } = doctorResource(sightIn(outage(3, [0])), []);
+  expect(problems.find(({ id }) => id === 'live_copy_available')?.remedy?.type).toBe('recover_volume');
+  const [host, ...others] = foldEffects(problems);
+  expect(host).toMatchObject({ remedy: { take_over: true }, effects: [{ id: 'live_copy_available' }] });
+  expect(host?.hint.match(/kith \S+/g)).toEqual(['kith peers:recover']);
+  expect(others.map(({ id }) => id)).not.toContain('live_copy_available');
+});
+
+test('doctor advises starting the agent of a host whose apps still answer', () => {
+  const [host] = doctorResource(sightIn(outage(2, [0]), RUNNING), []).problems;
+  expect(`${host?.message} ${host?.hint}`).toMatch(/still runs .+Start its agent/);
+  expect(host?.remedy).not.toHaveProperty('take_over');
+});
+
+test('neither doctor nor notifications offer a takeover on a host that is cut off', () => {
+  const sight = sightIn(outage(3, [0, 2]));
+  for (const said of [doctorResource(sight, []).problems, alarmsAbout(/./, sight)]) {
+    expect(JSON.stringify(said)).toContain('sees only 1 of 3 hosts');
+    expect(JSON.stringify(said)).not.toMatch(/:recover|peers:re|recover_volume|retire_host/);
+  }
+});
+
+test.each([2, 3])(
+  'with %i hosts, a drain makes new backups before a removal takes the only ones',
+  (hosts) => {
+    const scene = new Scene(hosts);
+    const targets = () => scene.settle().schedules.map(({ target }) => hostOfTarget(target));
+    const said = (step: 'drain' | 'removal') =>
+      backupWarnings(scene.ledger.view, scene, scene.id(1), step).join();
+    const [first, second] = [scene.id(1), scene.id(2 % hosts)];
+    expect(targets()).toEqual([first]);
+    scene.backUp(scene.schedules[0]!.id, null, first);
+    for (const step of ['drain', 'removal'] as const)
+      expect(said(step)).toContain('only backups of volume data');
+    scene.facts[1] = { draining: true };
+    expect(JSON.stringify(planProtection({ ...scene.sight, newDrains: [first] }))).not.toContain(
+      'gets backups',
+    );
+    for (const draining of [true, false, true]) {
+      scene.facts[1] = { draining };
+      expect(new Set(targets())).toEqual(new Set(draining ? [first, second] : [first]));
+    }
+    scene.backUp(scene.schedules.find(({ target }) => hostOfTarget(target) === second)!.id, null, second);
+    expect(said('drain')).toBe('');
+    expect(said('removal')).toContain('Others remain');
+    scene.ledger.run({ type: 'member.remove', peer: first });
+    const { view } = scene.ledger;
+    const listed = copiesOf(view, null, scene)
+      .filter(isSaved)
+      .map((copy) => copyResource(view, scene, copy).status);
+    expect(listed).toEqual(['succeeded', 'unreachable']);
+    expect(targets()).toEqual([second]);
+  },
+);
