@@ -116,6 +116,7 @@ keepReturningMemory({ collectingCpuShareMax: 0.02 });
 // Keep running when the agent's terminal closes.
 process.on('SIGHUP', () => {});
 // A missing socket means that the data directory was deleted. No agent can reach this process again.
+// The agent relies on this timer too: it kills a process that stops waking up (src/network/routing/hang.ts).
 setInterval(() => {
   if (!existsSync(socketPath)) router.ending.shutdown(0);
 }, ORPHAN_CHECK_MS).unref();

@@ -125,8 +125,6 @@ export type RouterSettings = CompressionLimits & {
   /** How long an idle UDP flow lasts if its client has sent only once, as for DNS. */
   readonly briefFlowMs: number;
   readonly flowIdleMs: number;
-  /** A worker process that does not answer the primary for this long is replaced. */
-  readonly workerSilentMs: number;
   /** Log lines buffered while the agent is disconnected. */
   readonly logLinesMax: number;
 };
@@ -194,6 +192,5 @@ export const DEFAULT_SETTINGS: RouterSettings = {
   flowsMax: 8_000,
   briefFlowMs: 30_000,
   flowIdleMs: 180_000,
-  workerSilentMs: 15_000,
   logLinesMax: 5_000,
 };

@@ -9,6 +9,7 @@ import { isRunning } from '../../../agent/lib/processes/is-running.ts';
 import { logSocketPath } from '../../../agent/network/router/workers/log-link.ts';
 import { hostProcesses } from '../../../scripts/lib/host-processes.ts';
 import { eventually } from '../../helpers/eventually.ts';
+import { freePort } from '../../helpers/free-port.ts';
 import { send } from './helpers/client.ts';
 import { httpDyno } from './helpers/dynos.ts';
 import { dial } from './helpers/ports.ts';
@@ -141,8 +142,38 @@ test('a request at a worker wakes a sleeping app', async () => {
   expect(await text(client)).toContain('awake');
 });
 
-test('a worker that hangs is killed before a table is confirmed', async () => {
-  await using router = await startRouter({ workerSilentMs: 2_000 }, { processes: 2 });
+const HANG = { concurrent: true, timeout: 180_000 };
+
+test.for(['SIGSTOP', 'SIGKILL'])(
+  'an agent starts although a worker hangs and its primary got %s',
+  HANG,
+  async (signal) => {
+    await using router = await startRouter({}, { processes: 2, port: await freePort() });
+    const [worker, primary] = [await listeningWorker(router), pidOf(router, 'primary')];
+    await router.handle[Symbol.asyncDispose]();
+    process.kill(worker, 'SIGSTOP');
+    process.kill(primary, signal);
+    await router.reopen();
+    expect([worker, primary].filter(isRunning)).toEqual([]);
+  },
+);
+
+test('a replaced router that hangs is killed, and its idle successor is not', HANG, async () => {
+  await using router = await startRouter();
+  const old = pidOf(router, 'primary');
+  await router.handle[Symbol.asyncDispose]();
+  const client = await dial('127.0.0.1', router.handle.httpPort);
+  await router.reopen(2);
+  process.kill(old, 'SIGSTOP');
+  client.destroy();
+  const others = hostProcesses(router.dir).filter((pid) => pid !== old);
+  await router.handle.drained(target({ port: 1 }).dyno, new AbortController().signal);
+  await eventually(() => !isRunning(old));
+  expect(others.filter(isRunning)).toHaveLength(2);
+});
+
+test('a worker that hangs is killed before a table is confirmed', HANG, async () => {
+  await using router = await startRouter({}, { processes: 2 });
   const worker = await listeningWorker(router);
   process.kill(worker, 'SIGSTOP');
   await router.handle.setTable(tableOf(routeApp([])));

@@ -13,7 +13,7 @@ export async function openRouter(options: OpenRouterOptions): Promise<RouterHand
   await mkdir(join(options.dir, 'router'), { recursive: true, mode: 0o700 });
   await ensureCertificate(options.dir);
   const client = new RouterClient(options);
-  await client.open();
+  await client.start();
   await client.stopOrders.load();
   return client;
 }

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { backOffMs, type BackOff } from '../../../../src/back-off.ts';
 import type { DynoId } from '../../../../src/ids.ts';
@@ -15,8 +16,14 @@ import { RouterNews } from './router-news.ts';
 import { openLogServer } from './log-server.ts';
 import type { PageTable } from '../../../../src/network/routing/custom-pages.ts';
 import { HeldOrders } from './held-orders.ts';
+import { HUNG_MS, LOOK_MS } from '../../../../src/network/routing/hang.ts';
+import { every } from '../../../lib/waiting/timers.ts';
+import { HangWatch } from './hang-watch.ts';
+import { routerPids, vitalsOf } from './router-pids.ts';
 
 const RECONNECT: BackOff = { firstMs: 50, maxMs: 2_000 };
+/** On a busy host, a router in an endless loop needs this long to use `HUNG_MS` of CPU time. */
+const EARLIER_WAIT_MS_MAX = 6 * HUNG_MS;
 
 /**
  * The agent's end of the control socket. Adopts or starts the router process, and does so again whenever the connection
@@ -37,6 +44,7 @@ export class RouterClient extends RouterNews implements RouterHandle {
   #socket: Socket | null = null;
   #pid: number | null = null;
   readonly #outbox: RouterOutbox;
+  readonly #hangs: HangWatch;
   #logServer: Promise<AsyncDisposable> | null = null;
   #reconnected: Promise<void> = Promise.resolve();
 
@@ -44,6 +52,7 @@ export class RouterClient extends RouterNews implements RouterHandle {
     super();
     this.#options = options;
     this.#log = options.log;
+    this.#hangs = new HangWatch(options.dir, options.log);
     this.#outbox = new RouterOutbox(options.log);
     this.#outbox.set({ t: 'proxies', ranges: options.trustProxy });
     this.stopOrders = new HeldOrders(options.dir, (id) => this.#outbox.send({ t: 'end-order', id }));
@@ -53,15 +62,37 @@ export class RouterClient extends RouterNews implements RouterHandle {
   }
 
   /** Connects, adopting or starting the process. Throws `conflict` when a port is taken. */
-  async open(mayReplace = true): Promise<void> {
-    const { dir, host, proxyHost, settings, movablePorts = [], processes = 1 } = this.#options;
+  async start(): Promise<void> {
+    const { dir, movablePorts = [] } = this.#options;
+    const earlier = routerPids(dir);
+    const deadline = performance.now() + EARLIER_WAIT_MS_MAX;
+    this.#hangs.look();
+    every(LOOK_MS, this.#closed.signal, () => this.#hangs.look());
+    for (let failures = 1; ; failures += 1) {
+      // A hung process keeps the control socket or the ports until it is killed.
+      const mayWait = performance.now() < deadline && earlier.some((each) => vitalsOf(each) !== null);
+      try {
+        return await this.#open(true, mayWait ? [] : movablePorts);
+      } catch (err) {
+        if (!mayWait || this.#socket !== null) {
+          this.#close();
+          throw err;
+        }
+        if (failures === 1) this.#log.warn({ err }, 'an earlier router process is in the way; trying again');
+      }
+      await sleep(backOffMs(RECONNECT, failures, Math.random()));
+    }
+  }
+
+  async #open(mayReplace: boolean, movablePorts: readonly number[]): Promise<void> {
+    const { dir, host, proxyHost, settings, processes = 1 } = this.#options;
     const listen: ListenOptions = {
       host,
       port: this.httpPort,
       httpsPort: this.httpsPort,
       proxyHost,
       proxyPort: this.proxyPort,
-      movablePorts: this.#pid === null ? movablePorts : [],
+      movablePorts,
       processes,
       ...(settings === undefined ? {} : { settings }),
     };
@@ -88,6 +119,7 @@ export class RouterClient extends RouterNews implements RouterHandle {
     this.httpsPort = hello.httpsPort ?? null;
     this.proxyPort = hello.proxyPort;
     this.#pid = hello.pid;
+    this.#hangs.follow(hello);
     this.#log.info({ pid: hello.pid, spawned, port: hello.httpPort }, 'router ready');
     if (this.#closed.signal.aborted) {
       socket.destroy();
@@ -186,7 +218,7 @@ export class RouterClient extends RouterNews implements RouterHandle {
     const { signal } = this.#closed;
     for (let failures = 1; !signal.aborted; failures += 1) {
       try {
-        await this.open(false);
+        await this.#open(false, []);
         this.#options.setbacks?.succeeded({ kind: 'router', key: '' });
         return;
       } catch (err) {

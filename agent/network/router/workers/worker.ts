@@ -18,7 +18,7 @@ export type WorkerOwner = {
   readonly listeners: () => readonly (readonly [AppListenerName, Server])[];
   readonly requests: RequestCounters;
   readonly spread: LoadSpread;
-  readonly settings: Pick<RouterSettings, 'workerSilentMs' | 'compareLoadsMs'>;
+  readonly settings: Pick<RouterSettings, 'compareLoadsMs'>;
   readonly onMessage: (message: RouterMessage) => void;
   readonly onLogs: (batch: Buffer) => void;
 };
@@ -58,14 +58,12 @@ export class Worker {
     return this.#started.promise;
   }
 
-  /** Waits for the answer to a route table or a count. Kills a worker that hangs, because it would hold up every table. */
+  /** Waits for the answer to a route table or a count. The agent kills a worker that hangs (hang-watch.ts). */
   async deliver(message: AgentMessage): Promise<void> {
     if (!this.#hasState) return;
     this.#send(this.#deltas.encode(message));
     if (message.t !== 'table' && message.t !== 'count') return;
-    const timer = setTimeout(() => this.#child.kill('SIGKILL'), this.#owner.settings.workerSilentMs);
     await new Promise<void>((resolve) => this.#syncs.push(resolve));
-    clearTimeout(timer);
   }
 
   /** A late answer counts in the next round. A worker that still has not answered cannot take more clients. */

@@ -117,8 +117,7 @@ function paused(role: keyof Cast, part: HostPart | null): DatabaseRound {
       host.signal('SIGSTOP', part);
       try {
         await db.lab.hold(FAILOVER_MS);
-        // Kith does not notice a router that hangs while its agent runs.
-        if (part !== 'router') await db.written(db.lab.others(host));
+        await db.written(db.lab.others(host));
       } finally {
         db.note(`${host.name} goes on`);
         host.signal('SIGCONT', part);
