@@ -53,6 +53,7 @@ export async function startLoop(parts: AsyncDisposableStack, agent: AllServices)
     ),
   );
   stopOrders.onChange(() => loop.dispatch({ tag: 'stopOrders', orders: stopOrders.all }));
+  replaceMistimed(agent, adopted);
 
   // Addresses come first, so that they are current before any other peer hears them.
   followAddresses(agent, ports);
@@ -88,6 +89,17 @@ async function adoptDynos(agent: AllServices): Promise<readonly AdoptedDyno[]> {
     isUnproven: unproven.has(each.dyno),
     ...(needsGuard(each.slot) && { leasedUntil: leaseFiles.read(each.dyno) }),
   }));
+}
+
+/** A guard with another clock would let its dyno outlive the lease. */
+function replaceMistimed({ dir, runtime, loop }: AllServices, adopted: readonly AdoptedDyno[]): void {
+  const files = new LeaseFiles(dir.leases);
+  const event = { tag: 'leaseEnding', why: "The guard of this dyno's lease reads another clock" } as const;
+  for (const { dyno, slot } of adopted) {
+    const hasOwnPids = runtime.kind === 'docker' && slot.format === 'slug';
+    if (needsGuard(slot) && files.hasOtherClock(dyno, hasOwnPids))
+      loop.dispatch({ tag: 'dyno', dyno, event });
+  }
 }
 
 function followAddresses({ loop, mesh, own, router, view, chores }: AllServices, ports: ListenPorts): void {

@@ -1,6 +1,6 @@
-import { uptime } from 'node:os';
 import type { Now } from '../../src/step.ts';
 import { watchLoad } from '../hosts/mesh/overload.ts';
+import { leaseClock } from './lease-clock.ts';
 
 /** A suspended host shows as a jump of the wall clock against the monotonic one. */
 const JUMP_MS = 50;
@@ -18,7 +18,7 @@ export function now(): Now {
     return { mono, wall, uptime: reading.uptime + passedMs, isOverloaded: reading.isOverloaded };
   }
   // A stall during the reading makes it look like a jump, so it is not used again.
-  reading = { wall, uptime: uptime() * 1_000, mono: performance.now(), isOverloaded: wasOverloaded() };
+  reading = { wall, uptime: leaseClock().uptimeMs(), mono: performance.now(), isOverloaded: wasOverloaded() };
   wasOverloaded = watchLoad();
   return reading;
 }

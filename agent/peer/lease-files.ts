@@ -17,10 +17,15 @@ import { textOrEmpty } from '../lib/files/text-or-empty.ts';
 import { LEASE_MS } from '../../src/dynos/leases/lease.ts';
 import { uptimeOf } from '../../src/step.ts';
 import { now } from './clock.ts';
+import { leaseClock } from './lease-clock.ts';
 
 /** The installed service's `RuntimeDirectory`. */
 const SERVICE_DIR = '/run/kith';
 const NO_END = '2**62';
+/** The line `origin MS` starts here. No agent's first line is long enough to overwrite it. */
+const ORIGIN_AT = 64;
+/** Each agent measures the origin again. */
+const ORIGIN_ERROR_MS = 500;
 
 /**
  * The files that tell the guards of dynos when their leases end; see `DynoSpec.leaseFile`. They change every few seconds,
@@ -48,7 +53,9 @@ export class LeaseFiles {
     try {
       const until = textOf(untilUptimeMs);
       fchmodSync(file, 0o644);
-      writeSync(file, `${until} ${until}\n`);
+      const line = `${until} ${until}\n`;
+      const { originMs } = leaseClock();
+      writeSync(file, isNew && originMs !== 0 ? `${line.padEnd(ORIGIN_AT - 1)}\norigin ${originMs}\n` : line);
     } finally {
       closeSync(file);
     }
@@ -59,6 +66,17 @@ export class LeaseFiles {
     const [until, again] = textOrEmpty(this.path(dyno)).split(/\s/);
     if (until !== again) return 0;
     return until === NO_END ? Infinity : Number.parseInt(until ?? '', 10) || 0;
+  }
+
+  /**
+   * Whether an adopted dyno's guard would misread this agent's times.
+   * @param hasOwnPids the guard has its own pid namespace. In LXC, an older agent's guard reads another uptime there.
+   */
+  hasOtherClock(dyno: DynoId, hasOwnPids: boolean): boolean {
+    const { originMs, isEmulated } = leaseClock();
+    const told = /^origin (\S+)/m.exec(textOrEmpty(this.path(dyno)))?.[1];
+    if (told === undefined) return hasOwnPids && isEmulated && originMs !== 0;
+    return Math.abs(Number(told) - originMs) > ORIGIN_ERROR_MS;
   }
 
   /** Lets the guard kill a dyno whose exit nobody saw. */

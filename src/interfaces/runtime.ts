@@ -40,6 +40,7 @@ export type DynoSpec = {
   /**
    * A file with the end of the dyno's lease, as the host's uptime in ms. The number appears twice on one line, which
    * reveals a half-finished write. The runtime kills the dyno at that time, even if no agent is running.
+   * A later line `origin MS` says when that uptime was 0 by the kernel's clock, if the two differ.
    */
   readonly leaseFile?: string;
   /** Set for an attached one-off dyno, whose stdio goes to `attach` instead of the log. `tty` requests a terminal. */

@@ -92,6 +92,10 @@ export const NEEDS = {
       'libmaven-jar-plugin-java': '/usr/share/maven-repo/org/apache/maven/plugins/maven-jar-plugin',
     },
   },
+  lxcfs: {
+    packages: { lxcfs: program('lxcfs') },
+    check: `${IS_ROOT} && test -c /dev/fuse && unshare --time true`,
+  },
   netlab: {
     packages: {
       iproute2: program('ip'),

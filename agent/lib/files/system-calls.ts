@@ -7,6 +7,7 @@ type Call = (...values: Argument[]) => number | bigint;
 type Koffi = { load(name: string): { func(signature: string): Call }; errno(): number };
 
 const SIGNATURES = {
+  clockGettime: 'int clock_gettime(int, void *)',
   close: 'int close(int)',
   fallocate: 'int fallocate(int, int, int64_t, int64_t)',
   fcntl: 'int fcntl(int, int, long)',

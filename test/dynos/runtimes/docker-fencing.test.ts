@@ -67,7 +67,7 @@ async function make(more: object, untilArmed = async () => {}) {
 test("a leased dyno of a slug lives in its guard's pid namespace", async () => {
   expect(await make({})).toMatchObject({
     steps: ['start guard'],
-    mounted: ['/lease', '/proc/uptime'],
+    mounted: ['/lease'],
     dyno: { PidMode: 'container:guard' },
   });
 });
@@ -84,7 +84,7 @@ test.for<[string, object]>([
 ])('the guard of a dyno that %s can kill it from the host', async ([, more]) => {
   expect(await make(more)).toMatchObject({
     steps: ['write id ""', 'start guard', 'write id "dyno"'],
-    mounted: ['/lease', '/proc/uptime', '/id'],
+    mounted: ['/lease', '/id'],
     guard: { PidMode: 'host', CapAdd: expect.arrayContaining(['KILL']) },
   });
 });

@@ -68,6 +68,7 @@ test.for([
 
 test.for([
   ['its end comes nearer', '2**62', '1.00', '5 5'],
+  ['its lease is ended by order', '2**62', '1.00', '0 0\n'],
   ['it sees a renewal only after the end', '900000+0', '900.00', '2**62 2**62'],
   ['it loses its clock', '2**62', '', '2**62 2**62'],
   ['its file is gone at the end', '900000+0', '900.00', null],
@@ -77,8 +78,13 @@ test.for([
   writeFileSync(at('lease'), `${end} ${end}\n`);
   writeFileSync(at('uptime'), '1.00 0\n');
   using dyno = spawn('sleep', ['600'], { detached: true });
-  const args = ['kith-lease', machine(), at('lease'), at('uptime'), String(dyno.pid)];
-  using guard = spawn('perl', ['-e', SLEEPING_GUARD, ...args]);
+  const args = ['kith-lease', machine(), at('lease'), '0', String(dyno.pid)];
+  // A file stands in for the kernel's clock, so that the time can jump as after a suspension.
+  const script = SLEEPING_GUARD.replace(
+    'syscall($GET_TIME, $BOOTTIME, $time) == 0',
+    () => `syscall $GET_TIME, $BOOTTIME, $time; my ($shown) = words('${at('uptime')}')`,
+  ).replace('$seconds * 1000', () => '$shown * 1000');
+  using guard = spawn('perl', ['-e', script, ...args]);
   const info = `/proc/${guard.pid}/fdinfo`;
   // An absolute timer on CLOCK_BOOTTIME, which counts while the host is suspended.
   await expect
@@ -95,6 +101,16 @@ test.for([
   if (next === null) rmSync(at('lease'));
   else writeFileSync(at('lease'), next);
   expect(await once(dyno, 'exit')).toEqual([null, 'SIGKILL']);
+});
+
+test.for(['perl', 'no-perl'])("a container's guard counts from the origin in its file (%s)", async (perl) => {
+  const lease = (await leaseFiles()).path(DYNO);
+  writeFileSync(lease, '9000000000000 9000000000000\norigin -9000000000000\n');
+  const [program, ...args] = (guardingHolder({}, { leaseFile: lease }).Entrypoint as string[]).map((arg) =>
+    arg.replaceAll('bin/perl', `bin/${perl}`).replace('/run/lease', lease),
+  );
+  using guard = spawn(program!, args);
+  expect(await once(guard, 'exit')).toEqual([0, null]);
 });
 
 test('a process does not start after its lease', async () => {
@@ -141,7 +157,7 @@ test('a leased process starts under its guard, with and without a sandbox', asyn
   }
 });
 
-test("a leased container lives in the pid namespace of a guard that has another user and the host's clock", () => {
+test('a leased container lives in the pid namespace of a guard that has another user', () => {
   const dyno = containerOf(LEASED, {
     peer: 'a',
     networkHolder: { id: 'guard' },
@@ -152,7 +168,7 @@ test("a leased container lives in the pid namespace of a guard that has another 
   expect(dyno.HostConfig?.PidMode).toBe('container:guard');
   expect(guard.User).not.toBe(dyno.User);
   expect(guard.Entrypoint?.[2]).toMatch(/^outlast /m);
-  expect(guard.HostConfig?.Mounts).toMatchObject([{ Source: '/lease' }, { Source: '/proc/uptime' }]);
+  expect(guard.HostConfig?.Mounts).toMatchObject([{ Source: '/lease' }]);
 });
 
 test('the guard of a container with its own init may kill it from outside', () => {

@@ -45,7 +45,7 @@ test.for<[string, Hang | null, (look: number) => Partial<Vitals>]>([
 test('a stopped router is replaced, and the log says why', async () => {
   await using dyno = await httpDyno((_request, response) => response.end('here'));
   await using router = await startRouter({}, { port: await freePort(), proxyPort: await freePort() });
-  await using _other = await startRouter();
+  await using _ = await startRouter();
   await router.handle.setTable(tableOf(routeApp([target({ port: dyno.port })])));
   expect(routerPids(router.dir)).toHaveLength(1);
   const found = routerPids(router.dir)[0]!;

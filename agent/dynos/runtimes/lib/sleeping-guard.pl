@@ -3,7 +3,7 @@
 #
 # At the end it kills the process group $pid, or the container named in $id_file. Process 1 only needs to exit.
 # A host may lack Perl's modules, so the numbers are Linux's.
-my (undef, $machine, $lease, $uptime, $pid, $id_file) = @ARGV;
+my (undef, $machine, $lease, $ahead_ms, $pid, $id_file) = @ARGV;
 my ($GET_TIME, $NEW_TIMER, $SET_TIMER, $NEW_WATCHER, $WATCH, $READ, $CLOSE) =
   $machine eq 'x86_64' ? (228, 283, 286, 294, 254, 0, 3) : (113, 85, 86, 26, 27, 63, 57);
 my ($PIDFD_OPEN, $BOOTTIME, $ABSOLUTE, $NONBLOCK, $CHANGED_OR_GONE, $LINK_ITSELF) = (434, 7, 1, 0x800, 0xc06, 0x2000000);
@@ -26,25 +26,23 @@ syscall $CLOSE, $_ for @spare;
 
 while (1) {
   exit if $pid && !kill 0, $pid;
-  # The order matters. A change after the watch wakes the guard, and a suspension after GET_TIME counts for the timer.
+  # The order matters. A change after the watch wakes the guard, and a renewal counts only if it was read in time.
   syscall $READ, $watcher, my $events = "\0" x 256, 256;
   my $is_blind = grep { syscall($WATCH, $watcher, $lease, $CHANGED_OR_GONE | $_) < 0 } 0, $LINK_ITSELF;
-  my $time = pack 'q2';
-  my $has_time = syscall($GET_TIME, $BOOTTIME, $time) == 0;
   my ($next, $again) = words($lease);
-  my ($now) = words($uptime) or last;
-  $now =~ tr/.//d;
-  $now *= 10;
+  my $time = pack 'q2';
+  syscall($GET_TIME, $BOOTTIME, $time) == 0 or last;
+  my ($seconds, $ns) = unpack 'q2', $time;
+  my $now = $seconds * 1000 + int($ns / 1e6) - $ahead_ms;
   last if $now >= $end;
   $end = end_of($next) if length $next && $next eq $again;
   last if $now >= $end;
 
   my $ms = $is_blind || $pid && $exit < 0 ? 1000 : $REST_MS_MAX;
   $ms = $end - $now if $end - $now < $ms;
-  my ($seconds, $ns) = unpack 'q2', $time;
   $ns += $ms * 1e6;
   my $alarm = pack 'q4', 0, 0, $seconds + int($ns / 1e9), $ns % 1e9;
-  my $is_set = $has_time && syscall($SET_TIMER, $timer, $ABSOLUTE, $alarm, 0) == 0;
+  my $is_set = syscall($SET_TIMER, $timer, $ABSOLUTE, $alarm, 0) == 0;
   my $ready = '';
   vec($ready, $_, 1) = 1 for grep { $_ >= 0 } $timer, $watcher, $exit;
   my $count = select $ready, undef, undef, $is_set ? $ms / 1000 : 0.2;

@@ -18,9 +18,7 @@ export type GuardFiles = {
 const GUARD_UID = DYNO_UID + 1;
 const LEASE = '/run/lease';
 const ID = '/run/guarded';
-/** Inside LXC, a container's own /proc/uptime differs from the agent's. */
-const UPTIME = '/run/uptime';
-const WAIT = readScript(import.meta.dirname, 'outlast-lease.sh', { LEASE, UPTIME });
+const WAIT = readScript(import.meta.dirname, 'outlast-lease.sh', { LEASE });
 const KILL = readScript(import.meta.dirname, 'kill-container.sh', { ID });
 
 /**
@@ -34,7 +32,7 @@ export function guardingHolder(
   holder: ContainerCreateOptions,
   { leaseFile, idFile, isUnconfined }: GuardFiles,
 ): ContainerCreateOptions {
-  const Mounts = [bind(leaseFile, LEASE, true), bind('/proc/uptime', UPTIME, true)];
+  const Mounts = [bind(leaseFile, LEASE, true)];
   const guard = {
     ...holder,
     Entrypoint: ['/bin/bash', '-c', WAIT, 'kith-lease', SLEEPING_GUARD, ''],
