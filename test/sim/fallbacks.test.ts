@@ -398,7 +398,7 @@ test('a forced release whose web dynos work is the fallback of the next', () => 
 });
 
 test.each(SEEDS)(
-  'an app ends with a good release, whatever bad releases and faults come (seed %i)',
+  'an app ends with a good release after any bad releases and faults (seed %i)',
   (seed) => {
     const random = new Random(seed);
     const kinds = KINDS.filter(() => random.chance(0.25));

@@ -116,7 +116,7 @@ function withFallbacks(app: App, slotsFor: (app: App) => readonly WantedSlot[]):
   const first = slots.find(({ type }) => type === holdOf(failed)?.type);
   const twin = twinAmong(slotsFor({ ...app, current: failed.id }), first);
   if (twin === undefined) return slots;
-  // Like any replacement, it needs no room of its own. It must not take the room for a takeover either.
+  // Like any replacement, it needs no extra room. It must not take the room for a takeover either.
   const test = { ...twin, slot: slotKey(app.id, twin.type, TEST_INDEX), index: TEST_INDEX, memoryMiB: 0 };
   return [...slots, test].sort(compareSlots);
 }

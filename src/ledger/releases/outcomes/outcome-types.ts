@@ -46,6 +46,6 @@ export type Hold = {
   readonly stage: (typeof HOLD_STAGES)[number];
   /** The process type that failed, or has never stayed up. Empty if only some dynos lack a host. */
   readonly type: string;
-  /** The fallback is no better, so the failure of that type does not hold the release back. */
+  /** Going back would not help, so the failure of that type does not hold the release back. */
   readonly isTolerated?: true;
 };
