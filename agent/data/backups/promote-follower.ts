@@ -5,7 +5,10 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import type { VolumeRecovery } from '../../../src/interfaces/backups.ts';
 import { settledStatus } from '../lib/settled-status.ts';
-import { isPeerAlive, type BackupParts, ownedVolume } from './parts.ts';
+import { isPeerAlive, type BackupParts, ownedVolume, presentOf } from './parts.ts';
+import { hostedDatabases } from './recover-databases.ts';
+import { volumeCopies } from '../../../src/data/backups/plan-recovery.ts';
+import { isSaved } from '../../../src/ledger/backups/copies.ts';
 import { serverCommand } from '../../../src/api/servers/engines.ts';
 
 /**
@@ -44,7 +47,7 @@ export async function promoteFollower(
       },
     );
   }
-  if (!follower.in_sync || follower.doubt === 'behind') {
+  if (!(follower.in_sync || (await hasLedSinceBackups(parts, asked))) || follower.doubt === 'behind') {
     throw new PlatformError(
       'conflict',
       `Cannot recover "${app.name}": its follower on "${host}" was not in sync, so a backup may be newer`,
@@ -57,4 +60,19 @@ export async function promoteFollower(
   return [
     `Promoted the follower of "${app.name}" on "${host}", and used no backup. Any writes that only "${primary.peer.name}" had are missing`,
   ];
+}
+
+/** A switch leaves a follower that is out of sync at first, but may still have the newest data within reach. */
+async function hasLedSinceBackups(parts: BackupParts, asked: VolumeRecovery): Promise<boolean> {
+  const [view, owned] = [parts.localPeer.view(), ownedVolume(parts, asked)];
+  const { followerLedUntil } = owned.volume;
+  if (followerLedUntil === undefined) return false;
+  const spans = view.histories.has(asked.app) ? (await parts.histories().survey(asked.app, 0)).spans : [];
+  return [
+    ...volumeCopies(view, presentOf(parts), owned)
+      .filter(isSaved)
+      .flatMap(({ peer, at }) => (peer === null || isPeerAlive(parts, peer) ? at : [])),
+    ...hostedDatabases(parts, asked.app).flatMap(({ dump }) => dump?.run.at ?? []),
+    ...spans.map(({ to }) => to),
+  ].every((at) => at <= followerLedUntil);
 }

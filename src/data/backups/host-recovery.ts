@@ -7,7 +7,8 @@ import { writerOf } from '../../ledger/volumes/holders.ts';
 import { recoverCommand } from '../../ledger/volumes/recovery.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
 import { allVolumes } from './obstacles.ts';
-import { planRecovery } from './plan-recovery.ts';
+import { formatDuration } from '../../lib/text/duration.ts';
+import { isReachable, planRecovery } from './plan-recovery.ts';
 import { recoveryLosses } from './recovery-notes.ts';
 
 const NEWEST = { backup: null };
@@ -32,6 +33,11 @@ export function silentVolumes(view: View, present: Present, host: PeerId): reado
 
 /** What the promotion of a volume's mirror would lose, or why there will be none. */
 export function takeoverWarnings(view: View, present: Present, owned: OwnedVolume): readonly string[] {
+  const { roles, followerLedUntil } = owned.volume;
+  if (followerLedUntil !== undefined && roles?.follower != null && isReachable(present, roles.follower.peer))
+    return [
+      `Unless a backup is newer, "${owned.app.name}" goes on with its follower, which was the primary until about ${formatDuration(Math.max(0, present.now - followerLedUntil))} ago. Later writes may be missing`,
+    ];
   const plan = planRecovery(view, present, owned, NEWEST);
   if (plan.tag === 'refused') return [plan.error.message];
   return plan.tag === 'backup'

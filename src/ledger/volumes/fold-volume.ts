@@ -43,8 +43,8 @@ export type VolumeState = {
   readonly succession: Succession;
   readonly home?: Register<Home>;
   readonly silence: Register<boolean>;
-  /** The moves that are only for older agents. */
-  readonly echoes: Register<null>;
+  /** The moves that are only for older agents. Each has the copy that it left, if that was by a switch. */
+  readonly echoes: Register<string | null>;
   readonly destroyed: boolean;
   /** The copies that its destroy ops name. */
   readonly givenUp?: ReadonlySet<string>;
@@ -85,7 +85,12 @@ export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolum
     case 'volume.move': {
       const { to, from, recovery, handover, isEcho } = body;
       const succession = withMove(state.succession, op.author, body);
-      if (isEcho === true) return { ...state, succession, echoes: writtenBy(op, state.echoes, null) };
+      if (isEcho === true)
+        return {
+          ...state,
+          succession,
+          echoes: writtenBy(op, state.echoes, body.cause === 'switch' ? from.copy : null),
+        };
       const value = { to, from, ...(recovery && { recovery }), ...(handover && { handover }) };
       return { ...state, succession, moved: writtenBy(op, state.moved, value) };
     }
@@ -167,6 +172,8 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       mirror?.value.failover === 'auto' && hasOpenGap(state.leaseGaps, headsOf(state.mirror), base);
     const recovery = moved && unfinishedRecovery(state, moved.value);
     const seats = rolesView(state.roles, base);
+    const [echo] = state.echoes;
+    const hasLed = echo && seats.roles?.cause === 'switch' && echo.value === seats.roles.follower?.copy;
     const overruled = new Set([
       ...lastCopies(state.succession, state.ready).filter((copy) => copy !== (seats.place ?? place).copy),
       ...overruledSeats(state.roles, base, moved?.value.from, state.succession.abandoned),
@@ -199,6 +206,7 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       ...(state.silence[0]?.value === true && { isSilenced: true }),
       ...(home && { home: { ...home.value, by: home.id } }),
       ...(overruled.size > 0 && { overruled: [...overruled].sort() }),
+      ...(hasLed && { followerLedUntil: echo.hlc.ms }),
       ...seats,
     });
   }

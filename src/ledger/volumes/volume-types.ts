@@ -252,6 +252,8 @@ export type Volume = {
   };
   /** Present once a follower was chosen. `place` is then the primary's. */
   readonly roles?: Roles;
+  /** Present if the follower was the primary until the latest switch, and so has all writes up to then. Wall ms. */
+  readonly followerLedUntil?: number;
   /** Copies that may hold acknowledged writes which the current one lacks; see `succession.ts`. */
   readonly overruled?: readonly string[];
   readonly mirror?: Mirror;

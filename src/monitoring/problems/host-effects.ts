@@ -12,7 +12,7 @@ import { isSingleton } from '../../ledger/apps/placement-rules.ts';
 import type { View } from '../../ledger/view.ts';
 import { failsOver, mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
 import { mountedBy } from '../../ledger/volumes/shares.ts';
-import { volumesAt } from '../../ledger/volumes/volumes-at.ts';
+import { ownedVolumes } from '../../api/data/volume.ts';
 import { processHealth } from '../metrics/process-health.ts';
 import { seesMajority } from '../notifications/senders.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
@@ -32,10 +32,10 @@ export function effectsOf(sight: OwnSight, host: PeerId): readonly HostEffect[] 
   ];
 }
 
-/** The volumes of a silent host that could go on elsewhere. */
+/** The volumes of a silent host that could go on elsewhere, including those that were just arriving there. */
 export function waitingVolumes({ view, statuses }: OwnSight, host: PeerId): readonly WaitingVolume[] {
-  return volumesAt(view, host).flatMap((owned) => {
-    const forecast = forecastOf(view, statuses, owned);
+  return ownedVolumes(view).flatMap((owned) => {
+    const forecast = writerOf(owned.volume) === host ? forecastOf(view, statuses, owned) : null;
     return forecast === null ? [] : { app: owned.app.name, forecast };
   });
 }

@@ -3,6 +3,7 @@ import { promoteFollower } from '../../../agent/data/backups/promote-follower.ts
 import { promoteMirror } from '../../../agent/data/backups/promote-mirror.ts';
 import type { PlatformError } from '../../../src/errors.ts';
 import type { Verdict } from '../../../src/facts.ts';
+import { blobId } from '../../ledger/builders.ts';
 import { A, B, C, IN_SYNC, mirrorWith, REF, volumeStage } from '../volumes/volume-stage.ts';
 
 const ASKED = { ...REF, backup: null, peer: null };
@@ -12,6 +13,8 @@ type Scene = {
   follower?: Verdict;
   replica?: object;
   isInSync?: boolean;
+  /** Relative to the newest backup. */
+  ledUntilMs?: number;
   isRemoved?: boolean;
   asked?: object;
 };
@@ -26,11 +29,21 @@ test.for<[string, string, Scene]>([
   ["the follower's host is removed", 'backup', { isRemoved: true }],
   ["the follower's host is off", 'unavailable', { follower: 'down' }],
   ['the follower is not in sync', 'conflict', { isInSync: false }],
+  ['the follower led until after the last backup', 'promotion', { isInSync: false, ledUntilMs: 60_000 }],
+  ['the follower led until before the last backup', 'conflict', { isInSync: false, ledUntilMs: -60_000 }],
   ['the follower has lost writes', 'conflict', { replica: { doubt: 'behind' } }],
 ])('the recovery of a server, if %s: %s', async ([, expected, scene]) => {
-  const { parts, report, show } = volumeStage(C);
+  const { parts, report, show, ledger } = volumeStage(C);
+  const kept = { peer: C, archive: blobId('archive'), bytes: 9 };
+  ledger.run({ type: 'volume.backup', ...REF, backup: '0000000a' as never, kept });
+  const followerLedUntil = scene.ledUntilMs && ledger.wall + scene.ledUntilMs;
   const roles = { ...IN_SYNC, isInSync: scene.isInSync ?? true };
-  const view = show({ roles, mount: { type: 'db' }, replication: { engine: 'redis', isOn: true } } as never);
+  const view = show({
+    roles,
+    followerLedUntil,
+    mount: { type: 'db' },
+    replication: { engine: 'redis', isOn: true },
+  } as never);
   if (scene.isRemoved === true)
     Object.assign(view, {
       members: new Map<string, object>([...view.members, [B, { ...view.members.get(B), state: 'removed' }]]),
@@ -40,7 +53,11 @@ test.for<[string, string, Scene]>([
   report(B, { dynos: [dyno as never] }, scene.follower);
   const forced: string[] = [];
   const replicas = { force: async (_: unknown, peer: string) => void forced.push(peer) };
-  const outcome = await promoteFollower({ ...parts, replicas } as never, { ...ASKED, ...scene.asked }).then(
+  const addons = { serverApp: () => null };
+  const outcome = await promoteFollower({ ...parts, addons, replicas } as never, {
+    ...ASKED,
+    ...scene.asked,
+  }).then(
     (notes) => (notes === null ? 'backup' : forced.length > 0 ? 'promotion' : 'no change'),
     (error: PlatformError) => error.code,
   );
