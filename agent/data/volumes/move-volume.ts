@@ -53,14 +53,17 @@ export function moveVolume(
     if (!isLive && canPrepare) await parts.mirrors.prepare(ref, to);
     await (isLive ? moveLive(parts, work, refs, to, mustBeDue) : movePacked());
     const see = `See \`kith volumes:info ${volume.name} -a ${app.name}\``;
-    await work.until(TAKEN_MS, () => refs.every((each) => work.must(each).volume.ready), {
+    // A takeover by this host cannot finish while the move keeps the volumes busy.
+    const isOverruled = (): boolean =>
+      refs.some((each) => work.must(each).volume.handover?.cause === 'forced');
+    await work.until(TAKEN_MS, () => isOverruled() || refs.every((each) => work.must(each).volume.ready), {
       what: `The move of volume "${volume.name}" was not confirmed in time`,
       hint: `The new peer will take over the volume as soon as it can. ${see}`,
     });
-    if (work.must(ref).volume.place.copy === volume.place.copy)
+    if (isOverruled() || work.must(ref).volume.place.copy === volume.place.copy)
       throw new PlatformError(
         'conflict',
-        `Cannot move volume "${volume.name}": the new peer has lost its copy`,
+        `Cannot move volume "${volume.name}": the new peer ${isOverruled() ? 'fell silent, and a copy has taken over' : 'has lost its copy'}`,
         { hint: see },
       );
   });
