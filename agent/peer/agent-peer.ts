@@ -62,6 +62,7 @@ import { variantsOf } from '../../src/ledger/releases/variants.ts';
 import { nearApp } from '../../src/hosts/nearness/near-app.ts';
 import { BY_KITH } from '../lib/by-kith.ts';
 import { isTestDyno } from '../../src/lib/names/test-dyno.ts';
+import { catchUp } from './neighbours.ts';
 
 const STOP_MS = 5_000;
 /** Facts usually arrive within 0.1 s. The dyno runs even if they are lost. */
@@ -122,6 +123,10 @@ export class AgentPeer implements LocalPeer {
 
   view(): View {
     return this.#parts.loop.state.fold.view;
+  }
+
+  catchUp(signal: AbortSignal): Promise<readonly PeerStatus[]> {
+    return catchUp(this.#parts, signal);
   }
 
   peers(): readonly PeerStatus[] {

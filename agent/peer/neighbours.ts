@@ -22,6 +22,9 @@ import { serve } from '../lib/peer-service/serve.ts';
 import type { PeerService } from '../lib/peer-service/service.ts';
 import { Changes } from '../lib/waiting/changes.ts';
 import type { PeerLoop } from './peer-loop.ts';
+import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
+import { FORMAT_WITH_PROGRESS } from '../../src/ledger/format.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 
 /** About as long as it takes to find that a silent host is down. */
 export const CONFIRM_MS = 3_000;
@@ -174,4 +177,27 @@ export class Neighbours {
   #until(condition: () => boolean, withinMs: number): Promise<boolean> {
     return this.#changes.when(condition, { withinMs, signal: this.#parts.closing }).catch(() => false);
   }
+}
+
+/** See `LocalPeer.catchUp`. Unlike the waits above, it skips no peer, and tells which ones stayed silent. */
+export async function catchUp(
+  { loop, mesh }: Pick<NeighboursParts, 'loop' | 'mesh'>,
+  signal: AbortSignal,
+): Promise<readonly PeerStatus[]> {
+  const answers = async ({ peer, verdict, facts }: PeerStatus): Promise<boolean> => {
+    if (verdict !== 'alive') return false;
+    if (peer === mesh.self || (facts !== null && (facts.format ?? 1) < FORMAT_WITH_PROGRESS)) return true;
+    const options = { withinMs: ASK_MS, signal: AbortSignal.any([signal]) };
+    const goal = await askPeer(mesh, peer, progressService, { vector: {}, facts: {} }, options).catch(
+      () => null,
+    );
+    return goal !== null && loop.changes.when(() => hasReached(loop.state, goal), options);
+  };
+  const heard = await Promise.all(
+    peerStatusesIn(loop.state).map(async (each) => ((await answers(each)) ? each.peer : null)),
+  );
+  signal.throwIfAborted();
+  return peerStatusesIn(loop.state).map((each) =>
+    each.verdict === 'alive' && !heard.includes(each.peer) ? { ...each, verdict: 'unreachable' } : each,
+  );
 }

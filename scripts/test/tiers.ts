@@ -88,7 +88,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'deploys/dokku/source',
     'deploys/git/{broken-chain,large-history}',
     'heroku-cli/{apps,pipelines}',
-    'sim/{first-stack,outcomes,rollouts,updates,variants}',
+    'sim/{first-stack,outcomes,point-jobs,rollouts,updates,variants}',
   ],
   dynos: [
     'browser/running',

@@ -96,6 +96,11 @@ export interface LocalPeer {
   readonly when: When;
   readonly oldHosts: OldHosts;
   peers(): readonly PeerStatus[];
+  /**
+   * Asks the live peers how far they are, and waits for their ops and facts. After a split, links return before the news.
+   * @returns like `peers`, but only those that have answered are `alive`
+   */
+  catchUp(signal: AbortSignal): Promise<readonly PeerStatus[]>;
   /** Slots that no peer can run now, and why. */
   unplaced(): readonly Unplaced[];
   /** Pairs of agents that run as the same peer because a data directory was copied. */

@@ -7,10 +7,12 @@
  *    in order takes over.
  * 3. `agent/peer/duties.ts` runs a worker on that peer until the duty disappears from the view.
  *
- * There is no lock. Two peers may briefly have the same duty, so every worker must be safe to run twice.
+ * There is no lock. Two peers may briefly have the same duty, so every worker must be safe to run twice. Work that
+ * overwrites data is not, so it first asks `localPeer.catchUp`; see `src/peer/updates/job-fence.ts`.
  */
 
 import type { DutyKind } from './area-types.ts';
+import type { PeerId } from '../ids.ts';
 
 export type Duty = {
   readonly kind: DutyKind;
@@ -18,6 +20,8 @@ export type Duty = {
   readonly key: string;
   /** The minimum format version that an agent needs for this duty. If absent, any agent qualifies. */
   readonly format?: number;
+  /** This peer has the duty while it is reachable and its disk works, even if it is draining. */
+  readonly host?: PeerId;
   /** A peer whose disk is full or read-only leaves this duty to another. */
   readonly needsDisk?: true;
   /** With `needsDisk`: so does a peer that has no room for blobs. */

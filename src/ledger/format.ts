@@ -97,6 +97,8 @@ export const FORMAT_WITH_PROBED_CHANNELS = 17;
 export const FORMAT_WITH_PLEDGES = 17;
 /** The first version that moves volumes and databases back to their home. */
 export const FORMAT_WITH_HOMES = 17;
+/** The first version in which every agent tells another how far it has got. */
+export const FORMAT_WITH_PROGRESS = 17;
 /** The first version that runs a database shell on the slug of the database's server. */
 export const FORMAT_WITH_DATABASE_SHELLS = 18;
 /** The first version that runs an image from a Dockerfile on the port that it exposes. */
@@ -117,3 +119,5 @@ export const FORMAT_WITH_HELPER_IMAGE = 21;
 export const FORMAT_WITH_UPGRADE_STEPS = 21;
 /** The first version that serves the last live release until a newer one is live. */
 export const FORMAT_WITH_FALLBACKS = 22;
+/** The first version that runs a restore point's job on the host of its data. */
+export const FORMAT_WITH_JOB_HOSTS = 22;

@@ -8,6 +8,8 @@ import { homeOfKey } from './homes.ts';
 import { isReplaying } from './replay-part.ts';
 import type { DutiesFrom, PeerState } from './state.ts';
 import { isMadeFrom, type Work } from './work.ts';
+import { peerStatusesIn } from './peer-statuses.ts';
+import { takesItsDuties } from './updates/job-fence.ts';
 
 /**
  * Tells the shell whenever this peer's duties change. A duty may briefly have two owners (each thinks the other is
@@ -36,7 +38,7 @@ export function shareDuties(work: Work): void {
     all.map((duty) => [duty.key, state.dutyHomes.get(duty.key) ?? homeOfDuty(work, duty, from)]),
   );
   state.dutyHomes = homes;
-  const own = all.filter(({ key }) => homes.get(key) === state.self);
+  const own = all.filter((duty) => (namedHost(work, duty, from) ?? homes.get(duty.key)) === state.self);
   if (isSame(own, state.duties)) return;
   state.duties = own;
   work.effects.push({ tag: 'duties', duties: own });
@@ -96,6 +98,12 @@ function areAsAble(before: PeerState['facts'], after: PeerState['facts']): boole
         isCramped(was.disk) === isCramped(is.disk),
     ) === true
   );
+}
+
+function namedHost({ state }: Work, { host }: Duty, { troubled }: DutiesFrom): PeerId | null {
+  return host !== undefined && !troubled.has(host) && takesItsDuties(peerStatusesIn(state), host)
+    ? host
+    : null;
 }
 
 function homeOfDuty(work: Work, duty: Duty, from: DutiesFrom): PeerId {

@@ -89,6 +89,10 @@ export class LedgerPeer implements LocalPeer {
     return this.#fold.view;
   }
 
+  async catchUp(): Promise<readonly PeerStatus[]> {
+    return this.peers();
+  }
+
   peers(): readonly PeerStatus[] {
     return this.statuses;
   }

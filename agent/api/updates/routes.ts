@@ -17,11 +17,12 @@ import type { PointJob, RestorePoint } from '../../../src/ledger/restore-points/
 import { POINT_ID_CHARS } from '../../../src/ledger/restore-points/points.ts';
 import { hasDataToSave, planJob } from '../../../src/api/updates/plan-job.ts';
 import type { Permission } from '../../../src/rights.ts';
-import { obstacleTo, pointsAmong, pointToContinue } from '../../../src/api/updates/point-data.ts';
+import { obstacleTo, pointsAmong, pointToContinue, serversOf } from '../../../src/api/updates/point-data.ts';
 import { subjectFor, type Subject } from '../../../src/api/updates/subjects.ts';
 import { accepted, ok, type ApiRequest } from '../api.ts';
 import { route } from '../router.ts';
 import { entryOf, presentInfo, presentUpdate } from './present.ts';
+import { reachesServers } from '../../../src/peer/updates/job-fence.ts';
 
 export const updateRoutes = [
   route(endpoints.list, async (request) => ok(await list(request))),
@@ -75,9 +76,11 @@ function goBack(request: ApiRequest, body: BodyOf<typeof endpoints.goBack>): Pro
   const [view, peers] = [request.view(), request.peers()];
   const { apps, name } = allowedSubject(request, 'operate');
   const point = mustFindPoint(request, apps);
-  const obstacle = apps.every((app) => isInTouch(view, app, peers))
-    ? obstacleTo(view, peers, apps, point)
-    : 'Its host or most other hosts are unreachable';
+  const obstacle =
+    apps.every((app) => isInTouch(view, app, peers)) &&
+    reachesServers(view, peers, serversOf(view, apps, request.api.localPeer))
+      ? obstacleTo(view, peers, apps, point)
+      : 'Its host or most other hosts are unreachable';
   if (obstacle !== null)
     throw new PlatformError('conflict', `"${name}" cannot go back to ${point.id}. ${obstacle}`, {
       hint: 'Nothing was changed. To restore single volumes, see `kith backups`',
@@ -111,7 +114,9 @@ async function start(
   const earlier = pointToContinue(apps, at);
   const reason = earlier?.reason === asked.reason && earlier.to === asked.to ? 'retry' : asked.reason;
   const id = request.freshId('restore point').slice(0, POINT_ID_CHARS);
-  await request.command(planJob(view, subject, { ...asked, id, reason, at, caches, user: caller.user }));
+  await request.command(
+    planJob(view, subject, { ...asked, id, reason, at, caches, user: caller.user }, request.api.localPeer),
+  );
   return { id, reason, stage: 'preparing', error: null };
 }
 

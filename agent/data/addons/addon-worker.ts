@@ -53,10 +53,11 @@ import type { LastDumps } from './last-dumps.ts';
 import { oldDynosRun } from './old-dynos.ts';
 import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import type { RedisServers } from '../../../src/interfaces/redis-servers.ts';
-import { REDIS_KIND } from '../../../src/lib/databases/servers.ts';
+import { REDIS_KIND, serverAt } from '../../../src/lib/databases/servers.ts';
 import { isSafeKey } from '../../../src/ledger/thefts/exposed.ts';
 import { copiedLogins, copiedUrls } from './copied-logins.ts';
 import { awaitedAttachments, lostSource } from '../../../src/ledger/apps/trash/awaited-data.ts';
+import { leadOf, reachesServers } from '../../../src/peer/updates/job-fence.ts';
 
 /** Heroku's time limits for a provider's response and for an add-on to become ready. */
 const CALL_MS = 25_000;
@@ -173,7 +174,7 @@ export class AddonWorker {
   }
 
   async #provision(addon: Addon, signal: AbortSignal): Promise<void> {
-    if (isOverdue(addon)) return this.#giveUp(addon);
+    if (isOverdue(addon)) return this.#giveUp(addon, signal);
     if (this.#parts.servers.startsFor(addon)) return this.#startServer(addon, signal);
     if (!addon.accepted) await this.#writes.asking(addon);
     const request = this.#provisionRequest(addon);
@@ -223,11 +224,25 @@ export class AddonWorker {
     if (stored === null || provider.refill === undefined)
       return 'The data to restore is no longer in the trash';
     const dump = await this.#parts.dumps.open(stored, signal);
+    await this.#mustBeUnused(addon, config, signal);
     const filled = provider.refill({ uuid: addon.id, config }, dump, signal).then(() => ({}));
     const answer = await orRefusal<object>(filled);
     if (!('refused' in answer)) return null;
+    await this.#mustBeUnused(addon, config, signal);
     await provider.deprovision({ uuid: addon.id }, within(CALL_MS, signal));
     return answer.refused;
+  }
+
+  /** While this peer was cut off, another may have filled the database and given it to its app. */
+  async #mustBeUnused({ id, name }: Addon, config: AddonConfig, signal: AbortSignal): Promise<void> {
+    const { localPeer } = this.#parts;
+    const peers = await localPeer.catchUp(signal);
+    const view = localPeer.view();
+    const servers = Object.values(config).flatMap((url) => serverAt(view, URL.parse(url)) ?? []);
+    if (this.#look(id).addon?.accepted !== false)
+      throw new PlatformError('conflict', `Another host has restored "${name}"`);
+    if (!reachesServers(view, peers, servers))
+      throw new PlatformError('unavailable', `The host of "${name}" does not answer`);
   }
 
   #provisionRequest(addon: Addon): ProvisionRequest {
@@ -250,7 +265,7 @@ export class AddonWorker {
 
   /** Waits for the provider to call back. */
   async #await(addon: Addon, step: AddonStep, signal: AbortSignal): Promise<void> {
-    if (isOverdue(addon)) return this.#giveUp(addon);
+    if (isOverdue(addon)) return this.#giveUp(addon, signal);
     // Throws if the provider is no longer registered.
     this.#providerOf(addon);
     await this.#pause(addon.id, step, ASK_AGAIN_MS, signal);
@@ -263,7 +278,15 @@ export class AddonWorker {
     return this.#writes.refused(addon, reason);
   }
 
-  #giveUp(addon: Addon): Promise<void> {
+  /** This destroys the add-on, which the other side of a split may have been using for hours. */
+  async #giveUp(addon: Addon, signal: AbortSignal): Promise<void> {
+    const peers = await this.#parts.localPeer.catchUp(signal);
+    if (this.#look(addon.id).addon?.state !== 'provisioning') return;
+    if (leadOf(peers) <= 0)
+      throw new PlatformError(
+        'unavailable',
+        'It is overdue, but a host that cannot be reached may have finished it',
+      );
     const hours = PROVISION_MS / 3_600_000;
     const reason = `The provider did not finish provisioning within ${hours} hours.`;
     this.#parts.setbacks?.failed({ kind: 'provision', key: addon.id }, reason, true);

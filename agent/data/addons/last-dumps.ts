@@ -52,6 +52,7 @@ export class LastDumps {
       }
       await blobs.fetch(archive, from, signal);
     }
-    return createReadStream(blobs.path(archive));
+    // A caller that never reads must not leave the file open.
+    return { [Symbol.asyncIterator]: () => createReadStream(blobs.path(archive))[Symbol.asyncIterator]() };
   }
 }

@@ -95,16 +95,21 @@ async function planPoint(work: Work): Promise<Start | null> {
     return null;
   }
   const id = randomUUID().slice(0, POINT_ID_CHARS);
-  return planJob(view, subject, {
-    id,
-    at,
-    user,
-    caches,
-    reason: 'update',
-    to: null,
-    staysStopped: false,
-    isUnattended: true,
-  });
+  return planJob(
+    view,
+    subject,
+    {
+      id,
+      at,
+      user,
+      caches,
+      reason: 'update',
+      to: null,
+      staysStopped: false,
+      isUnattended: true,
+    },
+    localPeer,
+  );
 }
 
 async function whyNoPoint(

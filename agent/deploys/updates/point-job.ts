@@ -8,6 +8,8 @@
  *    to `abandoned`, and the apps start again unchanged.
  * 3. `restoring`: brings back data, settings and releases. A failure leads to `broken`. The data may then be from two
  *    moments, so the apps are scaled to zero, and `doctor` reports that.
+ *
+ * `src/peer/updates/job-fence.ts` decides which peer may do this during a split.
  */
 import { runningDynos } from '../../../src/api/dynos/dyno.ts';
 import { backOffMs, type BackOff } from '../../../src/back-off.ts';
@@ -32,8 +34,10 @@ import {
   scaleApp,
   type PointParts,
   type PointWork,
+  mustOwn,
 } from './point-steps.ts';
 import { preparePoint } from './prepare-point.ts';
+import { mayGiveUp, mayWork } from '../../../src/peer/updates/job-fence.ts';
 
 export type PointLimits = { readonly stopMs: number; readonly retry: BackOff };
 
@@ -42,6 +46,8 @@ const LIMITS: PointLimits = { stopMs: 5 * 60_000, retry: { firstMs: 2_000, maxMs
 const RESTORE_TRIES_MAX = 6;
 /** About 15 seconds, because giving up starts the apps again. */
 const SAVE_TRIES_MAX = 4;
+/** How long a user waits for the data's host before anything has stopped. */
+const ASKED_MS = 15_000;
 const ERROR_CHARS_MAX = 500;
 
 /** The worker of a `point` duty. */
@@ -61,16 +67,21 @@ export async function runPointJob(
 async function runStage(work: PointWork, { stopMs, retry }: PointLimits): Promise<void> {
   const { localPeer, job, signal } = work;
   const isSaving = job.stage !== 'restoring';
+  const isAsked = job.stage === 'preparing' && job.peer === localPeer.self;
+  const withinMs = isAsked ? Math.min(stopMs, ASKED_MS) : stopMs;
+  const isOver = (): boolean => appsIn(work, job.id).every((app) => runningJob(app)?.stage !== job.stage);
   for (let tries = 1; ; tries += 1) {
-    const isReady = await localPeer.when(() => isStill(work), { withinMs: stopMs, signal });
+    const isReady = await localPeer.when(() => isOver() || isStill(work), { withinMs, signal });
     signal.throwIfAborted();
+    if (isOver()) return;
     if (!isReady) {
       const why = 'A dyno did not stop, or a host with the data is unreachable';
-      if (isSaving) return advance(work, 'abandoned', why);
+      if (isSaving) return giveUp(work, new PlatformError('unavailable', why));
       // The other side of a split may be finishing the job. The duty reports this error, and tries again.
       throw new PlatformError('unavailable', why);
     }
     try {
+      await mustOwn(work);
       return await (isSaving ? save(work) : restore(work));
     } catch (error) {
       signal.throwIfAborted();
@@ -106,6 +117,7 @@ async function restore(work: PointWork): Promise<void> {
 }
 
 async function giveUp(work: PointWork, error: unknown): Promise<void> {
+  await mustOwn(work, mayGiveUp).catch(() => Promise.reject(error));
   const why = plainLine(messageOf(error), ERROR_CHARS_MAX);
   if (work.job.stage !== 'restoring') return advance(work, 'abandoned', why);
   for (const app of appsIn(work, work.job.id)) await scaleApp(work, app.id, []);
@@ -113,12 +125,13 @@ async function giveUp(work: PointWork, error: unknown): Promise<void> {
 }
 
 async function advance(
-  { localPeer, job, signal }: PointWork,
+  work: PointWork,
   stage: JobStage,
   error: string | null,
   saved: Readonly<Record<AppId, SavedApp>> = {},
 ): Promise<void> {
-  signal.throwIfAborted();
+  const { localPeer, job } = work;
+  if (error === null) await mustOwn(work);
   await localPeer.command(
     { type: 'point.advance', id: job.id, from: job.stage, stage, error, saved },
     { user: job.user, request: null },
@@ -132,6 +145,7 @@ function appsIn({ localPeer }: PointParts, id: PointJob['id']): readonly App[] {
 function isStill(work: PointWork): boolean {
   const { localPeer, job } = work;
   const peers = localPeer.peers();
+  if (!mayWork({ view: localPeer.view(), self: localPeer.self, peers }, job)) return false;
   return (
     !job.holds ||
     job.stage === 'preparing' ||

@@ -15,14 +15,15 @@ import type { OwnedVolume } from '../../../src/ledger/volumes/tied-volumes.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
 import type { PointJob, SavedApp } from '../../../src/ledger/restore-points/point-types.ts';
-import { findPoint } from '../../../src/ledger/restore-points/points.ts';
+import { findPoint, runningJob } from '../../../src/ledger/restore-points/points.ts';
 import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
 import { uuidOf } from '../../../src/lib/names/uuid-of.ts';
 import { databasesToSave, hostForBackup, volumesOfJob } from '../../../src/api/updates/point-data.ts';
 import { findSnapshot, isPrepared, snapshotSchedules } from '../../../src/api/updates/point-snapshots.ts';
+import { mayWork } from '../../../src/peer/updates/job-fence.ts';
 
 export type PointParts = {
-  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'command' | 'when'>;
+  readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers' | 'catchUp' | 'command' | 'when'>;
   readonly volumes: Pick<Volumes, 'store' | 'restoreBackup' | 'status'>;
   readonly backups: Pick<Backups, 'run' | 'restoreVolume'>;
   readonly addons: Pick<Addons, 'dump' | 'restore' | 'serverApp'>;
@@ -39,6 +40,21 @@ type SavedFiles = Pick<SavedApp['volumes'][number], 'backup' | 'run'>;
 const DATABASE_MS = 6 * 3_600_000;
 /** Nobody has chosen to stop the app for longer. */
 const UNATTENDED_MS = 5 * 60_000;
+
+/** Call this before each change. Throws if another peer may have the job, or has got further with it. */
+export async function mustOwn(
+  { localPeer, job, signal }: PointWork,
+  may: typeof mayWork = mayWork,
+): Promise<void> {
+  const peers = await localPeer.catchUp(signal);
+  signal.throwIfAborted();
+  const view = localPeer.view();
+  const jobs = job.apps.flatMap((id) => view.apps.get(id) ?? []).map(runningJob);
+  if (!jobs.some((each) => each?.id === job.id && each.stage === job.stage))
+    throw new PlatformError('conflict', 'Another host has continued the job');
+  if (!may({ view, self: localPeer.self, peers }, job))
+    throw new PlatformError('unavailable', 'A host with the data, or too many others, cannot be reached');
+}
 
 export async function saveApp(work: PointWork, app: App): Promise<SavedApp> {
   const { localPeer, addons, dumps, job, signal } = work;
@@ -89,10 +105,8 @@ async function saveVolume(
   return { backup: null, run };
 }
 
-export async function restoreData(
-  { localPeer, volumes, backups, addons, dumps, job, signal }: PointWork,
-  app: App,
-): Promise<void> {
+export async function restoreData(work: PointWork, app: App): Promise<void> {
+  const { localPeer, volumes, backups, addons, dumps, job, signal } = work;
   const point = findPoint(app, job.to);
   for (const dump of point?.databases ?? []) {
     if (job.only?.includes(dump.addon) === false) continue;
@@ -102,11 +116,13 @@ export async function restoreData(
     if (addons.serverApp(addon.service) === null)
       mustBeReal(localPeer.view(), 'restore a database on an outside server');
     const within = AbortSignal.any([signal, AbortSignal.timeout(DATABASE_MS)]);
-    await addons.restore(addon, await dumps.open(dump, within), within, true, true);
+    const content = await dumps.open(dump, within);
+    await mustOwn(work);
+    await addons.restore(addon, content, within, true, true);
   }
   for (const { volume, backup, run } of point?.volumes ?? []) {
-    signal.throwIfAborted();
     if (job.only?.includes(volume) === false) continue;
+    await mustOwn(work);
     if (backup !== null)
       await volumes.restoreBackup({ app: app.id, volume }, mustFindBackup(app, backup).archive);
     if (run === undefined) continue;
@@ -173,11 +189,7 @@ function* settingCommands({ id: app, containers, checks }: App, point: SavedApp)
   }
 }
 
-async function write(
-  { localPeer, job, signal }: PointWork,
-  command: Command,
-  request: string | null = null,
-): Promise<void> {
-  signal.throwIfAborted();
-  await localPeer.command(command, { user: job.user, request });
+async function write(work: PointWork, command: Command, request: string | null = null): Promise<void> {
+  await mustOwn(work);
+  await work.localPeer.command(command, { user: work.job.user, request });
 }

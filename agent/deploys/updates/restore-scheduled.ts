@@ -26,7 +26,7 @@ const REASON_CHARS_MAX = 300;
 export async function restoreScheduled(
   parts: Parts,
   app: App,
-  isStopped: () => boolean,
+  isStopped: () => Promise<boolean>,
   signal: AbortSignal,
 ): Promise<UpdateCommand | null> {
   const trial = app.imageTrial;
@@ -40,7 +40,7 @@ export async function restoreScheduled(
   });
   const { stored, volume } = backupOf(parts.localPeer.view(), app, run);
   if (stored === undefined || volume === undefined) return done('A backup or its volume no longer exists');
-  for (let tries = 1; isStopped() && !signal.aborted; tries += 1) {
+  for (let tries = 1; (await isStopped()) && !signal.aborted; tries += 1) {
     try {
       await parts.backups.restoreVolume(scheduledCopy(stored), { app: app.id, volume: volume.id }, null);
       return done(`The volume "${volume.name}" was restored, and its replaced files are in the trash`);

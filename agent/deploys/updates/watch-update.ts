@@ -17,7 +17,7 @@ import {
 import { restoreScheduled } from './restore-scheduled.ts';
 
 export type WatchParts = {
-  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'command' | 'when' | 'open'>;
+  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'catchUp' | 'command' | 'when' | 'open'>;
   readonly backups: Pick<Backups, 'restoreVolume'>;
   readonly logs: Pick<Logs, 'append'>;
 };
@@ -26,21 +26,30 @@ export type WatchParts = {
 export async function watchUpdate(parts: WatchParts, duty: Duty, signal: AbortSignal): Promise<void> {
   const { localPeer, logs } = parts;
   const find = (): App | undefined => appOfImageDuty(localPeer.view(), duty);
-  const next = (app: App): UpdateCommand | null =>
-    stepUpdate(localPeer.view(), app, localPeer.peers(), Date.now(), localPeer);
-  const needsBackup = (app = find()): boolean =>
+  const next = (app: App, peers = localPeer.peers()): UpdateCommand | null =>
+    stepUpdate(localPeer.view(), app, peers, Date.now(), localPeer);
+  const needsBackup = (app = find(), peers = localPeer.peers()): boolean =>
     app !== undefined &&
     isRestoring(app) &&
     app.imageTrial?.point === undefined &&
-    isStopped(localPeer.view(), app, localPeer.peers());
+    isStopped(localPeer.view(), app, peers);
   const isDue = (app = find()): boolean => app !== undefined && (needsBackup(app) || next(app) !== null);
   while (await localPeer.when(isDue, { withinMs: TRIAL_MS, signal })) {
+    // A link that returns makes a step due before the news that another peer has taken it.
+    const peers = await localPeer.catchUp(signal);
     signal.throwIfAborted();
     const app = find();
     if (app?.imageTrial == null) return;
-    const command = needsBackup(app) ? await restoreScheduled(parts, app, needsBackup, signal) : next(app);
+    const isStillDue = async (): Promise<boolean> => {
+      const answered = await localPeer.catchUp(signal);
+      return needsBackup(find(), answered);
+    };
+    const command = needsBackup(app)
+      ? await restoreScheduled(parts, app, isStillDue, signal)
+      : next(app, peers);
     signal.throwIfAborted();
-    if (command === null) continue;
+    // The duty tries again after a pause.
+    if (command === null) return;
     await send(localPeer, command);
     if (find() === app) return;
     if (command.type !== 'image.trial') continue;

@@ -1,7 +1,7 @@
 /* Decides what a restore point holds, and whether apps can go back to one. */
-import { SERVER_KINDS } from '../../lib/databases/servers.ts';
-import type { BlobId, PeerId } from '../../ids.ts';
-import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import { SERVER_KINDS, serverAt } from '../../lib/databases/servers.ts';
+import type { AppId, BlobId, PeerId } from '../../ids.ts';
+import type { LocalPeer, PeerStatus } from '../../interfaces/local-peer.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { attachmentsOf, findAddonById, hasSameAttachments } from '../../ledger/addons/attachments.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -46,6 +46,20 @@ export function databasesToSave({ addons }: App): readonly Addon[] {
     ({ state, service }) =>
       state === 'provisioned' && SERVER_KINDS.some(({ provider }) => provider === service),
   );
+}
+
+/** The apps that serve the databases of these. */
+export function serversOf(
+  view: View,
+  apps: readonly App[],
+  opener: Pick<LocalPeer, 'open'>,
+): readonly AppId[] {
+  const urls = apps
+    .flatMap(databasesToSave)
+    .flatMap(({ id, config }) =>
+      [...config].flatMap(([key, value]) => (value === null ? [] : opener.open(id, key, value))),
+    );
+  return [...new Set(urls.flatMap((url) => serverAt(view, URL.parse(url)) ?? []))].sort();
 }
 
 /** The other running host with the most free disk space, or else the volume's own. */

@@ -5,15 +5,16 @@ import { FORMAT_WITH_PROJECTS } from '../format.ts';
 import { writtenBy } from '../register.ts';
 import { advanceJob, forgetPoint, settlePoint, startJob } from './decide-points.ts';
 import { pointBodies } from './point-bodies.ts';
-import type { PointBody, PointCommand } from './point-types.ts';
+import type { PointBody, PointCommand, PointJob } from './point-types.ts';
 import { runningJob } from './points.ts';
+import { dataHosts } from './data-hosts.ts';
 
 /** A job spans several apps, so all jobs take turns at one peer. */
 const home = (): string => 'restore points';
 
-const runningIds = fromValues((app: App): readonly string[] => {
+const runningJobs = fromValues((app: App): readonly PointJob[] => {
   const job = runningJob(app);
-  return job === null ? [] : [job.id];
+  return job === null ? [] : [job];
 });
 
 export const pointArea: Area<PointBody, PointCommand> = {
@@ -31,11 +32,15 @@ export const pointArea: Area<PointBody, PointCommand> = {
     'point.forget': { home, decide: forgetPoint },
     'point.settle': { home, decide: settlePoint },
   },
-  duties: ({ apps }) =>
-    [...new Set(runningIds(apps))].map((id) => ({
-      kind: 'point',
-      key: `point/${id}`,
-      format: FORMAT_WITH_PROJECTS,
-      needsDisk: true,
-    })),
+  duties: (view) =>
+    [...new Map(runningJobs(view.apps).map((job) => [job.id, job])).values()].map((job) => {
+      const [host = job.peer] = dataHosts(view, job);
+      return {
+        kind: 'point',
+        key: `point/${job.id}`,
+        format: FORMAT_WITH_PROJECTS,
+        needsDisk: true,
+        ...(host !== undefined && { host }),
+      };
+    }),
 };

@@ -8,6 +8,7 @@ import {
   matching,
   name,
   opId,
+  peer,
   processType,
   text,
   user,
@@ -37,6 +38,8 @@ const job = head.extend({
   staysStopped: z.boolean(),
   isUnattended: z.literal(true).exactOptional(),
   only: z.array(matching<DataId>(UUID)).exactOptional(),
+  servers: z.array(app).exactOptional(),
+  peer: peer.exactOptional(),
   error: text(1_000).nullable(),
 });
 

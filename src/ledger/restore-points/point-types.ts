@@ -1,4 +1,4 @@
-import type { AddonId, AppId, BackupId, OpId, ProcessType, ReleaseId, VolumeId } from '../../ids.ts';
+import type { AddonId, AppId, BackupId, OpId, PeerId, ProcessType, ReleaseId, VolumeId } from '../../ids.ts';
 import type { StoredDump } from '../addons/addon-types.ts';
 import type { ContainerSettings } from '../containers/container-types.ts';
 import type { CheckSetting } from '../health-checks/check-types.ts';
@@ -70,6 +70,10 @@ export type PointJob = PointHead & {
   readonly isUnattended?: true;
   /** A failed automatic update restores only this data, and rolls back its release itself. */
   readonly only?: readonly DataId[];
+  /** The apps that serve the job's databases, whose URLs are sealed. Absent from older agents. */
+  readonly servers?: readonly AppId[];
+  /** The peer that was asked for the job. */
+  readonly peer?: PeerId;
   readonly error: string | null;
 };
 

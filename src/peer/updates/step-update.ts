@@ -15,7 +15,6 @@
  * Invariant: once the new image has served from a volume, the old one returns only together with its data.
  */
 import { runningDynos } from '../../api/dynos/dyno.ts';
-import { boundHosts } from '../../deploys/images/image-hosts.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { CommandOf } from '../../ledger/command.ts';
@@ -26,6 +25,10 @@ import type { View } from '../../ledger/view.ts';
 import { uuidOf } from '../../lib/names/uuid-of.ts';
 import { judgeUpdate, rollbackHint } from './judge-update.ts';
 import type { VarOpener } from './outside-database.ts';
+import { isInTouch } from '../../deploys/images/may-update.ts';
+import { serversOf } from '../../api/updates/point-data.ts';
+import { reachesServers } from './job-fence.ts';
+import { othersOf } from './return-guards.ts';
 
 export type UpdateCommand = CommandOf<'image.trial' | 'point.start' | 'point.settle'>;
 
@@ -38,12 +41,15 @@ export function stepUpdate(
   opener: VarOpener,
 ): UpdateCommand | null {
   if (app.imageTrial === null || runningJob(app) !== null) return null;
+  // The other side of a split may have the database, and decide otherwise.
+  const reachesData = (): boolean =>
+    reachesServers(view, peers, serversOf(view, [app, ...othersOf(view, app)], opener));
   if (isRestoring(app))
-    return app.imageTrial.point !== undefined && isStopped(view, app, peers)
-      ? stepReturn(view, app, app.imageTrial, wallMs)
+    return app.imageTrial.point !== undefined && isStopped(view, app, peers) && reachesData()
+      ? stepReturn(view, app, app.imageTrial, wallMs, opener)
       : null;
   const trial = judgeUpdate(view, app, peers, wallMs, opener);
-  return trial && { type: 'image.trial', app: app.id, trial };
+  return trial !== null && reachesData() ? { type: 'image.trial', app: app.id, trial } : null;
 }
 
 /** Two peers that both have the duty create one rollback. */
@@ -55,14 +61,16 @@ export function requestOf(command: UpdateCommand): string | null {
 
 /** A host that has stopped its dynos knows of the restore, and has sent any news that the image has served. */
 export function isStopped(view: View, app: App, peers: readonly PeerStatus[]): boolean {
-  return (
-    boundHosts(view, app).every((host) =>
-      peers.some(({ peer, verdict }) => peer === host && verdict === 'alive'),
-    ) && runningDynos(app, peers).every(({ index }) => index === null)
-  );
+  return isInTouch(view, app, peers) && runningDynos(app, peers).every(({ index }) => index === null);
 }
 
-function stepReturn(view: View, app: App, trial: ImageTrial, at: number): UpdateCommand | null {
+function stepReturn(
+  view: View,
+  app: App,
+  trial: ImageTrial,
+  at: number,
+  opener: VarOpener,
+): UpdateCommand | null {
   const end = (state: 'kept' | 'undone', note: string): UpdateCommand => ({
     type: 'image.trial',
     app: app.id,
@@ -78,7 +86,10 @@ function stepReturn(view: View, app: App, trial: ImageTrial, at: number): Update
     if (releaseOfTrial(app) === null) return end('kept', 'The app has a newer release');
     const head = { id, at, apps: ids, to: point.id, revision: point.revision, user: 'kith' };
     const work = { holds: true, staysStopped: false, caches: job?.caches ?? [], only: trial.restores ?? [] };
-    return { type: 'point.start', job: { ...head, ...work, reason: 'return' } };
+    return {
+      type: 'point.start',
+      job: { ...head, ...work, servers: serversOf(view, apps, opener), reason: 'return' },
+    };
   }
   if (job.stage !== 'succeeded') {
     const state = job.stage === 'abandoned' && trial.hasServed !== true ? 'undone' : 'kept';

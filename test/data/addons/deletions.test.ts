@@ -39,6 +39,25 @@ test('a database is dropped only after its dump is stored, offered to another ho
   expect(atDrop).toEqual([blobId('rows'), 1]);
 });
 
+test.for(['is cut off', 'then hears of its success'])(
+  'an overdue add-on stays if its worker %s',
+  async (fate) => {
+    const { ledger, parts } = volumeStage();
+    ledger.run(createAddon());
+    using _ = vi.spyOn(Date, 'now').mockReturnValue(addonAt(ledger).createdAt + 13 * 3_600_000);
+    const end = new AbortController();
+    const catchUp = async () => {
+      end.abort(new Error('Asked once'));
+      if (fate !== 'is cut off') ledger.run(settleAddon(1, 'provisioned'));
+      return [{ verdict: 'alive' }, { verdict: fate === 'is cut off' ? 'down' : 'alive' }];
+    };
+    Object.assign(parts.localPeer, { catchUp });
+    const work = new AddonWorker(parts as never).work({ key: addonId(1) } as never, end.signal);
+    await expect(work).rejects.toThrow('Asked once');
+    expect(addonAt(ledger).state).toMatch(/^provision/);
+  },
+);
+
 test.for<{
   when: string;
   lacks?: boolean | null;

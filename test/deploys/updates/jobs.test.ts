@@ -7,7 +7,7 @@ import type { PointParts } from '../../../agent/deploys/updates/point-steps.ts';
 import { runCli } from '../../../cli/lib/line/run-cli.ts';
 import { mustFindApp } from '../../../src/api/app.ts';
 import { expiredOfSchedule } from '../../../src/data/backups/retention.ts';
-import type { BackupId, BlobId, OpId, VolumeId } from '../../../src/ids.ts';
+import type { BackupId, BlobId, OpId, PeerId, VolumeId } from '../../../src/ids.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Command } from '../../../src/ledger/command.ts';
@@ -325,6 +325,43 @@ test('a restore that keeps failing leaves the app stopped and reported, until a 
   await work();
   expect([data, isRunning()]).toEqual(['old', true]);
   expect(pointsOf(app()).map(({ reason }) => reason)).toEqual(['retry', 'return', 'update']);
+});
+
+const SILENT = { peer: 'silent' as PeerId, verdict: 'down', facts: null } as const;
+
+async function beginRestoring(): Promise<(stage: 'succeeded') => unknown> {
+  await goBack(await update());
+  const step = { type: 'point.advance', id: runningJob(app())?.id ?? '', error: null, saved: {} } as const;
+  write({ ...step, from: 'preparing', stage: 'restoring' });
+  return (stage) => write({ ...step, from: 'restoring', stage });
+}
+
+test('one of two hosts writes nothing if its restore fails, and finishes alone if it works', async () => {
+  await beginRestoring();
+  api.localPeer.statuses.push(SILENT);
+  const before = app();
+  await expect(work({ restoreBackup: fail })).rejects.toThrow('The disk is full');
+  expect(app()).toBe(before);
+  await work();
+  expect([data, isRunning()]).toEqual(['old', true]);
+});
+
+test('an owner changes nothing if most hosts only seem to be alive', async () => {
+  await beginRestoring();
+  vi.spyOn(api.localPeer, 'catchUp').mockResolvedValue([...api.localPeer.peers(), SILENT, SILENT]);
+  const before = app();
+  await expect(work()).rejects.toThrow('cannot be reached');
+  expect([data, app() === before]).toEqual(['new', true]);
+});
+
+test('an owner whose link returns hears that the job is over before it restores', async () => {
+  const end = await beginRestoring();
+  vi.spyOn(api.localPeer, 'catchUp').mockImplementation(async () => {
+    end('succeeded');
+    return api.localPeer.peers();
+  });
+  await work();
+  expect([data, isRunning()]).toEqual(['new', true]);
 });
 
 test('refuses without the backup, without rights, and with an older agent', async () => {

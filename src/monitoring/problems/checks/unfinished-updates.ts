@@ -5,6 +5,7 @@ import { isHeldByJob, pointsOf, runningJob, unfinishedIn } from '../../../ledger
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 import type { OwnSight } from '../sight.ts';
+import { reachesServers } from '../../../peer/updates/job-fence.ts';
 
 /** An update may stop a service to change its mounts. */
 const STOPPED_MS = 5 * 60_000;
@@ -25,7 +26,12 @@ export function unfinishedUpdates(
     .filter(({ verdict }) => verdict !== 'alive')
     .map(({ peer }) => `"${peerRef(view, peer).name}"`);
   // Any host may have one of the backups.
-  if (isHeldByJob(app) && (!isInTouch(view, app, statuses) || (job.stage === 'restoring' && away.length > 0)))
+  if (
+    isHeldByJob(app) &&
+    (!isInTouch(view, app, statuses) ||
+      (job.stage === 'restoring' && away.length > 0) ||
+      !reachesServers(view, statuses, job.servers ?? []))
+  )
     return [problem('update_unfinished', { ...given, why: away.join(', ') || null, state: 'waiting' })];
   if (runningJob(app) !== null)
     return isHeldByJob(app) && age > SLOW_MS
