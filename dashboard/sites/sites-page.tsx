@@ -86,7 +86,7 @@ function Backup({ site: { office_backup: backup } }: Props): VNode {
 function Problems({ site: { problems } }: Props): VNode {
   if (problems.length === 0) return <>{UNKNOWN}</>;
   return (
-    <details>
+    <details open={problems.some(({ id }) => id === 'site_copied') || undefined}>
       <summary>{counted(problems.length, 'problem')}</summary>
       {problems.map(({ id, message }) => (
         <>

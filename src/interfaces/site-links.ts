@@ -16,6 +16,8 @@ export type LinkService<Request, Reply> = {
   /** The other side, and links for other purposes, refuse the request. */
   readonly answeredBy: SiteLink['side'];
   readonly purposes: readonly Purpose[];
+  /** The office refuses it while a copy of the site runs. It then sends no requests to the site either. */
+  readonly refusesTwins?: true;
   readonly request: z.ZodType<Request>;
   readonly reply: z.ZodType<Reply>;
 };

@@ -98,12 +98,15 @@ test('a connected site learns a new address, and the office notices a copy of it
     await box.start();
     await siteWhen(box, 'leeds', ({ state }) => state === 'connected');
   }
+  await expect.poll(copiedAtOffice, SOON).toContain('Two boxes of the site "leeds"');
   const address = `localhost:${new URL(office.api).port}`;
   await siteInvite(office, 'leeds', { office_address: address });
   await siteWhen(leeds, 'leeds', ({ office_addresses }) => office_addresses[0] === address);
-  await office.kith(['peers', '--site', 'leeds']);
-  await expect.poll(copiedAtOffice, SOON).toContain('Two boxes of the site "leeds"');
+  expect(await office.kith(['sites'])).toMatch(/same identity.*sites:add/);
+  expect((await office.tryKith(['peers', '--site', 'leeds'])).stderr).toContain('same identity');
   twin.kill();
+  await expect.poll(copiedAtOffice, SOON).not.toContain('Two boxes');
+  await office.kith(['peers', '--site', 'leeds']);
 });
 
 test('copies of one card join each other as separate hosts', async () => {

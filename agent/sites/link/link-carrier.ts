@@ -60,7 +60,8 @@ export class LinkCarrier implements Carrier {
 
   async start(): Promise<void> {
     await this.#notebook.start();
-    serveStream(this.#parts.mesh, CHANNEL, (site) => {
+    serveStream(this.#parts.mesh, CHANNEL, async (site) => {
+      await this.#sessions.twins.mustBeSingle(site);
       const both = this.#sessions.newest(site)?.open();
       if (both === undefined) throw new PlatformError('gone', 'This host no longer holds the link');
       return { reply: null, both };
@@ -141,6 +142,7 @@ export class LinkCarrier implements Carrier {
 
   async #channelTo(site: SiteId, signal: AbortSignal): Promise<Duplex | null> {
     const { mesh } = this.#parts;
+    await this.#sessions.twins.mustBeSingle(site);
     let failure: unknown = null;
     for (const peer of this.#notebook.holders(site)) {
       if (peer === mesh.self) return this.#sessions.newest(site)?.open() ?? null;
@@ -148,6 +150,7 @@ export class LinkCarrier implements Carrier {
         const options = { withinMs: CHANNEL_MS, signal: AbortSignal.any([signal]) };
         return (await openStream(mesh, peer, CHANNEL, site, options)).channel;
       } catch (error) {
+        if (error instanceof PlatformError && error.code === 'conflict') throw error;
         if (!(error instanceof PlatformError && error.code === 'gone')) failure = error;
       }
     }
@@ -169,6 +172,7 @@ export class LinkCarrier implements Carrier {
   #announce(): void {
     const { siteLinks, tasks, closing } = this.#parts;
     if (closing.aborted) return;
+    this.#sessions.twins.reviewAll();
     for (const handler of siteLinks.handlers) tasks.run('follow a change of a site', async () => handler());
   }
 }

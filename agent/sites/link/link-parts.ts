@@ -35,8 +35,10 @@ export type Trusted = { readonly site: SiteId; readonly ownKey: PublicKey; reado
 export type Session = Trusted & {
   readonly connection: Connection;
   readonly speaker?: Speaker | undefined;
-  /** An older connection, on which another agent with the same peer key has spoken since this one began. */
-  twin?: Connection;
+  /** At the office: one of the site's peers runs twice. */
+  readonly hasTwin: () => boolean;
+  /** Writes the session's state to the notebook. */
+  readonly note: () => void;
 };
 
 /** What the office or the site does with one session. */

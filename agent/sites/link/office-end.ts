@@ -37,7 +37,6 @@ type Visitor = Session & {
   toldGiven?: string;
   aheadSince: number | null;
   report: string | null;
-  readonly hasTwin: () => boolean;
   /** From a round until `update` succeeds. Further rounds pass it by, and so do not shorten its back-off. */
   needsUpdate: boolean;
   readonly update: KeptChore & AsyncDisposable;
@@ -80,7 +79,6 @@ export class OfficeEnd {
       toldAddresses: null,
       aheadSince: null,
       report: null,
-      hasTwin: () => session.twin?.closed.aborted === false,
       needsUpdate: false,
       update: this.#parts.chores.keep({
         name: 'send an order',

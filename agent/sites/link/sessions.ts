@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import { findLink, mustFindLink } from '../../../src/ledger/sites/links.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { HANDSHAKE_BYTES, wireBytes } from '../../../src/sites/link/costs.ts';
-import { END, type Speaker } from '../../../src/sites/link/messages.ts';
+import { END } from '../../../src/sites/link/messages.ts';
 import { Connection } from './connection.ts';
 import type { LinkParts, Session } from './link-parts.ts';
 import type { Notebook } from './notebook.ts';
@@ -11,6 +11,7 @@ import { answering, answerRequest, askOver } from './requests.ts';
 import { SiteEnd } from './site-end.ts';
 import type { Served } from './site-links.ts';
 import type { Greeted, Trust } from './trust.ts';
+import { TwinWatch } from './twin-watch.ts';
 
 /** Each half of a split site has one, and others may have died unnoticed. */
 const SESSIONS_MAX = 3;
@@ -22,6 +23,7 @@ const GOODBYE_MS = 5_000;
 
 /** The authenticated connections of this host. */
 export class Sessions {
+  readonly twins: TwinWatch;
   readonly #parts: LinkParts;
   readonly #notebook: Notebook;
   readonly #trust: Trust;
@@ -35,6 +37,7 @@ export class Sessions {
     this.#parts = parts;
     this.#notebook = notebook;
     this.#trust = trust;
+    this.twins = new TwinWatch(parts, notebook, this.#sessions);
     this.#ends = { office: new OfficeEnd(parts, notebook), site: new SiteEnd(parts, notebook) };
   }
 
@@ -57,13 +60,18 @@ export class Sessions {
       onChannel: (channel) => this.answer(channel, site, [...end.services, goodbye]),
       onTraffic: (bytes, wasHeard) => {
         this.#notebook.count(site, bytes);
-        const newest = this.#sessions.get(site)?.[0];
-        if (!wasHeard || newest === undefined) return;
-        if (newest.connection === connection) end.onHeard();
-        else if (areTwins(newest.speaker, speaker)) newest.twin = connection;
+        if (wasHeard && this.newest(site) === connection) end.onHeard();
       },
     });
-    const session: Session = { site, ownKey, theirKey, connection, speaker };
+    const session: Session = {
+      site,
+      ownKey,
+      theirKey,
+      connection,
+      speaker,
+      hasTwin: () => this.twins.has(session),
+      note: () => end.onHeard(),
+    };
     const end = this.#ends[side].begin(session);
     const all = [session, ...(this.#sessions.get(site) ?? [])];
     this.#sessions.set(site, all);
@@ -72,11 +80,13 @@ export class Sessions {
       const rest = (this.#sessions.get(site) ?? []).filter((each) => each !== session);
       this.#sessions.set(site, rest);
       if (rest.length === 0) this.#notebook.hold(site, false);
+      this.twins.review(site);
     });
     end.onHeard();
     this.#notebook.write(site, 'attempt', {});
     if (!isDialler) this.#notebook.count(site, HANDSHAKE_BYTES);
     this.#notebook.hold(site, true);
+    this.twins.review(site);
     return connection;
   }
 
@@ -98,8 +108,15 @@ export class Sessions {
     const { localPeer, siteLinks, log } = this.#parts;
     const link = findLink(localPeer.view(), site);
     if (link === undefined) return void channel.destroy();
-    const find = (name: string): Served | undefined =>
-      own.find(({ service }) => service.name === name) ?? siteLinks.services.get(`${link.side} ${name}`);
+    const find = (name: string): Served | undefined => {
+      const served =
+        own.find(({ service }) => service.name === name) ?? siteLinks.services.get(`${link.side} ${name}`);
+      if (served?.service.refusesTwins !== true) return served;
+      return {
+        ...served,
+        answer: (...asked) => this.twins.mustBeSingle(site).then(() => served.answer(...asked)),
+      };
+    };
     answerRequest(channel, link, find).catch((err: unknown) =>
       log.error({ site: link.name, err }, 'link service failed'),
     );
@@ -134,8 +151,4 @@ export class Sessions {
     if (!this.#trust.mayLink(greeted.site) || !this.#trust.holds(greeted))
       throw new Error('a key of the link has changed');
   }
-}
-
-function areTwins(a: Speaker | undefined, b: Speaker | undefined): boolean {
-  return a !== undefined && a.peer === b?.peer && a.run !== b.run;
 }

@@ -11,6 +11,9 @@ import {
   ORDER,
   PACKED_REPORT_MAX,
   REPORT,
+  SPEAKERS,
+  SPEAKERS_MAX,
+  type Speaker,
 } from '../../../src/sites/link/messages.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
@@ -26,6 +29,7 @@ import { ORDER_LIMITS } from '../../../src/sites/link/order-limits.ts';
 import { remembered } from '../../../src/lib/collections/remembered.ts';
 import { OFFICE_BACKUP_PART } from '../../../src/api/sites/office-backup.ts';
 import { awaitsRestore } from '../../../src/data/backup-sites/office-schedule.ts';
+import { speakerOf } from '../../../src/sites/link/speakers.ts';
 
 /** Parts of a report, such as a restore's progress, change without an announcement. */
 const LOOK_MS = 2_000;
@@ -60,9 +64,21 @@ export class SiteEnd {
         answering(ORDER, ({ follows, stamp, packed }) => this.#store(site, follows, stamp, packed)),
         answering(ADDRESSES, (addresses) => this.#learn(site, addresses)),
         answering(INTRODUCE, (box) => this.#invite(site, box)),
+        answering(SPEAKERS, () => this.#speakers(session.connection.closed)),
       ],
       onHeard: () => this.#notebook.write(site, 'seen', { lastAt: Date.now(), knownKey: ownKey }),
     };
+  }
+
+  async #speakers(signal: AbortSignal): Promise<Speaker[]> {
+    const { localPeer } = this.#parts;
+    return (await localPeer.catchUp(signal))
+      .flatMap(({ peer, verdict, facts }) =>
+        verdict === 'alive' && facts?.run !== undefined
+          ? speakerOf(localPeer.view().cluster, peer, facts.run)
+          : [],
+      )
+      .slice(0, SPEAKERS_MAX);
   }
 
   async #store(site: SiteId, follows: number, stamp: OrderStamp, packed: string): Promise<OrderStamp | null> {

@@ -1,6 +1,5 @@
 import type { TLSSocket } from 'node:tls';
 import { remembered } from '../../../src/lib/collections/remembered.ts';
-import { digest } from '../../../src/ledger/codec.ts';
 import { isHeldBack, findLink, linksOf } from '../../../src/ledger/sites/links.ts';
 import type { Link, SiteId } from '../../../src/ledger/sites/site-types.ts';
 import type { Sealed } from '../../../src/ledger/values.ts';
@@ -19,9 +18,9 @@ import { exchangeVerdicts, greet } from './handshake.ts';
 import type { LinkParts, Trusted } from './link-parts.ts';
 import type { Notebook } from './notebook.ts';
 import { rateLimit } from './rate-limits.ts';
+import { speakerOf } from '../../../src/sites/link/speakers.ts';
 
 const INTRODUCE_MS = 20_000;
-const MARK_LENGTH = 12;
 
 export type Greeted = Trusted & { readonly socket: TLSSocket; readonly proven: Proven };
 
@@ -148,8 +147,7 @@ export class Trust {
 
   #speaker(): Speaker {
     const { localPeer } = this.#parts;
-    const mark = (id: string | null | undefined): string => digest(id ?? '').slice(0, MARK_LENGTH);
-    return { cluster: mark(localPeer.view().cluster), peer: mark(localPeer.self), run: mark(localPeer.run) };
+    return speakerOf(localPeer.view().cluster, localPeer.self, localPeer.run);
   }
 
   #isEmpty(): boolean {

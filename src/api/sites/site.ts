@@ -7,6 +7,7 @@ import type { View } from '../../ledger/view.ts';
 import { siteBackups, type SiteBackups } from './site-backups.ts';
 import { USAGE_PART } from './usage-part.ts';
 import { officeBackup, type OfficeBackup } from './office-backup.ts';
+import { twinText } from '../../sites/link/speakers.ts';
 
 export type SiteResource = {
   readonly id: string;
@@ -83,11 +84,18 @@ export function siteResource(
     failure: contact.failure ?? null,
     bytes_this_month: contact.bytesThisMonth,
     hosts: report?.hosts ?? [],
-    problems: report?.problems ?? [],
+    problems: [...twinProblems(link, contact), ...(report?.problems ?? [])],
     releases: siteReleases(view, links, link),
     backups: siteBackups(links.reportOf(id, USAGE_PART)),
     ...(backup !== null && { office_backup: backup }),
   };
+}
+
+/** Neither box can report this itself. */
+function twinProblems({ name }: Link, { isConnected, hasTwin }: Contact): readonly SiteProblem[] {
+  if (!isConnected || hasTwin !== true) return [];
+  const { what, hint } = twinText(name);
+  return [{ id: 'site_copied', severity: 'warning', message: `${what}. ${hint}` }];
 }
 
 export function linkState({ side, pin, order }: Link, contact: Contact): SiteResource['state'] {

@@ -10,6 +10,8 @@ export const LINK_VERSION = 1;
 export const PACKED_ORDER_MAX = 900_000;
 export const PACKED_REPORT_MAX = 32_000;
 
+export const SPEAKERS_MAX = 100;
+
 export const proofShape = z.object({ key: peer, signature: text(100) });
 export type Proof = z.infer<typeof proofShape>;
 
@@ -60,6 +62,10 @@ export const REPORT = service('report', 'office', text(PACKED_REPORT_MAX), z.nul
 export const ADDRESSES = service('addresses', 'site', linkAddresses, z.null());
 /** Asks for an invite to the site's cluster. That gives full access, so no other purpose allows it. */
 export const INTRODUCE = service('introduce', 'site', peer, text(6_000), ['apps']);
+/** The agents that run at the site, as far as they answer the one that holds the connection. */
+export const SPEAKERS = service('speakers', 'site', z.null(), z.array(speakerShape).max(SPEAKERS_MAX), [
+  'apps',
+]);
 /** By the side that is told. */
 export const END = {
   office: service('end', 'office', z.null(), z.null()),

@@ -3,12 +3,13 @@ import { join } from 'node:path';
 import { duplexPair } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { pino } from 'pino';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import {
   answerExchange,
   FILE_SERVICE,
   type FileRequest,
+  OFFICE_FILE_SERVICE,
 } from '../../../agent/data/backups/sites/file-service.ts';
 import { keepBackedUp } from '../../../agent/data/backups/sites/keep-backed-up.ts';
 import { OfficeFolder } from '../../../agent/data/backups/sites/office-folder.ts';
@@ -38,7 +39,7 @@ import type { Signer } from '../../../src/ledger/signing.ts';
 import { APPS_PART } from '../../../src/sites/apps/apps-part.ts';
 import { ENTRANCE, LANE } from '../../../src/sites/entrance/protocol.ts';
 import { formatSiteInvite } from '../../../src/sites/link/invite-token.ts';
-import { HELD, INTRODUCE, ORDER, REPORT } from '../../../src/sites/link/messages.ts';
+import { HELD, INTRODUCE, ORDER, REPORT, SPEAKERS } from '../../../src/sites/link/messages.ts';
 import { logsService } from '../../../src/sites/logs/log-service.ts';
 import { tunnelService } from '../../../src/sites/tunnel/tunnel-service.ts';
 import { UPGRADE_PART } from '../../../src/sites/upgrades/upgrade-part.ts';
@@ -139,6 +140,8 @@ function setUp(change: Partial<LinkTerms> = {}) {
     site,
     ownKey: OWN.peer,
     theirKey: THEIRS.peer,
+    hasTwin: () => false,
+    note: () => {},
     connection: new Connection(socket, { isDialler: false, onChannel: () => {} }),
   });
   const link = () => mustFindLink(localPeer.view(), site);
@@ -452,4 +455,71 @@ test('a replacement does not open empty if the former box has deleted and denied
     async () => end.abort('opened'),
   ).catch(() => undefined);
   expect(end.signal.reason).toBe('restored');
+});
+
+/** A host of the office. A box names the agents that it sees as `PEER RUN`, its own first. */
+function officeHost(network = new MemoryNetwork()) {
+  const { parts, notebook, trust, meet, link } = setUp();
+  const mesh = network.add(parts.localPeer.self);
+  const sessions = new Sessions({ ...parts, mesh }, notebook, trust);
+  parts.siteLinks.serve(OFFICE_FILE_SERVICE, async () => ({ reply: null }));
+  async function connect(agents: string[], state = 'running') {
+    const speakers = agents.map((each) => ({ cluster: 'c', peer: each[0]!, run: each[2]! }));
+    const served = state === 'older' ? undefined : answering(SPEAKERS, () => speakers);
+    const [[near, far], { greeted }] = [socketPair(), await meet({ speaker: speakers[0] })];
+    const box = new Connection(far, {
+      isDialler: true,
+      onChannel: (channel) =>
+        void (state === 'dead'
+          ? near.destroy()
+          : answerRequest(channel, { ...link(), side: 'site' }, () => served)),
+    });
+    return { box, held: sessions.begin({ ...greeted, socket: near }, false) };
+  }
+  const isRefused = () =>
+    sessions.twins.mustBeSingle(site).then(
+      () => false,
+      () => true,
+    );
+  return { self: mesh.self, notebook, connect, isRefused };
+}
+
+test.for<[string, boolean, string[], string, string]>([
+  ['a copy of its box', true, ['a 1'], 'running', 'a 2'],
+  ['a copy of a box with an older agent', true, ['a 1'], 'older', 'a 2'],
+  ['a copy of its other box', true, ['a 1', 'b 1'], 'running', 'b 2'],
+  ['a reboot or a moved card', false, ['a 1'], 'dead', 'a 2'],
+  ['a new address', false, ['a 1'], 'running', 'a 1'],
+  ['a split', false, ['a 1'], 'running', 'b 2'],
+])(
+  "the office refuses a site's commands and backups after %s: %s",
+  async ([, isCopy, first, state, second]) => {
+    const office = officeHost();
+    await office.connect(first, state);
+    const { box } = await office.connect([second]);
+    expect(await office.isRefused()).toBe(isCopy);
+    expect(await askOver(box, OFFICE_FILE_SERVICE, { do: 'undelete' }).catch(({ code }) => code)).toBe(
+      isCopy ? 'conflict' : null,
+    );
+  },
+);
+
+test.for(['original', 'copy'] as const)(
+  'only the original is the site once the other is off: %s',
+  async (left) => {
+    const office = officeHost();
+    const [original, copy] = [await office.connect(['a 1']), await office.connect(['a 2'])];
+    expect(await office.isRefused()).toBe(true);
+    (left === 'copy' ? original : copy).held.close();
+    expect(await office.isRefused()).toBe(left === 'copy');
+  },
+);
+
+test('notices a copy that is connected to another host of the office', async () => {
+  const network = new MemoryNetwork();
+  const [one, two] = [officeHost(network), officeHost(network)];
+  await one.connect(['a 1']);
+  vi.spyOn(two.notebook, 'holders').mockReturnValue([two.self, one.self]);
+  await two.connect(['a 2']);
+  expect(await two.isRefused()).toBe(true);
 });

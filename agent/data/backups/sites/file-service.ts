@@ -60,6 +60,7 @@ export const OFFICE_FILE_SERVICE: LinkService<FileRequest, null> = {
   ...FILE_SERVICE,
   answeredBy: 'office',
   purposes: ['apps'],
+  refusesTwins: true,
 };
 
 /** The asking side of an open channel. */

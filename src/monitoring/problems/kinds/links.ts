@@ -1,6 +1,7 @@
 import { EXPECTED_MS, REPAIR_MS, type AlarmRule } from '../alarm-rules.ts';
 import type { Given, Kinds } from '../problem-types.ts';
 import { listed } from './shared.ts';
+import { twinText } from '../../../sites/link/speakers.ts';
 
 const SITE_ALARM: AlarmRule = { event: 'site.degraded', holdMs: EXPECTED_MS };
 
@@ -44,9 +45,10 @@ export const LINK_KINDS = {
     alarm: SITE_ALARM,
     describe: ({ names }: Names) => ({
       about: names.slice(0, 1),
-      what: `${names.length === 1 ? 'Two boxes of the site' : 'The sites'} ${listed(names)} have the same identity`,
+      what: `The sites ${listed(names)} have the same identity`,
       why: 'they run from copies of one card, so the keys and tokens of each also open the others',
-      hint: `Keep one. Back up each other box, install it again with an empty data directory, and give it an invite from \`kith sites:add ${names.at(-1)}${names.length === 1 ? '' : ' --replace'}\``,
+      hint: `Keep one. Back up each other box, install it again with an empty data directory, and give it an invite from \`kith sites:add ${names.at(-1)} --replace\``,
+      ...(names.length === 1 && twinText(names.join())),
     }),
   },
   site_troubled: {
