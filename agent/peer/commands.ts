@@ -4,6 +4,7 @@ import type { Command, CommandResult } from '../../src/ledger/command.ts';
 import type { DiskWatch } from './disks/disk-watch.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
+import { freesRoom } from '../../src/ledger/frees-room.ts';
 
 /** Longer than the state machine's waits combined: first for an unresponsive home peer, then for late ops. */
 const ANSWER_MS = 20_000;
@@ -22,14 +23,20 @@ export function openCommands(loop: PeerLoop, disk: DiskWatch): LocalPeer['comman
   loop.perform('answer', ({ id, result }) => waiting.get(id)?.(result));
   return async (command, context) => {
     const full = await disk.look();
-    if (full !== null) throw PlatformError.fromRecord(full);
-    if (loop.storeError !== null) throw PlatformError.fromRecord(cannotStore(command, loop.storeError));
+    // The caller deletes files meanwhile, which makes room for the op: see `agent/lib/record-deletion.ts`.
+    const awaitsRoom = freesRoom(command) && (disk.isFull || full === null);
+    if (!awaitsRoom && full !== null) throw PlatformError.fromRecord(full);
+    if (!awaitsRoom && loop.storeError !== null)
+      throw PlatformError.fromRecord(cannotStore(command, loop.storeError));
     const id = randomUUID();
     const { promise: answer, resolve: settle } = Promise.withResolvers<CommandResult>();
-    using _ = setTimeout(() => settle({ ok: false, error: unconfirmed(command) }), ANSWER_MS);
+    const late = (): ErrorRecord =>
+      loop.storeError === null ? unconfirmed(command) : cannotStore(command, loop.storeError);
+    using _ = setTimeout(() => settle({ ok: false, error: late() }), ANSWER_MS);
     // Report a disk failure immediately instead of waiting for the timeout.
     const stopWatching = loop.changes.listen(() => {
-      if (loop.storeError !== null) settle({ ok: false, error: cannotStore(command, loop.storeError) });
+      if (!awaitsRoom && loop.storeError !== null)
+        settle({ ok: false, error: cannotStore(command, loop.storeError) });
     });
     waiting.set(id, settle);
     try {

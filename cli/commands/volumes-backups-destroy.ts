@@ -8,7 +8,8 @@ export default defineCommand({
   flags: {
     confirm: confirmFlag('ID', 'backup id, to confirm'),
   },
-  details: 'The peer that stores the backup frees the disk space within a day.',
+  details:
+    'The peer that stores the backup frees the disk space at once, or within a day if it cannot be reached.',
   async run(context) {
     const { api, screen, args, flags, world } = context;
     const app = await context.app();

@@ -117,6 +117,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'data/live-copy-engine/{crashes,file-systems,verification}',
     'data/live-copies/feeds',
     'data/services/postgresql-{collations,damage,extensions,upgrade}',
+    'cluster/full-disk',
     'sim/{failover-disks,homes,mirrors,volumes}',
   ],
   monitoring: [

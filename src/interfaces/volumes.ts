@@ -30,6 +30,8 @@ export interface Volumes {
   hasFiles(ref: VolumeRef): Promise<boolean>;
   /** Removes an archive of a volume from this peer's blobs, unless something else needs it. */
   drop(archive: BlobId): Promise<void>;
+  /** The same on all live peers, after a deletion. Garbage collection serves those that do not answer. */
+  dropEverywhere(archive: BlobId): Promise<void>;
 }
 
 export type VolumeBackup = {

@@ -33,6 +33,7 @@ import { withEntry, withoutEntry, type Work } from './work.ts';
 import { distanceMs } from '../hosts/membership/round-trips.ts';
 import { travelMs } from '../hosts/membership/timing.ts';
 import { takeoverRefusal } from './leases/pledges-part.ts';
+import { freesRoom } from '../ledger/frees-room.ts';
 
 /** How long to wait for the ops of a write that an older home peer has made. */
 const CATCH_UP_MS = 5_000;
@@ -43,21 +44,22 @@ type Pending<Tag> = Extract<PendingCommand, { tag: Tag }>;
 /** Handles a write request from this peer's API or workers. */
 export function onCommand(work: Work, id: string, command: Command, context: CommandContext): void {
   const { state } = work;
-  const error = refusal(work) ?? singletonRefusal(state, command, context);
+  const error = refusal(work, command) ?? singletonRefusal(state, command, context);
   if (error !== null) return answer(work, id, { ok: false, error });
   if (!mayBelong(work)) {
     const deadline = state.bootedAt + STANDING_WAIT_MS;
     return setPending(work, { tag: 'early', id, command, context, deadline });
   }
   const key = homeKey(state.fold.view, command);
-  if (key === null) return commit(work, { id, command, context });
+  // On a full disk, the request for a turn would wait behind the store.
+  if (key === null || state.storage !== null) return commit(work, { id, command, context });
   const request = context.request ?? digest(`${state.self}/${state.identity.incarnation}/${id}`);
   route(work, { id, command, context: { ...context, request }, key, attempt: 0 });
 }
 
 /** Why this peer currently rejects writes; null if it accepts them. */
-function refusal({ state }: Work): ErrorRecord | null {
-  if (state.storage !== null) return state.storage;
+function refusal({ state }: Work, command: Command): ErrorRecord | null {
+  if (state.storage !== null && !freesRoom(command)) return state.storage;
   const out = isRemoved(state) ? REMOVED : state.copyOf === null ? null : copyText(state.copyOf);
   return out === null ? whyOutdated(state) : { code: 'forbidden', ...out };
 }
@@ -103,7 +105,7 @@ export function mustWait({ state }: Work, key: string): boolean {
 function commit(work: Work, { id, command, context }: Pick<Write, 'id' | 'command' | 'context'>): void {
   const { effects } = work;
   const [state, count] = [{ ...work.state }, effects.length];
-  const error = refusal(work) ?? takeoverRefusal(work.state, command);
+  const error = refusal(work, command) ?? takeoverRefusal(work.state, command);
   try {
     answer(work, id, error === null ? write(work, command, context) : { ok: false, error });
   } catch (cause) {
@@ -170,7 +172,7 @@ export function onResult(work: Work, from: PeerId, id: string, result: CommandRe
 export function settlePending(work: Work): void {
   for (const pending of work.state.pending.values()) {
     if (pending.tag === 'early') {
-      if (!mayBelong(work) && refusal(work) === null) continue;
+      if (!mayBelong(work) && refusal(work, pending.command) === null) continue;
       forget(work, pending);
       onCommand(work, pending.id, pending.command, pending.context);
     } else if (pending.tag === 'waiting') {

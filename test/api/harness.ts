@@ -67,6 +67,7 @@ class NoVolumes implements Volumes {
   readonly restoreBackup = refuse;
   readonly status = refuse;
   readonly drop = refuse;
+  readonly dropEverywhere = async (): Promise<void> => {};
 }
 
 async function refuse(): Promise<never> {

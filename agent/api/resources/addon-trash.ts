@@ -17,6 +17,7 @@ import { make, nameIn } from './addons.ts';
 import { unsuitableCopy } from '../../../src/api/data/copy.ts';
 import type { AddonResource } from '../../../src/api/addons/addon.ts';
 import { findCopy } from './copies.ts';
+import { recordDeletion } from '../../lib/record-deletion.ts';
 
 export const addonTrashRoutes = [
   route(addonTrashEndpoints.list, (request) =>
@@ -70,8 +71,13 @@ function targetOf(request: ApiRequest, { app }: BodyOf<typeof addonTrashEndpoint
 async function discard(request: ApiRequest): Promise<Reply<TrashedAddonResource>> {
   const { addon } = mustFind(request);
   const resource = trashedAddonResource(request.view(), addon);
-  await request.command({ type: 'addon.discard', app: addon.app, addon: addon.id });
+  await discardDump(request, addon);
   return ok(resource);
+}
+
+export function discardDump(request: ApiRequest, { app, id, dump }: Addon): Promise<void> {
+  const written = request.command({ type: 'addon.discard', app, addon: id });
+  return recordDeletion(request.api, written, dump?.stored == null ? [] : [dump.stored.archive]);
 }
 
 function visible(request: ApiRequest): readonly Addon[] {

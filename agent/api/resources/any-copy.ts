@@ -27,6 +27,8 @@ import { FORMAT_WITH_WAYS_BACK } from '../../../src/ledger/format.ts';
 import { visibleTrash } from '../../../src/api/data/app-trash.ts';
 import { appsThenNewest } from '../../../src/api/data/copy-order.ts';
 import { noteAction } from './noted-actions.ts';
+import { discardDump } from './addon-trash.ts';
+import { recordDeletion } from '../../lib/record-deletion.ts';
 
 export const anyCopyRoutes = [
   route(backupEndpoints.otherCopies, async (request) => ok(await listOthers(request))),
@@ -105,10 +107,10 @@ async function destroy(request: ApiRequest, copy: Copy): Promise<unknown> {
   if (copy.kind === 'scheduled') return request.api.backups.destroy(copy.stored);
   if (copy.kind === 'point') {
     request.mustHaveUpgraded(FORMAT_WITH_WAYS_BACK, 'the deletion of restore points');
-    return request.command({ type: 'point.forget', id: copy.id });
+    const dumps = copy.shares.flatMap(({ point }) => point.databases.map(({ archive }) => archive));
+    return recordDeletion(request.api, request.command({ type: 'point.forget', id: copy.id }), dumps);
   }
-  if (copy.kind === 'trash')
-    return request.command({ type: 'addon.discard', app: copy.addon.app, addon: copy.addon.id });
+  if (copy.kind === 'trash') return discardDump(request, copy.addon);
   if (copy.kind === 'dump')
     throw new PlatformError(
       'invalid_params',
@@ -119,13 +121,14 @@ async function destroy(request: ApiRequest, copy: Copy): Promise<unknown> {
     );
   const app = ownerOfCopy(request.view(), copy)?.id;
   if (copy.kind !== 'manual' || app === undefined) throw undeletableCopy(request.view(), copy);
-  return request.command({
+  const written = request.command({
     type: 'volume.backup',
     app,
     volume: copy.volume,
     backup: copy.id as BackupId,
     kept: null,
   });
+  return recordDeletion(request.api, written, [copy.blob]);
 }
 
 function hasParts({ id }: PointCopy, command: string): PlatformError {

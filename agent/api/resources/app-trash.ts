@@ -23,6 +23,8 @@ import { jsonOrNull } from '../../../src/lib/text/json-or-null.ts';
 import { ok, type ApiRequest } from '../api.ts';
 import { route } from '../router.ts';
 import { mustNotTakeName, mustServeNobody } from './apps.ts';
+import { backupsInReach, pointDumps } from '../../../src/ledger/reach.ts';
+import { recordDeletion } from '../../lib/record-deletion.ts';
 
 export const appTrashRoutes = [
   route(appTrashEndpoints.list, (request) => ok(list(request))),
@@ -131,7 +133,13 @@ async function purge(request: ApiRequest): Promise<TrashedAppResource> {
   if (entry === undefined) throw notInTrash(request.param('id'));
   request.mustHaveUpgraded(FORMAT_WITH_WAYS_BACK, 'deletions from the trash');
   const resource = trashedAppResource(request.view(), request.caller, entry);
-  await request.command({ type: 'app.purge', apps: entry.apps.map(({ id }) => id) });
+  const blobs = entry.apps.flatMap((app) => [
+    ...backupsInReach(app).map(({ archive }) => archive),
+    ...pointDumps(app),
+    ...[...app.addons.values()].flatMap(({ dump }) => dump?.stored?.archive ?? []),
+  ]);
+  const written = request.command({ type: 'app.purge', apps: entry.apps.map(({ id }) => id) });
+  await recordDeletion(request.api, written, blobs);
   return resource;
 }
 

@@ -39,6 +39,7 @@ import { SERVER_TYPE } from '../../../src/lib/databases/servers.ts';
 import { quantityOf } from '../../../src/ledger/apps/placement-rules.ts';
 import { mirrorOf, writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { reserveWarnings } from '../../../src/lib/limits/disk-reserve.ts';
+import { recordDeletion } from '../../lib/record-deletion.ts';
 
 export const volumeRoutes = [
   route(volumeEndpoints.list, list),
@@ -210,13 +211,13 @@ async function restoreBackup(
   return ok(placed(request, ref.volume, warnings));
 }
 
-/** Garbage collection removes the archive later, once it is at least a day old. */
 async function forget(request: ApiRequest): Promise<Reply<VolumeBackupResource>> {
   const app = request.app();
   const backup = mustFindBackup(app, request.param('backup'));
   const resource = shownBackup(request, backup);
   const { id, volume } = backup;
-  await request.command({ type: 'volume.backup', app: app.id, volume, backup: id, kept: null });
+  const written = request.command({ type: 'volume.backup', app: app.id, volume, backup: id, kept: null });
+  await recordDeletion(request.api, written, [backup.archive]);
   return ok(resource);
 }
 

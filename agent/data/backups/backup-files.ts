@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { repositoryOfFile } from '../../../src/ledger/backups/snapshots.ts';
 import { type StoredBackup, keeperOfBackup } from '../../../src/ledger/backups/stored-backups.ts';
 import { allSnapshots } from '../../../src/ledger/backups/snapshots.ts';
-import { explain, PlatformError } from '../../../src/errors.ts';
+import { explain, PlatformError, messageOf } from '../../../src/errors.ts';
 import type { BackupTarget } from '../../../src/ledger/backups/backup-types.ts';
 import { anyReply } from '../../lib/peer-service/service.ts';
 import { pause } from '../../lib/waiting/pause.ts';
@@ -19,6 +19,8 @@ import { freeSpace } from './restic/upkeep.ts';
 import { findBackupSite } from '../../../src/ledger/backups/backup-sites.ts';
 import { locationOfRun } from '../../../src/ledger/backups/describe-backup.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
+import { recordDeletion } from '../../lib/record-deletion.ts';
+import { isNoSpace } from '../../lib/files/no-space.ts';
 
 /** A longer prune goes on without its client. */
 const PRUNE_MS = 15_000;
@@ -104,15 +106,22 @@ export async function destroyBackup(
     await removeBackupFile(parts, backup);
     await removeSnapshots(parts, backup);
   }
-  await parts.localPeer.command({ type: 'backup.forget', run: backup.run.id }, BY_KITH);
-  // A blob on another host is left to garbage collection.
-  await parts.volumes.drop(backup.file.sha256);
-  const [name, { passphrase }] = [repositoryOfFile(backup.file), backup.file];
-  if (name !== null && !isPrunedLater)
-    await Promise.race([
-      freeSpace(parts, { target: backup.schedule.target, name, passphrase }),
-      pause(PRUNE_MS, parts.closing),
-    ]);
+  const { schedule, run, file } = backup;
+  const written = parts.localPeer.command({ type: 'backup.forget', run: run.id }, BY_KITH);
+  const recorded = file.name === null ? recordDeletion(parts, written, [file.sha256]) : written;
+  const name = repositoryOfFile(file);
+  if (name === null || isPrunedLater) return void (await recorded);
+  // On a full disk, the op may need the room that the prune makes.
+  const freed = freeSpace(parts, { target: schedule.target, name, passphrase: file.passphrase }, recorded);
+  const [failure] = await Promise.all([Promise.race([freed, pause(PRUNE_MS, parts.closing)]), recorded]);
+  if (isNoSpace(failure) || (failure instanceof PlatformError && failure.code === 'disk_full'))
+    throw new PlatformError(
+      'disk_full',
+      `The backup is deleted, but restic lacks the room to free its space: ${messageOf(failure)}`,
+      {
+        hint: 'Free a few MiB on that disk. The next backup or deletion then frees the rest',
+      },
+    );
 }
 
 export async function removeBackupFile(parts: BackupParts, backup: StoredBackup): Promise<void> {

@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { access, readdir, rm, stat, statfs, unlink, writeFile } from 'node:fs/promises';
+import { access, readdir, rm, stat, statfs, unlink, writeFile, appendFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { makeFolderDurably, replaceFile, syncFolder } from '../../../outside/replace.ts';
@@ -29,6 +29,9 @@ const UNFINISHED = '.kith-partial';
 const RUN = randomBytes(4).toString('hex');
 /** The folder for a repository's unfinished files. */
 const DRAFTS = 'tmp';
+/** A prune writes a lock and a new index before it deletes anything. This file in the repository keeps room for them. */
+const RESERVE = 'kith-reserve';
+const RESERVE_BYTES_MIN = 256 * 1024;
 const ABANDONED_MS = 3_600_000;
 /** Each read or write costs a trip to the thread pool. */
 const STEP_BYTES = 512 * 1024;
@@ -132,6 +135,27 @@ export class DirectoryStorage implements BackupStorage {
     await this.check();
     // `rm` reports a protected file as "not a directory".
     await unlessMissing(unlink(this.#placeOf(path)));
+    const [repository = '', folder] = path.split('/');
+    // A prune follows the removal of a snapshot, and each of restic's commands ends with that of its lock.
+    if (folder === 'snapshots') await this.#spendReserve(repository).catch(() => undefined);
+    if (folder === 'locks') await this.#fillReserve(repository).catch(() => undefined);
+  }
+
+  async #spendReserve(repository: string): Promise<void> {
+    const path = join(this.#path, repository, RESERVE);
+    if (((await roomIn(this.#path)) ?? Infinity) < 2 * (await stat(path)).size) await unlink(path);
+  }
+
+  /** Random bytes, because some file systems compress. */
+  async #fillReserve(repository: string): Promise<void> {
+    const path = join(this.#path, repository, RESERVE);
+    const wanted = (await this.list(repository, 'index')).reduce(
+      (sum, { size }) => sum + size,
+      RESERVE_BYTES_MIN,
+    );
+    const lacking = wanted - ((await unlessMissing(stat(path)))?.size ?? 0);
+    for (let left = lacking; left > 0; left -= STEP_BYTES)
+      await appendFile(path, randomBytes(Math.min(left, STEP_BYTES)));
   }
 
   removeFolder(repository: string): Promise<void> {

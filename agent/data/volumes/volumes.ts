@@ -48,6 +48,7 @@ import { COPY_MS, VolumeCopying, type VolumeCopyingParts, type Delivery } from '
 import { keepVolumes, type KeeperParts } from './keep-volumes.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { VolumeWork } from './volume-work.ts';
+import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 
 /** Short because a user is waiting for the response. */
 const STATUS_MS = 5_000;
@@ -74,7 +75,7 @@ const requestShape = z.discriminatedUnion('do', [
   z.object({ do: z.literal('receive'), ...ref, copy, archive }),
   z.object({ do: z.literal('status'), ...ref }),
   z.object({ do: z.literal('has-files'), ...ref }),
-  z.object({ do: z.literal('drop'), archive }),
+  z.object({ do: z.literal('drop'), archive, isDeleted: z.boolean().optional() }),
 ]);
 type Request = z.infer<typeof requestShape>;
 const backupShape = z.object({ archive, bytes: z.number().int().min(0), onlineMs: z.number().optional() });
@@ -182,8 +183,27 @@ export class AgentVolumes implements Volumes {
     return this.#copying.drop(blob);
   }
 
+  async dropEverywhere(archive: BlobId): Promise<void> {
+    const { holders, mesh, log } = this.#parts;
+    const others = holders(archive).filter((peer) => peer !== mesh.self);
+    await this.drop(archive);
+    const ask = (peer: PeerId): Promise<unknown> =>
+      this.#ask(peer, { do: 'drop', archive, isDeleted: true }, 2 * STATUS_MS, anyReply).catch(
+        (err: unknown) => log.info({ peer, blob: archive, err }, 'failed to remove a deleted backup'),
+      );
+    await Promise.all(others.map(ask));
+  }
+
+  /** The request can overtake the op. */
+  async #dropDeleted(archive: BlobId): Promise<void> {
+    const { localPeer, closing: signal } = this.#parts;
+    await localPeer.when(() => !blobsInReach(localPeer.view()).has(archive), { withinMs: STATUS_MS, signal });
+    await this.drop(archive);
+  }
+
   async #answer(asked: Request, from: PeerId): Promise<unknown> {
-    if (asked.do === 'drop') return this.#copying.drop(asked.archive);
+    if (asked.do === 'drop')
+      return asked.isDeleted === true ? this.#dropDeleted(asked.archive) : this.drop(asked.archive);
     const { app, volume } = asked;
     switch (asked.do) {
       case 'has-files':

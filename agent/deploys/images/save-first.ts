@@ -25,7 +25,7 @@ import { BY_KITH } from '../../lib/by-kith.ts';
 import type { Pulled, PullJob } from './pull-image.ts';
 
 export type SaveParts = {
-  readonly localPeer: Pick<LocalPeer, 'view' | 'command' | 'when' | 'peers' | 'open'>;
+  readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'command' | 'when' | 'peers' | 'open'>;
   readonly backups: Pick<Backups, 'run'>;
   readonly volumes: Pick<Volumes, 'status'>;
   readonly readCatalogue: () => Promise<readonly CatalogueEntryResource[]>;

@@ -12,3 +12,8 @@ export function explainNoSpace(dir: string, cause: unknown): PlatformError | nul
     cause,
   });
 }
+
+/** For a write that the work can do without. */
+export async function unlessFull(work: Promise<unknown>): Promise<void> {
+  await work.catch((error: unknown) => (isNoSpace(error) ? undefined : Promise.reject(error)));
+}

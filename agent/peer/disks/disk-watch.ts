@@ -48,6 +48,10 @@ export class DiskWatch {
     every(everyMs, signal, look);
   }
 
+  get isFull(): boolean {
+    return troubleOf(this.#data.health) === 'full';
+  }
+
   /** @returns the error that currently prevents writes to the ledger, or null */
   async look(): Promise<ErrorRecord | null> {
     if (this.#data.health.fault === null) await this.#data.measure();

@@ -15,6 +15,7 @@ import { openFiles } from './open-files.ts';
 import { type Repository, type RepositoryFiles, STALE_LOCK_MS } from './repository-files.ts';
 import { type ServedFiles, startRestServer } from './rest-server.ts';
 import { RepositoryLocked, runRestic } from './run-restic.ts';
+import { unlessFull } from '../../../lib/files/no-space.ts';
 
 /** restic needs a password, but backups in a host's data directory are not sealed. The manual names this one. */
 const OPEN_PASSWORD = 'kith';
@@ -186,8 +187,10 @@ export class Restic {
         if (file.startsWith('locks/')) {
           locks.push(file);
           workspace.heldLocks.add(file);
+          // Without its note, the lock of a killed command only lasts longer.
+          await unlessFull(workspace.note(name, file));
         }
-        if (/^(locks|snapshots)\//.test(file)) await workspace.note(name, file);
+        if (file.startsWith('snapshots/')) await workspace.note(name, file);
         await files.write(file, content);
       },
       async remove(file) {

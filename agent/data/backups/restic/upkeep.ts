@@ -8,9 +8,11 @@ import { openFiles } from './open-files.ts';
 import type { Repository, RepositoryFiles } from './repository-files.ts';
 import { type Restic, withRestic } from './restic.ts';
 import { RepositoryLocked } from './run-restic.ts';
+import { freeBytesOf } from '../../../lib/files/keep-room.ts';
 
 /** Bounds the traffic of one prune. The next one continues. */
 const REPACK_BYTES_MAX = 2 * 1024 ** 3;
+const REPACK_ROOM_BYTES_MIN = 16 * 1024 ** 2;
 
 /** Names the notes on complete snapshots that wait for the rest of a backup of the cluster. */
 export function pendingNotes(repository: string): string {
@@ -33,20 +35,31 @@ export async function removeUnrecorded(
   }
 }
 
-/** Deletes data that no snapshot needs, or the whole repository once nothing uses it. A failure loses only space. */
-export async function freeSpace(parts: BackupParts, repository: Repository): Promise<void> {
+/**
+ * Deletes data that no snapshot needs, or the whole repository once nothing uses it.
+ * @param recorded the op that says so, if it is still being written
+ * @returns the failure, which loses only space, or null
+ */
+export async function freeSpace(
+  parts: BackupParts,
+  repository: Repository,
+  recorded?: Promise<unknown>,
+): Promise<unknown> {
   const { localPeer, closing, log } = parts;
-  if (isReadOnly(parts, repository.target)) return;
+  if (isReadOnly(parts, repository.target)) return null;
   try {
     const files = openFiles(parts, repository, closing);
     const isEmpty = (await files.list('snapshots')).length === 0;
-    if (isEmpty && (await files.size('config')) === null) return;
+    if (isEmpty && (await files.size('config')) === null) return null;
     // This fails while a backup holds its lock.
-    await withRestic(parts, repository, closing, prune);
+    await withRestic(parts, repository, closing, (restic) => prune(parts, restic));
+    await recorded;
     if (!isRepositoryInUse(localPeer.view(), repository.name) && (await files.list('snapshots')).length === 0)
       await files.destroy();
+    return null;
   } catch (err) {
     log.warn({ repository: repository.name, err }, 'failed to prune a restic repository');
+    return err;
   }
 }
 
@@ -67,7 +80,7 @@ export async function keepUp(
       const missing = snapshotsIn(localPeer.view(), name).filter(
         ({ file }) => !stored.has(file?.sha256 ?? ''),
       );
-      await prune(restic);
+      await prune(parts, restic);
       if (missing.length > 0)
         throw new Error(
           `The repository lacks these backups: ${[...new Set(missing.map(shortBackupId))].join(', ')}`,
@@ -94,9 +107,14 @@ export async function keepUp(
   await localPeer.command({ type: 'restic.check', check }, BY_KITH);
 }
 
-async function prune(restic: Restic): Promise<void> {
-  const { roomBytes } = await restic.files.probe();
+/** Without room, a first pass deletes only the files that are wholly unused. That may make room to repack the others. */
+async function prune({ dir }: BackupParts, restic: Restic): Promise<void> {
+  const room = async (): Promise<number> =>
+    Math.min((await restic.files.probe()).roomBytes ?? Infinity, await freeBytesOf(dir.path));
   // For restic 0.12, zero means no limit.
-  const bytes = Math.max(1, Math.floor(Math.min(REPACK_BYTES_MAX, (roomBytes ?? Infinity) / 2)));
-  await restic.run(['prune', `--max-repack-size=${bytes}`]);
+  if ((await room()) < REPACK_ROOM_BYTES_MIN)
+    await restic.run(['prune', '--max-repack-size=1', '--no-cache']);
+  const bytes = await room();
+  if (bytes >= REPACK_ROOM_BYTES_MIN)
+    await restic.run(['prune', `--max-repack-size=${Math.floor(Math.min(REPACK_BYTES_MAX, bytes / 2))}`]);
 }

@@ -6,6 +6,7 @@ import { makeFolderDurably, syncFolder } from '../../../../outside/replace.ts';
 import { freeBytesOf } from '../../../lib/files/keep-room.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 import { FILE_ID } from '../storage.ts';
+import { unlessFull } from '../../../lib/files/no-space.ts';
 
 const CACHE_BYTES_MAX = 1024 ** 3;
 /** Of the free space. */
@@ -36,7 +37,10 @@ export class ResticWorkspace {
   async use<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
     this.#users += 1;
     try {
-      await this.#turns.run(signal, () => mkdir(this.temporary, { recursive: true, mode: 0o700 }));
+      // A prune on a full disk makes no temporary files.
+      await this.#turns.run(signal, () =>
+        unlessFull(mkdir(this.temporary, { recursive: true, mode: 0o700 })),
+      );
       return await work();
     } finally {
       this.#users -= 1;
