@@ -165,6 +165,7 @@ function unplacedProblem(
   isCutOff: boolean,
   now: number,
 ): Problem {
+  const isElsewhere = peers.some((peer) => live.every((facts) => facts.peer !== peer));
   const isOverdue =
     tag === 'normal-wait' &&
     !live.some(({ dynos }) =>
@@ -175,7 +176,7 @@ function unplacedProblem(
     type: parseSlotKey(slot).type,
     isFollower: slotDyno(view, slot).isFollower,
     tag: isOverdue ? 'lease' : tag,
-    lacksVotes: isCutOff && tag === 'lease',
+    isCutOff: isCutOff && (tag === 'lease' || (tag === 'volume' && isElsewhere)),
     reason,
     hosts: peers.map((peer) => peerRef(view, peer).name),
   });

@@ -13,7 +13,7 @@ export type NamedDyno = Given<'app' | 'dyno' | 'process'>;
 type UnplacedDyno = NamedDyno &
   Given<
     'type' | 'reason',
-    { tag: UnplacedTag; hosts: readonly string[]; isFollower: boolean; lacksVotes?: boolean }
+    { tag: UnplacedTag; hosts: readonly string[]; isFollower: boolean; isCutOff?: boolean }
   >;
 type AppDown = Given<'app' | 'type' | 'process', { isExpected: boolean }>;
 type DynoCrashing = Given<
@@ -102,8 +102,8 @@ export const APP_KINDS = {
       detail: nameApp(given.reason, given.app),
       ...unplacedAdvice(given),
       // The usual words would offer to go on without the majority.
-      ...(given.lacksVotes === true && {
-        detail: 'It needs a lease from the other hosts, and this host sees no majority',
+      ...(given.isCutOff === true && {
+        detail: `It needs ${given.tag === 'volume' ? 'a volume on another host' : 'a lease from the other hosts'}, and this host sees no majority`,
         hint: CUT_OFF_HINT,
       }),
     }),
