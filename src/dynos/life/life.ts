@@ -24,7 +24,7 @@ import { R99 } from './error-lines.ts';
 import { CHECKING, onCheckProblem, onHealthy, onUnhealthy } from './health.ts';
 import { leaveRoutes, makeWayFor, onDrained } from './leave-routes.ts';
 import { enter, log, signal, stay, type LifeStep } from './life-step.ts';
-import { FETCH_TIMEOUT_MS, KILL_AGAIN_MS } from './timeouts.ts';
+import { FETCH_TIMEOUT_MS, KILL_AGAIN_MS, OVERRULED_EXIT_MS } from './timeouts.ts';
 import { backOff, crash, terminate, toUp } from './transitions.ts';
 import type { DynoEvent, DynoLife, DynoState } from './types.ts';
 import { withReplica } from './replica-role.ts';
@@ -125,6 +125,8 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
       return onFailed(life, event.reason, now);
     case 'stop':
       return (event.next && awaitNext(life, event.next)) ?? onStop(withoutNext(life), event, now);
+    case 'overruled':
+      return onOverruled(withoutNext(life), now);
     case 'spared':
       return stay(withoutNext(life));
     case 'nextPrepared':
@@ -295,6 +297,20 @@ function onStop(life: DynoLife, { next }: DynoEvent & { tag: 'stop' }, now: Now)
     default:
       return assertNever(life.state);
   }
+}
+
+/** Does not wait for open connections, because all that they write from now on is set aside. */
+function onOverruled(life: DynoLife, now: Now): LifeStep {
+  const isServing = life.state.tag === 'up' || life.state.tag === 'draining';
+  const step = isServing ? terminate(life, now) : onStop(life, { tag: 'stop' }, now);
+  const { state } = step.state;
+  if (state.tag !== 'stopping' || state.killed) return step;
+  // With `killed`, the log does not blame the app for an exit timeout.
+  const killAt = Math.min(state.killAt, now.mono + OVERRULED_EXIT_MS);
+  return stay({ ...step.state, state: { ...state, killAt, killed: true } }, [
+    log('Another host takes over the data of this dyno'),
+    ...step.effects,
+  ]);
 }
 
 /** Marks a dyno that is up for its daily replacement. Placement later stops it in the usual way. */

@@ -13,6 +13,8 @@ export const DRAIN_TIMEOUT_MS = 30_000;
 export const DRAIN_MS_MIN = 1_000;
 // R12: 30 s from SIGTERM to SIGKILL. https://devcenter.heroku.com/articles/error-codes#r12-exit-timeout
 export const EXIT_TIMEOUT_MS = 30_000;
+/** A second writer gets only the time to flush what it has acknowledged. */
+export const OVERRULED_EXIT_MS = 2_000;
 export const KILL_AGAIN_MS = 5_000;
 // A restarted or upgraded Docker Engine returns within seconds, and its dynos may keep running, so moving them sooner
 // would cost more than it saves. After this grace period they count as lost, like the dynos of a dead peer.

@@ -101,6 +101,8 @@ export type DynoEvent =
   | { readonly tag: 'replica'; readonly fact: ReplicaFact | null }
   | { readonly tag: 'trouble'; readonly trouble: ServerTrouble | null }
   | { readonly tag: 'stop'; readonly next?: Replacement }
+  /** Another host has taken over the dyno's data, or is about to. */
+  | { readonly tag: 'overruled' }
   | { readonly tag: 'nextPrepared'; readonly slug: BlobId; readonly problem?: string }
   /** Placement no longer stops the dyno, for example after a rollback. */
   | { readonly tag: 'spared' }

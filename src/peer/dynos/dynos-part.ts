@@ -9,13 +9,13 @@ import type { DynoId } from '../../ids.ts';
 import { nextHlc } from '../../ledger/hlc.ts';
 import type { PlacementAction } from '../../dynos/placement/types.ts';
 import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
-import { busyDynos, changingDynos, maybeDueDynos } from './busy-dynos.ts';
+import { busyDynos, changingDynos, leavingWriters, maybeDueDynos } from './busy-dynos.ts';
 import { random, type Work } from '../work.ts';
 import { isWaking, sleepsHere } from './sleep-part.ts';
 import { evadesLease } from '../leases/leased-writers.ts';
 import { lastLiveStart } from './last-live.ts';
 import { slotOn } from '../../dynos/placement/slot-on.ts';
-import { whyBound } from '../leases/stop-orders.ts';
+import { isOverruled, whyBound } from '../leases/stop-orders.ts';
 
 const FRESH_DEADLINE_MS = 0.75 * FETCH_TIMEOUT_MS;
 
@@ -59,7 +59,14 @@ export function stopBound(work: Work): void {
   const { state } = work;
   if (state.stopOrders.length === 0) return;
   for (const life of state.dynos.values())
-    if (life.slot.volumes.some((mount) => whyBound(state, mount) !== null)) live(work, life, { tag: 'stop' });
+    if (life.slot.volumes.some((mount) => whyBound(state, mount) !== null))
+      live(work, life, { tag: 'overruled' });
+}
+
+/** An ordinary stop would let a second writer serve its open connections for up to a minute. */
+export function hurryOverruled(work: Work): void {
+  for (const life of leavingWriters(work.state.dynos))
+    if (isOverruled(work.state, life.slot.volumes)) live(work, life, { tag: 'overruled' });
 }
 
 function live(work: Work, life: DynoLife, event: DynoEvent): void {

@@ -61,6 +61,15 @@ export function whyBound(
   return `was stopped for a takeover by "${host}", and waits to hear from that host. If it is dead, run \`kith peers:recover ${host}\``;
 }
 
+/** Whether the cluster has gone on without one of these local folders. A removed host is not told, and must assume so. */
+export function isOverruled({ fold: { view }, self }: PeerState, mounts: readonly Folder[]): boolean {
+  if (view.members.get(self)?.state === 'removed') return true;
+  return mounts.some(({ volume: id, copy }) => {
+    const volume = volumesById(view.apps).get(id);
+    return volume?.overruled?.includes(copy) === true && writerOf(volume) !== self;
+  });
+}
+
 export function underOrders(state: PeerState, mounts: readonly SlotVolume[]): readonly SlotVolume[] {
   return mounts.map((mount) => ({
     ...mount,
