@@ -42,7 +42,7 @@ import { playYear } from './netlab/year/play.ts';
  * `npm run netlab -- mixed --seed S --minutes M` mixes faults of disks, power and network under writers to PostgreSQL,
  * Redis and a volume. `npm run netlab -- mixed full:pg-primary hang:address+cable:volume-copy` plays the named rounds.
  * With `--docker`, their dynos run in containers, which requires Docker with the stack. With `--fast`, the cluster
- * has `failover=fast`.
+ * has `failover=fast`. With `--owner`, or a name such as `agent:all/worried`, a person types commands during the fault.
  *
  * `npm run netlab -- year --seed S` plays 60 everyday events, and `year-docker` a few of them with containers.
  * `npm run netlab -- year reboot:pc@30 switch@90` plays the named events. Both require Python, curl and PostgreSQL.
@@ -72,6 +72,7 @@ const { values, positionals } = parseArgs({
     rounds: { type: 'string', default: '10' },
     seed: { type: 'string', default: `${Date.now() % 100_000}` },
     hosts: { type: 'string', default: '3' },
+    owner: { type: 'boolean', default: false },
     labs: { type: 'string', default: '1' },
     minutes: { type: 'string' },
     events: { type: 'string' },
@@ -133,6 +134,8 @@ if (values.list) {
     logs: values.logs,
     hasDocker: values.docker,
     pace: values.fast ? 'fast' : 'patient',
+    hosts: Number(values.hosts),
+    hasOwner: values.owner,
   } as const;
   process.exitCode = (await playMixed(rounds, options)) === 0 ? 0 : 1;
 } else {

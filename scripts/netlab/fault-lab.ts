@@ -16,6 +16,7 @@ export class FaultLab implements AsyncDisposable {
   /** Printed below the round's line. */
   readonly remarks: string[] = [];
   readonly #off = new Set<LabHost>();
+  readonly #stalled = new Set<LabHost>();
   readonly #full = new Set<LabHost>();
   readonly #notes: { readonly note: string; readonly endedAt: number }[] = [];
 
@@ -25,7 +26,7 @@ export class FaultLab implements AsyncDisposable {
   }
 
   get running(): readonly LabHost[] {
-    return this.lab.others(...this.#off);
+    return this.lab.others(...this.#off, ...this.#stalled);
   }
 
   protected get attempts(): readonly Attempt[] {
@@ -49,6 +50,12 @@ export class FaultLab implements AsyncDisposable {
     // The router outlives the other signals.
     if (signal !== 'SIGTERM') this.struck.delete(host);
     await host.endAgent(signal);
+  }
+
+  stallAgent(host: LabHost): void {
+    this.note(`The agent of ${host.name} freezes`);
+    this.#stalled.add(host);
+    host.signal('SIGSTOP', 'agent');
   }
 
   async boot(host: LabHost, env: Readonly<Record<string, string>> = {}): Promise<void> {
@@ -75,6 +82,8 @@ export class FaultLab implements AsyncDisposable {
     this.note('All faults end');
     for (const { disk } of this.#full) await disk.free();
     this.#full.clear();
+    for (const host of this.#stalled) host.signal('SIGCONT', 'agent');
+    this.#stalled.clear();
     await this.lab.network.lose([]);
     for (const { index } of this.lab.hosts) await this.lab.network.limitRate(index, null);
     await Promise.all([...this.#off].map((host) => this.boot(host)));
@@ -112,6 +121,7 @@ export class FaultLab implements AsyncDisposable {
   #markOff(host: LabHost, what: string): void {
     this.note(`${host.name} ${what}`);
     this.#off.add(host);
+    this.#stalled.delete(host);
     this.struck.add(host);
   }
 }

@@ -3,6 +3,7 @@ import {
   KINDS,
   nameOf,
   parseRound,
+  planOwnerRound,
   planRound,
   volumeWaitMs,
   type MixedRound,
@@ -31,7 +32,8 @@ test('a round destroys data only with its first fault, while the copies are in s
 });
 
 test("a round's name replays it", () => {
-  for (const round of rounds(1)) expect(parseRound(nameOf(round))).toEqual(round);
+  const withOwner = Array.from({ length: 100 }, (_, index) => planOwnerRound(1, index));
+  for (const round of [...rounds(1), ...withOwner]) expect(parseRound(nameOf(round))).toEqual(round);
 });
 
 test('only a patient cluster gets faults that outlast five minutes', () => {
@@ -50,6 +52,7 @@ test.each([
   'full',
   'full:cellar',
   'full:all@soon',
+  'agent:all/calm',
   'rot:address',
   'cable:pg-follower+revert:pg-primary',
   'full:all+full:all+full:all',

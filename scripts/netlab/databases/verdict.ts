@@ -59,7 +59,7 @@ export function seconds(ms: number): string {
 }
 
 /** An answer may arrive late, so only the time of sending proves that a server was still at work. */
-function findRivals(acks: readonly Ack[]): readonly Ack[] {
+export function findRivals(acks: readonly Ack[]): readonly Ack[] {
   const servers = byServer(acks.toSorted((a, b) => a.endedAt - b.endedAt));
   const sentAfter = (list: readonly Ack[], [first]: readonly Ack[]): readonly Ack[] =>
     list.filter(({ sentAt }) => sentAt > (first?.endedAt ?? Infinity));

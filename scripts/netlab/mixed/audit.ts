@@ -1,6 +1,7 @@
 import type { KeptCopyResource, KeptDataResource } from '../../../src/api/data/kept-copy.ts';
 import type { Engine } from '../../../src/ledger/volumes/roles-types.ts';
 import { APP } from '../databases/server.ts';
+import { findRivals } from '../databases/verdict.ts';
 import type { FilesLab } from '../files/files-lab.ts';
 import { checkFolders, type Checked } from '../files/folders.ts';
 import { until } from '../until.ts';
@@ -26,7 +27,8 @@ export async function audit(home: MixedLab, uncopied: Outage | null): Promise<Au
     const found = verdict.lost.filter(({ id }) => kept.has(id)).length;
     if (verdict.lost.length > 0)
       counts.push(`${store} ${found} kept and ${verdict.lost.length - found} lost`);
-    problems.push(...dataViolations(store, verdict, kept, uncopied));
+    const rivals = findRivals(home.stores[store].acks(home.oneWriterSince));
+    problems.push(...dataViolations(store, { ...verdict, rivals }, kept, uncopied));
   }
   const [isWhole] = await home.query('SELECT total = (SELECT count(*) FROM writes) FROM counter');
   if (isWhole !== true) problems.push('postgresql: The counter differs from the number of rows');

@@ -42,6 +42,8 @@ export class MixedLab extends FilesLab {
     redis: new Clients('app'),
     volume: this.clients,
   };
+  /** Before this time, an owner may have overruled a host that was out of reach. */
+  oneWriterSince = 0;
 
   static override async open(options: Pick<LabOptions, 'hosts' | 'seed' | 'hasDocker'>): Promise<MixedLab> {
     return new MixedLab(await Lab.open({ ...options, startsAlone: true }), new Clients('app'));
@@ -89,7 +91,7 @@ export class MixedLab extends FilesLab {
     return {
       'pg-primary': pg.primary,
       'pg-follower': pg.follower,
-      'pg-witness': pg.witness,
+      'pg-witness': this.lab.hosts.length > 2 ? pg.witness : pg.follower,
       'redis-primary': redis.primary,
       'redis-follower': redis.follower,
       'volume-writer': writer,

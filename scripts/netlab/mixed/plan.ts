@@ -42,6 +42,10 @@ const TRAITS = {
   deaf: { about: 'It receives nothing from the other hosts' },
   link: { about: 'It cannot reach the next host' },
   loss: { about: 'It drops 20% of incoming packets' },
+  agent: { about: 'Its agent dies, while its router and dynos run on' },
+  stall: { about: 'Its agent freezes, while its router and dynos run on' },
+  stray: { about: 'Its agent dies, and later starts without a link to the other hosts' },
+  shutdown: { about: 'It is shut down' },
   lock: {
     about: 'It loses power while its dyno holds a lock',
     ...FAILOVER,
@@ -55,10 +59,34 @@ export type Kind = keyof typeof TRAITS;
 export const KINDS: Readonly<Record<Kind, Traits>> = TRAITS;
 
 export type Fault = { readonly kind: Kind; readonly role: Role };
-export type MixedRound = { readonly faults: readonly Fault[]; readonly holdSeconds: number };
+
+const TEMPERS = {
+  worried: 'Types the hints of `doctor` at each host',
+  stubborn: 'Types `peers:recover --force` at each host, for each host that is silent there',
+  hasty: 'Types `peers:replace` for a silent host',
+} as const;
+export type Temper = keyof typeof TEMPERS;
+
+/** The owner acts after `holdSeconds`, while the faults last. */
+export type MixedRound = {
+  readonly faults: readonly Fault[];
+  readonly holdSeconds: number;
+  readonly owner?: Temper;
+};
 
 const DISK_KINDS: readonly Kind[] = ['full', 'read-only', 'fail', 'hang'];
 const SILENCING_KINDS: readonly Kind[] = ['power', 'house', 'fail', 'hang', 'cable', 'split', 'deaf'];
+const SPLITTING_KINDS: readonly Kind[] = ['cable', 'split', 'deaf', 'link'];
+const WORRYING_KINDS: readonly Kind[] = [
+  'agent',
+  'stall',
+  'stray',
+  'shutdown',
+  'power',
+  'house',
+  'cable',
+  'split',
+];
 const FIRST_KINDS: readonly Kind[] = [...DISK_KINDS, 'rot', 'revert', 'revert', 'power', 'lock'];
 const SECOND_KINDS: readonly Kind[] = [
   ...DISK_KINDS,
@@ -78,8 +106,7 @@ const PATIENT_SECONDS = WAIT_MS.patient / 1_000 + 30;
 
 /** A round depends only on the seed, its number and the pace. One in five has a single fault. */
 export function planRound(seed: number, number: number, pace: Pace): MixedRound {
-  const pick = <T>(what: string, list: readonly T[]): T =>
-    list[Math.floor(unitOf(`${seed} ${number} ${what}`) * list.length)] as T;
+  const pick = pickerOf(seed, number);
   const lists = number % 5 === 0 ? [Object.keys(KINDS) as Kind[]] : [FIRST_KINDS, SECOND_KINDS];
   const faults = lists.map((kinds, index): Fault => {
     const kind = pick(`kind ${index}`, kinds);
@@ -93,20 +120,39 @@ export function planRound(seed: number, number: number, pace: Pace): MixedRound 
   return { faults, holdSeconds: mustOutlast ? PATIENT_SECONDS : hold };
 }
 
+export function planOwnerRound(seed: number, number: number): MixedRound {
+  const pick = pickerOf(seed, number);
+  return {
+    faults: [{ kind: pick('kind', WORRYING_KINDS), role: pick('role', ['all', ...COPIES]) }],
+    holdSeconds: pick('hold', [20, 50]),
+    owner: pick('owner', ['worried', 'worried', 'stubborn', 'hasty']),
+  };
+}
+
+/** A command cannot stop a writer whose router is out of reach. */
+export function allowsTwoWriters({ faults, owner }: MixedRound): boolean {
+  return owner !== undefined && faults.some(({ kind }) => SPLITTING_KINDS.includes(kind));
+}
+
 /**
  * Reads a name such as `revert:pg-follower+house:pg-primary@50`. Only the first fault may destroy data: it strikes
  * while all copies are in sync, whereas a later one could hit the only copy of a commit.
  */
 export function parseRound(name: string): MixedRound | null {
-  const [, list, seconds] = /^([^@]+)(?:@(\d+))?$/.exec(name) ?? [];
+  const [, list, seconds, owner] = /^([^@/]+)(?:@(\d+))?(?:\/(\w+))?$/.exec(name) ?? [];
+  if (owner !== undefined && !Object.hasOwn(TEMPERS, owner)) return null;
   const faults = list?.split('+').map(parseFault);
   if (faults === undefined || faults.length > 2 || !faults.every((fault) => fault !== null)) return null;
   const [brief, usual] = HOLD_SECONDS;
-  return { faults, holdSeconds: Number(seconds ?? (recoverMsOf(faults) === null ? usual : brief)) };
+  return {
+    faults,
+    holdSeconds: Number(seconds ?? (recoverMsOf(faults) === null ? usual : brief)),
+    ...(owner !== undefined && { owner: owner as Temper }),
+  };
 }
 
-export function nameOf({ faults, holdSeconds }: MixedRound): string {
-  return `${faults.map(({ kind, role }) => `${kind}:${role}`).join('+')}@${holdSeconds}`;
+export function nameOf({ faults, holdSeconds, owner }: MixedRound): string {
+  return `${faults.map(({ kind, role }) => `${kind}:${role}`).join('+')}@${holdSeconds}${owner === undefined ? '' : `/${owner}`}`;
 }
 
 /** Null if the cluster may stay down while these faults last. */
@@ -124,7 +170,13 @@ export function describeFaults(): string {
     ([kind, { about, isFirst, roles = ROLES }]) =>
       `  ${kind.padEnd(10)} ${about}${isFirst ? ` (only as the first fault, for ${roles.join(', ')})` : ''}\n`,
   );
-  return `mixed FAULT:ROLE[+FAULT:ROLE][@SECONDS] [--fast]\nRoles: ${ROLES.join(', ')}\nFaults:\n${lines.join('')}`;
+  const owners = Object.entries(TEMPERS).map(([temper, about]) => `  ${temper.padEnd(10)} ${about}\n`);
+  return `mixed FAULT:ROLE[+FAULT:ROLE][@SECONDS][/OWNER] [--fast] [--hosts 2]\nRoles: ${ROLES.join(', ')}\nFaults:\n${lines.join('')}Owners:\n${owners.join('')}`;
+}
+
+function pickerOf(seed: number, number: number): <const T>(what: string, list: readonly T[]) => T {
+  return <T>(what: string, list: readonly T[]): T =>
+    list[Math.floor(unitOf(`${seed} ${number} ${what}`) * list.length)] as T;
 }
 
 function parseFault(text: string, index: number): Fault | null {

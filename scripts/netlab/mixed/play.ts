@@ -1,5 +1,6 @@
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { FAILOVER_HOSTS_MIN } from '../../../src/api/survival/live-copy.ts';
 import { FAST_LAG_MS_MAX } from '../../../src/data/live-copies/failover-wait.ts';
 import { seconds } from '../databases/verdict.ts';
 import { monotonicMs } from '../laptop/plan.ts';
@@ -9,7 +10,17 @@ import { audit, destroyKept } from './audit.ts';
 import { findOutages, silences, STORES, type Diagnosis, type StoreName } from './checker.ts';
 import { askDoctor, healed, watchDoctor } from './doctor.ts';
 import { MixedLab } from './mixed-lab.ts';
-import { nameOf, planRound, recoverMsOf, volumeWaitMs, type MixedRound, type Pace } from './plan.ts';
+import { Owner } from './owner.ts';
+import {
+  allowsTwoWriters,
+  nameOf,
+  planOwnerRound,
+  planRound,
+  recoverMsOf,
+  volumeWaitMs,
+  type MixedRound,
+  type Pace,
+} from './plan.ts';
 import { rotOf } from './rot.ts';
 import { spreadDynos, Strike } from './strike.ts';
 
@@ -19,12 +30,16 @@ type Options = {
   readonly logs: string | undefined;
   readonly hasDocker: boolean;
   readonly pace: Pace;
+  readonly hosts: number;
+  /** The seeded rounds have an owner. */
+  readonly hasOwner: boolean;
 };
 
 /** A round fills this in as it goes, so that an error loses none of it. */
 type Report = { readonly facts: string[]; readonly problems: string[] };
 
-const HOSTS = 3;
+/** After a link returns: a look at the router that times out, the pause until the next, and the order. */
+const MEET_MS = 10_000;
 const WRITING_MS = 3_000;
 
 /**
@@ -33,17 +48,18 @@ const WRITING_MS = 3_000;
  */
 export async function playMixed(
   named: readonly MixedRound[],
-  { seed, minutes, logs, hasDocker, pace }: Options,
+  { seed, minutes, logs, hasDocker, pace, hosts, hasOwner }: Options,
 ): Promise<number> {
   const endsAt = monotonicMs() + minutes * 60_000;
   let [played, failed] = [0, 0];
   const hasMore = (): boolean =>
     named.length > 0 ? played < named.length : played === 0 || monotonicMs() < endsAt;
-  process.stdout.write(`Seed ${seed}, ${pace} failover, pid ${process.pid}\n`);
+  process.stdout.write(`Seed ${seed}, ${hosts} hosts, ${pace} failover, pid ${process.pid}\n`);
   while (hasMore()) {
-    await using home = await MixedLab.open({ hosts: HOSTS, seed, ...(hasDocker && { hasDocker }) });
+    await using home = await MixedLab.open({ hosts, seed, ...(hasDocker && { hasDocker }) });
     for (let isNew = true, isOk = true; isOk && (isNew || hasMore()); isNew = false) {
-      const round = named[played] ?? planRound(seed, played + 1, pace);
+      const round =
+        named[played] ?? (hasOwner ? planOwnerRound(seed, played + 1) : planRound(seed, played + 1, pace));
       played += 1;
       const title = `${played} ${nameOf(round)}`;
       home.note(`Round ${title}`);
@@ -101,7 +117,10 @@ async function endure(
   try {
     await strike.begin();
     await home.lab.hold(round.holdSeconds * 1_000);
-    const recoverMs = recoverMsOf(round.faults);
+    const owner = round.owner === undefined ? null : new Owner(home, round.owner);
+    await owner?.act();
+    const recoverMs =
+      owner === null && home.lab.hosts.length >= FAILOVER_HOSTS_MIN ? recoverMsOf(round.faults) : null;
     if (recoverMs !== null) {
       const waits = STORES.map((store) =>
         writesAgain(
@@ -114,6 +133,11 @@ async function endure(
     }
     const endedAt = monotonicMs();
     await strike.end();
+    if (allowsTwoWriters(round)) {
+      home.oneWriterSince = monotonicMs() + MEET_MS;
+      await home.lab.hold(MEET_MS + WRITING_MS);
+    }
+    await owner?.bringBack();
     await healed(home);
     facts.push(`held ${seconds(endedAt - since)}, healed in ${seconds(monotonicMs() - endedAt)}`);
   } finally {

@@ -15,6 +15,8 @@ import { rotOf } from './rot.ts';
 
 /** A reverted disk lacks the writes of at least this long, which is more than Redis may lose. */
 const REVERT_MS = 10_000;
+/** Long enough for an agent to give up on the others, and to start its dynos. */
+const STRAY_MS = 40_000;
 const GATHER_MS = 300_000;
 const BALLAST = { keys: Array.from({ length: 512 }, (_, index) => `ballast-${index}`), bytes: 4 * 1024 ** 2 };
 
@@ -78,6 +80,11 @@ export class Strike {
 
   async end(): Promise<void> {
     const home = this.#home;
+    for (const host of this.hosts.filter((_, index) => this.#faults[index]?.kind === 'stray')) {
+      await home.isolate(host);
+      await home.boot(host);
+      await home.lab.hold(STRAY_MS);
+    }
     for (const { disk } of this.hosts) disk.thaw();
     await home.cutPower(...this.#broken);
     for (const { index } of this.#unplugged) await home.lab.network.setCable(index, 'up');
@@ -95,7 +102,18 @@ export class Strike {
       for (const each of hosts) this.#broken.delete(each);
       return home.cutPower(...hosts);
     };
+    const endAgent = (signal: NodeJS.Signals): Promise<void> => {
+      this.#staysOff.add(host);
+      return home.endAgent(host, signal);
+    };
     return {
+      agent: () => endAgent('SIGKILL'),
+      stray: () => endAgent('SIGKILL'),
+      stall: () => {
+        this.#staysOff.add(host);
+        home.stallAgent(host);
+      },
+      shutdown: () => endAgent('SIGTERM').then(() => turnOff([host])),
       power: () => turnOff([host]),
       house: () => turnOff(home.running),
       full: () => home.fillDisk(host),
