@@ -54,7 +54,7 @@ const CI = [
   'network/router/{activity,buffering,ciphers,closing,codes,endings,entrance,http2,large-bodies,limits,links,make-way,near}',
   'network/router/{ports,process,published,replacements,reuse,service-dns,shortcut,streaming,stress,succession,tls,wire}',
   'sim/{backups,belonging,canaries,error-watch,failover,groups,health,journals,leased-volumes,lived-in,older-home,pledges}',
-  'sim/{fallbacks,long-starts,policy,published-ports,registry,seeds,sim,slug-waits,stalls,upgrade-steps,upgrades}',
+  'sim/{fallbacks,long-starts,owner,policy,published-ports,registry,seeds,sim,slug-waits,stalls,upgrade-steps,upgrades}',
   'sites/apps/follow-orders',
   'hosts/snapshots/snapshots',
   'data/volume-snapshots/{contract,read-in-use}',

@@ -64,6 +64,8 @@ export class SimMirrorFiles {
   readonly traps = new Map<SimPeer, JournalFault>();
   /** Once a disk has gone back, the loss has no bound. */
   hasGoneBack = false;
+  /** A person may overrule a host that still writes. */
+  mayFork = false;
   waitMs: number = WAIT_MS.patient;
   #writes = 0;
   #rots = 0;
@@ -208,6 +210,16 @@ export class SimMirrorFiles {
     }
   }
 
+  /** Throws unless each write is in kept data, or in a folder that counts. */
+  mustServeOrKeepAll(counts: (folder: Folder) => boolean): void {
+    const copies = [...this.folders.values().filter(counts), ...this.trash.filter(({ isKept }) => isKept)];
+    const lastWrites = new Set(this.#parents.keys()).difference(new Set(this.#parents.values()));
+    for (const { volume } of this.folders)
+      for (const write of lastWrites)
+        if (!copies.some((copy) => copy.volume === volume && copy.content === write))
+          throw new Error(`Write ${write} is neither served nor kept`);
+  }
+
   keepNewer(host: SimPeer, volume: VolumeId): void {
     const mirror = this.#mirror(host, volume);
     if (mirror && this.#behind.delete(`${host.name} ${host.run} ${mirror.source}`)) this.#setAside(mirror);
@@ -310,7 +322,8 @@ export class SimMirrorFiles {
         .values()
         .find(({ life }) => life.slot.volumes.some(({ volume }) => volumes.has(volume)));
     const busy = this.#sim.peers.filter((host) => writerAt(host) !== undefined);
-    if (busy.length > 1) throw new Error(`${busy.map(({ name }) => name).join(' and ')} both write`);
+    if (busy.length > 1 && !this.mayFork)
+      throw new Error(`${busy.map(({ name }) => name).join(' and ')} both write`);
     for (const host of busy) {
       const process = writerAt(host);
       const folders = (process?.life.slot.volumes ?? []).map(({ copy }) => this.#folder(host, copy));
@@ -321,7 +334,7 @@ export class SimMirrorFiles {
       const ms = this.#writes - first.content;
       // The age at which a mirror may take over, and the lease of a writer that is cut off.
       const lossMsMax = TAKEOVER_AGE_MS_MAX + leaseMsOf(this.waitMs);
-      if (!this.hasGoneBack && ms > (this.promoted.size > 0 ? lossMsMax : 0))
+      if (!this.hasGoneBack && !this.mayFork && ms > (this.promoted.size > 0 ? lossMsMax : 0))
         throw new Error(`${host.name} lacks ${ms} ms of writes`);
       if (ms > 0) this.losses.push({ content: this.#writes, ms });
       if (ms > 0 || this.promoted.has(first.copy)) this.promoted.clear();
@@ -397,7 +410,7 @@ export class SimMirrorFiles {
       ({ source, to }) => source === mirror.source && (wasWriter || to === host.peer),
     );
     if (contains(lineage, last)) return;
-    if (!this.hasGoneBack && this.losses.length + this.promoted.size === 0)
+    if (!this.hasGoneBack && !this.mayFork && this.losses.length + this.promoted.size === 0)
       throw new Error(`${host.name} keeps a mirror without cause`);
     this.#setAside(mirror);
   }

@@ -32,6 +32,7 @@ import { SimAddresses } from './sim-addresses.ts';
 import { storedLedger } from './sim-snapshots.ts';
 import { SimRuntime } from './sim-runtime.ts';
 import type { Fences } from '../../src/dynos/leases/voter.ts';
+import type { StopOrder } from '../../src/network/routing/stop-request.ts';
 import type { Naps } from '../../src/lib/reports/nap.ts';
 import { needsNoDisk, tellsGuard } from '../../agent/peer/peer-loop.ts';
 import { WakeTimer } from '../../agent/peer/wake-timer.ts';
@@ -125,6 +126,7 @@ export class SimPeer implements Endpoint {
   /** Events that arrived during a stall. */
   #held: PeerEvent[] = [];
   #startedAt = 0;
+  #stopOrders: readonly StopOrder[] = [];
   #timer: WakeTimer | null = null;
   /** The timer's callback, if it became due during a stall. */
   #heldTimer: (() => void) | null = null;
@@ -231,11 +233,22 @@ export class SimPeer implements Endpoint {
       naps: (this.disk.records.get('naps') ?? {}) as Naps,
       blobs: [...this.disk.blobs].sort(),
       held: this.floating.held,
+      stopOrders: this.stopOrders,
       draining: this.disk.records.get('draining') === true,
     };
     const restored = prepare(restorePeer(identity, boot, this.now()));
     this.#after(startPeer(restored, identity, boot, this.now()));
     this.#options.onStarted(this);
+  }
+
+  /** The orders that bind this host. They outlive its agent. */
+  get stopOrders(): readonly StopOrder[] {
+    return this.#stopOrders;
+  }
+
+  holdOrders(orders: readonly StopOrder[]): void {
+    this.#stopOrders = orders;
+    this.dispatch({ tag: 'stopOrders', orders });
   }
 
   /** Sets parts of the state as if the events that lead to them had happened. */

@@ -27,6 +27,7 @@ type Process = {
 export class SimRuntime {
   /** Added to the time until a dyno listens. */
   slowBootMs = 0;
+  ignoresSigterm = false;
   readonly faults: RuntimeFaults = { crashChance: 0, bootFailChance: 0, slowFetchMs: 0, failsFetches: false };
   readonly processes = new Map<DynoId, Process>();
   /** Docker is not responding: nothing starts or stops, and exits are reported only when it returns. */
@@ -241,7 +242,7 @@ export class SimRuntime {
       return;
     }
     process.isEnding = true;
-    if (signal === 'SIGTERM' && this.#random.chance(0.05)) return;
+    if (signal === 'SIGTERM' && (this.ignoresSigterm || this.#random.chance(0.05))) return;
     this.#clock.after(signal === 'SIGKILL' ? 3 : this.#random.between(5, 800), () =>
       this.#exit(process, 143),
     );
