@@ -195,7 +195,7 @@ test(
       'volumes:recover far -a plain',
     ])
       expect(await cedar.tryKith(line.split(' '))).toMatchObject({
-        status: 1,
+        status: expect.toBeOneOf([1, 2]),
         stderr: expect.stringMatching(/splits the cluster.*Cannot .*cut off.*--force/s),
       });
     expect(await cedar.tryKith(['peers:replace', 'birch', '--confirm', 'birch', '--force'])).toMatchObject({

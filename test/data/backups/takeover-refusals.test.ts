@@ -11,6 +11,7 @@ import { doctorResource } from '../../../src/monitoring/problems/doctor.ts';
 import { alarmsAbout, sightOf } from '../../monitoring/problems/sights.ts';
 import { app, Scene } from '../protection/scene.ts';
 import type { SignsOfLife } from '../../../src/interfaces/old-hosts.ts';
+import { type ProcessType, slotKey } from '../../../src/ids.ts';
 
 const RUNNING = { isOn: true, obeys: true, apps: [app] };
 
@@ -33,6 +34,14 @@ const sightIn = (scene: Scene, look?: SignsOfLife) =>
   sightOf(scene.ledger.view, scene.peers, {
     self: scene.id(1),
     now: scene.now,
+    unplaced: [
+      {
+        slot: slotKey(app, 'web' as ProcessType, 1),
+        tag: 'volume',
+        reason: 'Run `kith volumes:recover`',
+        peers: [scene.id(0)],
+      },
+    ],
     looks: new Map(look && [[scene.id(0), look]]),
   });
 
@@ -76,7 +85,10 @@ test('a dead host is one finding with one command, and programs still get its ef
   const { problems } = doctorResource(sightIn(outage(3, [0])), []);
   expect(problems.find(({ id }) => id === 'live_copy_available')?.remedy?.type).toBe('recover_volume');
   const [host, ...others] = foldEffects(problems);
-  expect(host).toMatchObject({ remedy: { take_over: true }, effects: [{ id: 'live_copy_available' }] });
+  expect(host).toMatchObject({
+    remedy: { take_over: true },
+    effects: [{ id: 'dyno_unplaced' }, { id: 'live_copy_available' }],
+  });
   expect(host?.hint.match(/kith \S+/g)).toEqual(['kith peers:recover']);
   expect(others.map(({ id }) => id)).not.toContain('live_copy_available');
 });

@@ -165,19 +165,25 @@ function unplacedProblem(
   isCutOff: boolean,
   now: number,
 ): Problem {
-  const isElsewhere = peers.some((peer) => live.every((facts) => facts.peer !== peer));
   const isOverdue =
     tag === 'normal-wait' &&
     !live.some(({ dynos }) =>
       dynos.some((dyno) => dyno.slot === slot && now - dyno.since < NORMAL_WAIT_MS_MAX),
     );
+  // The finding of a silent host has the next step, so this one must not offer another.
+  const silent = peers.find(
+    (peer) => view.members.get(peer)?.state === 'member' && !live.some((each) => each.peer === peer),
+  );
   return problem('dyno_unplaced', {
     ...namedDyno(view, slot),
     type: parseSlotKey(slot).type,
     isFollower: slotDyno(view, slot).isFollower,
     tag: isOverdue ? 'lease' : tag,
-    isCutOff: isCutOff && (tag === 'lease' || (tag === 'volume' && isElsewhere)),
-    reason,
+    isCutOff: isCutOff && (tag === 'lease' || (tag === 'volume' && silent !== undefined)),
+    reason:
+      tag === 'volume' && silent !== undefined
+        ? `Waiting for its volume on "${peerRef(view, silent).name}", which is not reachable`
+        : reason,
     hosts: peers.map((peer) => peerRef(view, peer).name),
   });
 }

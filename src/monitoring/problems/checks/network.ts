@@ -16,19 +16,28 @@ import { olderHosts } from './older-agents.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 import { perNetwork } from '../../../api/addresses/per-network.ts';
+import { peerRef } from '../../../api/peer-names.ts';
 
 export function addressProblems(view: View, statuses: readonly PeerStatus[]): readonly Problem[] {
   if (isRehearsal(view)) return [];
   const all = [...view.addresses.values()].map((floating) => addressResource(view, statuses, floating));
-  return [...all.flatMap(perNetwork).flatMap((one) => holderProblem(one) ?? []), ...unableHosts(all)];
+  const silent = statuses.flatMap(({ peer, verdict }) =>
+    verdict === 'alive' ? [] : peerRef(view, peer).name,
+  );
+  return [...all.flatMap(perNetwork).flatMap((one) => holderProblem(one, silent) ?? []), ...unableHosts(all)];
 }
 
-function holderProblem({ address, state, holder, standbys, unable }: AddressResource): Problem | null {
+function holderProblem(
+  { address, state, holder, standbys, unable }: AddressResource,
+  silent: readonly string[],
+): Problem | null {
   if (state === 'vacant')
     return problem('address_not_held', { address, hosts: unable.map(({ peer }) => peer.name) });
   if (holder === null) return problem('address_taken', { address });
   if (state === 'answering') return problem('address_without_agent', { address, host: holder.name });
-  return standbys.length > 0 ? null : problem('address_without_standby', { address, host: holder.name });
+  return standbys.length > 0
+    ? null
+    : problem('address_without_standby', { address, host: holder.name, hosts: silent });
 }
 
 /** One problem for each host and fault, however many addresses it affects. */

@@ -60,7 +60,8 @@ export const NETWORK_KINDS = {
   address_without_standby: {
     subject: 'host',
     severity: 'warning',
-    describe: ({ address, host }: Given<'address' | 'host'>) => ({
+    explainedBy: ['peer_not_alive'],
+    describe: ({ address, host }: Given<'address' | 'host', { hosts?: readonly string[] }>) => ({
       what: `Only "${host}" can hold ${address}, so the address would fail with that host`,
       hint: 'See why with `kith addresses`, or add a host on that network',
     }),
