@@ -19,8 +19,7 @@ import { isAwake, type SimOldHosts } from './sim-old-hosts.ts';
 import type { SimPeer } from './sim-peer.ts';
 
 /** These decide nothing about who writes. */
-const HARMLESS =
-  /^(doctor|logs|peers|protection|ps|volumes|volumes:info|volumes:set|cluster:set|notifications:add)$/;
+const HARMLESS = /^(volumes:set|cluster:set)$/;
 const ANSWER_MS = 30_000;
 
 /** A person who reads `doctor` and types commands. Stands in for the CLI and the API, for one group of tied volumes. */

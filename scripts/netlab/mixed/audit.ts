@@ -86,10 +86,9 @@ async function readDatabase(
   const name = `KEPT_${id.toUpperCase()}`;
   const answer = await sound.kith('kept:open', id, servers[engine].addon, '--as', name, '--json', '-a', APP);
   const { into } = JSON.parse(answer) as { into: { id: string } };
-  const url = await sound.kith('config:get', `${name}_URL`, '-a', APP);
   const ids = await until(
     'the kept rows',
-    () => home.askRows<readonly string[]>(`${engine}/ids`, url),
+    () => home.askRows<readonly string[]>(`${engine}/ids`, `${name}_URL`),
     1_000,
   );
   await sound.api('DELETE', `/apps/${APP}/addons/${into.id}`);

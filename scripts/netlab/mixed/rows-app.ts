@@ -33,8 +33,8 @@ const ACTIONS: Readonly<Record<string, (...args: string[]) => Promise<unknown>>>
       await client.query('COMMIT');
       return server;
     }),
-  '/postgresql/ids': (url = DATABASE_URL) =>
-    pool(() => postgres(url), 0)((client) => column(client, 'SELECT id FROM writes'), READ_MS),
+  '/postgresql/ids': (name = 'DATABASE_URL') =>
+    pool(() => postgres(mustEnv(name)), 0)((client) => column(client, 'SELECT id FROM writes'), READ_MS),
   '/postgresql/query': (text) => withPostgres((client) => column(client, text), READ_MS),
   '/postgresql/hold': holdLock,
   '/redis/note': (id) =>
@@ -42,8 +42,8 @@ const ACTIONS: Readonly<Record<string, (...args: string[]) => Promise<unknown>>>
       const [, info] = await client.multi().rPush('writes', id).info('replication').execTyped();
       return /master_replid:(\w{8})/.exec(info)?.[1];
     }),
-  '/redis/ids': (url = REDIS_URL) =>
-    pool(() => redis(url), 0)((client) => client.lRange('writes', 0, -1), READ_MS),
+  '/redis/ids': (name = 'REDIS_URL') =>
+    pool(() => redis(mustEnv(name)), 0)((client) => client.lRange('writes', 0, -1), READ_MS),
   '/redis/command': (...words) => withRedis((client) => client.sendCommand(words), READ_MS),
 };
 
@@ -58,6 +58,13 @@ async function act(request: IncomingMessage): Promise<unknown> {
   const action = ACTIONS[request.url ?? ''];
   if (action === undefined) throw new Error(`Unknown action "${request.url}"`);
   return action(...((await json(request)) as string[]));
+}
+
+/** Only a dyno's environment has a URL that works on its host. */
+function mustEnv(name: string): string {
+  const value = process.env[name];
+  if (value === undefined) throw new Error(`This dyno does not have ${name} yet`);
+  return value;
 }
 
 /** Takes the lock for good, but only if this is one of the named dynos. */
