@@ -152,7 +152,7 @@ test(
     await keepOn(ash);
     await birch.start();
     await eventually(
-      async () => (await ash.tryKith(['doctor', '--json'])).stdout.split('"volume_copy_kept"').length === 3,
+      async () => (await ash.tryKith(['doctor', '--json'])).stdout.split('"volume_copy_kept"').length === 4,
       WITHIN,
     );
   },
