@@ -13,7 +13,7 @@ import {
   hostsToMeet,
   planMeeting,
   residentsOf,
-  volumesAt,
+  writtenBy,
   type SenderReport,
 } from '../../src/peer/leases/stop-orders.ts';
 import { isOut } from '../../src/peer/membership-part.ts';
@@ -137,7 +137,7 @@ export class SimOldHosts {
       isTakingOver: this.#takeovers
         .values()
         .some(({ by, run, of }) => by === sender && run === by.run && of === to),
-      yours: volumesAt(sender.state.fold.view, to.peer).map(({ volume }) => volume.id),
+      yours: writtenBy(sender.state.fold.view, to.peer).map(({ volume }) => volume.id),
     };
   }
 

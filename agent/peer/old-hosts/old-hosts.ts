@@ -14,7 +14,7 @@ import {
   hasEnded,
   hostsToMeet,
   planMeeting,
-  volumesAt,
+  writtenBy,
   type SenderReport,
 } from '../../../src/peer/leases/stop-orders.ts';
 import { peerStatusesIn } from '../../../src/peer/peer-statuses.ts';
@@ -200,7 +200,7 @@ export class AgentOldHosts implements OldHosts {
   #reportFor(peer: PeerId): SenderReport {
     return {
       isTakingOver: this.#takeovers.values().some((each) => each.peer === peer),
-      yours: volumesAt(this.#parts.state().fold.view, peer).map(({ volume }) => volume.id),
+      yours: writtenBy(this.#parts.state().fold.view, peer).map(({ volume }) => volume.id),
     };
   }
 

@@ -17,11 +17,12 @@ import { describePoint } from '../updates/point-words.ts';
 import { lostMsOfKept, timeOfKept } from './kept-copy.ts';
 import type { OtherCopyResource } from './other-copy-types.ts';
 import { PlatformError } from '../../errors.ts';
-import { isAwaitedVolume, returningPlaces, isDumpLost } from '../../ledger/apps/trash/awaited-data.ts';
+import { isAwaitedVolume, isDumpLost } from '../../ledger/apps/trash/awaited-data.ts';
 import { isInTrash, type TrashEntry } from '../../ledger/apps/trash/trashed-apps.ts';
 import { dumpsInReach } from '../../ledger/reach.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { imageVersion } from '../../ledger/images/image-version.ts';
+import { returningPlaces } from '../../ledger/volumes/holders.ts';
 
 const BLANK = { name: null, host: null, bytes: null, parts: [], source: null, paths: null, engine: null };
 const PATHS_SHOWN_MAX = 3;

@@ -4,12 +4,12 @@ import type { View } from '../../ledger/view.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { valuesWhere } from '../../lib/collections/from-values.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { holdersOf, seedOf, writerOf } from '../../ledger/volumes/holders.ts';
+import { holdersOf, seedOf, writerOf, returningPlaces } from '../../ledger/volumes/holders.ts';
 import { seedName } from '../live-copies/held-mirrors.ts';
 import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { isInTrash } from '../../ledger/apps/trash/trashed-apps.ts';
 import { hasSoundWriter } from '../live-copies/has-sound-writer.ts';
-import { isAwaitedVolume, returningPlaces } from '../../ledger/apps/trash/awaited-data.ts';
+import { isAwaitedVolume } from '../../ledger/apps/trash/awaited-data.ts';
 
 /**
  * A copy of a volume on this peer's disk. A `live` copy can be mounted; an `arrived` copy was received and may become

@@ -14,7 +14,7 @@ import { isSameSealed } from '../same-sealed.ts';
 import type { Sealed } from '../values.ts';
 import type { Home } from './home-types.ts';
 import { lastCopies, NO_SUCCESSION, withMove, type Succession } from './succession.ts';
-import { returningPlaces } from '../apps/trash/awaited-data.ts';
+import { returningPlaces } from './holders.ts';
 
 export type VolumeMove = Pick<OpBodyOf<'volume.move'>, 'to' | 'from' | 'recovery' | 'handover'>;
 

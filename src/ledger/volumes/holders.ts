@@ -27,3 +27,8 @@ export function seedOf({ from, handover, mirror, ready }: Volume): VolumePlace |
 export function failsOver({ mirror }: Volume): boolean {
   return mirror?.isOn === true && mirror.failover === 'auto';
 }
+
+/** The copies that an app's restore takes from the trash. If the destruction interrupted a move, the previous one returns too. */
+export function returningPlaces({ place, from, ready }: Volume): readonly VolumePlace[] {
+  return ready || from === null ? [place] : [place, from];
+}

@@ -1,5 +1,5 @@
 import type { Addon, Attachment } from '../../addons/addon-types.ts';
-import type { Volume, VolumePlace } from '../../volumes/volume-types.ts';
+import type { Volume } from '../../volumes/volume-types.ts';
 import type { View } from '../../view.ts';
 import type { App } from '../app-types.ts';
 
@@ -21,11 +21,6 @@ export function awaitsData(app: App): boolean {
   return (
     awaitedAttachments(app).length > 0 || app.volumes.values().some((each) => isAwaitedVolume(app, each))
   );
-}
-
-/** The copies that a restore takes from the trash. If the destruction interrupted a move, the previous one returns too. */
-export function returningPlaces({ place, from, ready }: Volume): readonly VolumePlace[] {
-  return ready || from === null ? [place] : [place, from];
 }
 
 /** An empty Redis database leaves no dump either, whereas PostgreSQL always leaves one. */
