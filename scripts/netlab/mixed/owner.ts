@@ -66,7 +66,11 @@ export class Owner {
   }
 
   async #overruleSilent(at: LabHost, command: string, ...flags: readonly string[]): Promise<void> {
-    for (const { name, state } of await at.api<readonly PeerResource[]>('GET', '/kith/peers'))
+    const judged = async (): Promise<readonly PeerResource[] | false> => {
+      const peers = await at.api<readonly PeerResource[]>('GET', '/kith/peers');
+      return peers.every(({ state }) => state !== 'restarting') && peers;
+    };
+    for (const { name, state } of await until('a dead agent to count as down', judged, 1_000, COMMAND_MS))
       if (state !== 'alive' && this.#removal === null) await this.#type(at, [command, name, ...flags]);
   }
 
