@@ -21,7 +21,7 @@ import { onCommand, onResult, onTurn, settlePending } from './commands-part.ts';
 import { onReleaseAnswer, onReleaseAsk } from './release-start-part.ts';
 import { noteStall, resumeIfDue } from './stall-part.ts';
 import { endTurns, grantTurns, onTurnAsked, onTurnEnded } from './turns-part.ts';
-import { hurryOverruled, onDyno, restartCrashed, stopAll, stopBound, tickDynos } from './dynos/dynos-part.ts';
+import { onDyno, restartCrashed, stopAll, stopBound, stopOverruled, tickDynos } from './dynos/dynos-part.ts';
 import { cycleOld } from './dynos/cycling-part.ts';
 import { loseDynos, lossAt, onRuntime } from './dynos/runtime-part.ts';
 import { shareDuties } from './duties-part.ts';
@@ -286,6 +286,7 @@ function settle(work: Work): void {
   followMembers(work);
   if (isOut(state) && !state.stopping) stopAll(work);
   stopBound(work);
+  stopOverruled(work);
   tickDynos(work);
   tendHealth(work);
   restartCrashed(work);
@@ -294,7 +295,6 @@ function settle(work: Work): void {
   loseDynos(work);
   tendSleep(work);
   placeIfDue(work);
-  hurryOverruled(work);
   shareDuties(work);
   syncIfDue(work);
   saveDatesIfDue(work);

@@ -1,4 +1,6 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
+import type { PeerMessage } from '../../src/peer/messages.ts';
+import { FailoverStage } from './failover-stage.ts';
 import { OwnerStage } from './owner-stage.ts';
 import type { SimOldHosts } from './sim-old-hosts.ts';
 
@@ -75,6 +77,26 @@ test('a host that has taken over stops if the other one has removed it meanwhile
   stage.type(writer, 'peers:remove p1');
   stage.settle();
   expect(stage.writers).toEqual([writer]);
+});
+
+test('an overruled primary stops even if its host is already meant to follow', () => {
+  const stage = new FailoverStage(2);
+  const { primary, follower } = stage.cast();
+  const [dyno] = primary.runtime.processes.keys();
+  stage.split([primary]);
+  stage.run(20_000);
+  stage.servers.isLossExpected = true;
+  stage.keepers.dispatch(follower, { tag: 'force' });
+  stage.run(5_000);
+  const deliver = primary.deliver.bind(primary);
+  const withoutOps = vi.spyOn(primary, 'deliver').mockImplementation((from, message) => {
+    if ((message as PeerMessage).t !== 'ops') deliver(from, message);
+  });
+  stage.heal();
+  stage.until('it is meant to follow', () => stage.roles.follower !== null, 60_000);
+  withoutOps.mockRestore();
+  stage.untilSafe();
+  expect([...primary.runtime.processes.keys()]).not.toContain(dyno);
 });
 
 test('without the stop, the simulator finds two writers', () => {

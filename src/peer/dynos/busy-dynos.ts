@@ -68,8 +68,6 @@ export const awaitingSlugs: (dynos: ReadonlyMap<unknown, DynoLife>) => readonly 
     next !== undefined || (slot.singleton === true && state.tag === 'fetching'),
 );
 
-/** The dynos with volumes that were told to stop, and may still write. */
-export const leavingWriters: (dynos: ReadonlyMap<unknown, DynoLife>) => readonly DynoLife[] = valuesWhere(
-  ({ next, slot, state }: DynoLife) =>
-    slot.volumes.length > 0 && (next !== undefined || state.tag === 'draining' || state.tag === 'stopping'),
+export const withVolumes: (dynos: ReadonlyMap<unknown, DynoLife>) => readonly DynoLife[] = valuesWhere(
+  ({ slot }: DynoLife) => slot.volumes.length > 0,
 );

@@ -9,7 +9,7 @@ import type { DynoId } from '../../ids.ts';
 import { nextHlc } from '../../ledger/hlc.ts';
 import type { PlacementAction } from '../../dynos/placement/types.ts';
 import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
-import { busyDynos, changingDynos, leavingWriters, maybeDueDynos } from './busy-dynos.ts';
+import { busyDynos, changingDynos, maybeDueDynos, withVolumes } from './busy-dynos.ts';
 import { random, type Work } from '../work.ts';
 import { isWaking, sleepsHere } from './sleep-part.ts';
 import { evadesLease } from '../leases/leased-writers.ts';
@@ -63,9 +63,10 @@ export function stopBound(work: Work): void {
       live(work, life, { tag: 'overruled' });
 }
 
-/** An ordinary stop would let a second writer serve its open connections for up to a minute. */
-export function hurryOverruled(work: Work): void {
-  for (const life of leavingWriters(work.state.dynos))
+/** Placement would let a second writer finish its connections, and an old primary wait for a switch that never comes. */
+export function stopOverruled(work: Work): void {
+  if (!work.replan) return;
+  for (const life of withVolumes(work.state.dynos))
     if (isOverruled(work.state, life.slot.volumes)) live(work, life, { tag: 'overruled' });
 }
 

@@ -66,7 +66,8 @@ export function isOverruled({ fold: { view }, self }: PeerState, mounts: readonl
   if (view.members.get(self)?.state === 'removed') return true;
   return mounts.some(({ volume: id, copy }) => {
     const volume = volumesById(view.apps).get(id);
-    return volume?.overruled?.includes(copy) === true && writerOf(volume) !== self;
+    if (volume?.overruled?.includes(copy) !== true) return false;
+    return copy !== (volume.roles?.primary ?? volume.place).copy && copy !== volume.roles?.follower?.copy;
   });
 }
 
