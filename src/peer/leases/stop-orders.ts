@@ -37,7 +37,7 @@ export function residentsOf({ dynos, oneOffMounts }: PeerState): Readonly<Record
   return found;
 }
 
-export function volumesAt(view: View, peer: PeerId): readonly OwnedVolume[] {
+export function writtenBy(view: View, peer: PeerId): readonly OwnedVolume[] {
   return [...view.apps.values()].flatMap((app) =>
     [...app.volumes.values()].flatMap((volume) =>
       !app.destroyed && writerOf(volume) === peer ? { app, volume } : [],
@@ -47,7 +47,7 @@ export function volumesAt(view: View, peer: PeerId): readonly OwnedVolume[] {
 
 /** The volumes that this peer would run without the order. */
 export function boundBy({ fold, self }: PeerState, order: StopOrder): readonly OwnedVolume[] {
-  return volumesAt(fold.view, self).filter(({ volume }) => isInScope(order.volumes, [{ volume: volume.id }]));
+  return writtenBy(fold.view, self).filter(({ volume }) => isInScope(order.volumes, [{ volume: volume.id }]));
 }
 
 /** The `SlotVolume.stopped` text of a volume that an order binds, or null. */
@@ -93,7 +93,7 @@ export function hostsToMeet({ fold, membership, self }: PeerState, wallMs: numbe
     ({ peer, state }) => peer !== self && (state === 'removed' || verdictOf(membership, peer) === 'down'),
   );
   if (absent.length === 0 || view.members.get(self)?.state !== 'member') return [];
-  const isWriter = volumesAt(view, self).length > 0;
+  const isWriter = writtenBy(view, self).length > 0;
   return absent.flatMap(({ peer, state, since }) =>
     (state === 'removed' ? Math.abs(wallMs - since.ms) < DISMISSAL_MS : isWriter) ? peer : [],
   );
@@ -108,7 +108,7 @@ export function planMeeting(
   theirs: readonly Folder[],
 ): { readonly there: readonly VolumeId[]; readonly here: readonly VolumeId[] } {
   const [there, here]: [VolumeId[], VolumeId[]] = [[], []];
-  for (const { app, volume } of volumesAt(state.fold.view, state.self)) {
+  for (const { app, volume } of writtenBy(state.fold.view, state.self)) {
     const copy = theirs.find((folder) => folder.volume === volume.id)?.copy;
     if (copy === undefined || copy === volume.roles?.follower?.copy) continue;
     const isReplaced =
