@@ -42,6 +42,7 @@ export default defineCommand({
     const removed = await screen.progress(`Removing ${peer.name}`, () =>
       api.delete(peerPath(peer.id), flags.force ? { force: true } : undefined),
     );
+    if (removed.warning !== undefined) screen.warn(removed.warning);
     showAccessChange(screen, removed.access, { kind: 'peer', name: peer.name });
     if (screen.isJson) screen.json(removed);
   },

@@ -70,6 +70,7 @@ export default defineCommand({
       state === null
         ? null
         : await screen.progress(`Removing ${name}`, () => api.delete(peerPath(id), consentOf(flags.force)));
+    if (removed?.warning !== undefined) screen.warn(removed.warning);
     showAccessChange(screen, removed?.access, { kind: 'peer', name });
     if (screen.isJson) screen.json({ notes, access: removed?.access });
   },

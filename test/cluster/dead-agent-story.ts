@@ -124,12 +124,17 @@ export function testDeadAgents(cluster: Cluster, cutPower: (peer: Peer) => unkno
       for (const peer of [ash, cedar]) await misses(peer, birch);
       const runs = () => [usesVolume(birch), isAnyProcess('cmdline', `stick-${mark}`)];
       expect(runs()).toEqual([true, true]);
+      // The stalled host's router has never heard of this one.
+      const elm = cluster.stranger('elm');
+      await elm.start({ args: ['--join', await inviteOf(ash)] });
+      await misses(elm, birch);
+      expect((await elm.tryKith(['peers:recover', 'birch'])).stderr).toMatch(/still runs.*notes/);
       await cedar.kith(['peers:replace', 'birch', '--confirm', 'birch']);
       expect(runs()).toEqual([false, false]);
       await answers(cedar, 'notes', /^first second$/);
       const port = Number(new URL(birch.agent.ready.http).port);
       await expect.poll(() => accepts({ host: '127.0.0.1', port }), PATIENT).toBe(false);
-      await cutPower(cedar);
+      await Promise.all([cedar, elm].map(cutPower));
     },
   );
 }

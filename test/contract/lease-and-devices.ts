@@ -54,7 +54,10 @@ export function leaseAndDevicesContract(name: string, makeRuntime: RuntimeMaker)
       const spec = dynoSpec(slug, 'setsid sleep 600 & echo ready; exec sleep 600');
       await runtime.start(spec);
       await events.line(spec.dyno, 'ready');
-      const doomed = { dynos: [spec.dyno], folders: [], areContainers: runtime.kind === 'docker' };
+      const doomed = {
+        residents: new Map([[spec.dyno, { folders: [] }]]),
+        areContainers: runtime.kind === 'docker',
+      };
       expect(await killDynos('/no-such-folder', doomed)).toBe(true);
       expect((await events.exited(spec.dyno)).status).toBe(137);
       await runtime.signal(spared, 'SIGTERM');

@@ -8,7 +8,7 @@ const cluster = useJourney(2, WITH_DOCKER);
 
 afterAll(async () => {
   cluster.killAll();
-  for (const name of ['ash', 'birch', 'cedar']) await removeFromEngine(`${cluster.dir}/${name}`);
+  for (const name of ['ash', 'birch', 'cedar', 'elm']) await removeFromEngine(`${cluster.dir}/${name}`);
 });
 
 testDeadAgents(cluster, (peer) => peer.killWithContainers());

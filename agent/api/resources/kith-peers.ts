@@ -54,7 +54,7 @@ function withVisible(request: ApiRequest, peer: PeerResource): PeerResource {
 async function remove(
   request: ApiRequest,
   { force, without_majority = force }: BodyOf<typeof peerEndpoints.remove>,
-): Promise<Reply<PeerResource & { readonly access?: AccessChange }>> {
+): Promise<Reply<PeerResource & { readonly access?: AccessChange; readonly warning?: string }>> {
   const peer = mustFind(request);
   if (peer.self && peersOf(request).length > 1) {
     throw new PlatformError('invalid_params', `Cannot remove "${peer.name}": a peer cannot remove itself`, {
@@ -65,9 +65,13 @@ async function remove(
   const before = request.view();
   const keep = request.caller.token === null ? [] : [request.caller.token];
   await request.command({ type: 'member.remove', peer: peer.id as PeerId, force, keep });
-  if (peer.state !== 'alive') await request.api.localPeer.oldHosts.dismiss(peer.id as PeerId);
+  const stop =
+    peer.state === 'alive' ? null : await request.api.localPeer.oldHosts.dismiss(peer.id as PeerId);
   return ok({
     ...peer,
+    ...(stop === 'running' && {
+      warning: `"${peer.name}" is still on, and has not confirmed that its apps have stopped. Switch it off`,
+    }),
     access: accessChange(before, request.view(), [{ host: peer.id as PeerId }], Date.now()),
   });
 }

@@ -283,7 +283,8 @@ export class RouterProcess {
   /** Does what the agent of a removed host would ask for. The network helper then drops the floating addresses. */
   #closeToVisitors(): void {
     const last = [...(this.#state?.messages ?? [])].find((message) => message.t === 'table');
-    if (last !== undefined) this.#onState({ ...last, table: { ...last.table, isClosed: true } });
+    if (last !== undefined && last.table.isClosed !== true)
+      this.#onState({ ...last, table: { ...last.table, isClosed: true } });
   }
 
   #tellPorts(report: PortReport): void {

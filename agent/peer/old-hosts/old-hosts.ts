@@ -25,15 +25,23 @@ import { serve } from '../../lib/peer-service/serve.ts';
 import { anyReply, withReply, type PeerService } from '../../lib/peer-service/service.ts';
 import type { RouterReply } from './ask-old-router.ts';
 import { PlatformError } from '../../../src/errors.ts';
+import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 
 const MEET_MS = 3_000;
+/** An older router never confirms an order. */
+const TRIES_MAX = 20;
 const ASK_SENDER_MS = 2_000;
 const REPORT_MS = 10_000;
-const OVERRULE_MS = 60_000;
+const STOP_MS = 60_000;
 
 const requestShape = z.discriminatedUnion('do', [
   z.object({ do: z.literal('report') }),
   z.object({ do: z.literal('overrule'), peer: z.string() }),
+  z.object({
+    do: z.literal('relay'),
+    peer: z.string(),
+    volumes: z.array(z.string().regex(/^[\w-]+$/)).max(IDS_MAX),
+  }),
 ]);
 const service: PeerService<z.infer<typeof requestShape>> = {
   name: 'stop-orders',
@@ -42,6 +50,14 @@ const service: PeerService<z.infer<typeof requestShape>> = {
 };
 const reports = withReply(service, z.object({ isTakingOver: z.boolean(), yours: z.array(z.string()) }));
 const overrulings = withReply(service, z.array(z.string()));
+const relays = withReply(
+  service,
+  z.object({
+    hasStopped: z.boolean(),
+    apps: z.array(z.string()),
+    folders: z.array(z.object({ volume: z.string(), copy: z.string() })),
+  }),
+);
 
 type Parts = {
   readonly state: () => PeerState;
@@ -56,8 +72,8 @@ type Parts = {
 export class AgentOldHosts implements OldHosts {
   readonly #parts: Parts;
   readonly #takeovers = new Set<{ readonly peer: PeerId }>();
-  /** The removals that their hosts know of, each by `#removalOf`. */
-  readonly #dismissed = new Set<string>();
+  /** How often each removed host's router has got its order, by `#removalOf`. */
+  readonly #dismissals = new Map<string, number>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -65,14 +81,20 @@ export class AgentOldHosts implements OldHosts {
 
   start(): void {
     const { mesh, chores, state } = this.#parts;
-    serve(mesh, service, (asked, from) =>
-      asked.do === 'report' ? this.#reportFor(from) : this.#overruleHere(asked.peer as PeerId),
-    );
+    serve(mesh, service, (asked, from) => {
+      if (asked.do === 'report') return this.#reportFor(from);
+      const peer = asked.peer as PeerId;
+      return asked.do === 'relay'
+        ? this.#parts.ask(peer, asked.volumes as VolumeId[])
+        : this.#overruleHere(peer);
+    });
     chores.keepEach({
       name: 'look for second writers',
       watch: () => [state().fold.view, state().verdictChanges],
       due: () =>
-        hostsToMeet(state(), Date.now()).filter((peer) => !this.#dismissed.has(this.#removalOf(peer))),
+        hostsToMeet(state(), Date.now()).filter(
+          (peer) => (this.#dismissals.get(this.#removalOf(peer)) ?? 0) < TRIES_MAX,
+        ),
       workOf: (peer) => `look for a second writer on ${peer}`,
       // A removed host that runs hears of that from the others, and stops its dynos gently.
       firstMs: (peer) => (this.#isRemoved(peer) ? MEET_MS : 0),
@@ -93,7 +115,7 @@ export class AgentOldHosts implements OldHosts {
   }
 
   async look(peer: PeerId): Promise<SignsOfLife> {
-    const reply = await this.#parts.ask(peer, []);
+    const reply = await this.#ask(peer, []);
     return typeof reply === 'string'
       ? { isOn: reply === 'deaf', obeys: false, apps: [] }
       : { isOn: true, obeys: true, apps: reply.apps };
@@ -115,20 +137,15 @@ export class AgentOldHosts implements OldHosts {
   async dismiss(peer: PeerId): Promise<StopOutcome> {
     const removal = this.#removalOf(peer);
     const outcome = await this.#order(peer, 'all');
-    if (outcome !== 'silent') this.#dismissed.add(removal);
+    const tries = outcome === 'stopped' ? TRIES_MAX : (this.#dismissals.get(removal) ?? 0) + 1;
+    if (outcome !== 'silent') this.#dismissals.set(removal, tries);
     return outcome;
   }
 
   async overrule(peer: PeerId): Promise<readonly string[]> {
-    const { state, mesh } = this.#parts;
-    const others = peerStatusesIn(state()).filter(
-      (each) =>
-        each.peer !== mesh.self &&
-        each.verdict === 'alive' &&
-        (each.facts?.format ?? 0) >= FORMAT_WITH_FALLBACKS,
-    );
-    const asked = others.map((each) =>
-      askPeer(mesh, each.peer, overrulings, { do: 'overrule', peer }, { withinMs: OVERRULE_MS }).catch(
+    const { mesh } = this.#parts;
+    const asked = this.#others().map((each) =>
+      askPeer(mesh, each.peer, overrulings, { do: 'overrule', peer }, { withinMs: STOP_MS }).catch(
         (error: unknown) => {
           if (error instanceof PlatformError && error.code === 'conflict') throw error;
           return [];
@@ -138,8 +155,38 @@ export class AgentOldHosts implements OldHosts {
     return (await Promise.all([this.#overruleHere(peer), ...asked])).flat();
   }
 
+  #others(): readonly PeerStatus[] {
+    const { state, mesh } = this.#parts;
+    return peerStatusesIn(state()).filter(
+      (each) =>
+        each.peer !== mesh.self &&
+        each.verdict === 'alive' &&
+        (each.facts?.format ?? 0) >= FORMAT_WITH_FALLBACKS,
+    );
+  }
+
+  /** A router does not know a host that joined after its agent died, so the oldest live member then asks instead. */
+  async #ask(peer: PeerId, scope: StopScope): Promise<RouterReply> {
+    const { state, mesh, ask } = this.#parts;
+    const reply = await ask(peer, scope);
+    // Every member tells a removed host by itself.
+    if (reply !== 'deaf' || scope === 'all') return reply;
+    const joinedAt = (id: PeerId): number => state().fold.view.members.get(id)?.since.ms ?? 0;
+    const [oldest] = this.#others().toSorted((a, b) => joinedAt(a.peer) - joinedAt(b.peer));
+    if (oldest === undefined || joinedAt(oldest.peer) > joinedAt(mesh.self)) return reply;
+    const withinMs = scope.length === 0 ? REPORT_MS : STOP_MS;
+    const relayed = askPeer(
+      mesh,
+      oldest.peer,
+      relays,
+      { do: 'relay', peer, volumes: [...scope] },
+      { withinMs },
+    );
+    return (await relayed.catch(() => reply)) as RouterReply;
+  }
+
   async #order(peer: PeerId, volumes: StopScope): Promise<StopOutcome> {
-    const reply = await this.#parts.ask(peer, volumes);
+    const reply = await this.#ask(peer, volumes);
     if (reply === 'silent') return reply;
     const outcome = reply !== 'deaf' && reply.hasStopped ? 'stopped' : 'running';
     this.#parts.log.info({ peer, volumes, outcome }, 'ordered a silent host to stop dynos');
@@ -159,8 +206,8 @@ export class AgentOldHosts implements OldHosts {
   }
 
   async #meet(peer: PeerId): Promise<void> {
-    const { state, ask, orders } = this.#parts;
-    const reply = await ask(peer, []);
+    const { state, orders } = this.#parts;
+    const reply = await this.#ask(peer, []);
     // Agents that have found each other again settle this through the ledger.
     if (typeof reply === 'string' || !hostsToMeet(state(), Date.now()).includes(peer)) return;
     const { there, here } = planMeeting(state(), reply.folders);

@@ -64,9 +64,7 @@ export function copyResource(view: View, present: Present, copy: RecordedCopy): 
     restore_command: restoreCommand(view, copy),
   };
   if (!isSaved(copy)) return { ...common, kind: copy.kind, ...followingState(view, present, copy) };
-  const verdict = present.peers.find(({ peer }) => peer === copy.peer)?.verdict;
-  const away =
-    verdict === 'down' || verdict === 'gone' || isOnRemovedHost(view, copy.peer) ? 'unreachable' : null;
+  const away = isOnRemovedHost(view, copy.peer) ? 'unreachable' : null;
   if (copy.kind !== 'scheduled')
     return { ...common, kind: copy.kind, status: away ?? 'succeeded', error: null, bytes: copy.bytes };
   const {

@@ -19,7 +19,7 @@ export const peerEndpoints = {
     title: 'Remove a peer from the cluster',
     needs: 'admin',
     body: z.object({ force: z.boolean().default(false), ...consentFields }),
-    result: json<PeerResource & { readonly access?: AccessChange }>(),
+    result: json<PeerResource & { readonly access?: AccessChange; readonly warning?: string }>(),
   }),
   update: patch('/kith/peers/:peer', {
     title: 'Start or stop draining a peer',

@@ -73,7 +73,7 @@ function hostWarning(view: View, { tag, host }: Overruling, look: SignsOfLife | 
   const next =
     look?.obeys === true
       ? `If you go on, Kith ${stopped}`
-      : `Its version of Kith cannot stop apps on request, so switch it off before you go on. Otherwise ${TWO_WRITERS}`;
+      : `Its router takes no order to stop apps, perhaps because its version of Kith is too old. So switch it off before you go on. Otherwise ${TWO_WRITERS}`;
   return [stillOn, ...(view.members.get(host)?.state === 'member' ? [START_AGENT] : []), next].join('. ');
 }
 

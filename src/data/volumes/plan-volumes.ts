@@ -76,6 +76,8 @@ export function planVolumes(
   busy: ReadonlySet<VolumeId>,
   trashed: readonly TrashedCopy[] = [],
 ): readonly VolumeStep[] {
+  // A removal can undo this peer's own takeover, and joining again brings it back.
+  if (view.members.get(self)?.state === 'removed') return [];
   const steps: VolumeStep[] = [];
   const kept = new Set<string>();
   const overruled = new Set<string>();

@@ -66,7 +66,7 @@ test.each([
 test('promises to stop the old apps only if their router can', () => {
   const said = (look: SignsOfLife) => evidenceIn(outage(2, [0]), look).warnings.join();
   expect(said(RUNNING)).toMatch(/still runs ".+loses nothing.+Kith first stops/);
-  expect(said({ ...RUNNING, obeys: false })).toMatch(/cannot stop apps.+switch it off/);
+  expect(said({ ...RUNNING, obeys: false })).toMatch(/takes no order.+switch it off/);
   expect(said({ isOn: false, obeys: false, apps: [] })).toMatch(/^Make sure/);
 });
 

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { accepts } from '../../../agent/lib/processes/accepts.ts';
 import { listProcesses } from '../../../agent/lib/processes/process-tree.ts';
 import { PeerTls } from '../../../agent/network/router/links/peer-tls.ts';
@@ -11,6 +11,7 @@ import type { VolumeId } from '../../../src/ids.ts';
 import type { StopScope } from '../../../src/network/routing/stop-request.ts';
 import type { RouteTable } from '../../../src/network/routing/table.ts';
 import { APP, routeApp, startRouter, tableOf, type TestRouter } from './helpers/test-router.ts';
+import { findDynos } from '../../../agent/network/router/stops/find-dynos.ts';
 
 const PHOTOS = { volume: 'photos' as VolumeId, copy: 'a1' };
 const NOTES = { volume: 'notes' as VolumeId, copy: 'b2' };
@@ -49,6 +50,18 @@ test('a router says what runs, and a question stops nothing', async () => {
   const running = await runDynos();
   expect(await ask([])).toMatchObject({ apps: [APP], folders: [PHOTOS, NOTES] });
   expect([running(), await readOrders(old.dir)]).toEqual([[PHOTOS, NOTES], []]);
+});
+
+test('a router does not report a dyno that has exited without its agent', async () => {
+  await runDynos({ residents: { [randomUUID()]: { app: APP, folders: [PHOTOS] } } });
+  expect(await ask([])).toMatchObject({ apps: [], folders: [] });
+});
+
+test('without the Engine, a container counts as running unless its volume proves otherwise', async () => {
+  vi.stubEnv('DOCKER_HOST', `unix://${old.dir}/no-engine.sock`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const residents = new Map(Object.entries({ worker: { folders: [] }, web: { folders: [PHOTOS] } }));
+  expect(await findDynos({ residents, areContainers: true })).toMatchObject([{ dyno: 'worker' }]);
 });
 
 test("a router without the peer's key does not count as that peer's", async () => {

@@ -82,6 +82,8 @@ function confineWithoutNamespaces(options: ConfineOptions): Confinement {
     ...joinCgroups(cgroup),
     ...(switchesLate ? changeUser(uid, [], groupsOf(devices)) : []),
     ...wrapperArgv(uid === null ? null : processesMax, 'profiles', isAttached ? 'exec' : 'wait'),
+    // The wrapper ignores this. It lets a router that may not read the environment find the dyno.
+    ownerMarker(owner),
   ];
   return {
     argv: [...(tty ? ['setsid', '--ctty'] : []), ...wrapper] as unknown as Confinement['argv'],

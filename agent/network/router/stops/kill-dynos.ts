@@ -2,74 +2,30 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Folder } from '../../../../src/network/routing/stop-request.ts';
-import { DYNO_LABEL, OWNER_VARIABLE } from '../../../lib/dyno-marks.ts';
-import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
-import { familyOf, listProcesses, signalAll } from '../../../lib/processes/process-tree.ts';
-import { within } from '../../../lib/waiting/within.ts';
+import { listProcesses } from '../../../lib/processes/process-tree.ts';
+import { findDynos, type Sought } from './find-dynos.ts';
 
 const EXIT_MS = 20_000;
-const ENGINE_MS = 8_000;
-const AGAIN_MS = 100;
-
-export type Doomed = {
-  readonly dynos: readonly string[];
-  readonly folders: readonly Folder[];
-  readonly areContainers: boolean;
-};
+const KILL_MS = 5_000;
+const AGAIN_MS = 200;
 
 /** Resolves with true once all the dynos have exited, or with false if that takes too long. */
-export async function killDynos(dir: string, { dynos, folders, areContainers }: Doomed): Promise<boolean> {
+export async function killDynos(dir: string, doomed: Sought): Promise<boolean> {
   // A guard works even if the Engine does not, and keeps a dyno that is just starting from running.
-  for (const dyno of dynos)
+  for (const dyno of doomed.residents.keys())
     void writeFile(join(dir, 'leases', dyno), '0 0\n', { flag: 'r+' }).catch(() => null);
+  // Processes lose their marks and their parents as they exit.
   const killed = new Set<number>();
   const deadline = performance.now() + EXIT_MS;
-  while (performance.now() < deadline) {
-    const wasAnyLeft = areContainers
-      ? await within(killContainers(dynos), ENGINE_MS, () => new Error('Timed out')).catch(() =>
-          isMounted(folders),
-        )
-      : killProcesses(dynos, killed);
-    if (!wasAnyLeft) return true;
+  for (let round = 0; performance.now() < deadline; round += 1) {
+    const found = await findDynos(doomed);
+    if (round > 0 && found.length === 0 && listProcesses().every(({ pid }) => !killed.has(pid))) return true;
+    for (const pid of found.flatMap(({ pids }) => pids)) killed.add(pid);
+    await Promise.race([
+      Promise.allSettled(found.map(({ kill }) => kill())),
+      sleep(KILL_MS, null, { ref: false }),
+    ]);
     await sleep(AGAIN_MS);
   }
   return false;
-}
-
-async function killContainers(dynos: readonly string[]): Promise<boolean> {
-  const { connectEngine, unlessGone } = await import('../../../lib/docker/engine.ts');
-  const engine = await connectEngine();
-  const running = await engine.listContainers({ filters: { label: [DYNO_LABEL] } });
-  const found = running.filter(({ Labels }) => dynos.includes(Labels[DYNO_LABEL] ?? ''));
-  await Promise.all(found.map(({ Id }) => unlessGone(engine.getContainer(Id).kill())));
-  return found.length > 0;
-}
-
-/** Whether any container still has one of the folders. Everyone may read a process's mounts. */
-function isMounted(folders: readonly Folder[]): boolean {
-  return listProcesses().some(({ pid }) => {
-    const mounts = textOrEmpty(`/proc/${pid}/mountinfo`);
-    return folders.some(({ volume, copy }) => mounts.includes(`/${volume}.${copy}`));
-  });
-}
-
-/** @param killed remembers the processes of earlier rounds, which lose their marks and parents as they exit */
-function killProcesses(dynos: readonly string[], killed: Set<number>): boolean {
-  const all = listProcesses();
-  const found = all.flatMap(({ pid }) => (dynos.includes(dynoOf(pid) ?? '') ? familyOf(pid, all) : []));
-  signalAll(found, 'SIGKILL');
-  for (const pid of found) killed.add(pid);
-  return all.some(({ pid }) => killed.has(pid));
-}
-
-/** Bubblewrap gets the dyno's id as its hostname. A dyno without it has the id in its environment. */
-function dynoOf(pid: number): string | undefined {
-  const words = textOrEmpty(`/proc/${pid}/cmdline`).split('\0');
-  if (words.includes('bwrap')) return words[words.indexOf('--hostname') + 1];
-  const variables = textOrEmpty(`/proc/${pid}/environ`).split('\0');
-  return variables
-    .find((each) => each.startsWith(`${OWNER_VARIABLE}=`))
-    ?.split('/')
-    .at(-1);
 }

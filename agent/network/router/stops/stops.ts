@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
+import { write } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerId } from '../../../../src/ids.ts';
 import {
   isInScope,
   writeStopAnswer,
-  type Resident,
   type StopOrder,
   type StopScope,
 } from '../../../../src/network/routing/stop-request.ts';
@@ -13,6 +13,7 @@ import type { Inbound } from '../clients/inbound.ts';
 import type { Responder } from '../clients/responder.ts';
 import { killDynos } from './kill-dynos.ts';
 import { storeOrder } from './order-files.ts';
+import { findDynos, type Sought } from './find-dynos.ts';
 
 /** A bad disk may be why the agent is away. The order then binds only the agents that meet this router. */
 const STORE_MS = 3_000;
@@ -32,8 +33,6 @@ export class Stops {
   /** By id, until an agent ends them. */
   readonly orders = new Map<string, StopOrder>();
   readonly #parts: Parts;
-  /** Without an agent, the table goes on listing the dynos that have exited. */
-  #exited: ReadonlySet<string> = new Set();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -41,19 +40,22 @@ export class Stops {
 
   serve(inbound: Inbound, by: PeerId, scope: StopScope): Responder {
     let isGone = false;
-    const answer = (hasStopped: boolean): void => {
-      if (!isGone) {
-        const left = this.#running().map(([, resident]) => resident);
-        const [apps, folders] = [left.flatMap(({ app }) => app ?? []), left.flatMap((each) => each.folders)];
-        inbound.write(writeStopAnswer({ hasStopped, apps, folders }));
-        inbound.endResponse(true);
-      }
+    const answer = async (): Promise<void> => {
+      // Members repeat the order for a removed host until it is confirmed.
+      const order = { id: scope === 'all' ? `removal-${by}` : randomUUID(), by, volumes: scope };
+      const hasStopped = scope.length === 0 || (await this.#obey(order));
+      const all = this.#sought('all');
+      const left = (await findDynos(all)).flatMap(({ dyno }) => all.residents.get(dyno) ?? []);
+      const [apps, folders] = [left.flatMap(({ app }) => app ?? []), left.flatMap((each) => each.folders)];
       // Closing also ends this connection.
       if (scope === 'all') setTimeout(this.#parts.close, ANSWERED_MS);
+      if (isGone) return;
+      inbound.write(writeStopAnswer({ hasStopped, apps, folders }));
+      inbound.endResponse(true);
     };
-    this.#obey({ id: randomUUID(), by, volumes: scope }).then(answer, (error: unknown) => {
-      console.error(error);
-      answer(false);
+    answer().catch((error: unknown) => {
+      note(error);
+      inbound.destroy();
     });
     return {
       onBody() {},
@@ -66,30 +68,28 @@ export class Stops {
 
   async #obey(order: StopOrder): Promise<boolean> {
     const { dir, table, tellAgent } = this.#parts;
-    if (order.volumes.length === 0) return true;
-    // The host knows of its removal, and stops its dynos gently.
-    if (order.volumes === 'all' && table()?.isClosed === true) return this.#running().length === 0;
+    const isDismissed = this.orders.values().some(({ volumes }) => volumes === 'all');
+    // The agent knows of its removal, and stops its dynos gently.
+    if (order.volumes === 'all' && table()?.isClosed === true && !isDismissed)
+      return this.#sought('all').residents.size === 0;
     // An older agent lists no dynos.
     if (table()?.residents === undefined || this.orders.size >= ORDERS_MAX) return false;
     this.orders.set(order.id, order);
-    await Promise.race([storeOrder(dir, order).catch(console.error), sleep(STORE_MS)]);
+    await Promise.race([storeOrder(dir, order).catch(note), sleep(STORE_MS)]);
     tellAgent(order);
-    const doomed = this.#running().filter(([, { folders }]) => isInScope(order.volumes, folders));
-    if (doomed.length === 0) return true;
-    const dynos = doomed.map(([dyno]) => dyno);
-    console.error(`Stopping the dynos ${dynos.join(', ')} by order of peer ${order.by}`);
-    this.#yieldAddresses().catch(console.error);
-    const folders = doomed.flatMap(([, resident]) => resident.folders);
-    if (!(await killDynos(dir, { dynos, folders, areContainers: table()?.runtime === 'docker' })))
-      return false;
-    this.#exited = new Set(
-      [...this.#exited, ...dynos].filter((dyno) => table()?.residents?.[dyno] !== undefined),
-    );
-    return true;
+    const doomed = this.#sought(order.volumes);
+    if (doomed.residents.size === 0) return true;
+    this.#yieldAddresses().catch(note);
+    const hasStopped = await killDynos(dir, doomed);
+    const dynos = [...doomed.residents.keys()].join(', ');
+    note(`${hasStopped ? 'Stopped' : 'Failed to stop'} the dynos ${dynos} by order of peer ${order.by}`);
+    return hasStopped;
   }
 
-  #running(): readonly (readonly [string, Resident])[] {
-    return Object.entries(this.#parts.table()?.residents ?? {}).filter(([dyno]) => !this.#exited.has(dyno));
+  #sought(scope: StopScope): Sought {
+    const { residents = {}, runtime } = this.#parts.table() ?? {};
+    const found = Object.entries(residents).filter(([, { folders }]) => isInScope(scope, folders));
+    return { residents: new Map(found), areContainers: runtime === 'docker' };
   }
 
   /** This router will not learn where the app runs next, so visitors must come to another. */
@@ -98,4 +98,9 @@ export class Stops {
     using helper = new NetworkHelper(this.#parts.dir);
     if (await helper.isListening()) await helper.ask('agentAway', {});
   }
+}
+
+/** Unlike `console.error`, this does not block the router if the log's disk hangs. */
+function note(what: unknown): void {
+  write(process.stderr.fd, `${String(what)}\n`, () => {});
 }
