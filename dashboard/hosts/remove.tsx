@@ -44,7 +44,7 @@ export async function removeHost(
   { id, name }: PeerResource,
   { notes, ...body }: Consent & { readonly force: boolean; readonly notes: readonly string[] },
 ): Promise<void> {
-  await api.delete(`/kith/peers/${id}`, body);
-  lastRemoval.set({ name, notes });
+  const { warning } = await api.delete(`/kith/peers/${id}`, body);
+  lastRemoval.set({ name, notes: notes.concat(warning ?? []) });
   location.hash = '#/hosts';
 }

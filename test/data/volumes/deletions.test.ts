@@ -411,3 +411,15 @@ test('the source of a move that a destruction interrupted cannot be deleted alon
   expect(check(false)).toThrow('needs it');
   expect(check(true)).not.toThrow();
 });
+
+test('a removed host leaves a folder alone that its ledger no longer names', () => {
+  const { view } = volumeStage().ledger;
+  const plan = (state: string) =>
+    planVolumes(
+      { ...view, members: new Map([[B, { state }]]) } as never,
+      B,
+      [{ ...LIVE, copy: AT_B.copy }],
+      new Set(),
+    );
+  expect([plan('member'), plan('removed')]).toMatchObject([[{ tag: 'discard' }], []]);
+});
