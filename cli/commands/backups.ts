@@ -83,7 +83,11 @@ export default defineCommand({
         summary,
       ]),
     );
-    screen.note('To bring one back, run `kith backups:restore ID`');
+    if (others.some(({ kind, engine }) => kind === 'disk' && engine === null))
+      screen.note('To fetch a file and change nothing, run `kith backups:download ID --path PATH -o FILE`');
+    screen.note(
+      'To bring one back, run `kith backups:restore ID`. Without --path, a copy of a volume replaces the whole volume',
+    );
   },
 });
 

@@ -1,4 +1,5 @@
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
+import type { StayingDyno } from '../../src/api/hosts/staying-dynos.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { PEER_AS_FLAG } from '../lib/line/specs.ts';
@@ -50,20 +51,27 @@ export default defineCommand({
     );
     await sayEvidence({ api, screen }, `/kith/peers/${first.id}/evidence?step=drain`, null);
     if (screen.isJson) return screen.json(drained);
-    const lasting = describeDrain(drained);
-    if (lasting !== null) screen.note(lasting);
     for (const { app, dyno } of drained.pinned ?? []) {
       screen.note(`${dyno} of ${app} stays: it is pinned to ${drained.name}. See kith help ps:unpin`);
     }
-    for (const { app, dyno, volume, owner = app, follower } of drained.staying) {
-      screen.note(
-        follower
-          ? `${dyno} of ${app} is a follower, so you can switch ${drained.name} off. It moves after a minute if another host suits`
-          : `${dyno} of ${app} stays: its volume ${volume} is on ${drained.name}. To move it: kith volumes:move ${volume} PEER -a ${owner}`,
-      );
-    }
+    for (const dyno of drained.staying) screen.note(whyStaying(drained, dyno));
+    const lasting = describeDrain(drained);
+    if (lasting !== null) screen.note(lasting);
   },
 });
+
+function whyStaying(
+  { name, volumes }: PeerResource,
+  { app, dyno, volume, owner = app, follower }: StayingDyno,
+): string {
+  if (follower)
+    return `${dyno} of ${app} is a follower, so you can switch ${name} off. It moves after a minute if another host suits`;
+  const held = volumes.find((each) => each.app === owner && each.name === volume);
+  const holder = held?.live_copy ?? held?.follower;
+  return holder === undefined
+    ? `${dyno} of ${app} stays: its volume ${volume} is on ${name}. To move it: kith volumes:move ${volume} PEER -a ${owner}`
+    : `${dyno} of ${app} has not moved yet: the copy of its volume ${volume} on ${holder} cannot take over now. It moves by itself once that copy can. If this lasts, see kith volumes:info ${volume} -a ${owner}`;
+}
 
 async function isOnlyHost(api: Client): Promise<boolean> {
   // The drain has begun, so a failure here must not fail the command.

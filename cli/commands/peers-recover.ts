@@ -16,8 +16,9 @@ export default defineCommand({
   async run({ api, screen, args, flags, world }) {
     const { id, name } = await api.get(peerPath(args.host));
     const path = `/kith/peers/${id}/recover` as const;
-    for (const warning of (await api.get(path)).warnings) screen.warn(warning);
+    const { warnings } = await api.get(path);
     await sayEvidence({ api, screen }, `/kith/peers/${id}/evidence?step=takeover`, name);
+    for (const warning of warnings) screen.warn(warning);
     await confirm(world, name, flags.confirm, describeHostRecovery(name));
     const recovery = await screen.progress(`Asking the copies to take over from ${name}`, () =>
       api.post(path, consentOf(flags.force), { timeoutMs: COPY_MS }),

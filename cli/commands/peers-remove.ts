@@ -26,6 +26,11 @@ export default defineCommand({
     if (flags.stolen) return removeStolen(context, { peer: args.peer, force: flags.force }, flags.confirm);
     const peer = await api.get(peerPath(args.peer));
     const what = describeRemoval(peer.name, flags.force ? peer.volumes : []);
+    await sayEvidence(
+      context,
+      `/kith/peers/${peer.id}/evidence?step=removal`,
+      peer.state === 'alive' ? null : peer.name,
+    );
     for (const loss of describeLostCopies(peer)) screen.warn(loss);
     for (const { app, name } of peer.volumes.filter(
       ({ live_copy }) => flags.force && live_copy !== undefined,
@@ -33,11 +38,6 @@ export default defineCommand({
       screen.warn(
         `To continue with the live copy of ${name} afterwards, run \`kith volumes:recover ${name} -a ${app}\``,
       );
-    await sayEvidence(
-      context,
-      `/kith/peers/${peer.id}/evidence?step=removal`,
-      peer.state === 'alive' ? null : peer.name,
-    );
     await confirm(world, peer.name, flags.confirm, what);
     const removed = await screen.progress(`Removing ${peer.name}`, () =>
       api.delete(peerPath(peer.id), flags.force ? { force: true } : undefined),

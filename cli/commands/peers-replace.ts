@@ -35,6 +35,7 @@ export default defineCommand({
         hint: 'Use `kith volumes:move NAME PEER -a APP` and `kith peers:remove PEER`, which lose no data',
       });
     }
+    await sayEvidence(context, evidencePath(dead), name);
     for (const app of new Set(volumes.map((volume) => volume.app)))
       warnOfPromotion(screen, app, await serversOf(api, app));
     const obstacles: string[] = [];
@@ -46,7 +47,6 @@ export default defineCommand({
     if (obstacles.length > 0 && state !== null)
       screen.warn(`If you go on now, Kith recovers only what it can, and "${name}" stays a member`);
     for (const loss of describeLostCopies(dead)) screen.warn(loss);
-    await sayEvidence(context, evidencePath(dead), name);
     await confirm(world, name, flags.confirm, describeReplacement(name));
     const { notes, failures } = await recoverHost(
       volumesToRecover(dead),

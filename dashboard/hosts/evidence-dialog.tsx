@@ -18,10 +18,10 @@ export function EvidenceDialog<T>({ evidence, action, children, ...opened }: Pro
   const found = useResource(evidence, { everyMs: null });
   return (
     <Dialog {...opened} action={evidence === null || found.data !== null ? action : undefined}>
-      {children}
       {evidence !== null && (
         <Loaded from={found}>{({ warnings }) => <Warnings messages={warnings} />}</Loaded>
       )}
+      {children}
       {found.data?.needs_force === true && (
         <Checkbox label="I have seen that the silent hosts are off" name="without_majority" isRequired />
       )}

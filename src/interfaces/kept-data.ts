@@ -23,7 +23,8 @@ export type DiskQuery = { readonly all: boolean; readonly id?: string | undefine
 
 /** The folders that all hosts have set aside. Works on any peer. */
 export interface KeptData {
-  list(query: DiskQuery): Promise<DiskCopies>;
+  /** @param host the only host to ask */
+  list(query: DiskQuery, host?: PeerId): Promise<DiskCopies>;
   /** @param path raw, and empty for the whole folder */
   read(copy: DiskCopy, path: string): Promise<FileContent>;
   /** Replaces the contents of `into` with what the copy has of `from`. Never changes the copy. */

@@ -56,6 +56,8 @@ test('any peer can start and stop draining a peer by name', async () => {
   expect((await api.call('PATCH', '/kith/peers/attic', { draining: false })).body).toMatchObject({
     draining: false,
   });
+  const facts = { ...api.localPeer.statuses[0]!.facts!, peer: OTHER, name: 'cellar', draining: true };
+  api.localPeer.statuses.push({ peer: OTHER, verdict: 'alive', facts });
   const other = await api.call('PATCH', '/kith/peers/cellar', { draining: true });
   expect(other).toMatchObject({ status: 202, body: { name: 'cellar', draining: true } });
   const { self } = api.localPeer;

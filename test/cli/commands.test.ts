@@ -574,7 +574,7 @@ const CASES: readonly {
     line: 'peers',
     api: { 'GET /kith/peers': [peerOf({ draining: true })] },
     shows:
-      /alive, draining.*stays empty, even after a reboot, until you run `kith peers:drain pi-1 --off`\n$/s,
+      /alive, draining.*The drain lasts, even after a reboot, until you run `kith peers:drain pi-1 --off`\n$/s,
   },
   {
     line: 'peers:info pi-1',
@@ -641,8 +641,19 @@ const CASES: readonly {
     },
     says:
       'Moving all dynos elsewhere... done, pi-1 runs only dynos with volumes\n' +
-      'A drained host stays empty, even after a reboot, until you run `kith peers:drain pi-1 --off`\n' +
-      'web.1 of blog stays: its volume data is on pi-1. To move it: kith volumes:move data PEER -a blog\n',
+      'web.1 of blog stays: its volume data is on pi-1. To move it: kith volumes:move data PEER -a blog\n' +
+      'The drain lasts, even after a reboot, until you run `kith peers:drain pi-1 --off`\n',
+  },
+  {
+    line: 'peers:drain pi-1',
+    api: {
+      'PATCH /kith/peers/pi-1': peerOf({
+        dynos: 1,
+        staying: [{ app: 'blog', dyno: 'web.1', volume: 'data' }],
+        volumes: [{ app: 'blog', name: 'data', live_copy: 'ash' }],
+      }),
+    },
+    says: /has not moved yet.+on ash.+moves by itself/,
   },
   {
     line: 'peers:drain --off',

@@ -137,7 +137,7 @@ test(
       WITHIN,
     );
     for (const command of ['peers:recover', 'peers:replace'])
-      expect((await ash.tryKith([command, 'birch'])).stderr).toMatch(/will be missing.*really off/s);
+      expect((await ash.tryKith([command, 'birch'])).stderr).toMatch(/really off.*will be missing/s);
     await volumesAre(ash, ({ peer }) => peer.id === birch.id);
     for (const host of [cedar, ash])
       expect(await host.tryKith(recover)).toMatchObject({
@@ -149,12 +149,15 @@ test(
     expect(await ash.json(recover)).toMatchObject({ failures: [] });
     expect(await addOn(ash)).toBe(3);
     expect(await ash.kith(['events', '-a', APP])).toMatch(/volume data on ash took over from birch.*lacks/);
+    const removal = async (): Promise<string> => (await ash.tryKith(['peers:remove', 'birch'])).stderr;
+    expect(await removal()).toMatch(/may still have writes of .*"plain".*only on its disk/);
     await keepOn(ash);
     await birch.start();
     await eventually(
       async () => (await ash.tryKith(['doctor', '--json'])).stdout.split('"volume_copy_kept"').length === 4,
       WITHIN,
     );
+    expect((await removal()).match(/has kept data of .+backups:download/g)).toHaveLength(3);
   },
 );
 

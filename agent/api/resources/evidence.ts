@@ -8,6 +8,7 @@ import {
   HOST_STEPS,
   VOLUME_STEPS,
 } from '../../../src/api/hosts/evidence.ts';
+import { keptWarnings } from '../../../src/api/hosts/kept-warnings.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
 import { backupWarnings } from '../../../src/data/backups/backup-warnings.ts';
 import {
@@ -76,8 +77,15 @@ async function ofHost(request: ApiRequest): Promise<Reply<EvidenceResource>> {
   const { step } = parseParams(z.object({ step: z.enum(HOST_STEPS).default('takeover') }), request.query());
   const host = peerNamed(request, request.param('peer'));
   const found = await gather(request, step === 'drain' ? null : { tag: step, host });
-  const ofBackups = step === 'takeover' ? [] : backupWarnings(request.view(), presentOf(request), host, step);
-  return ok({ ...found, warnings: [...found.warnings, ...ofBackups] });
+  if (step === 'takeover') return ok(found);
+  const kept = await request.api.keptData.list({ all: false }, host);
+  const view = request.view();
+  const warnings = [
+    ...found.warnings,
+    ...keptWarnings(view, host, kept.silent.length > 0 ? null : kept.copies),
+    ...backupWarnings(view, presentOf(request), host, step),
+  ];
+  return ok({ ...found, warnings });
 }
 
 async function ofVolume(request: ApiRequest): Promise<Reply<EvidenceResource>> {

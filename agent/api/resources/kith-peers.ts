@@ -26,6 +26,7 @@ export const peerRoutes = [
 
 // Respond early: handing over dynos can take minutes, and the client would time out.
 const DRAIN_ANSWER_MS = 2_000;
+const DRAIN_FACTS_MS = 10_000;
 
 export function visiblePeers(request: ApiRequest): readonly PeerResource[] {
   return peersOf(request).map((peer) => withVisible(request, peer));
@@ -86,9 +87,8 @@ async function drain(
   const drained = api.localPeer.drain(peer.id as PeerId, draining);
   if (!peer.self) {
     await drained;
-    // Only the peer's new facts show which of its floating addresses will move.
-    if (request.view().addresses.size > 0)
-      await api.localPeer.when(() => mustFind(request).draining === draining, { withinMs: DRAIN_ANSWER_MS });
+    // Only the peer's new facts show the drain to the next request, and which volumes and addresses will move.
+    await api.localPeer.when(() => mustFind(request).draining === draining, { withinMs: DRAIN_FACTS_MS });
     return { status: draining ? 202 : 200, body: { ...mustFind(request), draining } };
   }
   api.tasks.run('drain', () => drained);

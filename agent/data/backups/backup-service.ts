@@ -94,8 +94,21 @@ export async function readFromPeer(parts: BackupParts, peer: PeerId, asked: Back
   return (await openStream(parts.mesh, peer, backupService, asked, options)).channel;
 }
 
+export function mustNotBeRemoved({ localPeer }: BackupParts, peer: PeerId): void {
+  const member = localPeer.view().members.get(peer);
+  if (member?.state !== 'removed') return;
+  throw new PlatformError(
+    'unavailable',
+    `The host "${member.name}" was removed, so Kith cannot read its files`,
+    {
+      hint: 'Its backups stay on its disk: in the folder that you chose, or in backups/ and blobs/ of its data directory. See "Restore without Kith" in `kith help docs/trouble/lost-cluster.md`, or choose another from `kith backups`',
+    },
+  );
+}
+
 export function mustReachPeer(parts: BackupParts, peer: PeerId): void {
   if (isPeerAlive(parts, peer)) return;
+  mustNotBeRemoved(parts, peer);
   const { name } = peerRef(parts.localPeer.view(), peer);
   throw new PlatformError('unavailable', `The host "${name}" is not reachable`, { hint: 'See `kith peers`' });
 }

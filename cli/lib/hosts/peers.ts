@@ -12,7 +12,7 @@ export function paintState({ state, draining }: PeerResource, paint: Paint): str
 export function describeDrain({ name, state, draining }: PeerResource): string | null {
   // A peer also reports `draining` while its agent stops, so the flag says nothing about one that has left.
   if (!draining || state !== 'alive') return null;
-  return `A drained host stays empty, even after a reboot, until you run \`kith peers:drain ${name} --off\``;
+  return `The drain lasts, even after a reboot, until you run \`kith peers:drain ${name} --off\``;
 }
 
 /** `docker`, or `docker, away` while the runtime is not responding. */

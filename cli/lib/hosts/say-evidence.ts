@@ -7,14 +7,17 @@ export const FORCE_FLAG = { kind: 'boolean', summary: 'go on even if this host s
 
 /**
  * The step before every takeover and removal. `--confirm` and `--force` do not skip it.
+ * It comes before other warnings, because it may name a way that loses nothing.
  * @param silent the host that is overruled, if any. It gets a general warning from an agent that gathers no evidence
+ * @returns whether the agent gathers evidence
  */
 export async function sayEvidence(
   { api, screen }: Pick<Context, 'api' | 'screen'>,
   path: EvidencePath,
   silent: string | null,
-): Promise<void> {
+): Promise<boolean> {
   const evidence = await orAbsent(api.get(path));
   for (const warning of evidence?.warnings ?? (silent === null ? [] : [mustBeOff(silent)]))
     screen.warn(warning);
+  return evidence !== null;
 }

@@ -8,7 +8,7 @@ export type SwitchPlan =
   | { readonly tag: 'force'; readonly to: PeerRef; readonly warning: string }
   | { readonly tag: 'refuse'; readonly message: string; readonly hint: string };
 
-const NEVER_MERGED = 'An overruled copy is kept, but never merged';
+const NEVER_MERGED = 'The data on the other host is set aside for you, but never merged';
 const WITH_DATA: readonly CopyStatus['state'][] = ['idle', 'following', 'streaming', 'leading'];
 
 /**

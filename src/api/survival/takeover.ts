@@ -31,6 +31,9 @@ export function takeoverOf(view: View, { app, volume }: OwnedVolume): Takeover |
     from,
     title: `The volume "${volume.name}" of "${app.name}" ${verb} its live copy on "${peerRef(view, writerOf(volume)).name}"`,
     loss: `It lacks what "${former}" wrote after ${isoTime(handover.asOf)}: ${span}`,
-    whereabouts: `If "${former}" returns, it keeps its files in volumes/.kept/*.${from.copy} of its data directory`,
+    whereabouts:
+      view.members.get(from.peer)?.state === 'removed'
+        ? `"${former}" was removed, so those writes are only on its disk, under volumes/ in the data directory`
+        : `If "${former}" returns, it sets its files aside, and \`kith backups\` lists them`,
   };
 }

@@ -26,7 +26,7 @@ export function backupWarnings(
     all
       .map((subject) => backupSubjectText(view, subject))
       .sort()
-      .join(', ');
+      .join('; ');
   const first =
     step === 'drain'
       ? 'Before you remove it,'
@@ -41,7 +41,7 @@ export function backupWarnings(
   if (step === 'drain') return warnings;
   if (some !== undefined)
     warnings.push(
-      `Some backups of ${named(some)} are lost with "${name}". Others remain: see \`kith backups\``,
+      `Removing "${name}" loses the backups that it stores. This data also has backups elsewhere: ${named(some)}. See \`kith backups\``,
     );
   if (there.some(({ kind }) => kind === 'history'))
     warnings.push(`The rollback history that "${name}" stores is lost with it. See \`kith pg:history\``);

@@ -57,7 +57,7 @@ export function promotionNotes(
   return [
     `The ${nameOf(owned)} ${how} its live copy on ${host}, with the files of ${time}`,
     view.members.get(from.peer)?.state === 'member' && replaces !== from.peer
-      ? `Any later writes are on ${old}. When it returns, it keeps them in volumes/.kept/*-${id}.${from.copy} in its data directory`
+      ? `Any later writes are on ${old}. When it returns, it sets them aside, and \`kith backups\` lists them`
       : `Any later writes are on the disk of ${old}, in volumes/${id}.${from.copy} or volumes/.kept in its data directory`,
   ];
 }

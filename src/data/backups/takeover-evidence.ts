@@ -11,6 +11,7 @@ import { failsOver, mirrorOf, writerOf } from '../../ledger/volumes/holders.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { volumesAt } from '../../ledger/volumes/volumes-at.ts';
 import { listed } from '../../monitoring/problems/kinds/shared.ts';
+import { allVolumes } from './obstacles.ts';
 import type { SignsOfLife } from '../../interfaces/old-hosts.ts';
 
 /** `host` is the one that is overruled. With `alone`, it has the live copy of a volume that goes on without a lease. */
@@ -69,12 +70,15 @@ function hostWarning(view: View, { tag, host }: Overruling, look: SignsOfLife | 
     return `Without automatic failover, the app runs on alone. Make sure that ${name} is really off: otherwise its live copy takes over too, and the writes of the two are never merged`;
   const stillOn = stillOnText(view, host, look);
   if (stillOn === null) return mustBeOff(name);
+  const known = view.members.get(host)?.state === 'member' ? `${stillOn}. ${START_AGENT}` : stillOn;
+  const hasData = allVolumes(view).some(({ volume }) => writerOf(volume) === host);
+  if (tag === 'takeover' && !hasData && look?.obeys === true) return known;
   const stopped = tag === 'removal' ? 'stops all its apps' : 'first stops the apps that use this data there';
   const next =
     look?.obeys === true
       ? `If you go on, Kith ${stopped}`
       : `Its router takes no order to stop apps, perhaps because its version of Kith is too old. So switch it off before you go on. Otherwise ${TWO_WRITERS}`;
-  return [stillOn, ...(view.members.get(host)?.state === 'member' ? [START_AGENT] : []), next].join('. ');
+  return `${known}. ${next}`;
 }
 
 function refusalOf(view: View, { tag, host }: Overruling, cutOff: string): PlatformError {

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { copyResource } from '../../../src/api/data/copy.ts';
+import { mustNotBeRemoved } from '../../../agent/data/backups/backup-service.ts';
+import { keptWarnings } from '../../../src/api/hosts/kept-warnings.ts';
 import { foldEffects } from '../../../src/api/monitoring/fold-effects.ts';
 import { backupWarnings } from '../../../src/data/backups/backup-warnings.ts';
 import { runningAlone, takeoverEvidence } from '../../../src/data/backups/takeover-evidence.ts';
@@ -70,6 +72,24 @@ test('promises to stop the old apps only if their router can', () => {
   expect(said({ isOn: false, obeys: false, apps: [] })).toMatch(/^Make sure/);
 });
 
+test('promises no stop on a host for which no data waits', () => {
+  const scene = outage(2, [1]);
+  const step = { tag: 'takeover', host: scene.id(1) } as const;
+  expect(takeoverEvidence(scene.ledger.view, scene.peers, step, RUNNING).warnings.join()).toMatch(
+    /loses nothing$/,
+  );
+});
+
+test('a removal names kept data with the command that saves it', () => {
+  const scene = outage(2, []);
+  const [peer, folder] = [scene.id(1), `.kept/1-${scene.volume().id}.a`];
+  const copy = { kind: 'disk', id: 'abc', peer, folder, path: folder, engine: null } as const;
+  expect(keptWarnings(scene.ledger.view, peer, [copy]).join()).toMatch(
+    /kept data of ".+backups:download abc/,
+  );
+  expect(keptWarnings(scene.ledger.view, peer, null).join()).toMatch(/kept data\. After.+only on its disk/);
+});
+
 test('ending failover overrules the copy only while it could take over unnoticed', () => {
   const overrules = (off: readonly number[], isInSync: boolean): boolean => {
     const scene = outage(3, off);
@@ -129,13 +149,16 @@ test.each([2, 3])(
     }
     scene.backUp(scene.schedules.find(({ target }) => hostOfTarget(target) === second)!.id, null, second);
     expect(said('drain')).toBe('');
-    expect(said('removal')).toContain('Others remain');
+    expect(said('removal')).toContain('also has backups elsewhere');
     scene.ledger.run({ type: 'member.remove', peer: first });
     const { view } = scene.ledger;
     const listed = copiesOf(view, null, scene)
       .filter(isSaved)
       .map((copy) => copyResource(view, scene, copy).status);
     expect(listed).toEqual(['succeeded', 'unreachable']);
+    expect(() => mustNotBeRemoved({ localPeer: { view: () => view } } as never, first)).toThrow(
+      'was removed',
+    );
     expect(targets()).toEqual([second]);
   },
 );

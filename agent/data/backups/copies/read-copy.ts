@@ -9,7 +9,7 @@ import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups
 import { packedFolder } from '../../lib/volume-tar.ts';
 import { damagedBackup } from '../age.ts';
 import { readUnsealed } from '../backup-files.ts';
-import { readFromPeer } from '../backup-service.ts';
+import { mustNotBeRemoved, readFromPeer } from '../backup-service.ts';
 import { volumeEntry } from '../cluster-archive.ts';
 import { type BackupParts, type Chunks, backupDeadline, isPeerAlive, presentOf } from '../parts.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
@@ -90,6 +90,7 @@ async function* readAnyBlob(parts: BackupParts, id: BlobId, keeper: PeerId | nul
     const from = [...new Set([...parts.holders(id), keeper ?? localPeer.self])].filter(
       (peer) => peer !== localPeer.self && isPeerAlive(parts, peer),
     );
+    if (from.length === 0 && keeper !== null) mustNotBeRemoved(parts, keeper);
     if (from.length === 0)
       throw new PlatformError('unavailable', 'Cannot read that backup: no reachable peer has it', {
         hint: 'See `kith backups` and `kith peers`',

@@ -51,10 +51,11 @@ export class AgentKeptData implements KeptData {
     serveStream(this.#parts.mesh, keptService, (request) => answerKept(this.#parts.dir.path, request));
   }
 
-  async list(query: DiskQuery): Promise<DiskCopies> {
+  async list(query: DiskQuery, host?: PeerId): Promise<DiskCopies> {
     const { localPeer, mesh } = this.#parts;
     const silent: string[] = [];
-    const lists = localPeer.peers().map(async ({ peer, facts }) => {
+    const asked = localPeer.peers().filter(({ peer }) => peer === (host ?? peer));
+    const lists = asked.map(async ({ peer, facts }) => {
       const found = isPeerAlive(this.#parts, peer) ? await this.#listOn(peer, query).catch(() => null) : null;
       if (found === null) silent.push(facts?.name ?? mesh.nameOf(peer));
       return (found ?? []).map((copy): DiskCopy => ({ ...copy, kind: 'disk', peer }));

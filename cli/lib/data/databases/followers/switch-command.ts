@@ -33,10 +33,10 @@ export function switchCommand(engine: Engine): Command {
       const plan = planSwitch(status, asked);
       if (plan.tag === 'refuse') throw new CliError(plan.message, { hint: plan.hint });
       if (plan.tag === 'force') {
-        screen.warn(`${name} is down. ${status.why_down}\n${plan.warning}`);
         const silent = overruledHost(status);
         if (silent !== null)
           await sayEvidence({ api, screen }, `/kith/peers/${silent.id}/evidence?step=takeover`, silent.name);
+        screen.warn(`${name} is down. ${status.why_down}\n${plan.warning}`);
         await confirm(world, name, flags.confirm, `This goes on with the copy on ${plan.to.name}`);
       }
       // With the host named, a repeated request does not switch back.
