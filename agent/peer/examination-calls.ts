@@ -30,6 +30,7 @@ const replyShape = z.object({
         message: text,
         hint: text,
         about: text.exactOptional(),
+        group: text.exactOptional(),
         involves: z.object({ hosts: z.array(text), app: text.optional() }).exactOptional(),
         what: text.exactOptional(),
         why: text.nullable().exactOptional(),

@@ -53,13 +53,13 @@ export async function laterWrites(dataDir: string, host: string, view: View): Pr
   const trash = join(dataDir, 'volumes', '.trash');
   // Older agents put such files in the trash.
   const trashed = (await readdir(trash).catch((): string[] => [])).map((name) => join(trash, name));
-  const paths = [...(await keptFolders(dataDir)).map(({ path }) => path), ...trashed];
+  const folders = [...(await keptFolders(dataDir)), ...trashed.map((path) => ({ path, id: null }))];
   const problems = ownedVolumes(view).flatMap((owned): readonly Problem[] => {
     const found = takeoverOf(view, owned);
     if (found === null) return [];
-    const path = paths.find((each) => each.endsWith(`-${owned.volume.id}.${found.from.copy}`));
-    if (path === undefined) return [];
-    const kept = { host, path, isTrashed: trashed.includes(path) };
+    const folder = folders.find(({ path }) => path.endsWith(`-${owned.volume.id}.${found.from.copy}`));
+    if (folder === undefined) return [];
+    const kept = { host, path: folder.path, id: folder.id };
     const given = { id: owned.volume.id, app: owned.app.name, takeover: found, isUnlisted: false, kept };
     return [problem('volume_taken_over', given)];
   });

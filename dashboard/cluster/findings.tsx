@@ -57,7 +57,7 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
   // Above a failed install or an app without backups, a green banner would read as a verdict on that.
   if (focus.tag !== 'home' && error === null && problems.length === 0) return null;
   const notice = ({ id, app, severity, message, hint, remedy, effects }: FoldedProblem): VNode => (
-    <Notice tone={severity} message={message} hint={hint}>
+    <Notice tone={severity} {...(id === 'peer_not_alive' ? withHeadline(message) : { message })} hint={hint}>
       <ProblemLink id={id} />
       {effects.length > 0 && (
         <details>
@@ -105,6 +105,12 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
       )}
     </section>
   );
+}
+
+/** Leaves only the first sentence in bold. */
+function withHeadline(text: string): { readonly message: string; readonly detail?: string } {
+  const end = text.indexOf('. ');
+  return end < 0 ? { message: text } : { message: text.slice(0, end), detail: text.slice(end + 2) };
 }
 
 function focusOf({ page, name }: Route, { apps }: OverviewResource): Focus {

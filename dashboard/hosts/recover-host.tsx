@@ -7,20 +7,24 @@ import { useResource } from '../lib/resource.ts';
 import { Opener, type Opened } from '../parts/dialog.tsx';
 import { Loaded, Notes, Warnings } from '../parts/notice.tsx';
 import type { HostProps } from './props.ts';
+import { hasCopies, HowToStart } from './bring-back.tsx';
 import { consentIn, EvidenceDialog } from './evidence-dialog.tsx';
 
 /** Lets the live copies and followers of a silent host's data take over now. */
 export function RecoverHost({ peer }: HostProps): VNode {
   const isUp = peer.state === 'alive' || peer.state === 'restarting';
-  const hasCopies = peer.volumes.some((volume) => (volume.live_copy ?? volume.follower) !== undefined);
   return (
-    <Opener label="Take over now" title={`Take over now from ${peer.name}`} isHidden={isUp || !hasCopies}>
+    <Opener
+      label="Take over now"
+      title={`Take over now from ${peer.name}`}
+      isHidden={isUp || !hasCopies(peer)}
+    >
       {(opened) => <RecoverDialog peer={peer} {...opened} />}
     </Opener>
   );
 }
 
-function RecoverDialog({ peer, ...opened }: HostProps & Opened): VNode {
+export function RecoverDialog({ peer, ...opened }: HostProps & Opened): VNode {
   const path = `/kith/peers/${peer.id}/recover` as const;
   const preview = useResource(path, { everyMs: null });
   const run = (form: FormData): Promise<HostRecoveryResource> =>
@@ -38,7 +42,10 @@ function RecoverDialog({ peer, ...opened }: HostProps & Opened): VNode {
   const action = preview.data === null ? undefined : { name: 'Take over', run, result, confirm: peer.name };
   return (
     <EvidenceDialog {...opened} evidence={`/kith/peers/${peer.id}/evidence?step=takeover`} action={action}>
-      <p>{describeHostRecovery(peer.name)}. If you can start the host again, do that instead.</p>
+      <HowToStart peer={peer} />
+      <p>
+        <strong>If you cannot, take over.</strong> {describeHostRecovery(peer.name)}.
+      </p>
       <Loaded from={preview}>{({ warnings }) => <Warnings messages={warnings} />}</Loaded>
     </EvidenceDialog>
   );

@@ -6,13 +6,14 @@ import { Empty, Paragraphs, Prose, type Tone } from './basics.tsx';
 type Props = {
   readonly tone: Tone;
   readonly message: string;
+  readonly detail?: string | undefined;
   readonly hint?: string | undefined;
   readonly children?: ComponentChildren;
 };
 
 const MARKS: Readonly<Record<Tone, string>> = { good: '✓', info: 'i', warning: '!', error: '×' };
 
-export function Notice({ tone, message, hint, children }: Props): VNode {
+export function Notice({ tone, message, detail, hint, children }: Props): VNode {
   return (
     <div class={`notice ${tone}`}>
       <span class="mark" role="img" aria-label={tone}>
@@ -22,10 +23,13 @@ export function Notice({ tone, message, hint, children }: Props): VNode {
         <strong>
           <Prose text={message} />
         </strong>
-        {hint !== undefined && (
-          <p>
-            <Prose text={hint} />
-          </p>
+        {[detail, hint].map(
+          (text) =>
+            text !== undefined && (
+              <p>
+                <Prose text={text} />
+              </p>
+            ),
         )}
         {children}
       </div>

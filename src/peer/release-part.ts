@@ -10,7 +10,7 @@ import type { View } from '../ledger/view.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
 import { slugFor } from '../ledger/releases/type-images.ts';
 import { whyNoStart } from '../dynos/placement/host-needs.ts';
-import { volumeCommand, volumesOf } from '../dynos/placement/slot-volumes.ts';
+import { volumeInfoCommand, volumesOf } from '../dynos/placement/slot-volumes.ts';
 import { runsStack } from '../stacks.ts';
 import { write } from './commands-part.ts';
 import { tendsReleases } from './homes.ts';
@@ -118,7 +118,7 @@ function noPeerReason(view: View, app: App | undefined): string {
   const [volume] = app === undefined ? [] : volumesOf(view, app, RELEASE_TYPE);
   return volume === undefined
     ? 'no live peer can run it: see `kith peers`'
-    : `the command needs the volume "${volume.name}", which is unavailable: see \`${nameApp(volumeCommand('info', volume), app?.name)}\``;
+    : `the command needs the volume "${volume.name}", which is unavailable: see \`${nameApp(volumeInfoCommand(volume), app?.name)}\``;
 }
 
 function tryWrite(work: Work, command: Parameters<typeof write>[1] & { readonly app: AppId }): void {

@@ -106,5 +106,5 @@ async function gather(request: ApiRequest, step: Overruling | null): Promise<Evi
   const look = await localPeer.oldHosts.look(step.host);
   const apps = request.visibleApps().flatMap(({ id }) => (look.apps.includes(id) ? id : []));
   const { warnings, refusal } = takeoverEvidence(request.view(), localPeer.peers(), step, { ...look, apps });
-  return { warnings, needs_force: refusal !== null };
+  return { warnings, needs_force: refusal !== null, ...(look.isOn && { is_on: true as const }) };
 }

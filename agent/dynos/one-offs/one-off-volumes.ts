@@ -1,6 +1,6 @@
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
-import { volumeCommand } from '../../../src/dynos/placement/slot-volumes.ts';
+import { volumeInfoCommand } from '../../../src/dynos/placement/slot-volumes.ts';
 import type { SlotVolume } from '../../../src/dynos/placement/types.ts';
 
 /** Throws `conflict` if one of the volumes is being copied, because nothing may write to it during the copy. */
@@ -8,7 +8,7 @@ export function mustBeFree(volumes: readonly SlotVolume[], command: string): voi
   const busy = volumes.find(({ stopped }) => stopped !== null);
   if (busy === undefined) return;
   throw new PlatformError('conflict', `Cannot run "${command}": its volume "${busy.name}" ${busy.stopped}`, {
-    hint: `Try again when \`${volumeCommand('info', busy)}\` shows that it is ready`,
+    hint: `Try again when \`${volumeInfoCommand(busy)}\` shows that it is ready`,
   });
 }
 
@@ -20,7 +20,7 @@ export function mustBeHere(volumes: readonly SlotVolume[], self: PeerId, command
     'conflict',
     `Cannot run "${command}" here: its volume "${far.name}" is on another peer`,
     {
-      hint: `See \`${volumeCommand('info', far)}\`, and try again`,
+      hint: `See \`${volumeInfoCommand(far)}\`, and try again`,
     },
   );
 }

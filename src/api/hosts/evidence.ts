@@ -3,6 +3,8 @@ export type EvidenceResource = {
   readonly warnings: readonly string[];
   /** This host sees no majority, and refuses the request unless it has `without_majority`. */
   readonly needs_force: boolean;
+  /** Present if the router of the silent host answers. */
+  readonly is_on?: true;
 };
 
 export const HOST_STEPS = ['takeover', 'removal', 'drain'] as const;

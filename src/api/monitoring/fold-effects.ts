@@ -2,12 +2,10 @@ import type { ProblemResource } from '../../monitoring/problems/problem-types.ts
 
 export type FoldedProblem = ProblemResource & { readonly effects: readonly ProblemResource[] };
 
-/** The API lists each effect of a dead host, because programs look for their ids. People get one finding for the host. */
+/** The API lists every problem of a group, because programs look for their ids. People get one finding for it. */
 export function foldEffects(problems: readonly ProblemResource[]): readonly FoldedProblem[] {
-  const byHost = Map.groupBy(problems, ({ silent_peer }) => silent_peer);
-  return problems.flatMap((each) => {
-    if (each.silent_peer === undefined) return { ...each, effects: [] };
-    if (each.id !== 'peer_not_alive') return [];
-    return { ...each, effects: (byHost.get(each.silent_peer) ?? []).filter((other) => other !== each) };
-  });
+  return [...Map.groupBy(problems, (each) => each.group ?? each).values()].flatMap(([first, ...rest]) =>
+    // The first already names all the silent hosts of its group.
+    first === undefined ? [] : { ...first, effects: rest.filter(({ id }) => id !== 'peer_not_alive') },
+  );
 }

@@ -4,7 +4,6 @@ import type { ClusterSnapshot } from './cluster-snapshot.ts';
 import { unmetNeed } from './host-needs.ts';
 import { neededMiB, roomMiB } from './room.ts';
 import { folderObstacle, hasLostFolder } from '../../lib/reports/folder-state.ts';
-import { volumeCommand } from './slot-volumes.ts';
 import { boundTo } from './wanted.ts';
 import { hasPortsTaken, sidecarsOf } from './shared-networks.ts';
 import type { PlacementPeer, SlotPin, SlotVolume, Unplaced, WantedSlot } from './types.ts';
@@ -77,10 +76,8 @@ function explainVolume(snapshot: ClusterSnapshot, slot: WantedSlot, volume: Slot
   const waits = `Waiting for its volume "${name}" on "${host}"`;
   if (peer === undefined || obstacleOf(snapshot, peer, slot) === 'away') {
     if (slot.isSeat === true) return `${waits}, which is not reachable`;
-    const when = slot.volumes.every(({ isLeased }) => isLeased === true)
-      ? 'that host is dead and the live copy does not take over within a few minutes'
-      : 'that host is dead';
-    return `${waits}, which is not reachable. If ${when}, run \`${volumeCommand('recover', volume)}\``;
+    // The right step depends on the majority and on the host's router, which only `doctor` asks.
+    return `${waits}, which is not reachable. For the next step, run \`kith doctor\``;
   }
   return (
     explainHost(snapshot, slot, peer, waits) ?? `Keeps crashing on "${host}", which has its volume "${name}"`

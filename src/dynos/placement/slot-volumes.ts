@@ -44,8 +44,8 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
 }
 
 /** A command such as `kith volumes:info data -a notes`. */
-export function volumeCommand(verb: 'info' | 'recover', { name, owner = 'APP' }: SlotVolume): string {
-  return `kith volumes:${verb} ${name} -a ${owner}`;
+export function volumeInfoCommand({ name, owner = 'APP' }: SlotVolume): string {
+  return `kith volumes:info ${name} -a ${owner}`;
 }
 
 /** Extends a slot's generation, so that a changed share or a restored volume replaces its dyno. See also `followMode`. */

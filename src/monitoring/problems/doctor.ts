@@ -51,7 +51,7 @@ export function doctorResource(
   const uplinks = uplinkLosses(scene);
   const data = isRemoved ? [] : inventoryOf({ ...scene, networks, showsTargets: true });
   return {
-    problems: [...markEffects(diagnose(sight, examinations)), ...unfinishedUpgrade(steps)].map(
+    problems: [...markEffects(sight, diagnose(sight, examinations)), ...unfinishedUpgrade(steps)].map(
       problemResource,
     ),
     quarantined: isRemoved ? [] : [...view.quarantined].map(([op, reason]) => ({ op, reason })),

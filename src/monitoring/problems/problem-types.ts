@@ -14,12 +14,12 @@ export type ProblemResource = {
   readonly app?: string | undefined;
   /** The hint's step as data, if the API can take it. */
   readonly remedy?: Remedy | undefined;
-  /** The id of a peer that is down. Its `peer_not_alive` has it, and so has each problem that only follows from that. */
-  readonly silent_peer?: string;
+  /** Problems with the same value are one finding, such as a dead host and its effects. The first has the next step. */
+  readonly group?: string | undefined;
 };
 
 /** What a kind says about one case. The message is "what: why. detail", and `what` is the title of a notification. */
-export type Description = Pick<ProblemResource, 'hint' | 'remedy'> & {
+export type Description = Pick<ProblemResource, 'hint' | 'remedy' | 'group'> & {
   readonly what: string;
   readonly why?: string | null;
   readonly detail?: string | null;
@@ -52,6 +52,8 @@ export type Problem = ProblemResource &
     readonly about?: string;
     /** The host without which nobody can tell whether the problem lasts. */
     readonly host?: PeerId;
+    /** While one of these hosts is down, the problem is part of that host's finding. */
+    readonly awaits?: readonly PeerId[];
     /** The names that link causes and effects. The problem's own host comes first. */
     readonly involves?: { readonly hosts: readonly string[]; readonly app?: string | undefined };
   };

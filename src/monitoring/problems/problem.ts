@@ -59,7 +59,7 @@ export function problem<Id extends ProblemId>(id: Id, given: GivenFor<Id>): Prob
 }
 
 export function problemResource(found: Problem): ProblemResource {
-  const { id, severity, message, hint, remedy, involves, silent_peer } = found;
+  const { id, severity, message, hint, remedy, involves, group } = found;
   const app = found.app ?? involves?.app ?? (remedy && 'app' in remedy ? remedy.app : undefined);
   return {
     id,
@@ -68,6 +68,6 @@ export function problemResource(found: Problem): ProblemResource {
     hint,
     ...(app !== undefined && { app }),
     ...(remedy && { remedy }),
-    ...(silent_peer !== undefined && { silent_peer }),
+    ...(group !== undefined && { group }),
   };
 }

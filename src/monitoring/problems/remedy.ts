@@ -10,7 +10,7 @@ export type ChoiceRemedy = {
 
 export type HostRemedy =
   | { readonly type: 'end_drain' | 'free_space'; readonly peer: string }
-  /** With `take_over`, the next step is to let the copies of the host's data take over. */
+  /** With `take_over`, copies of the host's data could take over. */
   | { readonly type: 'retire_host'; readonly peer: string; readonly take_over?: true }
   | { readonly type: 'invite_host' }
   | { readonly type: 'upgrade' };

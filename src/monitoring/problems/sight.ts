@@ -80,6 +80,11 @@ export function liveFacts(statuses: readonly PeerStatus[]): readonly PeerFacts[]
   return statuses.flatMap(({ verdict, facts }) => (verdict === 'alive' ? (facts ?? []) : []));
 }
 
+/** Whether the router of a silent host says that the app still has dynos there. */
+export function stillRuns(looks: OwnSight['looks'], host: PeerId, app: AppId): boolean {
+  return looks?.get(host)?.apps.includes(app) === true;
+}
+
 /** Null unless this host is probably the one that is cut off. Announced restarts do not show that. */
 export function whyCutOff(statuses: readonly PeerStatus[]): string | null {
   const verdicts = statuses.map(({ verdict }) => verdict);

@@ -10,6 +10,8 @@ import { copiesOf, isSaved } from '../../../src/ledger/backups/copies.ts';
 import { hostOfTarget } from '../../../src/ledger/backups/describe-backup.ts';
 import { mirrorOf } from '../../../src/ledger/volumes/holders.ts';
 import { doctorResource } from '../../../src/monitoring/problems/doctor.ts';
+import { problem } from '../../../src/monitoring/problems/problem.ts';
+import { EXAMPLES } from '../../monitoring/problems/examples.ts';
 import { alarmsAbout, sightOf } from '../../monitoring/problems/sights.ts';
 import { app, Scene } from '../protection/scene.ts';
 import type { SignsOfLife } from '../../../src/interfaces/old-hosts.ts';
@@ -46,6 +48,9 @@ const sightIn = (scene: Scene, look?: SignsOfLife) =>
     ],
     looks: new Map(look && [[scene.id(0), look]]),
   });
+
+const findingsIn = (scene: Scene, look?: SignsOfLife) =>
+  foldEffects(doctorResource(sightIn(scene, look), []).problems);
 
 test.each([
   [2, [0], false],
@@ -114,9 +119,41 @@ test('a dead host is one finding with one command, and programs still get its ef
 });
 
 test('doctor advises starting the agent of a host whose apps still answer', () => {
-  const [host] = doctorResource(sightIn(outage(2, [0]), RUNNING), []).problems;
+  const [host] = findingsIn(outage(2, [0]), RUNNING);
   expect(`${host?.message} ${host?.hint}`).toMatch(/still runs .+Start its agent/);
-  expect(host?.remedy).not.toHaveProperty('take_over');
+  expect(JSON.stringify(host)).not.toMatch(/is down|is not running/);
+  expect(host?.remedy).toHaveProperty('take_over');
+});
+
+test.each([0, 1])('a backup that fails while host %i of two is down is part of its finding', (off) => {
+  const scene = outage(2, [off]);
+  scene.backUp(scene.schedules[0]!.id, 'not reachable', scene.id(1));
+  expect(findingsIn(scene)[0]?.effects.map(({ id }) => id)).toContain('backup_failed');
+});
+
+test('doctor advises another host for a live copy only if one runs', () => {
+  const advises = (hosts: number) =>
+    findingsIn(outage(hosts, [1])).some(({ hint }) => hint.includes('--peer HOST'));
+  expect([advises(2), advises(3)]).toEqual([false, true]);
+});
+
+test('a host that is cut off says so once, and programs still get each silent host', () => {
+  const { problems } = doctorResource(sightIn(outage(3, [0, 2])), []);
+  expect(problems.filter(({ id }) => id === 'peer_not_alive')).toHaveLength(2);
+  expect(foldEffects(problems).filter(({ severity }) => severity === 'error')).toMatchObject([
+    { message: expect.stringMatching(/^This host sees only 1 of 3.+cannot reach ".+", ".+"$/) },
+  ]);
+});
+
+test('kept writes are one finding, whose first step changes nothing', () => {
+  const kept = EXAMPLES.volume_copy_kept;
+  const problems = [
+    problem('volume_copy_kept', kept),
+    problem('volume_taken_over', { ...EXAMPLES.volume_taken_over, kept }),
+  ];
+  expect(foldEffects(problems).map(({ hint }) => /kith \S+/.exec(hint)?.[0])).toEqual([
+    'kith backups:download',
+  ]);
 });
 
 test('neither doctor nor notifications offer a takeover on a host that is cut off', () => {

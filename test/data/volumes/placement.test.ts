@@ -41,17 +41,10 @@ test('no peer takes over a slot whose volume’s peer is down, and the reason na
       peers: [expect.any(String)],
       slot: pinned.slot,
       reason:
-        'Waiting for its volume "data" on "pi", which is not reachable. If that host is dead, run `kith volumes:recover data -a APP`',
+        'Waiting for its volume "data" on "pi", which is not reachable. For the next step, run `kith doctor`',
     },
   ]);
   expect(nextPlacementWake(plan.state)).toBe(Infinity);
-});
-
-test('the reason mentions an automatic failover before it suggests a recovery', () => {
-  const slot = { ...pinned, volumes: [volumeOn('pi', { isLeased: true })] };
-  const peers = [peerAt('ash'), peerAt('oak'), peerAt('pi', {}, 'down', 0)];
-  const { unplaced } = planFor('ash', [slot], peers, { at: 600_000, members: 3 });
-  expect(unplaced[0]?.reason).toContain('the live copy does not take over within a few minutes, run');
 });
 
 test('dynos stop and stay stopped while their volume is being copied', () => {

@@ -5,7 +5,7 @@ import type { PeerId, VolumeId } from '../../../src/ids.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 import { misfitOf } from '../../../src/dynos/placement/eligible.ts';
-import { volumeCommand } from '../../../src/dynos/placement/slot-volumes.ts';
+import { volumeInfoCommand } from '../../../src/dynos/placement/slot-volumes.ts';
 import type { WantedSlot } from '../../../src/dynos/placement/types.ts';
 import { wantedSlots } from '../../../src/dynos/placement/wanted.ts';
 import { volumeMounts } from '../../../src/data/volumes/mount-of.ts';
@@ -56,7 +56,7 @@ test('a share ties the dynos of both apps to a Docker host, and restarts only th
   const [owner, user] = [slotOf(a, BLOG), slotOf(a)];
   a.run(share('/srv', 1, true));
   expect(slotOf(a).volumes).toMatchObject([{ peer: a.id, path: '/srv', isShared: true, isReadOnly: true }]);
-  expect(slotOf(a).volumes.map((volume) => volumeCommand('info', volume))).toEqual([
+  expect(slotOf(a).volumes.map((volume) => volumeInfoCommand(volume))).toEqual([
     'kith volumes:info data -a blog',
   ]);
   expect(slotOf(a).generation).not.toBe(user.generation);

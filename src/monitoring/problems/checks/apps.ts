@@ -24,7 +24,7 @@ import { hadOutage } from '../host-effects.ts';
 import type { NamedDyno } from '../kinds/apps.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
-import { liveFacts, whyCutOff, type OwnSight } from '../sight.ts';
+import { liveFacts, stillRuns, whyCutOff, type OwnSight } from '../sight.ts';
 import { jobName } from '../../../lib/text/job-name.ts';
 import { isTestDyno } from '../../../lib/names/test-dyno.ts';
 import { withoutTestDynos } from '../../../lib/reports/dynos-by-app.ts';
@@ -74,6 +74,7 @@ export function dynoProblems(
   statuses: readonly PeerStatus[],
   unplaced: readonly Unplaced[],
   now: number,
+  looks?: OwnSight['looks'],
 ): readonly Problem[] {
   const live = liveFacts(statuses).map(withoutTestDynos);
   const crashing = new Map(live.flatMap((facts) => [...crashesAt(view, facts, now)]));
@@ -86,7 +87,9 @@ export function dynoProblems(
     ...live.flatMap((facts) => [...unreadyDynos(view, facts)]),
     ...unplaced
       .filter(({ slot }) => !crashing.has(slot))
-      .map((each) => unplacedProblem(view, live, each, whyCutOff(statuses) !== null, now)),
+      .map((each) =>
+        unplacedProblem(view, live, each, { isCutOff: whyCutOff(statuses) !== null, looks }, now),
+      ),
     ...liveApps(view).flatMap((app) => fragileSingletons(view, app)),
   ];
 }
@@ -162,7 +165,7 @@ function unplacedProblem(
   view: View,
   live: readonly PeerFacts[],
   { slot, tag, reason, peers }: Unplaced,
-  isCutOff: boolean,
+  { isCutOff, looks }: { readonly isCutOff: boolean; readonly looks: OwnSight['looks'] },
   now: number,
 ): Problem {
   const isOverdue =
@@ -178,6 +181,8 @@ function unplacedProblem(
     ...namedDyno(view, slot),
     type: parseSlotKey(slot).type,
     isFollower: slotDyno(view, slot).isFollower,
+    ...(silent !== undefined &&
+      stillRuns(looks, silent, parseSlotKey(slot).app) && { runsOn: peerRef(view, silent).name }),
     tag: isOverdue ? 'lease' : tag,
     isCutOff: isCutOff && (tag === 'lease' || (tag === 'volume' && silent !== undefined)),
     reason:

@@ -12,6 +12,8 @@ import type { Roles } from '../../../ledger/volumes/roles-types.ts';
 import type { NamedServer, WayOut } from '../kinds/databases.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
+import { stillRuns, type OwnSight } from '../sight.ts';
+import { writerOf } from '../../../ledger/volumes/holders.ts';
 import { sharingAddons } from '../../../data/databases/redis/sharing-addons.ts';
 import type { ServerScripts } from '../../../interfaces/servers.ts';
 
@@ -21,11 +23,12 @@ export function serverProblems(
   peers: readonly PeerStatus[],
   servers: readonly WatchedServer[],
   scripts?: Pick<ServerScripts, 'known'>,
+  looks?: OwnSight['looks'],
 ): readonly Problem[] {
   return servers.flatMap((server) => [
     ...flawsOf(server),
     ...leftoversOf(view, peers, server, scripts?.known(server) ?? null),
-    ...outageOf(server, peers),
+    ...outageOf(server, peers, looks),
     ...gapsOf(server, hostCount(view) <= 1),
   ]);
 }
@@ -77,7 +80,11 @@ function* leftoversOf(
 }
 
 /** A restart, a switch or a deliberate stop is not an error, because scripts rely on the exit status of `doctor`. */
-function* outageOf(server: WatchedServer, peers: readonly PeerStatus[]): Generator<Problem> {
+function* outageOf(
+  server: WatchedServer,
+  peers: readonly PeerStatus[],
+  looks: OwnSight['looks'],
+): Generator<Problem> {
   const { app, volume, status, users } = server;
   const { primary, follower } = status;
   const isStopped = isScaledToZero(server);
@@ -95,6 +102,7 @@ function* outageOf(server: WatchedServer, peers: readonly PeerStatus[]): Generat
     rejectsWrites: status.rejects_writes === true,
     needsHelp: !isStopped && (isStuck || isBroken),
     isCopied: (volume.hold !== null || !volume.ready) && primary.state !== 'unreachable',
+    isUnwatched: stillRuns(looks, writerOf(volume), app.id),
     isMuted: app.maintenance,
   });
 }

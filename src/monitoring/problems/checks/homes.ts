@@ -32,6 +32,9 @@ export function awayProblems({
           `The volume "${volume.name}" of "${app.name}"`,
           `kith volumes:move ${volume.name} ${at} -a ${app.name}`,
         ];
-    return problem('data_away', { app: app.name, data, at, home, why, command });
+    return {
+      ...problem('data_away', { app: app.name, data, at, home, why, command }),
+      awaits: [homeOf(view, volume)],
+    };
   });
 }

@@ -20,6 +20,8 @@ import { keepsHistory } from '../../../ledger/wal-history/history-duties.ts';
 import { isRehearsal } from '../../../ledger/safeguards/standing.ts';
 import type { View } from '../../../ledger/view.ts';
 import { writerOf, mirrorOf } from '../../../ledger/volumes/holders.ts';
+import { homeOf } from '../../../ledger/volumes/home-of.ts';
+import { addonsOn } from '../../../data/databases/redis/extra-servers.ts';
 import { lostWith, mirrorHostName } from '../../../ledger/volumes/lost-volume.ts';
 import { recoverCommand, unfinishedRecoveries } from '../../../ledger/volumes/recovery.ts';
 import type { OwnedVolume } from '../../../ledger/volumes/tied-volumes.ts';
@@ -142,7 +144,7 @@ export function* takeoverProblems(view: View, peers: readonly PeerStatus[], app:
     // Once the previous host is back, it lists the takeover itself, with the path of its files.
     const isUnlisted = isAlive(peers, peer) || view.members.get(peer)?.state !== 'member';
     const given = { id: `${volume.id}/${volume.place.copy}`, app: app.name, takeover, isUnlisted };
-    yield problem('volume_taken_over', given);
+    yield { ...problem('volume_taken_over', given), awaits: [peer] };
   }
 }
 
@@ -158,7 +160,11 @@ export function* damageProblems(view: View, peers: readonly PeerStatus[], now: n
 }
 
 /** Judges each schedule by its latest backup and check, and each rollback history. */
-export function* backupProblems(view: View, peers: readonly PeerStatus[] = []): Generator<Problem> {
+export function* backupProblems(
+  view: View,
+  peers: readonly PeerStatus[] = [],
+  servers: readonly WatchedServer[] = [],
+): Generator<Problem> {
   for (const schedule of activeBackupSchedules(view)) {
     const { id, target } = schedule;
     const [last] = backupRunsOf(view, id);
@@ -169,12 +175,17 @@ export function* backupProblems(view: View, peers: readonly PeerStatus[] = []): 
     if (holder?.state === 'removed') yield problem('backup_target_removed', given);
     if (target.type === 'site' && findBackupSite(view, target.name) === undefined)
       yield problem('backup_site_removed', { id, backup: given.backup, site: target.name });
-    if (last?.error != null)
-      yield problem('backup_failed', {
-        ...given,
-        why: last.error,
-        mayMend: damage === null && mayMend(view, peers, last),
-      });
+    if (last?.error != null) {
+      const isRetried = damage === null && mayMend(view, peers, last);
+      // After a takeover, the failure stays with the dead home until the next attempt.
+      const sources = sourcesOf(view, servers, schedule).flatMap(({ volume }) =>
+        isRetried ? [writerOf(volume), homeOf(view, volume)] : [writerOf(volume)],
+      );
+      yield {
+        ...problem('backup_failed', { ...given, why: last.error, mayMend: isRetried }),
+        awaits: holder === undefined ? sources : [...sources, holder.peer],
+      };
+    }
     if (damage !== null) yield problem('backup_check_failed', { ...given, why: damage });
     if (last?.file?.isVersioned === true) yield problem('bucket_versioned', given);
   }
@@ -182,6 +193,22 @@ export function* backupProblems(view: View, peers: readonly PeerStatus[] = []): 
   for (const [id, { problem: why }] of view.histories)
     if (why !== null && keepsHistory(view, id))
       yield problem('history_incomplete', { app: view.apps.get(id)?.name ?? id, id, why });
+}
+
+/** The volumes whose data a backup reads. */
+function sourcesOf(
+  view: View,
+  servers: readonly WatchedServer[],
+  { subject }: BackupSchedule,
+): readonly OwnedVolume[] {
+  if (subject.type === 'cluster') return ownedVolumes(view);
+  if (subject.type === 'volume')
+    return ownedVolumes(view).filter(
+      ({ app, volume }) => app.id === subject.app && volume.name === subject.name,
+    );
+  return servers.filter(({ app, engine }) =>
+    addonsOn(view, ENGINE_NAMES[engine].provider, app.id).some(({ id }) => id === subject.addon),
+  );
 }
 
 /** Whether the next attempt is likely to work: this was the first, or a host was away. */

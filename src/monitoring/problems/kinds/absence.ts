@@ -2,7 +2,7 @@ import { RECONNECT_MS } from '../../notifications/watch.ts';
 import { DOWN_MS, URGENT_MS, type HostEffect } from '../alarm-rules.ts';
 import type { Description, Given } from '../problem-types.ts';
 import { forecastText, type Forecast, type WaitingVolume } from '../takeover-forecast.ts';
-import { CUT_OFF_HINT, listed } from './shared.ts';
+import { CUT_OFF_HINT, cutOffFrom, listed } from './shared.ts';
 import { START_AGENT } from '../../../data/backups/takeover-evidence.ts';
 
 type Absence = Given<
@@ -38,6 +38,7 @@ export function absenceText(given: Absence): Description {
     ...(isDown && {
       severity: 'error',
       detail,
+      ...evidenceOf(given),
       ...adviceOf(given),
     }),
     effects,
@@ -52,6 +53,20 @@ export function absenceText(given: Absence): Description {
   };
 }
 
+/** Replaces "is down" if this peer has reason to doubt that. */
+function evidenceOf({
+  host,
+  cutOff,
+  stillOn,
+  effects,
+  waiting,
+}: Absence): Pick<Description, 'what' | 'detail'> | null {
+  if (stillOn === null) return cutOff === null ? null : { what: cutOffFrom(cutOff, [host]), detail: null };
+  const changing = waiting.filter(({ forecast }) => cutOff === null && forecast.tag !== 'command');
+  const failovers = effects.flatMap(({ event, note }) => (event === 'database.failover' ? (note ?? []) : []));
+  return { what: stillOn, detail: sentences(...forecastsOf(changing), ...unique(failovers)) };
+}
+
 /** The step that loses nothing, and at most one command. Retiring the host is offered once no copy waits to take over. */
 function adviceOf(given: Absence): Pick<Description, 'hint' | 'remedy'> {
   const { host, peer, hasVolumes, cutOff, stillOn } = given;
@@ -59,16 +74,20 @@ function adviceOf(given: Absence): Pick<Description, 'hint' | 'remedy'> {
   const recover = recoverAdvice(given);
   const retire = `If the host is gone for good, run \`kith peers:${hasVolumes ? 'replace' : 'remove'} ${host}\``;
   const remedy = { type: 'retire_host', peer } as const;
-  if (stillOn !== null) return { hint: sentences(START_AGENT, recover), remedy };
+  const guide = hasVolumes && 'For other ways to go on, see `kith help docs/trouble/dead-host.md`';
   return {
-    hint: sentences('Start the host or its agent', recover ?? retire),
+    hint:
+      stillOn === null
+        ? sentences('Start the host or its agent, which loses nothing', recover ?? sentences(retire, guide))
+        : sentences(START_AGENT, recover),
     remedy: recover === null ? remedy : { ...remedy, take_over: true },
   };
 }
 
 function recoverAdvice({ host, stillOn, effects, waiting }: Absence): string | null {
   if (waiting.length === 0 && !effects.some(({ hasCopy }) => hasCopy === true)) return null;
-  return `To go on with the copies now, without the last writes, ${stillOn === null ? 'switch the host off and ' : ''}run \`kith peers:recover ${host}\``;
+  const when = stillOn === null ? 'If it is off and will not start' : 'If you cannot';
+  return `${when}, \`kith peers:recover ${host}\` goes on with the copies, without the last writes`;
 }
 
 function holdOf({ isDown, isInMinority, effects, waiting }: Absence): number {

@@ -13,7 +13,7 @@ export type NamedDyno = Given<'app' | 'dyno' | 'process'>;
 type UnplacedDyno = NamedDyno &
   Given<
     'type' | 'reason',
-    { tag: UnplacedTag; hosts: readonly string[]; isFollower: boolean; isCutOff?: boolean }
+    { tag: UnplacedTag; hosts: readonly string[]; isFollower: boolean; isCutOff?: boolean; runsOn?: string }
   >;
 type AppDown = Given<'app' | 'type' | 'process', { isExpected: boolean }>;
 type DynoCrashing = Given<
@@ -105,6 +105,10 @@ export const APP_KINDS = {
       ...(given.isCutOff === true && {
         detail: `It needs ${given.tag === 'volume' ? 'a volume on another host' : 'a lease from the other hosts'}, and this host sees no majority`,
         hint: CUT_OFF_HINT,
+      }),
+      ...(given.runsOn !== undefined && {
+        what: `Kith cannot check or restart ${given.dyno} of "${given.app}" without the agent of "${given.runsOn}"`,
+        detail: null,
       }),
     }),
   },

@@ -26,6 +26,8 @@ type Outage = NamedServer &
       needsHelp: boolean;
       isCopied: boolean;
       isMuted: boolean;
+      /** It still runs on a host whose agent is silent. */
+      isUnwatched?: boolean;
     }
   >;
 /** `hosts` has the follower's. */
@@ -54,7 +56,7 @@ export const DATABASE_KINDS = {
       ...(given.isCopied && { holdMs: EXPECTED_MS }),
       isMuted: given.isMuted,
       what: outageTitle(given),
-      detail: given.why,
+      detail: given.isUnwatched === true ? null : given.why,
       hint: outageHint(given),
       remedy: outageRemedy(given),
     }),
@@ -191,7 +193,9 @@ export const DATABASE_KINDS = {
   },
 } as const satisfies Kinds;
 
-function outageTitle({ title, users }: Outage): string {
+function outageTitle({ title, users, host, isUnwatched }: Outage): string {
+  if (isUnwatched === true)
+    return `The ${title} server still runs on "${host}", but Kith cannot tell whether it accepts writes`;
   const affected = `, which affects ${listed(users)}`;
   return `The ${title} server is down${users.length === 0 ? '' : affected}`;
 }

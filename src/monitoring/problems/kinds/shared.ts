@@ -12,4 +12,8 @@ export function listed(names: readonly string[]): string {
   return quoted.join(', ') + andMore(names.length - NAMES_MAX);
 }
 
+export function cutOffFrom(cutOff: string, hosts: readonly string[]): string {
+  return `${cutOff}. It cannot reach ${listed(hosts)}`;
+}
+
 export const CUT_OFF_HINT = `${CUT_OFF_ADVICE}. If the silent hosts are really off, start them, or see \`kith help docs/trouble/dead-host.md\``;

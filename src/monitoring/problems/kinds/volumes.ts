@@ -24,7 +24,8 @@ type VolumeTakenOver = Given<
   {
     takeover: Omit<Takeover, 'from'>;
     isUnlisted: boolean;
-    kept?: Given<'host' | 'path', { isTrashed: boolean }>;
+    /** `id` is null for a folder in the trash. */
+    kept?: Given<'host' | 'path', { id: string | null }>;
   }
 >;
 type VolumeChangeUnclear = Given<'host' | 'path', { known: KnownVolume }>;
@@ -139,10 +140,7 @@ export const VOLUME_KINDS = {
       isUnlisted,
       what: takeover.title,
       detail: takeover.loss,
-      hint:
-        kept === undefined
-          ? takeover.whereabouts
-          : `Copy what you need from ${kept.path} on "${kept.host}"${kept.isTrashed ? '. Kith deletes that folder after a week' : ''}`,
+      ...(kept === undefined ? { hint: takeover.whereabouts } : laterWritesAdvice(kept)),
       notice: { event: `volume.${takeover.cause}` },
     }),
   },
@@ -392,6 +390,21 @@ function strandedText(
   };
 }
 
+function laterWritesAdvice({
+  host,
+  path,
+  id,
+}: NonNullable<VolumeTakenOver['kept']>): Pick<Description, 'hint' | 'group'> {
+  const place = `${path} on "${host}"`;
+  return id === null
+    ? { hint: `Copy what you need from ${place}. Kith deletes that folder after a week` }
+    : { hint: `${downloadHint(id)}. The files are in ${place}`, group: id };
+}
+
+function downloadHint(id: string): string {
+  return `Fetch a file with \`kith backups:download ${id} --path PATH -o FILE\`, or browse the copy in the dashboard`;
+}
+
 function keptText(
   given: Given<
     'host' | 'id' | 'path',
@@ -406,11 +419,12 @@ function keptText(
       : `It ${writes} that the current copy lacks`;
   const howToRead =
     database === null
-      ? `Browse it in the dashboard, or restore a file with \`kith backups:restore ${id} --path PATH\``
+      ? downloadHint(id)
       : `Open each app's part as a new database, for example with \`kith backups:restore ${id} --database ${database.name} -a ${database.app}\``;
   return {
     about: app === undefined ? [host] : [host, app],
     what: `"${host}" keeps an earlier copy of the data of ${app === undefined ? 'a volume' : `"${app}"`}`,
+    group: id,
     detail: `${finding}: ${given.path}`,
     hint: `${howToRead}. To delete it: \`kith backups:destroy ${id}\``,
   };
