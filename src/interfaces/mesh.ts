@@ -94,6 +94,8 @@ export interface Mesh extends AsyncDisposable {
   onJoin(handler: (request: JoinRequest) => Promise<JoinGrant>): void;
   /** Handles membership checks from non-members, and from members that do not recognize this peer. */
   onStanding(handler: StandingHandler): void;
+  /** Passes a non-member's membership ops to that handler, and shows it none. Rejects if it cannot be reached. */
+  hearStanding(peer: PeerId, addrs: readonly string[], signal: AbortSignal): Promise<void>;
   /** Calls `handler` when dialling has failed for every known address of a member. */
   onMissed(handler: (peer: PeerId) => void): void;
   /** Requests admission from the member at `addrs` (multiaddrs with peer id). */

@@ -20,7 +20,7 @@ import { multiaddrOfPlace, placeOfMultiaddr, parsePlace } from '../place.ts';
 import type { LinkEnd } from '../interfaces/mesh.ts';
 import { addressRecords, type KnownAddress, withAnnounced, withWorked } from './address-book.ts';
 import { pushMembers } from './membership-part.ts';
-import { isUsable } from './routes/reach.ts';
+import { isUsable, routerPortOf } from './routes/reach.ts';
 import { withEntry, withoutEntry, type Work } from './work.ts';
 
 /** The minimum interval between updates of a working address's date, since each update is a disk write. */
@@ -31,8 +31,11 @@ const DATES_WAIT_MS = 2_000;
 /** Saves a peer's announced addresses and format, so that we still know them after a restart. */
 export function noteAnnounced(work: Work, { peer, addrs, format = 1 }: PeerFacts): void {
   const port = parsePlace(addrs.proxy)?.port ?? 0;
-  if (work.state.formats[peer] !== format || work.state.routerPorts[peer] !== port) {
+  if (port !== routerPortOf(work.state, peer)) {
     work.state.routerPorts = { ...work.state.routerPorts, [peer]: port };
+    work.state.saveDatesAt = work.now.mono;
+  }
+  if (work.state.formats[peer] !== format) {
     work.state.formats = { ...work.state.formats, [peer]: format };
     work.state.saveDatesAt ??= work.now.mono + DATES_WAIT_MS;
   }

@@ -182,7 +182,7 @@ export type PeerState = {
   readonly addresses: AddressBook;
   /** The format that each peer announced last. Stored with the addresses, so that a host that is off still counts. */
   readonly formats: Readonly<Record<PeerId, number>>;
-  /** The ports on which the other peers' routers last listened for routers. Stored with `formats`. */
+  /** See `routerPortOf`. Stored with `formats`. */
   readonly routerPorts: Readonly<Record<PeerId, number>>;
   /** When to store new formats and the address book's new dates, in mono ms. Null if there are none. */
   readonly saveDatesAt: number | null;

@@ -195,3 +195,19 @@ test(
     await expectMembers([ash, birch, holly]);
   },
 );
+
+test('of two hosts that have removed each other, only the founder goes on', LONG, async () => {
+  const [founder, guest] = [cluster.stranger('founder'), cluster.stranger('guest')];
+  await founder.start();
+  await guest.start({ args: ['--join', await inviteOf(founder)] });
+  founder.kill();
+  await guest.kith(['peers:remove', 'founder', '--confirm', 'founder']);
+  guest.kill();
+  await founder.start();
+  await founder.kith(['peers:remove', 'guest', '--confirm', 'guest']);
+  await guest.start();
+  await eventually(async () => (await guest.tryKith(['doctor'])).stdout.includes('was removed'), {
+    withinMs: WAIT_MS,
+  });
+  await founder.kith(['apps:create', 'goes-on', '--no-remote']);
+});

@@ -200,6 +200,10 @@ export class MemoryMesh implements Mesh {
     // This network has no non-members.
   }
 
+  async hearStanding(): Promise<void> {
+    // See `onStanding`.
+  }
+
   onMissed(): void {
     // Peers connect immediately unless a test cuts the link.
   }

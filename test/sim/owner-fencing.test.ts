@@ -79,6 +79,14 @@ test('a host that has taken over stops if the other one has removed it meanwhile
   expect(stage.writers).toEqual([writer]);
 });
 
+test('only one of two hosts that have removed each other goes on when they meet', () => {
+  const { stage, writer, holder } = outage(2, 'cut off');
+  stage.type(holder, 'peers:replace p0');
+  stage.type(writer, 'peers:remove p1');
+  stage.settle();
+  expect(stage.writers).toEqual([writer]);
+});
+
 test('an overruled primary stops even if its host is already meant to follow', () => {
   const stage = new FailoverStage(2);
   const { primary, follower } = stage.cast();

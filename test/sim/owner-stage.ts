@@ -145,7 +145,7 @@ function worry(stage: OwnerStage): void {
   if (at === undefined) return;
   const other = random.pick(stage.peers.filter((peer) => peer !== at));
   const hint = random.pick(stage.owner.hints(at));
-  // Hosts that remove each other stay two clusters: each must assume that the other was stolen.
+  // Hosts that remove each other take no orders, so only two running agents can settle that. It has a separate test.
   if (/^peers:(remove|replace)/.test(hint ?? '') && (stage.owner.hasRemoved || random.chance(0.5))) return;
   if (hint !== undefined) stage.type(at, hint);
   else if (random.chance(0.5)) stage.type(at, `peers:recover ${other?.name} --force`);

@@ -84,8 +84,9 @@ export class SimOldHosts {
 
   dismiss(by: SimPeer, host: SimPeer): void {
     const removal = `${by.name} ${by.run} ${host.name}`;
-    if (!this.#dismissed.has(removal) && this.#order(by, host, 'all') !== 'silent')
-      this.#dismissed.add(removal);
+    const outcome = this.#dismissed.has(removal) ? null : this.#order(by, host, 'all');
+    if (outcome === 'stopped') this.#dismissed.add(removal);
+    if (outcome === 'running' && isAwake(host)) by.shown(host.peer, host.show(by.peer));
   }
 
   /** Returns whether it succeeded. */

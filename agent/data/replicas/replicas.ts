@@ -80,6 +80,11 @@ export class AgentReplicas implements Replicas {
     mustBeDue?: () => Promise<void>,
   ): Promise<void> {
     const { localPeer, mesh, closing } = this.#parts;
+    if (
+      decider !== localPeer.self &&
+      !(await this.#when(() => this.#parts.state().connected.has(decider), OBSTACLE_MS))
+    )
+      throw this.#failure(request, `the agent on "${mesh.nameOf(decider)}" does not answer`);
     if (decider === localPeer.self) await this.#answer(request, decider, mustBeDue);
     else await askPeer(mesh, decider, rolesService, request, { withinMs: SWITCH_MS, signal: closing });
     const isOpen = (): boolean => {

@@ -151,7 +151,7 @@ export async function requestJoin(
  * Returns the first connection that authenticates as the member. An address from another network may lead to a
  * different host here.
  */
-async function dialOneOf(
+export async function dialOneOf(
   libp2p: Libp2pNode,
   addrs: readonly Multiaddr[],
   signal: AbortSignal,

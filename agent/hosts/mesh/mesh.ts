@@ -35,7 +35,7 @@ import { Gossip } from './gossip.ts';
 import { GossipWatch } from './gossip-watch.ts';
 import { type Libp2pNode, startLibp2pNode } from './libp2p-node.ts';
 import { identityFromSeed } from './identity.ts';
-import { type JoinHandler, JoinServer, requestJoin } from './join.ts';
+import { type JoinHandler, JoinServer, requestJoin, dialOneOf } from './join.ts';
 import { type Link, Links } from './links.ts';
 import { probePort } from './probe-port.ts';
 import { PROTOCOL, STREAMS_MAX } from './protocols.ts';
@@ -323,6 +323,17 @@ class Libp2pMesh implements Mesh {
 
   onStanding(handler: StandingHandler): void {
     this.#standing.onStanding(handler);
+  }
+
+  async hearStanding(peer: PeerId, addrs: readonly string[], signal: AbortSignal): Promise<void> {
+    using _ = this.#gate.allowDial(peer);
+    const connection = await dialOneOf(
+      this.#libp2p,
+      addrs.map((addr) => multiaddr(`${addr}/p2p/${peer}`)),
+      signal,
+    );
+    await this.#standing.ask(connection, false);
+    abortQuietly(connection, 'The membership check finished');
   }
 
   onMissed(handler: (peer: PeerId) => void): void {

@@ -35,8 +35,11 @@ export class Standing {
     this.#handler = handler;
   }
 
-  /** Call after a member rejects our control stream, while the connection is still open. */
-  async ask(connection: Connection): Promise<void> {
+  /**
+   * Call after a member rejects our control stream, while the connection is still open.
+   * @param showsOwn false to hear the other side without changing it
+   */
+  async ask(connection: Connection, showsOwn: boolean = true): Promise<void> {
     const handler = this.#handler;
     if (handler === null) return;
     const peer = connection.remotePeer.toString() as PeerId;
@@ -44,7 +47,7 @@ export class Standing {
     try {
       const stream = await connection.newStream(PROTOCOL.standing, { signal });
       await this.#exchange(stream, async (channel) => {
-        channel.end(cbor.encode({ ops: await handler.show(peer) }));
+        channel.end(cbor.encode({ ops: showsOwn ? await handler.show(peer) : [] }));
         handler.take(peer, await readProof(channel));
       });
     } catch (err) {

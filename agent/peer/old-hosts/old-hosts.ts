@@ -137,6 +137,7 @@ export class AgentOldHosts implements OldHosts {
   async dismiss(peer: PeerId): Promise<StopOutcome> {
     const removal = this.#removalOf(peer);
     const outcome = await this.#order(peer, 'all');
+    if (outcome === 'running') await this.#hearRival(peer);
     const tries = outcome === 'stopped' ? TRIES_MAX : (this.#dismissals.get(removal) ?? 0) + 1;
     if (outcome !== 'silent') this.#dismissals.set(removal, tries);
     return outcome;
@@ -153,6 +154,18 @@ export class AgentOldHosts implements OldHosts {
       ),
     );
     return (await Promise.all([this.#overruleHere(peer), ...asked])).flat();
+  }
+
+  /**
+   * A host that has removed this one too takes no order from it. The ledger counts only one of the two removals, so this
+   * peer stops if it learns that it has lost. It shows nothing, so that an old disk cannot overthrow a cluster much later.
+   */
+  async #hearRival(peer: PeerId): Promise<void> {
+    const { state, mesh, log } = this.#parts;
+    const addrs = (state().addresses.get(peer) ?? []).map(({ addr }) => addr);
+    await mesh
+      .hearStanding(peer, addrs, AbortSignal.timeout(MEET_MS))
+      .catch((err: unknown) => log.debug({ peer, err }, 'cannot reach a removed host'));
   }
 
   #others(): readonly PeerStatus[] {

@@ -55,8 +55,12 @@ export function isUsable({ identity, linkEnds }: PeerState, peer: PeerId, host: 
 export function lastRouterPlaces(state: PeerState, peer: PeerId): readonly Place[] {
   const facts = state.facts.get(peer);
   if (facts !== undefined) return routerPlaces(state, facts);
-  // An older agent stored no ports, but hosts normally have the same ones.
-  const port = state.routerPorts[peer] ?? parsePlace(state.identity.addrs.proxy)?.port ?? 0;
+  const port = routerPortOf(state, peer);
   const agents = (state.addresses.get(peer) ?? []).flatMap(({ addr }) => placeOfMultiaddr(addr) ?? []);
   return agents.map(({ host }) => ({ host, port }));
+}
+
+/** Hosts normally have the same ports, so only the exceptions are stored. */
+export function routerPortOf({ routerPorts, identity }: PeerState, peer: PeerId): number {
+  return routerPorts[peer] ?? parsePlace(identity.addrs.proxy)?.port ?? 0;
 }
