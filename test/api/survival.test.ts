@@ -217,7 +217,7 @@ test('a failover says what was lost and where it is, except to a later channel',
   });
   const found = alarmsAbout(/^takeover/, sightOf(view, peers));
   expect(JSON.stringify(found)).toMatch(
-    /volume\.failover.*wrote after 1970-01-01T10:00.*up to 33s of writes.*\.kept/,
+    /volume\.failover.*wrote after 1970-01-01T10:00.*up to 33s of writes.*kith backups/,
   );
   expect(pastSubjects(view)).toEqual([found[0]?.subject]);
 });

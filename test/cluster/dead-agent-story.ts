@@ -100,6 +100,7 @@ export function testDeadAgents(cluster: Cluster, cutPower: (peer: Peer) => unkno
     expect(await ash.kith(['peers:recover', 'birch', '--confirm', 'birch'])).toContain(
       'goes on with its files',
     );
+    expect(await serverAt(ash)).toMatchObject({ accepts_writes: true });
     await answers(ash, 'notes', /^first late$/);
     await birch.start();
     await answers(ash, 'notes', /^first second$/);

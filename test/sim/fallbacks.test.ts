@@ -397,31 +397,28 @@ test('a forced release whose web dynos work is the fallback of the next', () => 
   expect(stage.routed()).toEqual(['worker 2']);
 });
 
-test.each(SEEDS)(
-  'an app ends with a good release after any bad releases and faults (seed %i)',
-  (seed) => {
-    const random = new Random(seed);
-    const kinds = KINDS.filter(() => random.chance(0.25));
-    const web = random.int(1, 3);
-    const stage = new FallbackStage(random.int(1, 4), { seed, web, kinds });
-    assert(stage.newest.slug !== null);
-    const { slug } = stage.newest;
-    stage.sim.faults.run(10_000);
-    for (let count = 2; count < 8; count += 1) {
-      const command = `${random.pick([...FLAWS, 'good'])} ${count}`;
-      const at = random.pick(stage.peers.filter((peer) => peer.isRunning()));
-      const next = { ...slug, processTypes: { web: command, worker: command } };
-      if (at !== undefined)
-        stage.ask(at, { type: 'release.deploy', app: stage.id, slug: next, description: command });
-      stage.run(random.between(500, 60_000));
-    }
-    stage.sim.faults.end();
-    stage.run(60_000);
-    const isGood = (): boolean =>
-      stage.running().length === web + 1 && stage.running().every((each) => each.includes('good'));
-    stage.until(`only a good release runs (${kinds.join()})`, isGood, 1_200_000);
-    stage.run(2_000);
-    for (const peer of stage.peers)
-      expect(stage.routed(peer)).toEqual(Array(web).fill(expect.stringContaining('good')));
-  },
-);
+test.each(SEEDS)('an app ends with a good release after any bad releases and faults (seed %i)', (seed) => {
+  const random = new Random(seed);
+  const kinds = KINDS.filter(() => random.chance(0.25));
+  const web = random.int(1, 3);
+  const stage = new FallbackStage(random.int(1, 4), { seed, web, kinds });
+  assert(stage.newest.slug !== null);
+  const { slug } = stage.newest;
+  stage.sim.faults.run(10_000);
+  for (let count = 2; count < 8; count += 1) {
+    const command = `${random.pick([...FLAWS, 'good'])} ${count}`;
+    const at = random.pick(stage.peers.filter((peer) => peer.isRunning()));
+    const next = { ...slug, processTypes: { web: command, worker: command } };
+    if (at !== undefined)
+      stage.ask(at, { type: 'release.deploy', app: stage.id, slug: next, description: command });
+    stage.run(random.between(500, 60_000));
+  }
+  stage.sim.faults.end();
+  stage.run(60_000);
+  const isGood = (): boolean =>
+    stage.running().length === web + 1 && stage.running().every((each) => each.includes('good'));
+  stage.until(`only a good release runs (${kinds.join()})`, isGood, 1_200_000);
+  stage.run(2_000);
+  for (const peer of stage.peers)
+    expect(stage.routed(peer)).toEqual(Array(web).fill(expect.stringContaining('good')));
+});

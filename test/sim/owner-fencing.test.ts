@@ -3,6 +3,7 @@ import type { PeerMessage } from '../../src/peer/messages.ts';
 import { FailoverStage } from './failover-stage.ts';
 import { OwnerStage } from './owner-stage.ts';
 import type { SimOldHosts } from './sim-old-hosts.ts';
+import { planMeeting, residentsOf } from '../../src/peer/leases/stop-orders.ts';
 
 /** The writer is p0, and its app ignores SIGTERM. */
 function outage(
@@ -105,6 +106,24 @@ test('an overruled primary stops even if its host is already meant to follow', (
   withoutOps.mockRestore();
   stage.untilSafe();
   expect([...primary.runtime.processes.keys()]).not.toContain(dyno);
+});
+
+test('a primary yields to a silent follower only if that was promoted', () => {
+  const stage = new FailoverStage(2);
+  const { primary, follower } = stage.cast();
+  const plan = (at: typeof primary, other: typeof primary) =>
+    planMeeting(
+      at.state,
+      Object.values(residentsOf(other.state)).flatMap(({ folders }) => folders),
+    );
+  stage.split([primary]);
+  stage.run(20_000);
+  expect(plan(primary, follower)).toEqual({ there: [], here: [] });
+  stage.servers.isLossExpected = true;
+  stage.keepers.dispatch(follower, { tag: 'force' });
+  stage.run(5_000);
+  expect(plan(primary, follower)).toEqual({ there: [], here: [expect.any(String)] });
+  expect(plan(follower, primary)).toEqual({ there: [expect.any(String)], here: [] });
 });
 
 test('without the stop, the simulator finds two writers', () => {

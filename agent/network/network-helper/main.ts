@@ -63,6 +63,8 @@ else await listenPrivately(server.listener, socketPath);
 
 for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, exit);
 process.on('SIGHUP', () => {});
+// The log's disk may be full or read-only.
+process.stderr.on('error', () => {});
 setInterval(() => {
   // A missing folder means that the agent's data directory was deleted.
   if (!existsSync(dir) || (server.isIdle && addresses.isIdle && forwards.isIdle && shortcuts.isIdle)) exit();

@@ -115,6 +115,8 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const)
 keepReturningMemory({ collectingCpuShareMax: 0.02 });
 // Keep running when the agent's terminal closes.
 process.on('SIGHUP', () => {});
+// The log's disk may be full or read-only.
+process.stderr.on('error', () => {});
 // A missing socket means that the data directory was deleted. No agent can reach this process again.
 // The agent relies on this timer too: it kills a process that stops waking up (src/network/routing/hang.ts).
 setInterval(() => {

@@ -55,7 +55,7 @@ const relays = withReply(
   z.object({
     hasStopped: z.boolean(),
     apps: z.array(z.string()),
-    folders: z.array(z.object({ volume: z.string(), copy: z.string() })),
+    folders: z.array(z.object({ volume: z.string(), copy: z.string(), epoch: z.number().exactOptional() })),
   }),
 );
 
@@ -245,7 +245,7 @@ export class AgentOldHosts implements OldHosts {
     for (const order of orders.all) if (order.by === peer) await orders.end(order);
     return bound.map(
       ({ app, volume }) =>
-        `The volume "${volume.name}" of "${app.name}" goes on with its files on "${own}". Any writes since "${dead}" took over are missing`,
+        `The volume "${volume.name}" of "${app.name}" goes on with its files on "${own}". Any writes on "${dead}" are missing. If "${dead}" had finished its takeover, its copy can win when it returns, and these files then become kept data. To prevent that, run \`kith peers:remove ${dead}\``,
     );
   }
 

@@ -9,6 +9,7 @@ import { type OwnedVolume, tiedVolumes } from '../../ledger/volumes/tied-volumes
 import { mirrorStatus } from '../../lib/reports/mirror-status.ts';
 import { formatDuration } from '../../lib/text/duration.ts';
 import { isReachable, planRecovery, type RecoverySource, volumeCopies } from './plan-recovery.ts';
+import { tiedUsers, whyNotRunOn } from '../live-copies/mirror-hosts.ts';
 
 /** What a recovery would lose. Silent for a database server, whose follower and dumps may have newer data. */
 export function recoveryLosses(
@@ -20,11 +21,16 @@ export function recoveryLosses(
   const writer = writerOf(owned.volume);
   const loss = (source: string, at: number): string =>
     `The ${nameOf(owned)} returns to ${source}, which is about ${formatDuration(now - at)} old. Later writes on ${hostOf(view, writer)} will be missing`;
+  const pins = tiedUsers(view, owned).flatMap(({ app, type }) =>
+    app.pins.get(type)?.peer === writer
+      ? `${type} of "${app.name}" is pinned to ${hostOf(view, writer)}, and stays down until you run \`kith ps:unpin ${type} -a ${app.name}\``
+      : [],
+  );
   if (plan.tag === 'backup' && plan.backup !== null && !owned.app.config.has(PROVIDER_VAR)) {
     const mirror = mirrorStatus(peers, owned.volume);
     const replaced =
       mirror === null ? [] : [`Its live copy on ${hostOf(view, mirror.peer)} will be replaced`];
-    return [loss(`backup ${plan.backup.id}`, plan.backup.at), ...replaced];
+    return [loss(`backup ${plan.backup.id}`, plan.backup.at), ...replaced, ...pins];
   }
   if (plan.tag !== 'mirror') return [];
   const tied = tiedVolumes(view, owned)
@@ -35,7 +41,10 @@ export function recoveryLosses(
         ? `The ${nameOf(each)} is mounted with it, and returns to its live copy too`
         : `The ${nameOf(each)} is mounted with it, but has no live copy there. Their dynos wait for \`${recoverCommand(each.app, each.volume)}\``;
     });
-  return [loss(`its live copy on ${hostOf(view, plan.peer)}`, plan.at), ...tied];
+  const obstacle = whyNotRunOn(view, peers, owned, plan.peer);
+  const unfit =
+    obstacle === null ? [] : [`The dynos of "${owned.app.name}" may not start, because ${obstacle}`];
+  return [loss(`its live copy on ${hostOf(view, plan.peer)}`, plan.at), ...tied, ...pins, ...unfit];
 }
 
 /**

@@ -74,9 +74,13 @@ function hostWarning(view: View, { tag, host }: Overruling, look: SignsOfLife | 
   const hasData = allVolumes(view).some(({ volume }) => writerOf(volume) === host);
   if (tag === 'takeover' && !hasData && look?.obeys === true) return known;
   const stopped = tag === 'removal' ? 'stops all its apps' : 'first stops the apps that use this data there';
+  const moves =
+    tag === 'takeover' && view.addresses.size > 0
+      ? '. Floating addresses then leave that host, so apps that stay there answer only at its own address'
+      : '';
   const next =
     look?.obeys === true
-      ? `If you go on, Kith ${stopped}`
+      ? `If you go on, Kith ${stopped}${moves}`
       : `Its router takes no order to stop apps, perhaps because its version of Kith is too old. So switch it off before you go on. Otherwise ${TWO_WRITERS}`;
   return `${known}. ${next}`;
 }

@@ -15,7 +15,8 @@ export const IDS_MAX = 120;
 /** `all` tells the host that it was removed. With no volume, the request only asks. */
 export type StopScope = readonly VolumeId[] | 'all';
 export type StopOrder = { readonly id: string; readonly by: PeerId; readonly volumes: StopScope };
-export type Folder = { readonly volume: VolumeId; readonly copy: string };
+/** Only a database's two copies have an `epoch`. It is that of the roles on a primary, and 0 on a follower. */
+export type Folder = { readonly volume: VolumeId; readonly copy: string; readonly epoch?: number };
 /** A local dyno that runs or is about to. A one-off dyno has no `app`. */
 export type Resident = { readonly app?: AppId; readonly folders: readonly Folder[] };
 export type StopAnswer = {
@@ -45,7 +46,7 @@ export function writeStopAnswer({ hasStopped, apps, folders }: StopAnswer): stri
     'HTTP/1.1 200 OK',
     `${ORDER_HEADER}: ${hasStopped ? 'stopped' : 'running'}`,
     `${APPS_HEADER}: ${textOf(apps)}`,
-    `${FOLDERS_HEADER}: ${textOf(folders.map(({ volume, copy }) => `${volume}.${copy}`))}`,
+    `${FOLDERS_HEADER}: ${textOf(folders.map(({ volume, copy, epoch = '' }) => `${volume}.${copy}.${epoch}`))}`,
     'Content-Length: 0\r\n\r\n',
   ].join('\r\n');
 }
@@ -58,8 +59,8 @@ export function parseStopAnswer({ headers }: Pick<ResponseHead, 'headers'>): Sto
     hasStopped: outcome === 'stopped',
     apps: listOf(valueOf(headers, APPS_HEADER)) as AppId[],
     folders: listOf(valueOf(headers, FOLDERS_HEADER)).map((name) => {
-      const [volume, copy = ''] = name.split('.');
-      return { volume: volume as VolumeId, copy };
+      const [volume, copy = '', epoch = ''] = name.split('.');
+      return { volume: volume as VolumeId, copy, ...(epoch !== '' && { epoch: Number(epoch) }) };
     }),
   };
 }

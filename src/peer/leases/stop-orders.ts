@@ -31,8 +31,11 @@ export type SenderReport = {
 
 export function residentsOf({ dynos, oneOffMounts }: PeerState): Readonly<Record<string, Resident>> {
   const found: Record<string, Resident> = {};
-  for (const { dyno, slot, state } of dynos.values())
-    if (state.tag !== 'crashed') found[dyno] = { app: slot.app, folders: foldersOf(slot.volumes) };
+  for (const { dyno, slot, state, replica } of dynos.values()) {
+    const epoch = replica?.role === 'primary' ? replica.epoch : 0;
+    const role = slot.isSeat === true || replica !== undefined ? { epoch } : {};
+    if (state.tag !== 'crashed') found[dyno] = { app: slot.app, folders: foldersOf(slot.volumes, role) };
+  }
   for (const [dyno, mounts] of oneOffMounts) found[dyno] = { folders: foldersOf(mounts) };
   return found;
 }
@@ -109,20 +112,21 @@ export function planMeeting(
 ): { readonly there: readonly VolumeId[]; readonly here: readonly VolumeId[] } {
   const [there, here]: [VolumeId[], VolumeId[]] = [[], []];
   for (const { app, volume } of writtenBy(state.fold.view, state.self)) {
-    const copy = theirs.find((folder) => folder.volume === volume.id)?.copy;
-    if (copy === undefined || copy === volume.roles?.follower?.copy) continue;
+    const { copy, epoch = Infinity } = theirs.find((folder) => folder.volume === volume.id) ?? {};
+    if (copy === undefined) continue;
+    const isFollower = [volume.roles?.follower?.copy, volume.roles?.former?.copy].includes(copy);
+    // A database's follower, or a primary from before a failover, can acknowledge no write.
+    const hasTakenOver = epoch > (volume.roles?.epoch ?? 0) && !(isFollower && epoch === Infinity);
     const isReplaced =
       copy === volume.from?.copy ||
       volume.overruled?.includes(copy) === true ||
       state.fold.state.apps.get(app.id)?.volumes.get(volume.id)?.ready.has(copy) === true;
-    if (isReplaced) there.push(volume.id);
-    // A database's former follower also runs on a copy that the ledger has forgotten.
-    else if (volume.replication === undefined && whyBound(state, { volume: volume.id }) === null)
-      here.push(volume.id);
+    if (isReplaced && !isFollower) there.push(volume.id);
+    else if (hasTakenOver && whyBound(state, { volume: volume.id }) === null) here.push(volume.id);
   }
   return { there, here };
 }
 
-function foldersOf(mounts: readonly Folder[]): readonly Folder[] {
-  return mounts.map(({ volume, copy }) => ({ volume, copy }));
+function foldersOf(mounts: readonly Folder[], role: Pick<Folder, 'epoch'> = {}): readonly Folder[] {
+  return mounts.map(({ volume, copy }) => ({ volume, copy, ...role }));
 }

@@ -15,6 +15,8 @@ if (socketPath === undefined || marker === undefined) throw new Error('Usage: ma
 // The keeper is the parent of every dyno, so a bug in one request must not crash it.
 process.on('uncaughtException', (error) => console.error('unexpected', error));
 process.on('unhandledRejection', (error) => console.error('unexpected', error));
+// The log's disk may be full or read-only.
+process.stderr.on('error', () => {});
 
 await killUnowned(marker);
 keepReturningMemory();
