@@ -118,12 +118,17 @@ export function createLocalPeer(
       restore,
     ].filter((problem) => problem !== null);
   };
-  const tls = new PeerTls(dir.path);
+  let tls: PeerTls | undefined;
   const oldHosts = new AgentOldHosts({
     ...agent,
     state: () => loop.state,
     orders: router.stopOrders,
-    ask: (peer, scope) => askOldRouter(tls, { peer, places: lastRouterPlaces(loop.state, peer) }, scope),
+    ask: (peer, scope) =>
+      askOldRouter(
+        (tls ??= new PeerTls(dir.path)),
+        { peer, places: lastRouterPlaces(loop.state, peer) },
+        scope,
+      ),
   });
   const localPeer: AgentPeer = new AgentPeer({
     ...agent,

@@ -174,14 +174,5 @@ export function isHandingOver(state: PeerState): boolean {
 export function standbyPlaces(state: PeerState, address: string): readonly Place[] {
   const floating = state.fold.view.addresses.get(address);
   const standbys = floating === undefined ? [] : successionIn(state, floating).standbys;
-  // The helper asks them only later, when a silent one may be back.
-  const silent = [...state.facts.values()].flatMap((facts) => {
-    const fact = factOn(facts, address);
-    const wasFit =
-      fact !== undefined &&
-      fact.obstacle === undefined &&
-      fact.gateway === factOn(state.own, address)?.gateway;
-    return wasFit && verdictOf(state.membership, facts.peer) !== 'alive' ? facts.peer : [];
-  });
-  return [...new Set([...standbys, ...silent])].flatMap((peer) => portTarget(state, peer)?.agent ?? []);
+  return standbys.flatMap((peer) => portTarget(state, peer)?.agent ?? []);
 }

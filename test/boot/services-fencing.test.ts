@@ -57,6 +57,7 @@ async function openServices() {
     mesh,
     runtime: { onEvent: () => {} },
     hostFolders: {},
+    router: {},
     tasks: { run: (name: string, task: () => Promise<void>) => tasks.set(name, task) },
     closing: end.signal,
   } as never);
@@ -158,7 +159,7 @@ test.for([
     dir: { leases: disk.dir },
     runtime: { list: () => [{ dyno, labels, address: null, exited: null }] },
     store: { append() {} },
-    router: { webPorts: { listening: [] } },
+    router: { webPorts: { listening: [] }, stopOrders: { all: [] } },
     dynos: { know() {} },
     releaseRunner: { adopt() {} },
     oneOffs: { adopt() {} },

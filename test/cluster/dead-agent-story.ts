@@ -97,6 +97,7 @@ export function testDeadAgents(cluster: Cluster, cutPower: (peer: Peer) => unkno
 
   test('a person can let the old host go on, and its files are kept when the hosts meet', LONG, async () => {
     await misses(ash, birch);
+    expect((await ash.tryKith(['doctor'])).stdout).toContain('kith peers:recover birch');
     expect(await ash.kith(['peers:recover', 'birch', '--confirm', 'birch'])).toContain(
       'goes on with its files',
     );

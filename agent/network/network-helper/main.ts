@@ -54,7 +54,7 @@ const server = new HelperServer({
   },
   announce: async ({ address }) => addresses.announce(address),
   standbys: async ({ address, standbys }) => orphans.setStandbys(address, standbys),
-  agentAway: async () => orphans.lookNow(),
+  agentAway: async ({ heir }) => orphans.lookNow(heir),
   // The closing connection is the answer.
   exit: () => new Promise(exit),
 });

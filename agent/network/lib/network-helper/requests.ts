@@ -55,8 +55,8 @@ export const REQUESTS = {
     address: IP_ADDRESS,
     standbys: z.array(z.strictObject({ host: IP_ADDRESS, port: PORT })).max(STANDBYS_MAX),
   }),
-  /** From the router: give up each address now if one of its standbys is up. */
-  agentAway: z.strictObject({}),
+  /** From the router: give up each address now if a standby is up, or if the live host `heir` is in its network. */
+  agentAway: z.strictObject({ heir: IP_ADDRESS }),
   /** Replaces the rules for published ports and databases. They lapse unless the request is repeated. */
   forward: z.strictObject({
     forwards: z.array(FORWARD).max(FORWARDS_MAX),

@@ -5,6 +5,7 @@
 import type { Place } from '../../../../src/place.ts';
 import { accepts } from '../../../lib/processes/accepts.ts';
 import type { Addresses } from './addresses.ts';
+import { contains, findLink } from '../../lib/network-helper/find-link.ts';
 
 /** The agent names the standbys once a minute. This outlasts one missed turn, and an ordinary restart. */
 const AWAY_MS = 150_000;
@@ -34,8 +35,12 @@ export class Orphans {
     return null;
   }
 
-  /** Ends the wait for the agent. */
-  lookNow(): null {
+  /** Ends the wait for the agent. `heir` is a live host, which that agent may not have named as a standby yet. */
+  lookNow(heir: string): null {
+    for (const address of this.#addresses.held) {
+      const found = findLink(address);
+      if (found.tag === 'found' && contains(found.cidr, heir)) this.#addresses.abandon(address);
+    }
     for (const [address, { timer, standbys }] of this.#timers) {
       clearTimeout(timer);
       this.#lookAfter(0, address, standbys);

@@ -15,7 +15,7 @@ import { rejectionReply } from '../clients/reply.ts';
 import type { Roster } from '../io/roster.ts';
 import type { Connection, RouterCore } from '../router-core.ts';
 import { parseStopRequest } from '../../../../src/network/routing/stop-request.ts';
-import type { Stops } from '../stops/stops.ts';
+import type { Stops, Sender } from '../stops/stops.ts';
 
 /** Serves other peers' routers. Reads no request until the handshake has authenticated a member. */
 export function createFarServer(
@@ -30,8 +30,8 @@ export function createFarServer(
     deadlines: core.deadlines,
   };
   const links = new FarLinks(isPortShared);
-  const owner = (peer: PeerId): InboundOwner =>
-    farOwner(core, peer, links, stops, (inbound) => {
+  const owner = (peer: PeerId, address: string): InboundOwner =>
+    farOwner(core, { peer, address }, links, stops, (inbound) => {
       connections.delete(inbound);
       links.delete(peer, inbound);
     });
@@ -41,7 +41,8 @@ export function createFarServer(
       socket.destroy();
       return;
     }
-    const inbound = new Inbound(wireOf(socket), owner(peer), context);
+    const address = socket.remoteAddress ?? '';
+    const inbound = new Inbound(wireOf(socket), owner(peer, address), context);
     connections.add(inbound);
     links.add(peer, inbound);
     core.links.lost.watch(peer, socket);
@@ -56,11 +57,12 @@ const FAR_KEEP_ALIVE_MS = 600_000;
 
 function farOwner(
   core: RouterCore,
-  peer: PeerId,
+  sender: Sender,
   links: FarLinks,
   stops: Stops,
   onClose: (inbound: Inbound) => void,
 ): InboundOwner {
+  const { peer } = sender;
   return {
     takesMore: () => !core.isClosing,
     onRequest(inbound: Inbound, head: RequestHead): Responder | null {
@@ -72,7 +74,7 @@ function farOwner(
       const port = parseInternalPortRequest(head);
       if (port !== null) return serveFarPort(core, inbound, peer, port);
       const scope = parseStopRequest(head);
-      if (scope !== null) return stops.serve(inbound, peer, scope);
+      if (scope !== null) return stops.serve(inbound, sender, scope);
       const sent = parseLinkRequest(head);
       if (sent !== null) {
         inbound.write(writeFates(sent.map((each) => links.fateOf(peer, each))));

@@ -20,6 +20,8 @@ const STORE_MS = 3_000;
 const ANSWERED_MS = 100;
 const ORDERS_MAX = 1_000;
 
+export type Sender = { readonly peer: PeerId; readonly address: string };
+
 type Parts = {
   readonly dir: string;
   readonly table: () => RouteTable | null;
@@ -38,12 +40,12 @@ export class Stops {
     this.#parts = parts;
   }
 
-  serve(inbound: Inbound, by: PeerId, scope: StopScope): Responder {
+  serve(inbound: Inbound, { peer: by, address }: Sender, scope: StopScope): Responder {
     let isGone = false;
     const answer = async (): Promise<void> => {
       // Members repeat the order for a removed host until it is confirmed.
       const order = { id: scope === 'all' ? `removal-${by}` : randomUUID(), by, volumes: scope };
-      const hasStopped = scope.length === 0 || (await this.#obey(order));
+      const hasStopped = scope.length === 0 || (await this.#obey(order, address));
       const all = this.#sought('all');
       const left = (await findDynos(all)).flatMap(({ dyno }) => all.residents.get(dyno) ?? []);
       const [apps, folders] = [left.flatMap(({ app }) => app ?? []), left.flatMap((each) => each.folders)];
@@ -66,7 +68,7 @@ export class Stops {
     };
   }
 
-  async #obey(order: StopOrder): Promise<boolean> {
+  async #obey(order: StopOrder, heir: string): Promise<boolean> {
     const { dir, table, tellAgent } = this.#parts;
     const isDismissed = this.orders.values().some(({ volumes }) => volumes === 'all');
     // The agent knows of its removal, and stops its dynos gently.
@@ -79,7 +81,7 @@ export class Stops {
     tellAgent(order);
     const doomed = this.#sought(order.volumes);
     if (doomed.residents.size === 0) return true;
-    this.#yieldAddresses().catch(note);
+    this.#yieldAddresses(heir).catch(note);
     const hasStopped = await killDynos(dir, doomed);
     const dynos = [...doomed.residents.keys()].join(', ');
     note(`${hasStopped ? 'Stopped' : 'Failed to stop'} the dynos ${dynos} by order of peer ${order.by}`);
@@ -93,10 +95,11 @@ export class Stops {
   }
 
   /** This router will not learn where the app runs next, so visitors must come to another. */
-  async #yieldAddresses(): Promise<void> {
+  async #yieldAddresses(heir: string): Promise<void> {
     const { NetworkHelper } = await import('../../lib/network-helper/client.ts');
     using helper = new NetworkHelper(this.#parts.dir);
-    if (await helper.isListening()) await helper.ask('agentAway', {});
+    if (await helper.isListening())
+      await helper.ask('agentAway', { heir: heir.replaceAll(/^::ffff:|%.*/g, '') });
   }
 }
 
