@@ -126,6 +126,17 @@ test('a primary yields to a silent follower only if that was promoted', () => {
   expect(plan(follower, primary)).toEqual({ there: [expect.any(String)], here: [] });
 });
 
+test('a command ends the wait of a restarted primary for its follower', () => {
+  const stage = new FailoverStage(2);
+  const { primary } = stage.cast();
+  for (const peer of stage.peers) peer.crash('power-off');
+  primary.start();
+  stage.run(60_000);
+  expect(stage.servers.leaders()).toHaveLength(0);
+  stage.keepers.dispatch(primary, { tag: 'force' });
+  stage.until('writes work', () => stage.isServing, 15_000);
+});
+
 test('without the stop, the simulator finds two writers', () => {
   const { stage, holder } = outage(2, 'dead', 'stop');
   expect(() => {

@@ -137,7 +137,9 @@ function wishInSync(turn: Turn, own: SeatDyno | null): Roles | null {
     const failedMs = server.seen.tag === 'empty' ? Infinity : downMs;
     return failedOver(roles, doubtAbout(follower, confirmedOf(state)), failedMs);
   }
-  return leads(server) ? wishWhileLeading(turn, own) : wishAfterRestart(turn, waitedMs);
+  return leads(server)
+    ? wishWhileLeading(turn, own)
+    : wishAfterRestart(turn, state.forcedUnder === roles ? Infinity : waitedMs);
 }
 
 /** The copy with more data leads. A primary can be behind after its disk lost writes or was restored. */

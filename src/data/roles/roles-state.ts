@@ -1,6 +1,6 @@
 import type { DynoPhase } from '../../facts.ts';
 import type { DynoId, PeerId } from '../../ids.ts';
-import type { Seat } from '../../ledger/volumes/roles-types.ts';
+import type { Seat, Roles } from '../../ledger/volumes/roles-types.ts';
 import type { ReplicaFact, ServerFault } from '../../lib/reports/replica.ts';
 import type { Votes } from './ballot.ts';
 import type { Observation, Order } from './replica-types.ts';
@@ -58,6 +58,8 @@ export type RolesState = VoterState & {
   readonly server: Server;
   /** Since this agent started, it has seen that the other copy was not promoted by force. */
   readonly isConfirmed: boolean;
+  /** The roles under which a user told this primary not to wait for its follower. */
+  readonly forcedUnder?: Roles;
   /** This primary has let no client in since the other copy had this position, so it may still hand over. */
   readonly unopened: { readonly confirmed: number } | null;
   /** This copy was in sync when the current epoch began, so it acknowledged nothing alone. */

@@ -122,6 +122,7 @@ function force(turn: Turn): void {
   // A sole voter needs no new term, and then yields to a copy that was promoted meanwhile.
   if (seat !== roles.primary || votersOf(roles).length > 1 || ownDoubt(state) === 'behind')
     adopt(turn, freshVotes(forced(roles, seat)));
+  else state.forcedUnder = roles;
 }
 
 function wishOf(turn: Turn): Roles | null {
