@@ -31,8 +31,6 @@ import type { Problem } from '../../src/monitoring/problems/problem-types.ts';
 import { usedUpWatches } from '../data/live-copies/used-up-watches.ts';
 import { FolderAges } from '../data/lib/folder-ages.ts';
 import { AgentOldHosts } from '../peer/old-hosts/old-hosts.ts';
-import { askOldRouter } from '../peer/old-hosts/ask-old-router.ts';
-import { PeerTls } from '../network/router/links/peer-tls.ts';
 import { lastRouterPlaces } from '../../src/peer/routes/reach.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
@@ -118,17 +116,14 @@ export function createLocalPeer(
       restore,
     ].filter((problem) => problem !== null);
   };
-  let tls: PeerTls | undefined;
   const oldHosts = new AgentOldHosts({
     ...agent,
     state: () => loop.state,
     orders: router.stopOrders,
-    ask: (peer, scope) =>
-      askOldRouter(
-        (tls ??= new PeerTls(dir.path)),
-        { peer, places: lastRouterPlaces(loop.state, peer) },
-        scope,
-      ),
+    async ask(peer, scope) {
+      const { askOldRouter } = await import('../peer/old-hosts/ask-old-router.ts');
+      return askOldRouter(dir.path, { peer, places: lastRouterPlaces(loop.state, peer) }, scope);
+    },
   });
   const localPeer: AgentPeer = new AgentPeer({
     ...agent,

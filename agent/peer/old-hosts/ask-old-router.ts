@@ -12,7 +12,7 @@ import { askRouter } from '../../network/router/links/ask-router.ts';
 import { dialPeer } from '../../network/router/links/dial-peer.ts';
 import { dialWay, type DialFailure } from '../../network/router/links/dial-way.ts';
 import type { Dialled } from '../../network/router/links/peer-link.ts';
-import type { PeerTls } from '../../network/router/links/peer-tls.ts';
+import { PeerTls } from '../../network/router/links/peer-tls.ts';
 
 const LOOK_MS = 4_000;
 /** Longer than the router waits for its disk and for the dynos' exit. */
@@ -23,11 +23,11 @@ export type RouterReply = StopAnswer | 'deaf' | 'silent';
 
 /** An open port proves too little: the kernel accepts for a frozen router, and another host may have got the address. */
 export async function askOldRouter(
-  tls: PeerTls,
+  dir: string,
   { peer, places }: { readonly peer: PeerId; readonly places: readonly Place[] },
   scope: StopScope,
 ): Promise<RouterReply> {
-  const socket = places.length === 0 ? null : await dial(tls, peer, places);
+  const socket = places.length === 0 ? null : await dial(dir, peer, places);
   if (socket === null) return 'silent';
   socket.on('error', () => {});
   using _ = setTimeout(() => socket.destroy(), scope.length === 0 ? LOOK_MS : STOP_MS);
@@ -40,8 +40,9 @@ export async function askOldRouter(
   return answer ?? 'deaf';
 }
 
-async function dial(tls: PeerTls, peer: PeerId, places: readonly Place[]): Promise<TLSSocket | null> {
-  tls.addMember(Buffer.from(publicKeyOf(peer)).toString('hex'), peer);
+async function dial(dir: string, peer: PeerId, places: readonly Place[]): Promise<TLSSocket | null> {
+  const tls = new PeerTls(dir);
+  tls.setMembers({ [Buffer.from(publicKeyOf(peer)).toString('hex')]: peer });
   // A relayed link would end at the agent, which is away.
   const paces = { nextAddressMs: 250, relayMs: 0, withinMs: LOOK_MS };
   const result = await new Promise<Dialled | DialFailure>((resolve) =>

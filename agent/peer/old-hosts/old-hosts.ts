@@ -28,6 +28,8 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 
 const MEET_MS = 3_000;
+/** After a start, live agents connect within this time, and their routers need not be asked. */
+const CONNECT_MS = 1_000;
 /** An older router never confirms an order. */
 const TRIES_MAX = 20;
 const ASK_SENDER_MS = 2_000;
@@ -90,14 +92,14 @@ export class AgentOldHosts implements OldHosts {
     });
     chores.keepEach({
       name: 'look for second writers',
-      watch: () => [state().fold.view, state().verdictChanges],
+      watch: () => [state().fold.view, state().verdictChanges, state().facts.size],
       due: () =>
         hostsToMeet(state(), Date.now()).filter(
           (peer) => (this.#dismissals.get(this.#removalOf(peer)) ?? 0) < TRIES_MAX,
         ),
       workOf: (peer) => `look for a second writer on ${peer}`,
       // A removed host that runs hears of that from the others, and stops its dynos gently.
-      firstMs: (peer) => (this.#isRemoved(peer) ? MEET_MS : 0),
+      firstMs: (peer) => (this.#isRemoved(peer) ? MEET_MS : CONNECT_MS),
       everyMs: MEET_MS,
       run: (peer) => (this.#isRemoved(peer) ? this.dismiss(peer) : this.#meet(peer)),
     });

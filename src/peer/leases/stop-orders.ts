@@ -90,10 +90,12 @@ export function hasEnded(state: PeerState, order: StopOrder, report: SenderRepor
 }
 
 /** The hosts whose routers are worth asking, because they may run what this host or its cluster has taken over. */
-export function hostsToMeet({ fold, membership, self }: PeerState, wallMs: number): readonly PeerId[] {
+export function hostsToMeet({ fold, membership, self, facts }: PeerState, wallMs: number): readonly PeerId[] {
   const { view } = fold;
+  // After a start, the dynos run before a silent host counts as down.
+  const isSilent = (peer: PeerId): boolean => verdictOf(membership, peer) === 'down' || !facts.has(peer);
   const absent = [...view.members.values()].filter(
-    ({ peer, state }) => peer !== self && (state === 'removed' || verdictOf(membership, peer) === 'down'),
+    ({ peer, state }) => peer !== self && (state === 'removed' || isSilent(peer)),
   );
   if (absent.length === 0 || view.members.get(self)?.state !== 'member') return [];
   const isWriter = writtenBy(view, self).length > 0;

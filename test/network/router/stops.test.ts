@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { accepts } from '../../../agent/lib/processes/accepts.ts';
 import { listProcesses } from '../../../agent/lib/processes/process-tree.ts';
-import { PeerTls } from '../../../agent/network/router/links/peer-tls.ts';
 import { readOrders, removeOrder } from '../../../agent/network/router/stops/order-files.ts';
 import { askOldRouter } from '../../../agent/peer/old-hosts/ask-old-router.ts';
 import type { VolumeId } from '../../../src/ids.ts';
@@ -27,7 +26,7 @@ afterAll(() => Promise.all([old[Symbol.asyncDispose](), taker[Symbol.asyncDispos
 
 function ask(scope: StopScope, peer = old.peer) {
   const places = [{ host: '127.0.0.1', port: old.handle.proxyPort }];
-  return askOldRouter(new PeerTls(taker.dir), { peer, places }, scope);
+  return askOldRouter(taker.dir, { peer, places }, scope);
 }
 
 /** Runs one dyno on each volume, and returns a function that lists the volumes whose dynos still run. */

@@ -37,10 +37,6 @@ export class PeerTls {
     this.#members = new Map(Object.entries(keys));
   }
 
-  addMember(key: string, peer: PeerId): void {
-    this.#members = new Map(this.#members).set(key, peer);
-  }
-
   /** The member at the other end; null for a stranger. */
   peerOf(socket: TLSSocket): PeerId | null {
     const key = rawKeyOf(socket.getPeerX509Certificate());
