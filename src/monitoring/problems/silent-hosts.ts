@@ -27,7 +27,7 @@ export function withoutTakeovers({ statuses }: OwnSight, problems: readonly Prob
   );
 }
 
-/** Sets `group`. A problem with a further cause, or with a step of its own that can work now, stays apart. */
+/** Sets `group`. A problem stays apart if it has another cause, or if its hint can work now. */
 export function markEffects(sight: OwnSight, problems: readonly Problem[]): readonly Problem[] {
   const running = sight.statuses.filter(({ verdict }) => verdict === 'alive').length;
   const causesOf = causesAmong(problems);
