@@ -30,7 +30,7 @@ import { unsentProblems } from '../../src/monitoring/problems/checks/hosts.ts';
 import type { Problem } from '../../src/monitoring/problems/problem-types.ts';
 import { usedUpWatches } from '../data/live-copies/used-up-watches.ts';
 import { FolderAges } from '../data/lib/folder-ages.ts';
-import { AgentOldHosts } from '../peer/old-hosts/old-hosts.ts';
+import { AgentOldHosts } from '../peer/old-hosts.ts';
 import { lastRouterPlaces } from '../../src/peer/routes/reach.ts';
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
@@ -121,7 +121,7 @@ export function createLocalPeer(
     state: () => loop.state,
     orders: router.stopOrders,
     async ask(peer, scope) {
-      const { askOldRouter } = await import('../peer/old-hosts/ask-old-router.ts');
+      const { askOldRouter } = await import('../network/router/stops/ask-old-router.ts');
       return askOldRouter(dir.path, { peer, places: lastRouterPlaces(loop.state, peer) }, scope);
     },
   });

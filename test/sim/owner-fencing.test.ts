@@ -171,6 +171,31 @@ test('only the repeated look stops a host whose link returns without its agent',
   expect(() => play('meeting')).toThrow('both write');
 });
 
+test.each(['peers:recover p0', 'peers:replace p0'])(
+  'after `%s`, the routers need no agent to stop the second writer',
+  (line) => {
+    const { stage, writer, holder, writersAfter } = outage(2, 'cut off');
+    stage.type(holder, line);
+    expect(writersAfter(5_000)).toHaveLength(2);
+    for (const host of [writer, holder]) host.crash('agent-down');
+    stage.heal();
+    expect(writersAfter(4_000)).toEqual(['p1']);
+    stage.settle();
+  },
+);
+
+test('an old host that boots starts no dyno beside a new host without an agent', () => {
+  const { stage, writer, holder, writersAfter } = outage(2, 'cut off');
+  writer.crash('power-off');
+  stage.type(holder, 'peers:recover p0');
+  stage.run(5_000);
+  holder.crash('agent-down');
+  stage.heal();
+  writer.runtime.onStart = () => expect.unreachable();
+  writer.start();
+  expect(writersAfter(60_000)).toEqual(['p1']);
+});
+
 test('a host that sees no majority offers no takeover, and asks for --force', () => {
   const stage = new OwnerStage(3);
   const { holder } = stage.cast();

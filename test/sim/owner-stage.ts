@@ -1,8 +1,9 @@
 import { isRemoved } from '../../src/peer/membership-part.ts';
 import { MirrorStage } from './mirror-stage.ts';
-import { isAwake, MEET_MS, SimOldHosts } from './sim-old-hosts.ts';
+import { isAwake, SimOldHosts } from './sim-old-hosts.ts';
 import { SimOwner } from './sim-owner.ts';
 import type { SimPeer } from './sim-peer.ts';
+import { MEET_MS } from '../../src/network/routing/stop-request.ts';
 
 const LOOK_MS = 250;
 /** The next look at the router, and the exit of the dynos. */
@@ -81,8 +82,7 @@ export class OwnerStage extends MirrorStage {
     for (const [index, a] of peers.entries()) {
       for (const b of peers.slice(index + 1)) {
         const pair = `${a.name} and ${b.name}`;
-        // Routers do not look for each other. That takes an agent.
-        if (!this.oldHosts.routersMeet(a, b) || ![a, b].some(isAwake)) this.#apartAt.set(pair, clock.now);
+        if (!this.oldHosts.routersMeet(a, b)) this.#apartAt.set(pair, clock.now);
         if (
           writers.includes(a) &&
           writers.includes(b) &&

@@ -6,6 +6,8 @@ import {
   type StopAnswer,
   type StopOrder,
   type StopScope,
+  MEET_MS,
+  secondWriters,
 } from '../../src/network/routing/stop-request.ts';
 import {
   boundBy,
@@ -15,14 +17,13 @@ import {
   residentsOf,
   writtenBy,
   type SenderReport,
+  rivalsOf,
 } from '../../src/peer/leases/stop-orders.ts';
 import { isOut } from '../../src/peer/membership-part.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Sim } from './sim.ts';
 
-export const MEET_MS = 3_000;
-
-/** Stands in for `agent/peer/old-hosts/` and `agent/network/router/stops/`. */
+/** Stands in for `agent/peer/old-hosts.ts` and `agent/network/router/stops/`. */
 export class SimOldHosts {
   /** A part of the protocol that a test takes out. */
   without: 'stop' | 'binding' | 'meeting' | null = null;
@@ -37,6 +38,7 @@ export class SimOldHosts {
     for (const peer of sim.peers) {
       const look = (): void => {
         if (isAwake(peer)) this.#doChores(peer);
+        if (this.without !== 'meeting') this.#meetAsRouter(peer);
         sim.clock.after(MEET_MS, look);
       };
       sim.clock.after(sim.random.between(0, MEET_MS), look);
@@ -130,6 +132,16 @@ export class SimOldHosts {
     const { there, here } = planMeeting(peer.state, reply.folders);
     if (there.length > 0) this.#order(peer, host, there);
     if (here.length > 0) this.#bind(peer, host, here);
+  }
+
+  #meetAsRouter(peer: SimPeer): void {
+    const { rivals } = peer.routesOf ? rivalsOf(peer.routesOf) : {};
+    if (rivals === undefined) return;
+    for (const host of rivals.hosts.map((each) => this.host(each.peer))) {
+      const [ours, theirs] = [this.#ask(peer, peer, []), this.#ask(peer, host, [])];
+      if (typeof ours !== 'string' && typeof theirs !== 'string')
+        this.#order(peer, host, secondWriters(rivals, ours.folders, theirs.folders));
+    }
   }
 
   #report(sender: SimPeer, to: SimPeer): SenderReport | null {

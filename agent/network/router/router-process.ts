@@ -302,6 +302,7 @@ export class RouterProcess {
     if (message.t !== 'table') return;
     this.#ports?.follow(message.table);
     this.#apps?.follow(message.table);
+    if (this.#primary === null) this.#stops?.watchRivals();
     // If both want a port, apps keep it.
     this.#published?.follow(this.#state?.core.routes.table ?? message.table);
     // A browser would otherwise keep asking this host on its open connection.

@@ -3,6 +3,7 @@ import type { AppId, PeerId, VolumeId } from '../../ids.ts';
 import { valueOf } from './http1/http-syntax.ts';
 import type { RequestHead } from './http1/request-head.ts';
 import type { ResponseHead } from './http1/response-head.ts';
+import type { Place } from '../../place.ts';
 
 /** Like all `kith-` headers, these are stripped from clients' requests. An older router answers without them. */
 const ORDER_HEADER = 'kith-stop';
@@ -11,6 +12,8 @@ const FOLDERS_HEADER = 'kith-folders';
 const HOST = 'kith';
 /** So many ids fit in one header line. */
 export const IDS_MAX = 120;
+/** How often the router of an absent host is asked what it runs. */
+export const MEET_MS = 3_000;
 
 /** `all` tells the host that it was removed. With no volume, the request only asks. */
 export type StopScope = readonly VolumeId[] | 'all';
@@ -25,6 +28,34 @@ export type StopAnswer = {
   readonly apps: readonly AppId[];
   readonly folders: readonly Folder[];
 };
+
+/** What a router needs to stop a second writer without its agent. */
+export type Rivals = {
+  /** Absent hosts. A removed one is asked only `until` this time, in wall ms. */
+  readonly hosts: readonly {
+    readonly peer: PeerId;
+    readonly places: readonly Place[];
+    readonly until?: number;
+  }[];
+  /** The folders that this host's volumes have overruled. */
+  readonly folders: readonly Folder[];
+};
+
+/**
+ * The volumes that another host must stop. A table can be old, so it counts only for volumes that still run here: the
+ * other host may have stopped them and taken them back.
+ */
+export function secondWriters(
+  rivals: Rivals,
+  ours: readonly Folder[],
+  theirs: readonly Folder[],
+): readonly VolumeId[] {
+  return rivals.folders.flatMap(({ volume, copy }) =>
+    isInScope([volume], ours) && theirs.some((each) => each.volume === volume && each.copy === copy)
+      ? volume
+      : [],
+  );
+}
 
 export function isInScope(scope: StopScope, folders: readonly Pick<Folder, 'volume'>[]): boolean {
   return scope === 'all' || folders.some(({ volume }) => scope.includes(volume));

@@ -5,7 +5,7 @@ import type { Place } from '../../place.ts';
 import type { Hosts } from './hosts.ts';
 import type { DynoPorts, RoutingRules } from '../../ledger/traffic/rule-types.ts';
 import type { TimeSpan } from '../../ledger/releases/file-times.ts';
-import type { Resident } from './stop-request.ts';
+import type { Resident, Rivals } from './stop-request.ts';
 
 /**
  * Where to reach a dyno. `host` and `port` point to the dyno if it is local, and otherwise to its peer's proxy
@@ -160,6 +160,7 @@ export type RouteTable = {
   readonly localDynos: Readonly<Record<string, { readonly port: number; readonly host: string }>>;
   /** The local dynos that an order of another peer can stop, by id. */
   readonly residents?: Readonly<Record<string, Resident>>;
+  readonly rivals?: Rivals;
   readonly runtime?: string;
   /** The local dynos whose app has allowed networks or a login. */
   readonly guardedDynos?: readonly DynoId[];

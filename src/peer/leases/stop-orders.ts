@@ -7,7 +7,7 @@
  *    are its own. The order ends once its sender has finished, and both ledgers agree. If the sender died halfway, only
  *    a person can end it, because the volumes may have moved.
  * 4. A router that was out of reach is asked again while its agent stays silent. If both hosts then run a volume, the
- *    one on the replaced copy stops (`planMeeting`).
+ *    one on the replaced copy stops (`planMeeting`). The new host's router asks too, because both agents may be away.
  */
 import { volumesById } from '../../data/live-copies/held-mirrors.ts';
 import type { SlotVolume } from '../../dynos/placement/types.ts';
@@ -16,11 +16,27 @@ import type { PeerId, VolumeId } from '../../ids.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import type { OwnedVolume } from '../../ledger/volumes/tied-volumes.ts';
-import { isInScope, type Folder, type Resident, type StopOrder } from '../../network/routing/stop-request.ts';
+import {
+  isInScope,
+  type Folder,
+  type Resident,
+  type StopOrder,
+  type Rivals,
+} from '../../network/routing/stop-request.ts';
 import type { PeerState } from '../state.ts';
+import { valuesWhere } from '../../lib/collections/from-values.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { lastRouterPlaces } from '../routes/reach.ts';
+import type { Member } from '../../ledger/cluster/cluster-types.ts';
 
 /** How long the members try to tell a host of its removal. */
 const DISMISSAL_MS = 24 * 3_600_000;
+/** How long a host that has taken a volume over looks for a second writer on a removed one. */
+const RIVALRY_MS = 30 * DISMISSAL_MS;
+
+const appsWithTakeovers = valuesWhere(({ volumes }: App) =>
+  volumes.values().some(({ overruled }) => overruled !== undefined),
+);
 
 /** What the sender of an order says about its takeovers. */
 export type SenderReport = {
@@ -90,17 +106,34 @@ export function hasEnded(state: PeerState, order: StopOrder, report: SenderRepor
 }
 
 /** The hosts whose routers are worth asking, because they may run what this host or its cluster has taken over. */
-export function hostsToMeet({ fold, membership, self, facts }: PeerState, wallMs: number): readonly PeerId[] {
-  const { view } = fold;
-  // After a start, the dynos run before a silent host counts as down.
-  const isSilent = (peer: PeerId): boolean => verdictOf(membership, peer) === 'down' || !facts.has(peer);
-  const absent = [...view.members.values()].filter(
-    ({ peer, state }) => peer !== self && (state === 'removed' || isSilent(peer)),
+export function hostsToMeet(state: PeerState, wallMs: number): readonly PeerId[] {
+  const absent = absentHosts(state);
+  const isWriter = absent.length > 0 && writtenBy(state.fold.view, state.self).length > 0;
+  return absent.flatMap((host) =>
+    (host.state === 'removed' ? Math.abs(wallMs - host.since.ms) < DISMISSAL_MS : isWriter) ? host.peer : [],
   );
-  if (absent.length === 0 || view.members.get(self)?.state !== 'member') return [];
-  const isWriter = writtenBy(view, self).length > 0;
-  return absent.flatMap(({ peer, state, since }) =>
-    (state === 'removed' ? Math.abs(wallMs - since.ms) < DISMISSAL_MS : isWriter) ? peer : [],
+}
+
+export function rivalsOf(state: PeerState): { readonly rivals?: Rivals } {
+  const folders = appsWithTakeovers(state.fold.view.apps)
+    .flatMap(({ volumes, destroyed }) => (destroyed ? [] : [...volumes.values()]))
+    .filter((volume) => writerOf(volume) === state.self)
+    .flatMap(({ id, overruled = [] }) => overruled.map((copy) => ({ volume: id, copy })))
+    .filter((folder) => isOverruled(state, [folder]));
+  const hosts = (folders.length === 0 ? [] : absentHosts(state)).map((host) => ({
+    peer: host.peer,
+    places: lastRouterPlaces(state, host.peer),
+    ...(host.state === 'removed' && { until: host.since.ms + RIVALRY_MS }),
+  }));
+  return hosts.length === 0 ? {} : { rivals: { hosts, folders } };
+}
+
+function absentHosts({ fold: { view }, membership, self, facts }: PeerState): readonly Member[] {
+  if (view.members.get(self)?.state !== 'member') return [];
+  // A host that boots must look before it starts dynos, which is before a silent host counts as down.
+  const isSilent = (peer: PeerId): boolean => verdictOf(membership, peer) === 'down' || !facts.has(peer);
+  return [...view.members.values()].filter(
+    ({ peer, state }) => peer !== self && (state === 'removed' || isSilent(peer)),
   );
 }
 

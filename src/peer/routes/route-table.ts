@@ -26,7 +26,7 @@ import { bufferingFields } from './buffered-dynos.ts';
 import { compresses } from '../../ledger/traffic/routing-rules.ts';
 import { dateFields } from './route-dates.ts';
 import { withoutStandbys } from './serving-dynos.ts';
-import { residentsOf } from '../leases/stop-orders.ts';
+import { residentsOf, rivalsOf } from '../leases/stop-orders.ts';
 
 const WEB = 'web' as ProcessType;
 
@@ -93,6 +93,7 @@ export function nextRoutes(
       (last?.index.dynos === state.dynos && last.oneOffMounts === oneOffMounts
         ? last.table.residents
         : null) ?? residentsOf(state),
+    ...rivalsOf(state),
     runtime: state.identity.runtime,
     ...dynoPortFields(state),
     ...bufferingFields(state),

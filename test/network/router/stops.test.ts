@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { accepts } from '../../../agent/lib/processes/accepts.ts';
 import { listProcesses } from '../../../agent/lib/processes/process-tree.ts';
 import { readOrders, removeOrder } from '../../../agent/network/router/stops/order-files.ts';
-import { askOldRouter } from '../../../agent/peer/old-hosts/ask-old-router.ts';
+import { askOldRouter } from '../../../agent/network/router/stops/ask-old-router.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import type { StopScope } from '../../../src/network/routing/stop-request.ts';
 import type { RouteTable } from '../../../src/network/routing/table.ts';
@@ -95,6 +95,25 @@ test('an order that is not on the disk still binds the next agent', async () => 
   for (const { id } of await readOrders(old.dir)) await removeOrder(old.dir, id);
   const { stopOrders } = await old.reopen();
   await expect.poll(() => stopOrders.all, SOON).toMatchObject([{ volumes: [NOTES.volume] }]);
+});
+
+test('a router without an agent stops a second writer, but only of a volume that it still runs', async () => {
+  const running = await runDynos();
+  const dyno = randomUUID();
+  const child = spawn('sleep', ['600'], { env: { KITH_OWNER: `host/${dyno}` } });
+  onTestFinished(() => void child.kill());
+  const residents = {
+    [dyno]: { folders: [{ ...PHOTOS, copy: 'new' }] },
+    exited: { folders: [{ ...NOTES, copy: 'new' }] },
+  };
+  const hosts = [{ peer: old.peer, places: [{ host: '127.0.0.1', port: old.handle.proxyPort }] }];
+  await taker.handle.setTable(
+    tableOf(routeApp([]), { residents, rivals: { hosts, folders: [PHOTOS, NOTES] } }),
+  );
+  await taker.handle[Symbol.asyncDispose]();
+  await expect.poll(running, SOON).toEqual([NOTES]);
+  expect(await readOrders(old.dir)).toMatchObject([{ volumes: [PHOTOS.volume] }]);
+  await (await taker.reopen()).setTable(tableOf(routeApp([])));
 });
 
 test('the router of a removed host stops all dynos, and refuses visitors', async () => {

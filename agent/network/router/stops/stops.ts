@@ -7,6 +7,10 @@ import {
   writeStopAnswer,
   type StopOrder,
   type StopScope,
+  MEET_MS,
+  secondWriters,
+  type Resident,
+  type Rivals,
 } from '../../../../src/network/routing/stop-request.ts';
 import type { RouteTable } from '../../../../src/network/routing/table.ts';
 import type { Inbound } from '../clients/inbound.ts';
@@ -14,6 +18,7 @@ import type { Responder } from '../clients/responder.ts';
 import { killDynos } from './kill-dynos.ts';
 import { storeOrder } from './order-files.ts';
 import { findDynos, type Sought } from './find-dynos.ts';
+import { askOldRouter } from './ask-old-router.ts';
 
 /** A bad disk may be why the agent is away. The order then binds only the agents that meet this router. */
 const STORE_MS = 3_000;
@@ -30,11 +35,12 @@ type Parts = {
   readonly close: () => void;
 };
 
-/** Carries out other members' orders to stop local dynos. See `src/peer/leases/stop-orders.ts`. */
+/** Carries out other members' orders to stop local dynos, and stops second writers. See `src/peer/leases/stop-orders.ts`. */
 export class Stops {
   /** By id, until an agent ends them. */
   readonly orders = new Map<string, StopOrder>();
   readonly #parts: Parts;
+  readonly #watched = new Set<PeerId>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -46,8 +52,7 @@ export class Stops {
       // Members repeat the order for a removed host until it is confirmed.
       const order = { id: scope === 'all' ? `removal-${by}` : randomUUID(), by, volumes: scope };
       const hasStopped = scope.length === 0 || (await this.#obey(order, address));
-      const all = this.#sought('all');
-      const left = (await findDynos(all)).flatMap(({ dyno }) => all.residents.get(dyno) ?? []);
+      const left = await this.#running();
       const [apps, folders] = [left.flatMap(({ app }) => app ?? []), left.flatMap((each) => each.folders)];
       // Closing also ends this connection.
       if (scope === 'all') setTimeout(this.#parts.close, ANSWERED_MS);
@@ -66,6 +71,40 @@ export class Stops {
       onBadBody: () => inbound.destroy(),
       onGone: () => void (isGone = true),
     };
+  }
+
+  /** Call this after each new table. */
+  watchRivals(): void {
+    for (const { peer } of this.#parts.table()?.rivals?.hosts ?? [])
+      if (!this.#watched.has(peer)) void this.#watch(peer);
+  }
+
+  async #watch(peer: PeerId): Promise<void> {
+    this.#watched.add(peer);
+    for (;;) {
+      await sleep(MEET_MS, null, { ref: false });
+      const host = this.#parts.table()?.rivals?.hosts.find((each) => each.peer === peer);
+      if (host === undefined || Date.now() > (host.until ?? Infinity)) break;
+      await this.#meet(host).catch(note);
+    }
+    this.#watched.delete(peer);
+  }
+
+  async #meet(host: Rivals['hosts'][number]): Promise<void> {
+    const { dir, table } = this.#parts;
+    const reply = await askOldRouter(dir, host, []);
+    if (typeof reply === 'string' || reply.folders.length === 0) return;
+    const ours = (await this.#running())
+      .flatMap(({ folders }) => folders)
+      .filter((folder) => !this.orders.values().some(({ volumes }) => isInScope(volumes, [folder])));
+    const rivals = table()?.rivals;
+    const volumes = rivals === undefined ? [] : secondWriters(rivals, ours, reply.folders);
+    if (volumes.length > 0) await askOldRouter(dir, host, volumes);
+  }
+
+  async #running(): Promise<readonly Resident[]> {
+    const all = this.#sought('all');
+    return (await findDynos(all)).flatMap(({ dyno }) => all.residents.get(dyno) ?? []);
   }
 
   async #obey(order: StopOrder, heir: string): Promise<boolean> {

@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto';
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { peerRef } from '../../../src/api/peer-names.ts';
-import { stillRunning } from '../../../src/data/live-copies/still-running.ts';
-import type { PeerId, VolumeId } from '../../../src/ids.ts';
-import type { Mesh } from '../../../src/interfaces/mesh.ts';
-import type { OldHosts, SignsOfLife, Stop, StopOutcome } from '../../../src/interfaces/old-hosts.ts';
-import type { StopOrders } from '../../../src/interfaces/router.ts';
-import { FORMAT_WITH_FALLBACKS } from '../../../src/ledger/format.ts';
-import { IDS_MAX, type StopOrder, type StopScope } from '../../../src/network/routing/stop-request.ts';
+import { peerRef } from '../../src/api/peer-names.ts';
+import { stillRunning } from '../../src/data/live-copies/still-running.ts';
+import type { PeerId, VolumeId } from '../../src/ids.ts';
+import type { Mesh } from '../../src/interfaces/mesh.ts';
+import type { OldHosts, SignsOfLife, Stop, StopOutcome } from '../../src/interfaces/old-hosts.ts';
+import type { StopOrders } from '../../src/interfaces/router.ts';
+import { FORMAT_WITH_FALLBACKS } from '../../src/ledger/format.ts';
+import { IDS_MAX, type StopOrder, type StopScope, MEET_MS } from '../../src/network/routing/stop-request.ts';
 import {
   boundBy,
   hasEnded,
@@ -16,18 +16,17 @@ import {
   planMeeting,
   writtenBy,
   type SenderReport,
-} from '../../../src/peer/leases/stop-orders.ts';
-import { peerStatusesIn } from '../../../src/peer/peer-statuses.ts';
-import type { PeerState } from '../../../src/peer/state.ts';
-import type { Chores } from '../../lib/chores/chores.ts';
-import { askPeer } from '../../lib/peer-service/ask.ts';
-import { serve } from '../../lib/peer-service/serve.ts';
-import { anyReply, withReply, type PeerService } from '../../lib/peer-service/service.ts';
-import type { RouterReply } from './ask-old-router.ts';
-import { PlatformError } from '../../../src/errors.ts';
-import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
+} from '../../src/peer/leases/stop-orders.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
+import type { PeerState } from '../../src/peer/state.ts';
+import type { Chores } from '../lib/chores/chores.ts';
+import { askPeer } from '../lib/peer-service/ask.ts';
+import { serve } from '../lib/peer-service/serve.ts';
+import { anyReply, withReply, type PeerService } from '../lib/peer-service/service.ts';
+import type { RouterReply } from '../network/router/stops/ask-old-router.ts';
+import { PlatformError } from '../../src/errors.ts';
+import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 
-const MEET_MS = 3_000;
 /** After a start, live agents connect within this time, and their routers need not be asked. */
 const CONNECT_MS = 1_000;
 /** An older router never confirms an order. */

@@ -1,18 +1,18 @@
 import type { TLSSocket } from 'node:tls';
-import type { PeerId } from '../../../src/ids.ts';
-import { publicKeyOf } from '../../../src/ledger/signing.ts';
+import type { PeerId } from '../../../../src/ids.ts';
+import { publicKeyOf } from '../../../../src/ledger/signing.ts';
 import {
   parseStopAnswer,
   writeStopRequest,
   type StopAnswer,
   type StopScope,
-} from '../../../src/network/routing/stop-request.ts';
-import type { Place } from '../../../src/place.ts';
-import { askRouter } from '../../network/router/links/ask-router.ts';
-import { dialPeer } from '../../network/router/links/dial-peer.ts';
-import { dialWay, type DialFailure } from '../../network/router/links/dial-way.ts';
-import type { Dialled } from '../../network/router/links/peer-link.ts';
-import { PeerTls } from '../../network/router/links/peer-tls.ts';
+} from '../../../../src/network/routing/stop-request.ts';
+import type { Place } from '../../../../src/place.ts';
+import { askRouter } from '../links/ask-router.ts';
+import { dialPeer } from '../links/dial-peer.ts';
+import { dialWay, type DialFailure } from '../links/dial-way.ts';
+import type { Dialled } from '../links/peer-link.ts';
+import { PeerTls } from '../links/peer-tls.ts';
 
 const LOOK_MS = 4_000;
 /** Longer than the router waits for its disk and for the dynos' exit. */
