@@ -73,3 +73,16 @@ test('tells a power cut once, with its length', async () => {
   await ui.sees('birch lost power or crashed');
   await ui.audit('events');
 });
+
+test('a dead host has one problem, whose button says what still runs and takes over', async () => {
+  await ash.kith(['volumes:replicate', 'files', '--peer', 'ash', '-a', 'notes']);
+  const volume = () => ash.call('/kith/apps/notes/volumes/files');
+  await expect.poll(volume, SOON).toMatchObject({ live_copy: { state: 'current' } });
+  await ui.go('');
+  birch.agent.signalAgent('SIGKILL');
+  await ui.button('Bring birch back, or take over').click();
+  await ui.sees('only its agent is silent', 'dialog');
+  await ui.fillIn({ 'Type birch to confirm': 'birch' });
+  await ui.submit('Take over');
+  await expect.poll(volume, SOON).toMatchObject({ peer: { name: 'ash' } });
+});

@@ -313,5 +313,5 @@ test('shows a possible split when a host falls silent', async () => {
   );
   const other = cluster.peer(alive.name as 'birch');
   other.agent.signalAgent('SIGSTOP');
-  await sees(new RegExp(`ash cannot reach .*${other.name}`));
+  await sees(new RegExp(`probably the one that is cut off. It cannot reach .*${other.name}`));
 });
