@@ -22,6 +22,7 @@ export async function audit(home: MixedLab, uncopied: Outage | null): Promise<Au
     const kept = await searchKept(
       home,
       store,
+      verdict.lost.map(({ id }) => id),
       (rows) => dataViolations(store, { ...verdict, rivals: [] }, rows, uncopied).length === 0,
     );
     const found = verdict.lost.filter(({ id }) => kept.has(id)).length;
@@ -41,17 +42,19 @@ export async function destroyKept(home: MixedLab): Promise<void> {
   for (const { id } of await listKept(home)) await home.sound.api('DELETE', `/kith/kept-copies/${id}`);
 }
 
-/** Opens the kept copies of a store until their rows are enough. */
+/** Opens the kept copies of a store in search of the missing rows. Waits for further copies until it has enough. */
 async function searchKept(
   home: MixedLab,
   store: StoreName,
+  missing: readonly string[],
   isEnough: (rows: ReadonlySet<string>) => boolean,
 ): Promise<ReadonlySet<string>> {
   const rows = new Set<string>();
   const opened = new Set<string>();
+  const hasAll = (): boolean => missing.every((id) => rows.has(id));
   const search = async (): Promise<boolean> => {
     for (const copy of await listKept(home)) {
-      if ((copy.engine ?? 'volume') !== store || opened.has(copy.id) || isEnough(rows)) continue;
+      if ((copy.engine ?? 'volume') !== store || opened.has(copy.id) || hasAll()) continue;
       opened.add(copy.id);
       try {
         for (const id of await (copy.engine === null
@@ -65,7 +68,7 @@ async function searchKept(
     return isEnough(rows);
   };
   // The caller reports the rows that are still missing.
-  if (!isEnough(rows)) await until('kept data', search, 2_000, KEEP_MS).catch(() => {});
+  if (!hasAll()) await until('kept data', search, 2_000, KEEP_MS).catch(() => {});
   return rows;
 }
 
