@@ -2,6 +2,8 @@ export const UNKNOWN = '–';
 
 const NUMBER = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
 const RELATIVE = new Intl.RelativeTimeFormat('en');
+// Sweden writes times in the form that Kith uses everywhere.
+const MOMENT = new Intl.DateTimeFormat('sv-SE', { dateStyle: 'short', timeStyle: 'medium' });
 const UNITS = [
   ['day', 86_400_000],
   ['hour', 3_600_000],
@@ -23,6 +25,9 @@ export const formatSize = (bytes: number): string =>
 export function formatMs(ms: number): string {
   return ms < 1_000 ? `${formatNumber(ms)} ms` : `${formatNumber(ms / 1_000)} s`;
 }
+
+/** `2026-12-26 14:03:00` in the browser's time zone. The CLI prints and accepts the same form. */
+export const formatMoment = (time: number | string): string => MOMENT.format(new Date(time));
 
 /** `3 minutes ago` or `in 2 hours`. */
 export function formatRelative(time: number, now: number): string {

@@ -164,6 +164,12 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
       'On a host that sees no majority, takeovers and removals of silent hosts fail without `--force`',
     docs: 'trouble/dead-host.md#if-most-hosts-are-silent',
   },
+  'week-of-logs': {
+    gain: "You can search a week of logs, and an app's log shows its database's lock waits and slow statements",
+    cost: 'Logs take more disk space, and any personal data in them stays longer',
+    forScripts: "Logs and log drains also get the database's lines",
+    docs: 'monitoring/logs.md',
+  },
 };
 
 export const SAFEGUARD_STEPS = Object.fromEntries(

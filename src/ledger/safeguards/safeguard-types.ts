@@ -26,6 +26,7 @@ export const SAFEGUARDS = [
   'save-before-updates',
   'strict-deploys',
   'strict-takeovers',
+  'week-of-logs',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 

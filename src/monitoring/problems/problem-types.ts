@@ -4,6 +4,20 @@ import type { Remedy } from './remedy.ts';
 
 export type Severity = 'error' | 'warning' | 'info';
 
+/** Where the log and the plots show a problem or an incident. */
+export type Clue = {
+  /** The name of an app. */
+  readonly app?: string | undefined;
+  /** The id of a host. */
+  readonly host?: string | undefined;
+  /** ISO times. Without them, it is happening now. */
+  readonly since?: string | undefined;
+  readonly until?: string | undefined;
+  /** A process type or a dyno. */
+  readonly process?: string | undefined;
+  readonly grep?: string | undefined;
+};
+
 /** A problem as the API shows it. A newer agent may report an `id` that this one does not know. */
 export type ProblemResource = {
   readonly id: string;
@@ -16,10 +30,13 @@ export type ProblemResource = {
   readonly remedy?: Remedy | undefined;
   /** Problems with the same value are one finding, such as a dead host and its effects. The first has the next step. */
   readonly group?: string | undefined;
+  /** Present if visitors suffer from it now. */
+  readonly hurts_visitors?: true | undefined;
+  readonly clue?: Clue | undefined;
 };
 
 /** What a kind says about one case. The message is "what: why. detail", and `what` is the title of a notification. */
-export type Description = Pick<ProblemResource, 'hint' | 'remedy' | 'group'> & {
+export type Description = Pick<ProblemResource, 'hint' | 'remedy' | 'group' | 'clue'> & {
   readonly what: string;
   readonly why?: string | null;
   readonly detail?: string | null;
