@@ -1,5 +1,6 @@
 import { fingerprintOf } from '../lib/api/cluster-tls.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { exactDuration } from '../../src/lib/text/duration.ts';
 
 export default defineCommand({
   async run({ api, screen }) {
@@ -13,6 +14,8 @@ export default defineCommand({
       Members: String(cluster.members.length),
       'CA fingerprint': cluster.ca_cert === null ? 'not known yet' : fingerprintOf(cluster.ca_cert),
       'Web ports': cluster.web_ports == null ? 'off' : `${cluster.web_ports.http},${cluster.web_ports.https}`,
+      'Log retention':
+        cluster.log_retention_hours == null ? undefined : exactDuration(cluster.log_retention_hours * 3_600),
       Safeguards:
         Object.entries(cluster.safeguards ?? {})
           .map(([name, isOn]) => `${name}=${isOn ? 'on' : 'off'}`)

@@ -43,6 +43,7 @@ import type { ProtectionBody, ProtectionCommand } from './protection/protection-
 import type { WebPortsBody, WebPortsCommand } from './web-ports/web-port-types.ts';
 import type { EventBody, EventCommand } from './events/event-types.ts';
 import type { ZoneBody, ZoneCommand } from './zones/zone-types.ts';
+import type { LogRetentionBody, LogRetentionCommand } from './log-retention/retention-types.ts';
 
 /** The op and command types of each ledger area. `areas.ts` lists the implementations. */
 export type Areas = {
@@ -83,6 +84,7 @@ export type Areas = {
   readonly upgrades: Area<UpgradeBody, UpgradeCommand>;
   readonly volumes: Area<VolumeBody, VolumeCommand>;
   readonly webPorts: Area<WebPortsBody, WebPortsCommand>;
+  readonly logRetention: Area<LogRetentionBody, LogRetentionCommand>;
   readonly events: Area<EventBody, EventCommand>;
   readonly zones: Area<ZoneBody, ZoneCommand>;
   readonly addresses: Area<AddressBody, AddressCommand>;

@@ -47,6 +47,7 @@ import { protectionArea } from './protection/protection-area.ts';
 import { webPortArea } from './web-ports/web-port-area.ts';
 import { zoneArea } from './zones/zone-area.ts';
 import { historyArea } from './wal-history/history-area.ts';
+import { logRetentionArea } from './log-retention/retention-area.ts';
 
 const AREAS: { readonly [Name in keyof Areas]: Area<Areas[Name]['body'], Areas[Name]['command']> } = {
   access: accessArea,
@@ -87,6 +88,7 @@ const AREAS: { readonly [Name in keyof Areas]: Area<Areas[Name]['body'], Areas[N
   upgrades: upgradeArea,
   volumes: volumeArea,
   webPorts: webPortArea,
+  logRetention: logRetentionArea,
   zones: zoneArea,
   addresses: addressArea,
   folders: folderArea,

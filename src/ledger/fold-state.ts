@@ -105,6 +105,7 @@ export type ClusterState = {
   readonly safeguards: SafeguardsState;
   readonly protection: Register<Policy>;
   readonly webPorts: Register<WebPorts | null>;
+  readonly logHours: Register<number>;
   readonly sites: SitesState;
   readonly thefts: Thefts;
   readonly zones: ZonesState;
@@ -144,6 +145,7 @@ export function emptyState(): FoldState {
     safeguards: new Map(),
     protection: [],
     webPorts: [],
+    logHours: [],
     sites: NO_SITES,
     thefts: NO_THEFTS,
     zones: new Map(),
@@ -218,6 +220,7 @@ export function toView(
     ...(state.sites.keys.length + state.sites.links.size > 0 && { sites: toSites(state.sites) }),
     ...(state.thefts.hosts.size > 0 && { thefts: state.thefts }),
     webPorts: state.webPorts[0]?.value ?? null,
+    ...(state.logHours[0] && { logHours: state.logHours[0].value }),
     zones: previous?.state.zones === state.zones ? previous.view.zones : toZones(state.zones),
     acme: previous?.state.acme === state.acme ? previous.view.acme : toAcme(state.acme, state.acmeSince),
     upgrade: previous?.state.upgrade === state.upgrade ? previous.view.upgrade : toUpgrade(state.upgrade),

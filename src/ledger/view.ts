@@ -84,6 +84,8 @@ export type View = {
   /** Absent unless a host was stolen. */
   readonly thefts?: Thefts;
   readonly webPorts: WebPorts | null;
+  /** Absent until an admin sets it. Read it with `logRetentionMs`. */
+  readonly logHours?: number;
   readonly zones: Zones;
   /** The latest `kith upgrade`. It stays when it is done, so that hosts that were off catch up. */
   readonly upgrade: Upgrade | null;

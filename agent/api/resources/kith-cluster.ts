@@ -9,7 +9,11 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { spreadOf } from './inventory.ts';
-import { FORMAT_WITH_VERIFIED_COPIES, FORMAT_WITH_WAYS_IN } from '../../../src/ledger/format.ts';
+import {
+  FORMAT_WITH_VERIFIED_COPIES,
+  FORMAT_WITH_WAYS_IN,
+  FORMAT_WITH_FALLBACKS,
+} from '../../../src/ledger/format.ts';
 import { lossesOf } from './live-copies.ts';
 import { mustBeFreeOfKith } from '../../../src/network/local-names/agent-ports.ts';
 import { doctorResource, type DoctorResource } from '../../../src/monitoring/problems/doctor.ts';
@@ -37,7 +41,12 @@ function show({ api: { localPeer } }: ApiRequest): Reply<ClusterResource> {
 
 async function update(
   request: ApiRequest,
-  { safeguards, rehearsal, web_ports: ports }: BodyOf<typeof clusterEndpoints.update>,
+  {
+    safeguards,
+    rehearsal,
+    web_ports: ports,
+    log_retention_hours: hours,
+  }: BodyOf<typeof clusterEndpoints.update>,
 ): Promise<Reply<ClusterResource>> {
   for (const name of SAFEGUARDS)
     if (safeguards[name] === true) request.mustHaveUpgraded(...formatForSafeguard(name));
@@ -46,8 +55,10 @@ async function update(
     mustBeFreeOfKith(ports, request.peers());
   }
   if (rehearsal === true) request.mustHaveUpgraded(FORMAT_WITH_VERIFIED_COPIES, 'rehearsals');
+  if (hours !== undefined) request.mustHaveUpgraded(FORMAT_WITH_FALLBACKS, 'how long logs are kept');
   // The ports come first, because only they can be refused.
   if (ports !== undefined) await request.command({ type: 'web.ports', ports });
+  if (hours !== undefined) await request.command({ type: 'logs.retention', hours });
   await request.command({ type: 'safeguard.set', changes: safeguards });
   if (rehearsal !== undefined)
     await request.command({ type: 'cluster.standing', standing: rehearsal ? 'rehearsal' : 'real' });

@@ -6,6 +6,7 @@ import type { ClusterResource, InviteResource } from '../hosts/cluster.ts';
 import type { HostLoss } from '../survival/loss-types.ts';
 import type { VerificationResource } from '../deploys/release.ts';
 import type { DoctorResource } from '../../monitoring/problems/doctor.ts';
+import { LOG_HOURS_MAX } from '../../ledger/log-retention/retention-types.ts';
 
 export const INVITE_TTL_SECONDS_MAX = 7 * 24 * 3_600;
 
@@ -23,6 +24,7 @@ export const clusterEndpoints = {
       safeguards: z.partialRecord(z.enum(SAFEGUARDS), z.boolean()).default({}),
       rehearsal: z.boolean().optional(),
       web_ports: webPorts.nullable().optional(),
+      log_retention_hours: z.int().min(1).max(LOG_HOURS_MAX).optional(),
     }),
     result: json<ClusterResource>(),
   }),

@@ -5,6 +5,7 @@ import { peerRef } from '../peer-names.ts';
 import type { WebPorts } from '../../ledger/web-ports/web-port-types.ts';
 import { SAFEGUARDS } from '../../ledger/safeguards/safeguard-types.ts';
 import { neededFormat, type NeededFormat } from './needed-format.ts';
+import { logRetentionHours } from '../../monitoring/logs/retention.ts';
 
 export type ClusterResource = {
   readonly id: string | null;
@@ -21,6 +22,8 @@ export type ClusterResource = {
   readonly safeguards?: Readonly<Record<string, boolean>>;
   /** The ports for apps that every host opens besides its own. Older agents omit it. */
   readonly web_ports?: WebPorts | null;
+  /** How long hosts keep log lines. Null without the safeguard `week-of-logs`. Older agents omit it. */
+  readonly log_retention_hours?: number | null;
   /** Whether this restored cluster holds back what would harm its original. Older agents omit it. */
   readonly rehearsal?: boolean;
   /** The lowest format that a new host must have, or null for any. Older agents omit it. */
@@ -44,6 +47,7 @@ export function clusterResource(view: View, self: PeerId, run: string): ClusterR
     run,
     safeguards: Object.fromEntries(SAFEGUARDS.map((name) => [name, view.safeguards.has(name)])),
     web_ports: view.webPorts,
+    log_retention_hours: logRetentionHours(view),
     rehearsal: isRehearsal(view),
     needs: neededFormat(view),
   };

@@ -60,6 +60,7 @@ export const CLUSTER_TELLERS = {
   'zone.set': ({ zone, user, isSet }) =>
     change`${added(isSet)} the zone ${zone}${user === null ? '' : ` for ${user}`}`,
   'web.ports': ({ ports }) => change`${setOrRemoved(ports)} the cluster's web ports`,
+  'logs.retention': () => change`Set how long logs are kept`,
   'https.set': () => change`Changed the cluster's domain or its certificate`,
   'https.issue': () => change`Installed a certificate for the cluster's domain`,
   'https.fail': null,

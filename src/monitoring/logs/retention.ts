@@ -1,0 +1,14 @@
+import { LOG_HOURS_MAX } from '../../ledger/log-retention/retention-types.ts';
+import type { View } from '../../ledger/view.ts';
+
+type Settings = Pick<View, 'safeguards' | 'logHours'>;
+
+/** How long hosts keep log lines. Null if they keep only each app's latest lines, of any age. */
+export function logRetentionHours({ safeguards, logHours = LOG_HOURS_MAX }: Settings): number | null {
+  return safeguards.has('week-of-logs') ? logHours : null;
+}
+
+export function logRetentionMs(view: Settings): number | null {
+  const hours = logRetentionHours(view);
+  return hours === null ? null : hours * 3_600_000;
+}
