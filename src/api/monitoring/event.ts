@@ -1,11 +1,12 @@
 import type { EventLevel, EventType } from '../../ledger/events/event-types.ts';
 import type { PeerRef } from '../peer-names.ts';
+import type { Clue } from '../../monitoring/problems/problem-types.ts';
 
 /** One line of the timeline. Newer agents may add types, and messages may improve. */
 export type EventResource = {
   /** An outage's id can change while hosts are still reporting it. */
   readonly id: string;
-  /** For an outage, its beginning. */
+  /** For an outage or an incident, its beginning. */
   readonly at: string;
   readonly type: EventType;
   readonly level: EventLevel;
@@ -21,6 +22,18 @@ export type EventResource = {
     readonly seconds: number | null;
     readonly times: number;
   };
+  readonly incident?: {
+    /** A problem's id, or `dyno_crashed`, `out_of_memory`, `lock_wait`, `deadlock`, `slow_statement` or `refused_connection`. */
+    readonly problem: string;
+    /** Null while it lasts. */
+    readonly ended_at: string | null;
+    readonly times: number;
+    /** The last output before the latest failure, for those who may read the app's log. */
+    readonly lines?: readonly string[];
+    /** The same for the first of several failures, if it differs. */
+    readonly first_lines?: readonly string[];
+  };
+  readonly clue?: Clue;
   /** After a volume's failover, writes later than this are missing. */
   readonly data_as_of?: string;
 };

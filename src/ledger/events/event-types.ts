@@ -2,7 +2,15 @@ import type { AddonId, AppId, OpId, PeerId, VolumeId } from '../../ids.ts';
 import type { Hlc } from '../hlc.ts';
 import type { UserEmail } from '../values.ts';
 
-export const EVENT_TYPES = ['outage', 'failover', 'deploy', 'update', 'backup', 'change'] as const;
+export const EVENT_TYPES = [
+  'outage',
+  'incident',
+  'failover',
+  'deploy',
+  'update',
+  'backup',
+  'change',
+] as const;
 export type EventType = (typeof EVENT_TYPES)[number];
 export type EventLevel = 'info' | 'good' | 'warning' | 'error';
 

@@ -28,6 +28,7 @@ const NAMES_ITS_USER: ReadonlySet<string> = new Set([
 
 export const NO_TIMELINE: Timeline = {
   outage: [],
+  incident: [],
   failover: [],
   deploy: [],
   update: [],
