@@ -2,6 +2,7 @@ import type { AppId, PeerId } from '../ids.ts';
 import type { LogFilter, LogLine } from '../monitoring/logs/line.ts';
 import type { LogPosition } from '../monitoring/logs/position.ts';
 import type { LogMarks } from '../monitoring/logs/tail-progress.ts';
+import type { LogFindings, LogQuery } from '../monitoring/logs/query.ts';
 
 /** A log line, or a notice that lines were lost. `boot` identifies the agent run that numbered the line. */
 export type LogItem =
@@ -26,6 +27,11 @@ export interface Logs extends AsyncDisposable {
     lines: number,
     filter: LogFilter,
   ): Promise<{ readonly lines: readonly LogLine[]; readonly missing: readonly PeerId[] }>;
+  /**
+   * One page of the stored lines of all live peers. A page that ran out of time may be empty and still have a `next`.
+   * Rejects if `signal` aborts, and with `bad_request` for an invalid cursor.
+   */
+  search(app: AppId, query: LogQuery, signal: AbortSignal): Promise<LogFindings>;
   /**
    * The last `lines`, then new ones from all peers as they come, until `signal` aborts.
    * @param marks resumes a tail: `lines` then applies to each peer, and lines missing since the marks come as gaps

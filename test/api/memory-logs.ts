@@ -3,6 +3,10 @@ import type { AppId, PeerId } from '../../src/ids.ts';
 import { matchesFilter } from '../../src/monitoring/logs/filter.ts';
 import type { LogFilter, LogLine } from '../../src/monitoring/logs/line.ts';
 import type { LogItem, Logs } from '../../src/interfaces/logs.ts';
+import { ringShelf } from '../../agent/monitoring/logs/search/shelf.ts';
+import { ShelfSearch } from '../../agent/monitoring/logs/search/shelf-search.ts';
+import { mergeFindings } from '../../src/monitoring/logs/findings.ts';
+import type { LogFindings, LogQuery } from '../../src/monitoring/logs/query.ts';
 
 /** Logs of one peer, in memory. */
 export class MemoryLogs implements Logs {
@@ -33,6 +37,12 @@ export class MemoryLogs implements Logs {
 
   async recent(app: AppId, lines: number, filter: LogFilter) {
     return { lines: this.#last(app, lines, filter), missing: this.missing };
+  }
+
+  async search(app: AppId, query: LogQuery, signal: AbortSignal): Promise<LogFindings> {
+    const shelf = ringShelf('12D3KooWlogs' as PeerId, this.#last(app, Infinity, {}), undefined);
+    const found = await new ShelfSearch(shelf, query, signal).run(Infinity);
+    return { ...mergeFindings(app, query, new Map([[shelf.peer, found]])), missing: this.missing };
   }
 
   async *tail(

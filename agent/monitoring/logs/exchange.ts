@@ -1,4 +1,5 @@
-import { Readable } from 'node:stream';
+import { Readable, type Duplex } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import { pipe } from 'it-pipe';
 import { z } from 'zod';
 import type { AppId, PeerId } from '../../../src/ids.ts';
@@ -13,16 +14,19 @@ import { anyReply, type PeerService } from '../../lib/peer-service/service.ts';
 import { isAppId } from './app-id.ts';
 import { RING_LINES } from './ring.ts';
 import { travelMs } from '../../../src/hosts/membership/timing.ts';
+import { closeSignal } from '../../lib/waiting/close-signal.ts';
 
 /** A peer that takes longer is reported as missing. */
 const ASK_MS_MAX = 1_500;
 /** Enough for a reply of pages over 1 Mbit/s. */
 const PAGES_MS_MAX = 15_000;
+/** Enough to search for a page, and to send it over 1 Mbit/s. */
+export const SEARCH_MS_MAX = 25_000;
 /** TCP starts slowly, so a full reply takes several round trips. */
-const REPLY_TRIPS = 5;
+export const REPLY_TRIPS = 5;
 export const REPLY_PAGES_MAX = 16;
 // Each reply line holds one log line or page. JSON escapes a control character with up to six bytes.
-const REPLY_LINE_BYTES_MAX = 128 * 1024;
+export const REPLY_LINE_BYTES_MAX = 128 * 1024;
 
 /** Requests the last `lines` lines that match the filter or, if `after` is set, all later lines unfiltered. */
 export type LogRequest = {
@@ -32,6 +36,8 @@ export type LogRequest = {
   readonly after: LogPosition | null;
   /** With `after`: asks for pages, which reach further back. Agents before format 5 ignore this and send lines. */
   readonly wantsPages?: boolean | undefined;
+  /** See search/searcher.ts. */
+  readonly search?: unknown;
 };
 
 /** Lines in order, either parsed or in pages (src/monitoring/logs/page.ts). */
@@ -54,7 +60,7 @@ const endShape = z.object({
 });
 
 /** Sends one JSON line for each log line or page (in base64), then `endShape`. */
-const logsService: PeerService<LogRequest> = {
+export const logsService: PeerService<LogRequest> = {
   name: 'logs',
   request: z.object({
     app: z.custom<AppId>(isAppId),
@@ -68,6 +74,7 @@ const logsService: PeerService<LogRequest> = {
     }),
     after: positionShape.nullable(),
     wantsPages: z.boolean().optional(),
+    search: z.unknown().optional(),
   }),
   reply: anyReply,
   replyFormat: 'none',
@@ -93,8 +100,16 @@ export async function askForLogs(
 export function serveLogs(
   mesh: Mesh,
   answer: (request: LogRequest, from: PeerId) => Promise<LogReply>,
+  search?: (request: LogRequest, signal: AbortSignal) => Promise<AsyncIterable<string>>,
 ): void {
   serveStream(mesh, logsService, async (request, from) => {
+    if (search !== undefined && request.search !== undefined) {
+      const talk = async (channel: Duplex): Promise<void> => {
+        using _ = setTimeout(() => channel.destroy(), SEARCH_MS_MAX * 2).unref();
+        await pipeline(await search(request, closeSignal(channel)), channel.resume());
+      };
+      return { reply: null, talk };
+    }
     const out = Readable.from(rowsOf(await answer(request, from)));
     const timer = setTimeout(() => out.destroy(), replyMs(mesh, from, request) * 2).unref();
     return { reply: null, out: out.once('close', () => clearTimeout(timer)) };

@@ -45,6 +45,8 @@ import { RingStore } from './ring-store.ts';
 import { RING_LINES } from './ring.ts';
 import { LogSpool, type SpoolLimits } from './spool.ts';
 import { TailSession } from './tail-session.ts';
+import type { LogSearcher } from './search/searcher.ts';
+import type { LogFindings, LogQuery } from '../../../src/monitoring/logs/query.ts';
 
 /** How long a tail may stay unaware of lines that gossip lost. */
 const CHECK_MS = 3_000;
@@ -63,6 +65,8 @@ export type LogsOptions = SpoolLimits & {
   readonly now: () => number;
   /** How long a tail waits for gossip before it fetches missing lines. Tests shorten it. */
   readonly checkMs?: number;
+  /** How long a peer searches for one page. Tests shorten it. */
+  readonly pageMs?: number;
 };
 
 /** Loads the stored logs and serves them to other peers. Dispose of the result before the mesh. */
@@ -97,6 +101,7 @@ class PeerLogs implements Logs {
   readonly #watched: Map<AppId, Watched>;
   /** Apps whose new lines have yet to be announced. */
   readonly #changed = new Set<AppId>();
+  #searcher: LogSearcher | null = null;
 
   constructor(options: LogsOptions, rings: RingStore, spool: LogSpool, watched: Map<AppId, Watched>) {
     this.#options = options;
@@ -117,10 +122,14 @@ class PeerLogs implements Logs {
   /** Answers other peers, and notes how far they have read. */
   serve(): void {
     const { mesh } = this.#options;
-    serveLogs(mesh, (request, from) => {
-      this.#readers.oneReached(from, request.app, this.#seqOf(request.app, request.after));
-      return answerLogRequest(this.#rings, this.#spool, request);
-    });
+    serveLogs(
+      mesh,
+      (request, from) => {
+        this.#readers.oneReached(from, request.app, this.#seqOf(request.app, request.after));
+        return answerLogRequest(this.#rings, this.#spool, request);
+      },
+      async ({ app, search }, signal) => (await this.#loadSearcher()).answer(app, search, signal),
+    );
     serveNews(mesh, {
       ask: (from, known, withinMs) => {
         for (const [app, position] of known) this.#readers.allReached(from, app, this.#seqOf(app, position));
@@ -172,6 +181,15 @@ class PeerLogs implements Logs {
     const merged = mergeByTime([...replies.values()].map((reply) => reply?.lines ?? []));
     const missing = [...replies].filter(([, reply]) => reply === null).map(([peer]) => peer);
     return { lines: lines === 0 ? [] : merged.slice(-lines), missing };
+  }
+
+  async search(app: AppId, query: LogQuery, signal: AbortSignal): Promise<LogFindings> {
+    return (await this.#loadSearcher()).search(this.#everybody(), app, query, signal);
+  }
+
+  async #loadSearcher(): Promise<LogSearcher> {
+    const loaded = await import('./search/searcher.ts');
+    return (this.#searcher ??= new loaded.LogSearcher(this.#options, this.#rings));
   }
 
   async *tail(

@@ -30,6 +30,10 @@ export type LogFindings = {
     readonly sinceUs: number | null;
     /** Why it has no earlier lines. Absent if none were dropped. */
     readonly cutBy?: 'age' | 'space' | 'older-agent';
+    /** With `space`: only these process types were cut, and the others reach further back. */
+    readonly cutTypes?: readonly string[];
+    /** About how many lines of the searched time it lacks, because of a flood, a full disk or a damaged file. */
+    readonly leftOut?: number;
   }[];
   /** The live hosts that did not answer. */
   readonly missing: readonly PeerId[];

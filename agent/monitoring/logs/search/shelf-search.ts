@@ -1,0 +1,217 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { matchesFilter } from '../../../../src/monitoring/logs/filter.ts';
+import {
+  compareKeys,
+  CONTEXT_MAX,
+  directionOf,
+  keyBefore,
+  PageRoom,
+  parseCursor,
+  type Hit,
+  type KeyedLine,
+  type LineKey,
+  type PeerFindings,
+} from '../../../../src/monitoring/logs/findings.ts';
+import { Grep } from '../../../../src/monitoring/logs/grep.ts';
+import type { LogQuery } from '../../../../src/monitoring/logs/query.ts';
+import { RowReader } from '../../../../src/monitoring/logs/rows.ts';
+import type { Block, Shelf } from './shelf.ts';
+
+/** How long a search works before it lets the agent do other things. */
+const TURN_MS = 4;
+/** Without this limit, the context of a dyno's first line would cost a search of the whole week. */
+const CONTEXT_BLOCKS_PER_LANE = 3;
+const CACHED_BLOCKS_MAX = 12;
+const EVERY_ROW = new Grep();
+
+/** A row whose text is not decoded yet. */
+type Mark = LineKey & { readonly reader: RowReader; readonly start: number };
+
+/** One page of a search of one peer's lines. It holds that page and a few blocks, however many there are. */
+export class ShelfSearch {
+  readonly #shelf: Shelf;
+  readonly #query: LogQuery;
+  readonly #signal: AbortSignal;
+  readonly #direction: 1 | -1;
+  readonly #grep: Grep;
+  /** For context: the rows of one process in one block, oldest first. The latest use comes last. */
+  readonly #cache: { block: Block; process: string; marks: readonly Mark[] }[] = [];
+  #turnEnd = performance.now() + TURN_MS;
+
+  constructor(shelf: Shelf, query: LogQuery, signal: AbortSignal) {
+    this.#shelf = shelf;
+    this.#query = query;
+    this.#signal = signal;
+    this.#direction = directionOf(query);
+    this.#grep = new Grep(query.grep);
+  }
+
+  /** @param withinMs for the hits, and once more for their context. Even with 0, each page makes progress. */
+  async run(withinMs: number): Promise<PeerFindings> {
+    const { lines, stop } = await this.#find(performance.now() + withinMs);
+    const deadline = performance.now() + withinMs;
+    const count = this.#query.grep ? Math.min(this.#query.context ?? 0, CONTEXT_MAX) : 0;
+    const room = new PageRoom(this.#query.limit);
+    const hits: Hit[] = [];
+    for (const line of lines) {
+      const context = count === 0 ? [] : await this.#contextOf(line, count);
+      room.take(line, context);
+      hits.push({ line, context });
+      if (room.isFull || (count > 0 && performance.now() >= deadline)) break;
+    }
+    const last = hits.length < lines.length ? hits.at(-1)?.line : undefined;
+    return { hits, stop: last ?? stop, reach: this.#shelf.reach() };
+  }
+
+  /** Blocks may overlap in time. A hit is certain of its place once all blocks that begin before it have been read. */
+  async #find(deadline: number): Promise<{ lines: readonly KeyedLine[]; stop: LineKey | null }> {
+    const { sinceUs = 0, untilUs = Number.MAX_SAFE_INTEGER, cursor, limit } = this.#query;
+    const direction = this.#direction;
+    const compare = (a: LineKey, b: LineKey): number => direction * compareKeys(a, b);
+    const from =
+      cursor === undefined ? keyBefore(direction === 1 ? sinceUs : untilUs, direction) : parseCursor(cursor);
+    const inTime = this.#shelf
+      .blocks(this.#query)
+      .filter(({ minUs, maxUs }) => maxUs >= sinceUs && minUs <= untilUs);
+    const blocks = blocksAfter(inTime, from, direction);
+    let lines: KeyedLine[] = [];
+    /** The end of the page, once a hit did not fit. */
+    let stop: LineKey | null = null;
+    let ahead: Promise<Buffer> | undefined;
+    for (const [index, block] of blocks.entries()) {
+      const edge = keyBefore(direction === 1 ? block.minUs : block.maxUs, direction);
+      if (stop !== null && compare(edge, stop) > 0) break;
+      if (index > 0 && performance.now() >= deadline && compare(edge, from) > 0)
+        return { lines: lines.filter((line) => compare(line, edge) < 0), stop: edge };
+      const reading = ahead ?? block.read();
+      ahead = blocks[index + 1]?.read();
+      const marks = await this.#marks(
+        block,
+        await reading,
+        this.#grep,
+        (row) => this.#isInTime(row) && matchesFilter(this.#query, row.origin),
+      );
+      const fresh = marks.filter(
+        (mark) => compare(mark, from) > 0 && (stop === null || compare(mark, stop) < 0),
+      );
+      if (fresh.length === 0) continue;
+      const all = [
+        ...lines,
+        ...fresh
+          .sort(compare)
+          .slice(0, limit + 1)
+          .map((mark) => this.#lineAt(mark)),
+      ];
+      const room = new PageRoom(limit);
+      lines = all.sort(compare).filter((line) => room.take(line));
+      if (lines.length < all.length) stop = lines.at(-1) ?? from;
+    }
+    return { lines, stop };
+  }
+
+  /** Leaves out other hits, and the lines that belong to the previous hit. */
+  async #contextOf(hit: KeyedLine, count: number): Promise<readonly KeyedLine[]> {
+    const before = await this.#walk(hit, this.#direction === 1 ? -1 : 1, 2 * count);
+    const after = await this.#walk(hit, this.#direction, count);
+    const unclaimed = before.endsAtHit ? Math.max(0, before.lines.length - count) : count;
+    return [...before.lines.slice(0, unclaimed), ...after.lines];
+  }
+
+  /** The next lines of the hit's process, nearest first. */
+  async #walk(
+    hit: KeyedLine,
+    direction: 1 | -1,
+    count: number,
+  ): Promise<{ lines: readonly KeyedLine[]; endsAtHit: boolean }> {
+    if (performance.now() >= this.#turnEnd) await this.#pause();
+    const { process } = hit;
+    const opened = new Map<string, number>();
+    let near: Mark[] = [];
+    for (const block of blocksAfter(
+      this.#shelf.blocks({ source: this.#query.source, process }),
+      hit,
+      direction,
+    )) {
+      const farUs = near[count - 1]?.timeUs;
+      if (farUs !== undefined && (direction === 1 ? block.minUs > farUs : block.maxUs < farUs)) break;
+      const ofLane = opened.get(block.lane) ?? 0;
+      if (ofLane >= CONTEXT_BLOCKS_PER_LANE) continue;
+      opened.set(block.lane, ofLane + 1);
+      const marks = await this.#marksOfProcess(block, process);
+      const at = countBefore(marks, hit);
+      near = [...near, ...marks.slice(Math.max(0, at - count), at + count + 1)]
+        .filter((mark) => direction * compareKeys(mark, hit) > 0)
+        .sort((a, b) => direction * compareKeys(a, b))
+        .slice(0, count);
+    }
+    const lines: KeyedLine[] = [];
+    for (const mark of near) {
+      const line = this.#lineAt(mark);
+      if (this.#isInTime(line) && this.#grep.matches(line.text)) return { lines, endsAtHit: true };
+      lines.push(line);
+      if (performance.now() >= this.#turnEnd) await this.#pause();
+    }
+    return { lines, endsAtHit: false };
+  }
+
+  async #marksOfProcess(block: Block, process: string): Promise<readonly Mark[]> {
+    const index = this.#cache.findIndex((each) => each.block === block && each.process === process);
+    const cached = index === -1 ? undefined : this.#cache.splice(index, 1)[0]?.marks;
+    const isWanted = ({ origin }: RowReader): boolean =>
+      origin.process === process && matchesFilter(this.#query, origin);
+    const marks =
+      cached ?? (await this.#marks(block, await block.read(), EVERY_ROW, isWanted)).sort(compareKeys);
+    if (this.#cache.push({ block, process, marks }) > CACHED_BLOCKS_MAX) this.#cache.shift();
+    return marks;
+  }
+
+  async #marks(
+    block: Block,
+    bytes: Buffer,
+    grep: Grep,
+    isWanted: (row: RowReader) => boolean,
+  ): Promise<Mark[]> {
+    this.#signal.throwIfAborted();
+    const { peer } = this.#shelf;
+    const reader = new RowReader(bytes);
+    const marks: Mark[] = [];
+    const slices = grep.scan(bytes, (row, start) => {
+      if (isWanted(row) && this.#shelf.shows(block, row))
+        marks.push({ timeUs: row.timeUs, peer, seq: row.seq, reader, start });
+    });
+    for (const _ of slices) if (performance.now() >= this.#turnEnd) await this.#pause();
+    return marks;
+  }
+
+  #lineAt({ reader, start }: Mark): KeyedLine {
+    reader.read(start);
+    return Object.assign(reader.line, { peer: this.#shelf.peer });
+  }
+
+  #isInTime({ timeUs }: { readonly timeUs: number }): boolean {
+    return timeUs >= (this.#query.sinceUs ?? 0) && timeUs <= (this.#query.untilUs ?? Infinity);
+  }
+
+  async #pause(): Promise<void> {
+    await nextTurn();
+    this.#signal.throwIfAborted();
+    this.#turnEnd = performance.now() + TURN_MS;
+  }
+}
+
+/** The blocks that reach beyond the key, in the order in which they begin. */
+function blocksAfter(blocks: readonly Block[], { timeUs }: LineKey, direction: 1 | -1): readonly Block[] {
+  return direction === 1
+    ? blocks.filter(({ maxUs }) => maxUs >= timeUs).sort((a, b) => a.minUs - b.minUs)
+    : blocks.filter(({ minUs }) => minUs <= timeUs).sort((a, b) => b.maxUs - a.maxUs);
+}
+
+function countBefore(sorted: readonly LineKey[], key: LineKey): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (compareKeys(sorted[middle] ?? key, key) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
