@@ -56,7 +56,7 @@ export function SignIn({ secret }: { readonly secret: string | null }): VNode {
         {isUnconfirmed && (
           <Notice
             tone="warning"
-            message="This browser is signed out, but the peer did not confirm it"
+            message="This browser is signed out, but the host did not confirm it"
             hint="The session stays valid until it expires, or until you revoke it under Account"
           />
         )}

@@ -35,7 +35,7 @@ export class AttachSessions implements Disposable {
       session.stream.destroy();
       throw new PlatformError(
         'rate_limit',
-        `Cannot attach: ${SESSIONS_MAX} dynos are already waiting for a client on this peer`,
+        `Cannot attach: ${SESSIONS_MAX} dynos are already waiting for a client on this host`,
         {
           hint: 'Try again in a minute',
         },

@@ -34,9 +34,9 @@ export class LogSessions implements Disposable {
     if (this.#held.size >= SESSIONS_MAX) {
       throw new PlatformError(
         'rate_limit',
-        `Cannot open a log session: ${SESSIONS_MAX} are already open on this peer`,
+        `Cannot open a log session: ${SESSIONS_MAX} are already open on this host`,
         {
-          hint: 'Try again in a few minutes, or use another peer',
+          hint: 'Try again in a few minutes, or use another host',
         },
       );
     }

@@ -63,15 +63,15 @@ export function toPlatformError(error: unknown): PlatformError {
   if (isReadOnly || isNoSpace(error)) {
     return new PlatformError(
       'disk_full',
-      `Cannot write: this peer's disk is ${isReadOnly ? 'read-only' : 'full'}`,
+      `Cannot write: this host's disk is ${isReadOnly ? 'read-only' : 'full'}`,
       {
-        hint: 'Use another peer, and run `kith doctor` for details',
+        hint: 'Use another host, and run `kith doctor` for details',
         cause: error,
       },
     );
   }
-  return new PlatformError('internal', 'The peer failed to handle the request', {
-    hint: "Search the peer's log for this response's Request-Id to find the cause",
+  return new PlatformError('internal', 'The host failed to handle the request', {
+    hint: "Search the host's log for this response's Request-Id to find the cause",
     cause: error,
   });
 }

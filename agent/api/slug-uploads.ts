@@ -32,9 +32,9 @@ export class SlugUploads implements Disposable {
     if (this.#held.size >= UPLOADS_MAX) {
       throw new PlatformError(
         'rate_limit',
-        `Cannot create a slug: this peer has reached its limit of ${UPLOADS_MAX} upload URLs`,
+        `Cannot create a slug: this host has reached its limit of ${UPLOADS_MAX} upload URLs`,
         {
-          hint: 'Try again later, or use another peer',
+          hint: 'Try again later, or use another host',
         },
       );
     }

@@ -62,9 +62,9 @@ export class Sources implements Disposable {
     if (this.#held.size >= SOURCES_MAX || own >= SOURCES_OF_USER_MAX) {
       throw new PlatformError(
         'rate_limit',
-        `Too many source URLs: ${this.#held.size} are active on this peer, ${own} of them yours`,
+        `Too many source URLs: ${this.#held.size} are active on this host, ${own} of them yours`,
         {
-          hint: 'Try again later, or use another peer',
+          hint: 'Try again later, or use another host',
         },
       );
     }
@@ -226,7 +226,7 @@ async function fetchArchive(url: string, rules: UrlRules): Promise<Readable> {
   } catch (cause) {
     if (cause instanceof PlatformError) throw cause;
     throw new PlatformError('invalid_params', `Cannot fetch the source from "${new URL(url).host}"`, {
-      hint: 'The source_blob URL must be reachable from this peer',
+      hint: 'The source_blob URL must be reachable from this host',
       cause,
     });
   }

@@ -112,7 +112,7 @@ export function confirmSeed(dir: string, seed: Uint8Array, { logs, stranded, fol
 }
 
 function damagedKey(dir: string, found: string): PlatformError {
-  return new PlatformError('internal', `The peer's key "${join(dir, 'key')}" is damaged: ${found}`, {
+  return new PlatformError('internal', `The host's key "${join(dir, 'key')}" is damaged: ${found}`, {
     hint: "Restore it from a backup of this host's disk. Otherwise this host must join again with a new data directory. Keep the old one for its volumes",
   });
 }

@@ -3,7 +3,7 @@ import { REBUILDING } from '../../src/api/hosts/rebuilding.ts';
 import type { OnProgress } from '../hosts/snapshots/stored-ops.ts';
 import { refuseRequests } from './refuse-requests.ts';
 
-const HINT = 'Wait until it has finished, or use another peer';
+const HINT = 'Wait until it has finished, or use another host';
 
 /** Once `load` reports progress, that progress answers every request on the API's socket. */
 export async function withRebuildStatus<Loaded>(

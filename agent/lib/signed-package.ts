@@ -54,6 +54,6 @@ async function bundle(blobs: Blobs, file: string): Promise<Bundle> {
 
 function step(program: string, args: readonly string[]): Promise<string> {
   return run(program, args, { withinMs: STEP_MS }).catch((cause: RunError) => {
-    throw new PlatformError('conflict', `This peer cannot unpack the package: ${cause.message}`, { cause });
+    throw new PlatformError('conflict', `This host cannot unpack the package: ${cause.message}`, { cause });
   });
 }

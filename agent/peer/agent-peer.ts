@@ -356,8 +356,8 @@ export class AgentPeer implements LocalPeer {
     await this.when(hasSwitched, { withinMs: SWITCH_MS, signal: this.#parts.closing });
     const isOver = (): boolean => !loop.state.draining || this.#movable() === 0 || !this.#hasHeir();
     if (await this.when(isOver, { withinMs: DRAIN_MS_MAX, signal: this.#parts.closing })) return;
-    throw new PlatformError('timeout', `This peer still runs ${this.#movable()} dynos after ten minutes`, {
-      hint: 'The other peers may have no room: see `kith peers` and `kith ps -a APP`',
+    throw new PlatformError('timeout', `This host still runs ${this.#movable()} dynos after ten minutes`, {
+      hint: 'The other hosts may have no room: see `kith peers` and `kith ps -a APP`',
     });
   }
 

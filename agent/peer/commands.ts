@@ -12,7 +12,7 @@ const ANSWER_MS = 20_000;
 function cannotStore({ type }: Command, { message }: Error): ErrorRecord {
   return {
     code: 'disk_full',
-    message: `Cannot write "${type}": this peer's storage is failing`,
+    message: `Cannot write "${type}": this host's storage is failing`,
     hint: `${message}. Check the host's disk. The write may still be applied once the problem is fixed`,
   };
 }

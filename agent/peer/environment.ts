@@ -22,7 +22,7 @@ export function lifeEnvironment({ slot }: DynoLife, view: View, keys: DataKeys):
   if (app === undefined || release === undefined) {
     throw new PlatformError(
       'not_found',
-      `Release "${slot.release}" of app "${slot.app}" was not found on this peer`,
+      `Release "${slot.release}" of app "${slot.app}" was not found on this host`,
     );
   }
   const env = dynoEnvironment(app, release, `${slot.type}.${slot.index}`, keys);

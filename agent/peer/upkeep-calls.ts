@@ -69,7 +69,7 @@ async function ask<Reply>(
 }
 
 function unanswered(name: string, cause: PlatformError): PlatformError {
-  const message = `Peer "${name}" is not responding, or its version of Kith only accepts this command locally`;
+  const message = `Host "${name}" is not responding, or its version of Kith only accepts this command locally`;
   return new PlatformError('unavailable', message, {
     hint: 'See `kith peers`, or run the command on that host',
     cause,

@@ -97,7 +97,7 @@ export function Findings({ overview }: { readonly overview: OverviewResource }):
       {folded.length > 0 && (
         <details>
           <summary>
-            {counted(folded.length, shown.length > 0 ? 'more finding' : 'finding')}
+            {counted(folded.length, shown.length > 0 ? 'more problem' : 'finding')}
             {focus.tag === 'apps' && ' in the cluster'}
           </summary>
           {folded.map(notice)}

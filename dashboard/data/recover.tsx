@@ -11,6 +11,7 @@ import { Loaded, Notes, Warnings } from '../parts/notice.tsx';
 import { HostSelect } from './host-select.tsx';
 import { WHILE_COPYING } from './limits.ts';
 import { consentIn, EvidenceDialog } from '../hosts/evidence-dialog.tsx';
+import { formatMoment } from '../lib/format.ts';
 
 /** Both are names. */
 type Props = { readonly app: string; readonly volume: string };
@@ -78,7 +79,7 @@ function sourcesOf({ backups = [], unfinished = false }: RecoveryPreviewResource
     ...(unfinished ? [{ value: 'none', label: 'Only the data restored so far' }] : []),
     ...backups.map(({ id, created_at: at, location, status }) => ({
       value: id,
-      label: `${at === null ? id : new Date(at).toLocaleString()}, ${location}${status === 'partial' ? ' (partial)' : ''}`,
+      label: `${at === null ? id : formatMoment(at)}, ${location}${status === 'partial' ? ' (partial)' : ''}`,
     })),
   ];
 }

@@ -9,6 +9,7 @@ import { Checkbox, Field, Select, isChecked, optionalOf, textOf } from '../parts
 import { InputError } from '../parts/form.tsx';
 import { Notice } from '../parts/notice.tsx';
 import { WHILE_COPYING } from './limits.ts';
+import { formatMoment } from '../lib/format.ts';
 
 type Props = { readonly copy: CopyResource };
 
@@ -42,7 +43,7 @@ function Overwrite({ copy, ...opened }: Props & Opened): VNode {
     >
       <p>
         This overwrites {type === 'cluster' ? 'one volume' : `the ${subject}`} with data from{' '}
-        {at === null ? 'this backup' : new Date(at).toLocaleString()}. Later changes are lost.
+        {at === null ? 'this backup' : formatMoment(at)}. Later changes are lost.
         {type !== 'database' && ' Replaced files stay in the trash on their host for a week.'}
       </p>
       {copy.error !== null && <Notice tone="warning" message="This backup is partial" hint={copy.error} />}

@@ -10,7 +10,7 @@ import { decodeRaw, encodeRaw, rawOf, splitPath } from '../../src/api/files/raw-
 import { FILE_STATES, searchSummary, sourceText } from '../../src/api/files/search-words.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { api } from '../lib/api.ts';
-import { formatSize } from '../lib/format.ts';
+import { formatSize, formatMoment } from '../lib/format.ts';
 import { Time } from '../parts/basics.tsx';
 import { textOf } from '../parts/fields.tsx';
 import { Failure, Notice } from '../parts/notice.tsx';
@@ -191,5 +191,5 @@ function stateAfter(
 }
 
 function localTime(iso: string): string {
-  return new Date(iso).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+  return formatMoment(iso);
 }

@@ -7,6 +7,7 @@ import { Loaded } from '../parts/notice.tsx';
 import type { PageProps } from '../props.ts';
 import { Folder } from './folder.tsx';
 import { kindOf, Sources } from './sources.tsx';
+import { formatMoment } from '../lib/format.ts';
 
 /** `#/files`, or `#/files/SOURCE/PATH` with the slashes of the path encoded. */
 export function FilesPage({ route, overview }: PageProps): VNode {
@@ -31,7 +32,7 @@ export function FilesPage({ route, overview }: PageProps): VNode {
             </div>
             <p class="muted">
               {kindOf(source)} · {source.location}
-              {source.created_at !== null && ` · ${new Date(source.created_at).toLocaleString()}`}
+              {source.created_at !== null && ` · ${formatMoment(source.created_at)}`}
             </p>
           </div>
           <Folder key={route.tab} source={source} path={decodeRaw(route.tab)} apps={overview.apps} />

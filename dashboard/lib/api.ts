@@ -102,7 +102,7 @@ export function toApiError(error: unknown): ApiError {
   if (error instanceof ApiError) return error;
   return new ApiError(
     null,
-    'The peer did not respond',
+    'The host did not respond',
     'Check your connection, and that its agent is running',
   );
 }

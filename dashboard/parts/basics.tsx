@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { formatRelative } from '../lib/format.ts';
+import { formatRelative, formatMoment } from '../lib/format.ts';
 
 export type Tone = 'good' | 'warning' | 'error' | 'info';
 
@@ -68,8 +68,8 @@ export function Empty({ text }: { readonly text: string }): VNode {
 
 export function Time({ at }: { readonly at: string }): VNode {
   return (
-    <time dateTime={at} title={new Date(at).toString()}>
-      {formatRelative(Date.parse(at), Date.now())}
+    <time dateTime={at} title={formatRelative(Date.parse(at), Date.now())}>
+      {formatMoment(at)}
     </time>
   );
 }

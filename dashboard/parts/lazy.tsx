@@ -30,7 +30,7 @@ function NotLoaded(): VNode {
       <Notice
         tone="error"
         message="This page did not load"
-        hint="The peer did not respond, or it was upgraded"
+        hint="The host did not respond, or it was upgraded"
       >
         <button type="button" onClick={() => location.reload()}>
           Reload

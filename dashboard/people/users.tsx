@@ -16,6 +16,7 @@ import { Secret } from '../parts/secret.tsx';
 import { List } from '../parts/table.tsx';
 import { hostOfUser } from './host-of-user.ts';
 import { RemainingAccess } from './issued.tsx';
+import { formatMoment } from '../lib/format.ts';
 
 /** `team` is a segment of a path. */
 type Props = {
@@ -149,7 +150,7 @@ function TrustAdvice(): VNode | null {
 function showLink({ path, expires_at }: SignInResource): VNode {
   return (
     <>
-      <p>Send this link in private. It works once, until {new Date(expires_at).toLocaleString()}.</p>
+      <p>Send this link in private. It works once, until {formatMoment(expires_at)}.</p>
       <Secret label="Link" text={originForLinks() + path} />
       {isAtLocalName() && originForLinks().startsWith('https:') && <TrustAdvice />}
       <p>

@@ -66,7 +66,7 @@ export function appStep(remedy: AppRemedy): Step | null {
     case 'create_addon':
       return {
         label: 'Create it again',
-        outcome: 'The add-on is ready. The finding about the first attempt ends within a day.',
+        outcome: 'The add-on is ready. The problem about the first attempt ends within a day.',
         effect: `This adds ${remedy.plan} to ${app} as ${remedy.prefix}, with default options. The app restarts.`,
         needs: 'operate',
         run: () => createDatabase(app, remedy.plan, remedy.prefix),

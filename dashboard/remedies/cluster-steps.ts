@@ -92,7 +92,7 @@ export function clusterStep(
     case 'test_channel':
       return {
         label: 'Send a test',
-        outcome: 'The test was delivered. The finding may stay until the next notification is delivered too.',
+        outcome: 'The test was delivered. The problem may stay until the next notification is delivered too.',
         effect: 'This sends a test message to the channel.',
         run: () => mustSucceed(api.post(`/kith/notifications/${remedy.channel}/test`)),
       };

@@ -16,4 +16,4 @@ export type Step = {
   readonly run: (answer: string) => Promise<unknown>;
 };
 
-export const STARTED = 'Started. If it fails, the finding stays or returns.';
+export const STARTED = 'Started. If it fails, the problem stays or returns.';

@@ -22,6 +22,7 @@ import { Checkbox, isChecked } from '../parts/fields.tsx';
 import type { Action } from '../parts/form.tsx';
 import { Loaded, Notice, Warnings } from '../parts/notice.tsx';
 import { startInstall } from './actions.tsx';
+import { formatMoment } from '../lib/format.ts';
 
 const ReleaseDiff = lazy(async () => (await import('../app/release-diff.tsx')).ReleaseDiff);
 
@@ -36,8 +37,7 @@ type Return = { readonly info: UpdateInfoResource; readonly point: RestorePointR
 const ONCE = { everyMs: null };
 const NAME = 'Roll back';
 
-const timeOf = ({ created_at }: { readonly created_at: string }): string =>
-  new Date(created_at).toLocaleString();
+const timeOf = ({ created_at }: { readonly created_at: string }): string => formatMoment(created_at);
 
 /** Rolls back to a release or a restore point. With neither, it takes back the last change. */
 export function RollBack(props: Props): VNode {

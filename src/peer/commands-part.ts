@@ -218,7 +218,7 @@ function catchUp(work: Work, pending: Pending<'catching-up'>): void {
 }
 
 function lateResult({ type }: Command): CommandResult {
-  const message = `The write "${type}" succeeded, but has not reached this peer yet`;
+  const message = `The write "${type}" succeeded, but has not reached this host yet`;
   return {
     ok: false,
     error: { code: 'timeout', message, hint: 'Check again in a moment, or retry the command' },

@@ -100,7 +100,7 @@ function assign(work: Work, { app, release }: DueRelease): void {
   const since = isComing ? now.mono : (state.releasesStuck.get(release.id) ?? now.mono);
   let reason: string | null = null;
   if (attempts.length >= ATTEMPTS_MAX)
-    reason = `${attempts.length} peers became unavailable while running the command`;
+    reason = `${attempts.length} hosts became unavailable while running the command`;
   else if (peer === null && now.mono - since > NO_PEER_MS_MAX) reason = noPeerReason(state.fold.view, found);
   const to = { app, release: release.id, slug: slug.id };
   if (reason !== null) {
@@ -117,7 +117,7 @@ function assign(work: Work, { app, release }: DueRelease): void {
 function noPeerReason(view: View, app: App | undefined): string {
   const [volume] = app === undefined ? [] : volumesOf(view, app, RELEASE_TYPE);
   return volume === undefined
-    ? 'no live peer can run it: see `kith peers`'
+    ? 'no live host can run it: see `kith peers`'
     : `the command needs the volume "${volume.name}", which is unavailable: see \`${nameApp(volumeInfoCommand(volume), app?.name)}\``;
 }
 

@@ -24,11 +24,11 @@ const OLDER_TURN_MS = 1_000;
 const ASKS_MAX = 1_000;
 const TOO_MANY: ErrorRecord = {
   code: 'unavailable',
-  message: 'Cannot write: this peer has too many pending writes',
+  message: 'Cannot write: this host has too many pending writes',
   hint: 'Try again in a moment',
 };
 /** Agents of every version make the write themselves when their home peer answers with this code. */
-const WRITE_YOURSELF: ErrorRecord = { code: 'disk_full', message: 'The home peer does not store this write' };
+const WRITE_YOURSELF: ErrorRecord = { code: 'disk_full', message: 'The home host does not store this write' };
 
 export function onTurnAsked(work: Work, peer: PeerId, message: PeerMessage & { t: 'command' }): void {
   const { state } = work;

@@ -72,7 +72,7 @@ test('draining and garbage collection fail immediately for a peer that is down',
   await using api = await startApi();
   api.localPeer.write({ type: 'member.admit', peer: OTHER, invite: null, name: 'cellar' }, ADMIN);
   api.localPeer.statuses.push({ peer: OTHER, verdict: 'gone', facts: null });
-  const message = 'The agent on "cellar" is not responding: the peer is gone';
+  const message = 'The agent on "cellar" is not responding: the host is gone';
   const drained = await api.call('PATCH', '/kith/peers/cellar', { draining: true });
   expect(drained).toMatchObject({ status: 503, body: { message } });
   const collected = await api.call('POST', '/kith/collections', { peer: 'cellar' });

@@ -7,6 +7,6 @@ test('explains a request that failed on a read-only disk', () => {
   });
   expect(toPlatformError(error)).toMatchObject({
     status: 507,
-    message: "Cannot write: this peer's disk is read-only",
+    message: "Cannot write: this host's disk is read-only",
   });
 });

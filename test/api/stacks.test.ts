@@ -39,7 +39,7 @@ test.for(['/kith/stacks/auto', `/kith/upgrade/bundles/${'0'.repeat(64)}`])(
       throw Object.assign(new Error('No space left'), { code: 'ENOSPC' });
     };
     const { body } = await api.call('PUT', path, 'x'.repeat(4 * 1024 ** 2));
-    expect(body).toMatchObject({ message: "Cannot write: this peer's disk is full" });
+    expect(body).toMatchObject({ message: "Cannot write: this host's disk is full" });
   },
 );
 

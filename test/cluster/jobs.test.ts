@@ -78,6 +78,6 @@ test('one of two hosts runs jobs alone, and reports the at-most-once jobs as mis
   await sees(ash, (await add(OFTEN, 'true')).id, { state: 'succeeded' });
   await sees(ash, once.id, {
     state: 'missed',
-    reason: 'no majority: 1 of 2 peers could vote, and 2 are needed',
+    reason: 'no majority: 1 of 2 hosts could vote, and 2 are needed',
   });
 });

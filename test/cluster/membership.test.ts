@@ -93,11 +93,11 @@ test('a peer that already has apps refuses to join another cluster', LONG, async
   await hazel.kith(['apps:create', 'precious', '--no-remote']);
   const { status, stderr } = await hazel.tryKith(['join', await inviteOf(ash)]);
   expect(status).not.toBe(0);
-  expect(stderr).toContain('this peer already has apps or other peers');
+  expect(stderr).toContain('this host already has apps or other hosts');
   expect(await hazel.kith(['apps'])).toContain('precious');
   // This one has peers, but no apps.
   expect((await ash.tryKith(['join', await inviteOf(hazel)])).stderr).toContain(
-    'already has apps or other peers',
+    'already has apps or other hosts',
   );
   hazel.kill();
 });
@@ -164,7 +164,7 @@ test(
     await eventually(
       async () => {
         const { status, stderr } = await holly.tryKith(['apps:create', 'afterlife', '--no-remote']);
-        expect(stderr).toContain('This peer was removed from its cluster');
+        expect(stderr).toContain('This host was removed from its cluster');
         expect(status).not.toBe(0);
         return true;
       },

@@ -130,7 +130,7 @@ test(
   async () => {
     const refused = await birch.tryKith(['run', '-s', 'Performance-2XL', '-a', APP, 'true']);
     expect(refused.status).toBe(2);
-    expect(refused.stderr).toContain('No peer can run a Performance-2XL dyno (129024 MiB): "ash" has ');
+    expect(refused.stderr).toContain('No host can run a Performance-2XL dyno (129024 MiB): "ash" has ');
   },
 );
 

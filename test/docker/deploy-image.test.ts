@@ -43,7 +43,7 @@ const otherPlatform = (architecture: string): ImageSpec => ({ isBare: true, arch
 
 test('rejects a deploy if no host has Docker', LONG, async () => {
   await ash.kith(['apps:create', 'site', '--no-remote']);
-  await expect(site('deploy', `${registry.host}/site`)).rejects.toThrow(/no peer has a Docker Engine/);
+  await expect(site('deploy', `${registry.host}/site`)).rejects.toThrow(/no host has a Docker Engine/);
 });
 
 test('a peer without Docker pulls an image, and another runs it as root on its own port', LONG, async () => {

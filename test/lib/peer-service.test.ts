@@ -80,13 +80,13 @@ test('destroys the output when the client cancels', async () => {
 test('distinguishes a failed handler from a request that was never sent', async () => {
   serve(server, named('bug'), () => expect.fail('secret'));
   const ask = (name: string) => askPeer(client, server.self, named(name), { size: 1 }, WAIT);
-  await expect(ask('bug')).rejects.toMatchObject({ code: 'internal', message: 'The peer failed to answer' });
+  await expect(ask('bug')).rejects.toMatchObject({ code: 'internal', message: 'The host failed to answer' });
   await expect(ask('unknown')).rejects.toBeInstanceOf(PeerUnreachable);
 });
 
 test('names the cause of a system error, but not its path', async () => {
   serve(server, named('file'), () => readFile('/no/such/secret', 'utf8'));
   await expect(askPeer(client, server.self, named('file'), { size: 1 }, WAIT)).rejects.toMatchObject({
-    message: 'The peer failed: no such file or directory',
+    message: 'The host failed: no such file or directory',
   });
 });

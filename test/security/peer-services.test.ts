@@ -76,7 +76,7 @@ test('a malformed response gives the caller a readable error', async () => {
       channel.write(junk);
     });
     const asked = askPeer(ash, birch.self, named('ask'), {}, { withinMs: 20_000 });
-    await expect(asked, junk).rejects.toThrow('Peer "birch" did not answer "ask"');
+    await expect(asked, junk).rejects.toThrow('Host "birch" did not answer "ask"');
   }
 });
 

@@ -67,7 +67,7 @@ test('a peer claims no slots while Docker is down, and reports why', () => {
   stage.run(60_000);
   expect(stage.starts()).toBe(starts);
   expect(peer.state.unplaced.map(({ reason }) => reason)).toEqual([
-    'No peer can run it: "p0" cannot start dynos: the Engine does not answer',
+    'No host can run it: "p0" cannot start dynos: the Engine does not answer',
   ]);
   // No other peer can take over the existing dyno, so it keeps running here.
   expect(stage.up(app)).toEqual(['p0 web.1']);

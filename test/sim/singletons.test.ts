@@ -31,7 +31,7 @@ test('moves to the majority of a split, even if those voters restart, and the mi
   restartAgents(stage.peers.filter((peer) => peer !== first));
   stage.run(45_000);
   expect(stage.holder()).not.toBe(first);
-  expect(reasons(first)).toBe(`A singleton needs 2 of the 3 peers, but "${first.name}" reaches only 1`);
+  expect(reasons(first)).toBe(`A singleton needs 2 of the 3 hosts, but "${first.name}" reaches only 1`);
 });
 
 test.each([1, 2, 3])('keeps running while all of %i agents are away for 15 s', (count) => {
@@ -84,7 +84,7 @@ test('a pinned type stays through a drain, and waits for its host until it is un
   expect(stage.up(stage.id)).toEqual([`${host.name} worker.1`]);
   stage.split([host]);
   stage.run(30_000);
-  expect(reasons(host)).toContain('needs 2 of the 3 peers');
+  expect(reasons(host)).toContain('needs 2 of the 3 hosts');
   host.crash('power-off');
   stage.run(40_000);
   expect(reasons(at)).toBe(`Pinned to "${name}", which is not reachable`);

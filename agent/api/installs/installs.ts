@@ -78,7 +78,7 @@ export class Installs {
     if (active.length < ACTIVE_MAX && own < ACTIVE_OF_USER_MAX) return;
     throw new PlatformError(
       'rate_limit',
-      `Too many installs: ${active.length} are running on this peer, ${own} of them yours`,
+      `Too many installs: ${active.length} are running on this host, ${own} of them yours`,
       { hint },
     );
   }

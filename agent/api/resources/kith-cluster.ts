@@ -68,7 +68,7 @@ async function update(
 function ca({ api, response }: ApiRequest): null {
   const pem = api.localPeer.view().ca?.cert;
   if (pem === undefined) {
-    throw notFound('ca', "This peer has not received the cluster's CA yet", 'Try again in a moment');
+    throw notFound('ca', "This host has not received the cluster's CA yet", 'Try again in a moment');
   }
   response.writeHead(200, { 'Content-Type': 'application/x-pem-file', 'Cache-Control': 'no-cache' });
   response.end(pem.endsWith('\n') ? pem : `${pem}\n`);

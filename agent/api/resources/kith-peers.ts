@@ -58,8 +58,8 @@ async function remove(
 ): Promise<Reply<PeerResource & { readonly access?: AccessChange; readonly warning?: string }>> {
   const peer = mustFind(request);
   if (peer.self && peersOf(request).length > 1) {
-    throw new PlatformError('invalid_params', `Cannot remove "${peer.name}": a peer cannot remove itself`, {
-      hint: 'Send the request to another peer',
+    throw new PlatformError('invalid_params', `Cannot remove "${peer.name}": a host cannot remove itself`, {
+      hint: 'Send the request to another host',
     });
   }
   await mustNotBeCutOff(request, { tag: 'removal', host: peer.id as PeerId }, { without_majority });
@@ -120,9 +120,9 @@ function mustAnswer(peer: PeerResource): PeerResource {
   if (peer.state !== 'down' && peer.state !== 'gone') return peer;
   throw new PlatformError(
     'unavailable',
-    `The agent on "${peer.name}" is not responding: the peer is ${peer.state}`,
+    `The agent on "${peer.name}" is not responding: the host is ${peer.state}`,
     {
-      hint: `Start the agent and try again. Meanwhile, other peers run the dynos of "${peer.name}"`,
+      hint: `Start the agent and try again. Meanwhile, other hosts run the dynos of "${peer.name}"`,
     },
   );
 }

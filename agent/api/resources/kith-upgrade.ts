@@ -160,7 +160,7 @@ async function begin(
 
 function mustHaveReceived(request: ApiRequest, blobs: readonly BlobId[]): void {
   if (blobs.length === 0 || !blobs.every((blob) => request.api.blobs.has(blob)))
-    throw new PlatformError('invalid_params', 'This peer has not received the package', {
+    throw new PlatformError('invalid_params', 'This host has not received the package', {
       hint: 'Run `kith upgrade PACKAGE` again',
     });
 }

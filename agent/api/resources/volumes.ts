@@ -262,7 +262,7 @@ async function mustBeAlive(request: ApiRequest, name: string): Promise<PeerId> {
   await inView(request, DOUBT_MS, () => !hasMissedProbe(localPeer.peers(), id as PeerId));
   const peer = find();
   if (peer.state === 'alive') return peer.id as PeerId;
-  throw new PlatformError('conflict', `Cannot store a volume on "${peer.name}": that peer is ${peer.state}`, {
+  throw new PlatformError('conflict', `Cannot store a volume on "${peer.name}": that host is ${peer.state}`, {
     hint: 'See `kith peers`',
   });
 }

@@ -93,7 +93,7 @@ export async function rejoinWith(token: string, parts: RejoinParts): Promise<Joi
     });
   }
   if (!isReturning && (localPeer.peers().length > 1 || view.names.size > 0)) {
-    throw new PlatformError('conflict', 'Cannot join: this peer already has apps or other peers', {
+    throw new PlatformError('conflict', 'Cannot join: this host already has apps or other hosts', {
       hint: 'Start an agent with a fresh data directory: kith agent --data DIR --join TOKEN',
     });
   }

@@ -46,8 +46,8 @@ export class LastDumps {
     if (!blobs.has(archive)) {
       const from = holders(archive);
       if (from.length === 0) {
-        throw new PlatformError('unavailable', "No live peer has the add-on's data", {
-          hint: 'Check `kith peers`. The restore continues when a peer with the data is back',
+        throw new PlatformError('unavailable', "No live host has the add-on's data", {
+          hint: 'Check `kith peers`. The restore continues when a host with the data is back',
         });
       }
       await blobs.fetch(archive, from, signal);

@@ -138,7 +138,7 @@ async function* ledgerEntries(
 ): AsyncGenerator<BackupEntry> {
   const refuse = (): never => {
     throw new PlatformError('internal', `The ledger on "${name}" is damaged`, {
-      hint: 'Restart its agent, or back up through another peer',
+      hint: 'Restart its agent, or back up through another host',
     });
   };
   const hosts = localPeer.peers().map(({ peer, facts }) => ({ peer, addrs: facts?.addrs.mesh ?? [] }));

@@ -44,9 +44,9 @@ function mustHaveRoom(name: string): void {
   if (runningCount < PROGRAMS_MAX) return;
   throw new PlatformError(
     'rate_limit',
-    `Cannot run ${name}: this peer has reached its limit of ${PROGRAMS_MAX} concurrent dumps and restores`,
+    `Cannot run ${name}: this host has reached its limit of ${PROGRAMS_MAX} concurrent dumps and restores`,
     {
-      hint: 'Try again later, or use another peer',
+      hint: 'Try again later, or use another host',
     },
   );
 }
@@ -184,8 +184,8 @@ export class Program implements Disposable {
     if (end instanceof PlatformError) return end;
     const said = (typeof end === 'string' ? end : end.message) || 'no error output';
     if (/version mismatch|unsupported version/i.test(said)) {
-      return new PlatformError('unavailable', `${this.#name} on this peer is too old: ${said}`, {
-        hint: 'Install a newer `postgresql-client` on that host, or use another peer',
+      return new PlatformError('unavailable', `${this.#name} on this host is too old: ${said}`, {
+        hint: 'Install a newer `postgresql-client` on that host, or use another host',
         ...options,
       });
     }

@@ -58,12 +58,12 @@ export function moveVolume(
       refs.some((each) => work.must(each).volume.handover?.cause === 'forced');
     await work.until(TAKEN_MS, () => isOverruled() || refs.every((each) => work.must(each).volume.ready), {
       what: `The move of volume "${volume.name}" was not confirmed in time`,
-      hint: `The new peer will take over the volume as soon as it can. ${see}`,
+      hint: `The new host will take over the volume as soon as it can. ${see}`,
     });
     if (isOverruled() || work.must(ref).volume.place.copy === volume.place.copy)
       throw new PlatformError(
         'conflict',
-        `Cannot move volume "${volume.name}": the new peer ${isOverruled() ? 'fell silent, and a copy has taken over' : 'has lost its copy'}`,
+        `Cannot move volume "${volume.name}": the new host ${isOverruled() ? 'fell silent, and a copy has taken over' : 'has lost its copy'}`,
         { hint: see },
       );
   });

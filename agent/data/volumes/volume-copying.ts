@@ -135,7 +135,7 @@ export class VolumeCopying {
     return async (dir, onBytes) => {
       const isPassing = !blobs.has(archive);
       if (isPassing && from.length === 0) {
-        throw new PlatformError('unavailable', 'Cannot restore that backup: no reachable peer has it', {
+        throw new PlatformError('unavailable', 'Cannot restore that backup: no reachable host has it', {
           hint: 'See `kith backups` and `kith peers`',
         });
       }

@@ -198,7 +198,7 @@ export class VolumeWork {
   async reached(peer: PeerId, what: string): Promise<void> {
     const { localPeer } = this.#parts;
     await this.until(REACHED_MS, () => isAlive(localPeer.peers(), peer), {
-      what: `${what}: its peer cannot reach "${peerRef(localPeer.view(), peer).name}"`,
+      what: `${what}: its host cannot reach "${peerRef(localPeer.view(), peer).name}"`,
       hint: 'See `kith peers`',
     });
   }

@@ -237,7 +237,7 @@ export class AgentVolumes implements Volumes {
     const isOver = (): boolean =>
       !blobs.has(made.archive) ||
       localPeer.peers().some((each) => each.peer === asker && ['down', 'gone'].includes(each.verdict));
-    tasks.run('drop the archive of a dead peer', async () => {
+    tasks.run('drop the archive of a dead host', async () => {
       if (await localPeer.when(isOver, { withinMs: COPY_MS, signal: closing })) await this.drop(made.archive);
     });
     return made;

@@ -63,7 +63,7 @@ export function connectionError({ host }: RegistryWay, cause: unknown, hasAnswer
     isLasting ? 'invalid_params' : 'unavailable',
     `${failed}: ${plainLine(message || code, 200)}`,
     {
-      hint: "Check the registry's address and this peer's network",
+      hint: "Check the registry's address and this host's network",
       cause,
     },
   );

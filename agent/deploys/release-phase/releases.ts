@@ -35,7 +35,7 @@ const outputService: PeerService<{ readonly release: ReleaseId }> = {
 };
 
 const RETRY_NOTICE = Buffer.from(
-  '(The peer running the command became unavailable. Retrying on another peer.)\n',
+  '(The host running the command became unavailable. Retrying on another host.)\n',
 );
 const UNFINISHED: Finished = { isReleased: false, postdeploy: null };
 
@@ -54,7 +54,7 @@ export type ReleasesParts = WatchParts & {
 export function openReleases(parts: ReleasesParts): Releases {
   serveStream(parts.mesh, outputService, ({ release }) => {
     const out = parts.runner.output(release);
-    if (out === null) throw new PlatformError('not_found', 'This peer is not running that release command');
+    if (out === null) throw new PlatformError('not_found', 'This host is not running that release command');
     return { reply: null, out };
   });
   return {

@@ -40,7 +40,7 @@ export async function ensureStack(
     if (found?.blob === blob) return 'ready';
     if (!blobs.has(blob)) {
       const from = holders(blob);
-      if (from.length === 0) return 'no live peer has the stack';
+      if (from.length === 0) return 'no live host has the stack';
       onStep?.('copying it from other hosts');
       await blobs.fetch(blob, from, signal);
     }

@@ -94,7 +94,7 @@ export class AgentJobs implements Jobs {
           hint: `See \`kith schedule ${jobId} -a APP\``,
         },
       );
-    if (job === undefined) throw refusal('the chosen peer does not know it');
+    if (job === undefined) throw refusal('the chosen host does not know it');
     if (this.#find(jobId, id) === undefined) {
       const overlap = overlapOf(job, this.runsOf(jobId));
       if (overlap !== null) throw refusal(overlap);

@@ -82,7 +82,7 @@ function noCapacity({ size }: Wanted, obstacles: readonly string[]): PlatformErr
   const { memoryMiB } = sizeOf(size);
   return new PlatformError(
     'no_capacity',
-    `No peer can run a ${size} dyno (${memoryMiB} MiB): ${obstacles.join(', ')}`,
+    `No host can run a ${size} dyno (${memoryMiB} MiB): ${obstacles.join(', ')}`,
     { hint: 'Use a smaller --size, free up capacity, or add a host' },
   );
 }

@@ -142,7 +142,7 @@ function byName(error: unknown, { name }: DynoPlace, path: string | null): unkno
 }
 
 function tooMany({ name }: DynoPlace, found: string): PlatformError {
-  return new PlatformError('rate_limit', `Cannot access "${name}": its peer is already running ${found}`, {
+  return new PlatformError('rate_limit', `Cannot access "${name}": its host is already running ${found}`, {
     hint: 'Try again when some have finished',
   });
 }

@@ -18,7 +18,7 @@ export function mustBeHere(volumes: readonly SlotVolume[], self: PeerId, command
   if (far === undefined) return;
   throw new PlatformError(
     'conflict',
-    `Cannot run "${command}" here: its volume "${far.name}" is on another peer`,
+    `Cannot run "${command}" here: its volume "${far.name}" is on another host`,
     {
       hint: `See \`${volumeInfoCommand(far)}\`, and try again`,
     },

@@ -73,7 +73,7 @@ export async function startOnFirst(
   request: RemoteRequest,
   here: () => Promise<OneOff>,
 ): Promise<OneOff> {
-  let reason: unknown = new PlatformError('no_capacity', 'No peer can run this dyno');
+  let reason: unknown = new PlatformError('no_capacity', 'No host can run this dyno');
   for (const peer of peers) {
     if (peer === mesh.self) return here();
     try {

@@ -14,7 +14,7 @@ export function serverCodeFor({ apps }: View, { server }: OneOffRequest): Server
   const app = apps.get(server);
   const slug = app === undefined ? null : bundledScripts(app);
   if (app !== undefined && slug !== null) return { app, slug };
-  throw new PlatformError('unavailable', "This peer does not know the database server's scripts", {
+  throw new PlatformError('unavailable', "This host does not know the database server's scripts", {
     hint: 'Try again in a moment',
   });
 }

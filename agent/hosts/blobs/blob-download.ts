@@ -28,7 +28,7 @@ export class BlobDownload {
   readonly done: Promise<number>;
   #blob: PartialBlob | null = null;
   #waiters = 0;
-  #lastReason = 'no peer has it';
+  #lastReason = 'no host has it';
 
   constructor(id: BlobId, from: readonly PeerId[], parts: DownloadParts) {
     this.#id = id;
@@ -87,7 +87,7 @@ export class BlobDownload {
       // A size that other peers dispute would block every later attempt.
       isPaused = blob.draft.bytes > 0 && !blob.isDisputed;
       throw new PlatformError('unavailable', `Cannot fetch blob "${this.#id}": ${this.#lastReason}`, {
-        hint: 'Try again when a peer that has the blob is reachable',
+        hint: 'Try again when a host that has the blob is reachable',
       });
     } finally {
       if (isPaused) paused.keep(this.#id, blob);

@@ -68,7 +68,7 @@ async function untilHeld(reports: AsyncIterable<unknown>): Promise<void> {
   for await (const report of reports) {
     if (typeof report !== 'object' || report === null || 'beat' in report) continue;
     if ('held' in report) return;
-    throw new Error(`the peer replied ${JSON.stringify(report)}`);
+    throw new Error(`the host replied ${JSON.stringify(report)}`);
   }
   throw new Error('the channel closed');
 }

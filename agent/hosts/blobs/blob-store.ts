@@ -116,7 +116,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
 
   path(id: BlobId): string {
     if (this.has(id)) return this.#files.path(id);
-    throw new PlatformError('not_found', `Blob "${id}" is not on this peer`);
+    throw new PlatformError('not_found', `Blob "${id}" is not on this host`);
   }
 
   async write(source: Readable): Promise<{ readonly id: BlobId; readonly bytes: number }> {
@@ -237,10 +237,10 @@ export class BlobStore implements Blobs, AsyncDisposable {
     const size = this.#held.get(id);
     const name = this.#mesh.nameOf(this.#mesh.self);
     if (size === undefined || this.#damaged.has(id))
-      throw new PlatformError('not_found', `Peer "${name}" does not have this blob`);
+      throw new PlatformError('not_found', `Host "${name}" does not have this blob`);
     if (check) this.#check(id);
     if (offset > size || this.#uploads >= UPLOADS_MAX) {
-      throw new PlatformError('unavailable', `Peer "${name}" cannot send this blob now`);
+      throw new PlatformError('unavailable', `Host "${name}" cannot send this blob now`);
     }
     if (offset >= Math.min(end, size)) return { reply: { size } };
     const out = createReadStream(this.path(id), {

@@ -31,7 +31,7 @@ export class PartialBlob {
   learnSize(size: number, peer: PeerId): void {
     if (this.#size === size) return;
     this.isDisputed = this.#size !== null;
-    if (this.isDisputed) throw new Error(`the peer reports ${size} bytes instead of ${this.#size}`);
+    if (this.isDisputed) throw new Error(`the host reports ${size} bytes instead of ${this.#size}`);
     this.#size = size;
     this.sent.set(peer, 0);
     for (const range of this.#ranges) range.to = Math.min(range.to, size);

@@ -105,8 +105,8 @@ export class DataKeys {
   #must(id: string): Buffer {
     const key = this.#keys.get(id);
     if (key !== undefined) return key;
-    throw new PlatformError('unavailable', `The data key "${id}" has not reached this peer yet`, {
-      hint: 'The key is fetched automatically from connected peers. Check the connections with `kith peers`',
+    throw new PlatformError('unavailable', `The data key "${id}" has not reached this host yet`, {
+      hint: 'The key is fetched automatically from connected hosts. Check the connections with `kith peers`',
     });
   }
 }
@@ -120,7 +120,7 @@ function readKeys(path: string, hasSpare: boolean): Record<string, string> {
   } catch (cause) {
     if (hasSpare) return {};
     throw new PlatformError('internal', `The data keys "${path}" are damaged: the file cannot be parsed`, {
-      hint: 'Restore the file from a backup. If other peers have the keys, remove the file and the agent will fetch them again',
+      hint: 'Restore the file from a backup. If other hosts have the keys, remove the file and the agent will fetch them again',
       cause,
     });
   }

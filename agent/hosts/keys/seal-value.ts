@@ -18,7 +18,7 @@ export function sealIn(
   value: string,
 ): Uint8Array {
   if (view.dataKey === null)
-    throw new PlatformError('unavailable', 'This peer has not joined its cluster yet');
+    throw new PlatformError('unavailable', 'This host has not joined its cluster yet');
   const unsafe =
     view.thefts === undefined ? [] : Object.keys(keys.export()).filter((key) => !isSafeKey(view, key));
   const before = unsafe

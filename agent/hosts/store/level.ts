@@ -88,7 +88,7 @@ async function repairLevel(dir: string, reason: string, log: Logger): Promise<vo
   } catch (cause) {
     if (codeOf(cause) === 'LEVEL_IO_ERROR') throw cause;
     throw new PlatformError('internal', `Cannot repair the store "${dir}": ${messageOf(rootOf(cause))}`, {
-      hint: 'Move the directory aside. The agent will then restore the ledger from other peers',
+      hint: 'Move the directory aside. The agent will then restore the ledger from other hosts',
       cause,
     });
   }

@@ -63,7 +63,7 @@ export class RoomKeeper {
     throw new PlatformError(
       'disk_full',
       `Cannot unpack into "${this.#dir}": no space left, because ${this.#reserveMiB} MiB must stay free`,
-      { hint: 'Free some space on this host, or use another peer' },
+      { hint: 'Free some space on this host, or use another host' },
     );
   }
 

@@ -64,7 +64,7 @@ export async function openStream<Request, Reply>(
     const { host } = options;
     const message =
       host === undefined
-        ? `Peer "${mesh.nameOf(peer)}" did not answer "${name}"`
+        ? `Host "${mesh.nameOf(peer)}" did not answer "${name}"`
         : `The host "${host}" did not answer`;
     throw new PlatformError('unavailable', message, {
       hint: 'Check its state and version with `kith peers`',
@@ -92,7 +92,7 @@ async function openChannel(
   } catch (cause) {
     const message =
       host === undefined
-        ? `Cannot reach peer "${mesh.nameOf(peer)}" for "${name}"`
+        ? `Cannot reach host "${mesh.nameOf(peer)}" for "${name}"`
         : `Cannot reach the host "${host}"`;
     throw new PeerUnreachable('unavailable', message, {
       hint: 'See `kith peers`, and try again in a moment',

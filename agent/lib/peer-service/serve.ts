@@ -67,11 +67,11 @@ function refuse(channel: Duplex, format: ReplyFormat, error: ErrorRecord): void 
 
 async function readRequest<Request>(channel: Duplex, service: PeerService<Request>): Promise<Request> {
   const line = await readHead(channel, REQUEST_MS).catch((cause: unknown) => {
-    throw new PlatformError('unavailable', `The peer received no request for "${service.name}"`, { cause });
+    throw new PlatformError('unavailable', `The host received no request for "${service.name}"`, { cause });
   });
   const request = service.request.safeParse(line);
   if (request.success) return request.data;
-  throw new PlatformError('bad_request', `The peer does not understand this request for "${service.name}"`, {
+  throw new PlatformError('bad_request', `The host does not understand this request for "${service.name}"`, {
     hint: 'Compare the versions in `kith peers`',
   });
 }
@@ -97,6 +97,6 @@ function forward(from: Duplex, to: Duplex): void {
 /** Sent in place of an unexpected error, whose message may hold secrets. The system's words for its number hold none. */
 function internal(error: unknown): ErrorRecord {
   const [, cause] = getSystemErrorMap().get((error as NodeJS.ErrnoException | null)?.errno ?? 0) ?? [];
-  const message = cause === undefined ? 'The peer failed to answer' : `The peer failed: ${cause}`;
+  const message = cause === undefined ? 'The host failed to answer' : `The host failed: ${cause}`;
   return { code: 'internal', message, hint: 'See its log' };
 }

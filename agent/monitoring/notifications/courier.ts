@@ -84,7 +84,7 @@ export class Courier implements Notifications {
         );
       const view = localPeer.view();
       const sealed = view.channels.get(channel)?.url;
-      if (sealed === undefined) return 'The peer does not know this channel';
+      if (sealed === undefined) return 'The host does not know this channel';
       const target = parseChannelUrl(localPeer.open('cluster', CHANNEL_URL_KEY, sealed));
       const letter = { ...message, cluster: view.clusterName, peer: peerRef(view, via).name };
       const rules = { allowed: view.allowedNetworks, trustsProxy: true };

@@ -236,7 +236,7 @@ export function reasonOf(error: Error, tokens: ReadonlySet<string>): string {
   const isExpected = error instanceof AcmeError || error instanceof PlatformError;
   let reason = isExpected
     ? error.message
-    : `Unexpected error on the peer that ordered the certificate: ${error.message}`;
+    : `Unexpected error on the host that ordered the certificate: ${error.message}`;
   for (const token of tokens) reason = reason.replaceAll(token, '…');
   return reason.slice(0, REASON_LENGTH_MAX);
 }

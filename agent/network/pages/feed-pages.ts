@@ -75,7 +75,7 @@ export function feedPages({ localPeer, router, logs, chores }: Parts, cachePath:
   }
 
   function tell({ key, app, name }: Source, problem: string | null): void {
-    const what = `${name} on ${localPeer.view().members.get(localPeer.self)?.name ?? 'this peer'}`;
+    const what = `${name} on ${localPeer.view().members.get(localPeer.self)?.name ?? 'this host'}`;
     const fallback = cache.get(key) === undefined ? 'default page' : 'last copy';
     const text =
       problem === null ? `Fetched ${what}` : `Cannot fetch ${what}, so the ${fallback} is used. ${problem}`;

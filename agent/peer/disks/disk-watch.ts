@@ -100,12 +100,12 @@ export class DiskWatch {
       return {
         code: 'disk_full',
         message: `${found} (data directory "${this.#dir}")`,
-        hint: `Free some space on "${this.#host}", or use another peer`,
+        hint: `Free some space on "${this.#host}", or use another host`,
       };
     return {
       code: 'disk_full',
       message: trouble === 'read-only' ? `${found}, possibly because of a disk fault` : found,
-      hint: `Check \`dmesg\` on "${this.#host}" and back up its data. Use another peer in the meantime`,
+      hint: `Check \`dmesg\` on "${this.#host}" and back up its data. Use another host in the meantime`,
     };
   }
 }

@@ -20,7 +20,7 @@ export function signerOf(seed: string): Signer {
 
 export function mustHaveLinkKey({ sites }: View): LinkKey {
   const key = sites?.keys[0];
-  if (key === undefined) throw new PlatformError('unavailable', 'The link key has not reached this peer yet');
+  if (key === undefined) throw new PlatformError('unavailable', 'The link key has not reached this host yet');
   return key;
 }
 

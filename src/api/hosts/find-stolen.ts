@@ -25,8 +25,8 @@ export function mustFindStolen(
   if (named[0]?.state === 'removed') return named[0].peer;
   const { id, name, self, state, volumes } = mustFindPeer(peers, asked.peer);
   if (self) {
-    throw new PlatformError('invalid_params', `Cannot remove "${name}": a peer cannot remove itself`, {
-      hint: 'Send the request to another peer',
+    throw new PlatformError('invalid_params', `Cannot remove "${name}": a host cannot remove itself`, {
+      hint: 'Send the request to another host',
     });
   }
   if (state === 'alive' && volumes.length > 0 && !asked.force) {

@@ -130,7 +130,7 @@ function* takeOver(
 
 function mustBeNew(view: View, peer: PeerId): void {
   if (!view.members.has(peer)) return;
-  throw new PlatformError('conflict', 'Cannot restore: this peer was a member of the cluster in the backup', {
+  throw new PlatformError('conflict', 'Cannot restore: this host was a member of the cluster in the backup', {
     hint: 'Start an agent with an empty data directory: kith agent --data DIR',
   });
 }

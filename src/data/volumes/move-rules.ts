@@ -40,7 +40,7 @@ export function mustBeMovable(
     const of = app.id === owner.id ? '' : ` of "${app.name}"`;
     throw new PlatformError(
       'conflict',
-      `Cannot move volume "${volume.name}": ${type}${of} also mounts "${left.name}", and all of a dyno's volumes must be on the same peer`,
+      `Cannot move volume "${volume.name}": ${type}${of} also mounts "${left.name}", and all of a dyno's volumes must be on the same host`,
       { hint: `Run \`kith ps:scale ${type}=0 -a ${app.name}\`, move all its volumes, and scale it up again` },
     );
   }

@@ -129,7 +129,7 @@ export function imageArchs(
   if (hosts.length === 0) {
     const awaited = awaitedStack(view, peers);
     if (awaited !== null) throw awaited;
-    refuse('no peer has a Docker Engine as its runtime', 'See why with `kith stack`');
+    refuse('no host has a Docker Engine as its runtime', 'See why with `kith stack`');
   }
   const running = runningImage(app)?.arch;
   const rank = (wanted: string): number => {

@@ -139,7 +139,7 @@ function stand(work: JobWork, tick: number): void {
   else if (!job.isAtMostOnce) memory.ballot = { ...fresh, round: ballot.round + 1 };
   else if (ballot.votes[world.self] === undefined)
     memory.ballot = { ...ballot, votes: { ...ballot.votes, ...fresh.votes } };
-  else memory.problem = 'the elected peer became unreachable';
+  else memory.problem = 'the elected host became unreachable';
 }
 
 function hasWon({ job, world, memory, voters }: JobWork, ballot: Ballot): boolean {
@@ -168,6 +168,6 @@ function reachableCandidates({ voters, memory }: JobWork, ballot: Ballot): reado
 }
 
 function reportMissed(work: JobWork, range: TickRange): void {
-  const reason = work.memory.problem ?? 'no peer was ready at that time';
+  const reason = work.memory.problem ?? 'no host was ready at that time';
   report(work, gapOf({ state: 'missed', reason, endedAt: work.time }, range));
 }

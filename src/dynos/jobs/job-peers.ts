@@ -46,7 +46,7 @@ export function problemOf(state: JobsState, world: JobsWorld, job: Job): string 
   const voters = votersIn(world).filter(({ facts }) => dataDiskTrouble(facts?.disk) === null).length;
   const needed = majorityIn(world);
   if (job.isAtMostOnce && voters < needed)
-    return `no majority: ${voters} of ${world.peers.length} peers could vote, and ${needed} are needed`;
+    return `no majority: ${voters} of ${world.peers.length} hosts could vote, and ${needed} are needed`;
   const runners = runnersOf(world, job);
   return typeof runners === 'string' ? runners : null;
 }

@@ -69,7 +69,7 @@ function explainVolume(snapshot: ClusterSnapshot, slot: WantedSlot, volume: Slot
   const { name, peer: id } = volume;
   const elsewhere = slot.volumes.find(({ peer }) => peer !== id);
   if (elsewhere !== undefined) {
-    return `Its volumes "${name}" and "${elsewhere.name}" are on different peers: move or unmount one`;
+    return `Its volumes "${name}" and "${elsewhere.name}" are on different hosts: move or unmount one`;
   }
   const peer = snapshot.byId.get(id);
   const host = peer?.facts.name ?? volume.host ?? id;
@@ -88,7 +88,7 @@ function explainPin(snapshot: ClusterSnapshot, slot: WantedSlot, pin: SlotPin): 
   const pinned = `Pinned to "${pin.name}"`;
   if (pin.isRemoved) return `${pinned}, which was removed from the cluster`;
   const elsewhere = slot.volumes.find(({ peer }) => peer !== pin.peer);
-  if (elsewhere !== undefined) return `${pinned}, but its volume "${elsewhere.name}" is on another peer`;
+  if (elsewhere !== undefined) return `${pinned}, but its volume "${elsewhere.name}" is on another host`;
   return (
     explainHost(snapshot, slot, snapshot.byId.get(pin.peer), pinned) ?? `${pinned}, where it keeps crashing`
   );
@@ -185,7 +185,7 @@ export function explainUnplaced(snapshot: ClusterSnapshot, slot: WantedSlot): st
   if (draining > 0) parts.push(`${are(draining)} draining`);
   if (away > 0) parts.push(`${are(away)} not reachable`);
   // If there are no obstacles, every eligible peer has already tried it.
-  return parts.length === 0 ? 'It keeps crashing' : `No peer can run it: ${parts.join(', ')}`;
+  return parts.length === 0 ? 'It keeps crashing' : `No host can run it: ${parts.join(', ')}`;
 }
 
 function dockerNeed({ format, isInGroup, volumes }: WantedSlot): string | null {

@@ -13,7 +13,7 @@ import { misfitOf, stoppedVolume, unplacedSlot } from './eligible.ts';
 export const RANK_DELAY_MS = 250;
 /** A host that is merely busy should still get its share of an app, because running dynos rarely move. */
 const CROWDING_DELAY_MS = 2_000;
-const BRAKED = 'At least half of the peers went down at once, so their dynos are being taken over gradually';
+const BRAKED = 'At least half of the hosts went down at once, so their dynos are being taken over gradually';
 
 /** Assigns each open slot, in order, to the best-ranked peer. Starts it here once this peer's rank delay is over. */
 export function planOpen(
@@ -133,7 +133,7 @@ function outgrewHost({ claims, byId }: ClusterSnapshot, slot: WantedSlot): boole
 function heldSlot(snapshot: ClusterSnapshot, slot: WantedSlot): Unplaced {
   if (boundTo(slot) !== undefined) return unplacedSlot(snapshot, slot);
   const peers = claimants(snapshot, slot);
-  return { slot: slot.slot, tag: 'no-host', reason: 'The peer that ran it is down', peers };
+  return { slot: slot.slot, tag: 'no-host', reason: 'The host that ran it is down', peers };
 }
 
 function claimants({ claims }: ClusterSnapshot, { slot }: WantedSlot): readonly PeerId[] {

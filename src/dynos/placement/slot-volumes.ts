@@ -84,7 +84,7 @@ function whyStopped(view: Apps, app: App, volume: Volume): string | null {
     return `is failing over to "${view.members.get(taker.peer)?.name}". If that host is dead, run \`${stay}\``;
   }
   if (volume.hold !== null) return HOLDS[volume.hold];
-  return volume.ready ? null : 'is not on its peer yet';
+  return volume.ready ? null : 'is not on its host yet';
 }
 
 function whyAppIsHeld(app: App): string | null {

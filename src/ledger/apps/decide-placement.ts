@@ -45,7 +45,7 @@ export function setPin(
       .flatMap(({ volume }) => volume ?? [])
       .find((volume) => writerOf(volume) !== pin.peer);
     if (away !== undefined) {
-      throw new PlatformError('conflict', `${what}: its volume "${away.name}" is on another peer`, {
+      throw new PlatformError('conflict', `${what}: its volume "${away.name}" is on another host`, {
         hint: 'Move the volume first: see `kith help volumes:move`',
       });
     }

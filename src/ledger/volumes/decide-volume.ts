@@ -257,7 +257,7 @@ function mustBeAt(volume: Volume, peer: PeerId): void {
   if (writerOf(volume) === peer) return;
   throw new PlatformError(
     'conflict',
-    `Cannot change volume "${volume.name}" from this peer: it is on another peer`,
+    `Cannot change volume "${volume.name}" from this host: it is on another host`,
     {
       hint: 'See `kith volumes -a APP`',
     },
@@ -266,5 +266,5 @@ function mustBeAt(volume: Volume, peer: PeerId): void {
 
 export function mustMember(fold: Fold, peer: PeerId, what: string): void {
   if (fold.view.members.get(peer)?.state === 'member') return;
-  throw notFound('peer', `${what}: there is no such peer`, 'See `kith peers`');
+  throw notFound('peer', `${what}: there is no such host`, 'See `kith peers`');
 }

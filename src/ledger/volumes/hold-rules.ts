@@ -9,7 +9,7 @@ import type { VolumeHold } from './volume-types.ts';
 /** @throws PlatformError `conflict` if the volume cannot be held for this reason now */
 export function mustAllowHold(view: View, { app: owner, volume }: OwnedVolume, why: VolumeHold | null): void {
   if (!volume.ready || (volume.hold !== null && why !== null)) {
-    const found = volume.ready ? `a ${volume.hold} is in progress` : 'it is not ready on its peer yet';
+    const found = volume.ready ? `a ${volume.hold} is in progress` : 'it is not ready on its host yet';
     throw new PlatformError('conflict', `Cannot copy volume "${volume.name}": ${found}`, {
       hint: `Try again when \`kith volumes:info ${volume.name} -a APP\` shows the volume as ready`,
     });
@@ -27,7 +27,7 @@ export function mustAllowHold(view: View, { app: owner, volume }: OwnedVolume, w
     const of = pinned.app.id === owner.id ? '' : ` of "${pinned.app.name}"`;
     throw new PlatformError(
       'conflict',
-      `Cannot move volume "${volume.name}": ${pinned.type}${of} is pinned to its peer`,
+      `Cannot move volume "${volume.name}": ${pinned.type}${of} is pinned to its host`,
       { hint: `Run \`kith ps:unpin ${pinned.type} -a ${pinned.app.name}\` first` },
     );
   }

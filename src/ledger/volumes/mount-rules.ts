@@ -92,14 +92,14 @@ function typeFault(view: View, app: App, volume: Volume, { type, path, isShare }
   const elsewhere = others.find((other) => other.volume && writerOf(other.volume) !== writerOf(volume));
   if (elsewhere !== undefined) {
     return [
-      `this process type also mounts "${elsewhere.volume?.name}", which is on another peer`,
+      `this process type also mounts "${elsewhere.volume?.name}", which is on another host`,
       'Move one of them: see `kith help volumes:move`',
     ];
   }
   const pin = app.pins.get(type as ProcessType);
   if (pin !== undefined && pin.peer !== writerOf(volume)) {
     return [
-      'this process type is pinned to another peer',
+      'this process type is pinned to another host',
       `Move the volume there, or run \`kith ps:unpin ${type} -a APP\``,
     ];
   }

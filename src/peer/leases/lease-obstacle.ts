@@ -31,11 +31,11 @@ export function leaseObstacle({ state, now }: Work, bid: Bid, slot: WantedSlot |
   const { subject, wayOut, waits } = wordsFor(state, bid);
   if (reached.length < majority) {
     return stuck(
-      `${subject} needs ${majority} of the ${peers.length} peers, but "${state.identity.name}" reaches only ${reached.length}${wayOut}`,
+      `${subject} needs ${majority} of the ${peers.length} hosts, but "${state.identity.name}" reaches only ${reached.length}${wayOut}`,
     );
   }
   if (hasRival(state.electorate, state.facts)) {
-    return stuck(`${subject} cannot start until more peers have learned which hosts joined or left${wayOut}`);
+    return stuck(`${subject} cannot start until more hosts have learned who joined or left${wayOut}`);
   }
   if (slot !== null && hasPredecessor(state, slot)) return normal(NORMAL_WAITS.stopping);
   return isTaken(state.voter, bid, uptimeOf(now)) ? normal(waits.taken) : null;
@@ -48,12 +48,12 @@ export function explainDefeat(state: PeerState, bid: Bid, { votes }: Round): Lea
   if (cast.has('taken')) return normal(waits.taken);
   return cast.has('abstain')
     ? normal(waits.abstained)
-    : stuck(`Too few peers have voted for ${lease}${wayOut}`);
+    : stuck(`Too few hosts have voted for ${lease}${wayOut}`);
 }
 
 export function explainEnd(state: PeerState, bidder: Bidder, isTakenOver: boolean = false): string {
   const { lease } = wordsFor(state, bidder);
-  return isTakenOver ? `Another copy takes over ${lease}` : `Too few peers renewed ${lease}`;
+  return isTakenOver ? `Another copy takes over ${lease}` : `Too few hosts renewed ${lease}`;
 }
 
 function normal(text: string): LeaseWait {

@@ -89,7 +89,7 @@ test('explains a slow start, and gives up after the web boot timeout', () => {
 });
 
 test('reports after a delay that no peer has room for a dyno', () => {
-  const reasons = ['web.1 does not run. No peer can run it: 1 has no room for 512 MiB'];
+  const reasons = ['web.1 does not run. No host can run it: 1 has no room for 512 MiB'];
   expect(look([], 1_000, reasons)).toEqual({ isOver: false, lines: [] });
   expect(look([], 11_000, reasons).lines[0]).toBe(` !     ${reasons[0]}`);
 });

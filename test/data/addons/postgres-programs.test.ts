@@ -131,20 +131,20 @@ test('explains what to install if a program is missing or too old for the server
   onTestFinished(() => void vi.unstubAllEnvs());
   await expect(dumpDatabase({ ...database('a'), folder: dir.path }, signal)).rejects.toMatchObject({
     code: 'unavailable',
-    message: 'This peer needs the program "pg_dump": it is not installed',
+    message: 'This host needs the program "pg_dump": it is not installed',
   });
   await expect(
     restoreDatabase({ ...database('a'), folder: dir.path }, inPieces(Buffer.alloc(10)), signal),
   ).rejects.toMatchObject({
     code: 'unavailable',
-    message: 'This peer needs the program "pg_restore": it is not installed',
+    message: 'This host needs the program "pg_restore": it is not installed',
   });
   const said = 'pg_dump: error: aborting because of server version mismatch';
   writeFileSync(join(dir.path, 'pg_dump'), `#!/bin/sh\necho '${said}' >&2\nexit 1\n`);
   chmodSync(join(dir.path, 'pg_dump'), 0o755);
   await expect(dumpDatabase({ ...database('a'), folder: dir.path }, signal)).rejects.toMatchObject({
     code: 'unavailable',
-    message: `pg_dump on this peer is too old: ${said}`,
+    message: `pg_dump on this host is too old: ${said}`,
   });
 });
 

@@ -78,7 +78,7 @@ test('the volumes of a process type must be on one peer and must not overlap', (
   a.run(create(b.id, 3, 'far'));
   sync(a, b);
   b.run({ type: 'volume.ready', app: APP, volume: id(3), by: b.id, copy: COPY });
-  expect(refusal(b.decide(mount('web', '/app/far', 3))).message).toContain('on another peer');
+  expect(refusal(b.decide(mount('web', '/app/far', 3))).message).toContain('on another host');
 });
 
 test('only a volume’s peer can hold or move it, and a move needs the hold used for the copy', () => {
@@ -94,7 +94,7 @@ test('only a volume’s peer can hold or move it, and a move needs the hold used
     to,
   });
   const release: Command = { type: 'volume.hold', app: APP, volume: id(1), by: a.id, why: null };
-  expect(refusal(b.decide(hold(b.id))).message).toContain('it is on another peer');
+  expect(refusal(b.decide(hold(b.id))).message).toContain('it is on another host');
   const [ended] = a.run(hold(a.id));
   a.run(release);
   const [held] = a.run(hold(a.id));

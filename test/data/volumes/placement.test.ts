@@ -89,5 +89,5 @@ test('mounting a volume moves the slot to its peer, starting the new dyno before
 test('a slot with volumes on two peers does not run, and the reason explains why', () => {
   const torn = wantedSlot('blog/web.1', { volumes: [volumeOn('pi'), volumeOn('ash', { name: 'more' })] });
   const { unplaced } = planFor('pi', [torn], [peerAt('ash'), peerAt('pi')]);
-  expect(unplaced[0]?.reason).toContain('"data" and "more" are on different peers');
+  expect(unplaced[0]?.reason).toContain('"data" and "more" are on different hosts');
 });

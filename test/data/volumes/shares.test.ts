@@ -130,7 +130,7 @@ test('shares may be nested, but need one host and a path each', () => {
   a.run(share('/srv'));
   a.run(share('/srv/inner', 2));
   expect(refusal(a.decide(share('/srv', 2))).message).toContain('already has another shared volume');
-  expect(refusal(a.decide(share('/far', 3))).message).toContain('on another peer');
+  expect(refusal(a.decide(share('/far', 3))).message).toContain('on another host');
   expect(refusal(a.decide(share('/etc', 2))).message).toContain('reserved');
 });
 

@@ -48,7 +48,7 @@ test('fetches the blob from another peer before importing it', async () => {
 });
 
 test('returns a reason if no peer has the stack', async () => {
-  expect(await ensure(new MemoryEngine(), cluster(BLOB, []))).toBe('no live peer has the stack');
+  expect(await ensure(new MemoryEngine(), cluster(BLOB, []))).toBe('no live host has the stack');
   expect(await ensure(new MemoryEngine(), cluster(null, []))).toBe(
     `the stack image "${IMAGE}" is not on this host`,
   );

@@ -44,7 +44,7 @@ test('gives the reason for each peer when none can run the dyno', () => {
     peer('elm', { runtimeDown: 'the Docker Engine does not answer' }),
   ];
   expect(() => peersWithRoom(peers, { slug: SLUG, size: 'Standard-2X', volumes: [] })).toThrow(
-    'No peer can run a Standard-2X dyno (1024 MiB): "ash" has 512 MiB of free memory, "birch" is draining, ' +
+    'No host can run a Standard-2X dyno (1024 MiB): "ash" has 512 MiB of free memory, "birch" is draining, ' +
       '"cedar" is arm64 while the slug is x64, "dogwood" is down, "elm" cannot start dynos: the Docker Engine does not answer',
   );
 });

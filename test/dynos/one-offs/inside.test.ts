@@ -125,7 +125,7 @@ test('reports a missing dyno from any peer', async () => {
   await expect(copyRemotely(stage.ash, gone, 'note', USER)).rejects.toMatchObject({ code: 'not_found' });
   const away = { ...stage.place, peer: 'cedar' as PeerId };
   await expect(execRemotely(stage.ash, away, spec('true'), USER)).rejects.toThrow(
-    'Cannot reach peer "cedar"',
+    'Cannot reach host "cedar"',
   );
 });
 

@@ -228,7 +228,7 @@ test('a one-off does not start if its volume is being copied or is on another pe
   );
   stage.volumes = [volumeAt('12D3KooWb')];
   await expect(stage.oneOffs.start(app(), release, DETACHED, 'Basic')).rejects.toThrow(
-    'Cannot run "bash" here: its volume "data" is on another peer',
+    'Cannot run "bash" here: its volume "data" is on another host',
   );
   expect(stage.runtime.specs).toEqual([]);
   expect(stage.oneOffs.withVolume('v1' as VolumeId)).toBeNull();

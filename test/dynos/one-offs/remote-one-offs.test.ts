@@ -50,7 +50,7 @@ test('skips an unreachable peer for the next one, remote or local', async () => 
   network.cut(ash.self, cedar.self);
   expect(await startOnFirst(ash, peers, REQUEST, here)).toMatchObject({ peer: 'ash' });
   expect(asked).toEqual(['cedar', 'ash']);
-  await expect(startOnFirst(ash, [birch.self], REQUEST, here)).rejects.toThrow('Cannot reach peer "birch"');
+  await expect(startOnFirst(ash, [birch.self], REQUEST, here)).rejects.toThrow('Cannot reach host "birch"');
 });
 
 test('tries no other peer once one has received the request, even if it fails', async () => {

@@ -67,12 +67,12 @@ test('explains why no peer can take a slot', () => {
       tag: 'no-host',
       peers: expect.arrayContaining(['pi']),
       reason:
-        'No peer can run it: 1 has less than 14336 MiB of free memory (at most 100 MiB is free, on "pi"), 1 is draining, 1 is not reachable',
+        'No host can run it: 1 has less than 14336 MiB of free memory (at most 100 MiB is free, on "pi"), 1 is draining, 1 is not reachable',
     },
   ]);
   const arm = wantedSlot('blog/web.1', { arch: 'arm64' });
   expect(planFor('a', [arm], [peerAt('a')]).unplaced[0]?.reason).toBe(
-    'No peer can run it: 1 is x64 while the slug is arm64',
+    'No host can run it: 1 is x64 while the slug is arm64',
   );
 });
 
@@ -401,7 +401,7 @@ test('a peer whose runtime is down claims no slots, and hands over its own after
   const free = [peerAt('a', away), peerAt('b', { draining: true })];
   const { unplaced } = planFor('b', [slot], free);
   expect(unplaced[0]?.reason).toBe(
-    'No peer can run it: "a" cannot start dynos: the Engine does not answer, 1 is draining',
+    'No host can run it: "a" cannot start dynos: the Engine does not answer, 1 is draining',
   );
   const lost = [peerAt('a', { ...away, dynosLost: true, dynos: [own] }), peerAt('b')];
   expect(summary(planFor('b', [slot], lost))).toEqual(['start web.1']);
@@ -443,7 +443,7 @@ test('moves a container image release start-first to a peer with Docker, or repo
   );
   expect(summary(planFor('a', [slot], taken))).toEqual([`stop ${old.dyno} moved`]);
   const { unplaced } = planFor('b', [slot], [peerAt('b')]);
-  expect(unplaced[0]?.reason).toBe('No peer can run it: 1 cannot run a container image without Docker');
+  expect(unplaced[0]?.reason).toBe('No host can run it: 1 cannot run a container image without Docker');
 });
 
 test('places a release only on peers that support its stack', () => {
@@ -455,13 +455,13 @@ test('places a release only on peers that support its stack', () => {
   ];
   expect(['a', 'b', 'c'].map((me) => summary(planFor(me, [slot], peers)))).toEqual([[], [], ['start web.1']]);
   const { unplaced } = planFor('b', [slot], peers.slice(0, 2));
-  expect(unplaced[0]?.reason).toBe('No peer can run it: 2 cannot run the stack debian-13');
+  expect(unplaced[0]?.reason).toBe('No host can run it: 2 cannot run the stack debian-13');
 });
 
 test('gives a host without a stack only images', () => {
   const early = peerAt('a', { runtime: 'docker', docker: { state: 'usable', detail: '', lacksStack: true } });
   const { unplaced } = planFor('a', [wantedSlot('blog/web.1')], [early]);
-  expect(unplaced[0]?.reason).toBe('No peer can run it: 1 cannot run the stack heroku-24');
+  expect(unplaced[0]?.reason).toBe('No host can run it: 1 cannot run the stack heroku-24');
   expect(summary(planFor('a', [wantedSlot('blog/web.1', { format: 'image' })], [early]))).toEqual([
     'start web.1',
   ]);
@@ -473,7 +473,7 @@ test('skips a peer without disk space for the slug, unless it already has the sl
   const alone = planFor('a', [slot], [small]);
   expect(alone.actions).toEqual([]);
   expect(alone.unplaced[0]?.reason).toBe(
-    'No peer can run it: the disk of "a" has 600 MiB free, and 700 MiB are needed',
+    'No host can run it: the disk of "a" has 600 MiB free, and 700 MiB are needed',
   );
   const holder = peerAt('a', { disk: { freeMiB: 600, totalMiB: 8_000 }, blobs: [slot.slug] });
   expect(planFor('a', [slot], [holder]).actions).toHaveLength(1);

@@ -226,7 +226,7 @@ test('a removed blob is unavailable locally and to other peers', async () => {
   await using peers = await openPeers(mesh, 'a', 'b');
   const { id } = await peers.stores[0]!.write(Readable.from(['x']));
   await peers.stores[0]!.remove(id);
-  expect(() => peers.stores[0]!.path(id)).toThrow('not on this peer');
+  expect(() => peers.stores[0]!.path(id)).toThrow('not on this host');
   await expect(peers.stores[1]!.fetch(id, [peerId('a')], soon())).rejects.toMatchObject({
     code: 'unavailable',
   });

@@ -42,7 +42,7 @@ export class ClusterRestores {
       const notes = await running.notes.catch(() => null);
       if (notes === null) continue;
       if (source === null || source !== running.source)
-        throw new PlatformError('conflict', 'Cannot restore: this peer has just restored another backup');
+        throw new PlatformError('conflict', 'Cannot restore: this host has just restored another backup');
       if (file !== null) await finished(Readable.from(file).resume());
       return notes;
     }

@@ -251,7 +251,7 @@ async function contentsOf(
 
 function mustBeEmpty({ localPeer }: BackupParts): void {
   if (localPeer.peers().length <= 1 && localPeer.view().names.size === 0) return;
-  throw new PlatformError('conflict', 'Cannot restore: this peer already has apps or other peers', {
+  throw new PlatformError('conflict', 'Cannot restore: this host already has apps or other hosts', {
     hint: 'Start an agent with an empty data directory: kith agent --data DIR',
   });
 }

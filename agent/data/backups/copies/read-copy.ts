@@ -92,7 +92,7 @@ async function* readAnyBlob(parts: BackupParts, id: BlobId, keeper: PeerId | nul
     );
     if (from.length === 0 && keeper !== null) mustNotBeRemoved(parts, keeper);
     if (from.length === 0)
-      throw new PlatformError('unavailable', 'Cannot read that backup: no reachable peer has it', {
+      throw new PlatformError('unavailable', 'Cannot read that backup: no reachable host has it', {
         hint: 'See `kith backups` and `kith peers`',
       });
     await blobs.fetch(id, from, backupDeadline(parts));

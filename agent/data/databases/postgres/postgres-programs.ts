@@ -147,8 +147,8 @@ async function* withoutUnknown(script: AsyncIterable<Uint8Array>, last: string):
   const { head, tail } = await peek(script, PREAMBLE_BYTES_MAX);
   const preamble = head.toString('latin1');
   if (!RESTRICTED.test(preamble)) {
-    throw new RestoreTooOld('unavailable', 'pg_restore on this peer is too old to restore this dump safely', {
-      hint: 'Update `postgresql-client` on that host, or use another peer',
+    throw new RestoreTooOld('unavailable', 'pg_restore on this host is too old to restore this dump safely', {
+      hint: 'Update `postgresql-client` on that host, or use another host',
     });
   }
   yield* joined(Buffer.from(preamble.replace(UNKNOWN_SETTING, '$1'), 'latin1'), tail);

@@ -204,7 +204,7 @@ export class LedgerSite implements SetupSite {
   #host(): PeerId {
     const { id, name, state } = this.#wishedHost();
     if (state === 'alive') return id as PeerId;
-    throw new PlatformError('conflict', `Cannot store a volume on "${name}": that peer is ${state}`, {
+    throw new PlatformError('conflict', `Cannot store a volume on "${name}": that host is ${state}`, {
       hint: 'See `kith peers`',
     });
   }

@@ -71,7 +71,7 @@ export class KnownDynos {
   mustRun(id: DynoId): DockerDyno {
     const dyno = this.running(id);
     if (dyno !== null) return dyno;
-    throw notFound('dyno', `Dyno "${id}" is not running on this peer`);
+    throw notFound('dyno', `Dyno "${id}" is not running on this host`);
   }
 
   /** @throws PlatformError `conflict` if the dyno does not accept a client or already had one */

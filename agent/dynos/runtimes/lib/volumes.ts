@@ -55,7 +55,7 @@ export async function mayTakeOver({ source, hasOtherWriters, isReadOnly }: Volum
 function notGivable(path: string, owner: number, uid: number): PlatformError {
   return new PlatformError(
     'unavailable',
-    `Cannot mount a volume at "${path}": its files belong to user ${owner}, but dynos on this peer run as user ${uid}, and changing the owner requires root`,
-    { hint: 'Run this agent as root, use --runtime process, or move the volume to another peer' },
+    `Cannot mount a volume at "${path}": its files belong to user ${owner}, but dynos on this host run as user ${uid}, and changing the owner requires root`,
+    { hint: 'Run this agent as root, use --runtime process, or move the volume to another host' },
   );
 }

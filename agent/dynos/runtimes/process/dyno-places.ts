@@ -92,10 +92,10 @@ export class DynoPlaces {
 
 /** Rejects releases that can run only in containers. */
 export function mustBeSlug(slug: SlugFiles): SlugFiles {
-  const hint = 'Use a peer with Docker. `kith peers` shows the runtime of each peer';
+  const hint = 'Use a host with Docker. `kith peers` shows the runtime of each host';
   const refusal = (message: string): PlatformError => new PlatformError('unavailable', message, { hint });
   if (slug.format !== 'slug')
-    throw refusal('Cannot run a container image: this peer runs dynos as processes');
+    throw refusal('Cannot run a container image: this host runs dynos as processes');
   if (slug.root !== undefined) throw refusal('Cannot run this app: its stack runs in containers only');
   for (const { id } of [slug, ...slug.layers]) mustBePathPart(id);
   return slug;

@@ -151,7 +151,7 @@ export class Inside {
 }
 
 export function notRunning(dyno: string): PlatformError {
-  return notFound('dyno', `Dyno "${dyno}" is not running on this peer`);
+  return notFound('dyno', `Dyno "${dyno}" is not running on this host`);
 }
 
 /** The process limit that the dyno was started with, or null for none. */

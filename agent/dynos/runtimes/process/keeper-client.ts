@@ -9,7 +9,7 @@ import { readLine } from '../keeper/read-line.ts';
 
 const ANSWER_MS_MAX = 30_000;
 const ATTACH_MS_MAX = 10_000;
-const LOST = "lost the connection to this peer's keeper process";
+const LOST = "lost the connection to this host's keeper process";
 
 type Waiting = { readonly resolve: (value: unknown) => void; readonly reject: (error: Error) => void };
 export type KeeperEvent = Exclude<KeeperRecord, { tag: 'reply' | 'refused' | 'superseded' }>;

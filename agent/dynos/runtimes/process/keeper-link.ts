@@ -50,7 +50,7 @@ export class KeeperLink implements AsyncDisposable {
 
   /** Rejects with the keeper's reason as the error message, or after 30 s without a keeper. */
   async request(request: Request): Promise<unknown> {
-    const unreachable = (): Error => new Error("cannot reach this peer's keeper process");
+    const unreachable = (): Error => new Error("cannot reach this host's keeper process");
     const client = await within(this.#client, CONNECTED_MS_MAX, unreachable);
     return await client.request(request);
   }

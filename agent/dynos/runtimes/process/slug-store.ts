@@ -180,7 +180,7 @@ export class SlugStore {
 function slugError(id: string, path: string, cause: unknown): PlatformError {
   const reason = messageOf(cause);
   const isFull = /ENOSPC|No space left/.test(reason);
-  const hint = isFull ? 'Free some disk space on this peer' : 'The slug may be damaged: deploy the app again';
+  const hint = isFull ? 'Free some disk space on this host' : 'The slug may be damaged: deploy the app again';
   return new PlatformError(
     isFull ? 'disk_full' : 'internal',
     `Cannot unpack slug "${id}" from "${path}": ${reason}`,

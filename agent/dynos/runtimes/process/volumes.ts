@@ -21,7 +21,7 @@ export async function volumeUid(volumes: readonly VolumeMount[]): Promise<number
 async function mustBeHere({ source, path }: VolumeMount): Promise<Stats> {
   const found = await stat(source).catch(() => null);
   if (found?.isDirectory() === true) return found;
-  throw notFound('volume', `Cannot mount a volume at "${path}": its directory is missing on this peer`);
+  throw notFound('volume', `Cannot mount a volume at "${path}": its directory is missing on this host`);
 }
 
 /** Creates mount points for volumes in the dyno's copy of the slug, or symlinks if there is no bubblewrap. */
@@ -34,7 +34,7 @@ export async function placeVolumes(
   for (const { source, path } of volumes) {
     const inHome = mustBeMountable(path);
     if (inHome === null && kind === 'none') {
-      throw unmountable(path, 'dynos on this peer share the host file system');
+      throw unmountable(path, 'dynos on this host share its file system');
     }
     await mustBeHere({ source, path });
     if (inHome === null) continue;
@@ -74,8 +74,8 @@ async function mustBeReachable(source: string, path: string, uid: number | null)
     if (!isPassable) {
       throw new PlatformError(
         'unavailable',
-        `Cannot mount a volume at "${path}": dynos on this peer have no namespaces, and their users cannot access "${dir}"`,
-        { hint: 'Install bubblewrap on this peer, or run it with Docker' },
+        `Cannot mount a volume at "${path}": dynos on this host have no namespaces, and their users cannot access "${dir}"`,
+        { hint: 'Install bubblewrap on this host, or run it with Docker' },
       );
     }
     if (dir === '/') return;

@@ -33,7 +33,7 @@ export function absenceText(given: Absence): Description {
   const check = `Check its power, network and agent. ${recoverAdvice(given) ?? 'See `kith doctor`'}`;
   return {
     about: peer,
-    what: `The peer "${host}" is ${state}`,
+    what: `Host "${host}" is ${state}`,
     hint: 'It may be restarting or disconnected. Check again in a moment',
     ...(isDown && {
       severity: 'error',

@@ -208,7 +208,7 @@ export const APP_KINDS = {
     severity: 'info',
     describe: ({ app, count }: Given<'app', { count: number }>) => ({
       what: `"${app}" has ${count} concurrent releases, created during a network partition`,
-      hint: "The app's home peer will merge them automatically",
+      hint: "The app's home host will merge them automatically",
     }),
   },
   link_without_right: {

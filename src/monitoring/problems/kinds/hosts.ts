@@ -35,7 +35,7 @@ export const HOST_KINDS = {
     subject: 'host',
     severity: 'info',
     describe: ({ host }: Given<'host'>) => ({
-      what: `The peer "${host}" is joining`,
+      what: `Host "${host}" is joining`,
       hint: 'Its agent is starting. Check again in a moment',
     }),
   },
@@ -43,7 +43,7 @@ export const HOST_KINDS = {
     subject: 'host',
     severity: 'warning',
     describe: ({ host, peer }: Given<'host' | 'peer'>) => ({
-      what: `The peer "${host}" is draining: it accepts only dynos that are pinned to it or have a volume there`,
+      what: `Host "${host}" is draining: it accepts only dynos that are pinned to it or have a volume there`,
       hint: `A drained host stays empty, even after a reboot, until you run \`kith peers:drain ${host} --off\`. If its agent is only shutting down, do nothing`,
       remedy: { type: 'end_drain', peer },
     }),
@@ -76,7 +76,7 @@ export const HOST_KINDS = {
     subject: 'host',
     severity: 'warning',
     describe: ({ host }: Given<'host'>) => ({
-      what: `"${host}" joined with a revoked invite, through a peer that did not know of the revocation`,
+      what: `"${host}" joined with a revoked invite, through a host that did not know of the revocation`,
       hint: `If you do not know this host, run \`kith peers:remove ${host} --stolen\``,
     }),
   },
@@ -126,11 +126,11 @@ export const HOST_KINDS = {
     severity: 'info',
     describe: ({ host, app, more }: Given<'host', { app: string | undefined; more: number }>) => ({
       what: `"${host}" started from an old copy of its data directory, such as a backup`,
-      hint: `No action is needed: it catches up from the other peers. ${NOTICE_ENDS}`,
+      hint: `No action is needed: it catches up from the other hosts. ${NOTICE_ENDS}`,
       ...(app !== undefined && {
         severity: 'warning',
         why: `its volumes may be outdated (app "${app}"${andMore(more)})`,
-        hint: `Look for a newer backup with \`kith backups -a ${app}\`. Everything else catches up from the other peers. ${NOTICE_ENDS}`,
+        hint: `Look for a newer backup with \`kith backups -a ${app}\`. Everything else catches up from the other hosts. ${NOTICE_ENDS}`,
         remedy: { type: 'choose', app, what: 'backup' },
       }),
     }),
@@ -272,7 +272,7 @@ export const HOST_KINDS = {
     explainedBy: DISK_FAULTS,
     describe: ({ host, path, more }: Given<'host' | 'path', { more: number }>) => ({
       about: [host],
-      what: `"${host}" has a damaged slug or backup that no peer has replaced yet`,
+      what: `"${host}" has a damaged slug or backup that no host has replaced yet`,
       why: `"${path}"${andMore(more)}`,
       hint: "Check that host's disk. If no other host has a copy, deploy your apps again and make new backups",
     }),
@@ -338,7 +338,7 @@ export const HOST_KINDS = {
     alarm: CLUSTER_ALARM,
     describe: ({ count, isAlone }: Readonly<{ count: number; isAlone: boolean }>) => ({
       what: `${count} ledger ops are waiting for earlier ops`,
-      hint: 'The missing ops will sync automatically once this peer reaches a peer that has them',
+      hint: 'The missing ops will sync automatically once this host reaches a host that has them',
       ...(isAlone && {
         severity: 'warning',
         hint: 'No other host can send the missing ops. Check for damage with `kith releases:verify -a APP`, and restore a backup if there is any',

@@ -40,7 +40,7 @@ export const NAME_KINDS = {
     subject: 'cluster',
     severity: 'warning',
     describe: ({ host, domain, isPublic }: Given<'host' | 'domain', { isPublic: boolean }>) => ({
-      what: `The removed peer "${host}" may still have the private key for "*.${domain}"`,
+      what: `The removed host "${host}" may still have the private key for "*.${domain}"`,
       ...rotation(isPublic),
     }),
   },

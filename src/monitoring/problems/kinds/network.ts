@@ -44,7 +44,7 @@ export const NETWORK_KINDS = {
     alarm: ADDRESS,
     describe: ({ address }: Given<'address'>) => ({
       about: address,
-      what: `The floating address ${address} answers, but no live peer holds it`,
+      what: `The floating address ${address} answers, but no live host holds it`,
       hint: "Start any agent that is down. If none is, another device has the address: keep it out of your DHCP server's range",
     }),
   },

@@ -34,7 +34,7 @@ export const RUNTIME_KINDS = {
     explainedBy: [...DISK_FAULTS, 'stack_failed', 'docker_unfit'],
     describe: ({ host, why, lacks }: Given<'host' | 'why', { lacks: 'stack' | 'keeper' | 'engine' }>) => ({
       about: [host],
-      what: `The peer "${host}" cannot start dynos`,
+      what: `Host "${host}" cannot start dynos`,
       why,
       hint:
         lacks === 'stack'

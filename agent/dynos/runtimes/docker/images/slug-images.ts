@@ -295,7 +295,7 @@ function slugError(slug: SlugFiles, cause: unknown): PlatformError {
     const { path } = cause as { path?: string };
     return new PlatformError(
       'not_found',
-      `Cannot unpack slug "${slug.id}": "${path}" is missing on this peer`,
+      `Cannot unpack slug "${slug.id}": "${path}" is missing on this host`,
       {
         hint: 'Deploy the app again',
         cause,
