@@ -20,6 +20,9 @@ const remedyShape = z.discriminatedUnion('type', [
   z.object({ type: z.literal('run_backup'), schedule: segment }),
   z.object({ type: z.literal('test_channel'), channel: segment }),
 ]);
+const clueShape = z
+  .object({ app: segment, host: segment, since: text, until: text, process: text, grep: text })
+  .partial();
 const replyShape = z.object({
   time: z.number(),
   problems: z
@@ -32,6 +35,8 @@ const replyShape = z.object({
         about: text.exactOptional(),
         group: text.exactOptional(),
         involves: z.object({ hosts: z.array(text), app: text.optional() }).exactOptional(),
+        hurts_visitors: z.literal(true).exactOptional(),
+        clue: clueShape.optional().catch(undefined),
         what: text.exactOptional(),
         why: text.nullable().exactOptional(),
         detail: text.nullable().exactOptional(),

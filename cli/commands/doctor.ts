@@ -12,11 +12,11 @@ import { describeSubject, QUESTIONS, VERDICTS } from '../../src/api/inventory/de
 import type { DataResource, PlannedSwitch } from '../../src/api/inventory/inventory-types.ts';
 import { printRuntimes } from '../lib/deploys/host-runtimes.ts';
 import { printStepsInShort } from '../lib/hosts/upgrade/print-steps.ts';
-import { foldEffects } from '../../src/api/monitoring/fold-effects.ts';
+import { foldEffects, sectionsOf, type ProblemSection } from '../../src/api/monitoring/fold-effects.ts';
 
 export default defineCommand({
   details:
-    'Also shows, for each host, which apps would stop if it died now, and the newest copy of its data elsewhere. For each volume and database, it says whether that would survive a dead host, a deletion and a fire. In a cluster that spans places, it shows what would stop without each uplink. Exits with status 1 if it finds an error. Warnings do not change the status.',
+    'Lists what visitors suffer from now, then other problems, then advice. Also shows, for each host, which apps would stop if it died now, and the newest copy of its data elsewhere. For each volume and database, it says whether that would survive a dead host, a deletion and a fire. In a cluster that spans places, it shows what would stop without each uplink. Exits with status 1 if it finds an error. Warnings do not change the status.',
   async run(context) {
     const { api, screen } = context;
     const { paint } = screen;
@@ -29,11 +29,10 @@ export default defineCommand({
     // The list at the end replaces this one.
     const problems = found.problems.filter(({ id }) => id !== 'upgrade_unfinished');
     if (problems.length === 0) screen.line(paint.green('No problems found.'));
-    const mark = { error: paint.red('✘'), warning: paint.yellow('!'), info: paint.cyan('i') };
-    for (const { severity, message, hint, effects } of foldEffects(problems)) {
-      screen.line(`${mark[severity]} ${message}`);
-      for (const effect of effects) screen.line(paint.dim(`  - ${effect.message}`));
-      screen.line(`  ${paint.dim(screen.completed(hint))}`);
+    for (const [at, section] of sectionsOf(foldEffects(problems)).entries()) {
+      if (at > 0) screen.line();
+      if (at > 0 || section.tag !== 'problems') screen.heading(section.title);
+      printSection(screen, section);
     }
     for (const { op, reason } of found.quarantined)
       screen.line(`  op ${op.slice(0, 12)}… was quarantined: ${reason}`);
@@ -51,6 +50,16 @@ export default defineCommand({
     return hasErrors ? 1 : 0;
   },
 });
+
+function printSection(screen: Screen, { problems }: ProblemSection): void {
+  const { paint } = screen;
+  const mark = { error: paint.red('✘'), warning: paint.yellow('!'), info: paint.cyan('i') };
+  for (const { severity, message, hint, effects } of problems) {
+    screen.line(`${mark[severity]} ${message}`);
+    for (const effect of effects) screen.line(paint.dim(`  - ${effect.message}`));
+    screen.line(`  ${paint.dim(screen.completed(hint))}`);
+  }
+}
 
 function printLosses(screen: Screen, losses: readonly HostLoss[]): void {
   const cases = losses.map((loss) => ({

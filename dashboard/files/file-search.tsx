@@ -108,7 +108,7 @@ function Results({
             Changed: ({ file }) => file.modified_at !== null && <Time at={file.modified_at} />,
             In: ({ file: { source, id } }) => (
               <a href={filesLink(source.id, splitPath(decodeRaw(id)).parent)}>
-                {sourceText(source, localTime)}
+                {sourceText(source, formatMoment)}
               </a>
             ),
             Actions: ({ file }) => {
@@ -161,7 +161,7 @@ function Gaps({
                 <summary>{sources.length} not fully searched</summary>
                 {sources.map((source) => (
                   <p>
-                    <a href={filesLink(source.id)}>{sourceText(source, localTime)}</a>
+                    <a href={filesLink(source.id)}>{sourceText(source, formatMoment)}</a>
                   </p>
                 ))}
               </details>
@@ -188,8 +188,4 @@ function stateAfter(
   if (last === undefined) return file.state;
   if (last.source.id === file.source.id) return 'current';
   return last.id === file.id ? 'changed' : 'unknown';
-}
-
-function localTime(iso: string): string {
-  return formatMoment(iso);
 }

@@ -75,7 +75,7 @@ function Password({ user, credentials }: Props): VNode {
     <Section title="Password" tools={tools}>
       {password ? (
         <p class="card">
-          Set <Time at={password.created_at} />. It works at every host.
+          Set on <Time at={password.created_at} />. It works at every host.
         </p>
       ) : (
         <Empty text="Set a password to sign in without a terminal" />

@@ -49,7 +49,7 @@ export function DestroyedApps({ trash }: Props): VNode | null {
       {trash.map((entry) => (
         <div key={entry.id} class="card row spread">
           <p>
-            <b>{entry.name}</b> was destroyed <Time at={entry.destroyed_at} />.
+            <b>{entry.name}</b> was destroyed on <Time at={entry.destroyed_at} />.
             {!entry.may_restore && ' An admin can restore it.'}
           </p>
           <RestoreApp entry={entry} />

@@ -715,6 +715,22 @@ const CASES: readonly {
     shows: '✘ pi-2 is down\n  Start its agent\n',
     status: 1,
   },
+  {
+    line: 'doctor',
+    asks: ['GET /kith/doctor', 'GET /kith/peers/~'],
+    api: {
+      'GET /kith/doctor': {
+        problems: [
+          { id: 'x', severity: 'info', message: 'No follower', hint: 'Add one' },
+          { id: 'y', severity: 'warning', message: 'Slow disk', hint: 'Replace it' },
+          { id: 'z', severity: 'warning', message: 'Mostly 5xx', hint: 'Roll back', hurts_visitors: true },
+        ],
+        quarantined: [],
+        waiting: 0,
+      },
+    },
+    shows: /Visitors suffer now\s+! Mostly 5xx.*Other problems\s+! Slow disk.*Advice\s+i No follower/s,
+  },
   { line: 'whoami', api: { 'GET /account': { email: 'ada@example.com' } }, shows: 'ada@example.com\n' },
   {
     line: 'tokens',

@@ -48,6 +48,8 @@ import { issuedProblems } from './checks/issued.ts';
 import { backupSiteProblems, officeBackupProblems } from './checks/backup-sites.ts';
 import { safeguardProblems } from '../../hosts/upgrades/safeguard-steps.ts';
 import { withoutTakeovers } from './silent-hosts.ts';
+import { markHarm } from './harm.ts';
+import { withClues } from './clues.ts';
 
 /** The cluster's problems as this peer sees them, each cause before its effects. */
 export function diagnose(sight: OwnSight, examinations: readonly Examination[]): readonly Problem[] {
@@ -55,9 +57,9 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
   // These two no longer hear from the others, so they know nothing else.
   if (twins.copyOf !== null) return [problem('peer_copied', { original: twins.copyOf, copy: 'self' })];
   if (view.members.get(self)?.state === 'removed') return [problem('peer_removed', {})];
-  return causesFirst([
+  const all = markHarm([
     ...twins.pairs.map(([original, copy]) => problem('peer_copied', { original, copy })),
-    ...vitalProblems(sight).filter(({ isUnlisted }) => isUnlisted !== true),
+    ...vitalProblems(sight),
     ...hostProblems(view, statuses),
     ...theftProblems(view, statuses),
     ...examinedProblems(view, statuses, examinations),
@@ -92,6 +94,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...ledgerProblems(view),
     ...channelProblems(view),
   ]);
+  return causesFirst(withClues(view, all).filter(({ isUnlisted }) => isUnlisted !== true));
 }
 
 /**
@@ -100,7 +103,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
  */
 export function vitalProblems(sight: OwnSight): readonly Problem[] {
   const { view, statuses, servers, now } = sight;
-  return withoutTakeovers(sight, [
+  const all = withoutTakeovers(sight, [
     ...absentHosts(sight),
     ...liveFacts(statuses).flatMap((facts) => [...diskProblems(view, facts), ...unsentProblems(view, facts)]),
     ...expiryProblems(view, now),
@@ -111,6 +114,7 @@ export function vitalProblems(sight: OwnSight): readonly Problem[] {
     ...liveApps(view).flatMap((app) => unfinishedUpdates(sight, app)),
     ...recordedEvents(view, statuses),
   ]);
+  return markHarm(all);
 }
 
 /** Single events that the ledger remembers. */

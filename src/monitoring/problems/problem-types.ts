@@ -49,6 +49,8 @@ export type Description = Pick<ProblemResource, 'hint' | 'remedy' | 'group' | 'c
   readonly occasion?: Given<'id' | 'name'>;
   /** Replaces the kind's severity. */
   readonly severity?: Severity;
+  /** Visitors suffer from this case now. `markHarm` adds the problems that cause it. */
+  readonly hurtsVisitors?: boolean;
   /** Replaces the hold of the kind's alarm. */
   readonly holdMs?: number;
   /** Replaces parts of the notification. */
@@ -65,7 +67,7 @@ export type Description = Pick<ProblemResource, 'hint' | 'remedy' | 'group' | 'c
 
 /** Something that is wrong now. One from an agent below format 13 has no `what`. */
 export type Problem = ProblemResource &
-  Partial<Omit<Description, 'about'>> & {
+  Partial<Omit<Description, 'about' | 'hurtsVisitors'>> & {
     readonly about?: string;
     /** The host without which nobody can tell whether the problem lasts. */
     readonly host?: PeerId;

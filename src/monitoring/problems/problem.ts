@@ -42,16 +42,18 @@ export type GivenFor<Id extends ProblemId> = (typeof DECLARED)[Id]['describe'] e
 
 export const KINDS: ReadonlyMap<string, Kind<ProblemId>> = new Map(Object.entries(DECLARED));
 
-type Involved = Partial<Given<'host' | 'app', { hosts: readonly string[] }>>;
+type Involved = Partial<Given<'host' | 'peer' | 'app' | 'dyno', { hosts: readonly string[] }>>;
 
 export function problem<Id extends ProblemId>(id: Id, given: GivenFor<Id>): Problem {
   const { severity, describe }: Kind = DECLARED[id];
-  const { about = [], ...said } = describe(given as never);
-  const { host, hosts = [], app } = given as Involved;
+  const { about = [], hurtsVisitors, ...said } = describe(given as never);
+  const { host, hosts = [], peer, app, dyno } = given as Involved;
   return {
     id,
     severity,
+    ...((app ?? peer) !== undefined && { clue: { app, host: peer, process: dyno } }),
     ...said,
+    ...(hurtsVisitors === true && { hurts_visitors: true }),
     message: `${said.what}${said.why ? `: ${said.why}` : ''}${said.detail ? `. ${said.detail}` : ''}`,
     about: typeof about === 'string' ? about : [id, ...about.map((name) => `"${name}"`)].join(' '),
     involves: { hosts: host === undefined ? hosts : [host, ...hosts], app },
@@ -59,7 +61,7 @@ export function problem<Id extends ProblemId>(id: Id, given: GivenFor<Id>): Prob
 }
 
 export function problemResource(found: Problem): ProblemResource {
-  const { id, severity, message, hint, remedy, involves, group } = found;
+  const { id, severity, message, hint, remedy, involves, group, clue } = found;
   const app = found.app ?? involves?.app ?? (remedy && 'app' in remedy ? remedy.app : undefined);
   return {
     id,
@@ -69,5 +71,7 @@ export function problemResource(found: Problem): ProblemResource {
     ...(app !== undefined && { app }),
     ...(remedy && { remedy }),
     ...(group !== undefined && { group }),
+    ...(found.hurts_visitors && { hurts_visitors: true }),
+    ...(clue && { clue }),
   };
 }

@@ -36,7 +36,7 @@ const ERRORS_COUNT_MS = 3_600_000;
 const SLOW_STARTS_MAX = 10;
 
 export function* appOutages(
-  { view, statuses, runsOf, errorRates, now }: OwnSight,
+  { view, statuses, runsOf, errorRates, now, looks }: OwnSight,
   app: App,
 ): Generator<Problem> {
   const { id, name } = app;
@@ -46,7 +46,9 @@ export function* appOutages(
       (isHeldByJob(app) && isInTouch(view, app, statuses)) ||
       dynos.some(({ phase, crashes }) => phase !== 'crashed' && crashes === 0) ||
       mountedBy(view, app, type).some(({ volume }) => volume && isMoving(volume, now));
-    yield problem('app_down', { app: name, type, process: `${id}/${type}`, isExpected });
+    const isVisited = type === 'web' || app.published.values().some((port) => port.type === type);
+    const isMissed = isVisited && !statuses.some(({ peer }) => stillRuns(looks, peer, id));
+    yield problem('app_down', { app: name, type, process: `${id}/${type}`, isExpected, isMissed });
   }
   for (const job of jobsOf(app)) {
     const last = latestResult(runsOf(job.id));
@@ -59,7 +61,12 @@ export function* appOutages(
   const found = problem('app_errors', { ...rate, app: name, id });
   // The errors of an outage remain an app's latest answers until someone visits it again.
   yield hadOutage(view, now - ERRORS_COUNT_MS, now)
-    ? { ...found, holdMs: 2 * REPAIR_MS, isMuted: rate.isPaused === true }
+    ? {
+        ...found,
+        holdMs: 2 * REPAIR_MS,
+        isMuted: rate.isPaused === true,
+        ...(rate.isPaused && { hurts_visitors: undefined }),
+      }
     : found;
 }
 

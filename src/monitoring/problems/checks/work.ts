@@ -28,7 +28,10 @@ export function releaseProblems(app: App): readonly Problem[] {
     const fallback = { steps: story.steps, isKept: release !== app.current };
     return [problem('release_failed', { ...given, why, isCommand: false, fallback })];
   }
-  const errors = hasErrors(newest.outcome) && { back: wayBack(app.name, release !== app.current) };
+  const errors = hasErrors(newest.outcome) && {
+    back: wayBack(app.name, release !== app.current),
+    isCurrent: release === app.current,
+  };
   return [problem('release_failed', { ...given, ...errors, why, isCommand: cause === 'release_command' })];
 }
 

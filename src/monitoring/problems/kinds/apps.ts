@@ -15,7 +15,7 @@ type UnplacedDyno = NamedDyno &
     'type' | 'reason',
     { tag: UnplacedTag; hosts: readonly string[]; isFollower: boolean; isCutOff?: boolean; runsOn?: string }
   >;
-type AppDown = Given<'app' | 'type' | 'process', { isExpected: boolean }>;
+type AppDown = Given<'app' | 'type' | 'process', { isExpected: boolean; isMissed?: boolean }>;
 type DynoCrashing = Given<
   'app' | 'dyno' | 'process' | 'host',
   { crashes: number | 'moved'; end?: string | undefined }
@@ -40,7 +40,9 @@ export const APP_KINDS = {
     severity: 'error',
     alarm: { event: 'app.down', topic: 'app', holdMs: DOWN_MS },
     explainedBy: ['dyno_crashing', 'dyno_unplaced', 'health_check_failing', 'release_not_fetched'],
-    describe: ({ app, type, process, isExpected }: AppDown) => ({
+    describe: ({ app, type, process, isExpected, isMissed }: AppDown) => ({
+      hurtsVisitors: isMissed === true,
+      clue: { app, process: type },
       about: process,
       isUnlisted: true,
       ...(isExpected && { holdMs: EXPECTED_MS }),
@@ -55,6 +57,7 @@ export const APP_KINDS = {
     explainedBy: ['release_failed'],
     describe: ({ app, id, all, errors }: Given<'app' | 'id', { all: number; errors: number }>) => ({
       about: id,
+      hurtsVisitors: true,
       what: `App "${app}" answers mostly 5xx: ${errors} of its last ${all} requests failed`,
       hint: `See \`kith logs -a ${app}\` and \`kith releases -a ${app}\``,
     }),

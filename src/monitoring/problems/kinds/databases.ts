@@ -55,6 +55,7 @@ export const DATABASE_KINDS = {
       ...(given.needsHelp && { severity: 'error' }),
       ...(given.isCopied && { holdMs: EXPECTED_MS }),
       isMuted: given.isMuted,
+      hurtsVisitors: given.users.length > 0 && given.isUnwatched !== true,
       what: outageTitle(given),
       detail: given.isUnwatched === true ? null : given.why,
       hint: outageHint(given),
@@ -162,6 +163,7 @@ export const DATABASE_KINDS = {
     alarm: CLUSTER_ALARM,
     describe: ({ app, volume, command, names }: RecoveryUnfinished) => ({
       about: [app],
+      hurtsVisitors: true,
       what: `The recovery of "${app}" is not finished, so these databases are closed`,
       why: names.join(', '),
       hint: `Unless it is still running, run \`${command}\``,

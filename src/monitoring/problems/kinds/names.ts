@@ -28,7 +28,7 @@ export const NAME_KINDS = {
     severity: 'error',
     alarm: { event: 'certificate.expired', topic: 'certificate', holdMs: 0 },
     explainedBy: ['certificate_not_ordered'],
-    describe: (given: Certificate) => expiryText(given, 'expired'),
+    describe: (given: Certificate) => ({ ...expiryText(given, 'expired'), hurtsVisitors: true }),
   },
   certificate_not_ordered: {
     subject: 'app',

@@ -34,6 +34,7 @@ export const NETWORK_KINDS = {
     explainedBy: ['peer_not_alive', 'address_host_unable'],
     describe: ({ address }: Given<'address', { hosts: readonly string[] }>) => ({
       about: address,
+      hurtsVisitors: true,
       what: `No host holds the floating address ${address}`,
       hint: 'See why with `kith addresses`',
     }),
@@ -130,6 +131,7 @@ export const NETWORK_KINDS = {
     subject: 'app',
     severity: 'warning',
     describe: ({ app, key }: Given<'app' | 'key'>) => ({
+      hurtsVisitors: true,
       what: `The app in the rule ${key} of "${app}" is gone, so ${key === 'forward-auth' ? 'nobody can log in' : 'that path answers 404'}`,
       hint: `Set the rule again, or run \`kith routing:unset '${key}' -a ${app}\``,
       remedy: { type: 'remove_rule', app, key },
@@ -206,6 +208,7 @@ export const NETWORK_KINDS = {
     alarm: HOST_ALARM,
     describe: ({ host, app, ports, code }: Given<'host' | 'app' | 'ports' | 'code'>) => ({
       about: [host, app],
+      hurtsVisitors: true,
       what: `"${host}" cannot listen on port ${ports} of "${app}"`,
       why: code === 'EACCES' ? 'ports below 1024 need a privilege that the agent lacks' : code,
       hint:
@@ -222,6 +225,7 @@ export const NETWORK_KINDS = {
     alarm: HOST_ALARM,
     describe: ({ host, app, ports }: Given<'host' | 'app' | 'ports'>) => ({
       about: [host, app],
+      hurtsVisitors: true,
       what: `Dynos on "${host}" cannot serve port ${ports} of "${app}"`,
       why: "they share the host's network, where the inside port is also published",
       hint: 'Publish it again with another inside port, and let the process listen there',

@@ -59,6 +59,7 @@ export const VOLUME_KINDS = {
     alarm: CLUSTER_ALARM,
     describe: ({ app, name, why, hint }: Given<'app' | 'name' | 'why' | 'hint'>) => ({
       about: [app, name],
+      hurtsVisitors: true,
       what: `The restored app "${app}" waits for the database "${name}": ${why}`,
       hint,
     }),

@@ -17,6 +17,7 @@ type ReleaseFailed = Given<
     isCommand: boolean;
     slug: string | null;
     back?: string;
+    isCurrent?: boolean;
     fallback?: { steps: readonly NextStep[]; isKept: boolean };
   }
 >;
@@ -41,11 +42,23 @@ export const WORK_KINDS = {
     subject: 'app',
     severity: 'warning',
     alarm: { event: 'release.failed', topic: 'release', holdMs: 0 },
-    describe: ({ app, id, release, label, why, isCommand, slug, back, fallback }: ReleaseFailed) => ({
+    describe: ({
+      app,
+      id,
+      release,
+      label,
+      why,
+      isCommand,
+      slug,
+      back,
+      isCurrent,
+      fallback,
+    }: ReleaseFailed) => ({
       about: id,
       occasion: { id: release, name: label },
       // A release that does not run explains no crash of the earlier release's dynos. Nor do errors.
       explainsNothing: isCommand || fallback?.isKept === true || back !== undefined,
+      hurtsVisitors: back !== undefined && isCurrent === true,
       what: `Release ${label} of "${app}" ${back === undefined ? 'failed' : 'answers with errors'}`,
       why,
       hint:
@@ -143,6 +156,7 @@ export const WORK_KINDS = {
       };
       return {
         about: id,
+        hurtsVisitors: state !== 'running',
         what: texts[state],
         why,
         hint:
