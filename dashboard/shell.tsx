@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { Announcer } from './cluster/announcer.tsx';
-import { Findings, LostPeer } from './cluster/findings.tsx';
+import { LostPeer } from './cluster/lost-peer.tsx';
+import { Problems } from './problems/problems.tsx';
 import { useResource } from './lib/resource.ts';
 import { setRights } from './lib/rights.ts';
 import type { Route } from './lib/route.ts';
@@ -30,7 +31,7 @@ const PARENTS = new Map([
 export function Shell({ route }: { readonly route: Route }): VNode {
   const resource = useResource('/kith/overview', { everyMs: 1_000 });
   const { data, error } = resource;
-  // One failed request must not close the dialog of a finding.
+  // One failed request must not close the dialog of a problem.
   const isLost = useSteady(error?.status === null);
   setRights(data);
   return (
@@ -62,7 +63,7 @@ export function Shell({ route }: { readonly route: Route }): VNode {
               {isLost ? (
                 <LostPeer peers={overview.peers} />
               ) : (
-                route.page !== 'manual' && <Findings overview={overview} />
+                route.page !== 'manual' && <Problems route={route} overview={overview} />
               )}
               <Page key={route.name} route={route} overview={overview} />
               {route.page === '' && overview.sees_cluster && <RecentEvents />}

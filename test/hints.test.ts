@@ -25,7 +25,7 @@ function* textsIn(node: unknown): Generator<string> {
   if (typeof node !== 'object' || node === null) return;
   const { type, key, value, quasis } = node as Node;
   if (type === 'Property' && HELP_KEYS.includes(key?.name ?? '')) return;
-  if (type === 'Literal' && typeof value === 'string') yield value;
+  if ((type === 'Literal' || type === 'JSXText') && typeof value === 'string') yield value;
   if (quasis !== undefined) yield quasis.map((part) => part.value.cooked).join('§');
   for (const child of Object.values(node)) yield* textsIn(child);
 }
@@ -72,4 +72,24 @@ test('fills in only the placeholder of our own commands', () => {
   );
   const others = '`kith ps --app APP`, `kith ps -a shop`, `heroku ps -a APP`';
   expect(nameApp(others, 'blog')).toBe(others);
+});
+
+test('the dashboard and doctor say "host" and "problem"', () => {
+  const shown = [
+    'dashboard/**/*.{ts,tsx}',
+    'cli/commands/doctor.ts',
+    'src/{monitoring/problems,dynos/placement,peer/leases,api/survival,api/inventory,api/events}/**/*.ts',
+  ];
+  // Commands and paths keep their names, and a single word in lower case is a key.
+  const names = /`[^`]*`|kith \S+|\S*[/:(_-]peer\S*|peers?[:(_-]\S+|^[^A-Z ]*$/g;
+  const others = /\b(?:peers?|findings?|alarms?|(?<!can |to )issues?)\b/i;
+  const faults = globSync(shown, { cwd: root }).flatMap((file) => {
+    const tree = parseAst(readFileSync(join(root, file), 'utf8'), {
+      lang: file.endsWith('x') ? 'tsx' : 'ts',
+    });
+    return [...textsIn(tree)]
+      .filter((text) => others.test(text.replace(names, '')))
+      .map((text) => `${file}: ${text}`);
+  });
+  expect(faults).toEqual([]);
 });

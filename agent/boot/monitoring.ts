@@ -32,7 +32,11 @@ export function createMonitoring(agent: AgentContext & HostServices & DynoServic
   });
   const shared = shareMetrics(agent, recorder);
   const errorWatch = new ErrorWatch(agent.localPeer, shared);
-  const metrics: Metrics = { ...shared, errorRates: () => errorWatch.freshRates(performance.now()) };
+  const metrics: Metrics = {
+    ...shared,
+    errorRates: () => errorWatch.freshRates(performance.now()),
+    knownErrorRates: () => errorWatch.rates,
+  };
   const outages = new OutageRecorder({
     ...agent,
     path: join(agent.dir.path, 'outages.json'),

@@ -1,22 +1,25 @@
 import type { VNode } from 'preact';
 import { counted } from '../lib/format.ts';
-import { healthOf } from '../lib/health.ts';
+import { countDynos } from '../lib/health.ts';
 import { appLink, projectLink } from '../lib/route.ts';
 import { Heading } from './heading.tsx';
 import type { TabProps } from './props.ts';
 import { pathOf, TABS } from './tabs.ts';
 import { FailedRelease } from './failed-release.tsx';
 
+/** On the other tabs, a failed release is only in the line of problems. */
+const ABOUT_RELEASES = new Set(['', 'releases', 'config']);
+
 export function AppPage({ app, overview, tab }: TabProps & { readonly tab: string }): VNode {
   const shown = TABS.find((each) => pathOf(each) === tab) ?? TABS[0];
   const offered = TABS.filter((each) => each === shown || (each.isShown?.(app) ?? true));
   const firsts = offered.filter((each) => each === offered.find(({ group }) => group === each.group));
   const siblings = offered.filter(({ group }) => group === shown.group);
-  const { up, wanted } = healthOf(app, overview.peers);
+  const { up, wanted } = countDynos(app, overview.peers);
   return (
     <>
       <div>
-        <Heading name={app.name} apps={[app]} overview={overview}>
+        <Heading name={app.name} apps={[app]}>
           {wanted === 0 ? 'No dynos' : `${up} of ${counted(wanted, 'dyno')} up`}
           {app.project && (
             <>
@@ -50,7 +53,7 @@ export function AppPage({ app, overview, tab }: TabProps & { readonly tab: strin
           </nav>
         )}
       </div>
-      <FailedRelease app={app} />
+      {ABOUT_RELEASES.has(pathOf(shown)) && <FailedRelease app={app} />}
       <shown.View app={app} overview={overview} />
     </>
   );

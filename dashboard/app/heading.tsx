@@ -4,17 +4,17 @@ import { Icon } from '../icons/icon.tsx';
 import { Badge, Title } from '../parts/basics.tsx';
 import type { GroupProps } from './props.ts';
 
-type Props = GroupProps & { readonly name: string; readonly children?: ComponentChildren };
+type Props = Pick<GroupProps, 'apps'> & { readonly name: string; readonly children?: ComponentChildren };
 
 /** The top of an app's or a project's page. The children form the line below the name. */
-export function Heading({ name, apps, overview, children }: Props): VNode {
+export function Heading({ name, apps, children }: Props): VNode {
   return (
     <div class="heading">
       <Icon name={name} apps={apps} />
       <div>
         <div class="row">
           <Title text={name} />
-          {apps.length > 0 && <Badge state={stateOfAll(apps, overview.peers)} />}
+          {apps.length > 0 && <Badge state={stateOfAll(apps)} />}
         </div>
         <p class="muted">{children}</p>
       </div>

@@ -24,10 +24,10 @@ const MEANINGS: Readonly<Record<string, string>> = {
   completed: 'Ran once and completed',
   maintenance: 'Visitors get a maintenance page',
   'not deployed': 'Not deployed yet',
-  degraded: 'Only some dynos are running',
+  degraded: 'Some dynos are missing or failing',
   down: 'Not running',
   'database down': 'Its database is down',
-  errors: 'The newest release answers with errors',
+  errors: 'Visitors get errors',
   'release failed': 'The newest release failed',
 };
 
@@ -88,7 +88,7 @@ function Fact({ name, children }: Parent & { readonly name: string }): VNode {
 }
 
 function State({ apps, overview }: GroupProps): VNode {
-  const state = stateOfAll(apps, overview.peers);
+  const state = stateOfAll(apps);
   const running = apps.flatMap((app) => servingDynos(app, overview.peers));
   const hosts = [...new Set(running.map(({ peer }) => peer.name))].sort();
   const failing = apps.filter(

@@ -9,7 +9,7 @@ import { Store, useStore } from '../lib/store.ts';
 import { Section } from '../parts/basics.tsx';
 import { lazy } from '../parts/lazy.tsx';
 
-/** Set by the findings, so that one examination of the hosts serves both. */
+/** Set by the problems, so that one examination of the hosts serves both. */
 export const missing = new Store<readonly MissingStep[]>([]);
 
 const KEY = 'kith-first-steps';

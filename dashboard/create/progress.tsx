@@ -3,7 +3,6 @@ import type { InstallResource, InstallResult } from '../../src/api/install.ts';
 import { appUrl } from '../app/app-url.ts';
 import { api } from '../lib/api.ts';
 import { counted, withoutCodes } from '../lib/format.ts';
-import { healthOf } from '../lib/health.ts';
 import { useResource } from '../lib/resource.ts';
 import { appLink } from '../lib/route.ts';
 import { Badge, Paragraphs, Title } from '../parts/basics.tsx';
@@ -153,7 +152,7 @@ function Result({ apps, notes, overview }: InstallResult & Pick<Props, 'overview
             <a class="name" href={appLink(name)}>
               {name}
             </a>
-            {app && <Badge state={healthOf(app, overview.peers).state} />}
+            {app && <Badge state={app.state} />}
             {address !== null && /^https?:/.test(address) && (
               <a href={address} target="_blank">
                 {address}

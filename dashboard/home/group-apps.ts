@@ -1,12 +1,10 @@
-import type { PeerResource } from '../../src/api/hosts/peer.ts';
 import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import { hasPages } from '../app/app-url.ts';
-import { healthOf } from '../lib/health.ts';
 
 /** What a user thinks of as one app: a single app, or the services of a project. */
 export type AppGroup = { readonly id: string; readonly name: string; readonly apps: readonly AppOverview[] };
 
-const WORST_FIRST = [
+const WORST_FIRST: readonly AppOverview['state'][] = [
   'database down',
   'down',
   'errors',
@@ -30,8 +28,8 @@ export function appsToOpen(apps: readonly AppOverview[]): readonly AppOverview[]
 }
 
 /** A project is up only if all its services are, except those that have run once and completed. */
-export function stateOfAll(apps: readonly AppOverview[], peers: readonly PeerResource[]): string {
-  const states = apps.filter(({ project }) => !project?.completed).map((app) => healthOf(app, peers).state);
+export function stateOfAll(apps: readonly AppOverview[]): string {
+  const states = apps.filter(({ project }) => !project?.completed).map((app) => app.state);
   if (new Set(states).size <= 1) return states[0] ?? 'completed';
   const worst = WORST_FIRST.find((state) => states.includes(state));
   if (worst !== undefined) return worst;
@@ -41,6 +39,6 @@ export function stateOfAll(apps: readonly AppOverview[], peers: readonly PeerRes
 }
 
 /** Kith's database servers belong to the Data page. The home page shows one only while it does not serve. */
-export function needsAttention(app: AppOverview, peers: readonly PeerResource[]): boolean {
-  return app.database_server === true && healthOf(app, peers).state !== 'up';
+export function needsAttention(app: AppOverview): boolean {
+  return app.database_server === true && app.state !== 'up' && app.state !== 'degraded';
 }

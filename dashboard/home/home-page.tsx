@@ -14,7 +14,7 @@ export function HomePage({ overview }: PageProps): VNode {
   const { peers, apps, may, role } = overview;
   const groups = groupApps(apps.filter((app) => !app.database_server));
   const trash = useTrash();
-  const ailing = groupApps(apps.filter((app) => needsAttention(app, peers)));
+  const ailing = groupApps(apps.filter(needsAttention));
   return (
     <>
       <UndoNotice trash={trash} />

@@ -33,7 +33,7 @@ export function Tiles({ groups, peers }: Props): VNode {
               {name}
             </a>
             <p class="row">
-              <Badge state={stateOfAll(apps, peers)} />
+              <Badge state={stateOfAll(apps)} />
               {apps.map(
                 (app) =>
                   app.failed_release?.fallback.current &&

@@ -44,3 +44,9 @@ export const namesOf = (items: readonly { readonly name: string }[]): string =>
 
 /** Removes colours, cursor movements and keepalive bytes from a program's output. */
 export const withoutCodes = (text: string): string => text.replace(TERMINAL_CODES, '');
+
+/** Rewrites the ISO times in a message from the agent, which does not know the reader's time zone. */
+export const withMoments = (text: string): string =>
+  text.replace(/(?<= )\d{4}-\d\d-\d\dT[\d:.]+Z/g, (time) =>
+    Number.isNaN(Date.parse(time)) ? time : formatMoment(time),
+  );

@@ -38,7 +38,7 @@ export function ProjectPage({ overview, route: { name, tab } }: PageProps): VNod
       {(project) => (
         <>
           <div>
-            <Heading name={name} apps={apps} overview={overview}>
+            <Heading name={name} apps={apps}>
               {project.entry === null ? 'Compose project' : `Catalogue: ${project.entry}`} ·{' '}
               {counted(project.services.length, 'service')}
             </Heading>
@@ -91,7 +91,7 @@ function Overview({ project, overview }: Props): VNode {
       )}
       {active === undefined && <LastRun project={project} />}
       <Summary apps={apps} overview={overview}>
-        {may.edit && apps.some((app) => stateOfAll([app], overview.peers) === 'stopped') && (
+        {may.edit && apps.some((app) => stateOfAll([app]) === 'stopped') && (
           <DialogButton title={`Start ${name}`} action={{ name: 'Start', run: run('start') }}>
             <p>Each stopped service starts with as many dynos as it had before.</p>
           </DialogButton>
@@ -113,7 +113,7 @@ function Overview({ project, overview }: Props): VNode {
                 {app.name}
               </a>
             ),
-            State: (app) => <Badge state={stateOfAll([app], overview.peers)} />,
+            State: (app) => <Badge state={stateOfAll([app])} />,
             Actions: (app) => (
               <a href={appLink(app.name, 'logs')} aria-label={`Log of ${app.name}`}>
                 Log

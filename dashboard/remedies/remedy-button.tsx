@@ -17,8 +17,6 @@ import { LostHost } from './lost-host.tsx';
 import type { Step } from './step.ts';
 import type { ChoiceRemedy, DataRemedy, Remedy } from '../../src/monitoring/problems/remedy.ts';
 
-type Props = { readonly remedy: Remedy; readonly overview: OverviewResource };
-
 const TAB_WITH: Readonly<Record<ChoiceRemedy['what'], string>> = {
   release: 'releases',
   backup: 'data',
@@ -26,8 +24,8 @@ const TAB_WITH: Readonly<Record<ChoiceRemedy['what'], string>> = {
   port: 'network',
 };
 
-/** The button of a finding, if the token has the right to its step. */
-export function RemedyButton({ remedy, overview: { peers, apps } }: Props): VNode | null {
+/** The button of a problem, if the token has the right to its step. */
+export function remedyButton(remedy: Remedy, { peers, apps }: OverviewResource): VNode | null {
   if ('app' in remedy) {
     const app = apps.find(({ name }) => name === remedy.app);
     if (app === undefined) return null;
@@ -80,7 +78,7 @@ function volumeButton(
   return {
     recover_volume: <Recover app={app} volume={volume} />,
     replicate_volume: <LiveCopy app={app} volume={volume} />,
-    // The finding has this remedy when no other host can take a copy.
+    // The problem has this remedy when no other host can take a copy.
     schedule_backups: <Schedule target="s3" subject={{ type: 'volume', app, name: volume }} />,
   }[type];
 }

@@ -130,6 +130,15 @@ export class Dashboard {
     return this.page.locator(within, { hasText: text }).first().waitFor();
   }
 
+  /** Waits for a problem with this text, and opens the line of problems if it is there. */
+  async seesProblem(text: string): Promise<void> {
+    const problem = this.page.locator('.problems .notice', { hasText: text });
+    const line = this.page.locator('.problems > details:not([open]) > summary');
+    await problem.or(line).first().waitFor();
+    if (await line.isVisible()) await line.click();
+    await problem.first().waitFor();
+  }
+
   /** Unfolds "More options" where a field needs it. */
   async fillIn(fields: Fields): Promise<void> {
     for (const [label, value] of Object.entries(fields)) {

@@ -56,7 +56,7 @@ test("lists another host's own user only on request", async () => {
 test('in an outage, the first button loses nothing', async () => {
   await ui.go('');
   birch.kill();
-  await ui.button('Bring birch back').waitFor();
+  await ui.seesProblem('Bring birch back');
   expect(await ui.page.locator('main button:visible').first().innerText()).toBe('Bring birch back');
   expect(await ui.button('Replace birch').count()).toBe(0);
   await expect.poll(() => outagesAt(ash), SOON).toMatchObject([{ cause: 'ongoing' }]);
@@ -80,6 +80,7 @@ test('a dead host has one problem, whose button says what still runs and takes o
   await expect.poll(volume, SOON).toMatchObject({ live_copy: { state: 'current' } });
   await ui.go('');
   birch.agent.signalAgent('SIGKILL');
+  await ui.seesProblem('or take over');
   await ui.button('Bring birch back, or take over').click();
   await ui.sees('only its agent is silent', 'dialog');
   await ui.fillIn({ 'Type birch to confirm': 'birch' });

@@ -12,10 +12,7 @@ const cluster = useCluster(2);
 const ui = useDashboard(cluster);
 
 async function mend(label: string): Promise<void> {
-  await ui.sees(label, '.findings');
-  // Findings about the host that runs this test may fold it away.
-  for (const more of await ui.page.locator('.findings > details:not([open]) > summary').all())
-    await more.click();
+  await ui.seesProblem(label);
   await ui.page.locator('.remedy').getByText(label).click();
   await ui.submit(label);
 }
@@ -46,7 +43,7 @@ test('the first visit and doctor list what is missing, and a dismissal lasts', a
   await ui.page.keyboard.press('Escape');
   await ui.button('Dismiss').click();
   await ui.page.reload();
-  await ui.page.locator('.findings', { hasNotText: 'Checking' }).waitFor();
+  await ui.page.locator('.problems', { hasNotText: 'Checking' }).waitFor();
   expect(await ui.button('Dismiss').count()).toBe(0);
 });
 
@@ -54,28 +51,28 @@ test('drains a host, and a token that only reads gets no buttons', async () => {
   await ui.go('hosts');
   await ui.act('Drain birch', {}, 'Drain');
   await ui.sees('birch runs no dynos');
-  await ui.sees('End the drain', '.findings');
+  await ui.seesProblem('End the drain');
   await ui.audit('hosts');
-  const finding = ui.page.locator('.notice', { hasText: 'End the drain' });
-  await finding.getByText('Read more in the manual').dispatchEvent('click');
+  const problem = ui.page.locator('.notice', { hasText: 'End the drain' });
+  await problem.getByText('Read more in the manual').dispatchEvent('click');
   await ui.sees('peers:drain', '.manual');
   await ui.page.goBack();
   const { access_token: reader } = await ui.send<AuthorizationResource>('POST', '/oauth/authorizations', {
     scope: ['read'],
   });
   await ui.signIn(reader?.token ?? '');
-  await ui.sees('"birch" is draining');
+  await ui.seesProblem('"birch" is draining');
   await ui.page.locator('main', { hasNotText: 'Loading…' }).waitFor();
   expect(await ui.page.locator('main button').count()).toBe(0);
   await ui.signIn(ui.ash.token);
 });
 
-test("a finding's button ends the drain", async () => {
+test("a problem's button ends the drain", async () => {
   await mend('End the drain');
   await expect.poll(() => ui.ash.peers(), SOON).toMatchObject([{ draining: false }, { draining: false }]);
 });
 
-test("a finding's button removes a rule whose app is gone", async () => {
+test("a problem's button removes a rule whose app is gone", async () => {
   for (const name of ['blog', 'shop']) await ui.send('POST', '/apps', { name });
   await ui.send('PATCH', '/kith/apps/blog/routing', { rules: { 'path:/shop': 'shop' } });
   await ui.send('DELETE', '/apps/shop');

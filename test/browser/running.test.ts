@@ -218,6 +218,14 @@ test(
     await ui.sees('GET / returns 500');
     await ui.button('Roll back login').waitFor();
     await ui.go('');
+    const harm = ui.page
+      .getByRole('group', { name: 'Visitors suffer now' })
+      .locator('.notice', { hasText: 'v5 of "login"' });
+    expect(await harm.innerText()).not.toContain('kith ');
+    await harm.getByRole('link', { name: 'Log', exact: true }).click();
+    await ui.sees('Visitors suffer now', '.problems summary');
+    expect((await ui.page.locator('.problems').boundingBox())?.height).toBeLessThan(40);
+    await ui.go('');
     await ui.sees('errors', '.tile');
     await ui.act('Roll back login', {}, 'Roll back');
     await expect.poll(() => ui.ash.request('login', '/login'), SOON).toMatchObject({ status: 200 });

@@ -72,6 +72,7 @@ test("a confirmation of an older list leaves a site's refusal alone", async () =
 test('one confirmation in the dashboard covers the office and the sites that are in reach', async () => {
   await leeds.stop();
   await siteWhen(office, 'leeds', ({ state }) => state === 'away');
+  await ui.seesProblem('Show the steps');
   await ui.page.getByRole('link', { name: 'Show the steps' }).first().click();
   await ui.act('Decline heroku-push', {}, 'Decline');
   await ui.sees('3 declined steps');

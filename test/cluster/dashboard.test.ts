@@ -257,14 +257,14 @@ test('plots apps and hosts, and reads values out by keyboard', async () => {
   await audit(page, 'host');
 });
 
-test('shows a lost host, its finding, and its dynos on the other hosts', async () => {
+test('shows a lost host, its problem, and its dynos on the other hosts', async () => {
   await go('');
   const dynos = await ash.dynos('blog');
   const lost = cluster.peer(dynos.some(({ peer }) => peer.name === 'cedar') ? 'cedar' : 'birch');
   lost.kill();
   await sees(/(gone|down).*No dynos/, `article[aria-label=${lost.name}]`);
   await page.locator('.host.alive .dyno.good').nth(2).waitFor();
-  await sees(new RegExp(`"${lost.name}"`), '.findings .error');
+  await sees(new RegExp(`"${lost.name}"`), '.problems .error');
   await audit(page, 'cluster');
 });
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { SignIns } from '../../agent/api/dashboard/sign-ins.ts';
 import { changesBetween } from '../../dashboard/lib/changes.ts';
 import { diff } from '../../dashboard/lib/diff.ts';
-import { healthOf } from '../../dashboard/lib/health.ts';
+import { countDynos } from '../../dashboard/lib/health.ts';
 import { filterLines, LINES_MAX, LogBuffer } from '../../dashboard/lib/log-buffer.ts';
 import type { AppOverview, OverviewResource } from '../../src/api/monitoring/overview.ts';
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
@@ -47,22 +47,10 @@ test('overlapping dynos, one-offs and unreachable hosts do not make an app look 
   });
   const dynos = [dyno('web.1', 'ash'), dyno('web.1', 'ash'), dyno('run.7', 'ash'), dyno('web.2', 'birch')];
   const app = { formation: [{ type: 'web', quantity: 2 }], dynos } as unknown as AppOverview;
-  expect(healthOf(app, [{ id: 'birch', state: 'unreachable' } as PeerResource])).toEqual({
-    state: 'degraded',
+  expect(countDynos(app, [{ id: 'birch', state: 'unreachable' } as PeerResource])).toEqual({
     up: 1,
     wanted: 2,
   });
-});
-
-test('an app is not green before its new release has answered', () => {
-  const dynos = [{ name: 'web.1', type: 'web', state: 'up', peer: { id: 'ash' } }];
-  const app = { formation: [{ type: 'web', quantity: 1 }], dynos, awaits_answer: true };
-  expect(healthOf(app as unknown as AppOverview, []).state).toBe('starting');
-});
-
-test('an app whose first release failed says so', () => {
-  const app = { formation: [], dynos: [], release_failed: true } as unknown as AppOverview;
-  expect(healthOf(app, []).state).toBe('release failed');
 });
 
 test("a sign-in link works once, expires, and is displaced only by its own user's links", () => {

@@ -16,7 +16,7 @@ function app(name: string, project: string | null, state = 'up'): AppOverview {
     name,
     ...(project !== null && { project: { name: project, completed: state === 'completed' } }),
     formation: [{ type: 'web', quantity: rests ? 0 : 1 }],
-    dynos: rests ? [] : [{ name: 'web.1', type: 'web', state, peer: { id: 'ash' } }],
+    state: rests ? 'stopped' : state,
   } as unknown as AppOverview;
 }
 
@@ -36,13 +36,13 @@ test('a project opens the app that has its name', () => {
 
 test.each([
   ['up', 'up', 'up'],
-  ['up', 'crashed', 'down'],
+  ['up', 'down', 'down'],
   ['up', 'starting', 'starting'],
   ['up', 'stopped', 'partly stopped'],
   ['up', 'completed', 'up'],
   ['stopped', 'completed', 'stopped'],
 ])('a project whose services are %s and %s is %s', (first, second, expected) => {
-  expect(stateOfAll([app('a', 'shop', first), app('b', 'shop', second)], [])).toBe(expected);
+  expect(stateOfAll([app('a', 'shop', first), app('b', 'shop', second)])).toBe(expected);
 });
 
 test('every entry of the catalogue has one category and an icon', () => {

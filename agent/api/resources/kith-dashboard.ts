@@ -15,7 +15,6 @@ import { visiblePeers } from './kith-peers.ts';
 import { linksOf } from '../../../src/ledger/sites/links.ts';
 import { listedDynos } from '../../../src/api/dynos/autosleep.ts';
 import { reportedSleep } from '../../../src/lib/reports/reported-sleep.ts';
-import { serversOf } from './followers.ts';
 import { concerns } from '../../../src/api/servers/watched-servers.ts';
 import { newestOutcome, outcomeOf } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
 import { directUrl } from '../../../src/api/routing/direct-url.ts';
@@ -28,6 +27,10 @@ import { currentRelease } from '../../../src/ledger/releases/current-release.ts'
 import { fallbackFields } from '../../../src/api/deploys/fallback.ts';
 import { slugIdOf } from '../../../src/api/deploys/slug.ts';
 import { shownDynos } from '../../../src/peer/outcomes/shown-dynos.ts';
+import { appState, viewersProblems } from '../../../src/api/monitoring/app-state.ts';
+import { processHealth } from '../../../src/monitoring/metrics/process-health.ts';
+import { problemsByApp } from '../../../src/monitoring/problems/diagnose.ts';
+import { ownSight } from '../../../src/monitoring/problems/sight.ts';
 
 export const dashboardRoutes = [
   route(dashboardEndpoints.overview, (request) => ok(overview(request))),
@@ -40,11 +43,13 @@ export const dashboardRoutes = [
 ];
 
 function overview(request: ApiRequest): OverviewResource {
-  const { caller } = request;
+  const { api, caller } = request;
   const view = request.view();
   const peers = request.peers();
-  const projects = findProjects(view, request.api.localPeer);
-  const down = serversOf(request).filter(({ status }) => !status.accepts_writes);
+  const projects = findProjects(view, api.localPeer);
+  const sight = ownSight(api, api.metrics.knownErrorRates(), Date.now());
+  const byApp = problemsByApp(sight);
+  const down = sight.servers.filter(({ status }) => !status.accepts_writes);
   return {
     cluster: view.clusterName,
     user: caller.user,
@@ -54,15 +59,28 @@ function overview(request: ApiRequest): OverviewResource {
     sees_cluster: seesAllApps(caller),
     ...(linksOf(view).length > 0 && { has_sites: true }),
     peers: visiblePeers(request),
-    apps: visibleApps(view, caller).map((app) => ({
-      ...appOverview(request, app, peers),
-      ...appKind(app, projects),
-      ...(down.some((server) => concerns(server, app.id)) && { database_down: true }),
-    })),
+    apps: visibleApps(view, caller).map((app) => {
+      const known = {
+        ...appOverview(request, app, peers),
+        ...appKind(app, projects),
+        ...(down.some((server) => concerns(server, app.id)) && { database_down: true as const }),
+      };
+      const own = byApp.get(app.name) ?? [];
+      const problems = seesAllApps(caller) ? [] : viewersProblems(own);
+      return {
+        ...known,
+        state: appState(known, processHealth(app, peers), own),
+        ...(problems.length > 0 && { problems }),
+      };
+    }),
   };
 }
 
-function appOverview({ api, caller }: ApiRequest, app: App, peers: readonly PeerStatus[]): AppOverview {
+function appOverview(
+  { api, caller }: ApiRequest,
+  app: App,
+  peers: readonly PeerStatus[],
+): Omit<AppOverview, 'state'> {
   const view = api.localPeer.view();
   const localUrl = api.localUrl(app);
   const direct = directUrl(app, view, peers);

@@ -35,7 +35,10 @@ type Parts = {
 };
 
 /** Offers this peer's measurements to the others, and collects theirs on demand. */
-export function shareMetrics(parts: Parts, recorder: Recorder): Omit<Metrics, 'errorRates'> {
+export function shareMetrics(
+  parts: Parts,
+  recorder: Recorder,
+): Omit<Metrics, 'errorRates' | 'knownErrorRates'> {
   const readings = share(parts, readingService, () => recorder.read());
   const history = share(parts, historyService, ({ range, apps }) => samplesIn(recorder.history, range, apps));
   return { readings: () => readings({}), history: (range, apps) => history({ range, apps }) };

@@ -5,6 +5,7 @@ import type { PeerResource } from '../hosts/peer.ts';
 import type { TypeMounts } from '../dynos/type-mounts.ts';
 import type { Outcome } from '../../ledger/releases/outcomes/outcome-types.ts';
 import type { FallbackResource } from '../deploys/fallback.ts';
+import type { ProblemResource } from '../../monitoring/problems/problem-types.ts';
 
 export type ClusterAction = 'administer' | 'install' | 'change_account';
 
@@ -24,6 +25,19 @@ export type AppAction =
   | 'download_database'
   | 'restore_data';
 
+export type AppState =
+  | 'up'
+  | 'idle'
+  | 'starting'
+  | 'degraded'
+  | 'errors'
+  | 'down'
+  | 'database down'
+  | 'release failed'
+  | 'maintenance'
+  | 'stopped'
+  | 'not deployed';
+
 export type AppOverview = {
   readonly id: string;
   readonly name: string;
@@ -32,6 +46,9 @@ export type AppOverview = {
   readonly best_url?: string;
   readonly direct_url?: string;
   readonly maintenance: boolean;
+  readonly state: AppState;
+  /** Present if the app has problems, and the caller may not ask `doctor`. */
+  readonly problems?: readonly ProblemResource[];
   /** Present if the app is a service of a Compose project. */
   readonly project?: {
     readonly name: string;
@@ -83,7 +100,7 @@ export type OverviewResource = {
   readonly scopes: readonly Scope[];
   /** The actions that both the caller's role and their token's scopes allow. */
   readonly may: Readonly<Record<ClusterAction, boolean>>;
-  /** Whether the caller may see `doctor`'s findings and the hosts' history. */
+  /** Whether the caller may see `doctor`'s problems and the hosts' history. */
   readonly sees_cluster: boolean;
   /** Set if the cluster is linked to another. */
   readonly has_sites?: true;

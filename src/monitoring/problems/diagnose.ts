@@ -117,6 +117,17 @@ export function vitalProblems(sight: OwnSight): readonly Problem[] {
   return markHarm(all);
 }
 
+/** The part of a diagnosis that decides the state of each app, by its name. Dashboards ask for it every second. */
+export function problemsByApp(sight: OwnSight): ReadonlyMap<string | undefined, readonly Problem[]> {
+  const { view, statuses, unplaced, now } = sight;
+  const all = [
+    ...vitalProblems(sight),
+    ...dynoProblems(view, statuses, unplaced, now),
+    ...routingProblems(view),
+  ];
+  return Map.groupBy(markHarm(all), ({ app, involves }) => app ?? involves?.app);
+}
+
 /** Single events that the ledger remembers. */
 export function recordedEvents(view: View, statuses: readonly PeerStatus[]): readonly Problem[] {
   return liveApps(view).flatMap((app) => [

@@ -95,6 +95,7 @@ beforeAll(async () => {
       readings: async () => new Map(),
       history: async () => new Map([[api.localPeer.self, []]]),
       errorRates: async () => new Map(),
+      knownErrorRates: () => new Map(),
     },
   });
   const { self } = api.localPeer;

@@ -97,7 +97,7 @@ export const DATABASE_KINDS = {
       ...(!hasRoles && { severity: 'info' }),
       hint: follows
         ? `Kith builds one as soon as a host suits. To do without, run \`kith ${given.topic}:follow${flag} --off\``
-        : `Add one with \`kith ${given.topic}:follow${flag}\`, which may restart the server once. To do without, add --off`,
+        : `Add one with \`kith ${given.topic}:follow${flag}\`, which may restart the server once. To do without, run \`kith ${given.topic}:follow${flag} --off\``,
       ...(!follows && { remedy: { type: 'add_follower', provider: given.provider } }),
     }),
   },

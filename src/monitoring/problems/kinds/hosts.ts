@@ -107,7 +107,7 @@ export const HOST_KINDS = {
     describe: ({ names }: Secrets) => ({
       what: 'A stolen host has secrets that only you can change',
       why: listSome(names, SECRETS_NAMED_MAX),
-      hint: 'See the step for each with `kith exposed`, or under Hosts in the dashboard',
+      hint: 'See the step for each with `kith exposed`',
     }),
   },
   peer_copied: {

@@ -191,7 +191,7 @@ function toldUrlText({ app, project, entry, told, best, reach }: ToldUrl): Descr
     };
   return {
     ...said,
-    hint: `Run \`kith catalogue:update ${project} --url ''\`. To keep the old address instead, pass it as --url, which also adds it as a domain`,
+    hint: `Run \`kith catalogue:update ${project} --url ''\`. To keep the old address instead, give it to catalogue:update as --url, which also adds it as a domain`,
     remedy: { type: 'tell_url', app, project, entry, url: best },
   };
 }
