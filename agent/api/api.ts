@@ -67,6 +67,7 @@ import type { PackageUpgrades } from './installs/package-upgrades.ts';
 import type { Mirrors } from '../../src/interfaces/mirrors.ts';
 import type { RedisServers } from '../../src/interfaces/redis-servers.ts';
 import type { BegunActs } from './begun-acts.ts';
+import type { Endings } from '../../src/interfaces/endings.ts';
 
 /** The parts of the agent that handlers call. */
 export type ApiServices = {
@@ -87,6 +88,7 @@ export type ApiServices = {
   readonly builds: Builds;
   readonly clusterBuilds: ClusterBuilds;
   readonly jobs: Jobs;
+  readonly endings: Endings;
   readonly releases: Releases;
   readonly siteLinks: SiteLinks;
   readonly stack: LocalStack;

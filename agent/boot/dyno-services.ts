@@ -34,6 +34,10 @@ import { holdsLease } from '../../src/peer/leases/leased-writers.ts';
 import { now } from '../peer/clock.ts';
 import { LastLines } from '../deploys/release-phase/last-lines.ts';
 import { underOrders } from '../../src/peer/leases/stop-orders.ts';
+import { DynoTails } from '../peer/dyno-tails.ts';
+import { AgentEndings } from '../monitoring/endings/agent-endings.ts';
+import { availableMiB } from '../dynos/lib/host-memory.ts';
+import { lastLinesSince } from '../../src/monitoring/logs/retention.ts';
 
 /** The parts that run dynos on this host. */
 export type DynoServices = LocalPeerServices &
@@ -45,6 +49,8 @@ export type DynoServices = LocalPeerServices &
     readonly jobs: AgentJobs;
     readonly releaseRunner: ReleaseRunner;
     readonly lastLines: LastLines;
+    readonly endings: AgentEndings;
+    readonly tails: DynoTails;
     readonly volumes: AgentVolumes;
     readonly volumeAccess: VolumeAccess;
     readonly replicas: AgentReplicas;
@@ -60,9 +66,21 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   );
   const oneOffs = parts.use(createOneOffs(agent, folders));
   loop.perform('oneOffLease', ({ dyno, event }) => oneOffs.onLease(dyno, event));
-  const jobs = await openJobs(agent, oneOffs);
   const local = createLocalPeer(agent, oneOffs, folders);
   const { localPeer } = local;
+  const linesSince = (): number => lastLinesSince(agent.view(), Date.now());
+  const endings: AgentEndings = parts.use(
+    new AgentEndings({
+      ...agent,
+      localPeer,
+      linesSince,
+      folder: join(dir.path, 'endings'),
+      jobs: { runsOf: (job) => jobs.runsOf(job) },
+      verdictChanges: () => loop.state.verdictChanges,
+    }),
+  );
+  const tails = parts.use(new DynoTails({ ...agent, localPeer, endings, availableMiB }));
+  const jobs = await openJobs(agent, oneOffs, tails);
 
   const releaseRunner = new ReleaseRunner({
     ...agent,
@@ -74,8 +92,8 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   });
   loop.perform('release', (order) => releaseRunner.run(order));
 
-  const lastLines = new LastLines({ localPeer, mesh: agent.mesh });
-  const dynos = createDynoManager(agent, folders, { oneOffs, releaseRunner, lastLines });
+  const lastLines = new LastLines({ localPeer, mesh: agent.mesh, tails, linesSince });
+  const dynos = createDynoManager(agent, folders, { oneOffs, releaseRunner, tails });
   const unproven = performDynoEffects(agent, dynos);
 
   const isClaimed = (volume: VolumeId): boolean =>
@@ -118,6 +136,8 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     oneOffs,
     releaseRunner,
     lastLines,
+    endings,
+    tails,
     volumes,
     volumeAccess: {
       replacedPath: (volume) => folders.replacedPath(volume),
@@ -155,12 +175,12 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
 function createDynoManager(
   agent: Earlier,
   folders: VolumeFolders,
-  { oneOffs, releaseRunner, lastLines }: Pick<DynoServices, 'oneOffs' | 'releaseRunner' | 'lastLines'>,
+  { oneOffs, releaseRunner, tails }: Pick<DynoServices, 'oneOffs' | 'releaseRunner' | 'tails'>,
 ): DynoManager {
   const { keys, loop, view } = agent;
   return new DynoManager({
     ...agent,
-    lastLines,
+    tails,
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
     onUnmounted: () => loop.changes.announce(),
     appName: (app) => view().apps.get(app)?.name,

@@ -25,16 +25,29 @@ import { variantsOf } from '../../src/ledger/releases/variants.ts';
 import { nearApp } from '../../src/hosts/nearness/near-app.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import type { PeerState } from '../../src/peer/state.ts';
+import type { DynoTails } from '../peer/dyno-tails.ts';
 
 /** Connects the scheduler to the peer's state and to its one-off dynos. */
-export async function openJobs(agent: AgentContext & HostServices, oneOffs: OneOffs): Promise<AgentJobs> {
+export async function openJobs(
+  agent: AgentContext & HostServices,
+  oneOffs: OneOffs,
+  tails: DynoTails,
+): Promise<AgentJobs> {
   const { loop, view } = agent;
   const records = new JobStore(agent.store);
   const parts: SchedulerParts = {
     ...agent,
     records,
     world: () => jobsWorldOf(loop.state, now(), (job, among) => runnersAmong(loop.state, job, among)),
-    start: (job, run) => startRun(view(), oneOffs, job, run),
+    async start(job, run) {
+      tails.begin(run.id as DynoId);
+      try {
+        await startRun(view(), oneOffs, job, run);
+      } catch (error) {
+        tails.forget(run.id as DynoId);
+        throw error;
+      }
+    },
     stop: (run) => oneOffs.stop(run.id as DynoId),
     onChange: () => loop.changes.announce(),
     log: agent.log.child({ component: 'jobs' }),
@@ -42,7 +55,12 @@ export async function openJobs(agent: AgentContext & HostServices, oneOffs: OneO
   const scheduler = new Scheduler(parts, restoreJobs(await records.load(jobsIn(view()).map(({ id }) => id))));
   oneOffs.watch({
     onUp: ({ dyno, name }) => scheduler.dispatch({ tag: 'started', run: dyno, dyno: name }),
-    onExit: ({ dyno }, status, reason) => scheduler.dispatch({ tag: 'ended', run: dyno, status, reason }),
+    onExit(fact, status, reason, end) {
+      for (const [job, { runs }] of scheduler.state.jobs)
+        if (runs.some(({ id }) => id === fact.dyno)) tails.onRunEnd(job, fact, end);
+      tails.forget(fact.dyno);
+      scheduler.dispatch({ tag: 'ended', run: fact.dyno, status, reason });
+    },
   });
   return new AgentJobs({ ...agent, world: parts.world, hasJobs: () => jobsIn(view()).length > 0 }, scheduler);
 }

@@ -57,6 +57,7 @@ export function startMonitoring(
     everyMs: ERROR_LOOK_MS,
     run: () => agent.errorWatch.look(performance.now()),
   });
+  agent.tasks.run('read last lines', () => agent.endings.resume());
   const lostWrites = new LostWrites(agent.localPeer, agent.dir.path, agent.setbacks);
   agent.chores.keep({
     name: 'measure lost writes',

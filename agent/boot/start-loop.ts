@@ -79,6 +79,7 @@ async function adoptDynos(agent: AllServices): Promise<readonly AdoptedDyno[]> {
   const adopted = found.flatMap((dyno) => adoptedFrom(dyno) ?? []);
   for (const { dyno, slot, exited } of adopted) dynos.know(dyno, slot, exited !== null);
   for (const dyno of found) {
+    agent.tails.adopt(dyno.dyno, dyno.exited !== null);
     releaseRunner.adopt(dyno);
     oneOffs.adopt(dyno);
   }

@@ -32,10 +32,13 @@ import { untilStarted } from './starting-file.ts';
 import type { LeaseFiles } from './lease-files.ts';
 import { nameApp } from '../../src/lib/text/name-app.ts';
 import { needsGuard, needsLease } from '../../src/lib/limits/needs-lease.ts';
+import type { DynoTails } from './dyno-tails.ts';
+import { unlessLate } from '../lib/waiting/unless-late.ts';
 
 /** Other routers may still send requests until they learn that a dyno is stopping. */
 const ROUTES_SPREAD_MS = 250;
 const DRAIN_MS = 30_000;
+const LAST_OUTPUT_MS = 10_000;
 const PREFETCHES_AT_ONCE = 2;
 
 export type DynoManagerParts = {
@@ -43,10 +46,7 @@ export type DynoManagerParts = {
   readonly blobs: Blobs;
   readonly appName?: (app: AppId) => string | undefined;
   readonly logs: Logs;
-  readonly lastLines?: {
-    begin(life: DynoLife): void;
-    add(dyno: DynoId, text: string, state?: DynoLife['state']['tag']): void;
-  };
+  readonly tails?: DynoTails;
   readonly router: RouterHandle;
   readonly forwards: Pick<ForwardKeeper, 'applied' | 'withdrawn'>;
   readonly positions: OutputPositions;
@@ -93,7 +93,7 @@ export class DynoManager {
   readonly #removals: KeptChore;
   #isRuntimeAway = false;
   /** Dynos that had exited when they were adopted. The state machine already knows of these exits. */
-  readonly #foundExited = new Set<DynoId>();
+  readonly #foundExited = new Map<DynoId, PromiseWithResolvers<void>>();
 
   constructor(parts: DynoManagerParts) {
     this.#parts = parts;
@@ -112,7 +112,7 @@ export class DynoManager {
 
   /** Records the slot of a dyno that is being started or adopted. */
   know(dyno: DynoId, slot: WantedSlot, hasExited = false): void {
-    if (hasExited) this.#foundExited.add(dyno);
+    if (hasExited) this.#foundExited.set(dyno, Promise.withResolvers());
     this.#slots.set(dyno, slot);
   }
 
@@ -133,7 +133,7 @@ export class DynoManager {
         tasks.run('fetch slug', () => this.#fetch(life, effect.isAwaited ? this.#wakes : this.#starts));
         break;
       case 'start':
-        this.#parts.lastLines?.begin(life);
+        this.#parts.tails?.begin(life.dyno, life.slot);
         tasks.run('start dyno', () => this.#start(life));
         break;
       case 'guard':
@@ -149,9 +149,14 @@ export class DynoManager {
         this.#fetching.get(life.dyno)?.abort();
         tasks.run('signal dyno', () => this.#signal(life, effect.signal));
         break;
-      case 'log':
-        this.#parts.lastLines?.add(life.dyno, this.#say(life, effect.text), life.state.tag);
+      case 'crashed':
+        this.#parts.tails?.onCrash(life, effect);
         break;
+      case 'log': {
+        const text = this.#say(life, effect.text);
+        this.#parts.tails?.say(life, text);
+        break;
+      }
     }
   }
 
@@ -314,6 +319,7 @@ export class DynoManager {
       this.#parts.onIsolation(event.sentence);
       return;
     }
+    this.#parts.tails?.onRuntime(event);
     const slot = this.#slots.get(event.dyno);
     if (slot === undefined) {
       this.#parts.onForeign(event);
@@ -331,6 +337,7 @@ export class DynoManager {
         this.#reportReady(event.dyno, slot, event.address);
         break;
       case 'exited':
+        this.#foundExited.get(event.dyno)?.resolve();
         if (this.#foundExited.delete(event.dyno)) break;
         this.#booted(event.dyno);
         this.#parts.report(event.dyno, {
@@ -341,7 +348,6 @@ export class DynoManager {
         });
         break;
       case 'output':
-        this.#parts.lastLines?.add(event.dyno, event.text);
         this.#parts.logs.lose(slot.app, this.#parts.positions.advance(event.dyno, event.seq));
         this.#parts.logs.append({
           app: slot.app,
@@ -368,6 +374,10 @@ export class DynoManager {
   async #removeLeftover(dyno: DynoId, mayRun: boolean): Promise<void> {
     const { runtime, onUnmounted, positions, leaseFiles } = this.#parts;
     this.#leftovers.set(dyno, { mayRun: true });
+    // The runtime is still sending what the dyno printed while no agent ran. A removal would discard that.
+    const unread = this.#foundExited.get(dyno);
+    if (unread !== undefined) await unlessLate(unread.promise, LAST_OUTPUT_MS);
+    this.#parts.tails?.forget(dyno);
     if (mayRun) await runtime.signal(dyno, 'SIGKILL');
     await runtime.remove(dyno);
     if (this.#mounted.delete(dyno)) onUnmounted();

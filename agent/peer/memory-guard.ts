@@ -6,6 +6,7 @@ import { chooseVictim } from '../../src/lib/limits/out-of-memory.ts';
 import type { UsageWatch } from './usage-watch.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import type { Chore } from '../lib/chores/chore-types.ts';
+import type { DynoTails } from './dyno-tails.ts';
 
 const LOOK_EVERY_MS = 2_000;
 const AVAILABLE_MIB_MIN = 64;
@@ -19,6 +20,7 @@ export type MemoryGuardParts = {
   readonly usage: Pick<UsageWatch, 'hasUnsized' | 'unsized'>;
   readonly runtime: Pick<Runtime, 'signal'>;
   readonly logs: Pick<Logs, 'append'>;
+  readonly tails: Pick<DynoTails, 'onKill'>;
   readonly log: Logger;
   readonly availableMiB: () => number;
 };
@@ -27,7 +29,15 @@ export type MemoryGuardParts = {
  * Kills an unsized dyno shortly before the host runs out of memory. The kernel would first drop the code of all programs
  * from its cache, which can stall a host with a slow disk until it has lost its leases.
  */
-export function memoryGuard({ loop, usage, runtime, logs, log, availableMiB }: MemoryGuardParts): Chore {
+export function memoryGuard({
+  loop,
+  usage,
+  runtime,
+  logs,
+  tails,
+  log,
+  availableMiB,
+}: MemoryGuardParts): Chore {
   const isLow = (): boolean => availableMiB() < AVAILABLE_MIB_MIN;
   let lowLooks = 0;
   return {
@@ -48,6 +58,7 @@ export function memoryGuard({ loop, usage, runtime, logs, log, availableMiB }: M
       const text = `${R15} -> The host ran out of memory, and this dyno used ${Math.round(usedMiB)} MiB`;
       logs.append({ app, source: 'heroku', process: name, text });
       log.warn({ app, dyno: name, usedMiB }, 'killing a dyno to free memory');
+      tails.onKill(dyno, usedMiB);
       await runtime.signal(dyno, 'SIGKILL');
     },
   };

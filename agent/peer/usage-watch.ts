@@ -202,7 +202,7 @@ export class UsageWatch {
   }
 }
 
-function oneOffRules(app: App | undefined, release: ReleaseId, name: string): ContainerRules | null {
+export function oneOffRules(app: App | undefined, release: ReleaseId, name: string): ContainerRules | null {
   const slug = app?.releases.get(release)?.slug;
   return app && slug ? containerRulesOf(app, name.slice(0, name.lastIndexOf('.')), slug) : null;
 }

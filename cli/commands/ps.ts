@@ -14,14 +14,18 @@ import { warnOfOutages } from '../lib/data/databases/followers/show-status.ts';
 import { warnOfUnaskedHosts } from '../lib/dynos/unasked-hosts.ts';
 import { shownCommand } from '../../src/lib/text/shown-command.ts';
 import { newestIfKnown, warnOfFailure } from '../lib/deploys/serving-release.ts';
+import type { CrashResource } from '../../src/api/dynos/crash.ts';
 
+const CRASHES_MAX = 3;
+const CRASH_LINES_MAX = 10;
 const UNASKED = 'Dynos there may be missing from this list, or out of date';
 
 export default defineCommand({
   ofApp: true,
   args: { types: { is: 'rest', summary: 'show only these process types' } },
   flags: { all: { kind: 'boolean', summary: 'list the dynos of all apps' } },
-  details: "Each line also shows the dyno's memory use and load, and the peer that runs it.",
+  details:
+    "Each line also shows the dyno's memory use and load, and the peer that runs it. Crashes of the last 24 hours follow, with their last lines.",
   async run(context) {
     const { api, screen, args, flags, world } = context;
     if (flags.all) {
@@ -31,13 +35,15 @@ export default defineCommand({
     const app = await context.app();
     const wanted = (type: string): boolean => args.types.length === 0 || args.types.includes(type);
     const path = encodeURIComponent(app);
-    const [dynos, formation, unplaced, usage, servers, release] = await Promise.all([
+    const [dynos, formation, unplaced, usage, servers, release, crashes] = await Promise.all([
       api.get(`/apps/${path}/dynos`),
       api.get(`/apps/${path}/formation`),
       api.get(`/kith/apps/${path}/unplaced`),
       usageOf(api, app),
       screen.isJson ? [] : serversOf(api, app),
       screen.isJson ? undefined : newestIfKnown(context),
+      // Older agents keep none.
+      screen.isJson ? [] : api.get(`/kith/apps/${path}/crashes`).catch(() => []),
       warnOfUnaskedHosts(context, UNASKED),
     ]);
     const shown = dynos.filter(({ type }) => wanted(type));
@@ -87,8 +93,25 @@ export default defineCommand({
       if (canary !== undefined) screen.line(describeCanary(canary, ofType));
       screen.line();
     }
+    showCrashes(
+      screen,
+      crashes.filter(({ dyno }) => wanted(typeOf(dyno))),
+      world.now(),
+    );
   },
 });
+
+/** On stderr, because scripts take each line of stdout that names a dyno for its present state. */
+function showCrashes(screen: Screen, crashes: readonly CrashResource[], now: number): void {
+  if (crashes.length === 0) return;
+  screen.note('Failures in the last 24 hours:');
+  for (const { dyno, reason, peer, count, last_at: at, last_lines: lines } of crashes.slice(0, CRASHES_MAX)) {
+    const repeats = count === 1 ? '' : `${count} times, last `;
+    screen.note(`  ${dyno} ${reason}: ${repeats}on ${peer.name} at ${formatMoment(at, now)}`);
+    screen.quote(lines.slice(-CRASH_LINES_MAX));
+  }
+  screen.note('See more with `kith events -a APP`');
+}
 
 function headingOf(
   type: string,

@@ -10,12 +10,16 @@ const RUNS_PER_JOB = 3;
 export default defineCommand({
   ofApp: true,
   args: { job: { ...JOB_ARG, is: 'optional' } },
-  details: "With an id, shows the job's settings and its whole history. Times are in the job's time zone.",
+  flags: { dyno: { value: 'DYNO', summary: "with an id, show the last lines of this dyno's run" } },
+  details:
+    "With an id, shows the job's settings, its whole history, and the last lines of its latest run and latest failure. Times are in the job's time zone.",
   async run(context) {
-    const { api, screen, args } = context;
+    const { api, screen, args, flags } = context;
     if (args.job !== undefined) {
       const job = await api.get(await jobsPath(context, args.job));
-      return screen.isJson ? screen.json(job) : showJob(context, job);
+      if (screen.isJson) return screen.json(job);
+      showJob(context, job);
+      return showLastLines(context, job, flags.dyno);
     }
     const jobs = await api.get(await jobsPath(context));
     if (screen.isJson) return screen.json(jobs);
@@ -28,6 +32,9 @@ export default defineCommand({
       jobs.map((job) => [job.id, job.schedule, job.time_zone, nextRunText(job), job.command]),
     );
     showRuns(context, jobs, RUNS_PER_JOB);
+    const failed = jobs.find(({ runs }) => runs.some(({ state }) => state === 'failed'));
+    if (failed !== undefined)
+      screen.note(`See the last lines of a job with \`kith schedule ${failed.id} -a APP\``);
   },
 });
 
@@ -46,6 +53,24 @@ function showJob(context: Context, job: JobResource): void {
     Source: job.source === 'user' ? 'schedule:add' : job.source,
   });
   showRuns(context, [job], Infinity);
+}
+
+/** On stderr, because scripts search the history on stdout for words that a job may print too. */
+function showLastLines({ screen }: Context, job: JobResource, dyno: string | undefined): void {
+  const runs = job.runs.filter((run) => run.last_lines !== undefined && run.dyno === (dyno ?? run.dyno));
+  if (dyno !== undefined && runs.length === 0) screen.warn(`No live host has lines of the dyno "${dyno}"`);
+  const failure = runs.find(({ state }) => state !== 'succeeded');
+  const shown = runs.filter((run, at) => at === 0 || run === failure);
+  for (const run of shown) {
+    screen.note('');
+    screen.note(
+      `The last lines of ${run.dyno} (${jobTime(job, run.scheduled_at)}, ${run.reason ?? run.state}):`,
+    );
+    screen.quote(run.last_lines ?? []);
+  }
+  const other = runs.find((run) => !shown.includes(run));
+  if (other !== undefined)
+    screen.note(`See another run with \`kith schedule ${job.id} --dyno ${other.dyno} -a APP\``);
 }
 
 function showRuns(context: Context, jobs: readonly JobResource[], perJob: number): void {

@@ -9,6 +9,7 @@ import { Maintenance, Restart, Scale, Stop } from '../running/dyno-actions.tsx';
 import { HealthChecks } from '../running/health-checks.tsx';
 import { hasWeb } from './app-url.ts';
 import type { AppProps } from './props.ts';
+import { LastLines } from '../running/last-lines.tsx';
 
 export function Dynos({ app }: AppProps): VNode {
   const usage = useResource(`/kith/apps/${app.id}/usage`, { everyMs: 10_000 });
@@ -56,8 +57,23 @@ export function Dynos({ app }: AppProps): VNode {
           }}
         />
       </Section>
+      <Crashes app={app} />
       {app.formation.length > 0 && <HealthChecks app={app} />}
     </>
+  );
+}
+
+function Crashes({ app }: AppProps): VNode | null {
+  const { data } = useResource(`/kith/apps/${app.id}/crashes`, { everyMs: 10_000 });
+  if (!data?.length) return null;
+  return (
+    <Section title="Crashes in the last 24 hours">
+      {data.map(({ id, dyno, reason, count, peer, last_at, last_lines }, at) => (
+        <LastLines key={id} lines={last_lines} isOpen={at === 0}>
+          <b>{dyno}</b> {reason}: {count > 1 && `${count} times, last `}on {peer.name}, <Time at={last_at} />
+        </LastLines>
+      ))}
+    </Section>
   );
 }
 

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { JobRunResource } from '../../src/api/dynos/job.ts';
+import type { JobResource, JobRunResource } from '../../src/api/dynos/job.ts';
 import { formatMs, UNKNOWN } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { Badge, Prose, Section, Time } from '../parts/basics.tsx';
@@ -7,6 +7,7 @@ import { DialogButton } from '../parts/dialog.tsx';
 import { List, Table } from '../parts/table.tsx';
 import { AddJob, PauseJobs, RemoveJob, RunJob } from '../running/job-actions.tsx';
 import type { AppProps } from './props.ts';
+import { LastLines } from '../running/last-lines.tsx';
 
 export function Jobs({ app }: AppProps): VNode {
   const jobs = useResource(`/kith/apps/${app.id}/jobs`, { everyMs: 2_000 });
@@ -62,6 +63,7 @@ export function Jobs({ app }: AppProps): VNode {
             <>
               <DialogButton label="History" title={`History of ${job.command}`}>
                 <Runs runs={job.runs} />
+                <RunLines job={job} />
               </DialogButton>
               {app.may.operate && <RunJob job={job} />}
               {app.may.operate && job.source !== 'app.json' && <RemoveJob job={job} />}
@@ -100,5 +102,21 @@ function Runs({ runs }: { readonly runs: readonly JobRunResource[] }): VNode {
           started_at && ended_at ? formatMs(Date.parse(ended_at) - Date.parse(started_at)) : UNKNOWN,
       }}
     />
+  );
+}
+
+function RunLines({ job }: { readonly job: JobResource }): VNode {
+  const { data } = useResource(`/kith/apps/${job.app.id}/jobs/${job.id}`, { everyMs: 5_000 });
+  const runs = data?.runs.filter(({ last_lines }) => last_lines !== undefined) ?? [];
+  const opened = runs.find(({ state }) => state !== 'succeeded') ?? runs[0];
+  return (
+    <>
+      {runs.map((run) => (
+        <LastLines key={run.id} lines={run.last_lines ?? []} isOpen={run === opened}>
+          Last lines of {run.dyno}, <Time at={run.scheduled_at} />
+          {run.reason !== null && `: ${run.reason}`}
+        </LastLines>
+      ))}
+    </>
   );
 }

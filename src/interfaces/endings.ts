@@ -13,14 +13,14 @@ export type FailureNote = {
   readonly kind: FailureKind;
   /**
    * Holds none of the app's output. For a dyno or a job, it completes a sentence that begins with its name:
-   * `was killed for using 1,024 MiB of 512 MiB`.
+   * `was killed for using 1,024 MiB of memory, with a quota of 512 MiB`.
    */
   readonly text: string;
   /** Only for those who may read the app's log. Empty once they are older than the log may be. */
   readonly lines: readonly string[];
 };
 
-/** Repeats of one kind in one process type or job, with less than an hour between them. It describes the latest. */
+/** Repeats of one kind in one process type or job, at most about an hour apart. It describes the latest. */
 export type Failure = FailureNote & {
   /** Stays the same while the failure repeats. */
   readonly id: string;

@@ -99,6 +99,7 @@ export async function startApi(
   const server = await openApi({
     localPeer,
     logs,
+    endings: { failures: async () => [], note: () => {}, runLines: async () => new Map() },
     blobs,
     builds,
     outages: { unrecorded: () => ({ away: [], reports: [] }) },

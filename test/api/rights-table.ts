@@ -229,6 +229,7 @@ view           read            GET    /kith/apps/:app/servers
 view           read            POST   /kith/apps/:app/sites/:site/tunnels
 admin          global          POST   /kith/sites/:site/tunnels
 view           read            GET    /kith/apps/:app/usage
+view           read            GET    /kith/apps/:app/crashes
 view           read            GET    /kith/apps/:app/verify
 view           read            GET    /kith/apps/:app/volume-backups
 operate        write           DELETE /kith/apps/:app/volume-backups/:backup

@@ -21,6 +21,7 @@ async function killed(dynos: Record<string, [number, number]>, readings: number[
     loop: {} as never,
     usage: { hasUnsized: () => true, unsized: async () => uses },
     runtime: { signal: async (dyno) => void names.push(dyno) },
+    tails: { onKill: () => {} },
     logs: { append: () => {} },
     log: pino({ level: 'silent' }),
     availableMiB: () => freeMiB,

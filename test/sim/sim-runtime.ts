@@ -34,6 +34,8 @@ export class SimRuntime {
   isAway = false;
   /** The number of starts so far, used to detect restart loops. */
   starts = 0;
+  /** The dynos whose crash the running agent has reported. */
+  readonly crashes = new Set<DynoId>();
   readonly guards: SimGuards;
   readonly health: SimHealth;
   /** Runs just before a process starts. */
@@ -73,6 +75,7 @@ export class SimRuntime {
     this.#onReturn = [];
     this.#report = report;
     this.health.running.clear();
+    this.crashes.clear();
     this.#tellAvailable = tellAvailable;
     return [...this.processes.values()].map(({ life, port, isUp }) => ({
       dyno: life.dyno,
@@ -119,6 +122,10 @@ export class SimRuntime {
         break;
       case 'signal':
         this.#signal(life, effect.signal);
+        break;
+      case 'crashed':
+        if (this.crashes.has(life.dyno)) throw new Error(`The crash of ${life.dyno} was reported twice`);
+        this.crashes.add(life.dyno);
         break;
       case 'log':
         break;

@@ -11,11 +11,12 @@ import { created, ok, type ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { jobName } from '../../../src/lib/text/job-name.ts';
+import { outputPermission } from '../server-output.ts';
 
 export const jobRoutes = [
   route(jobEndpoints.list, (request) => ok(jobsOf(request.app()).map((job) => shown(request, job)))),
   route(jobEndpoints.create, create),
-  route(jobEndpoints.info, (request) => ok(shown(request, found(request)))),
+  route(jobEndpoints.info, info),
   route(jobEndpoints.destroy, destroy),
   route(jobEndpoints.run, runNow),
   route(jobEndpoints.pause, pause),
@@ -37,6 +38,18 @@ async function create(
   const job = mustFindJob(request.app(), id);
   logAction(request, job, 'added');
   return created(shown(request, job));
+}
+
+async function info(request: ApiRequest): Promise<Reply<JobResource>> {
+  const job = found(request);
+  const resource = shown(request, job);
+  if (outputPermission(request.view(), request.caller, request.app()) === null) return ok(resource);
+  const linesByRun = await request.api.endings.runLines(job.app, job.id);
+  const runs = resource.runs.map((run) => {
+    const lines = linesByRun.get(run.id) ?? [];
+    return lines.length === 0 ? run : { ...run, last_lines: lines };
+  });
+  return ok({ ...resource, runs });
 }
 
 async function destroy(request: ApiRequest): Promise<Reply<JobResource>> {

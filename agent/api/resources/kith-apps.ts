@@ -11,11 +11,14 @@ import { nameApp } from '../../../src/lib/text/name-app.ts';
 import type { VerificationResource } from '../../../src/api/deploys/release.ts';
 import type { UnplacedResource } from '../../../src/api/dynos/dyno.ts';
 import { awaitedDatabases } from '../../../src/api/data/awaited-databases.ts';
+import { recentCrashes, type CrashResource } from '../../../src/api/dynos/crash.ts';
+import { outputPermission } from '../server-output.ts';
 
 export const kithAppRoutes = [
   route(clusterEndpoints.verify, verify),
   route(dynoEndpoints.unplaced, unplaced),
   route(dynoEndpoints.usage, usage),
+  route(dynoEndpoints.crashes, crashes),
 ];
 
 async function verify(request: ApiRequest): Promise<Reply<VerificationResource>> {
@@ -53,4 +56,11 @@ function unplaced(request: ApiRequest): Reply<readonly UnplacedResource[]> {
         ...(tag === 'normal-wait' && { starts_soon: true }),
       })),
   );
+}
+
+async function crashes(request: ApiRequest): Promise<Reply<readonly CrashResource[]>> {
+  const app = request.app();
+  const found = recentCrashes(request.view(), await request.api.endings.failures(app.id), Date.now());
+  const isHidden = outputPermission(request.view(), request.caller, app) === null;
+  return ok(isHidden ? found.map((crash) => ({ ...crash, last_lines: [] })) : found);
 }

@@ -35,6 +35,7 @@ const ERASED = [
   'site-notes.json',
   'outages.json',
   'setbacks.json',
+  'endings',
 ];
 
 type Kept = Founding & Pick<View, 'webPorts' | 'stackOrder'> & { readonly stacks: readonly Stack[] };

@@ -1,34 +1,35 @@
-/*
- * Keeps the last lines of new releases' dynos in memory. The app's log cannot replace this: there, the old dyno that
- * still serves has the same name as the one that failed, and its lines may push the other's out.
- */
 import { stripVTControlCharacters } from 'node:util';
 import { z } from 'zod';
 import type { LastLinesResource } from '../../../src/api/deploys/verdict.ts';
 import type { DynoLife } from '../../../src/dynos/life/types.ts';
-import type { AppId, DynoId, ReleaseId } from '../../../src/ids.ts';
+import type { AppId, ReleaseId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import { hasErrors } from '../../../src/ledger/releases/outcomes/has-errors.ts';
 import { outcomeOf } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
-import { holdOf, standingOf } from '../../../src/ledger/releases/outcomes/standing.ts';
-import { isTestDyno } from '../../../src/lib/names/test-dyno.ts';
+import { holdOf } from '../../../src/ledger/releases/outcomes/standing.ts';
 import { plainText } from '../../../src/lib/text/plain-text.ts';
 import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
 import { idShape } from '../../lib/peer-service/shapes.ts';
+import { LINE_CHARS_MAX } from '../../../src/monitoring/endings/ending.ts';
 
 const LINES_MAX = 30;
-const LINE_CHARS_MAX = 500;
-const DYNOS_MAX = 100;
 const ASK_MS = 5_000;
 /** The higher, the more likely a dyno's lines explain the failure. */
 const RANKS = { up: 0, starting: 1, crashed: 2 } as const;
 const NONE: LastLinesResource = { dyno: null, lines: [] };
 
 type Question = { readonly release: ReleaseId; readonly type: string | null };
-type Tail = { readonly dyno: string; readonly lines: string[]; rank: number };
+type Tail = { readonly dyno: string; readonly lines: readonly string[]; readonly rank: number };
+
+/** A local dyno of a new release. */
+export type Launch = {
+  readonly slot: DynoLife['slot'];
+  readonly state: keyof typeof RANKS;
+  readonly lines: readonly { readonly text: string; readonly timeUs: number; readonly isKiths?: true }[];
+};
 
 const service: PeerService<Question, Tail | null> = {
   name: 'last-lines',
@@ -39,33 +40,18 @@ const service: PeerService<Question, Tail | null> = {
 type Parts = {
   readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'peers'>;
   readonly mesh: Pick<Mesh, 'open' | 'nameOf' | 'serve'>;
+  readonly tails: { launches(): readonly Launch[] };
+  /** Wall ms. Older lines must not be shown. */
+  readonly linesSince: () => number;
 };
 
+/** Finds the dyno whose last lines best explain why a release failed. */
 export class LastLines {
   readonly #parts: Parts;
-  /** Oldest first. */
-  readonly #tails = new Map<DynoId, Question & Tail>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
     serve(parts.mesh, service, (question) => this.#own(question));
-  }
-
-  /** Call it before a dyno starts. */
-  begin({ dyno, slot }: DynoLife): void {
-    const { app, release, type, index } = slot;
-    const found = this.#parts.localPeer.view().apps.get(app)?.releases.get(release);
-    if (found === undefined || standingOf(found) === 'proven' || isTestDyno(slot)) return;
-    this.#tails.set(dyno, { release, type, dyno: `${type}.${index}`, lines: [], rank: RANKS.starting });
-    const [oldest = dyno] = this.#tails.keys();
-    if (this.#tails.size > DYNOS_MAX) this.#tails.delete(oldest);
-  }
-
-  add(dyno: DynoId, text: string, state?: DynoLife['state']['tag']): void {
-    const tail = this.#tails.get(dyno);
-    if (tail === undefined) return;
-    if (state === 'up' || state === 'crashed') tail.rank = RANKS[state];
-    if (tail.lines.push(text.slice(0, LINE_CHARS_MAX)) > LINES_MAX) tail.lines.shift();
   }
 
   /** Leaves out peers that do not answer, such as older ones. */
@@ -94,10 +80,19 @@ export class LastLines {
   }
 
   #own({ release, type }: Question): Tail | null {
+    const { tails, linesSince } = this.#parts;
     return bestOf(
-      [...this.#tails.values()].filter(
-        (each) => each.release === release && (type === null || each.type === type),
-      ),
+      tails
+        .launches()
+        .filter(({ slot }) => slot.release === release && (type === null || slot.type === type))
+        .map(({ slot, state, lines }) => ({
+          dyno: `${slot.type}.${slot.index}`,
+          rank: RANKS[state],
+          lines: lines
+            .slice(-LINES_MAX)
+            .filter(({ timeUs }) => timeUs >= linesSince() * 1_000)
+            .map(({ text }) => text.slice(0, LINE_CHARS_MAX)),
+        })),
     );
   }
 }

@@ -40,6 +40,7 @@ import { startLine } from '../../../src/lib/text/shown-command.ts';
 /** A one-off dyno runs for at most a day. */
 const LIFE_MS = 24 * 3_600_000;
 const DESTROYED = 'its app was destroyed';
+const EXPIRED = 'time limit reached';
 const NAME_NUMBERS = 10_000;
 /** The default process type of one-off dynos. */
 export const ONE_OFF_TYPE = 'run';
@@ -53,11 +54,19 @@ type Running = {
   readonly over: AbortController;
 };
 
+export type OneOffEnd = {
+  /** Completes a sentence that begins with the dyno's name. Null if the command succeeded. */
+  readonly failure: string | null;
+  /** It was stopped through no fault of its own, for example by a user. */
+  readonly isPlanned: boolean;
+  readonly outOfMemory: boolean;
+};
+
 export type OneOffWatcher = {
   /** The dyno has started, or was adopted. */
   readonly onUp: (fact: OneOffFact) => void;
   /** `failure` is null if the command succeeded. */
-  readonly onExit: (fact: OneOffFact, status: number, failure: string | null) => void;
+  readonly onExit: (fact: OneOffFact, status: number, failure: string | null, end: OneOffEnd) => void;
 };
 
 export type OneOffsParts = {
@@ -290,7 +299,12 @@ export class OneOffs implements Disposable {
         : status === 0
           ? null
           : `exited with status ${status}`;
-      this.#watcher?.onExit(fact, status, this.#stopReasons.get(event.dyno) ?? failure);
+      const stopped = this.#stopReasons.get(event.dyno);
+      this.#watcher?.onExit(fact, status, stopped ?? failure, {
+        failure: stopped === undefined ? failure : `was stopped: ${stopped}`,
+        isPlanned: stopped !== undefined && stopped !== EXPIRED,
+        outOfMemory: event.outOfMemory,
+      });
       this.#forget(event.dyno, true);
       this.#removing.set(event.dyno, fact);
       this.#removals.wake();
@@ -429,7 +443,7 @@ export class OneOffs implements Disposable {
 
   #expire(fact: OneOffFact): void {
     this.#say(fact, 'Time limit reached');
-    this.stop(fact.dyno, 'time limit reached');
+    this.stop(fact.dyno, EXPIRED);
   }
 
   #forget(dyno: DynoId, hasExited: boolean): void {

@@ -102,6 +102,11 @@ export class Screen {
     this.#world.stderr.write(`${toTerminal(this.completed(text))}\n`);
   }
 
+  /** Prints an app's own lines to stderr, indented. */
+  quote(lines: readonly string[]): void {
+    for (const line of lines) this.#world.stderr.write(`    ${toTerminal(line)}\n`);
+  }
+
   warn(text: string): void {
     this.#world.remoteUser?.warn(this.completed(text));
     const arrow = this.paintErr.yellow(' ›');

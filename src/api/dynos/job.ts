@@ -47,6 +47,8 @@ export type JobRunResource = {
   readonly ended_at: string | null;
   readonly exit_status: number | null;
   readonly reason: string | null;
+  /** The end of its output. Only in `GET /kith/apps/:app/jobs/:job`, for a caller who may read the app's output. */
+  readonly last_lines?: readonly string[];
 };
 
 type JobStatus = { readonly runs: readonly JobRun[]; readonly problem: string | null; readonly now: number };

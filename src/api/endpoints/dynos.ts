@@ -3,6 +3,7 @@ import { del, get, json, post, type Empty } from '../endpoint.ts';
 import { configKey, dynoSize, envValue, processType } from '../fields.ts';
 import type { DynoResource, UnplacedResource } from '../dynos/dyno.ts';
 import type { DynoUsageResource } from '../dynos/dyno-usage.ts';
+import type { CrashResource } from '../dynos/crash.ts';
 
 const COMMAND_CHARS_MAX = 32_768;
 export const PATH_CHARS_MAX = 4_096;
@@ -96,6 +97,11 @@ export const dynoEndpoints = {
     title: 'Show the current resource usage of dynos',
     needs: 'view',
     result: json<readonly DynoUsageResource[]>(),
+  }),
+  crashes: get('/kith/apps/:app/crashes', {
+    title: 'List the crashes of the last 24 hours, latest first',
+    needs: 'view',
+    result: json<readonly CrashResource[]>(),
   }),
   unplaced: get('/kith/apps/:app/unplaced', {
     title: 'List dynos that no peer can run, and why',

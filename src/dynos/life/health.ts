@@ -34,8 +34,10 @@ export function onCheckProblem(life: DynoLife, problem: string | null): LifeStep
 /** Counts a crash at once, but lets the process shut down cleanly. The back-off begins when it has exited. */
 export function onUnhealthy(life: DynoLife, why: string, now: Now): LifeStep {
   if (!isChecked(life)) return stay(life);
-  const end = `${life.state.tag === 'up' ? 'failed its health check' : NEVER_PASSED} (${why})`;
-  const crashed = crash({ ...life, checkProblem: null }, now, end, [log(`Process ${end}`)]);
+  const text = life.state.tag === 'up' ? 'failed its health check' : NEVER_PASSED;
+  const crashed = crash({ ...life, checkProblem: null }, now, { kind: 'health', text, detail: why }, [
+    log(`Process ${text} (${why})`),
+  ]);
   const { state, effects } = terminate(crashed.state, now, { isUnhealthy: true });
   return { state, effects: [{ tag: 'saveHealth', isHealthy: false }, ...crashed.effects, ...effects] };
 }

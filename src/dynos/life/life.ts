@@ -243,10 +243,9 @@ function onExited(life: DynoLife, end: DynoEvent & { tag: 'exited' }, now: Now):
       return stay(life);
     case 'starting':
     case 'up':
-      return crash(life, now, end.outOfMemory ? 'used too much memory' : `exited with status ${status}`, [
-        ...(end.outOfMemory ? killedLines(life) : []),
-        exited,
-      ]);
+      return end.outOfMemory
+        ? crash(life, now, { kind: 'memory', text: 'used too much memory' }, [...killedLines(life), exited])
+        : crash(life, now, { kind: 'exit', text: `exited with status ${status}` }, [exited]);
     case 'draining':
     case 'stopping':
       return phaseOf(life) === 'crashed'
@@ -264,7 +263,7 @@ function onFailed(life: DynoLife, reason: string, now: Now): LifeStep {
     case 'fetching':
     case 'leasing':
     case 'starting':
-      return crash(life, now, `could not start (${reason})`, [log(R99(reason))]);
+      return crash(life, now, { kind: 'start', text: 'could not start', detail: reason }, [log(R99(reason))]);
     case 'draining':
     case 'stopping':
       return enter(life, { tag: 'gone' }, now);
@@ -336,11 +335,12 @@ function onTick(life: DynoLife, now: Now): LifeStep {
     case 'starting':
       if (bootMs(life.slot) === Infinity)
         return stay({ ...life, state: { tag: 'starting', deadline: Infinity } }, [log(bootTimeout(life))]);
-      return crash(life, now, `did not start within ${bootMs(life.slot) / 1_000} seconds`, [
-        log(bootTimeout(life)),
-        log('Stopping process with SIGKILL'),
-        signal('SIGKILL'),
-      ]);
+      return crash(
+        life,
+        now,
+        { kind: 'start', text: `did not start within ${bootMs(life.slot) / 1_000} seconds` },
+        [log(bootTimeout(life)), log('Stopping process with SIGKILL'), signal('SIGKILL')],
+      );
     case 'draining':
       return terminate(life, now);
     case 'stopping':

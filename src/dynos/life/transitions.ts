@@ -3,7 +3,7 @@ import type { Now } from '../../step.ts';
 import { restartDelayMs } from './back-off.ts';
 import { enter, log, signal, type LifeStep } from './life-step.ts';
 import { exitMs, stoppingLine } from './container-times.ts';
-import type { DynoEffect, DynoLife } from './types.ts';
+import type { DynoEffect, DynoLife, Crash } from './types.ts';
 
 export function toUp(life: DynoLife, now: Now): LifeStep {
   return enter(life, { tag: 'up', at: now.mono }, now, [log('State changed from starting to up')]);
@@ -19,13 +19,15 @@ export function terminate(life: DynoLife, now: Now, cause: { readonly isUnhealth
 }
 
 /** Every unrequested exit is a crash, even with status 0. */
-export function crash(life: DynoLife, now: Now, lastEnd: string, effects: readonly DynoEffect[]): LifeStep {
+export function crash(life: DynoLife, now: Now, cause: Crash, effects: readonly DynoEffect[]): LifeStep {
   const forgiven = life.state.tag === 'up' && now.mono - life.state.at >= CRASHES_FORGIVEN_MS;
   const crashes = (forgiven ? 0 : life.crashes) + 1;
   const from = life.state.tag === 'up' ? 'up' : 'starting';
+  const lastEnd = cause.detail === undefined ? cause.text : `${cause.text} (${cause.detail})`;
   return backOff({ ...life, crashes, lastEnd }, now, [
     ...effects,
     log(`State changed from ${from} to crashed`),
+    { tag: 'crashed', ...cause },
   ]);
 }
 

@@ -6,6 +6,7 @@ import type { Now } from '../../step.ts';
 import type { WantedSlot } from '../placement/types.ts';
 import type { ReplicaFact, ServerTrouble } from '../../lib/reports/replica.ts';
 import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
+import type { CrashKind } from '../../interfaces/endings.ts';
 
 /** The lifecycle state of one dyno on this peer, from claim to `gone`. Times are in mono ms. */
 export type DynoLife = {
@@ -112,6 +113,9 @@ export type DynoEvent =
   | { readonly tag: 'drained' }
   | { readonly tag: 'tick' };
 
+/** `detail` may quote the app's output. */
+export type Crash = { readonly kind: CrashKind; readonly text: string; readonly detail?: string };
+
 export type DynoEffect =
   /** `isAwaited`: the app is waking, so a request may be waiting for this dyno. */
   | { readonly tag: 'fetchSlug'; readonly isAwaited?: true }
@@ -129,5 +133,7 @@ export type DynoEffect =
   /** Fetch and unpack the replacement's slug. Answer with `nextPrepared`, which has a `problem` after a failure. */
   | { readonly tag: 'prepareNext'; readonly slot: WantedSlot }
   | { readonly tag: 'signal'; readonly signal: 'SIGTERM' | 'SIGKILL' }
+  /** Record the crash with the dyno's last lines. */
+  | ({ readonly tag: 'crashed' } & Crash)
   /** A `heroku[web.1]` log line, in Heroku's wording. */
   | { readonly tag: 'log'; readonly text: string };

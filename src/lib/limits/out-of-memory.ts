@@ -4,6 +4,9 @@
  * @see https://man7.org/linux/man-pages/man5/proc_pid_oom_score_adj.5.html
  */
 
+/** A sized dyno is killed at this multiple of its memory quota, the same threshold as Heroku's R15. */
+export const MEMORY_HARD_FACTOR = 2;
+
 /** Sized dynos, which include the servers of database add-ons. */
 export const SIZED_SCORE = 500;
 /** Builds, backups, and unsized dynos without a reservation. */

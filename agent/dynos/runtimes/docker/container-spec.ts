@@ -1,7 +1,7 @@
 import type { ContainerCreateOptions } from 'dockerode';
 import { unsizedConfig } from './unsized-config.ts';
 import { quotaMiBOf } from '../../lib/host-memory.ts';
-import { SIZED_SCORE } from '../../../../src/lib/limits/out-of-memory.ts';
+import { SIZED_SCORE, MEMORY_HARD_FACTOR } from '../../../../src/lib/limits/out-of-memory.ts';
 import { ownLimitsOf, type OwnLimits } from '../../../../src/lib/limits/own-limits.ts';
 import { MEMORY_VARIABLE } from '../../../../src/dyno-sizes.ts';
 import { DYNO_UID, isRootUser } from '../../../../src/dynos/containers/users.ts';
@@ -17,8 +17,6 @@ import { bind } from './bind.ts';
 import { isGuardedFromHost } from './networks/guarding-holder.ts';
 
 const MIB = 2 ** 20;
-/** Exceeding the memory quota logs R14. At this multiple of the quota the kernel kills the dyno (R15). */
-const HARD_LIMIT = 2;
 const OPEN_FILES = 10_000;
 /** Size of /tmp as a share of the memory quota. Its contents count as dyno memory. */
 const TMP_SHARE = 0.5;
@@ -109,9 +107,9 @@ function devicesOf({ devices = [] }: Place): ContainerCreateOptions['HostConfig'
 
 function limitsOf({ size }: DynoSpec, { diskMiB }: Place): ContainerCreateOptions['HostConfig'] {
   return {
-    Memory: HARD_LIMIT * size.memoryMiB * MIB,
+    Memory: MEMORY_HARD_FACTOR * size.memoryMiB * MIB,
     // The limit for memory plus swap, so this allows no extra swap.
-    MemorySwap: HARD_LIMIT * size.memoryMiB * MIB,
+    MemorySwap: MEMORY_HARD_FACTOR * size.memoryMiB * MIB,
     MemoryReservation: size.memoryMiB * MIB,
     CpuShares: size.cpuShares,
     PidsLimit: size.processes,

@@ -12,6 +12,7 @@ import { makeHierarchies, type Controller, type Hierarchies } from './cgroup-hie
 import { usageOf } from './cgroup-usage.ts';
 import { joinCgroups } from './join-cgroups.ts';
 import { changeUser } from './users.ts';
+import { MEMORY_HARD_FACTOR } from '../../../../src/lib/limits/out-of-memory.ts';
 
 const MIB = 1024 * 1024;
 /** Allowance for bubblewrap and exec helpers, which should not count against the app's limit. */
@@ -20,9 +21,6 @@ const REMOVE_TRIES_MAX = 100;
 const PROBE_MS_MAX = 10_000;
 const PROBE_UID = 65_534;
 const PROBE_SIZE: DynoSize = { name: 'probe', memoryMiB: 64, cpuShares: 1_024, processes: 16 };
-
-/** The kernel kills a dyno at this multiple of its memory quota, the same threshold as Heroku's R15. */
-export const MEMORY_HARD_FACTOR = 2;
 
 /** Limits dyno resources with one cgroup per dyno in every hierarchy available to this peer. */
 export class Cgroups {

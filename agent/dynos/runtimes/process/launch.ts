@@ -3,10 +3,10 @@ import type { DynoSpec } from '../../../../src/interfaces/runtime.ts';
 import { splitsOutput } from '../../lib/splits-output.ts';
 import type { Launch } from '../keeper/protocol.ts';
 import { launchText } from '../lib/launch-text.ts';
-import { MEMORY_HARD_FACTOR } from './cgroups.ts';
 import type { ConfineOptions } from './confinement.ts';
 import type { DynoFiles } from './dyno-files.ts';
 import type { Sandbox } from './sandbox.ts';
+import { MEMORY_HARD_FACTOR } from '../../../../src/lib/limits/out-of-memory.ts';
 
 export const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin';
 const TMP = '/tmp';

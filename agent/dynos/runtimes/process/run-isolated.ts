@@ -6,11 +6,12 @@ import type { IsolatedSpec } from '../../../../src/interfaces/runtime.ts';
 import { dropCapabilities } from '../../../lib/processes/capabilities.ts';
 import { ISOLATED_LIMITS, ISOLATED_UID, isolatedPlace } from '../lib/isolated.ts';
 import { offlineArgs } from './bubblewrap.ts';
-import { type Cgroups, MEMORY_HARD_FACTOR } from './cgroups.ts';
+import type { Cgroups } from './cgroups.ts';
 import { joinCgroups } from './join-cgroups.ts';
 import { DEFAULT_PATH } from './launch.ts';
 import type { Sandbox } from './sandbox.ts';
 import { changeUser } from './users.ts';
+import { MEMORY_HARD_FACTOR } from '../../../../src/lib/limits/out-of-memory.ts';
 
 type Parts = { readonly sandbox: Pick<Sandbox, 'kind'>; readonly cgroups: Cgroups | null };
 
