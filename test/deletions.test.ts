@@ -40,7 +40,7 @@ test('docs/internals/deletions.md lists each file that deletes data', () => {
     // These delete only their own drafts, markers and indexes, or act for restic.
     [
       'agent/data/backups/{wal-history/store-keeper,restic/{make-snapshot,rest-server,restic}}.ts',
-      'agent/{hosts/blobs/blob-store,monitoring/logs/spool}.ts',
+      'agent/{hosts/blobs/blob-store,monitoring/logs/{spool,files/app-files}}.ts',
       'agent/data/backups/{copies/{read,unpack}-copy,restic/{restore-snapshot,workspace},temporary-blob}.ts',
       'agent/{deploys/git/{commit-reader,remote-repositories},data/volumes/{swap-record,volume-copying}}.ts',
       'agent/data/databases/{server-dyno.sh,postgres/foreign/*}',
@@ -76,9 +76,7 @@ const RAW_RENAMES = {
   'must rename in the same turn as its checks, and syncs afterwards': [
     'agent/data/backups/browsing/{move-entry,write-file}.ts',
   ],
-  'moves a socket or a log, which is never synced': [
-    'agent/{monitoring/logs/ring-file,network/router/control/control-server}.ts',
-  ],
+  'moves a socket, which is never synced': ['agent/network/router/control/control-server.ts'],
 };
 
 test('files and folders are replaced through outside/replace.ts', () => {

@@ -56,6 +56,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/deploys/lib/image-layers.ts': 'await replaceFile',
     'agent/lib/files/folder-sum.ts': 'await replaceFile',
     'agent/monitoring/endings/ending-files.ts': 'await makeFolderDurably; await replaceFile',
+    'agent/monitoring/logs/files/cuts.ts': 'await replaceFile',
     'agent/monitoring/log-drains/drain-cursors.ts': 'replaceFileSync',
     'agent/monitoring/metrics/history-file.ts': 'await replaceFile',
     'agent/data/live-copy-engine/seed-files.ts': 'await syncFileSystem; await moveDurably',
@@ -86,6 +87,8 @@ test('only files that may be lost in a power cut skip their syncs', () => {
     'agent/lib/files/folder-sum.ts',
     'agent/monitoring/endings/ending-files.ts',
     'agent/monitoring/log-drains/drain-cursors.ts',
+    'agent/monitoring/logs/files/cuts.ts',
+    'agent/monitoring/logs/files/upkeep.ts',
     'agent/network/network-helper/addresses/journal.ts',
     'agent/peer/output-positions.ts',
   ]);

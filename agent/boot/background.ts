@@ -23,6 +23,9 @@ import { followOrder } from './stacks/follow-order.ts';
 import { rebuildServers } from '../data/databases/setup/rebuild-servers.ts';
 import { followVariants, type VariantParts } from '../deploys/builds/variants/follow-variants.ts';
 import { commitReader } from '../deploys/git/commit-reader.ts';
+import { logRetentionMs } from '../../src/monitoring/logs/retention.ts';
+import { backupRoomMiB } from '../../src/lib/limits/disk-reserve.ts';
+import type { DiskFact } from '../../src/facts.ts';
 
 const LOAD_EVERY_MS = 60_000;
 
@@ -50,6 +53,12 @@ export async function startBackground(agent: AllServices): Promise<void> {
   feedCertificates(agent);
   feedPages(agent, join(agent.config.dir, 'pages.json'));
   forgetDestroyed(agent.localPeer, agent);
+  agent.collector.include(agent.logs);
+  agent.chores.keep({
+    name: 'delete old log lines',
+    watch: () => [logRetentionMs(agent.view()), isInReserve(agent.loop.state.resources?.disk)],
+    run: () => agent.logs.collect(),
+  });
   agent.chores.keep({
     name: 'measure the load',
     firstMs: LOAD_EVERY_MS,
@@ -112,4 +121,8 @@ function logExclusion({ loop, log }: AllServices): () => void {
     const { message, hint } = copyOf === null ? REMOVED : copyText(copyOf);
     log.error({ hint }, message);
   };
+}
+
+function isInReserve(disk: DiskFact | undefined): boolean {
+  return disk !== undefined && backupRoomMiB(disk) < 0;
 }

@@ -24,6 +24,8 @@ import { prepareStack } from './stacks/prepare-stack.ts';
 import { openHostStacks, type HostStacks } from './stacks/host-stacks.ts';
 import { openHostDocker, type HostDocker } from './stacks/host-docker.ts';
 import { blobSurroundings } from '../peer/blob-surroundings.ts';
+import { logRetentionMs } from '../../src/monitoring/logs/retention.ts';
+import { mustBeComplete } from '../hosts/store/damage-notes.ts';
 
 /** The parts that use this host: its disk, its runtime for dynos, and its HTTP ports. */
 export type HostServices = RouteFeed & {
@@ -48,7 +50,7 @@ export async function openHostServices(
   parts: AsyncDisposableStack,
   context: AgentContext,
 ): Promise<HostServices> {
-  const { config, dir, others, log } = context;
+  const { config, dir, log } = context;
   const { stackImage, dynoDiskMiB } = config;
   const surroundings = blobSurroundings(context.loop, context.when);
   const blobs = parts.use(
@@ -92,10 +94,7 @@ export async function openHostServices(
     new ForwardKeeper({ ...context, helper: networkHelper, router, sharesNetwork, wantsShortcuts }),
   );
   const routeFeed = feedRoutes(context, router, runtime, routerHost, forwards);
-  const logsLog = log.child({ component: 'logs' });
-  const logs = parts.use(
-    await openLogs({ ...context, dir: dir.logs, members: others, log: logsLog, now: Date.now }),
-  );
+  const logs = parts.use(await openHostLogs(context));
   // Dispose of the router handle before the logs, so that its last lines are stored. Disposing twice is harmless.
   parts.use(router);
   const positions = parts.use(new OutputPositions(join(dir.path, 'output-positions.json'), log));
@@ -136,5 +135,17 @@ function openConfiguredRouter({ config, dir, past, setbacks, log }: AgentContext
     processes: config.routerProcesses,
     setbacks,
     log: log.child({ component: 'router' }),
+  });
+}
+
+async function openHostLogs(context: AgentContext): Promise<Logs> {
+  return openLogs({
+    ...context,
+    dir: context.dir.logs,
+    members: context.others,
+    log: context.log.child({ component: 'logs' }),
+    now: Date.now,
+    retentionMs: () => logRetentionMs(context.view()),
+    mustKnowRetention: () => mustBeComplete(context.dir.store),
   });
 }

@@ -9,7 +9,7 @@ export type LogItem =
   | { readonly line: LogLine; readonly boot: number }
   | { readonly gap: { readonly peer: PeerId; readonly dropped: number } };
 
-/** This peer's log ring buffers and the merged logs of all peers. */
+/** This peer's log lines, and the merged logs of all peers. */
 export interface Logs extends AsyncDisposable {
   /** Adds a local line, splitting text over 10,000 bytes. Never blocks, and uses bounded memory. */
   append(line: {
@@ -53,6 +53,8 @@ export interface Logs extends AsyncDisposable {
     sinceUs: number,
     signal: AbortSignal,
   ): AsyncIterable<readonly LogItem[]>;
-  /** Deletes a destroyed app's logs. */
+  /** Deletes the lines that are too old, or that the disk has no room for. Never rejects. */
+  collect(): Promise<void>;
+  /** Deletes the logs of an app that cannot be restored. */
   remove(app: AppId): Promise<void>;
 }

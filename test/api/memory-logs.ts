@@ -65,6 +65,8 @@ export class MemoryLogs implements Logs {
     yield* this.tail(app, this.lines.length, {}, signal);
   }
 
+  async collect(): Promise<void> {}
+
   async remove(app: AppId): Promise<void> {
     for (const line of this.lines.splice(0)) if (line.app !== app) this.lines.push(line);
   }

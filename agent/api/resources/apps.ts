@@ -111,8 +111,6 @@ export async function destroyApp(request: ApiRequest): Promise<Reply<AppResource
   mustServeNobody(request, app);
   const resource = presentApp(request, app);
   await request.command({ type: 'app.destroy', app: app.id });
-  // The app is destroyed either way. `forgetDestroyed` retries and reports a failure.
-  await request.api.logs.remove(app.id).catch(() => undefined);
   return ok(resource);
 }
 

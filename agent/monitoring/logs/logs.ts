@@ -5,7 +5,7 @@
  *    buffers the lines until the agent reads them (agent/dynos/runtimes/keeper/log-ring.ts).
  * 2. agent/peer/dyno-manager.ts adds the app and dyno name. agent/peer/output-positions.ts saves the read position
  *    for the agent's next start.
- * 3. `append` numbers the line and stores it in the app's ring buffer (ring.ts, ring-file.ts). While the app's
+ * 3. `append` numbers the line and stores it in the app's ring buffer (ring.ts). While the app's
  *    topic has subscribers, publisher.ts gossips the lines in batches, and spool.ts keeps those that leave the ring.
  *    Lines lost before this step use up numbers too (`lose`).
  * 4. `kith logs` opens a session on any peer (agent/api/log-sessions.ts). `recent` fetches the latest lines from
@@ -13,6 +13,7 @@
  * 5. A tail also subscribes to the topic. tail-session.ts orders the batches, fetches lines that gossip lost, and
  *    reports unrecoverable ones as gaps.
  * 6. To detect a loss that no later line reveals, news-asker.ts long-polls every live peer (news-board.ts).
+ * 7. ring-store.ts copies the lines to compressed files (files/), which `search` reads on every live peer (search/).
  */
 import { addAbortListener } from 'node:events';
 import { join } from 'node:path';
@@ -41,7 +42,7 @@ import { NewsAsker, serveNews } from './news-asker.ts';
 import { NewsBoard, type Known } from './news-board.ts';
 import { LogPublisher, logTopic } from './publisher.ts';
 import { RemoteReaders } from './remote-readers.ts';
-import { RingStore } from './ring-store.ts';
+import { RingStore, type RetentionOptions } from './ring-store.ts';
 import { RING_LINES } from './ring.ts';
 import { LogSpool, type SpoolLimits } from './spool.ts';
 import { TailSession } from './tail-session.ts';
@@ -52,26 +53,27 @@ import type { LogFindings, LogQuery } from '../../../src/monitoring/logs/query.t
 const CHECK_MS = 3_000;
 const CATCH_UP_MS_MAX = 1_500;
 
-export type LogsOptions = SpoolLimits & {
-  /** Holds this peer's rings, with one subfolder per app. */
-  readonly dir: string;
-  readonly mesh: Mesh;
-  /** The other peers that are alive. */
-  readonly members: () => readonly PeerId[];
-  readonly chores: Chores;
-  readonly setbacks?: Setbacks;
-  readonly log: Logger;
-  /** Wall-clock ms. */
-  readonly now: () => number;
-  /** How long a tail waits for gossip before it fetches missing lines. Tests shorten it. */
-  readonly checkMs?: number;
-  /** How long a peer searches for one page. Tests shorten it. */
-  readonly pageMs?: number;
-};
+export type LogsOptions = SpoolLimits &
+  RetentionOptions & {
+    /** Holds this peer's lines, with one subfolder per app. */
+    readonly dir: string;
+    readonly mesh: Mesh;
+    /** The other peers that are alive. */
+    readonly members: () => readonly PeerId[];
+    readonly chores: Chores;
+    readonly setbacks?: Setbacks;
+    readonly log: Logger;
+    /** Wall-clock ms. */
+    readonly now: () => number;
+    /** How long a tail waits for gossip before it fetches missing lines. Tests shorten it. */
+    readonly checkMs?: number;
+    /** How long a peer searches for one page. Tests shorten it. */
+    readonly pageMs?: number;
+  };
 
 /** Loads the stored logs and serves them to other peers. Dispose of the result before the mesh. */
 export async function openLogs(options: LogsOptions): Promise<Logs> {
-  const { dir, mesh, log, now } = options;
+  const { dir, mesh } = options;
   let logs: PeerLogs | null = null;
   const readSeqOf = (app: AppId): number => logs?.readSeqOf(app) ?? 0;
   const spool = new LogSpool({ ...options, dir: join(dir, '.spool'), readSeqOf });
@@ -80,7 +82,7 @@ export async function openLogs(options: LogsOptions): Promise<Logs> {
   const onEvicted = (app: AppId, page: LogPage): void => {
     if (watched.has(app) || mesh.hasSubscribers(logTopic(app))) spool.add(app, page);
   };
-  const rings = await RingStore.open({ dir, self: mesh.self, log, now, onEvicted });
+  const rings = await RingStore.open({ ...options, self: mesh.self, onEvicted });
   logs = new PeerLogs(options, rings, spool, watched);
   logs.serve();
   return logs;
@@ -234,6 +236,11 @@ class PeerLogs implements Logs {
   async *#live(session: TailSession): AsyncGenerator<readonly LogItem[]> {
     this.#tasks.run('show log lines', () => session.goLive());
     for (let items = await session.next(); items !== null; items = await session.next()) yield items;
+  }
+
+  async collect(): Promise<void> {
+    await this.#rings.flush();
+    await this.#rings.collect();
   }
 
   async remove(app: AppId): Promise<void> {

@@ -1,8 +1,15 @@
 import type { AppId, PeerId } from '../../../src/ids.ts';
 import { matchesFilter } from '../../../src/monitoring/logs/filter.ts';
 import type { LogFilter, LogLine } from '../../../src/monitoring/logs/line.ts';
-import { LogPage, PAGE_BYTES, parsePage, type NewLine } from '../../../src/monitoring/logs/page.ts';
+import {
+  LogPage,
+  PAGE_BYTES,
+  parsePage,
+  type NewLine,
+  PageReader,
+} from '../../../src/monitoring/logs/page.ts';
 import type { LogPosition } from '../../../src/monitoring/logs/position.ts';
+import type { StoredLine } from '../../../src/monitoring/logs/rows.ts';
 
 // What Heroku keeps per app. https://devcenter.heroku.com/articles/logging#log-history-limits
 export const RING_LINES = 1_500;
@@ -26,14 +33,31 @@ export class LogRing {
   #count = 0;
   #lastSeq = 0;
 
-  constructor(owner: RingOwner, lines: readonly LogLine[] = []) {
+  /** @param storedSeq is above that of the lines if the last ones could not be read */
+  constructor(owner: RingOwner, lines: readonly StoredLine[] = [], storedSeq = 0) {
     this.#owner = owner;
     for (const line of lines.slice(-RING_LINES)) this.push(line, line.seq);
+    this.#lastSeq = Math.max(this.#lastSeq, storedSeq);
     this.loadedSeq = this.#lastSeq;
   }
 
   get position(): LogPosition {
     return { boot: this.#owner.boot, seq: this.#lastSeq };
+  }
+
+  get first(): Pick<LogLine, 'timeUs' | 'seq'> | null {
+    const line = new PageReader(this.#pages[0]?.bytes ?? Buffer.alloc(0));
+    return line.next() ? line : null;
+  }
+
+  dropWhile(hasExpired: (line: Pick<LogLine, 'timeUs' | 'seq'>) => boolean): void {
+    const { app, peer } = this.#owner;
+    const { first, position } = this;
+    if (first === null || !hasExpired(first)) return;
+    const lines = this.#pages.splice(0).flatMap((page) => [...parsePage(page.bytes, app, peer, -1)]);
+    this.#count = 0;
+    for (const line of lines) if (this.#count > 0 || !hasExpired(line)) this.push(line, line.seq);
+    this.#lastSeq = position.seq;
   }
 
   push(line: NewLine, seq = this.#lastSeq + 1): void {

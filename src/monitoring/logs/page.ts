@@ -78,25 +78,55 @@ export class LogPage {
   }
 }
 
-/** The lines numbered above `afterSeq`. Stops at a malformed line, so readers count the rest as missing. */
-export function* parsePage(bytes: Buffer, app: AppId, peer: PeerId, afterSeq: number): Generator<LogLine> {
-  const view = viewOf(bytes);
-  let source: LogLine['source'] = 'app';
-  let process = '';
-  for (let at = 0; at + AT.name <= bytes.length;) {
-    const seq = view.getFloat64(at);
-    const timeUs = view.getFloat64(at + AT.time);
+/** Points at one line of a page at a time, and decodes only what it is asked for. */
+export class PageReader {
+  seq = 0;
+  timeUs = 0;
+  source: LogLine['source'] = 'app';
+  /** Changes when the source or the process does. */
+  nameAt = 0;
+  textAt = 0;
+  end = 0;
+  #nameEnd = 0;
+  #process: string | null = '';
+  readonly #bytes: Buffer;
+  readonly #view: DataView;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+    this.#view = viewOf(bytes);
+  }
+
+  get process(): string {
+    return (this.#process ??= this.#bytes.toString('utf8', this.nameAt, this.#nameEnd));
+  }
+
+  /** Returns false at the end, and at a malformed line, so readers count the rest as missing. */
+  next(): boolean {
+    const view = this.#view;
+    const at = this.end;
+    if (at + AT.name > this.#bytes.length) return false;
+    this.seq = view.getFloat64(at);
+    this.timeUs = view.getFloat64(at + AT.time);
+    this.textAt = at + AT.name + view.getUint16(at + AT.nameBytes);
+    this.end = this.textAt + view.getUint32(at + AT.textBytes);
     const kind = view.getUint8(at + AT.source);
-    const textAt = at + AT.name + view.getUint16(at + AT.nameBytes);
-    const end = textAt + view.getUint32(at + AT.textBytes);
-    if (end > bytes.length || !isCount(seq) || !isCount(timeUs)) break;
     if (kind !== SOURCE.same) {
-      source = kind === SOURCE.heroku ? 'heroku' : 'app';
-      process = bytes.toString('utf8', at + AT.name, textAt);
+      this.source = kind === SOURCE.heroku ? 'heroku' : 'app';
+      this.nameAt = at + AT.name;
+      this.#nameEnd = this.textAt;
+      this.#process = null;
     }
-    if (seq > afterSeq)
-      yield { app, timeUs, source, process, text: bytes.toString('utf8', textAt, end), peer, seq };
-    at = end;
+    return this.end <= this.#bytes.length && isCount(this.seq) && isCount(this.timeUs);
+  }
+}
+
+/** The lines numbered above `afterSeq`. */
+export function* parsePage(bytes: Buffer, app: AppId, peer: PeerId, afterSeq: number): Generator<LogLine> {
+  for (const line = new PageReader(bytes); line.next();) {
+    if (line.seq <= afterSeq) continue;
+    const { timeUs, source, process, seq } = line;
+    yield { app, timeUs, source, process, text: bytes.toString('utf8', line.textAt, line.end), peer, seq };
   }
 }
 

@@ -56,7 +56,7 @@ export function isWireLine(value: unknown): value is WireLine {
   return isCount(timeUs) && isKnownSource && typeof process === 'string' && typeof text === 'string';
 }
 
-/** Parses `[seq, ...WireLine]`, as used in log exchanges and ring files. Returns null if it is malformed. */
+/** Parses `[seq, ...WireLine]`, as used in log exchanges and older agents' files. Returns null if it is malformed. */
 export function parseNumberedLine(value: unknown, app: AppId, peer: PeerId): LogLine | null {
   if (!Array.isArray(value)) return null;
   const [seq, ...line] = value as readonly unknown[];

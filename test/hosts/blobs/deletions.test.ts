@@ -123,13 +123,18 @@ test('only a destroyed app loses its repository and its logs', async () => {
   for (const n of [2, 3]) mkdirSync(join(dir, 'git', `${appId(n)}.git`));
   await repos.collect(ledger.view.apps.values(), Infinity);
   expect([1, 2, 3].filter((n) => readdirSync(join(dir, 'git')).includes(`${appId(n)}.git`))).toEqual([1, 3]);
-  const remove = vi.fn();
-  const chores = testChores();
-  forgetDestroyed(parts.localPeer, {
-    chores,
-    logs: { remove },
-    builds: { purgeCache: () => {} },
-  } as never);
-  await chores.settled();
-  expect(remove.mock.calls).toEqual([[appId(2)]]);
+  const removedLogs = async (trashTime: number) => {
+    const [remove, chores] = [vi.fn(), testChores()];
+    const localPeer = { view: () => parts.localPeer.view(), trashTime: () => trashTime };
+    forgetDestroyed(
+      localPeer as never,
+      { chores, logs: { remove }, builds: { purgeCache: () => {} } } as never,
+    );
+    await chores.settled();
+    return remove.mock.calls.flat();
+  };
+  expect(await removedLogs(0)).toEqual([]);
+  expect(await removedLogs(Infinity)).toEqual([appId(2)]);
+  ledger.run({ type: 'app.purge', apps: [appId(2)] });
+  expect(await removedLogs(0)).toEqual([appId(2)]);
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ShelfSearch } from '../../../agent/monitoring/logs/search/shelf-search.ts';
 import { blocksOf, ringShelf, type Block } from '../../../agent/monitoring/logs/search/shelf.ts';

@@ -21,7 +21,7 @@ import type { Block, Shelf } from './shelf.ts';
 const TURN_MS = 4;
 /** Without this limit, the context of a dyno's first line would cost a search of the whole week. */
 const CONTEXT_BLOCKS_PER_LANE = 3;
-const CACHED_BLOCKS_MAX = 12;
+const CACHED_BLOCKS_MAX = 16;
 const EVERY_ROW = new Grep();
 
 /** A row whose text is not decoded yet. */
@@ -73,7 +73,7 @@ export class ShelfSearch {
     const inTime = this.#shelf
       .blocks(this.#query)
       .filter(({ minUs, maxUs }) => maxUs >= sinceUs && minUs <= untilUs);
-    const blocks = blocksAfter(inTime, from, direction);
+    const blocks = this.#blocksAfter(inTime, from, direction);
     let lines: KeyedLine[] = [];
     /** The end of the page, once a hit did not fit. */
     let stop: LineKey | null = null;
@@ -127,16 +127,13 @@ export class ShelfSearch {
     const { process } = hit;
     const opened = new Map<string, number>();
     let near: Mark[] = [];
-    for (const block of blocksAfter(
-      this.#shelf.blocks({ source: this.#query.source, process }),
-      hit,
-      direction,
-    )) {
-      const farUs = near[count - 1]?.timeUs;
-      if (farUs !== undefined && (direction === 1 ? block.minUs > farUs : block.maxUs < farUs)) break;
+    const blocks = this.#shelf.blocks({ source: this.#query.source, process });
+    for (const block of this.#blocksAfter(blocks, hit, direction)) {
+      const [start, farthest] = [this.#startOf(block, direction), near[count - 1]];
+      if (farthest !== undefined && direction * compareKeys(start, farthest) > 0) break;
       const ofLane = opened.get(block.lane) ?? 0;
       if (ofLane >= CONTEXT_BLOCKS_PER_LANE) continue;
-      opened.set(block.lane, ofLane + 1);
+      if (direction * compareKeys(start, hit) > 0) opened.set(block.lane, ofLane + 1);
       const marks = await this.#marksOfProcess(block, process);
       const at = countBefore(marks, hit);
       near = [...near, ...marks.slice(Math.max(0, at - count), at + count + 1)]
@@ -183,6 +180,19 @@ export class ShelfSearch {
     return marks;
   }
 
+  /** The blocks that reach beyond the key, in the order in which they begin. */
+  #blocksAfter(blocks: readonly Block[], key: LineKey, direction: 1 | -1): readonly Block[] {
+    return blocks
+      .filter((block) => direction * compareKeys(this.#startOf(block, -direction), key) > 0)
+      .sort((a, b) => direction * compareKeys(this.#startOf(a, direction), this.#startOf(b, direction)));
+  }
+
+  /** In this direction, none of the block's rows comes before that key. */
+  #startOf({ minUs, maxUs, firstSeq, lastSeq }: Block, direction: number): LineKey {
+    const { peer } = this.#shelf;
+    return direction === 1 ? { timeUs: minUs, peer, seq: firstSeq } : { timeUs: maxUs, peer, seq: lastSeq };
+  }
+
   #lineAt({ reader, start }: Mark): KeyedLine {
     reader.read(start);
     return Object.assign(reader.line, { peer: this.#shelf.peer });
@@ -197,13 +207,6 @@ export class ShelfSearch {
     this.#signal.throwIfAborted();
     this.#turnEnd = performance.now() + TURN_MS;
   }
-}
-
-/** The blocks that reach beyond the key, in the order in which they begin. */
-function blocksAfter(blocks: readonly Block[], { timeUs }: LineKey, direction: 1 | -1): readonly Block[] {
-  return direction === 1
-    ? blocks.filter(({ maxUs }) => maxUs >= timeUs).sort((a, b) => a.minUs - b.minUs)
-    : blocks.filter(({ minUs }) => minUs <= timeUs).sort((a, b) => b.maxUs - a.maxUs);
 }
 
 function countBefore(sorted: readonly LineKey[], key: LineKey): number {

@@ -1,12 +1,10 @@
 import type { PeerId } from '../../../../src/ids.ts';
 import type { Reach } from '../../../../src/monitoring/logs/findings.ts';
 import type { LogFilter } from '../../../../src/monitoring/logs/line.ts';
-import { formatRow, type StoredLine } from '../../../../src/monitoring/logs/rows.ts';
+import { formatRow, type Extent, type StoredLine } from '../../../../src/monitoring/logs/rows.ts';
 
 /** Rows that are read together. */
-export type Block = {
-  readonly minUs: number;
-  readonly maxUs: number;
+export type Block = Readonly<Pick<Extent, 'minUs' | 'maxUs' | 'firstSeq' | 'lastSeq'>> & {
   readonly lane: string;
   /** Never rejects. Unreadable rows are absent. */
   read(): Promise<Buffer>;
@@ -27,7 +25,8 @@ export function blocksOf(lines: readonly StoredLine[]): readonly Block[] {
   if (lines.length === 0) return [];
   const times = lines.map(({ timeUs }) => timeUs);
   const read = async (): Promise<Buffer> => Buffer.from(lines.map(formatRow).join(''));
-  return [{ minUs: Math.min(...times), maxUs: Math.max(...times), lane: 'ring', read }];
+  const [firstSeq, lastSeq] = [lines[0]?.seq ?? 0, lines.at(-1)?.seq ?? 0];
+  return [{ minUs: Math.min(...times), maxUs: Math.max(...times), firstSeq, lastSeq, lane: 'ring', read }];
 }
 
 export function ringShelf(peer: PeerId, lines: readonly StoredLine[], cutBy: Reach['cutBy']): Shelf {

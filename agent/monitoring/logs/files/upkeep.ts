@@ -1,0 +1,110 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { constants, zstdCompress } from 'node:zlib';
+import { replaceFile } from '../../../../outside/replace.ts';
+import { logBudgetBytes, overBudget } from '../../../../src/monitoring/logs/budget.ts';
+import { Expiry } from '../../../../src/monitoring/logs/expiry.ts';
+import type { Cut, Segment } from '../../../../src/monitoring/logs/segment.ts';
+import { reserveOf } from '../../../lib/files/keep-room.ts';
+import type { KeptLog, RingStore, RingStoreOptions } from '../ring-store.ts';
+import { DRAFT, type AppFiles } from './app-files.ts';
+import { noteCut } from './cuts.ts';
+
+/** Level 1 is the fastest, and packs router lines better than the default. */
+const ZSTD = {
+  chunkSize: 256 * 1024,
+  params: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_checksumFlag]: 1 },
+};
+
+/** Deletes what has expired, packs the closed segments, and then keeps to the budget. Calls must not overlap. */
+export async function keepUp(store: RingStore, options: RingStoreOptions): Promise<void> {
+  const errors: unknown[] = [];
+  // Packing fails on a full disk, which needs the deletions most.
+  const attempt = (work: Promise<void>): Promise<unknown> =>
+    work.catch((error: unknown) => errors.push(error));
+  // Segments that close meanwhile are left to the next call, so that the budget counts their packed size.
+  const logs = store.logs.map((log) => ({ ...log, segments: [...log.files.segments] }));
+  const expiry = expiryOf(store);
+  for (const log of logs) {
+    await attempt(expire(store, log, expiry, options));
+    for (const segment of expiry === null ? [] : log.segments) {
+      if (store.isClosing) return;
+      if (segment.packedBytes === null && log.files.segments.has(segment) && !log.files.isOpen(segment))
+        await attempt(pack(log.files, segment, store.isFresh(segment)));
+    }
+  }
+  const roomBytes = await (options.roomBytes?.() ?? reserveOf(options.dir).then((disk) => disk.roomBytes));
+  const usedBytes = store.segments.reduce((sum, each) => sum + (each.packedBytes ?? each.rawBytes), 0);
+  const spare = logs.map((log) => beforeRing(log, log.segments));
+  const excess = overBudget(spare, logBudgetBytes(roomBytes, usedBytes));
+  for (const { files, segments } of logs)
+    await attempt(
+      drop(
+        store,
+        files,
+        segments.filter((segment) => excess.has(segment)),
+        'space',
+      ),
+    );
+  if (errors.length > 0) throw errors[0];
+}
+
+/** Null if only the rings are kept. */
+export function expiryOf(store: RingStore): Expiry | null {
+  const { retentionMs } = store;
+  return retentionMs === null ? null : new Expiry(store.segments, store.readClock(), retentionMs);
+}
+
+async function expire(
+  store: RingStore,
+  log: KeptLog,
+  expiry: Expiry | null,
+  { mustKnowRetention }: RingStoreOptions,
+): Promise<void> {
+  const segments = [...log.files.segments];
+  if (expiry !== null) log.ring.dropWhile(expiry.ofLines(segments));
+  const expired = (): readonly Segment[] =>
+    expiry === null ? beforeRing(log, segments) : segments.filter((each) => expiry.hasExpired(each));
+  if (expired().length === 0) return;
+  await mustKnowRetention?.();
+  await drop(store, log.files, expired(), expiry === null ? null : 'age');
+}
+
+/** The segments that a start does not need to refill the ring. In a flood, the ring is ahead of the files. */
+function beforeRing({ ring, files }: KeptLog, segments: readonly Segment[]): readonly Segment[] {
+  const storedSeq = segments.reduce((last, { lastSeq }) => Math.max(last, lastSeq), 0);
+  const neededSeq = storedSeq - (ring.position.seq - (ring.first?.seq ?? 0));
+  return segments.filter((segment) => segment.lastSeq < neededSeq && files.segments.has(segment));
+}
+
+async function drop(
+  store: RingStore,
+  files: AppFiles,
+  segments: readonly Segment[],
+  cut: Cut | null,
+): Promise<void> {
+  for (const [segment, lastSeq] of segments.map((each) => [each, each.lastSeq] as const)) {
+    if (files.isOpen(segment)) await store.betweenWrites(async () => files.close(segment));
+    // It has taken new lines since it was chosen.
+    if (segment.lastSeq !== lastSeq) continue;
+    await rm(files.pathOf(segment), { force: true });
+    files.segments.delete(segment);
+    if (cut !== null) await noteCut(files, segment.lane, cut);
+  }
+}
+
+/** @param isFresh a power cut could lose these lines anyway, so a flood causes no syncs */
+async function pack(files: AppFiles, segment: Segment, isFresh: boolean): Promise<void> {
+  const plain = files.pathOf(segment);
+  const rows = (await files.read(segment))?.subarray(0, segment.rawBytes);
+  if (rows === undefined) return;
+  const packed = await promisify(zstdCompress)(rows, { ...ZSTD, pledgedSrcSize: rows.length });
+  const sizes = { rawBytes: rows.length, packedBytes: packed.length };
+  await replaceFile(files.pathOf({ ...segment, ...sizes }), packed, {
+    draft: join(files.dir, DRAFT),
+    isExpendable: isFresh,
+  });
+  Object.assign(segment, sizes);
+  await rm(plain, { force: true });
+}
