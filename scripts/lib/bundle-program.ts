@@ -50,8 +50,14 @@ export async function bundleProgram(program: string, dist: string): Promise<stri
       comments: false,
       keepNames: true,
       minifyInternalExports: false,
-      // A chunk that imported the entry point would wait forever for its top-level await.
-      codeSplitting: { groups: [{ name: 'first', tags: ['$initial'], test: (path) => path !== entry }] },
+      codeSplitting: {
+        groups: [
+          // A chunk that imported the entry point would wait forever for its top-level await.
+          { name: 'first', tags: ['$initial'], test: (path) => path !== entry },
+          // A group takes in all that it imports. Otherwise, each part that is loaded on demand would split off more files.
+          { name: 'start', test: (path) => path === join(ROOT, 'agent/agent.ts') },
+        ],
+      },
     },
   });
   return output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));

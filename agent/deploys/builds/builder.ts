@@ -30,7 +30,6 @@ import type { SlugParts } from './make-slug.ts';
 import { OutputLog } from '../lib/output-log.ts';
 import { mountRecordPath } from './images/with-cache-mounts.ts';
 import { mustHaveRoom } from './must-have-room.ts';
-import { packUpload } from './pack-upload.ts';
 import { nameApp } from '../../../src/lib/text/name-app.ts';
 import { sumPath } from '../../lib/files/folder-sum.ts';
 import type { BuilderOptions } from './builder-options.ts';
@@ -180,6 +179,7 @@ export class Builder implements Builds, VariantBuilder {
     await mustHaveRoom(this.#site.root, this.#site.hostName);
     const until = AbortSignal.any([signal, this.#stop.signal]);
     const { runtimeArch, blobs } = this.#site;
+    const { packUpload } = await import('./pack-upload.ts');
     return packUpload(source, join(this.#site.root, WORK), blobs, runtimeArch, until, timeMs);
   }
 

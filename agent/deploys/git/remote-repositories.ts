@@ -22,7 +22,6 @@ import { mustGit, runGit, tryGit } from './git-process.ts';
 import type { Quarantine } from './git-process.ts';
 import type { PushParts } from './receive-push.ts';
 import { hostKeysIn, wayTo } from './remote-way.ts';
-import { whySkip } from './why-skip.ts';
 
 const CHECK_MS = 60_000;
 const FETCH_MS = 15 * 60_000;
@@ -111,6 +110,7 @@ export class RemoteRepositories implements Repositories {
       .catch((err: unknown) => log.warn({ app: app.id, err }, 'history not available'));
     await using home = this.#folder();
     const quarantine = await this.#fetch(remote, branch, repo, home.path, signal);
+    const { whySkip } = await import('./why-skip.ts');
     return await whySkip(repo, quarantine, question, signal);
   }
 

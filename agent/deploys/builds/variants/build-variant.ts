@@ -8,7 +8,6 @@ import type { SlugRef } from '../../../../src/ledger/releases/release-types.ts';
 import { missingProgram } from '../../../lib/processes/missing-program.ts';
 import { WORK } from '../build-folders.ts';
 import { BuildTimer } from '../build-timer.ts';
-import { makeSlug } from '../make-slug.ts';
 import { mustHaveRoom } from '../must-have-room.ts';
 import { cleanUp, openFolders, type BuildSite } from '../run-build.ts';
 
@@ -40,6 +39,7 @@ export async function buildVariant(site: BuildSite, job: VariantJob, open: () =>
     bundle: slug.source,
   };
   try {
+    const { makeSlug } = await import('../make-slug.ts');
     return (await makeSlug(site.parts, { request, app, workDir, cacheDir, print, signal, variantOf: slug }))
       .ref;
   } catch (error) {

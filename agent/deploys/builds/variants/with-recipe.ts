@@ -5,14 +5,15 @@ import { pipeline } from 'node:stream/promises';
 import { mayGetVariants } from '../../../../src/deploys/variants/plan-variants.ts';
 import type { BlobId } from '../../../../src/ids.ts';
 import type { Recipe } from '../../../../src/ledger/releases/release-types.ts';
-import { makeSlug, type SlugJob, type SlugParts } from '../make-slug.ts';
+import type { makeSlug, SlugJob, SlugParts } from '../make-slug.ts';
 import { lastDeployMs } from '../../../../src/deploys/variants/slug-history.ts';
 
 /** Builds a slug. If it needs one architecture, it also gets what a host of another needs to repeat the build. */
 export async function makeSlugWithRecipe(parts: SlugParts, job: SlugJob): ReturnType<typeof makeSlug> {
+  const maker = await import('../make-slug.ts');
   await using copy = job.request.bundle === null ? copySource(parts, job) : null;
   const request = { ...job.request, source: copy?.source ?? job.request.source };
-  const made = await makeSlug(parts, { ...job, request });
+  const made = await maker.makeSlug(parts, { ...job, request });
   if (made.ref.arch === 'any' || !mayGetVariants(job.app, made.ref)) return made;
   const archive = await copy?.store();
   const afterMs = lastDeployMs(parts.localPeer.view().apps.get(job.app.id) ?? job.app);
