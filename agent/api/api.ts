@@ -68,12 +68,14 @@ import type { Mirrors } from '../../src/interfaces/mirrors.ts';
 import type { RedisServers } from '../../src/interfaces/redis-servers.ts';
 import type { BegunActs } from './begun-acts.ts';
 import type { Endings } from '../../src/interfaces/endings.ts';
+import type { Incidents } from '../../src/interfaces/incidents.ts';
 
 /** The parts of the agent that handlers call. */
 export type ApiServices = {
   readonly localPeer: LocalPeer;
   readonly logs: Logs;
   readonly outages: Outages;
+  readonly incidents: Incidents;
   readonly metrics: Metrics;
   readonly notifications: Notifications;
   readonly images: Images;

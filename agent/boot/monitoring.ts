@@ -14,11 +14,14 @@ import type { Servers } from '../../src/interfaces/servers.ts';
 import { ERROR_LOOK_MS, ErrorWatch } from '../monitoring/metrics/error-watch.ts';
 import { ownSight } from '../../src/monitoring/problems/sight.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
+import { IncidentChannel } from '../monitoring/events/incident-channel.ts';
+import { samplesIn } from '../../src/monitoring/metrics/history.ts';
 
 export type Monitoring = {
   readonly recorder: Recorder;
   readonly metrics: Metrics;
   readonly outages: OutageRecorder;
+  readonly incidents: IncidentChannel;
   readonly errorWatch: ErrorWatch;
   readonly notifications: Courier;
 };
@@ -42,20 +45,36 @@ export function createMonitoring(agent: AgentContext & HostServices & DynoServic
     path: join(agent.dir.path, 'outages.json'),
     isDiskWritable: () => agent.loop.state.own.disk?.trouble === undefined,
   });
-  return { recorder, metrics, outages, errorWatch, notifications: new Courier(agent) };
+  const incidents = new IncidentChannel({ ...agent, onErrors: (apps) => errorWatch.report(apps) });
+  return { recorder, metrics, outages, incidents, errorWatch, notifications: new Courier(agent) };
 }
 
 /** Call this after the loop has started. The notifier then closes first, and can still record its last message. */
 export function startMonitoring(
   parts: AsyncDisposableStack,
-  agent: AgentContext & DynoServices & Monitoring & { readonly addons: Addons; readonly servers: Servers },
+  agent: AgentContext &
+    HostServices &
+    DynoServices &
+    Monitoring & { readonly addons: Addons; readonly servers: Servers },
 ): void {
   agent.tasks.run('record metrics', () => agent.recorder.run(agent.closing));
   agent.chores.keep({
     name: 'watch for 5xx',
     firstMs: ERROR_LOOK_MS,
     everyMs: ERROR_LOOK_MS,
-    run: () => agent.errorWatch.look(performance.now()),
+    run: async () => {
+      const { errorWatch, recorder, config, loop } = agent;
+      // These are the routine checks that read no disk.
+      await agent.incidents.tip(
+        errorWatch.suspects((apps) => samplesIn(recorder.history, '1m', apps)),
+        [
+          ...agent.setbacks.problems(agent.view(), config.name, loop.state.duties),
+          ...(agent.runtime.knownProblems?.(config.name) ?? []),
+          ...agent.localNames.problems(),
+        ],
+      );
+      await errorWatch.look(performance.now());
+    },
   });
   agent.tasks.run('read last lines', () => agent.endings.resume());
   const lostWrites = new LostWrites(agent.localPeer, agent.dir.path, agent.setbacks);

@@ -2,22 +2,21 @@ import type { VNode } from 'preact';
 import { troublesOf } from '../../src/api/events/troubles-of.ts';
 import type { EventResource, EventRow } from '../../src/api/monitoring/event.ts';
 import { Empty, Prose } from '../parts/basics.tsx';
-import { counted } from '../lib/format.ts';
+import { counted, formatMoment } from '../lib/format.ts';
+import { isOngoing, spanText } from '../../src/api/events/event-span.ts';
+import { tellingLines } from '../../src/api/events/telling-lines.ts';
+import { logLink, plotsLink } from '../lib/route.ts';
+import type { Clue } from '../../src/monitoring/problems/problem-types.ts';
 
 type Props = { readonly events: readonly EventRow[]; readonly namesApps: boolean };
 
-const DAY = new Intl.DateTimeFormat(undefined, { dateStyle: 'full' });
-const CLOCK = new Intl.DateTimeFormat(undefined, { hour: '2-digit', minute: '2-digit' });
+const dayOf = (at: string): string => formatMoment(at).slice(0, 10);
 
 export function EventList({ events, namesApps }: Props): VNode {
   if (events.length === 0) return <Empty text="No events" />;
   return (
     <div class="card events">
-      {[
-        ...Map.groupBy(events, ({ at, outage }) =>
-          outage?.cause === 'ongoing' ? 'Ongoing' : DAY.format(new Date(at)),
-        ),
-      ].map(([day, ofDay]) => (
+      {[...Map.groupBy(events, (row) => (isOngoing(row) ? 'Ongoing' : dayOf(row.at)))].map(([day, ofDay]) => (
         <div key={day}>
           <h3>{day}</h3>
           <ul>
@@ -33,32 +32,37 @@ export function EventList({ events, namesApps }: Props): VNode {
 
 function Row({ row, namesApps }: Pick<Props, 'namesApps'> & { readonly row: EventRow }): VNode {
   const { at, type, level, user, steps } = row;
-  const text = ({ app, message }: EventResource): VNode => (
+  const day = isOngoing(row) ? null : dayOf(at);
+  const text = (event: EventResource): VNode => (
     <>
-      {namesApps && app !== null && <b>{app.name} </b>}
-      <Prose text={message} />
+      {namesApps && event.app !== null && <b>{event.app.name} </b>}
+      <Prose text={event.message} />
+      {spanText(event) !== null && <span class="muted"> · {spanText(event)}</span>}
+      {event.clue !== undefined && <Links clue={event.clue} />}
     </>
   );
   return (
     <li>
-      <Clock at={at} />
+      <Clock at={at} day={day} />
       <span class={`badge ${level}`}>{type}</span>
       <div>
         <p>
           {text(row)}
           {user !== null && <span class="muted"> · {user}</span>}
         </p>
+        <Output event={row} />
         {troublesOf(row).map((step) => (
-          <p key={step.id} class={`trouble ${step.level}`}>
-            {text(step)}
-          </p>
+          <div key={step.id} class={`trouble ${step.level}`}>
+            <p>{text(step)}</p>
+            <Output event={step} />
+          </div>
         ))}
         {steps !== undefined && (
           <details class="options">
             <summary>{counted(steps.length, 'step')}</summary>
             {steps.map((step) => (
               <p key={step.id}>
-                <Clock at={step.at} /> {text(step)}
+                <Clock at={step.at} day={day} /> {text(step)}
               </p>
             ))}
           </details>
@@ -68,10 +72,49 @@ function Row({ row, namesApps }: Pick<Props, 'namesApps'> & { readonly row: Even
   );
 }
 
-function Clock({ at }: Pick<EventRow, 'at'>): VNode {
+function Links({ clue }: { readonly clue: Clue }): VNode {
+  const [log, plots] = [logLink(clue), plotsLink(clue)];
+  return (
+    <>
+      {log !== null && (
+        <>
+          {' '}
+          · <a href={log}>Log</a>
+        </>
+      )}
+      {plots !== null && (
+        <>
+          {' '}
+          · <a href={plots}>Plots</a>
+        </>
+      )}
+    </>
+  );
+}
+
+function Output({ event }: { readonly event: EventResource }): VNode {
+  const { lines = [], first_lines: first } = event.incident ?? {};
+  const shown = tellingLines(lines);
+  const folded = (title: string, some: readonly string[]): VNode => (
+    <details class="options">
+      <summary>{title}</summary>
+      <pre>{some.join('\n')}</pre>
+    </details>
+  );
+  return (
+    <>
+      {shown.length > 0 && <pre>{shown.join('\n')}</pre>}
+      {lines.length > shown.length && folded('All last lines', lines)}
+      {first !== undefined && folded('Last lines of the first failure', first)}
+    </>
+  );
+}
+
+/** @param day the one that the heading names */
+function Clock({ at, day }: { readonly at: string; readonly day: string | null }): VNode {
   return (
     <time dateTime={at} title={new Date(at).toString()}>
-      {CLOCK.format(new Date(at))}
+      {formatMoment(at).replace(`${day} `, '')}
     </time>
   );
 }

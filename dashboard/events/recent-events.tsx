@@ -3,6 +3,7 @@ import { useResource } from '../lib/resource.ts';
 import { Section } from '../parts/basics.tsx';
 import { Loaded } from '../parts/notice.tsx';
 import { EventList } from './event-list.tsx';
+import { isWithin } from '../../src/api/events/event-span.ts';
 
 const SHOWN_MAX = 5;
 /** These always show, because they may have ended the trouble. */
@@ -17,8 +18,9 @@ export function RecentEvents(): VNode {
       <Loaded from={resource}>
         {({ events }) => {
           const trouble = events.filter(
-            ({ level, at }) =>
-              (level === 'warning' || level === 'error') && Date.now() - Date.parse(at) < TROUBLE_MS,
+            (row) =>
+              (row.level === 'warning' || row.level === 'error') &&
+              isWithin(row, { sinceUs: (Date.now() - TROUBLE_MS) * 1_000 }),
           );
           const chosen = [...new Set([...events.slice(0, NEWEST), ...trouble, ...events])].slice(
             0,

@@ -123,7 +123,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
   monitoring: [
     'browser/{events,frame,home}',
     'cluster/{dashboard,drains,drains-tls,logs,monitoring}',
-    'sim/notifications',
+    'sim/{incidents,notifications}',
   ],
   sites: [
     'browser/{sites,upgrade-steps}',

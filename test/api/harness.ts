@@ -102,6 +102,7 @@ export async function startApi(
     endings: { failures: async () => [], note: () => {}, runLines: async () => new Map() },
     blobs,
     builds,
+    incidents: { drafts: async () => [] },
     outages: { unrecorded: () => ({ away: [], reports: [] }) },
     metrics: {
       readings: async () => new Map(),

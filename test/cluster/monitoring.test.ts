@@ -159,6 +159,14 @@ test('reports a failed job', LONG, async () => {
   ]);
 });
 
+test('lists the failed job as an incident, on one line and with the command for its log', LONG, async () => {
+  const listed = () => birch.tryKith(['events', '-a', 'blog', '--type', 'incident', '--since', '1h']);
+  await expect.poll(async () => (await listed()).stdout, SOON).toMatch(/^.*blog: Job .*status 3.*\n$/);
+  const [, command = ''] = /`kith (logs .*)`/.exec((await listed()).stderr) ?? [];
+  expect(await birch.kith(command.split(' '))).toContain('status 3');
+  expect(await birch.json(['events', '--until', '1d'])).toEqual([]);
+});
+
 test('the doctor on each peer names a log drain that is refused, without its secrets', LONG, async () => {
   using hook = await startWebhook();
   const url = `http://me:hunter2@${hook.host}/refusing`;

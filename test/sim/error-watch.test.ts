@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ErrorWatch } from '../../agent/monitoring/metrics/error-watch.ts';
 import { judgeErrors } from '../../src/monitoring/metrics/error-rate.ts';
 import type { Sample } from '../../src/monitoring/metrics/history.ts';
@@ -55,4 +55,25 @@ test('sums the answers of all routers, and ignores those from maintenance mode',
   expect(await pass(3, 10, 90)).toBe('bad');
   expect(await listed()).toMatchObject([{ message: expect.stringContaining('270 of its last 300') }]);
   expect(await pass(1, 100, 0)).toBe('good');
+});
+
+test('without a channel, asks no host until one has seen errors', async () => {
+  const stage = new Stage(1, 1);
+  const [app, peer] = [stage.deployed('blog', 1), stage.peer(0)];
+  const samples = Array.from(
+    { length: 12 },
+    () => ({ apps: { [app]: [0, 0, 0, 8, 0, 0, 2] } }) as unknown as Sample,
+  );
+  const history = vi.fn(async () => new Map([[peer.peer, samples]]));
+  const [view, peers] = [() => peer.state.fold.view, () => peerStatusesIn(peer.state)];
+  const watch = new ErrorWatch({ self: peer.peer, view, peers }, { history });
+  await watch.look(0);
+  expect(history).not.toHaveBeenCalled();
+  watch.report(watch.suspects(() => samples));
+  await watch.look(120_000);
+  const sight = sightOf(view(), peers(), { errorRates: watch.rates });
+  expect(vitalProblems(sight)).toMatchObject([
+    { id: 'requests_failing', why: expect.stringContaining('20%') },
+  ]);
+  expect(alarmsAbout(/^errors/, sight)).toMatchObject([{ state: 'good' }]);
 });

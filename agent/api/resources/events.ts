@@ -1,18 +1,21 @@
 import { eventEndpoints, eventsQuery } from '../../../src/api/endpoints/events.ts';
 import { parseParams } from '../../../src/api/parse-params.ts';
-import { listEvents } from '../../../src/api/events/list-events.ts';
 import { ENGINE_NAMES } from '../../../src/api/servers/engines.ts';
 import { addonsOn } from '../../../src/data/databases/redis/extra-servers.ts';
-import { ok } from '../api.ts';
+import { ok, type ApiRequest } from '../api.ts';
 import { route } from '../router.ts';
 import { serversOf } from './followers.ts';
+import { outputPermission } from '../server-output.ts';
+import type { Failure } from '../../../src/interfaces/endings.ts';
 
 export const eventRoutes = [
-  route(eventEndpoints.list, (request) => {
-    const { app, type, limit, fold } = parseParams(eventsQuery, request.query());
+  route(eventEndpoints.list, async (request) => {
+    const { app, type, limit, fold, since, until } = parseParams(eventsQuery, request.query());
+    const { parseTimeRange } = await import('../../../src/lib/text/time-range.ts');
     const filter = {
       app: app === undefined ? undefined : request.appNamed(app, 'view').id,
       type,
+      ...parseTimeRange({ since, until }, 'UTC', Date.now()),
       limit: limit + 1,
       isFolded: fold === 'true',
     };
@@ -22,9 +25,20 @@ export const eventRoutes = [
         addonsOn(request.view(), ENGINE_NAMES[engine].provider, id),
       ]),
     );
+    // The row of an outage has incidents among its steps.
+    const needsIncidents = (type ?? 'incident') === 'incident' || (filter.isFolded && type === 'outage');
+    const [{ listEvents }, drafts, failures] = await Promise.all([
+      import('../../../src/api/events/list-events.ts'),
+      needsIncidents ? request.api.incidents.drafts() : [],
+      needsIncidents ? request.api.endings.failures(filter.app ?? null) : [],
+    ]);
     const events = listEvents(
       request.view(),
-      request.api.outages.unrecorded(),
+      {
+        ...request.api.outages.unrecorded(),
+        drafts,
+        failures: failures.map((each) => readable(request, each)),
+      },
       request.caller,
       filter,
       Date.now(),
@@ -33,3 +47,9 @@ export const eventRoutes = [
     return ok({ events: events.slice(0, limit), has_more: events.length > limit });
   }),
 ];
+
+function readable(request: ApiRequest, failure: Failure): Failure {
+  const app = request.view().apps.get(failure.app);
+  const mayRead = app !== undefined && outputPermission(request.view(), request.caller, app) !== null;
+  return mayRead ? failure : { ...failure, lines: [], first: undefined };
+}

@@ -1,5 +1,6 @@
+import { dequal } from 'dequal';
 import type { Logger } from 'pino';
-import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
+import type { LocalPeer, PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import type { ToldRecord } from '../../../src/ledger/notifications/notify-types.ts';
 import { isRehearsal } from '../../../src/ledger/safeguards/standing.ts';
 import {
@@ -20,24 +21,43 @@ import { Tasks } from '../../lib/waiting/tasks.ts';
 import type { Courier } from './courier.ts';
 import { RoutineDoctor } from './routine-doctor.ts';
 import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
-import { alarmsIn } from '../../../src/monitoring/problems/alarms.ts';
+import { alarmsIn, type Diagnosis } from '../../../src/monitoring/problems/alarms.ts';
 import type { OwnSight } from '../../../src/monitoring/problems/sight.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import type { KeptChore } from '../../lib/chores/chore-types.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import { pause } from '../../lib/waiting/pause.ts';
+import type { View } from '../../../src/ledger/view.ts';
+import type { Alarm } from '../../../src/monitoring/notifications/alarm.ts';
+import { incidentAlarms, type IncidentAlarm } from '../../../src/monitoring/events/incident-alarms.ts';
+import type { IncidentChannel } from '../events/incident-channel.ts';
+import { unlessLate } from '../../lib/waiting/unless-late.ts';
 
 /** A timer on the grid may fire half a second early. */
 const GAP_MS_MIN = LOOK_EVERY_MS - 500;
+/** Time alone can start or end a problem, so alarms are not reused for longer than this. */
+const REUSE_MS = { calm: 10 * 60_000, troubled: 55_000 };
+const CLOSE_MS_MAX = 3_000;
 
 type Parts = {
   readonly localPeer: LocalPeer;
   readonly courier: Courier;
+  readonly incidents: IncidentChannel;
+  readonly errorWatch: { readonly rates: OwnSight['errorRates'] };
   readonly sight: () => OwnSight;
   readonly clusterNews: () => readonly unknown[];
   readonly chores: Chores;
   readonly setbacks: Setbacks;
   readonly log: Logger;
+};
+
+/** The timeline's alarms, and what they were made from. */
+type Seen = {
+  readonly at: number;
+  readonly view: View;
+  readonly diagnosis: Diagnosis | null;
+  readonly news: unknown;
+  readonly alarms: readonly IncidentAlarm[];
 };
 
 /** Performs what `stepNotifier` decides. Disposing waits for deliveries and their records, so a restart repeats nothing. */
@@ -48,11 +68,12 @@ export class Notifier implements AsyncDisposable {
   readonly #looking: KeptChore;
   readonly #examining: KeptChore;
   #state = NEW_NOTIFIER;
+  #seen: Seen | null = null;
 
   constructor(parts: Parts) {
     const { localPeer, chores } = parts;
     this.#parts = parts;
-    this.#doctor = new RoutineDoctor(localPeer, parts.sight);
+    this.#doctor = new RoutineDoctor(localPeer, parts.sight, () => parts.incidents.tips);
     this.#tasks = new Tasks(parts.log, parts.setbacks);
     this.#looking = chores.keep({
       name: 'watch for trouble',
@@ -69,7 +90,7 @@ export class Notifier implements AsyncDisposable {
     });
     this.#examining = chores.keep({
       name: 'run the doctor',
-      isDue: () => this.#isSender() && this.#doctor.isDue(isCalm(this.#state)),
+      isDue: () => this.#needsDoctor() && this.#doctor.isDue(isCalm(this.#state)),
       retry: { firstMs: CALM_LOOK_MS, maxMs: CALM_LOOK_MS },
       run: async () => {
         if (await this.#doctor.refresh()) this.#looking.wake();
@@ -80,6 +101,29 @@ export class Notifier implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([this.#looking.stop(), this.#examining.stop()]);
     await this.#tasks.settled();
+    await unlessLate(this.#parts.incidents.record(true), CLOSE_MS_MAX);
+  }
+
+  #needsDoctor(): boolean {
+    return this.#isSender() || this.#parts.incidents.isRecorder();
+  }
+
+  /** Without a channel, an idle agent must not read all apps at each look. */
+  #readAlarms(): readonly Alarm[] {
+    const { localPeer, incidents, errorWatch } = this.#parts;
+    const [view, at, seen] = [localPeer.view(), performance.now(), this.#seen];
+    const hasChannels = view.channels.size > 0;
+    const news = [errorWatch.rates, localPeer.peers().map(withoutGauges)];
+    if (!hasChannels) {
+      const isSame =
+        seen?.view === view && seen.diagnosis === this.#doctor.diagnosis && dequal(seen.news, news);
+      if (isSame && at - seen.at < REUSE_MS[incidents.hasTrouble ? 'troubled' : 'calm']) return [];
+      if (this.#doctor.diagnosis !== null) this.#doctor.rediagnose();
+    }
+    const [sight, { diagnosis }] = [this.#parts.sight(), this.#doctor];
+    const alarms = alarmsIn(sight, diagnosis);
+    this.#seen = { at, view, diagnosis, news, alarms: incidentAlarms(sight, alarms) };
+    return hasChannels ? alarms : [];
   }
 
   #isSender(): boolean {
@@ -87,16 +131,18 @@ export class Notifier implements AsyncDisposable {
   }
 
   #look(): void {
-    const { localPeer } = this.#parts;
+    const { localPeer, incidents } = this.#parts;
     // The copy of a data directory has left the mesh, so all other hosts look down.
     if (localPeer.twins().copyOf !== null) return;
     const view = localPeer.view();
     if (isRehearsal(view)) return;
     const { channels } = view;
     const statuses = localPeer.peers();
-    if (this.#isSender()) this.#examining.wake();
-    else this.#doctor.forget();
-    const alarms = channels.size === 0 ? [] : alarmsIn(this.#parts.sight(), this.#doctor.diagnosis);
+    if (!this.#needsDoctor()) this.#doctor.forget();
+    else if (this.#isSender() || this.#doctor.isDue(true)) this.#examining.wake();
+    const alarms = this.#readAlarms();
+    if (incidents.look(this.#seen?.alarms ?? [], this.#doctor.diagnosis))
+      this.#tasks.run('record incidents', () => incidents.record());
     const separate = this.#parts.courier.separateChannels();
     this.#perform(
       stepNotifier(
@@ -139,4 +185,9 @@ export class Notifier implements AsyncDisposable {
       this.#parts.log.debug({ err }, 'cannot record a notification');
     }
   }
+}
+
+/** Leaves out the facts that change on an idle host, and cause no alarm. */
+function withoutGauges({ verdict, facts }: PeerStatus): unknown {
+  return { ...facts, verdict, counter: 0, load: 0, memoryUsedMiB: 0 };
 }

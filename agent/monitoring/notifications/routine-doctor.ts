@@ -3,27 +3,34 @@ import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { answersRoutinely } from '../../../src/monitoring/notifications/senders.ts';
 import type { Diagnosis } from '../../../src/monitoring/problems/alarms.ts';
 import { diagnose } from '../../../src/monitoring/problems/diagnose.ts';
-import type { Examination } from '../../../src/monitoring/problems/problem-types.ts';
-import type { OwnSight } from '../../../src/monitoring/problems/sight.ts';
+import type { Examination, Problem } from '../../../src/monitoring/problems/problem-types.ts';
+import { liveFacts, type OwnSight } from '../../../src/monitoring/problems/sight.ts';
 import type { View } from '../../../src/ledger/view.ts';
+import { KINDS } from '../../../src/monitoring/problems/problem.ts';
 
 /** The waits end just before a look of the notifier. */
 const EVERY_MS = 9_000;
 /** Most of what only an examination finds must last for minutes to raise an alarm. */
 const CALM_MS = 29_000;
+/** Without a channel, hosts are asked this often whether a problem that only they can see has ended. */
+const RECHECK_MS = 100_000;
 /** In a large cluster, this bounds the average rate of requests. */
 const PER_HOST_MS = 1_000;
 
-/** Runs the doctor again and again on the peer that sends notifications. */
+type Round = { readonly at: number; readonly view: View; readonly news: string };
+
+/** Runs the doctor on the peer that sends notifications: again and again if there is a channel, or else after changes. */
 export class RoutineDoctor {
   diagnosis: Diagnosis | null = null;
   readonly #localPeer: LocalPeer;
   readonly #sight: () => OwnSight;
   /** A live host that misses a round keeps its last result, so that its problems do not start anew. */
   readonly #examined = new Map<PeerId, Examination>();
-  #last: { readonly at: number; readonly view: View } | null = null;
+  #last: Round | null = null;
+  readonly #tips: () => number;
 
-  constructor(localPeer: LocalPeer, sight: () => OwnSight) {
+  constructor(localPeer: LocalPeer, sight: () => OwnSight, tips: () => number) {
+    this.#tips = tips;
     this.#localPeer = localPeer;
     this.#sight = sight;
   }
@@ -35,6 +42,7 @@ export class RoutineDoctor {
 
   isDue(isCalm: boolean): boolean {
     if (this.#last === null) return true;
+    if (this.#localPeer.view().channels.size === 0 && !this.#hasReason(this.#last)) return false;
     const mayRest = isCalm && this.#last.view === this.#localPeer.view();
     const waitMs = Math.max(mayRest ? CALM_MS : EVERY_MS, PER_HOST_MS * this.#localPeer.peers().length);
     return performance.now() - this.#last.at >= waitMs;
@@ -43,11 +51,18 @@ export class RoutineDoctor {
   /** @returns whether other problems were found than last time */
   async refresh(): Promise<boolean> {
     const localPeer = this.#localPeer;
-    const round = { at: performance.now(), view: localPeer.view() };
+    const round = { at: performance.now(), view: localPeer.view(), news: this.#news() };
     const found = (): string | undefined => this.diagnosis?.problems.map(({ id }) => id).join();
     const before = found();
     for (const each of await localPeer.examine({ isRoutine: true })) this.#examined.set(each.peer, each);
-    const statuses = localPeer.peers();
+    this.rediagnose();
+    this.#last = round;
+    return found() !== before;
+  }
+
+  /** Uses the latest examinations, and asks no host. */
+  rediagnose(): void {
+    const statuses = this.#localPeer.peers();
     const silent = new Set<PeerId>();
     for (const { peer, verdict, facts } of statuses) {
       const isAbsent = verdict !== 'alive' || facts === null;
@@ -56,7 +71,24 @@ export class RoutineDoctor {
     }
     const examinations = statuses.flatMap(({ peer }) => this.#examined.get(peer) ?? []);
     this.diagnosis = { problems: diagnose(this.#sight(), examinations), silent };
-    this.#last = round;
-    return found() !== before;
+  }
+
+  #hasReason({ at, view, news }: Round): boolean {
+    const sinceMs = performance.now() - at;
+    if (sinceMs < CALM_MS) return false;
+    if (this.diagnosis === null || view !== this.#localPeer.view() || news !== this.#news()) return true;
+    const isAlarming = ({ id, severity }: Problem): boolean =>
+      severity !== 'info' && KINDS.get(id)?.alarm !== undefined;
+    return (
+      sinceMs >= RECHECK_MS &&
+      (this.#examined.values().some(({ problems }) => problems.some(isAlarming)) ||
+        this.diagnosis.problems.some(({ id }) => id === 'clock_wrong') ||
+        liveFacts(this.#localPeer.peers()).some(({ peer }) => !this.#examined.has(peer)))
+    );
+  }
+
+  #news(): string {
+    const hosts = liveFacts(this.#localPeer.peers()).map(({ run, portTally }) => [run, portTally?.closed]);
+    return `${this.#tips()} ${hosts.join()}`;
   }
 }

@@ -4,8 +4,7 @@ import { peerRef } from '../peer-names.ts';
 import { isoTime } from '../time.ts';
 import type { AppId } from '../../ids.ts';
 import type { UnrecordedOutages } from '../../interfaces/outages.ts';
-import type { Addon } from '../../ledger/addons/addon-types.ts';
-import type { Entry, EventType } from '../../ledger/events/event-types.ts';
+import type { Entry, EventType, Incident } from '../../ledger/events/event-types.ts';
 import { compareStamps } from '../../ledger/hlc.ts';
 import type { View } from '../../ledger/view.ts';
 import { preciseDuration } from '../../lib/text/duration.ts';
@@ -14,6 +13,14 @@ import { groupEntries } from './group-entries.ts';
 import { describeEntry, messageOfEntry } from './describe-entry.ts';
 import { describeOutage, isPlanned, isSetup, mergeReports, SLACK_MS, type Outage } from './tell-outages.ts';
 import { heirId } from '../../ledger/apps/trash/heirs.ts';
+import type { Failure } from '../../interfaces/endings.ts';
+import { incidentsIn } from '../../ledger/events/incidents-in.ts';
+import { withDrafts } from '../../monitoring/events/step-incidents.ts';
+import { isOngoing, isWithin, overlaps } from './event-span.ts';
+import { groupByCause, incidentRow } from './fold-incidents.ts';
+import { forClient, tellFailure, tellIncident, type Databases, type ToldIncident } from './tell-incidents.ts';
+import type { TimeRange } from '../../lib/text/time-range.ts';
+import { isForAppViewers } from '../monitoring/app-state.ts';
 
 /** Several peers may record one failover, and one command may write the same op for each of its steps. */
 const REPEAT_MS = 10_000;
@@ -21,9 +28,12 @@ const REPEAT_MS = 10_000;
 const AHEAD_MS_MAX = 24 * 3_600_000;
 
 type Reader = Pick<Caller, 'user' | 'role'>;
-/** The add-ons on each database server. */
-type Databases = ReadonlyMap<AppId, readonly Pick<Addon, 'app' | 'createdAt'>[]>;
-export type EventFilter = {
+/** What hosts know beyond the ledger. The failures have only the lines that the reader may see. */
+type Unrecorded = UnrecordedOutages & {
+  readonly drafts?: readonly Incident[];
+  readonly failures?: readonly Failure[];
+};
+export type EventFilter = Partial<TimeRange> & {
   /** Unplanned outages are listed too, since they may explain what happened to the app. */
   readonly app?: AppId | undefined;
   readonly type?: EventType | undefined;
@@ -37,7 +47,7 @@ type Absent = Pick<Outage, 'hosts' | 'from' | 'to'> & { readonly event: EventRes
 /** The events that the reader may see: ongoing outages, then the newest. Every user can list the hosts, and so sees their outages. */
 export function listEvents(
   view: View,
-  unrecorded: UnrecordedOutages,
+  unrecorded: Unrecorded,
   reader: Reader,
   filter: EventFilter,
   now: number,
@@ -48,14 +58,17 @@ export function listEvents(
   const misdated = (at: number): number => Number(at - now > AHEAD_MS_MAX);
   const entries = readableEntries(view, reader, filter.app, databases).sort(compareStamps);
   const outages = outagesOf(view, unrecorded, filter.app, now);
+  const incidents = readableIncidents(view, unrecorded, reader, filter.app, databases, now);
+  const effects = isFolded ? groupByCause(incidents, outages) : null;
+  const isInRange = ({ hlc }: Entry): boolean => overlaps(hlc.ms, hlc.ms, filter);
   const byOutage = Map.groupBy(entries, (entry) => (isFolded ? causeOf(entry, outages) : undefined));
   const others = byOutage.get(undefined) ?? [];
   const lines = isFolded
     ? groupEntries(view, others)
-        .filter((act) => act.entries.some(isWanted))
+        .filter((act) => act.entries.some(isWanted) && act.entries.some(isInRange))
         .map((act) => ({ at: act.entries[0].hlc.ms, describe: () => describeAct(view, act) }))
     : others
-        .filter(isWanted)
+        .filter((entry) => isWanted(entry) && isInRange(entry))
         .map((entry) => ({ at: entry.hlc.ms, describe: () => describeEntry(view, entry) }));
   const rows: EventRow[] = [];
   // Describing a release may read the disk, so stop at the limit.
@@ -67,24 +80,63 @@ export function listEvents(
   for (const outage of outages) {
     const steps = (byOutage.get(outage) ?? [])
       .map((entry) => describeEntry(view, entry))
-      .filter((step, at, all) => !repeats(step, all[at + 1]));
-    if ([outage.event, ...steps].some(isWanted)) rows.push(withSteps(outage.event, steps));
+      .filter((step, at, all) => !repeats(step, all[at + 1]))
+      .concat(effects?.get(outage)?.map(({ event }) => event) ?? [])
+      .sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
+    const row = withSteps(outage.event, steps);
+    if ([row, ...steps].some(isWanted) && isWithin(row, filter)) rows.push(row);
   }
-  const isOngoing = ({ outage }: EventRow): boolean => outage?.cause === 'ongoing';
+  for (const each of incidents) {
+    const group = effects === null ? [] : effects.get(each);
+    const row = group && incidentRow(each, group);
+    if (row !== undefined && isWanted(row) && isWithin(row, filter)) rows.push(row);
+  }
+  // Scripts expect the newest event right after the ongoing outages.
+  const isOnTop = (row: EventRow): boolean => isOngoing(row) && (isFolded || row.type === 'outage');
   const ended = rows
-    .filter((row) => !isOngoing(row))
+    .filter((row) => !isOnTop(row))
     .sort(
       (a, b) =>
         misdated(Date.parse(a.at)) - misdated(Date.parse(b.at)) || Date.parse(b.at) - Date.parse(a.at),
     );
-  return [...rows.filter(isOngoing), ...ended].slice(0, limit);
+  return [...rows.filter(isOnTop), ...ended].slice(0, limit);
+}
+
+/** Incidents without an app are for those who may run the doctor. An app's timeline has the hosts' errors among them. */
+function readableIncidents(
+  view: View,
+  { drafts = [], failures = [] }: Unrecorded,
+  reader: Reader,
+  wanted: AppId | undefined,
+  databases: Databases,
+  now: number,
+): readonly ToldIncident[] {
+  const isShown = (id: AppId): boolean => {
+    const app = view.apps.get(id);
+    return (wanted ?? id) === id && app !== undefined && mayView(reader, app);
+  };
+  const createdAt = wanted === undefined ? undefined : view.apps.get(wanted)?.createdAt;
+  const lasting = [...withDrafts(incidentsIn(view.timeline), drafts).values()].flat();
+  const readable = lasting.flatMap((each) => {
+    const told = tellIncident(view, each, databases, now);
+    if (told.app === null) {
+      const mayMatter =
+        createdAt === undefined ||
+        (told.host !== null && told.event.level === 'error' && told.to >= createdAt);
+      return mayMatter && seesAllApps(reader) ? told : [];
+    }
+    if (isShown(told.app) && (seesAllApps(reader) || isForAppViewers(told.problem))) return told;
+    const client = told.clients.find(isShown);
+    return client === undefined ? [] : forClient(view, told, client);
+  });
+  return [...readable, ...failures.filter(({ app }) => isShown(app)).map((each) => tellFailure(view, each))];
 }
 
 /** An entry of a project keeps only the apps that the reader has asked for and may see. */
 function readableEntries(view: View, reader: Reader, app: AppId | undefined, databases: Databases): Entry[] {
   return Object.values(view.timeline)
     .flat()
-    .filter((entry) => entry.type !== 'outage' && !makesWayForHeir(view, entry))
+    .filter((entry) => entry.type !== 'outage' && entry.type !== 'incident' && !makesWayForHeir(view, entry))
     .flatMap((entry) => {
       const seen = [...withOwners(view, entry), ...forClients(view, entry, databases)].filter(
         (each) => (app === undefined || each.app === app) && mayRead(view, reader, each),

@@ -8,6 +8,7 @@ type Known = Pick<AppOverview, 'maintenance' | 'formation' | 'idle' | 'database_
 /** These say no more than the app's own pages. Other kinds may name other apps, or the targets of backups. */
 const OWN_KINDS = new Set([
   'app_errors',
+  'requests_failing',
   'release_failed',
   'job_failed',
   'certificate_expired',
@@ -41,11 +42,13 @@ export function appState(
 
 /** The problems of an app that anyone who may view it can read. */
 export function viewersProblems(problems: readonly Problem[]): readonly ProblemResource[] {
-  return problems
-    .filter((each) => each.isUnlisted !== true && (isAboutDynos(each) || OWN_KINDS.has(each.id)))
-    .map(problemResource);
+  return problems.filter((each) => each.isUnlisted !== true && isForAppViewers(each.id)).map(problemResource);
 }
 
-function isAboutDynos({ id }: Problem): boolean {
+export function isForAppViewers(id: string): boolean {
+  return isAboutDynos({ id }) || OWN_KINDS.has(id);
+}
+
+function isAboutDynos({ id }: Pick<Problem, 'id'>): boolean {
   return KINDS.get(id)?.subject === 'process';
 }

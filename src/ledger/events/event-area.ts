@@ -1,7 +1,13 @@
 import { z } from 'zod';
 import { anywhere, type Area } from '../area.ts';
 import { app, count, name, peer } from '../body-fields.ts';
-import { ABSENCE_CAUSES, ABSENCES_PER_OP_MAX, type EventBody, type EventCommand } from './event-types.ts';
+import {
+  ABSENCE_CAUSES,
+  ABSENCES_PER_OP_MAX,
+  INCIDENTS_PER_OP_MAX,
+  type EventBody,
+  type EventCommand,
+} from './event-types.ts';
 
 export const absenceShape = z.object({
   host: peer,
@@ -13,6 +19,23 @@ export const absenceShape = z.object({
   times: count,
 });
 
+export const incidentShape = z.object({
+  subject: z.string(),
+  number: count,
+  serial: count,
+  problem: name,
+  title: z.string(),
+  isError: z.boolean(),
+  app: app.nullable(),
+  process: name.nullable(),
+  host: peer.nullable(),
+  away: peer.nullable(),
+  from: z.number(),
+  latestFrom: z.number(),
+  to: z.number().nullable(),
+  times: count,
+});
+
 export const eventArea: Area<EventBody, EventCommand> = {
   bodies: {
     'event.note': z.object({
@@ -21,10 +44,11 @@ export const eventArea: Area<EventBody, EventCommand> = {
       lost: z.object({ copy: name, ms: count }).exactOptional(),
       tookMs: z.int().min(0).exactOptional(),
     }),
+    'incident.record': z.object({ incidents: z.array(incidentShape).max(INCIDENTS_PER_OP_MAX) }),
     'outage.record': z.object({ absences: z.array(absenceShape).max(ABSENCES_PER_OP_MAX) }),
   },
   // Every op passes through `withEvents`, and these have no other effect.
-  folds: { 'event.note': () => ({}), 'outage.record': () => ({}) },
+  folds: { 'event.note': () => ({}), 'incident.record': () => ({}), 'outage.record': () => ({}) },
   commands: {
     'event.note': {
       home: anywhere,
@@ -40,6 +64,10 @@ export const eventArea: Area<EventBody, EventCommand> = {
           },
         },
       ],
+    },
+    'incident.record': {
+      home: anywhere,
+      decide: (_fold, { incidents }) => [{ parents: [], body: { kind: 'incident.record', incidents } }],
     },
     'outage.record': {
       home: anywhere,

@@ -16,7 +16,10 @@ export type EventLevel = 'info' | 'good' | 'warning' | 'error';
 
 /** Each lane has its own limit, so that nightly backups cannot push out an outage. */
 export const EVENTS_PER_LANE_MAX = 400;
+/** An incident takes a record for its start and one for its end, and a dead host causes several for each app. */
+export const INCIDENT_RECORDS_MAX = 1_200;
 export const ABSENCES_PER_OP_MAX = 100;
+export const INCIDENTS_PER_OP_MAX = 50;
 
 /**
  * A host reports the first four about itself. Another host reports the rest.
@@ -43,6 +46,33 @@ export type Absence = {
 };
 
 export type Report = Absence & { readonly by: PeerId };
+
+/** A problem that lasted, with its repeats. Times are wall ms of the recording host. */
+export type Incident = {
+  /** The subject of its alarm. */
+  readonly subject: string;
+  /** Counts the subject's incidents. Both sides of a split choose the same number, and so make one incident. */
+  readonly number: number;
+  /** Counts the incident's records. The highest wins, so that no clock decides. */
+  readonly serial: number;
+  /** The id of its kind. */
+  readonly problem: string;
+  /** Never holds a program's output. */
+  readonly title: string;
+  readonly isError: boolean;
+  readonly app: AppId | null;
+  /** A process type. */
+  readonly process: string | null;
+  readonly host: PeerId | null;
+  /** The silent host that explains it. */
+  readonly away: PeerId | null;
+  readonly from: number;
+  /** When the latest repeat began. */
+  readonly latestFrom: number;
+  /** Null while it lasts. */
+  readonly to: number | null;
+  readonly times: number;
+};
 
 /** For how long a former copy was written to after the `asOf` of its takeover. */
 type LostSpan = { readonly copy: string; readonly ms: number };
@@ -119,6 +149,7 @@ export type Telling = {
   /** The host that a failover left. */
   readonly away?: PeerId;
   readonly report?: Report;
+  readonly record?: { readonly incident: Incident; readonly by: PeerId };
 };
 
 export type Entry = Telling & {
@@ -135,6 +166,7 @@ export type Lane = EventType | 'failure' | 'cluster';
 export type Timeline = Readonly<Record<Lane, readonly Entry[]>>;
 
 type Absences = { readonly absences: readonly Absence[] };
+type Incidents = { readonly incidents: readonly Incident[] };
 /** `about` is not named `app`, because a note does not change the app. */
 type Note = {
   readonly about: AppId | null;
@@ -145,7 +177,9 @@ type Note = {
 
 export type EventBody =
   | ({ readonly kind: 'outage.record' } & Absences)
+  | ({ readonly kind: 'incident.record' } & Incidents)
   | ({ readonly kind: 'event.note' } & Note);
 export type EventCommand =
   | ({ readonly type: 'outage.record' } & Absences)
+  | ({ readonly type: 'incident.record' } & Incidents)
   | ({ readonly type: 'event.note' } & Note);

@@ -8,7 +8,13 @@ import { compareStamps } from '../hlc.ts';
 import type { OpBody } from '../op.ts';
 import type { UserEmail } from '../values.ts';
 import { KITH_USER } from './actor.ts';
-import { EVENTS_PER_LANE_MAX, type Entry, type Lane, type Timeline } from './event-types.ts';
+import {
+  EVENTS_PER_LANE_MAX,
+  INCIDENT_RECORDS_MAX,
+  type Entry,
+  type Lane,
+  type Timeline,
+} from './event-types.ts';
 import { APP_TELLERS } from './tell-apps.ts';
 import { CLUSTER_TELLERS } from './tell-cluster.ts';
 import { DATA_TELLERS } from './tell-data.ts';
@@ -68,7 +74,7 @@ function laneOf({ type, level, app }: Entry): Lane {
 function withEntry(timeline: Timeline, entry: Entry): Timeline {
   const lane = laneOf(entry);
   const list = timeline[lane];
-  const oldest = list[EVENTS_PER_LANE_MAX - 1];
+  const oldest = list[(lane === 'incident' ? INCIDENT_RECORDS_MAX : EVENTS_PER_LANE_MAX) - 1];
   if (oldest !== undefined && compareStamps(entry, oldest) < 0) return timeline;
   const at = list.findIndex((each) => compareStamps(each, entry) < 0);
   const next = list.toSpliced(at === -1 ? list.length : at, 0, entry);

@@ -4,6 +4,8 @@ import { added, change, did, forViewers, keysOf, setOrRemoved, tell, turned, typ
 export const CLUSTER_TELLERS = {
   'outage.record': ({ absences }, { author }) =>
     absences.map((absence): Telling => ({ type: 'outage', words: [], report: { ...absence, by: author } })),
+  'incident.record': ({ incidents }, { author }) =>
+    incidents.map((incident): Telling => ({ type: 'incident', words: [], record: { incident, by: author } })),
   'event.note': ({ about, text, lost, tookMs }) => ({
     ...(lost === undefined ? did('note', change`${text}`) : { ...tell('failover')`${text}`, lost }),
     ...(about !== null && { app: about }),

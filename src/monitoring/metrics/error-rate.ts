@@ -1,5 +1,6 @@
 import { APP_ROW, type Samples } from './history.ts';
 import { STATUS_CLASSES, sumOf } from './request-counts.ts';
+import type { ErrorSpell } from './error-spell.ts';
 
 export type Answers = { readonly all: number; readonly errors: number };
 
@@ -7,9 +8,10 @@ export type Answers = { readonly all: number; readonly errors: number };
  * Between `failing` and `sound` lies a gap, so that an app near either limit does not flap.
  * `isPaused` means that the last two minutes had no error.
  */
-export type ErrorRate =
+export type ErrorRate = { readonly spell?: ErrorSpell } & (
   | ({ readonly tag: 'failing'; readonly isPaused?: true } & Answers)
-  | { readonly tag: 'sound' | 'unclear' };
+  | { readonly tag: 'sound' | 'unclear' }
+);
 
 /** A short burst can fall into two minutes, but not into three. */
 const MINUTES_MIN = 3;

@@ -1,10 +1,20 @@
 import { DOWN_MS, type Notice } from '../problems/alarm-rules.ts';
+import type { Problem } from '../problems/problem-types.ts';
 
 /** Leaves room for the title within Discord's limit. */
 export const TEXT_CHARS_MAX = 1_700;
 
 /** `id` is the same on every peer and in every attempt, so that a receiver can drop a repeat. */
 export type Message = Notice & { readonly id: string; readonly isProblem: boolean };
+
+/** The problem behind an alarm, for the timeline. */
+export type Trouble = Pick<Problem, 'id' | 'severity'> & {
+  readonly what: string;
+  readonly about?: string | undefined;
+  readonly involves?: Problem['involves'] | undefined;
+  /** The subject of the silent host that explains it. */
+  readonly cause?: string;
+};
 
 /**
  * The state of one subject, such as a host, as this peer sees it now. A subject without an alarm is `gone`.
@@ -23,6 +33,7 @@ export type Alarm = {
   readonly group?: string;
   /** The hold for a channel that gets each event separately, if that differs. */
   readonly separateHoldMs?: number;
+  readonly trouble?: Trouble;
 } & (
   | { readonly state: 'bad'; readonly notice: Notice; readonly holdMs: number }
   | { readonly state: 'good' | 'once'; readonly notice: Notice }

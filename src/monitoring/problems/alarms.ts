@@ -86,6 +86,11 @@ export function alarmsOf(
   return [...alarms.values()];
 }
 
+/** Whether the lack of an alarm says nothing, because the subject has not been examined. */
+export function isUnexamined(subject: string, diagnosis: Diagnosis | null): boolean {
+  return subject.startsWith(PREFIX) && endOf(subject, null, diagnosis).state === 'unclear';
+}
+
 /** Events that a channel added now must not be told about. */
 export function pastSubjects(view: View): readonly string[] {
   const releases = raise(liveApps(view).flatMap(releaseProblems));
@@ -125,9 +130,13 @@ function coverBy(causes: readonly Raised[]): (raised: Raised, alarm: Alarm) => A
       (found.effects ?? []).map((each) => [`${each.event} ${each.about}`, { ...each, subject }] as const),
     ),
   );
-  return ({ rule, found }, alarm) => {
+  return ({ rule, found }, own) => {
     const effect = effects.get(`${rule.event} ${found.about}`);
-    if (effect === undefined) return alarm;
+    if (effect === undefined) return own;
+    const alarm: Alarm = {
+      ...own,
+      ...(own.trouble && { trouble: { ...own.trouble, cause: effect.subject } }),
+    };
     if (effect.shouldEnd === true && alarm.state === 'bad')
       return { ...alarm, holdMs: EXPECTED_MS, separateHoldMs: alarm.holdMs };
     return { ...alarm, coveredBy: effect.subject };
@@ -139,8 +148,10 @@ function alarmOf({ subject, rule, found }: Raised, cause?: Problem): Alarm {
   const notice = { ...noticeOf(rule, found), ...(cause && { text: `${cause.what}. ${textOf(cause)}` }) };
   const grouped = rule.isGrouped && { group: rule.topic ?? rule.event };
   if (RECOVERIES[rule.event] === null) return { subject, state: 'once', notice, ...grouped };
+  const { id, severity, what = '', about, involves } = found;
   return {
     ...grouped,
+    trouble: { id, severity, what, about, involves },
     ...bad(subject, found.holdMs ?? rule.holdMs, notice),
     ...(found.occasion && { occasion: found.occasion.name }),
   };

@@ -110,6 +110,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   firewall_not_checked: { host },
   folder_unavailable: { host, name, state: 'missing', isReadyElsewhere: true },
   app_down: { app, type, process, isExpected: true },
+  requests_failing: { app, all: 50, errors: 10 },
   app_errors: { app, id, all: 3, errors: 3 },
   dyno_crashing: { app, dyno, process, host, crashes: 3, end: 'exited with status 1' },
   dyno_unplaced: {

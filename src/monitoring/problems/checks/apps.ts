@@ -57,7 +57,10 @@ export function* appOutages(
     yield problem('job_failed', { app: name, appId: id, id: job.id, name: jobName(job), why });
   }
   const rate = errorRates.get(id);
-  if (rate?.tag !== 'failing') return;
+  if (rate?.tag !== 'failing') {
+    if (rate?.spell?.isAcute === true) yield problem('requests_failing', { ...rate.spell, app: name });
+    return;
+  }
   const found = problem('app_errors', { ...rate, app: name, id });
   // The errors of an outage remain an app's latest answers until someone visits it again.
   yield hadOutage(view, now - ERRORS_COUNT_MS, now)

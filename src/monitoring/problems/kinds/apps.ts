@@ -7,6 +7,7 @@ import type { Description, Given, Kinds } from '../problem-types.ts';
 import type { Remedy } from '../remedy.ts';
 import { assertNever } from '../../../step.ts';
 import { nameApp } from '../../../lib/text/name-app.ts';
+import { failedShareText } from '../../metrics/error-spell.ts';
 
 /** `process` is `APP_ID/TYPE`. */
 export type NamedDyno = Given<'app' | 'dyno' | 'process'>;
@@ -60,6 +61,18 @@ export const APP_KINDS = {
       hurtsVisitors: true,
       what: `App "${app}" answers mostly 5xx: ${errors} of its last ${all} requests failed`,
       hint: `See \`kith logs -a ${app}\` and \`kith releases -a ${app}\``,
+    }),
+  },
+  // Too short or too mild for a notification. The timeline records it as `app_errors`.
+  requests_failing: {
+    subject: 'app',
+    severity: 'warning',
+    explainedBy: ['release_failed'],
+    describe: ({ app, ...answers }: Given<'app', { all: number; errors: number }>) => ({
+      hurtsVisitors: true,
+      what: `App "${app}" answers with errors`,
+      why: failedShareText(answers),
+      hint: `See \`kith events -a ${app}\` and \`kith logs -a ${app}\``,
     }),
   },
   dyno_crashing: {

@@ -1,0 +1,87 @@
+import { liveApps } from '../../api/app.ts';
+import { peerRef } from '../../api/peer-names.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import type { Incident } from '../../ledger/events/event-types.ts';
+import { WORD_LENGTH_MAX } from '../../ledger/events/words.ts';
+import { plainLine } from '../../lib/text/plain-text.ts';
+import { failedShareText } from '../metrics/error-spell.ts';
+import { wantsWeb } from '../metrics/serving.ts';
+import { bad, separately, unclear, type Alarm, type Trouble } from '../notifications/alarm.ts';
+import { seesMajority } from '../notifications/senders.ts';
+import { KINDS, type ProblemId } from '../problems/problem.ts';
+import type { OwnSight } from '../problems/sight.ts';
+import { errorSubject } from '../problems/watched-subjects.ts';
+
+export type Account = Pick<Incident, 'problem' | 'title' | 'isError' | 'app' | 'process' | 'host' | 'away'>;
+
+export type IncidentAlarm = Alarm & {
+  /** Present if it is bad. */
+  readonly account?: Account;
+  /** When it took its state, if that was before any look could tell. In monotonic ms. */
+  readonly since?: number;
+};
+
+/** The timeline already has these as outages, deploys, backups or failed runs. */
+const LISTED: ReadonlySet<string> = new Set<ProblemId>([
+  'peer_not_alive',
+  'release_failed',
+  'job_failed',
+  'backup_failed',
+  'backup_check_failed',
+  'backup_proof_failed',
+]);
+
+/** The alarms as the timeline gets them: each separately, and only if they are bad or unclear. */
+export function incidentAlarms(sight: OwnSight, alarms: readonly Alarm[]): readonly IncidentAlarm[] {
+  const lasting = alarms.flatMap((alarm): readonly IncidentAlarm[] => {
+    const { subject, state, trouble } = alarm;
+    if (subject.startsWith('errors/')) return [];
+    // Sleep and maintenance end an outage, although a channel is not told that the app is back.
+    if (state === 'unclear') return subject.startsWith('app/') ? [] : [alarm];
+    if (trouble === undefined || trouble.severity === 'info' || LISTED.has(trouble.id)) return [];
+    return [{ ...separately(alarm), account: accountOf(sight, trouble) }];
+  });
+  return [...lasting, ...liveApps(sight.view).flatMap((app) => errorAlarm(sight, app) ?? [])];
+}
+
+function errorAlarm(sight: OwnSight, app: App): IncidentAlarm | null {
+  if (app.maintenance || !wantsWeb(app)) return null;
+  const [subject, rate] = [errorSubject(app.id), sight.errorRates.get(app.id)];
+  if (rate === undefined) return unclear(subject);
+  const { spell } = rate;
+  if (spell === undefined) return null;
+  if (spell.isOver) return { subject, state: 'gone', since: spell.to };
+  const title = failedShareText(spell);
+  return {
+    ...bad(subject, 0, { event: 'app.errors', title, text: '' }),
+    since: spell.from,
+    account: {
+      problem: 'app_errors',
+      title,
+      isError: true,
+      app: app.id,
+      process: 'web',
+      host: null,
+      away: null,
+    },
+  };
+}
+
+function accountOf({ self, view, statuses }: OwnSight, trouble: Trouble): Account {
+  const { id, severity, what, about, involves, cause } = trouble;
+  const subject = KINDS.get(id)?.subject;
+  const isOfApp = subject === 'app' || subject === 'process';
+  const peers = statuses.map(({ peer }) => peer);
+  // What follows a colon may quote a program, and any part of a URL may be a secret.
+  const title = plainLine(what.replace(/: .*/s, '').replaceAll(/"?\w+:\/\/\S*/g, 'its URL'), WORD_LENGTH_MAX);
+  const isInDoubt = cause !== undefined && !seesMajority(statuses);
+  return {
+    problem: id,
+    title: isInDoubt ? `${title}, as far as "${peerRef(view, self).name}" can tell` : title,
+    isError: severity === 'error' || id === 'database_down',
+    app: liveApps(view).find(({ name }) => isOfApp && name === involves?.app)?.id ?? null,
+    process: subject === 'process' ? (about?.split('/')[1] ?? null) : null,
+    host: peers.find((peer) => peerRef(view, peer).name === involves?.hosts[0]) ?? null,
+    away: peers.find((peer) => `host/${peer}` === cause) ?? null,
+  };
+}

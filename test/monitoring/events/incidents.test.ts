@@ -1,0 +1,222 @@
+import { expect, test } from 'vitest';
+import { listEvents, type EventFilter } from '../../../src/api/events/list-events.ts';
+import { tellingLines } from '../../../src/api/events/telling-lines.ts';
+import type { Failure } from '../../../src/interfaces/endings.ts';
+import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
+import { incidentsIn } from '../../../src/ledger/events/incidents-in.ts';
+import { incidentAlarms } from '../../../src/monitoring/events/incident-alarms.ts';
+import {
+  afterRecords,
+  draftsOf,
+  dueIncidents,
+  incidentRecorder,
+  NO_INCIDENTS,
+  stepIncidents,
+} from '../../../src/monitoring/events/step-incidents.ts';
+import { latestSpell } from '../../../src/monitoring/metrics/error-spell.ts';
+import { alarmsOf } from '../../../src/monitoring/problems/alarms.ts';
+import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
+import { problem } from '../../../src/monitoring/problems/problem.ts';
+import type { Role } from '../../../src/rights.ts';
+import { clusterWithApp, NOON } from '../../ledger/builders.ts';
+import { sightOf } from '../problems/sights.ts';
+
+const MINUTE = 60_000;
+const DAY_MINUTES = 24 * 60;
+
+/** One host that looks once a minute. */
+class Home {
+  readonly peer = clusterWithApp(1)[0]!;
+  readonly app = [...this.peer.view.apps.values()][0]!;
+  readonly down = problem('app_down', {
+    app: this.app.name,
+    type: 'web',
+    process: `${this.app.id}/web`,
+    isExpected: false,
+  });
+  readonly failures: Failure[] = [];
+  state = NO_INCIDENTS;
+  bootedAt: number = NOON;
+  mono = 0;
+  ops = 0;
+
+  pass(minutes: number, ...problems: Problem[]): this {
+    const diagnosis = { problems, silent: new Set<string>() };
+    const watched = [{ subject: `app/${this.down.about}`, recovery: 'It is back' }];
+    const alarms = incidentAlarms(
+      sightOf(this.peer.view, []),
+      alarmsOf(problems, watched, diagnosis, new Map()),
+    );
+    for (const end = this.mono + minutes * MINUTE; this.mono < end; this.mono += MINUTE) {
+      const sight = { isRecorder: true, recorded: incidentsIn(this.peer.view.timeline), alarms, diagnosis };
+      this.state = stepIncidents(this.state, sight, {
+        mono: this.mono,
+        uptime: this.mono,
+        wall: this.bootedAt + this.mono,
+      });
+      const incidents = dueIncidents(this.state);
+      if (incidents.length > 0) this.ops += this.peer.run({ type: 'incident.record', incidents }).length;
+      this.state = afterRecords(this.state, incidents);
+    }
+    return this;
+  }
+
+  crashed(more: Partial<Failure> = {}): this {
+    const host = [...this.peer.view.members.keys()][0]!;
+    const note = {
+      app: this.app.id,
+      process: 'web.1',
+      kind: 'exit',
+      text: 'exited with status 1',
+      lines: ['KeyError'],
+    } as const;
+    this.failures.push({
+      ...note,
+      id: 'a',
+      host,
+      firstAt: NOON,
+      lastAt: NOON + 3 * MINUTE,
+      count: 9,
+      ...more,
+    });
+    return this;
+  }
+
+  rows(filter: Partial<EventFilter> = {}, role: Role = 'admin') {
+    const unrecorded = { away: [], reports: [], drafts: draftsOf(this.state), failures: this.failures };
+    const wanted = { limit: 999, type: 'incident', isFolded: true, ...filter } as const;
+    return listEvents(
+      this.peer.view,
+      unrecorded,
+      { user: 'bo@example.com', role },
+      wanted,
+      this.bootedAt + this.mono,
+    );
+  }
+}
+
+const minute = (count: number): string => new Date(NOON + count * MINUTE).toISOString();
+
+test('an incident spans the trouble without its holds, also across a restart', () => {
+  const home = new Home();
+  expect(home.pass(3, home.down).rows()).toMatchObject([{ incident: { ended_at: null } }]);
+  home.state = NO_INCIDENTS;
+  expect(home.pass(2, home.down).pass(2).rows()).toMatchObject([
+    { at: minute(0), incident: { ended_at: minute(5), times: 1 } },
+  ]);
+  expect(home.ops).toBe(2);
+});
+
+test('corrects an incident that began before the clock was set', () => {
+  const home = new Home();
+  home.bootedAt = 0;
+  home.pass(3, home.down).bootedAt = NOON;
+  expect(home.pass(2).rows()).toMatchObject([{ at: minute(0), incident: { ended_at: minute(3) } }]);
+});
+
+test.each([2, 45, 70, 400])(
+  'a week of trouble every %i minutes takes at most 20 ops, and keeps its count',
+  (gap) => {
+    const home = new Home();
+    let times = 0;
+    for (; home.mono < 7 * DAY_MINUTES * MINUTE; times += 1) home.pass(2, home.down).pass(gap);
+    const rows = home.rows();
+    expect(rows.reduce((sum, { incident }) => sum + incident!.times, 0)).toBe(times);
+    expect(home.pass(DAY_MINUTES).state.drafts.size).toBe(0);
+    expect(home.rows()).toEqual(rows);
+    expect(home.ops).toBeLessThanOrEqual(20);
+  },
+);
+
+test('an agent that keeps dying beside flapping trouble stops writing', () => {
+  const home = new Home();
+  for (let runs = 0; runs < 300; runs += 1) home.pass(2, home.down).pass(3).state = NO_INCIDENTS;
+  expect(home.ops).toBe(7);
+});
+
+test('the ledger gets no advice, output or URLs', () => {
+  const home = new Home();
+  const dyno = { app: home.app.name, dyno: 'web.1', process: `${home.app.id}/web`, host: 'ash' };
+  const failing = problem('health_check_failing', { ...dyno, why: 'hunter2' });
+  const quoting = {
+    ...failing,
+    about: 'other',
+    what: 'Cannot fetch https://example.com/hunter2 now: hunter2',
+  };
+  home.pass(20, failing, quoting, problem('singleton_needs_both_hosts', { ...dyno, type: 'web' }));
+  expect(home.rows()).toHaveLength(2);
+  expect(JSON.stringify(home.peer.view.timeline)).not.toContain('hunter2');
+});
+
+test('nobody records incidents beside an older agent', () => {
+  const hosts = (...formats: number[]) =>
+    formats.map(
+      (format, at) => ({ peer: `p${at}`, verdict: 'alive', facts: { format } }) as unknown as PeerStatus,
+    );
+  expect(incidentRecorder(hosts(22, 21))).toBeUndefined();
+  expect(incidentRecorder(hosts(22, 22))).toBeDefined();
+});
+
+test('a crash loop and its outage are one row, and two events for scripts', () => {
+  const home = new Home().crashed();
+  expect(home.pass(5, home.down).rows()).toMatchObject([
+    {
+      incident: { problem: 'dyno_crashed', times: 9, ended_at: null, lines: ['KeyError'] },
+      clue: { app: home.app.name, process: 'web', since: minute(-0.5) },
+      steps: [{ incident: { problem: 'app_down' } }],
+    },
+  ]);
+  expect(home.rows({ isFolded: false })).toHaveLength(2);
+});
+
+test.each([
+  ['another process type', { process: 'worker.1' }],
+  ['another time', { firstAt: NOON - 60 * MINUTE, lastAt: NOON - 50 * MINUTE }],
+])('a crash of %s does not explain an outage', (_, more) => {
+  const home = new Home().crashed(more);
+  expect(home.pass(5, home.down).rows()).toHaveLength(2);
+});
+
+test('a collaborator sees no incidents of hosts or of the apps of others', () => {
+  const home = new Home().crashed();
+  home.pass(5, home.down, problem('runtime_down', { host: 'ash', why: 'off', lacks: 'engine' }));
+  expect(home.rows({}, 'viewer')).toHaveLength(2);
+  expect(home.rows({}, 'collaborator')).toEqual([]);
+});
+
+test.each([
+  [2, 3, 1],
+  [6, 9, 0],
+  [-9, -1, 0],
+])('minutes %i to %i list an incident of the first five %i times', (since, until, count) => {
+  const home = new Home();
+  const [sinceUs, untilUs] = [since, until].map((each) => (NOON + each * MINUTE) * 1_000);
+  expect(home.pass(5, home.down).pass(9).rows({ sinceUs, untilUs })).toHaveLength(count);
+});
+
+test('the few last lines keep an error above a long stack', () => {
+  const stack = Array.from({ length: 9 }, () => '    at onError (app.js)');
+  expect(tellingLines(['ready', 'TypeError: no coupon', ...stack])[0]).toBe('TypeError: no coupon');
+});
+
+// Each part is STEPS*ERRORS/REQUESTS, with steps of 10 seconds.
+test.each([
+  ['6*0/10 12*10/10', '60-180 open'],
+  ['6*0/10 12*10/10 6*0/10', '60-180 over'],
+  ['30*2/10', '0-300 open'],
+  ['30*5/100 12*100/100 30*5/100', '300-420 over'],
+  ['12*9/9 9*0/9 12*9/9', '210-330 open'],
+  ['12*1/1 30*0/0', '0-120 open'],
+  ['12*1/1 60*0/0', '0-120 over'],
+  ['2*900/900 9*0/10', 'none'],
+  ['60*5/100', 'none'],
+])('the answers %s have the spell of errors %s', (text, expected) => {
+  const steps = text.split(' ').flatMap((part) => {
+    const [length = 0, errors = 0, all = 0] = part.split(/\D/).map(Number);
+    return Array.from({ length }, () => ({ errors, all }));
+  });
+  const spell = latestSpell(steps.map((each, at) => ({ ...each, from: at * 10_000, to: (at + 1) * 10_000 })));
+  expect(spell ? `${spell.from / 1_000}-${spell.to / 1_000} ${spell.isOver ? 'over' : 'open'}` : 'none').toBe(
+    expected,
+  );
+});
