@@ -38,7 +38,7 @@ export function createMonitoring(agent: AgentContext & HostServices & DynoServic
   const metrics: Metrics = {
     ...shared,
     errorRates: () => errorWatch.freshRates(performance.now()),
-    knownErrorRates: () => errorWatch.rates,
+    knownErrorRates: () => errorWatch.knownRates(performance.now()),
   };
   const outages = new OutageRecorder({
     ...agent,

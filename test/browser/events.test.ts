@@ -6,6 +6,7 @@ import type { EventResource } from '../../src/api/monitoring/event.ts';
 import type { Peer } from '../cluster/peer.ts';
 import { SOON, useCluster } from '../cluster/cluster.ts';
 import { useDashboard } from './dashboard.ts';
+import { deploy, writeApp } from '../cluster/apps.ts';
 
 const cluster = useCluster(2);
 const ui = useDashboard(cluster);
@@ -42,6 +43,18 @@ test('shows one row for a command, and every step to a script', async () => {
   expect(await printed()).toContain('shop: Changed the buildpacks (by ');
   expect(await printed('--fold')).not.toContain('buildpacks');
   expect(await printed('--fold', '--all')).toContain('- shop: Changed the buildpacks');
+});
+
+test("shows a failed job's last lines, and links to the log at its time", async () => {
+  await deploy(ash, 'notes', writeApp(join(cluster.dir, 'notes')));
+  const job = ['schedule:add', '0 0 29 2 +MON', 'echo "<b>no" "coupon"; exit 3', '-a', 'notes'];
+  await ash.tryKith(['schedule:run', (await ash.json<{ id: string }>(job)).id, '-a', 'notes']);
+  await ui.go('apps/notes/events');
+  await ui.sees('<b>no coupon', '.events pre');
+  await ui.audit('incident');
+  await ui.page.locator('.events').getByRole('link', { name: 'Log' }).click();
+  await ui.page.waitForURL(/logs\?since=/);
+  await ui.sees('status 3');
 });
 
 test("lists another host's own user only on request", async () => {

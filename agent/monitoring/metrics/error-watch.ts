@@ -15,11 +15,13 @@ import { errorSubject } from '../../../src/monitoring/problems/watched-subjects.
 import { isAbnormal, latestSpell, type Period } from '../../../src/monitoring/metrics/error-spell.ts';
 import { incidentsIn } from '../../../src/ledger/events/incidents-in.ts';
 import type { Samples } from '../../../src/monitoring/metrics/history.ts';
+import { unlessLate } from '../../lib/waiting/unless-late.ts';
 
 /** Shorter than the time that a recovery must last, so that no single look ends an alarm. */
 export const ERROR_LOOK_MS = 15_000;
 /** An hour of counts takes up to about 8 KB per app. */
 const APPS_PER_REQUEST = 100;
+const PAGE_WAIT_MS = 1_000;
 
 type Peer = Pick<LocalPeer, 'self' | 'view' | 'peers'>;
 
@@ -28,6 +30,8 @@ export class ErrorWatch {
   readonly #peer: Peer;
   readonly #metrics: Pick<Metrics, 'history'>;
   #serving: Serving = new Map();
+  /** What `knownRates` has asked for since the latest look. */
+  #asked: Promise<ReadonlyMap<AppId, ErrorRate>> | null = null;
   #reported = new Set<AppId>();
   #rates: ReadonlyMap<AppId, ErrorRate> = new Map();
 
@@ -47,6 +51,7 @@ export class ErrorWatch {
     const apps = alarmSender(statuses) === this.#peer.self ? [...this.#serving.keys()] : [];
     const reported = this.#reported;
     this.#reported = new Set();
+    this.#asked = null;
     const latest = view.channels.size > 0 ? await this.#answers('1m', apps) : null;
     const mayAlarm = (app: AppId): boolean =>
       latest !== null &&
@@ -84,6 +89,14 @@ export class ErrorWatch {
   /** As of the latest look. */
   get rates(): ReadonlyMap<AppId, ErrorRate> {
     return this.#rates;
+  }
+
+  /** Cheap enough for a page that refreshes itself, and works on any peer. */
+  async knownRates(now: number): Promise<ReadonlyMap<AppId, ErrorRate>> {
+    const apps = [...this.#serving.keys()].filter((app) => this.#hasIncident(app));
+    if (this.#rates.size > 0 || apps.length === 0) return this.#rates;
+    const rates = await unlessLate((this.#asked ??= this.#judge(apps, now)), PAGE_WAIT_MS);
+    return rates === 'late' ? this.#rates : rates;
   }
 
   freshRates(now: number): Promise<ReadonlyMap<AppId, ErrorRate>> {
