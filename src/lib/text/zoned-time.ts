@@ -1,7 +1,13 @@
 import { PlatformError } from '../../errors.ts';
 
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-const DAY_MS = 86_400_000;
+export const UNIT_MS: Readonly<Record<string, number>> = {
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+  w: 604_800_000,
+};
+export const DAY_MS = 86_400_000;
 const AGO = /^(\d{1,6}) ?(s|m|h|d|(?:sec|second|min|minute|hour|day)s?) ago$/;
 const TIME = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d)(?:(:\d\d)(\.\d+)?)? ?([A-Za-z+-]\S*)?$/;
 
@@ -38,25 +44,15 @@ export function parseTime(
   const [, count, unit = ''] = AGO.exec(text.trim()) ?? [];
   if (count !== undefined)
     return { at: now - Number(count) * (UNIT_MS[unit.charAt(0)] ?? 0), zone: defaultZone };
-  const [, day, minute, second = ':00', fraction = '0', named = defaultZone] = TIME.exec(text.trim()) ?? [];
-  const zone = named === 'Z' ? 'UTC' : named;
+  const [, day, minute, second = ':00', fraction = '0', named] = TIME.exec(text.trim()) ?? [];
+  const zone = parseZone(named, defaultZone);
   const wall = `${day} ${minute}${second}`;
   const asUtc = Date.parse(`${wall}Z`);
   if (day === undefined || Number.isNaN(asUtc) || formatTime(asUtc, 'UTC') !== wall)
     throw new PlatformError('invalid_params', `Invalid time "${text}"`, {
       hint: 'Use a form such as "2026-12-26 14:03", "2026-12-26 14:03:30 UTC" or "10 minutes ago"',
     });
-  // ICU would take BST for Bangladesh.
-  if (named !== defaultZone && /^(?!UTC|GMT)[A-Z]{3,4}$/i.test(named))
-    throw new PlatformError('invalid_params', `The abbreviation "${named}" can mean several time zones`, {
-      hint: 'Use a name such as Europe/Berlin, or an offset such as +01:00',
-    });
-  const offsets = new Set(
-    [asUtc - DAY_MS, asUtc + DAY_MS].map((near) => Date.parse(`${formatTime(near, zone)}Z`) - near),
-  );
-  const [at, other] = [...offsets]
-    .map((offset) => asUtc - offset)
-    .filter((each) => formatTime(each, zone) === wall);
+  const [at, other] = readingsOf(wall, zone).filter((each) => formatTime(each, zone) === wall);
   if (at !== undefined && other === undefined) return { at: at + Math.round(Number(fraction) * 1_000), zone };
   throw new PlatformError(
     'invalid_params',
@@ -65,4 +61,24 @@ export function parseTime(
       hint: `Give the time in UTC, such as "${formatTime(at ?? asUtc, 'UTC')} UTC"`,
     },
   );
+}
+
+/** The zone that a user wrote after a time. */
+export function parseZone(named: string | undefined, defaultZone: string): string {
+  if (named === undefined || named === defaultZone) return defaultZone;
+  // ICU would take BST for Bangladesh.
+  if (/^(?!UTC|GMT)[A-Z]{3,4}$/i.test(named))
+    throw new PlatformError('invalid_params', `The abbreviation "${named}" can mean several time zones`, {
+      hint: 'Use a name such as Europe/Berlin, or an offset such as +01:00',
+    });
+  return named === 'Z' ? 'UTC' : named;
+}
+
+/** The moments that `2026-12-26 14:03:00` could mean in the zone. There are two if the clocks change within a day. */
+export function readingsOf(wall: string, zone: string): readonly number[] {
+  const asUtc = Date.parse(`${wall}Z`);
+  const offsets = [asUtc - DAY_MS, asUtc + DAY_MS].map(
+    (near) => Date.parse(`${formatTime(near, zone)}Z`) - near,
+  );
+  return [...new Set(offsets)].map((offset) => asUtc - offset);
 }
