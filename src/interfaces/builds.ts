@@ -17,6 +17,8 @@ export type BuildRequest = {
   readonly source: Readable;
   /** A commit or version name. Its first 8 characters appear in the release description: `Deploy 0b0e75c1`. */
   readonly version: string | null;
+  /** The first line of the commit's message. */
+  readonly subject?: string;
   /** A git bundle of the push, already in the blob store. Null if the source has no complete history. */
   readonly bundle: BlobId | null;
   /** The bundles that `bundle` builds on, oldest first. */

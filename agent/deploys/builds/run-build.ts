@@ -134,8 +134,11 @@ async function compile(
   const cacheDir = await openFolders(site, request.app, workDir);
   const app = mustFindApp(site, request.app);
   const slug = await makeSlugWithRecipe(site.parts, { request, app, workDir, cacheDir, print, signal });
-  const { bundleBases: sourceBases = [] } = request;
-  return sourceBases.length === 0 ? slug : { ...slug, ref: { ...slug.ref, sourceBases } };
+  const { bundleBases: sourceBases = [], subject = '' } = request;
+  return {
+    ...slug,
+    ref: { ...slug.ref, ...(sourceBases.length > 0 && { sourceBases }), ...(subject !== '' && { subject }) },
+  };
 }
 
 /** Empties the work folder, and returns the app's cache folder. */

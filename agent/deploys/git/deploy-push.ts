@@ -13,6 +13,9 @@ import { sizeRefusal } from './push-limits.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import { listSome } from '../../../src/lib/text/list-some.ts';
+import { plainLine } from '../../../src/lib/text/plain-text.ts';
+
+const SUBJECT_LENGTH_MAX = 200;
 
 export type DeployParts = {
   readonly localPeer: Pick<LocalPeer, 'view'>;
@@ -113,6 +116,7 @@ async function build(
   const history = isWhole
     ? await storeHistory(parts, { ref: update.ref, commit: update.new }, push.quarantine, earlier)
     : { bundle: null };
+  const subject = await subjectOf(repo, update.new, push);
   const outcome = await parts.builds.run(
     {
       app: app.id,
@@ -122,6 +126,7 @@ async function build(
       act: randomUUID(),
       source: archiveOf(repo, update.new, push.quarantine),
       version: update.new,
+      subject,
       ...history,
       isFolder: true,
       ...(app.setup?.review == null ? {} : { environment: 'review' }),
@@ -145,6 +150,12 @@ async function build(
   const pushed = { app: app.id, release: outcome.release, mayFail: left !== undefined, isInTheWay };
   if (await releases.watch(pushed, say, AbortSignal.any([gone, left ?? gone]))) return true;
   return reject(say, `${update.new.slice(0, 8)} is not live. Push a fix, or push the same commit again.`);
+}
+
+/** Empty if git cannot tell, which must not stop a deploy. */
+async function subjectOf(repo: string, commit: string, { quarantine }: Push): Promise<string> {
+  const args = ['log', '-1', '--encoding=UTF-8', '--format=%s', commit, '--'];
+  return plainLine((await tryGit(repo, args, quarantine).catch(() => null)) ?? '', SUBJECT_LENGTH_MAX);
 }
 
 /** Folders of the commit's submodules. */

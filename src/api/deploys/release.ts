@@ -30,6 +30,8 @@ export type ReleaseResource = {
   /** Kith extension, present at a site whose office has the safeguard `strict-deploys`. */
   readonly strict_office?: true;
   readonly description: string;
+  /** Kith extension: the first line of the message of the slug's commit, if it came from git. */
+  readonly commit_description?: string;
   /** Kith extension: the version of the program in a pulled image, as text for people. */
   readonly image_version?: string;
   readonly status: Release['status'];
@@ -84,6 +86,7 @@ export function releaseResource(
     ...(app.ordered && { office_label: officeLabelsOf(app, release)[0] ?? null }),
     ...(app.ordered?.isStrict === true && { strict_office: true }),
     description: release.description,
+    ...(release.slug?.subject !== undefined && { commit_description: release.slug.subject }),
     ...(release.slug?.origin && { image_version: imageVersion(release.slug.origin) }),
     status: release.status,
     outcome: outcomeOf(app, release),

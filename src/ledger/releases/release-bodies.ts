@@ -45,6 +45,7 @@ export const slug: z.ZodType<SlugRef> = z.object({
   stack: text(64),
   processTypes,
   commit: text(200).nullable(),
+  subject: text(1_000).exactOptional(),
   buildpack: text(2_000).nullable(),
   layers: layers.exactOptional(),
   format: z.literal('image').exactOptional(),

@@ -16,6 +16,8 @@ export type SlugRef = {
   readonly stack: string;
   readonly processTypes: Readonly<Record<string, string>>;
   readonly commit: string | null;
+  /** The first line of the commit's message. Absent before format 22, and without git. */
+  readonly subject?: string;
   /** What `apps:info` shows, e.g. `Node.js`. */
   readonly buildpack: string | null;
   /** Layers below the slug that many releases share, lowest first. */

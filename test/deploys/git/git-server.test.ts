@@ -52,6 +52,15 @@ test('builds and releases a push, and streams the output to the client', async (
   expect(one.peer.blobs.has(slug!.source!)).toBe(true);
 });
 
+test("keeps the start of a commit's message, without control characters", async () => {
+  await using one = await openOne();
+  await using copy = await workingCopy();
+  await copy.commit({ Procfile: 'web: ./run' });
+  await copy.git('commit', '--amend', '-m', `<b>Größe</b>\x1b ${'x'.repeat(5_000)}\n\nThe body`);
+  await copy.git('push', one.peer.url(one.app), 'main');
+  expect(one.localPeer.current(one.app.id).slug?.subject).toBe('<b>Größe</b> '.padEnd(200, 'x'));
+});
+
 test('supports cloning a pushed app and pushing from the clone', async () => {
   await using one = await openOne();
   await using copy = await workingCopy();
