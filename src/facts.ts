@@ -72,6 +72,18 @@ export type DiskFact = {
   readonly isVolumesOnly?: boolean;
   /** A disk has not answered for some seconds. It may soon count as hung. */
   readonly isStalled?: boolean;
+  /** What takes the most space on a disk that is filling up, largest first. */
+  readonly uses?: readonly DiskUse[];
+};
+
+export type DiskUse = {
+  /** `data` or `volumes`. */
+  readonly disk: string;
+  /** A `UseKind`; newer peers may add others. */
+  readonly kind: string;
+  /** For people, as in `the volume "photos" of "immich"`. */
+  readonly name: string;
+  readonly mib: number;
 };
 
 /** A message that could not be sent. `reason` is `too_large`, `queue_full` or `invalid`; newer peers may add others. */

@@ -26,6 +26,7 @@ import { commitReader } from '../deploys/git/commit-reader.ts';
 import { logRetentionMs } from '../../src/monitoring/logs/retention.ts';
 import { backupRoomMiB } from '../../src/lib/limits/disk-reserve.ts';
 import type { DiskFact } from '../../src/facts.ts';
+import { spaceSurvey } from '../peer/disks/space-survey.ts';
 
 const LOAD_EVERY_MS = 60_000;
 
@@ -38,6 +39,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   agent.usage.keep(agent.chores);
   if (agent.runtime.kind === 'docker') agent.chores.keep(memoryGuard({ ...agent, availableMiB }));
   agent.disk.watch(loop, closing, (err) => log.error({ err }, 'disk check failed'));
+  for (const disk of ['data', 'volumes'] as const) agent.chores.keep(spaceSurvey(agent, disk));
   agent.collector.repeat(agent.chores);
   agent.volumes.start();
   agent.mirrors.start();

@@ -206,6 +206,8 @@ export interface Runtime extends AsyncDisposable {
   remove(dyno: DynoId): Promise<void>;
   /** Allows the runtime to remove all unpacked slugs except these. */
   collect(keepSlugs: ReadonlySet<string>): Promise<void>;
+  /** Absent if the runtime stores nothing outside the data directory. */
+  storage?(): Promise<RuntimeStorage>;
   /** Null when the dyno is gone. */
   stats(dyno: DynoId): Promise<DynoStats | null>;
   /** Runs a command in a dyno. The command cannot outlive it. Rejects with `not_found` if the dyno is gone. */
@@ -235,3 +237,9 @@ export interface Runtime extends AsyncDisposable {
 
 /** A reason to check an unpacked slug for damage, or to unpack it again. */
 export type SlugDoubt = 'restart' | 'crashing';
+
+export type RuntimeStorage = {
+  readonly folder: string;
+  /** Adds up its bytes, which can take minutes. */
+  readonly count: (signal: AbortSignal) => Promise<number>;
+};

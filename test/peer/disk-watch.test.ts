@@ -12,6 +12,8 @@ import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { benches } from './builders.ts';
 import { diskProblems } from '../../src/monitoring/problems/checks/hosts.ts';
+import { largestUses, measureSpace } from '../../agent/peer/disks/measure-space.ts';
+import { emptyFold } from '../../src/ledger/fold.ts';
 
 const WITHIN = { withinMs: 60_000 };
 const DISKS = { tags: ['disks' as const], timeout: 180_000 };
@@ -86,4 +88,25 @@ test.each(['failing', 'hung'])('doctor names a disk that is %s', (trouble) => {
   const { fold, own } = benches(1)[0]!.state;
   const problems = diskProblems(fold.view, { ...own, disk: { freeMiB: 900, totalMiB: 900, trouble } });
   expect(problems).toMatchObject([{ id: `disk_${trouble}`, severity: 'error' }]);
+});
+
+test('names what takes the space of a disk, and leaves out other disks', DISKS, async () => {
+  const { sh, probe } = await watched();
+  sh(`cd data; mkdir backups volumes/.trash volumes/.kept; fallocate -l 99M backups/a
+    fallocate -l 50M volumes/.trash/a; fallocate -l 20M volumes/.kept/a`);
+  const host = { dir: join(probe, '../..'), view: emptyFold().view, runtime: {} };
+  const passes = await Array.fromAsync(measureSpace(host, join(probe, '..'), new AbortController().signal));
+  expect(passes.at(-1)?.slice(0, 2)).toMatchObject([
+    { name: 'the trash', mib: 50 },
+    { name: 'kept data', mib: 20 },
+  ]);
+});
+
+test('gives the unexplained space to a volume that has too many files to count', () => {
+  const logs = { kind: 'logs', name: 'logs', mib: 100 };
+  expect(largestUses(1_000, [logs], [])[0]).toEqual({ kind: 'files', name: 'files outside Kith', mib: 900 });
+  expect(largestUses(1_000, [logs], [{ kind: 'volume', name: 'photos' }])).toEqual([
+    { kind: 'volume', name: 'photos together with files outside Kith', mib: 900 },
+    logs,
+  ]);
 });

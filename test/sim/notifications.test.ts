@@ -108,6 +108,15 @@ test('reports a full disk once, although it cannot record that', () => {
   expect(phone.events).toEqual(['disk.full', 'disk.ok']);
 });
 
+test('warns once of a disk that hovers around the limit, and again when it is full', () => {
+  const { stage, phone, sender } = setUp(1);
+  for (const freeMiB of [1_900, 2_400, 1_900, 2_400, 100, 1_900, 5_000]) {
+    sender.setDisk(null, freeMiB);
+    stage.run(2 * MINUTE);
+  }
+  expect(phone.events).toEqual(['disk.filling', 'disk.full', 'disk.ok', 'disk.freed']);
+});
+
 test('reports a message that is too large to send, but not a queue that was full once', () => {
   const { stage, phone, sender } = setUp(1);
   const fact = { to: sender.peer, kind: 'facts', reason: 'queue_full', bytes: 1 };

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { freemem, totalmem } from 'node:os';
 import { join } from 'node:path';
 import type { ErrorRecord } from '../../../src/errors.ts';
-import type { DiskFact } from '../../../src/facts.ts';
+import type { DiskFact, DiskUse } from '../../../src/facts.ts';
 import { DISK_LOOK_MS, troubleOf, type DiskTrouble } from '../../../src/lib/limits/disk-health.ts';
 import { every } from '../../lib/waiting/timers.ts';
 import type { PeerLoop } from '../peer-loop.ts';
@@ -17,6 +17,8 @@ type Loop = Pick<PeerLoop, 'dispatch' | 'storeError'>;
  * along with the host's disk and memory usage.
  */
 export class DiskWatch {
+  /** Goes out with the next report. */
+  uses: readonly DiskUse[] = [];
   readonly #dir: string;
   readonly #host: string;
   readonly #data: DiskProbe;
@@ -78,6 +80,7 @@ export class DiskWatch {
       }),
       ...(trouble !== null && { trouble, ...(isDataSound && { isVolumesOnly: true }) }),
       ...([data, volumes].some((each) => each?.health.last === 'stuck') && { isStalled: true }),
+      ...(this.uses.length > 0 && { uses: this.uses }),
     };
     const memoryUsedMiB = Math.floor((totalmem() - freemem()) / MIB);
     this.#loop?.dispatch({ tag: 'resources', disk, memoryUsedMiB });

@@ -29,6 +29,7 @@ export const RECOVERIES = {
   'database.down': 'database.up',
   'database.failover': null,
   'database.unprotected': 'database.protected',
+  'disk.filling': 'disk.freed',
   'disk.full': 'disk.ok',
   'drain.failed': 'drain.ok',
   'host.degraded': 'host.healthy',

@@ -48,6 +48,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   database_scripts_unsafe: 'docs/hosts/upgrades.md#finish-the-upgrade',
   device_equals_root: 'docs/dynos/privileges.md#devices',
   disk_failing: 'docs/trouble/bad-disk.md#bad-disks',
+  disk_filling: 'docs/trouble/bad-disk.md#a-full-disk',
   disk_full: 'docs/trouble/bad-disk.md#a-full-disk',
   disk_hung: 'docs/trouble/bad-disk.md#bad-disks',
   disk_nearly_full: 'docs/trouble/bad-disk.md#a-full-disk',

@@ -17,6 +17,8 @@ import { wantsWeb } from '../metrics/serving.ts';
 import { scheduleText } from './checks/volumes.ts';
 import type { OwnSight } from './sight.ts';
 import { jobName } from '../../lib/text/job-name.ts';
+import { diskLevels } from '../../lib/limits/disk-filling.ts';
+import { diskTitle } from './kinds/disk-uses.ts';
 
 /** Something whose alarm ends with its own message, such as a host. It is `gone` once it is no longer listed here. */
 export type WatchedSubject = {
@@ -37,6 +39,16 @@ export function* watchedSubjects(sight: OwnSight): Generator<WatchedSubject> {
     const hasRoom = (facts?.disk?.freeMiB ?? 0) >= 2 * FLOOR_MIB;
     yield { ...watched(`host/${peer}`, isLive, `Host "${name}" is back`), host: name };
     yield watched(`disk/${peer}`, isLive && hasRoom, `The disk of "${name}" has room again`);
+    const levels = facts === null ? [] : diskLevels(view, facts);
+    for (const disk of ['data', 'volumes'] as const) {
+      // Volumes that have no separate disk share that of the data directory.
+      const level = disk === 'data' ? levels[0] : levels.at(-1);
+      yield watched(
+        `space/${peer}/${disk}`,
+        isLive && level?.hasRoom === true,
+        `${diskTitle(name, disk)} is no longer filling up`,
+      );
+    }
     yield watched(
       `messages/${peer}`,
       isLive && facts !== null,

@@ -23,7 +23,7 @@ export function onResources(work: Work, { disk, memoryUsedMiB }: PeerEvent & { t
 
 function isNews(known: DiskFact, disk: DiskFact): boolean {
   return (
-    (['trouble', 'isVolumesOnly', 'isStalled'] as const).some((key) => known[key] !== disk[key]) ||
+    (['trouble', 'isVolumesOnly', 'isStalled', 'uses'] as const).some((key) => known[key] !== disk[key]) ||
     // A copy stops right at the reserve, so only a clear way out of it is news.
     (keepsReserve(known) ? !keepsReserve(disk) : keepsReserve(disk, FREE_DISK_MIB * 1024 ** 2)) ||
     isRoomNews(known.freeMiB, disk.freeMiB) ||

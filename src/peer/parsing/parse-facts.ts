@@ -67,6 +67,17 @@ const disk = z.object({
   volumesFreeMiB: z.number().min(0).exactOptional(),
   isVolumesOnly: z.boolean().exactOptional(),
   isStalled: z.boolean().exactOptional(),
+  uses: z
+    .array(
+      z.object({
+        disk: z.string().max(64),
+        kind: z.string().max(64),
+        name: z.string().max(1_000),
+        mib: z.number(),
+      }),
+    )
+    .max(32)
+    .exactOptional(),
 });
 const nap = z.object({
   turn: z.number().int().min(0).max(COUNT_MAX),

@@ -12,6 +12,7 @@ import { brokenRules } from '../../../src/monitoring/problems/checks/network.ts'
 import { diagnose } from '../../../src/monitoring/problems/diagnose.ts';
 import type { Examination, Problem } from '../../../src/monitoring/problems/problem-types.ts';
 import { sightOf } from '../../monitoring/problems/sights.ts';
+import { reserveMiB } from '../../../src/lib/limits/disk-reserve.ts';
 
 const [attic, barn, cellar] = ['attic', 'barn', 'cellar'] as PeerId[] as [PeerId, PeerId, PeerId];
 const blog = app();
@@ -99,6 +100,31 @@ test('reports full, read-only and nearly full disks', () => {
   ]);
   // The full disk may not be the system disk.
   expect(problems[0]?.hint).toContain('`df -h` on "attic"');
+});
+
+test.each([
+  ['a card of 16 GB', 15_000, 2_400, 3_000],
+  ['100 GiB', 102_400, 7_000, 10_000],
+  ['2 TB', 1.9e6, 57_000, 150_000],
+  ['20 TB', 19e6, 90_000, 500_000],
+])('warns before %s is down to its reserve, but not while it has plenty', (_, totalMiB, little, plenty) => {
+  expect(little).toBeGreaterThan(1.3 * reserveMiB(totalMiB));
+  expect(found({ barn: { disk: { totalMiB, freeMiB: little } } })).toMatchObject([
+    { id: 'disk_filling', severity: 'warning' },
+  ]);
+  expect(found({ barn: { disk: { totalMiB, freeMiB: plenty } } })).toEqual([]);
+});
+
+test('names what fills a separate disk of volumes', () => {
+  const uses = [{ disk: 'volumes', kind: 'backups', name: 'the trash', mib: 92_160 }];
+  const disk = { freeMiB: 9_000, totalMiB: 30_000, volumesFreeMiB: 3_072, volumesTotalMiB: 102_400, uses };
+  expect(found({ barn: { disk } })).toMatchObject([
+    {
+      message:
+        'The disk with the volumes of "barn" is filling up: 3 GiB of 100 GiB is free. Most space goes to the trash (90 GiB)',
+      hint: expect.stringContaining('kith backups:destroy'),
+    },
+  ]);
 });
 
 test('reports a relayed link once, although both peers announce it', () => {

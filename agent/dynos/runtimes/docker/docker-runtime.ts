@@ -34,6 +34,7 @@ import type {
   Runtime,
   RuntimeEvent,
   SlugDoubt,
+  RuntimeStorage,
 } from '../../../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../../../src/interfaces/slug-files.ts';
 import { isAlive } from '../../../lib/docker/docker.ts';
@@ -272,6 +273,10 @@ class DockerRuntime implements Runtime {
 
   async collect(keepSlugs: ReadonlySet<string>): Promise<void> {
     await this.#images.collect(keepSlugs);
+  }
+
+  async storage(): Promise<RuntimeStorage> {
+    return (await import('./images/engine-storage.ts')).engineStorage(this.#parts.engine);
   }
 
   async stats(dyno: DynoId): Promise<DynoStats | null> {

@@ -22,6 +22,8 @@ import { isoTime } from '../../../api/time.ts';
 import { volumesAt } from '../../../ledger/volumes/volumes-at.ts';
 import { enforcesReserve } from '../../../lib/limits/disk-reserve.ts';
 import { stillOnText } from '../../../data/backups/takeover-evidence.ts';
+import { diskLevels, type DiskLevel } from '../../../lib/limits/disk-filling.ts';
+import type { Crowded } from '../kinds/disk-uses.ts';
 
 /**
  * Tolerated clock skew. Invites, tokens and certificates depend on the time, and a clock that is more than a minute
@@ -69,16 +71,30 @@ export function* absentHosts(sight: OwnSight): Generator<Problem> {
   }
 }
 
+/** The worst problem of each of a host's disks. */
 export function diskProblems(view: View, { peer, disk }: PeerFacts): readonly Problem[] {
   if (disk === undefined) return [];
   const host = peerRef(view, peer).name;
-  const { freeMiB, isVolumesOnly = false } = disk;
+  const { freeMiB, isVolumesOnly = false, uses = [] } = disk;
+  const on = (name: DiskLevel['disk']): Crowded => ({
+    host,
+    peer,
+    uses: uses.filter((use) => use.disk === name),
+  });
   const trouble = diskTrouble(disk);
   if (trouble !== null)
-    return [problem(DISK_IDS[disk.trouble ?? ''] ?? 'disk_full', { host, peer, trouble, isVolumesOnly })];
-  return freeMiB < FLOOR_MIB
-    ? [problem('disk_nearly_full', { host, peer, freeMiB, hasReserve: enforcesReserve(view) })]
-    : [];
+    return [
+      problem(DISK_IDS[disk.trouble ?? ''] ?? 'disk_full', {
+        ...on(isVolumesOnly ? 'volumes' : 'data'),
+        trouble,
+        isVolumesOnly,
+      }),
+    ];
+  return diskLevels(view, { peer, disk }).flatMap((level) => {
+    if (level.disk === 'data' && freeMiB < FLOOR_MIB)
+      return problem('disk_nearly_full', { ...on('data'), freeMiB, hasReserve: enforcesReserve(view) });
+    return level.isFilling ? problem('disk_filling', { ...on(level.disk), ...level }) : [];
+  });
 }
 
 /** Reports a message that a peer recently failed to send on a live link. */

@@ -9,6 +9,9 @@ import { hostTokenHint, issuedHint, type Origin } from '../../../api/people/desc
 import { absenceText } from './absence.ts';
 import { WATCH_SETTING, WATCHES_WANTED } from '../../../lib/limits/watch-limit.ts';
 import { andMore, listSome } from '../../../lib/text/list-some.ts';
+import { diskTitle, spaceAdvice, type Crowded } from './disk-uses.ts';
+import type { DiskLevel } from '../../../lib/limits/disk-filling.ts';
+import { largeSize } from '../../../lib/text/large-size.ts';
 
 type PeerCopied = Readonly<{ original: Given<'name' | 'api'>; copy: Given<'name' | 'api'> | 'self' }>;
 type CheckFailed = Given<'host', { check: Given<'name' | 'why'> | null; isLate: boolean }>;
@@ -224,27 +227,39 @@ export const HOST_KINDS = {
     subject: 'host',
     severity: 'error',
     alarm: DISK,
-    describe: (disk: Disk) => ({
+    describe: (disk: Disk & Crowded) => ({
       ...brokenDisk(disk),
       // The data directory may not be on the system disk.
-      hint: `Free some space there: \`df -h\` on "${disk.host}" shows which disk is full (\`df -i\` if it has run out of inodes), and \`kith peers:collect ${disk.host}\` removes what Kith does not need`,
-      remedy: { type: 'free_space', peer: disk.peer },
+      ...spaceAdvice(
+        disk,
+        `Free some space there: \`df -h\` on "${disk.host}" shows which disk is full (\`df -i\` if it has run out of inodes), and \`kith peers:collect ${disk.host}\` removes what Kith does not need`,
+      ),
     }),
   },
   disk_nearly_full: {
     subject: 'host',
     severity: 'warning',
     alarm: DISK,
-    describe: ({
-      host,
-      peer,
-      freeMiB,
-      hasReserve,
-    }: Given<'host' | 'peer', { freeMiB: number; hasReserve: boolean }>) => ({
-      about: peer,
-      what: `The disk of "${host}" has ${freeMiB} MiB free, too little for new slugs`,
-      hint: `Free some space there; \`kith peers:collect ${host}\` removes what Kith does not need${hasReserve ? '' : '. To keep copies and backups from filling a disk, run `kith cluster:set keep-reserve=on`'}`,
-      remedy: { type: 'free_space', peer },
+    describe(disk: Crowded & Readonly<{ freeMiB: number; hasReserve: boolean }>) {
+      const advice = spaceAdvice(disk, collectHint(disk));
+      return {
+        ...advice,
+        about: disk.peer,
+        what: `The disk of "${disk.host}" has ${disk.freeMiB} MiB free, too little for new slugs`,
+        hint: `${advice.hint}${disk.hasReserve ? '' : '. To keep copies and backups from filling a disk, run `kith cluster:set keep-reserve=on`'}`,
+      };
+    },
+  },
+  disk_filling: {
+    subject: 'host',
+    severity: 'warning',
+    // If it shared the alarm of a full disk, nobody would be told when it gets that far.
+    alarm: { event: 'disk.filling', topic: 'space', holdMs: DOWN_MS },
+    describe: (level: Crowded & Pick<DiskLevel, 'disk' | 'freeMiB' | 'totalMiB'>) => ({
+      ...spaceAdvice(level, collectHint(level)),
+      about: `${level.peer}/${level.disk}`,
+      what: `${diskTitle(level.host, level.disk)} is filling up`,
+      why: `${largeSize(level.freeMiB * 1024 ** 2)} of ${largeSize(level.totalMiB * 1024 ** 2)} is free`,
     }),
   },
   disk_slow: {
@@ -365,6 +380,10 @@ export const HOST_KINDS = {
 
 export function olderAgentText(host: string, rules: string): Description {
   return { what: `"${host}" runs an older agent, which ignores ${rules}`, hint: 'Upgrade Kith on that host' };
+}
+
+function collectHint({ host }: Crowded): string {
+  return `Free some space there; \`kith peers:collect ${host}\` removes what Kith does not need`;
 }
 
 function brokenDisk({ host, peer, trouble, isVolumesOnly }: Disk): Description {
