@@ -93,7 +93,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   loop.perform('release', (order) => releaseRunner.run(order));
 
   const lastLines = new LastLines({ localPeer, mesh: agent.mesh, tails, linesSince });
-  const dynos = createDynoManager(agent, folders, { oneOffs, releaseRunner, tails });
+  const dynos = createDynoManager(agent, folders, { oneOffs, releaseRunner, tails, usage: local.usage });
   const unproven = performDynoEffects(agent, dynos);
 
   const isClaimed = (volume: VolumeId): boolean =>
@@ -175,7 +175,12 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
 function createDynoManager(
   agent: Earlier,
   folders: VolumeFolders,
-  { oneOffs, releaseRunner, tails }: Pick<DynoServices, 'oneOffs' | 'releaseRunner' | 'tails'>,
+  {
+    oneOffs,
+    releaseRunner,
+    tails,
+    usage,
+  }: Pick<DynoServices, 'oneOffs' | 'releaseRunner' | 'tails' | 'usage'>,
 ): DynoManager {
   const { keys, loop, view } = agent;
   return new DynoManager({
@@ -197,6 +202,7 @@ function createDynoManager(
       releaseRunner.onRuntime(event);
       oneOffs.onRuntime(event);
     },
+    onOutOfMemory: (dyno) => usage.onOutOfMemory(dyno, availableMiB()),
     onAvailable: (on, reason) => loop.dispatch({ tag: 'runtime', on, reason }),
     onIsolation: (sentence) => loop.dispatch({ tag: 'isolation', sentence }),
   });

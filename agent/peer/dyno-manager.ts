@@ -61,6 +61,8 @@ export type DynoManagerParts = {
   readonly container: (slot: WantedSlot) => Pick<DynoSpec, 'container' | 'lender'>;
   /** Receives events of dynos that this manager does not own: one-off dynos and release commands. */
   readonly onForeign: (event: DynoRuntimeEvent) => void;
+  /** Called for any dyno, before its exit is reported. */
+  readonly onOutOfMemory?: (dyno: DynoId) => void;
   /** Live peers that hold a blob. */
   readonly holders: (blob: BlobId) => readonly PeerId[];
   readonly mountOf: MountOf;
@@ -320,6 +322,7 @@ export class DynoManager {
       return;
     }
     this.#parts.tails?.onRuntime(event);
+    if (event.tag === 'exited' && event.outOfMemory) this.#parts.onOutOfMemory?.(event.dyno);
     const slot = this.#slots.get(event.dyno);
     if (slot === undefined) {
       this.#parts.onForeign(event);

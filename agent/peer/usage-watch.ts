@@ -14,6 +14,9 @@ import type { PeerState } from '../../src/peer/state.ts';
 import type { Logs } from '../../src/interfaces/logs.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import type { Chores } from '../lib/chores/chores.ts';
+import { addPeaks } from '../../src/monitoring/metrics/peaks.ts';
+import type { Row } from '../../src/monitoring/metrics/request-counts.ts';
+import { describeKill } from '../../src/dynos/life/memory.ts';
 
 // Heroku's interval for R14 errors and metrics. https://devcenter.heroku.com/articles/log-runtime-metrics
 const LOOK_EVERY_MS = 20_000;
@@ -59,6 +62,9 @@ export class UsageWatch {
   readonly #looks = new Map<DynoId, Look>();
   /** Pending requests to the runtime, at most one per dyno. */
   readonly #asking = new Map<DynoId, Promise<DynoUsage | null>>();
+  /** Since `takePeaks`, by app and dyno name. A dyno and its replacement thus count once. */
+  readonly #peaks = new Map<string, { readonly of: Watched; readonly usedMiB: number }>();
+  #hasNewKill = false;
 
   constructor(parts: UsageWatchParts) {
     this.#parts = parts;
@@ -123,6 +129,43 @@ export class UsageWatch {
     return sums;
   }
 
+  /** A leak can reach the limit between two looks, and a container's counters end with it. So the limit counts as used. */
+  onOutOfMemory(dyno: DynoId, availableMiB: number): void {
+    const killed = this.#watched().find((each) => each.dyno === dyno);
+    if (killed === undefined) return;
+    const { limits, size } = killed;
+    const { peakMiB } = describeKill({ size: sizeOf(size), limits, killedAtMiB: undefined, availableMiB });
+    this.#notePeak(killed, peakMiB ?? 0);
+    this.#hasNewKill = true;
+  }
+
+  /** Whether a dyno was killed for memory since `takePeaks`. */
+  get hasNewKill(): boolean {
+    return this.#hasNewKill;
+  }
+
+  /** The most memory that each app has used since the last call, as the start of a `PEAK_ROW`. */
+  takePeaks(): Readonly<Record<string, Row>> {
+    for (const each of this.#watched()) {
+      const look = this.#looks.get(each.dyno);
+      if (look !== undefined) this.#notePeak(each, memoryOf(look.usage.stats));
+    }
+    const rows: Record<string, Row> = {};
+    for (const { of, usedMiB } of this.#peaks.values()) {
+      const quotaMiB = (of.limits ?? sizeOf(of.size)).memoryMiB ?? 0;
+      rows[of.app] = addPeaks(rows[of.app] ?? [], [usedMiB, quotaMiB, usedMiB]);
+    }
+    this.#peaks.clear();
+    this.#hasNewKill = false;
+    return rows;
+  }
+
+  #notePeak(of: Watched, usedMiB: number): void {
+    const key = `${of.app}/${of.name}`;
+    if (usedMiB > (this.#peaks.get(key)?.usedMiB ?? 0))
+      this.#peaks.set(key, { of, usedMiB: Math.ceil(usedMiB) });
+  }
+
   async #each(
     watched: readonly Watched[],
     withinMs: number,
@@ -153,7 +196,8 @@ export class UsageWatch {
     return asked;
   }
 
-  async #measure({ dyno, name, app, size, limits, launchedAt }: Watched): Promise<DynoUsage | null> {
+  async #measure(each: Watched): Promise<DynoUsage | null> {
+    const { dyno, name, app, size, limits, launchedAt } = each;
     try {
       const stats = await this.#parts.runtime.stats(dyno);
       if (stats === null) return null;
@@ -161,6 +205,7 @@ export class UsageWatch {
       const load = nextLoad(this.#looks.get(dyno) ?? { cpuSeconds: 0, at: launchedAt }, mark);
       const usage = { dyno, stats, load, quotaMiB: quotaMiBOf(limits, sizeOf(size)) };
       this.#looks.set(dyno, { ...mark, load, usage });
+      this.#notePeak(each, memoryOf(stats));
       return usage;
     } catch (err) {
       this.#parts.log.debug({ dyno: name, app, err }, 'failed to measure dyno');

@@ -12,6 +12,8 @@ import type { GroupProps, TabProps } from './props.ts';
 import { Protection } from './protection.tsx';
 import { StopOrStart } from './stop-start.tsx';
 import { UndoErrors } from './undo-errors.tsx';
+import { Fact } from './fact.tsx';
+import { Incidents, LastDeploy, Traffic } from './recent-facts.tsx';
 
 type Parent = { readonly children?: ComponentChildren };
 
@@ -63,6 +65,9 @@ export function Summary({ apps, overview, children }: GroupProps & Parent): VNod
         <Fact name="State">
           <State apps={apps} overview={overview} />
         </Fact>
+        <Incidents apps={apps} />
+        {served.length > 0 && <Traffic apps={served} />}
+        <LastDeploy apps={apps} />
         <Fact name="Version">
           {apps.map((app) => (
             <p key={app.id}>{versionOf(app)}</p>
@@ -75,15 +80,6 @@ export function Summary({ apps, overview, children }: GroupProps & Parent): VNod
         <Usage apps={apps} />
       </dl>
     </section>
-  );
-}
-
-function Fact({ name, children }: Parent & { readonly name: string }): VNode {
-  return (
-    <div>
-      <dt>{name}</dt>
-      <dd>{children}</dd>
-    </div>
   );
 }
 

@@ -1,34 +1,46 @@
 import type { VNode } from 'preact';
 import type { MetricsResource } from '../../src/api/monitoring/metrics.ts';
+import type { AppOverview } from '../../src/api/monitoring/overview.ts';
 import type { PeerResource } from '../../src/api/hosts/peer.ts';
-import { formatMiB, formatNumber } from '../lib/format.ts';
+import { CELSIUS, MIB, NUMBERS } from '../lib/units.ts';
 import { Empty } from '../parts/basics.tsx';
-import { Plot } from '../parts/plot.tsx';
+import { Plot, type Timeline } from '../parts/plot.tsx';
 import { Plots } from '../parts/plots.tsx';
 
-const celsius = (value: number): string => `${formatNumber(value)} °C`;
+type Props = { readonly peer: PeerResource; readonly apps: readonly AppOverview[] };
 
-export function HostMetrics({ peer }: { readonly peer: PeerResource }): VNode {
+export function HostMetrics({ peer, apps }: Props): VNode {
+  const here = apps.filter(({ dynos }) => dynos.some((dyno) => dyno.peer.id === peer.id));
   return (
-    <Plots path={(range) => `/kith/metrics?apps=false&range=${range}`}>
-      {(frame) => hostPlots(frame, peer)}
+    <Plots
+      host={peer.id}
+      apps={here.map(({ name }) => name)}
+      path={(range) => `/kith/metrics?apps=false&range=${range}`}
+    >
+      {(frame, timeline) => hostPlots(frame, peer, timeline)}
     </Plots>
   );
 }
 
-function hostPlots(frame: MetricsResource, { id }: PeerResource): VNode {
+function hostPlots(frame: MetricsResource, { id, name }: PeerResource, timeline: Timeline): VNode {
   const host = frame.hosts.find(({ peer }) => peer.id === id);
-  if (host === undefined) return <Empty text="No history: this host is down or runs an older agent." />;
-  const memory = { used: host.memory_used_mib, total: host.memory_total_mib };
-  const disk = { used: host.disk_used_mib, total: host.disk_total_mib };
-  const sensor = host.temperature_celsius;
+  if (host === undefined) return <Empty text={`Only ${name} has these plots, and it did not answer.`} />;
+  const peaks = host.peaks ?? host;
+  const memory = { used: peaks.memory_used_mib, total: host.memory_total_mib };
+  const disk = { used: peaks.disk_used_mib, total: host.disk_total_mib };
+  const sensor = peaks.temperature_celsius;
   return (
     <>
-      <Plot title="Load" frame={frame} lines={{ average: host.load }} format={formatNumber} />
-      <Plot title="Memory" frame={frame} lines={memory} format={formatMiB} />
-      <Plot title="Disk" frame={frame} lines={disk} format={formatMiB} />
+      <Plot
+        title="Load"
+        timeline={timeline}
+        lines={{ average: host.load, peak: peaks.load }}
+        unit={NUMBERS}
+      />
+      <Plot title="Memory" timeline={timeline} lines={memory} limit="total" unit={MIB} />
+      <Plot title="Disk" timeline={timeline} lines={disk} limit="total" unit={MIB} />
       {sensor.some((value) => value !== null) && (
-        <Plot title="Temperature" frame={frame} lines={{ sensor }} format={celsius} />
+        <Plot title="Temperature" timeline={timeline} lines={{ sensor }} unit={CELSIUS} />
       )}
     </>
   );

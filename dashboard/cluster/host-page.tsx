@@ -37,7 +37,7 @@ export function HostPage({ peer, overview }: Props): VNode {
         <HostDynos peer={peer} apps={overview.apps} />
       </div>
       {overview.sees_cluster && peer.state === 'alive' && <Losses only={peer} />}
-      {overview.sees_cluster && <HostMetrics peer={peer} />}
+      {overview.sees_cluster && <HostMetrics peer={peer} apps={overview.apps} />}
       <Section title="Links">
         <Table
           rows={overview.peers.filter(({ id }) => id !== peer.id)}

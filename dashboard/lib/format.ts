@@ -16,6 +16,7 @@ export const formatNumber = (value: number): string => NUMBER.format(value);
 
 export function formatMiB(mib: number): string {
   if (mib > 0 && mib < 1) return `${formatNumber(mib * 1_024)} KiB`;
+  if (mib >= 2 ** 20) return `${formatNumber(mib / 2 ** 20)} TiB`;
   return mib < 1_024 ? `${formatNumber(mib)} MiB` : `${formatNumber(mib / 1_024)} GiB`;
 }
 

@@ -45,10 +45,24 @@ export function useLists<Path extends string>(
   paths: readonly Known<'GET', Path>[],
   options: Options = {},
 ): Resource<readonly ItemAt<Path>[]> {
-  return usePolled(paths.join(), options, async (_, ...rest) => {
-    const lists = await Promise.all(paths.map((path) => read<ItemAt<Path>[]>(path, ...rest)));
-    return { body: lists.flatMap(({ body }) => body), nextRange: null };
-  });
+  return usePolled(paths.join(), options, readAll<ItemAt<Path>>(paths));
+}
+
+/** Like `useLists`, for resources that are not lists. */
+export function useResources<Path extends string>(
+  paths: readonly Known<'GET', Path>[],
+  options: Options = {},
+): Resource<readonly ResultAt<'GET', Path>[]> {
+  return usePolled(paths.join(), options, readAll<ResultAt<'GET', Path>>(paths));
+}
+
+function readAll<T>(
+  paths: readonly string[],
+): (...args: Parameters<typeof read>) => Promise<Page<readonly T[]>> {
+  return async (_, ...rest) => {
+    const pages = await Promise.all(paths.map((path) => read<T | T[]>(path, ...rest)));
+    return { body: pages.flatMap(({ body }) => body), nextRange: null };
+  };
 }
 
 function usePolled<T>(

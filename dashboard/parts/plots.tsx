@@ -1,40 +1,118 @@
 import type { ComponentChildren, VNode } from 'preact';
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { ResultAt } from '../../src/api/client.ts';
+import type { EventRow } from '../../src/api/monitoring/event.ts';
+import type { MetricsFrame } from '../../src/api/monitoring/metrics.ts';
+import type { MetricsRange } from '../../src/monitoring/metrics/series-types.ts';
+import { EventList } from '../events/event-list.tsx';
+import { formatMoment } from '../lib/format.ts';
+import { rangeFor, RANGES, spanAround, spanOf, timesOf } from '../lib/plot-times.ts';
 import { useResource } from '../lib/resource.ts';
+import { logLink, useRouteQuery } from '../lib/route.ts';
 import { Store, useStore } from '../lib/store.ts';
 import { Section } from './basics.tsx';
 import { Loaded } from './notice.tsx';
-import type { MetricsRange } from '../../src/monitoring/metrics/series-types.ts';
+import type { Timeline } from './plot.tsx';
 
 type MetricsPath = `/kith/metrics?${string}` | `/kith/apps/${string}/metrics?${string}`;
 type Props<Path extends MetricsPath> = {
   readonly path: (range: MetricsRange) => Path;
-  readonly children: (metrics: ResultAt<'GET', Path>) => ComponentChildren;
+  /** The names of the app, or of those that run on the host. */
+  readonly apps: readonly string[];
+  /** The id of the host, if the plots are a host's. */
+  readonly host?: string;
+  readonly children: (metrics: ResultAt<'GET', Path>, timeline: Timeline) => ComponentChildren;
 };
+type Subject = Pick<Props<MetricsPath>, 'apps' | 'host'>;
 
-const RANGES = [
-  ['10m', '10 minutes'],
-  ['1h', '1 hour'],
-  ['24h', '24 hours'],
-] as const;
+const LISTED_MAX = 10;
 const chosenRange = new Store<MetricsRange>('10m');
 
-/** A grid of plots with a choice of time range, which all pages share. */
-export function Plots<Path extends MetricsPath>({ path, children }: Props<Path>): VNode {
-  const chosen = useStore(chosenRange);
-  const metrics = useResource<MetricsPath>(path(chosen), { everyMs: chosen === '10m' ? 5_000 : 30_000 });
-  const missing = metrics.data?.missing ?? [];
-  const tools = RANGES.map(([range, name]) => (
-    <button aria-pressed={range === chosen} onClick={() => chosenRange.set(range)}>
+/** A grid of plots with a choice of time range, which all pages share. `?at=` opens it at a time. */
+export function Plots<Path extends MetricsPath>({ path, children, ...subject }: Props<Path>): VNode {
+  const range = useStore(chosenRange);
+  const linked = useRouteQuery().get('at');
+  const [chosen, choose] = useState<number | null>(null);
+  useLayoutEffect(() => {
+    const time = Date.parse(linked ?? '');
+    choose(Number.isNaN(time) ? null : time);
+    if (!Number.isNaN(time)) chosenRange.set(rangeFor(Date.now() - time));
+  }, [linked]);
+  const metrics = useResource<MetricsPath>(path(range), { everyMs: range === '10m' ? 5_000 : 30_000 });
+  const times = useMemo(() => (metrics.data === null ? [] : timesOf(metrics.data)), [metrics.data]);
+  const events = useEvents(subject).filter((event) => spanOf(event).to >= (times[0] ?? Infinity));
+  const distance = ({ at }: EventRow): number => Math.abs(Date.parse(at) - (chosen ?? times.at(-1) ?? 0));
+  const nearest = events.toSorted((a, b) => distance(a) - distance(b)).slice(0, LISTED_MAX);
+  const timeline = { times, events, chosen, choose };
+  const missing = subject.host === undefined ? (metrics.data?.missing ?? []) : [];
+  const tools = RANGES.map(([each, name]) => (
+    <button aria-pressed={each === range} onClick={() => chosenRange.set(each)}>
       {name}
     </button>
   ));
   return (
     <Section title="Metrics" tools={tools}>
-      {missing.length > 0 && <p class="muted">Figures from {missing.join(', ')} are missing: no response.</p>}
+      {missing.length > 0 && (
+        <p>These plots lack the dynos and requests of {missing.join(', ')}, which did not answer.</p>
+      )}
       <Loaded from={metrics}>
-        {(data) => <div class="halves">{children(data as ResultAt<'GET', Path>)}</div>}
+        {(data) => (
+          <>
+            <div class="row spread plot-bar">
+              <ChosenTime {...timeline} frame={data} apps={subject.apps} />
+              <p class="muted">
+                <span class="plot-mark deploy" /> deploy <span class="plot-mark incident" /> incident
+              </p>
+            </div>
+            <div class="halves">{children(data as ResultAt<'GET', Path>, timeline)}</div>
+          </>
+        )}
       </Loaded>
+      {events.length > 0 && (
+        <EventList
+          events={events.filter((event) => nearest.includes(event))}
+          namesApps={subject.host !== undefined}
+        />
+      )}
     </Section>
   );
+}
+
+function ChosenTime({
+  times,
+  chosen,
+  choose,
+  frame,
+  apps,
+}: Timeline & Subject & { readonly frame: MetricsFrame }): VNode {
+  if (chosen === null) return <p class="muted">Click a time in a plot to get to its log.</p>;
+  const { from, to } = spanAround(chosen, frame);
+  const [since, until] = [from, to].map((time) => new Date(time).toJSON());
+  return (
+    <div class="row">
+      <b>{formatMoment(chosen)}</b>
+      {chosen < (times[0] ?? 0) && <span class="muted">is before these plots begin.</span>}
+      {apps.map((app) => (
+        <a key={app} href={logLink({ app, since, until }) ?? ''}>
+          Log of {app}
+        </a>
+      ))}
+      <button onClick={() => choose(null)}>Back to now</button>
+    </div>
+  );
+}
+
+/** Newest first. Each type has its own request, so that many deploys cannot hide an incident. */
+function useEvents({ apps, host }: Subject): readonly EventRow[] {
+  const filter = host === undefined ? `&app=${apps[0]}` : '';
+  const useType = (type: EventRow['type']): readonly EventRow[] =>
+    useResource(`/kith/events?type=${type}&limit=100${filter}`, { everyMs: 30_000 }).data?.events ?? [];
+  const isAbout = ({ app, clue, outage }: EventRow): boolean =>
+    host === undefined ||
+    clue?.host === host ||
+    apps.includes(app?.name ?? '') ||
+    outage?.hosts.some(({ id }) => id === host) === true;
+  return [...useType('deploy'), ...useType('incident'), ...useType('outage')]
+    .filter(isAbout)
+    .sort((a, b) => b.at.localeCompare(a.at));
 }

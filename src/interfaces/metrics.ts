@@ -7,7 +7,11 @@ import type { MetricsRange } from '../monitoring/metrics/series-types.ts';
 /** Collects measurements from all live peers. Omits peers that time out. */
 export interface Metrics {
   readings(): Promise<ReadonlyMap<PeerId, Reading>>;
-  history(range: MetricsRange, apps: readonly AppId[]): Promise<ReadonlyMap<PeerId, Samples>>;
+  history(
+    range: MetricsRange,
+    apps: readonly AppId[],
+    options?: { readonly wantsPeaks: boolean },
+  ): Promise<ReadonlyMap<PeerId, Samples>>;
   /** Whether each app that serves answers mostly 5xx. */
   errorRates(): Promise<ReadonlyMap<AppId, ErrorRate>>;
   /** The same, but it asks other peers only about apps with an open incident. */

@@ -246,15 +246,33 @@ test("lists the cluster's backups among those of an app", async () => {
 
 test('plots apps and hosts, and reads values out by keyboard', async () => {
   await go('apps/blog/metrics');
-  await button('24 hours').click();
+  await button('7 days').click();
   await button('10 minutes').click();
-  await sees(/all dynos [\d.]+ MiB/);
+  await sees(/peak [\d.]+ MiB\s*quota 512 MiB/);
   await page.getByRole('slider', { name: 'Response time' }).press('ArrowLeft');
   await page.locator('[aria-valuenow="58"][aria-valuetext*=p99]').waitFor();
   await audit(page, 'metrics');
   await go(`hosts/${cluster.peer('birch').id}`);
   await sees(/used [\d.]+ .iB.*direct/);
   await audit(page, 'host');
+});
+
+test('opens the plots at a time, marks deploys, and leads to the log of a chosen time', async () => {
+  await go(`apps/blog/metrics?at=${new Date(Date.now() - 5 * 3_600_000).toISOString()}`);
+  await page.getByRole('button', { name: '24 hours', pressed: true }).waitFor();
+  await page.locator('.plot .plot-mark.chosen').first().waitFor();
+  await page.locator('.plot .plot-mark.deploy').first().waitFor();
+  await button('Back to now').click();
+  await page.getByRole('slider', { name: 'Requests' }).click();
+  expect(await page.getByRole('link', { name: 'Log of blog' }).getAttribute('href')).toMatch(
+    /^#\/apps\/blog\/logs\?since=.+&until=/,
+  );
+});
+
+test("sums up an app's requests and its last deploy", async () => {
+  await ash.request('blog');
+  await go('apps/blog');
+  await sees(/Requests\s*[1-9][\d,]* in 24 hours\s*Errors.*Half within .*Last deploy\s*Deploy /);
 });
 
 test('shows a lost host, its problem, and its dynos on the other hosts', async () => {

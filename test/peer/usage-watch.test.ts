@@ -92,3 +92,11 @@ test('reports usage on request, omitting dynos that are gone or cannot be measur
   expect(await watch.of(APP)).toMatchObject([{ dyno: 'dyno-1', quotaMiB: 512, stats: { rssMiB: 42 } }]);
   expect(await watch.of('another' as AppId)).toEqual([]);
 });
+
+test('counts a dyno that is killed between two looks with its limit, once', async () => {
+  const { watch } = watchOf(2, async () => using(88));
+  await watch.look();
+  watch.onOutOfMemory(oneOff(2).dyno, 8_192);
+  expect(watch.takePeaks()).toEqual({ [APP]: [1_024, 512, 1_112] });
+  expect(watch.takePeaks()).toEqual({ [APP]: [88, 512, 176] });
+});

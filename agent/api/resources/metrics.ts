@@ -25,9 +25,10 @@ import {
   type AppSeries,
   type MetricsRange,
 } from '../../../src/monitoring/metrics/series-types.ts';
+import { isoTime } from '../../../src/api/time.ts';
 
-/** Keeps a peer's reply for a day of busy apps below its limit of 1 MiB. */
-const APPS_AT_ONCE = 25;
+/** Keeps a peer's reply for a week of busy apps below its limit of 1 MiB. */
+const APPS_AT_ONCE = 15;
 
 type Answers = ReadonlyMap<PeerId, Samples>;
 
@@ -56,7 +57,7 @@ async function scrape(request: ApiRequest): Promise<null> {
 async function ofApp(request: ApiRequest): Promise<Reply<AppMetricsResource>> {
   const { range } = parseParams(metricsQuery, request.query());
   const app = request.app();
-  const answers = await request.api.metrics.history(range, [app.id]);
+  const answers = await request.api.metrics.history(range, [app.id], { wantsPeaks: true });
   const frame = frameOf(request, range, [answers]);
   return ok({
     ...frame,
@@ -75,6 +76,7 @@ async function ofCluster(request: ApiRequest): Promise<Reply<MetricsResource>> {
     const answers = await request.api.metrics.history(
       range,
       batch.map(({ id }) => id),
+      { wantsPeaks: true },
     );
     apps.push(...batch.map((app) => appSeries(app, [...answers.values()], METRICS_RANGES[range].points)));
     rounds.push(answers);
@@ -91,7 +93,7 @@ function frameOf(request: ApiRequest, range: MetricsRange, rounds: readonly Answ
     .peers()
     .filter(({ peer }) => rounds.some((answers) => !answers.has(peer)))
     .map(({ peer }) => peerRef(request.view(), peer).name);
-  return { range, step_seconds: stepSeconds, points, missing };
+  return { range, step_seconds: stepSeconds, points, ends_at: isoTime(Date.now()), missing };
 }
 
 function watchedData(request: ApiRequest, apps: readonly App[]): WatchedData {

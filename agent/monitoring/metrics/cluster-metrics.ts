@@ -9,7 +9,8 @@ import { askPeer } from '../../lib/peer-service/ask.ts';
 import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
 import type { Recorder } from './recorder.ts';
-import type { MetricsRange } from '../../../src/monitoring/metrics/series-types.ts';
+import { METRICS_RANGES } from '../../../src/monitoring/metrics/series-types.ts';
+import { weekOfDay } from '../../../src/monitoring/metrics/older-history.ts';
 
 /** Well within the 10 s that Prometheus waits by default. */
 const ANSWER_MS = 3_000;
@@ -20,12 +21,17 @@ const readingService: PeerService<object, Reading> = {
   reply: readingShape,
 };
 
-const historyService: PeerService<
-  { readonly range: MetricsRange; readonly apps: readonly string[] },
-  Samples
-> = {
+const historyRequest = z.object({
+  range: metricsRange,
+  apps: z.array(z.string()).max(1_000).readonly(),
+  /** Replaces `range`. An older agent would reject `7d`, but ignores this and sends its day. */
+  wantsWeek: z.boolean().optional(),
+  wantsPeaks: z.boolean().optional(),
+});
+
+const historyService: PeerService<z.infer<typeof historyRequest>, Samples> = {
   name: 'metrics-history',
-  request: z.object({ range: metricsRange, apps: z.array(z.string()).max(1_000) }),
+  request: historyRequest,
   reply: z.array(sampleShape.nullable()),
 };
 
@@ -40,8 +46,22 @@ export function shareMetrics(
   recorder: Recorder,
 ): Omit<Metrics, 'errorRates' | 'knownErrorRates'> {
   const readings = share(parts, readingService, () => recorder.read());
-  const history = share(parts, historyService, ({ range, apps }) => samplesIn(recorder.history, range, apps));
-  return { readings: () => readings({}), history: (range, apps) => history({ range, apps }) };
+  const histories = share(parts, historyService, ({ range, apps, wantsWeek, wantsPeaks }) => {
+    const samples = samplesIn(recorder.history, wantsWeek === true ? '7d' : range, apps);
+    return wantsPeaks === true
+      ? samples
+      : samples.map((each) => each && { seconds: each.seconds, host: each.host, apps: each.apps });
+  });
+  return {
+    readings: () => readings({}),
+    async history(range, apps, options) {
+      if (range !== '7d') return histories({ range, apps, ...options });
+      const answers = new Map(await histories({ range: '24h', wantsWeek: true, apps, ...options }));
+      for (const [peer, samples] of answers)
+        if (samples.length === METRICS_RANGES['24h'].points) answers.set(peer, weekOfDay(samples, apps));
+      return answers;
+    },
+  };
 }
 
 function share<Request, Reply>(

@@ -13,7 +13,7 @@ import {
   type History,
 } from '../../../src/monitoring/metrics/history.ts';
 import type { Reading } from '../../../src/monitoring/metrics/reading.ts';
-import type { RouterCounts } from '../../../src/monitoring/metrics/request-counts.ts';
+import type { RouterCounts, Row } from '../../../src/monitoring/metrics/request-counts.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import { loadHistory, saveHistory } from './history-file.ts';
 import { findSensors, readHost } from './read-host.ts';
@@ -29,7 +29,11 @@ const PROBED_TICKS = 60 * TICKS_PER_MINUTE;
 export type RecorderParts = {
   readonly path: string;
   readonly router: Pick<RouterHandle, 'counts'>;
-  readonly usage: { byApp(): Promise<Reading['usage']> };
+  readonly usage: {
+    byApp(): Promise<Reading['usage']>;
+    takePeaks(): Readonly<Record<string, Row>>;
+    readonly hasNewKill: boolean;
+  };
   readonly disk: () => DiskFact | undefined;
   readonly view: () => View;
   readonly chores: Chores;
@@ -45,6 +49,8 @@ export class Recorder {
   #delaysNs: readonly number[] = [];
   #history = NO_HISTORY;
   #ticks = 0;
+  #savesAtTick = SAVE_EVERY_TICKS;
+  #maySaveEarlyAtTick = 0;
   #probesUntilTick = 0;
   #counts: RouterCounts | null = null;
   /** Unlike the monotonic clock, the uptime includes the time that a laptop sleeps. */
@@ -83,7 +89,7 @@ export class Recorder {
 
   /** Records until `signal` aborts, then saves the history. */
   async run(signal: AbortSignal): Promise<void> {
-    const { path, router, chores, log } = this.#parts;
+    const { path, router, usage, chores, log } = this.#parts;
     this.#history = await loadHistory(path, log);
     this.#counts = await router.counts();
     this.#sampledAt = uptime();
@@ -96,22 +102,29 @@ export class Recorder {
     });
     if (!signal.aborted) await once(signal, 'abort');
     await chore.stop();
+    if (usage.hasNewKill)
+      await this.#record().catch((err: unknown) => log.warn({ err }, 'cannot record the last metrics'));
     this.#delay.disable();
     await saveHistory(path, this.#history, log);
   }
 
   async #record(): Promise<void> {
-    const { path, log } = this.#parts;
+    const { path, usage, log } = this.#parts;
     const now = uptime();
     const reading = await this.#measure();
     const seconds = Math.max(1, Math.round((now - this.#sampledAt) * 10) / 10);
-    this.#history = addSample(this.#history, sampleOf(this.#counts, reading, seconds));
+    // A host that is short of memory may crash next. A crash loop must not wear the disk, though.
+    const savesEarly = usage.hasNewKill && this.#ticks >= this.#maySaveEarlyAtTick;
+    this.#history = addSample(this.#history, sampleOf(this.#counts, reading, seconds, usage.takePeaks()));
     this.#counts = reading.router ?? this.#counts;
     this.#sampledAt = now;
     this.#ticks += 1;
     this.#delaysNs = [...this.#delaysNs, this.#delay.max].slice(-TICKS_PER_MINUTE);
     if (this.#ticks > this.#probesUntilTick) this.#delay.disable();
     this.#delay.reset();
-    if (this.#ticks % SAVE_EVERY_TICKS === 0) await saveHistory(path, this.#history, log);
+    if (!savesEarly && this.#ticks < this.#savesAtTick) return;
+    this.#savesAtTick = this.#ticks + SAVE_EVERY_TICKS;
+    if (savesEarly) this.#maySaveEarlyAtTick = this.#savesAtTick;
+    await saveHistory(path, this.#history, log);
   }
 }

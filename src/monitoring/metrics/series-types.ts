@@ -4,6 +4,7 @@ export const METRICS_RANGES = {
   '10m': { stepSeconds: 10, points: 60 },
   '1h': { stepSeconds: 60, points: 60 },
   '24h': { stepSeconds: 600, points: 144 },
+  '7d': { stepSeconds: 3_600, points: 168 },
 } as const;
 export type MetricsRange = keyof typeof METRICS_RANGES;
 
@@ -23,6 +24,27 @@ export type AppSeries = {
   readonly memory_mib: Series;
   /** Busy cores, summed over all dynos. */
   readonly cpu: Series;
+  /** Over the whole range. Older agents omit it. */
+  readonly totals?: {
+    readonly requests: number;
+    /** Responses with a 5xx status. */
+    readonly errors: number;
+    readonly p50_ms: number | null;
+    readonly p95_ms: number | null;
+  };
+  /** The highest values within each step, where the other series have averages. Older agents omit them. */
+  readonly peaks?: {
+    readonly requests_per_second: Series;
+    /** Responses with a 5xx status. */
+    readonly errors_per_second: Series;
+    readonly p95_ms: Series;
+    readonly memory_mib: Series;
+    readonly cpu: Series;
+    /** The dyno that used the largest share of its quota. One that was killed for memory counts with its limit. */
+    readonly dyno_memory_mib: Series;
+    /** That dyno's quota. Null if it has none. */
+    readonly dyno_quota_mib: Series;
+  };
 };
 
 export type HostSeries = {
@@ -34,6 +56,10 @@ export type HostSeries = {
   readonly disk_total_mib: Series;
   /** All null if the host has no sensor. */
   readonly temperature_celsius: Series;
+  /** The highest values within each step. Older agents omit them. */
+  readonly peaks?: Readonly<
+    Record<'load' | 'memory_used_mib' | 'disk_used_mib' | 'temperature_celsius', Series>
+  >;
 };
 
 /** Within one boot, the uptime measures time even if the wall clock is set. */

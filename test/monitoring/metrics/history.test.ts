@@ -2,7 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { loadHistory } from '../../../agent/monitoring/metrics/history-file.ts';
+import { loadHistory, saveHistory } from '../../../agent/monitoring/metrics/history-file.ts';
 import { findSensors, readHost } from '../../../agent/monitoring/metrics/read-host.ts';
 import { family } from '../../../src/monitoring/metrics/exposition.ts';
 import {
@@ -11,14 +11,18 @@ import {
   resumeHistory,
   samplesIn,
   type Sample,
+  type History,
 } from '../../../src/monitoring/metrics/history.ts';
 import {
   countRequest,
   countsBetween,
   COUNTS_LENGTH,
 } from '../../../src/monitoring/metrics/request-counts.ts';
-import { appSeries } from '../../../src/monitoring/metrics/series.ts';
+import { appSeries, hostSeries } from '../../../src/monitoring/metrics/series.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
+import { parseOlderHistory, weekOfDay } from '../../../src/monitoring/metrics/older-history.ts';
+import type { MetricsRange, Series } from '../../../src/monitoring/metrics/series-types.ts';
+import { axisTicks, MIB, MS } from '../../../dashboard/lib/units.ts';
 
 const host = await readHost(undefined, []);
 const BLOG = { id: 'blog', name: 'blog' };
@@ -47,14 +51,101 @@ test('takes percentiles from the requests of all peers', () => {
   });
 });
 
-test('keeps one day, with the same rate in every range', () => {
-  let history = NO_HISTORY;
-  for (let tick = 0; tick < 9_000; tick += 1) history = addSample(history, sample(20, 200, 1));
-  expect([history.fine.length, history.coarse.length]).toEqual([360, 144]);
-  for (const range of ['1m', '10m', '1h', '24h'] as const) {
-    const samples = samplesIn(history, range, ['blog']);
-    expect(new Set(appSeries(BLOG, [samples], samples.length).requests_per_second)).toEqual(new Set([2]));
-  }
+function seriesOf(history: History, range: MetricsRange) {
+  const samples = samplesIn(history, range, ['blog']);
+  return appSeries(BLOG, [samples], samples.length);
+}
+
+const highest = (series: Series = []) => Math.max(...series.map((value) => value ?? 0));
+
+/** Lets time pass at 2 requests a second. */
+function after(history: History, steps: number, seconds: number): History {
+  const calm = { ...sample(2 * seconds, 200, 1), seconds, peaks: { blog: [50, 512, 50] } };
+  return Array.from({ length: steps }).reduce<History>((past) => addSample(past, calm), history);
+}
+
+test('keeps one week in about 400 samples, with the same rate in every range', () => {
+  const history = after(after(NO_HISTORY, 1_100, 600), 777, 10);
+  expect(history.entries.length).toBeLessThan(420);
+  for (const range of ['1m', '10m', '1h', '24h', '7d'] as const)
+    expect(new Set(seriesOf(history, range).requests_per_second)).toEqual(new Set([2]));
+});
+
+test.each([
+  ['10m', 30, 10],
+  ['1h', 30, 60],
+  ['24h', 100, 600],
+  ['7d', 160, 3_600],
+] as const)(
+  'shows the peaks of one tick at their time in %s, also after a restart',
+  async (range, steps, seconds) => {
+    const burst = {
+      ...sample(500, 503, 700),
+      host: { ...host, load: 999 },
+      peaks: { blog: [1_024, 512, 1_024] },
+    };
+    await using dir = await tempDir();
+    const [path, log] = [join(dir.path, 'history'), pino({ level: 'silent' })];
+    const saved = after(addSample(after(NO_HISTORY, 20, 10), burst), steps, seconds);
+    await saveHistory(path, saved, log);
+    const history = { ...(await loadHistory(path, log)), tick: saved.tick };
+    const { peaks, memory_mib, totals } = seriesOf(history, range);
+    const at = peaks?.dyno_memory_mib.indexOf(1_024) ?? NaN;
+    expect(Math.abs(memory_mib.length - 1 - steps - at)).toBeLessThanOrEqual(1);
+    expect([peaks?.dyno_quota_mib[at], peaks?.errors_per_second[at], peaks?.p95_ms[at]]).toEqual([
+      512, 50, 975,
+    ]);
+    expect([highest(memory_mib) <= 50, totals?.errors]).toEqual([true, 500]);
+    expect(highest(hostSeries(BLOG, samplesIn(history, range, [])).peaks?.load)).toBe(999);
+  },
+);
+
+test('shows the dyno that is nearest to its quota, and adds the averages of an older peer', () => {
+  const older = sample(0, 200, 1);
+  const using = (mib: number, quota: number) => [{ ...older, peaks: { blog: [mib, quota, mib] } }];
+  expect(appSeries(BLOG, [using(600, 512), using(2_000, 2_560), [older]], 1).peaks).toMatchObject({
+    dyno_memory_mib: [600],
+    dyno_quota_mib: [512],
+    memory_mib: [2_650],
+  });
+});
+
+test("counts each request in an older agent's file once", () => {
+  const history = parseOlderHistory({
+    tick: 478,
+    fine: [119, 478].map((at) => ({ at, sample: sample(1, 200, 1) })),
+    coarse: [
+      { at: 0, sample: sample(100, 200, 1) },
+      { at: 1, sample: { ...sample(11, 200, 1), seconds: 600 } },
+      { at: 7, sample: sample(1, 200, 1) },
+    ],
+  });
+  const ranges = ['10m', '1h', '24h', '7d'] as const;
+  expect(ranges.map((range) => seriesOf(history, range).totals?.requests)).toEqual([1, 2, 112, 112]);
+});
+
+test("shows an older peer's day at the end of the week", () => {
+  const week = weekOfDay(
+    Array.from({ length: 144 }, () => sample(1, 200, 1)),
+    ['blog'],
+  );
+  expect(week.map((each) => each?.seconds)).toEqual(
+    Array.from({ length: 168 }, (_, hour) => (hour < 144 ? undefined : 60)),
+  );
+});
+
+test('keeps a history that was saved before the clock was set', () => {
+  const saved = { boot: 'a', uptimeSeconds: 100, wallMs: 100_000 };
+  expect(resumeHistory(NO_HISTORY, saved, { boot: 'b', uptimeSeconds: 40, wallMs: 1e12 }).tick).toBe(4);
+});
+
+test.each([
+  [1_030, MIB, '0 MiB, 512 MiB, 1 GiB, 1.5 GiB'],
+  [19e6, MIB, '0 MiB, 8 TiB, 16 TiB, 24 TiB'],
+  [1_234, MS, '0 ms, 500 ms, 1 s, 1.5 s'],
+  [0, MS, '0 ms, 1 ms'],
+])('labels an axis up to %d with round numbers', (max, unit, labels) => {
+  expect(axisTicks(max, unit).map(unit.format).join(', ')).toBe(labels);
 });
 
 test('counts from zero after the router restarts', () => {
