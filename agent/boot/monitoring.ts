@@ -38,7 +38,7 @@ export function createMonitoring(agent: AgentContext & HostServices & DynoServic
   const metrics: Metrics = {
     ...shared,
     errorRates: () => errorWatch.freshRates(performance.now()),
-    knownErrorRates: () => errorWatch.knownRates(performance.now()),
+    knownErrorRates: () => errorWatch.knownRates,
   };
   const outages = new OutageRecorder({
     ...agent,

@@ -8,6 +8,7 @@ import type { PageProps } from '../props.ts';
 import { groupApps, needsAttention } from './group-apps.ts';
 import { Tiles } from './tiles.tsx';
 import { DestroyedApps, UndoNotice, useTrash } from '../trash/destroyed-apps.tsx';
+import { LastIncidents } from './last-incidents.tsx';
 
 /** Apps come first. Only admins, who look after the hosts, also get those here. */
 export function HomePage({ overview }: PageProps): VNode {
@@ -27,6 +28,7 @@ export function HomePage({ overview }: PageProps): VNode {
             </a>
           )}
         </div>
+        <LastIncidents />
         {groups.length > 0 ? (
           <Tiles groups={groups} peers={peers} />
         ) : (

@@ -14,6 +14,6 @@ export interface Metrics {
   ): Promise<ReadonlyMap<PeerId, Samples>>;
   /** Whether each app that serves answers mostly 5xx. */
   errorRates(): Promise<ReadonlyMap<AppId, ErrorRate>>;
-  /** The same, but it asks other peers only about apps with an open incident. */
-  knownErrorRates(): Promise<ReadonlyMap<AppId, ErrorRate>>;
+  /** The same, as far as this peer knows without asking. */
+  knownErrorRates(): ReadonlyMap<AppId, ErrorRate>;
 }

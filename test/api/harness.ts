@@ -108,7 +108,7 @@ export async function startApi(
       readings: async () => new Map(),
       history: async () => new Map(),
       errorRates: async () => new Map(),
-      knownErrorRates: async () => new Map(),
+      knownErrorRates: () => new Map(),
     },
     notifications: { test: async () => null },
     clusterBuilds: builds,

@@ -82,6 +82,9 @@ test('tells a power cut once, with its length', async () => {
   await birch.start();
   const outage = { cause: 'power', hosts: [{ name: 'birch' }], seconds: expect.any(Number) };
   for (const peer of [ash, birch]) await expect.poll(() => outagesAt(peer), SOON).toMatchObject([outage]);
+  await ui.page.reload();
+  await ui.page.getByText('in the last 24 hours').click();
+  await ui.sees('birch lost power or crashed', '.last-incidents');
   await ui.go('events');
   await ui.sees('birch lost power or crashed');
   await ui.audit('events');

@@ -77,3 +77,24 @@ test('without a channel, asks no host until one has seen errors', async () => {
   ]);
   expect(alarmsAbout(/^errors/, sight)).toMatchObject([{ state: 'good' }]);
 });
+
+test('a host that sends no notifications follows the errors that doctor has found, until they end', async () => {
+  const stage = new Stage(2, 1);
+  const app = stage.deployed('blog', 1);
+  const peer = stage.peer(new SimNotifications(stage).sender() === stage.peer(0) ? 1 : 0);
+  stage.run(5_000);
+  let counts = [0, 0, 0, 37, 0, 0, 63];
+  const samples = () => Array.from({ length: 12 }, () => ({ apps: { [app]: counts } }) as unknown as Sample);
+  const history = vi.fn(async () => new Map([[peer.peer, samples()]]));
+  const [view, peers] = [() => peer.state.fold.view, () => peerStatusesIn(peer.state)];
+  const watch = new ErrorWatch({ self: peer.peer, view, peers }, { history });
+  await watch.look(0);
+  await watch.freshRates(240_000);
+  await watch.look(255_000);
+  expect(watch.knownRates.get(app)?.tag).toBe('failing');
+  counts = [0, 0, 0, 100];
+  await watch.look(270_000);
+  history.mockClear();
+  await watch.look(285_000);
+  expect([watch.knownRates.size, history.mock.calls]).toEqual([0, []]);
+});

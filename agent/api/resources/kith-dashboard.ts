@@ -33,7 +33,7 @@ import { problemsByApp } from '../../../src/monitoring/problems/diagnose.ts';
 import { ownSight } from '../../../src/monitoring/problems/sight.ts';
 
 export const dashboardRoutes = [
-  route(dashboardEndpoints.overview, async (request) => ok(await overview(request))),
+  route(dashboardEndpoints.overview, (request) => ok(overview(request))),
   route(dashboardEndpoints.createSignIn, ({ api, caller }, { token }) =>
     created(api.signIns.create(caller.user, token, Date.now())),
   ),
@@ -42,13 +42,12 @@ export const dashboardRoutes = [
   ),
 ];
 
-async function overview(request: ApiRequest): Promise<OverviewResource> {
+function overview(request: ApiRequest): OverviewResource {
   const { api, caller } = request;
-  const errorRates = await api.metrics.knownErrorRates();
   const view = request.view();
   const peers = request.peers();
   const projects = findProjects(view, api.localPeer);
-  const sight = ownSight(api, errorRates, Date.now());
+  const sight = ownSight(api, api.metrics.knownErrorRates(), Date.now());
   const byApp = problemsByApp(sight);
   const down = sight.servers.filter(({ status }) => !status.accepts_writes);
   return {

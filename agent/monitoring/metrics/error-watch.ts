@@ -15,13 +15,11 @@ import { errorSubject } from '../../../src/monitoring/problems/watched-subjects.
 import { isAbnormal, latestSpell, type Period } from '../../../src/monitoring/metrics/error-spell.ts';
 import { incidentsIn } from '../../../src/ledger/events/incidents-in.ts';
 import type { Samples } from '../../../src/monitoring/metrics/history.ts';
-import { unlessLate } from '../../lib/waiting/unless-late.ts';
 
 /** Shorter than the time that a recovery must last, so that no single look ends an alarm. */
 export const ERROR_LOOK_MS = 15_000;
 /** An hour of counts takes up to about 8 KB per app. */
 const APPS_PER_REQUEST = 100;
-const PAGE_WAIT_MS = 1_000;
 
 type Peer = Pick<LocalPeer, 'self' | 'view' | 'peers'>;
 
@@ -30,8 +28,8 @@ export class ErrorWatch {
   readonly #peer: Peer;
   readonly #metrics: Pick<Metrics, 'history'>;
   #serving: Serving = new Map();
-  /** What `knownRates` has asked for since the latest look. */
-  #asked: Promise<ReadonlyMap<AppId, ErrorRate>> | null = null;
+  /** Every peer follows the apps in which an incident or `kith doctor` has shown errors, until these end. */
+  #followed: ReadonlyMap<AppId, ErrorRate> = new Map();
   #reported = new Set<AppId>();
   #rates: ReadonlyMap<AppId, ErrorRate> = new Map();
 
@@ -41,7 +39,7 @@ export class ErrorWatch {
   }
 
   /**
-   * Only the sender of notifications asks the other peers. It fetches a whole hour only for suspect apps. Without a
+   * Only the sender of notifications looks for new errors. It fetches a whole hour only for suspect apps. Without a
    * channel, it asks nothing until a peer has reported errors.
    */
   async look(now: number): Promise<void> {
@@ -51,7 +49,6 @@ export class ErrorWatch {
     const apps = alarmSender(statuses) === this.#peer.self ? [...this.#serving.keys()] : [];
     const reported = this.#reported;
     this.#reported = new Set();
-    this.#asked = null;
     const latest = view.channels.size > 0 ? await this.#answers('1m', apps) : null;
     const mayAlarm = (app: AppId): boolean =>
       latest !== null &&
@@ -71,6 +68,8 @@ export class ErrorWatch {
         : { tag: 'sound', ...(rate?.spell && { spell: rate.spell }) };
     };
     this.#rates = new Map(apps.map((app) => [app, rateOf(app)]));
+    const troubled = [...this.#serving.keys()].filter((app) => !rates.has(app) && this.#isTroubled(app));
+    this.#followed = new Map([...rates, ...(await this.#judge(troubled, now))]);
   }
 
   /** The apps that the sender should look at, judging by this host's samples of the last minute. */
@@ -91,16 +90,19 @@ export class ErrorWatch {
     return this.#rates;
   }
 
-  /** Cheap enough for a page that refreshes itself, and works on any peer. */
-  async knownRates(now: number): Promise<ReadonlyMap<AppId, ErrorRate>> {
-    const apps = [...this.#serving.keys()].filter((app) => this.#hasIncident(app));
-    if (this.#rates.size > 0 || apps.length === 0) return this.#rates;
-    const rates = await unlessLate((this.#asked ??= this.#judge(apps, now)), PAGE_WAIT_MS);
-    return rates === 'late' ? this.#rates : rates;
+  /** What the overview shows. It is at most one look old, on any peer. */
+  get knownRates(): ReadonlyMap<AppId, ErrorRate> {
+    return new Map([...this.#rates, ...this.#followed]);
   }
 
-  freshRates(now: number): Promise<ReadonlyMap<AppId, ErrorRate>> {
-    return this.#judge([...this.#serving.keys()], now);
+  async freshRates(now: number): Promise<ReadonlyMap<AppId, ErrorRate>> {
+    this.#followed = await this.#judge([...this.#serving.keys()], now);
+    return this.#followed;
+  }
+
+  #isTroubled(app: AppId): boolean {
+    const rate = this.#followed.get(app);
+    return rate?.tag === 'failing' || rate?.spell?.isAcute === true || this.#hasIncident(app);
   }
 
   async #judge(apps: readonly AppId[], now: number): Promise<ReadonlyMap<AppId, ErrorRate>> {

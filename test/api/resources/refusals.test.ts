@@ -95,7 +95,7 @@ beforeAll(async () => {
       readings: async () => new Map(),
       history: async () => new Map([[api.localPeer.self, []]]),
       errorRates: async () => new Map(),
-      knownErrorRates: async () => new Map(),
+      knownErrorRates: () => new Map(),
     },
   });
   const { self } = api.localPeer;

@@ -1,0 +1,25 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { counted } from '../lib/format.ts';
+import { useResource } from '../lib/resource.ts';
+import { lazy } from '../parts/lazy.tsx';
+
+const EventList = lazy(async () => (await import('../events/event-list.tsx')).EventList);
+
+/** In the morning all tiles may be green again, so this stands above them. */
+export function LastIncidents(): VNode | null {
+  const [isOpen, setOpen] = useState(false);
+  const { data } = useResource('/kith/events?fold=true&since=24h&limit=500', { everyMs: 60_000 });
+  const rows = data?.events.filter(({ level }) => level === 'warning' || level === 'error') ?? [];
+  if (rows.length === 0) return null;
+  return (
+    <details
+      class="last-incidents"
+      open={isOpen}
+      onToggle={({ currentTarget }) => setOpen(currentTarget.open)}
+    >
+      <summary>{counted(rows.length, 'incident')} in the last 24 hours</summary>
+      {isOpen && <EventList events={rows} namesApps />}
+    </details>
+  );
+}
