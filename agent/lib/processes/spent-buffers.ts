@@ -27,3 +27,9 @@ export async function* spending(
     yield chunk;
   }
 }
+
+/** Frees a buffer at once, without any collection. Only for its sole owner, since all views of it become empty. */
+export function freeBuffer({ buffer }: Buffer): void {
+  // Small buffers share a pool.
+  if (buffer instanceof ArrayBuffer && buffer.byteLength > 2 * Buffer.poolSize) buffer.transfer(0);
+}

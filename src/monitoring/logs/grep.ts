@@ -1,48 +1,85 @@
 import { NEWLINE, RowReader } from './rows.ts';
 
-/** V8 makes a string of this size cheaply, and even the worst pattern is soon done with it. */
+/** Even the worst pattern is soon done with this much. */
 const SLICE_BYTES = 32 * 1024;
 
-/** Finds plain text in rows, in upper or lower case. It reads UTF-8 as Latin-1, which needs no decoding. */
+/**
+ * Finds plain text in rows, in upper or lower case. A regular expression would need strings, which cost more to make and
+ * to collect than to search.
+ * @see Horspool 1980, "Practical fast searching in strings"
+ */
 export class Grep {
-  readonly #pattern: RegExp | null;
+  readonly #typed: Buffer;
+  /** The same text with each letter in its other case. */
+  readonly #swapped: Buffer;
+  /** How far to move on, by the byte under the text's end. */
+  readonly #shifts = new Int32Array(256);
 
   /** The empty text matches every row. */
   constructor(text = '') {
-    this.#pattern = text === '' ? null : new RegExp(Array.from(text, patternOf).join(''), 'g');
+    this.#typed = Buffer.from(text);
+    this.#swapped = Buffer.from(Array.from(text, swapCase).join(''));
+    const { length } = this.#typed;
+    this.#shifts.fill(length);
+    for (let at = 0; at < length - 1; at += 1)
+      for (const form of [this.#typed, this.#swapped]) this.#shifts[form[at] ?? 0] = length - 1 - at;
   }
 
   matches(text: string): boolean {
-    return this.#pattern === null || Buffer.from(text).toString('latin1').search(this.#pattern) !== -1;
+    const bytes = Buffer.from(text);
+    return this.#typed.length === 0 || this.#find(bytes, 0, bytes.length) !== -1;
   }
 
   /** Visits each row whose text matches. It yields after each slice, so that the caller can pause. */
   *scan(bytes: Buffer, visit: (row: RowReader, start: number) => void): Generator<void> {
+    if (this.#typed.includes(NEWLINE)) return;
     const row = new RowReader(bytes);
-    const pattern = this.#pattern;
     for (let start = 0, end = 0; start < bytes.length; start = end) {
       end = bytes.indexOf(NEWLINE, start + SLICE_BYTES) + 1 || bytes.length;
-      if (pattern === null) {
+      if (this.#typed.length === 0) {
         for (let at = start; at < end; at = row.end + 1) if (row.read(at)) visit(row, at);
       } else {
-        const slice = bytes.toString('latin1', start, end);
-        for (let match = pattern.exec(slice); match !== null; match = pattern.exec(slice)) {
-          const at = start + slice.lastIndexOf('\n', match.index) + 1;
-          const isWhole = row.read(at);
-          const isBeforeText = isWhole && start + match.index < row.textAt;
-          pattern.lastIndex = (isBeforeText ? row.textAt : row.end + 1) - start;
-          if (isWhole && !isBeforeText) visit(row, at);
+        for (let match = this.#find(bytes, start, end); match !== -1;) {
+          const at = bytes.lastIndexOf(NEWLINE, match) + 1;
+          if (row.read(at) && (match >= row.textAt || this.#find(bytes, row.textAt, row.end) !== -1))
+            visit(row, at);
+          match = this.#find(bytes, row.end + 1, end);
         }
       }
       yield;
     }
   }
+
+  #find(bytes: Buffer, start: number, end: number): number {
+    const shifts = this.#shifts;
+    const last = this.#typed.length - 1;
+    const typed = this.#typed[last] ?? 0;
+    const swapped = this.#swapped[last] ?? 0;
+    for (let at = start + last; at < end;) {
+      const byte = bytes[at] ?? 0;
+      if ((byte === typed || byte === swapped) && this.#isAt(bytes, at - last)) return at - last;
+      at += shifts[byte] ?? 1;
+    }
+    return -1;
+  }
+
+  /** All bytes of a character must come from the same case. */
+  #isAt(bytes: Buffer, start: number): boolean {
+    let isTyped = true;
+    let isSwapped = true;
+    for (let at = 0; at < this.#typed.length; at += 1) {
+      const byte = bytes[start + at] ?? 0;
+      const isFirstByte = (byte & 0xc0) !== 0x80;
+      isTyped = (isFirstByte || isTyped) && byte === this.#typed[at];
+      isSwapped = (isFirstByte || isSwapped) && byte === this.#swapped[at];
+      if (!isTyped && !isSwapped) return false;
+    }
+    return true;
+  }
 }
 
-function patternOf(char: string): string {
-  if (char === '\n') return '[]';
-  const forms = [...new Set([char, char.toLowerCase(), char.toUpperCase()])]
-    .filter((form) => form.length === char.length)
-    .map((form) => Buffer.from(form).toString('hex').replace(/../g, '\\x$&'));
-  return char < '\x80' ? `[${forms.join('')}]` : `(?:${forms.join('|')})`;
+/** Leaves the few letters whose other case has another length, such as "ß". */
+function swapCase(char: string): string {
+  const other = char === char.toLowerCase() ? char.toUpperCase() : char.toLowerCase();
+  return other.length === char.length && Buffer.byteLength(other) === Buffer.byteLength(char) ? other : char;
 }

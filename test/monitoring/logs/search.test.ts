@@ -99,10 +99,11 @@ test.for([
   [': ', []],
   ['.*', ['a.*b']],
   ['ÜBER', ['Über', 'über']],
+  ['р', ['Р']],
   ['500\n', []],
 ] as const)('grep %j matches only the text, in either case', async ([grep, expected]) => {
   const { hits } = await search(
-    blocksOf(['status=500', 'a Web page', 'a.*b', 'Über', 'über', ''].map(lineOf)),
+    blocksOf(['status=500', 'a Web page', 'a.*b', 'Über', 'über', 'Р', 'Ѐ', ''].map(lineOf)),
     { grep },
   );
   expect(hits.map(({ line }) => line.text)).toEqual(expected);

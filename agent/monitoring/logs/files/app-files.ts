@@ -18,7 +18,7 @@ import {
   segmentName,
   type Segment,
 } from '../../../../src/monitoring/logs/segment.ts';
-import { noteSpentBuffers } from '../../../lib/processes/spent-buffers.ts';
+import { freeBuffer } from '../../../lib/processes/spent-buffers.ts';
 import { LaneWriter, type LaneHost } from './lane-writer.ts';
 
 /** A site chooses the process names of its lines. Each lane costs files and has its own allowance. */
@@ -59,7 +59,10 @@ export class AppFiles {
       .sort((a, b) => a.number - b.number)) {
       const isPlain = segment.packedBytes === null;
       const rows = isPlain ? await this.read(segment) : null;
-      if (rows !== null) extend(segment, extentOf(rows));
+      if (rows !== null) {
+        extend(segment, extentOf(rows));
+        freeBuffer(rows);
+      }
       // The original is removed last, so a packed copy beside it may be incomplete.
       const isLeftover = isPlain
         ? rows !== null && segment.lines === 0
@@ -95,11 +98,11 @@ export class AppFiles {
     const { packedBytes, rawBytes } = segment;
     try {
       const stored = await readFile(this.pathOf(segment));
-      noteSpentBuffers(rawBytes);
       if (packedBytes === null) return stored;
       // One chunk takes all rows, which saves trips to the thread pool and a copy.
       const chunkSize = Math.min(rawBytes, RAW_BYTES_MAX) + 64;
       const rows = await promisify(zstdDecompress)(stored, { chunkSize, maxOutputLength: chunkSize });
+      freeBuffer(stored);
       // Node's zstd accepts a truncated file.
       return rows.length === rawBytes ? rows : null;
     } catch {

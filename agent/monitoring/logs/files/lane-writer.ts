@@ -3,12 +3,13 @@ import { join } from 'node:path';
 import { extend, RowWriter } from '../../../../src/monitoring/logs/rows.ts';
 import { newSegment, segmentName, type Segment } from '../../../../src/monitoring/logs/segment.ts';
 import { unlessMissing } from '../../../lib/files/disk.ts';
+import { freeBuffer } from '../../../lib/processes/spent-buffers.ts';
 
 const KIB = 1024;
 /** The first chunk is small, because most writes hold a few lines. */
-const CHUNK_BYTES = { first: 2 * KIB, later: 64 * KIB };
+const CHUNK_BYTES = { first: 2 * KIB, later: 160 * KIB };
 /** What may wait for a slow disk. */
-const CHUNKS_MAX = 256;
+const CHUNKS_MAX = 128;
 
 /** Sizes are those of the rows before compression. */
 export type LaneLimits = {
@@ -127,7 +128,9 @@ export class LaneWriter {
       await unlessMissing(truncate(path, segment.rawBytes));
     }
     this.#isInDoubt = true;
-    await appendFile(path, Buffer.concat(taken.map((chunk) => chunk.bytes)), { mode: 0o600, flush });
+    const rows = Buffer.concat(taken.map((chunk) => chunk.bytes));
+    await appendFile(path, rows, { mode: 0o600, flush });
+    for (const spent of [rows, ...taken.map((chunk) => chunk.bytes)]) freeBuffer(spent);
     this.#isInDoubt = false;
     for (const { extent } of chunks.splice(0, taken.length)) extend(segment, extent);
     this.#segments.add(segment);

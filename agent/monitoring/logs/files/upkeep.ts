@@ -10,6 +10,7 @@ import { reserveOf } from '../../../lib/files/keep-room.ts';
 import type { KeptLog, RingStore, RingStoreOptions } from '../ring-store.ts';
 import { DRAFT, type AppFiles } from './app-files.ts';
 import { noteCut } from './cuts.ts';
+import { freeBuffer } from '../../../lib/processes/spent-buffers.ts';
 
 /** Level 1 is the fastest, and packs router lines better than the default. */
 const ZSTD = {
@@ -105,6 +106,8 @@ async function pack(files: AppFiles, segment: Segment, isFresh: boolean): Promis
     draft: join(files.dir, DRAFT),
     isExpendable: isFresh,
   });
+  freeBuffer(rows);
+  freeBuffer(packed);
   Object.assign(segment, sizes);
   await rm(plain, { force: true });
 }

@@ -16,6 +16,7 @@ import { Grep } from '../../../../src/monitoring/logs/grep.ts';
 import type { LogQuery } from '../../../../src/monitoring/logs/query.ts';
 import { RowReader } from '../../../../src/monitoring/logs/rows.ts';
 import type { Block, Shelf } from './shelf.ts';
+import { freeBuffer } from '../../../lib/processes/spent-buffers.ts';
 
 /** How long a search works before it lets the agent do other things. */
 const TURN_MS = 4;
@@ -27,6 +28,16 @@ const EVERY_ROW = new Grep();
 /** A row whose text is not decoded yet. */
 type Mark = LineKey & { readonly reader: RowReader; readonly start: number };
 
+/** For context: where the rows of one process begin in a block, oldest first. */
+type ProcessRows = {
+  readonly block: Block;
+  readonly process: string;
+  readonly bytes: Buffer;
+  readonly reader: RowReader;
+  readonly starts: readonly number[];
+  isUsed: boolean;
+};
+
 /** One page of a search of one peer's lines. It holds that page and a few blocks, however many there are. */
 export class ShelfSearch {
   readonly #shelf: Shelf;
@@ -34,8 +45,8 @@ export class ShelfSearch {
   readonly #signal: AbortSignal;
   readonly #direction: 1 | -1;
   readonly #grep: Grep;
-  /** For context: the rows of one process in one block, oldest first. The latest use comes last. */
-  readonly #cache: { block: Block; process: string; marks: readonly Mark[] }[] = [];
+  /** The latest use comes last. */
+  readonly #cache: ProcessRows[] = [];
   #turnEnd = performance.now() + TURN_MS;
 
   constructor(shelf: Shelf, query: LogQuery, signal: AbortSignal) {
@@ -85,23 +96,22 @@ export class ShelfSearch {
         return { lines: lines.filter((line) => compare(line, edge) < 0), stop: edge };
       const reading = ahead ?? block.read();
       ahead = blocks[index + 1]?.read();
-      const marks = await this.#marks(
-        block,
-        await reading,
-        this.#grep,
-        (row) => this.#isInTime(row) && matchesFilter(this.#query, row.origin),
-      );
+      const marks: Mark[] = [];
+      const bytes = await reading;
+      await this.#scan(block, bytes, this.#grep, (reader, start) => {
+        const { timeUs, seq } = reader;
+        if (this.#isInTime(reader)) marks.push({ timeUs, peer: this.#shelf.peer, seq, reader, start });
+      });
       const fresh = marks.filter(
         (mark) => compare(mark, from) > 0 && (stop === null || compare(mark, stop) < 0),
       );
-      if (fresh.length === 0) continue;
-      const all = [
-        ...lines,
-        ...fresh
-          .sort(compare)
-          .slice(0, limit + 1)
-          .map((mark) => this.#lineAt(mark)),
-      ];
+      const found = fresh
+        .sort(compare)
+        .slice(0, limit + 1)
+        .map((mark) => this.#lineAt(mark));
+      freeBuffer(bytes);
+      if (found.length === 0) continue;
+      const all = [...lines, ...found];
       const room = new PageRoom(limit);
       lines = all.sort(compare).filter((line) => room.take(line));
       if (lines.length < all.length) stop = lines.at(-1) ?? from;
@@ -113,6 +123,7 @@ export class ShelfSearch {
   async #contextOf(hit: KeyedLine, count: number): Promise<readonly KeyedLine[]> {
     const before = await this.#walk(hit, this.#direction === 1 ? -1 : 1, 2 * count);
     const after = await this.#walk(hit, this.#direction, count);
+    this.#freeRowsFarFrom(hit);
     const unclaimed = before.endsAtHit ? Math.max(0, before.lines.length - count) : count;
     return [...before.lines.slice(0, unclaimed), ...after.lines];
   }
@@ -134,9 +145,10 @@ export class ShelfSearch {
       const ofLane = opened.get(block.lane) ?? 0;
       if (ofLane >= CONTEXT_BLOCKS_PER_LANE) continue;
       if (direction * compareKeys(start, hit) > 0) opened.set(block.lane, ofLane + 1);
-      const marks = await this.#marksOfProcess(block, process);
-      const at = countBefore(marks, hit);
-      near = [...near, ...marks.slice(Math.max(0, at - count), at + count + 1)]
+      const { reader, starts } = await this.#rowsOf(block, process);
+      const markAt = (start: number): Mark => this.#markAt(reader, start);
+      const at = countWhile(starts, (start) => compareKeys(markAt(start), hit) < 0);
+      near = [...near, ...starts.slice(Math.max(0, at - count), at + count + 1).map(markAt)]
         .filter((mark) => direction * compareKeys(mark, hit) > 0)
         .sort((a, b) => direction * compareKeys(a, b))
         .slice(0, count);
@@ -151,33 +163,60 @@ export class ShelfSearch {
     return { lines, endsAtHit: false };
   }
 
-  async #marksOfProcess(block: Block, process: string): Promise<readonly Mark[]> {
+  async #rowsOf(block: Block, process: string): Promise<ProcessRows> {
     const index = this.#cache.findIndex((each) => each.block === block && each.process === process);
-    const cached = index === -1 ? undefined : this.#cache.splice(index, 1)[0]?.marks;
-    const isWanted = ({ origin }: RowReader): boolean =>
-      origin.process === process && matchesFilter(this.#query, origin);
-    const marks =
-      cached ?? (await this.#marks(block, await block.read(), EVERY_ROW, isWanted)).sort(compareKeys);
-    if (this.#cache.push({ block, process, marks }) > CACHED_BLOCKS_MAX) this.#cache.shift();
-    return marks;
+    const cached = index === -1 ? undefined : this.#cache.splice(index, 1)[0];
+    const rows = cached ?? (await this.#readRowsOf(block, process));
+    rows.isUsed = true;
+    if (this.#cache.push(rows) > CACHED_BLOCKS_MAX) this.#cache.shift();
+    return rows;
   }
 
-  async #marks(
+  #freeRowsFarFrom({ timeUs }: LineKey): void {
+    for (const rows of this.#cache.splice(0)) {
+      if (rows.isUsed || (rows.block.minUs <= timeUs && timeUs <= rows.block.maxUs)) this.#cache.push(rows);
+      else freeBuffer(rows.bytes);
+      rows.isUsed = false;
+    }
+  }
+
+  async #readRowsOf(block: Block, process: string): Promise<ProcessRows> {
+    const bytes = await block.read();
+    const starts: number[] = [];
+    const times: number[] = [];
+    await this.#scan(block, bytes, EVERY_ROW, ({ origin, timeUs }, start) => {
+      if (origin.process !== process) return;
+      starts.push(start);
+      times.push(timeUs);
+    });
+    // Rows are stored by `seq`, which the stable sort keeps for equal times.
+    const order = starts.map((_, index) => index).sort((a, b) => (times[a] ?? 0) - (times[b] ?? 0));
+    return {
+      block,
+      process,
+      bytes,
+      reader: new RowReader(bytes),
+      starts: order.map((index) => starts[index] ?? 0),
+      isUsed: true,
+    };
+  }
+
+  async #scan(
     block: Block,
     bytes: Buffer,
     grep: Grep,
-    isWanted: (row: RowReader) => boolean,
-  ): Promise<Mark[]> {
+    visit: (row: RowReader, start: number) => void,
+  ): Promise<void> {
     this.#signal.throwIfAborted();
-    const { peer } = this.#shelf;
-    const reader = new RowReader(bytes);
-    const marks: Mark[] = [];
     const slices = grep.scan(bytes, (row, start) => {
-      if (isWanted(row) && this.#shelf.shows(block, row))
-        marks.push({ timeUs: row.timeUs, peer, seq: row.seq, reader, start });
+      if (matchesFilter(this.#query, row.origin) && this.#shelf.shows(block, row)) visit(row, start);
     });
     for (const _ of slices) if (performance.now() >= this.#turnEnd) await this.#pause();
-    return marks;
+  }
+
+  #markAt(reader: RowReader, start: number): Mark {
+    reader.read(start);
+    return { timeUs: reader.timeUs, peer: this.#shelf.peer, seq: reader.seq, reader, start };
   }
 
   /** The blocks that reach beyond the key, in the order in which they begin. */
@@ -209,11 +248,12 @@ export class ShelfSearch {
   }
 }
 
-function countBefore(sorted: readonly LineKey[], key: LineKey): number {
+/** A binary search. */
+function countWhile(sorted: readonly number[], isBefore: (value: number) => boolean): number {
   let [low, high] = [0, sorted.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (compareKeys(sorted[middle] ?? key, key) < 0) low = middle + 1;
+    if (isBefore(sorted[middle] ?? 0)) low = middle + 1;
     else high = middle;
   }
   return low;

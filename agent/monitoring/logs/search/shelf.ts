@@ -6,7 +6,7 @@ import { formatRow, type Extent, type StoredLine } from '../../../../src/monitor
 /** Rows that are read together. */
 export type Block = Readonly<Pick<Extent, 'minUs' | 'maxUs' | 'firstSeq' | 'lastSeq'>> & {
   readonly lane: string;
-  /** Never rejects. Unreadable rows are absent. */
+  /** Never rejects. Unreadable rows are absent. The caller may free the buffer. */
   read(): Promise<Buffer>;
 };
 
