@@ -25,6 +25,7 @@ import { benchSurviveFiles, benchSurviveVolume } from './bench/survive/files/fil
 import { machineLine, renderFinding, writeFinding, type Finding } from './bench/report.ts';
 import { benchWake } from './bench/wake.ts';
 import { benchScaleLedger } from './bench/scale/ledger.ts';
+import { benchScaleSearch } from './bench/scale/search.ts';
 
 type Options = { readonly quick: boolean; readonly large: boolean };
 
@@ -55,6 +56,7 @@ const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> 
   ports: benchPorts,
   sites: benchSites,
   'scale-logs': benchScaleLogs,
+  'scale-search': benchScaleSearch,
   'scale-ledger': benchScaleLedger,
   'scale-routes': benchScaleRoutes,
   'scale-hosts': benchScaleHosts,
