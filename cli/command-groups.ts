@@ -486,6 +486,7 @@ export const GROUPS: CommandGroups = {
       commands: {
         'pg:info': 'show a PostgreSQL add-on',
         'pg:psql': 'open `psql` on a PostgreSQL add-on',
+        'pg:outliers': 'list the statements that took the most time in total',
         'pg:ps': 'list the connections of a PostgreSQL add-on',
         'pg:kill': 'cancel a statement, or close its connection',
         'pg:killall': 'close all connections of a PostgreSQL add-on',

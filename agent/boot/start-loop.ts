@@ -16,6 +16,7 @@ import type { AllServices } from './user-services.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
 import { needsGuard } from '../../src/lib/limits/needs-lease.ts';
 import { verdictOf } from '../../src/hosts/membership/membership.ts';
+import { screenServers } from './screen-servers.ts';
 
 /** Starts the loop with what the last agent left running, and connects the sources of its events. */
 export async function startLoop(parts: AsyncDisposableStack, agent: AllServices): Promise<void> {
@@ -29,6 +30,7 @@ export async function startLoop(parts: AsyncDisposableStack, agent: AllServices)
   };
   await store.append([], { ports });
   runtime.allowApi?.({ host: agent.routerHost, port: ports.api });
+  screenServers(agent);
   const adopted = await adoptDynos(agent);
   const held = await agent.floating.adopt();
   const identity = {

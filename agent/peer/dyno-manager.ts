@@ -4,6 +4,7 @@ import { messageOf } from '../../src/errors.ts';
 import { FETCH_TIMEOUT_MS } from '../../src/dynos/life/timeouts.ts';
 import type { DynoEffect, DynoEvent, DynoLife } from '../../src/dynos/life/types.ts';
 import type { When } from '../../src/interfaces/when.ts';
+import { runsServerScript } from '../../src/lib/databases/servers.ts';
 import { withInternalHost } from '../../src/lib/names/internal-host.ts';
 import type { AppId, BlobId, DynoId, PeerId, SlotKey, VolumeId } from '../../src/ids.ts';
 import type { WantedSlot } from '../../src/dynos/placement/types.ts';
@@ -77,6 +78,12 @@ export type DynoManagerParts = {
   readonly onIsolation: (sentence: string) => void;
 };
 
+type Screen = (
+  app: AppId,
+  line: Extract<RuntimeEvent, { tag: 'output' }>,
+  pass: (text: string | null) => void,
+) => void;
+
 /** Performs the state machine's effects on formation dynos and reports the results as events. */
 export class DynoManager {
   readonly #parts: DynoManagerParts;
@@ -92,6 +99,7 @@ export class DynoManager {
   readonly #mounted = new Map<DynoId, ReadonlySet<VolumeId>>();
   /** Finished dynos whose removal the runtime has not confirmed. */
   readonly #leftovers = new Map<DynoId, { readonly mayRun: boolean }>();
+  #screen: Screen = (_, { text }, pass) => pass(text);
   readonly #removals: KeptChore;
   #isRuntimeAway = false;
   /** Dynos that had exited when they were adopted. The state machine already knows of these exits. */
@@ -109,7 +117,12 @@ export class DynoManager {
       withinMs: UNTIL_STUCK,
       run: ([dyno, { mayRun }]) => this.#removeLeftover(dyno, mayRun),
     });
-    parts.runtime.onEvent((event) => this.#onRuntime(event));
+    parts.runtime.onEvent((event) => this.#screenFirst(event));
+  }
+
+  /** Lets `screen` change or drop each line of a database server, before anything else sees it. */
+  screenServers(screen: Screen): void {
+    this.#screen = screen;
   }
 
   /** Records the slot of a dyno that is being started or adopted. */
@@ -308,6 +321,16 @@ export class DynoManager {
       this.#parts.log.warn({ dyno: nameOf(life), app: life.slot.app, err }, 'dyno did not drain in time');
     }
     this.#parts.report(life.dyno, { tag: 'drained' });
+  }
+
+  #screenFirst(event: RuntimeEvent): void {
+    if (event.tag !== 'output') return this.#onRuntime(event);
+    const slot = this.#slots.get(event.dyno);
+    if (slot === undefined || !runsServerScript(slot)) return this.#onRuntime(event);
+    this.#screen(slot.app, event, (text) => {
+      if (text !== null) this.#onRuntime({ ...event, text });
+      else this.#parts.logs.lose(slot.app, this.#parts.positions.advance(event.dyno, event.seq));
+    });
   }
 
   #onRuntime(event: RuntimeEvent): void {

@@ -6,11 +6,12 @@ type Props = {
   readonly state: string;
   /** Values by label. An undefined one is left out. */
   readonly facts: Readonly<Record<string, string | undefined>>;
+  readonly details?: ComponentChildren;
   /** The buttons. */
   readonly children: ComponentChildren;
 };
 
-export function Card({ name, state, facts, children }: Props): VNode {
+export function Card({ name, state, facts, details, children }: Props): VNode {
   return (
     <div class="card stack store" role="group" aria-label={name}>
       <div class="row">
@@ -30,6 +31,7 @@ export function Card({ name, state, facts, children }: Props): VNode {
             ),
         )}
       </dl>
+      {details}
       <div class="row">{children}</div>
     </div>
   );

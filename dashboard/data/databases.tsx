@@ -16,6 +16,9 @@ import { Download, today } from './download.tsx';
 import { RollBack } from './roll-back.tsx';
 import { Schedule } from './schedule.tsx';
 import { ServerCard } from './servers.tsx';
+import { Statements } from './statements.tsx';
+import { describePostgres } from '../../src/api/addons/describe-postgres.ts';
+import { formatSize } from '../lib/format.ts';
 
 type Props = AppProps & { readonly addon: AddonResource };
 
@@ -54,9 +57,14 @@ function AddonCard({ app, addon, server }: Props & { readonly server: ServerStat
   const hasDumps =
     isOwn && state === 'provisioned' && addon.addon_service.name === ENGINE_NAMES.postgresql.provider;
   const progress = useProgress(addon);
+  const isUp = hasDumps && server?.accepts_writes !== false;
+  const { data, error } = useResource(isUp ? `/kith/addons/${id}/postgres` : null, { everyMs: 10_000 });
+  const database = error === null ? data : null;
   const facts = {
     Progress: progress,
     Plan: plan.name,
+    ...(database && describePostgres(database, formatSize)),
+    Statistics: error === null ? undefined : `unknown. ${error.message}`,
     'Config vars': addon.config_vars.join(', ') || undefined,
     'Belongs to': isOwn ? undefined : addon.app.name,
   };
@@ -65,6 +73,7 @@ function AddonCard({ app, addon, server }: Props & { readonly server: ServerStat
       name={name}
       state={server?.accepts_writes === false && state === 'provisioned' ? 'down' : state}
       facts={facts}
+      details={database && <Statements addon={addon} database={database} />}
     >
       {hasDumps && mayAdminister() && (
         <Schedule subject={{ type: 'database', app: app.name, name }} holder={server?.primary.peer.id} />

@@ -1,6 +1,7 @@
 import type { ConnectionsResource } from '../api/addons/connection.ts';
 import type { Counts } from '../data/databases/data-counts.ts';
 import type { AddonId } from '../ids.ts';
+import type { OutliersResource, PostgresResource } from '../api/addons/postgres.ts';
 
 /**
  * A request to provision an add-on: the body of the Partner API v3 `POST`. Any peer may repeat it until the ledger
@@ -99,6 +100,9 @@ export interface AddonProvider {
   /** The space that its data takes on the server's disk. */
   bytes?(uuid: AddonId, signal: AbortSignal): Promise<number>;
   connections?(uuid: AddonId, signal: AbortSignal): Promise<ConnectionsResource>;
+  inspect?(uuid: AddonId, signal: AbortSignal): Promise<PostgresResource>;
+  /** @param resets first forgets the statistics of this add-on */
+  outliers?(uuid: AddonId, resets: boolean, signal: AbortSignal): Promise<OutliersResource>;
   /** Ignores the connections of other add-ons. @returns the pids that it found */
   endConnections?(uuid: AddonId, ending: ConnectionEnding, signal: AbortSignal): Promise<readonly number[]>;
   /** Disables the logins of these add-ons until `revive`, on a server that Kith runs. */

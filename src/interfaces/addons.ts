@@ -5,6 +5,7 @@ import type { Addon } from '../ledger/addons/addon-types.ts';
 import type { ProviderManifest } from '../ledger/addons/provider-types.ts';
 import type { Sealed } from '../ledger/values.ts';
 import type { AddonService, ConnectionEnding } from './addon-provider.ts';
+import type { OutliersResource, PostgresResource } from '../api/addons/postgres.ts';
 
 /** A provider, authenticated either by its password or by a token limited to one add-on. */
 export type ProviderCaller = { readonly service: string; readonly addon: AddonId | null };
@@ -42,9 +43,11 @@ export interface Addons {
   dump(addon: Addon, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** Counts the rows or keys that a dump would have. */
   count(addon: Addon, signal: AbortSignal): Promise<Counts>;
-  /** @throws PlatformError `invalid_params` unless the add-on is a PostgreSQL database, as does `endConnections` */
   /** The size of its data. Null if the provider does not tell. */
   bytes(addon: Addon, signal: AbortSignal): Promise<number | null>;
+  /** @throws PlatformError `invalid_params` unless the add-on is a PostgreSQL database, as do the next three */
+  inspect(addon: Addon, signal: AbortSignal): Promise<PostgresResource>;
+  outliers(addon: Addon, resets: boolean, signal: AbortSignal): Promise<OutliersResource>;
   connections(addon: Addon, signal: AbortSignal): Promise<ConnectionsResource>;
   endConnections(addon: Addon, ending: ConnectionEnding, signal: AbortSignal): Promise<readonly number[]>;
   /**

@@ -170,6 +170,9 @@ deploy         read-protected  GET    /kith/apps/:app/containers/:type/files
 user           write-protected PUT    /kith/addons/:addon/data
 user           read-protected  GET    /kith/addons/:addon/counts
 user           read-protected  GET    /kith/addons/:addon/connections
+user           read            GET    /kith/addons/:addon/postgres
+user           read            GET    /kith/addons/:addon/outliers
+user           write           DELETE /kith/addons/:addon/outliers
 user           write           POST   /kith/addons/:addon/actions/kill
 user           write           POST   /kith/addons/:addon/actions/killall
 user           read            GET    /kith/addons/:addon/server

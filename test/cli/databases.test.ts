@@ -169,6 +169,17 @@ test('gives a hint if the app has no matching add-on or several', async () => {
   expect(several.stderr).toContain('kith-postgresql-flat-12345 (URL) or other (URL)');
 });
 
+test('pg:info works with an agent that has no statistics, and pg:outliers says why it cannot', async () => {
+  const { api, env } = await stub();
+  api.on('GET /apps/blog/addons', [POSTGRES]);
+  api.on(CONFIG, [{ name: 'DATABASE_URL', value: 'postgres://a:b@c/d' }]);
+  expect(await runKith(['pg:info'], { env })).toMatchObject({
+    status: 0,
+    stdout: expect.stringMatching(/Database: +d\n.*no statistics/s),
+  });
+  expect((await runKith(['pg:outliers'], { env })).stderr).toContain('kith upgrade');
+});
+
 test('providers:set reads its value from stdin and rejects it as an argument', async () => {
   const { api, env } = await stub();
   api.on('PATCH /kith/providers/kith-redis', { id: 'kith-redis' });

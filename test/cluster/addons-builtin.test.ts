@@ -139,6 +139,7 @@ test('rotates credentials without a failed request, then revokes the old ones', 
   await query(after, 'SELECT 1');
   const info = await cluster.peer('birch').kith(['pg:info', '-a', APP]);
   expect(info).toContain(new URL(after).username);
+  expect(info).toMatch(/Connections: +\d+ of 20\n.*pg_read_all_stats/s);
   expect(info).not.toContain(new URL(after).password);
   const psql = await cluster.peer('birch').tryKith(['pg:psql', '-a', APP, '-c', 'SELECT 40 + 2 AS answer']);
   expect(psql.stdout).toContain('42');

@@ -142,6 +142,15 @@ test('with two hosts, a lost primary affects its apps until a confirmed switch',
   await write(ash);
 });
 
+test("the new primary reports a slow statement to the app's log, without its values", async () => {
+  await ash.kith(['pg:psql', 'DATABASE', '-a', 'blog', '-c', `SELECT pg_sleep(2.1), 'hush'`]);
+  await expect
+    .poll(() => ash.kith(['logs', '-a', 'blog']), POLL)
+    .toMatch(/app\[postgres\]: .*Slow statement: .* SELECT pg_sleep\(\?\), \?/);
+  for (const app of ['blog', SERVER]) expect(await ash.kith(['logs', '-a', app])).not.toContain('hush');
+  expect(await ash.kith(['pg:outliers', '-a', 'blog'])).toContain('SELECT pg_sleep($1), $2');
+});
+
 test('the overruled host follows again, and its old data can be opened and deleted', async () => {
   await birch.start();
   await until(ash, { survives: 'manual', follower: on(birch) });

@@ -281,6 +281,7 @@ export const WITHOUT_JSON: Readonly<Record<string, readonly string[]>> = {
     'addons:discard',
     'pg:info',
     'pg:ps',
+    'pg:outliers',
     'pg:kill',
     'pg:killall',
     'pg:follow',

@@ -18,6 +18,7 @@ import { withUpload } from '../read-upload.ts';
 import { mustAddon, mustBeAllowedAddon, seenAddon, shown } from './addons.ts';
 import { inView } from './in-view.ts';
 import type { RedisResource } from '../../../src/api/addons/redis.ts';
+import type { OutliersResource, PostgresResource } from '../../../src/api/addons/postgres.ts';
 
 export const addonDataRoutes = [
   route(addonDataEndpoints.rotate, rotate),
@@ -29,6 +30,9 @@ export const addonDataRoutes = [
   route(addonDataEndpoints.replace, (request) => restore(request, true)),
   route(addonDataEndpoints.counts, counts),
   route(addonDataEndpoints.connections, connections),
+  route(addonDataEndpoints.postgres, showPostgres),
+  route(addonDataEndpoints.outliers, outliers),
+  route(addonDataEndpoints.resetOutliers, resetOutliers),
   route(addonDataEndpoints.kill, (request, { pid, force }) => kill(request, { pid, closes: force === true })),
   route(addonDataEndpoints.killAll, (request) => kill(request, { pid: null, closes: true })),
 ];
@@ -97,6 +101,21 @@ async function counts(request: ApiRequest): Promise<Reply<Counts>> {
 /** Requires more than `view`, because statements hold data. */
 async function connections(request: ApiRequest): Promise<Reply<ConnectionsResource>> {
   return ok(await request.api.addons.connections(ownAddon(request, 'operate'), request.signal()));
+}
+
+/** These statements have no values, so the right to the app's log is enough. */
+async function showPostgres(request: ApiRequest): Promise<Reply<PostgresResource>> {
+  return ok(await request.api.addons.inspect(ownAddon(request, 'view'), request.signal()));
+}
+
+async function outliers(request: ApiRequest): Promise<Reply<OutliersResource>> {
+  return ok(await request.api.addons.outliers(ownAddon(request, 'view'), false, request.signal()));
+}
+
+async function resetOutliers(request: ApiRequest): Promise<Reply<OutliersResource>> {
+  const left = await request.api.addons.outliers(ownAddon(request, 'operate'), true, request.signal());
+  if (left.why_unavailable !== null) throw new PlatformError('invalid_params', left.why_unavailable);
+  return ok(left);
 }
 
 async function kill(request: ApiRequest, ending: ConnectionEnding): Promise<Reply<EndedConnectionsResource>> {

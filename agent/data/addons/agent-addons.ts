@@ -27,6 +27,7 @@ import { FailedLogins } from './failed-logins.ts';
 import { HttpProvider } from './http-provider.ts';
 import { DRAIN_PROVIDER } from './log-drain.ts';
 import { ACCESS_SECONDS, ProviderTokens } from './provider-tokens.ts';
+import type { OutliersResource, PostgresResource } from '../../../src/api/addons/postgres.ts';
 
 /** Gives access to all add-on providers, whether registered in the ledger or built into the agent. */
 export class AgentAddons implements Addons {
@@ -131,6 +132,16 @@ export class AgentAddons implements Addons {
 
   async bytes(addon: Addon, signal: AbortSignal): Promise<number | null> {
     return (await this.providerOf(addon.service).bytes?.(addon.id, signal)) ?? null;
+  }
+
+  async inspect(addon: Addon, signal: AbortSignal): Promise<PostgresResource> {
+    return (await this.providerOf(addon.service).inspect?.(addon.id, signal)) ?? refuseStatistics(addon);
+  }
+
+  async outliers(addon: Addon, resets: boolean, signal: AbortSignal): Promise<OutliersResource> {
+    return (
+      (await this.providerOf(addon.service).outliers?.(addon.id, resets, signal)) ?? refuseStatistics(addon)
+    );
   }
 
   async connections(addon: Addon, signal: AbortSignal): Promise<ConnectionsResource> {
@@ -277,4 +288,8 @@ function refuseConnections({ name, service }: Addon): never {
     'invalid_params',
     `Cannot manage the connections of "${name}": "${service}" does not support that`,
   );
+}
+
+function refuseStatistics({ name }: Addon): never {
+  throw new PlatformError('invalid_params', `"${name}" is not a kith-postgresql add-on`);
 }

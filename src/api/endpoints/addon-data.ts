@@ -1,9 +1,10 @@
 import { z } from 'zod';
-import { get, json, patch, post, put } from '../endpoint.ts';
+import { del, get, json, patch, post, put } from '../endpoint.ts';
 import type { AddonResource } from '../addons/addon.ts';
 import type { ConnectionsResource, EndedConnectionsResource } from '../addons/connection.ts';
 import type { Counts } from '../../data/databases/data-counts.ts';
 import type { RedisResource } from '../addons/redis.ts';
+import type { OutliersResource, PostgresResource } from '../addons/postgres.ts';
 
 const kill = z.object({
   pid: z
@@ -56,6 +57,21 @@ export const addonDataEndpoints = {
     needs: 'user',
     isProtected: true,
     result: json<ConnectionsResource>(),
+  }),
+  postgres: get('/kith/addons/:addon/postgres', {
+    title: "Show a PostgreSQL add-on's version, size, connections and locks",
+    needs: 'user',
+    result: json<PostgresResource>(),
+  }),
+  outliers: get('/kith/addons/:addon/outliers', {
+    title: "List a PostgreSQL add-on's costliest statements",
+    needs: 'user',
+    result: json<OutliersResource>(),
+  }),
+  resetOutliers: del('/kith/addons/:addon/outliers', {
+    title: "Reset the statistics of a PostgreSQL add-on's statements",
+    needs: 'user',
+    result: json<OutliersResource>(),
   }),
   kill: post('/kith/addons/:addon/actions/kill', {
     title: "Cancel a connection's statement, or with force, close the connection",

@@ -80,6 +80,17 @@ export function mayServeRedis(app: App, type: ProcessType): boolean {
   return serverVolume(app)?.replication?.engine !== 'postgresql';
 }
 
+/** True for the dynos of all servers that Kith has set up. Any other app can have such a dyno too. */
+export function runsServerScript({
+  type,
+  command,
+}: {
+  readonly type: ProcessType;
+  readonly command: string;
+}): boolean {
+  return type === SERVER_TYPE && command.startsWith('./start');
+}
+
 export function takesOrders(slug: SlugRef | null): boolean {
   return slug?.processTypes[SERVER_TYPE] === SERVER_COMMAND;
 }

@@ -5,5 +5,7 @@ export function shownCommand(command: string): string {
 
 export function startLine(command: string): string {
   const shown = shownCommand(command);
-  return `Starting process with ${shown === command ? `command \`${command}\`` : shown}`;
+  // The SQL of `kith pg:psql -c` may hold values and passwords.
+  const logged = command.replace(/((?:^|&& )psql -c ).*/s, '$1…');
+  return `Starting process with ${shown === command ? `command \`${logged}\`` : shown}`;
 }

@@ -198,6 +198,7 @@ test.for<[Permission, string, object?]>([
   ['operate', `PUT /kith/addons/${ADDON}/dump`],
   ['operate', `PUT /kith/addons/${ADDON}/data`],
   ['operate', `GET /kith/addons/${ADDON}/connections`],
+  ['operate', `DELETE /kith/addons/${ADDON}/outliers`],
   ['operate', `PATCH /kith/addons/${ADDON}/redis`, { maxmemory_policy: 'noeviction' }],
   ['operate', `POST /kith/addons/${ADDON}/actions/rotate`],
   ['operate', `POST /kith/addons/${ADDON}/actions/separate`],

@@ -37,6 +37,9 @@ export async function postgresAddon(server: string) {
     refill: (dump: Buffer) => provider.refill({ config }, Readable.from([dump]), signal),
     changePlan: async (plan: string) => (await provider.changePlan({ uuid, plan }, signal)).message,
     limit: async () => (await provider.connections(uuid, signal)).limit,
+    inspect: () => provider.inspect(uuid, signal),
+    connections: () => provider.connections(uuid, signal),
+    outliers: (resets = false) => provider.outliers(uuid, resets, signal),
     destroy: () => provider.deprovision({ uuid }, signal),
   };
 }

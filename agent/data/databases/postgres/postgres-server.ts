@@ -122,7 +122,7 @@ export async function majorAt(url: URL, signal: AbortSignal): Promise<number> {
   try {
     await client.connect();
     const { rows } = await client.query<{ major: number }>(
-      `SELECT current_setting('server_version_num')::int / 10000 AS major`,
+      `SELECT pg_catalog.current_setting('server_version_num')::int / 10000 AS major`,
     );
     return rows[0]?.major ?? 0;
   } catch {

@@ -31,9 +31,11 @@ import { PostgresServer } from './postgres-server.ts';
 import { FIRST_GENERATION, type SecretMaker } from '../secret-maker.ts';
 import type { ServerDynoAt } from '../server-dyno.ts';
 import { lockOutLogins } from './postgres-lock-out.ts';
+import type { OutliersResource, PostgresResource } from '../../../../src/api/addons/postgres.ts';
 
 const ID = 'kith-postgresql';
 const COUNT_MS = 3_600_000;
+const STATISTICS_MS = 5_000;
 const OTHER_ORDER = `This database does not sort text as en_US.UTF-8 does. For later ones, an admin can update the server: kith providers:run ${ID}. Your own server needs that locale, or PostgreSQL 15`;
 
 const SERVICE: AddonService = {
@@ -145,6 +147,16 @@ export class Postgresql implements BuiltInProvider {
     return this.#server().with(signal, (client) => listConnections(client, rolesOf(uuid).logins));
   }
 
+  async inspect(uuid: AddonId, signal: AbortSignal): Promise<PostgresResource> {
+    const { inspectDatabase } = await import('./postgres-statistics.ts');
+    return this.#server(STATISTICS_MS).with(signal, (client) => inspectDatabase(client, uuid));
+  }
+
+  async outliers(uuid: AddonId, resets: boolean, signal: AbortSignal): Promise<OutliersResource> {
+    const { readOutliers } = await import('./postgres-statistics.ts');
+    return this.#server(STATISTICS_MS).with(signal, (client) => readOutliers(client, uuid, resets));
+  }
+
   endConnections(uuid: AddonId, ending: ConnectionEnding, signal: AbortSignal): Promise<readonly number[]> {
     return this.#server().with(signal, (client) => endConnections(client, rolesOf(uuid).logins, ending));
   }
@@ -197,13 +209,20 @@ export class Postgresql implements BuiltInProvider {
     );
   }
 
-  dump({ DATABASE_URL }: AddonConfig, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
+  async dump({ DATABASE_URL }: AddonConfig, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
     const url = mustUrl(DATABASE_URL);
+    const admin = this.#serverAt(url);
+    if (admin === null) return dumpDatabase(this.#place(url), signal);
+    // A busy app must still get its backups, and its limits do not apply to the administrator.
+    const asAdmin = this.#place(admin.urlOf(url.pathname.slice(1)));
+    // Ask first, because a refused login would count as an incident of the app.
+    const used = await admin
+      .with(signal, (client) => listConnections(client, [url.username]))
+      .catch(() => null);
+    if (used?.limit != null && used.connections.length >= used.limit) return dumpDatabase(asAdmin, signal);
     return dumpDatabase(this.#place(url), signal).catch((error: unknown) => {
-      // A busy app must still get its backups, and its limits do not apply to the administrator.
-      const admin = /too many connections/.test(String(error)) ? this.#serverAt(url) : null;
-      if (admin === null) throw error;
-      return dumpDatabase(this.#place(admin.urlOf(url.pathname.slice(1))), signal);
+      if (!/too many connections/.test(String(error))) throw error;
+      return dumpDatabase(asAdmin, signal);
     });
   }
 
@@ -258,9 +277,9 @@ export class Postgresql implements BuiltInProvider {
     return URL.parse(this.#settings(ID)['server'] ?? '')?.host === host ? this.#server() : null;
   }
 
-  #server(): PostgresServer {
+  #server(statementMs?: number): PostgresServer {
     const { server } = this.#settings(ID);
-    if (server !== undefined) return new PostgresServer(server, this.#here);
+    if (server !== undefined) return new PostgresServer(server, this.#here, statementMs);
     throw new PlatformError('invalid_params', `${ID} has no server configured`, {
       hint: `An admin can set one (kith providers:set ${ID} server) or have Kith run one: kith providers:run ${ID}`,
     });

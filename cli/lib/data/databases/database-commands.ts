@@ -1,12 +1,13 @@
 import { databaseIn } from '../../../../src/data/databases/redis/database-zero.ts';
 import { defineCommand, type Command } from '../../line/command.ts';
-import { addressOf, findDatabase, type POSTGRESQL } from './databases.ts';
+import { addressOf, findDatabase, POSTGRESQL } from './databases.ts';
 import { ENGINE_NAMES } from '../../../../src/api/servers/engines.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { serversOf } from './followers/read-status.ts';
 import { showStatus, statusFacts } from './followers/show-status.ts';
 import { rollbackFact } from './history.ts';
 import { redisFacts } from './redis-facts.ts';
+import { postgresFacts, readActivity, showStatements } from './postgres-facts.ts';
 
 const ARGS = { addon: { is: 'optional', summary: 'add-on name or attachment name' } } as const;
 
@@ -25,7 +26,9 @@ export function infoCommand(kind: typeof POSTGRESQL): Command {
       if (own !== undefined) return showStatus(screen, own);
       const addon = await findDatabase(context, kind, args.addon);
       const server = await orAbsent(api.get(`/kith/addons/${addon.id}/server`));
-      if (screen.isJson) return screen.json({ ...addon, server });
+      const activity =
+        kind === POSTGRESQL ? await readActivity(api, addon, server?.accepts_writes === false) : null;
+      if (screen.isJson) return screen.json({ ...addon, server, ...activity });
       const url = await addressOf(api, addon, kind);
       const redis =
         server?.engine === 'redis' ? await api.get(`/kith/addons/${addon.id}/redis`).catch(() => null) : null;
@@ -43,7 +46,9 @@ export function infoCommand(kind: typeof POSTGRESQL): Command {
         ...(await rollbackFact(api, addon)),
         Created: addon.created_at,
         Message: addon.provision_message ?? '',
+        ...(activity && postgresFacts(activity)),
       });
+      if (activity !== null) showStatements(screen, addon, activity);
     },
   });
 }
