@@ -19,6 +19,6 @@ export function outputPermission(view: View, caller: Caller, app: App): Permissi
 }
 
 /** Keeps the lines about dynos. Those of `app[api]` can quote the server, as after a failed backup. */
-export function withoutOutput(line: LogLine): LogLine {
+export function withoutOutput<Line extends Pick<LogLine, 'source' | 'text'>>(line: Line): Line {
   return line.source === 'heroku' ? line : { ...line, text: HIDDEN };
 }

@@ -19,7 +19,7 @@ export const pathOf = ({ path, label }: Tab): string => path ?? label.toLowerCas
 /** A group opens on its first tab. */
 export const TABS: readonly [Tab, ...Tab[]] = [
   { group: 'Summary', label: 'Summary', path: '', View: SummaryTab },
-  { group: 'Monitor', label: 'Logs', View: lazy(async () => (await import('./logs.tsx')).Logs) },
+  { group: 'Monitor', label: 'Logs', View: lazy(async () => (await import('../logs/logs-tab.tsx')).LogsTab) },
   { group: 'Monitor', label: 'Metrics', View: lazy(async () => (await import('./metrics.tsx')).Metrics) },
   {
     group: 'Monitor',

@@ -60,6 +60,11 @@ test("shows a database server's output only to users who can reach its databases
     expect(text).toMatch(/hidden[^]*Restarting/);
     expect(text).not.toContain('(Tom)');
   }
+  const search = (query: string) => call('GET', `/kith/apps/blog/logs?${query}`);
+  for (const query of ['', 'grep=Restarting&context=5'])
+    expect(JSON.stringify((await search(query)).body)).toMatch(/^(?!.*\(Tom).*Restarting/);
+  expect((await search('grep=Tom')).body).toMatchObject({ lines: [], next: null });
+  expect((await search('grep=Tom&source=app')).status).toBe(403);
 
   letIn(api, app, user, ['operate']);
   expect(await read()).toContain('(Tom)');

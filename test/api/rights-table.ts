@@ -100,6 +100,7 @@ operate        write           DELETE /apps/:app/log-drains/:drain
 operate        write           PUT    /apps/:app/log-drains/:drain
 view           read            GET    /apps/:app/log-drains/:drain
 view           read            POST   /apps/:app/log-sessions
+view           read            GET    /kith/apps/:app/logs
 view           read            GET    /apps/:app/pipeline-couplings
 view           read            GET    /kith/apps/:app/traffic
 deploy         write           PUT    /kith/apps/:app/canary

@@ -45,6 +45,42 @@ beforeAll(async () => {
   await ui.sees('1 of 1 dyno up');
 });
 
+test("an incident's link shows the error among thousands of lines, and a click shows its traceback", async () => {
+  const since = new Date().toISOString();
+  const noise = (word: string): string => `seq -f "${word} %g" 2000`;
+  const failure = String.raw`printf 'Traceback:\n  File "shop.py", line %s\nKeyErr%s: <b>price</b>\n' 7 or`;
+  await ui.send('POST', `${APP}/dynos`, {
+    command: `${noise('before')}; sleep 1; ${failure}; sleep 1; ${noise('after')}`,
+  });
+  await expect.poll(() => ui.ash.kith(['logs', '-a', 'runner']), SOON).toContain('after 2000');
+  await ui.go(`apps/runner/logs?since=${since}`);
+  await ui.sees('KeyError: <b>price</b>', '.suspects');
+  await ui.sees(/Searched ash from .* keep lines for 7d/);
+  await ui.audit('log-range');
+  await ui.button('Later lines').click();
+  await ui.sees('before 300');
+
+  await ui.page.getByRole('link', { name: 'KeyError' }).click();
+  await ui.sees(/before 2000.*line 7.*KeyError.*after 1/);
+  const box = await ui.page.getByRole('log').boundingBox();
+  const hit = await ui.page.getByText('KeyError').boundingBox();
+  expect((hit?.y ?? 0) - (box?.y ?? 0)).toSatisfy((px: number) => px > 0 && px < (box?.height ?? 0));
+  await ui.audit('log-around');
+  await ui.button('Earlier lines').click();
+  await ui.sees('before 1700');
+
+  await ui.fillIn({ Text: 'keyerror', Since: 'soon', Process: 'App output' });
+  await ui.button('Search').click();
+  await ui.sees('Invalid time "soon"');
+  await ui.fillIn({ Since: '1h' });
+  await ui.button('Search').click();
+  await ui.sees('KeyError', 'mark');
+  expect(ui.page.url()).toContain('logs?since=1h&source=app&grep=keyerror');
+  await ui.page.getByRole('link', { name: 'Live', exact: true }).click();
+  await ui.sees('after 2000');
+  await expect.poll(oneOffs, SOON).toEqual([]);
+});
+
 test('opens a shell in a dyno, in colour under the content security policy', async () => {
   await run({ Where: 'web.1 on ash' });
   await ui.sees('Connected to web.1');

@@ -40,6 +40,8 @@ export function fakeWorld(options: RunOptions = {}): World & { text: (of: 'stdou
 /** Runs a command line in this process. */
 export async function runKith(words: readonly string[], options: RunOptions = {}): Promise<Ran> {
   const world = fakeWorld(options);
+  // A long output would otherwise wait for a reader forever.
+  world.stdout.on('readable', () => world.text('stdout'));
   const status = await runCli(words, world);
   return { status, stdout: world.text('stdout'), stderr: world.text('stderr') };
 }

@@ -197,7 +197,7 @@ test('tails, filters and pauses the log', async () => {
   await ash.request('blog', '/mark-one');
   await sees('GET /mark-one');
   await audit(page, 'logs');
-  await page.getByLabel('Filter').fill('mark- router');
+  await page.getByLabel('Text').fill('mark- router');
   // A slow request may have gone to two dynos.
   await page.getByText('GET /mark-one').first().waitFor({ state: 'detached' });
   await button('Pause').click();

@@ -123,3 +123,17 @@ test("lines from a time without contact reach the office's log drain, also after
   const sales = [...received.matchAll(/site=leeds sale (\d+)\n/g)].map(([, number]) => Number(number));
   expect([...new Set(sales)]).toEqual(Array.from({ length: 3_500 }, (_, at) => at + 1));
 });
+
+test("a search reads a site's log, or the office's copy while the site is away", async () => {
+  const search = (word: string) => office.tryKith([...till('logs'), '--grep', word, '--site', 'leeds']);
+  await box.kith([...till('run:detached'), 'seq -f "refund %g" 1']);
+  await eventually(async () => (await search('refund 1')).stdout.includes(']: refund 1\n'), WAIT);
+  box.kill();
+  await siteWhen(office, 'leeds', ({ state }) => state === 'away');
+  expect(await search('sale 3500')).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining(']: site=leeds sale 3500\n'),
+    stderr: expect.stringContaining('only what the site had sent'),
+  });
+  expect(await search('never logged')).toMatchObject({ status: 2, stdout: '' });
+});

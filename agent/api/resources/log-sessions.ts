@@ -5,16 +5,18 @@ import type { LogFilter } from '../../../src/monitoring/logs/line.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { logSessionEndpoints } from '../../../src/api/endpoints/log-sessions.ts';
 import type { LogSessionResource } from '../../../src/api/monitoring/log-session.ts';
-import { created } from '../api.ts';
+import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { streamLogs } from '../log-stream.ts';
 import { reasonOf } from '../open-streams.ts';
 import { route } from '../router.ts';
+import type { LogSearchResource } from '../../../src/api/monitoring/log-search.ts';
 
 export const logSessionRoutes = [
   route(logSessionEndpoints.create, create),
   route(logSessionEndpoints.read, read),
+  route(logSessionEndpoints.search, search),
 ];
 
 const LINES_DEFAULT = 100;
@@ -38,6 +40,12 @@ async function create(
     created_at: isoTime(session.createdAt),
     updated_at: isoTime(session.createdAt),
   });
+}
+
+async function search(request: ApiRequest): Promise<Reply<LogSearchResource>> {
+  const { source, dyno } = request.query();
+  const { searchLog } = await import('../search-log.ts');
+  return ok(await searchLog(request, filterOf(source || undefined, dyno || undefined)));
 }
 
 function filterOf(source: string | undefined, process: string | undefined): LogFilter {

@@ -12,6 +12,7 @@ import {
   BATCH_BYTES_MAX,
   logsPart,
   logsService,
+  sitePrefix,
 } from '../../../src/sites/logs/log-service.ts';
 import { visibleText } from '../../../src/lib/text/visible-text.ts';
 import { Counter } from '../../lib/counter.ts';
@@ -60,7 +61,7 @@ async function readBatch(channel: Duplex): Promise<Buffer> {
  */
 export function append(logs: Pick<Logs, 'append'>, app: AppId, site: string, packed: Buffer): number | null {
   const lines = unpackBatch(packed);
-  const prefix = `site=${site} `;
+  const prefix = sitePrefix(site);
   for (const line of lines ?? []) {
     const timeUs = Math.min(line.timeUs, Date.now() * 1_000);
     for (const piece of splitText(visibleText(line.text), LINE_BYTES_MAX - prefix.length))

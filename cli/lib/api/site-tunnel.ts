@@ -8,14 +8,15 @@ const RECONNECT_MS = 90_000;
 
 /** The way through the office to a site's API. */
 export class SiteTunnel {
-  readonly #office: Client;
+  /** Never let a site's answer choose what is asked here. */
+  readonly office: Client;
   readonly #site: string;
   #app: string | null;
   #isOlder = false;
   #wasOpen = false;
 
   constructor(office: Client, site: string, app: string | null) {
-    this.#office = office;
+    this.office = office;
     this.#site = site;
     this.#app = app;
   }
@@ -37,7 +38,7 @@ export class SiteTunnel {
     const { url, older_site: isOlder = false } = await this.#ask();
     this.#isOlder = isOlder;
     this.#wasOpen = true;
-    return (await this.#office.upgrade(pathOf(url), 'kith-attach')).socket;
+    return (await this.office.upgrade(pathOf(url), 'kith-attach')).socket;
   }
 
   /** An older site cannot say that an upgrade would end its refusal. */
@@ -49,10 +50,10 @@ export class SiteTunnel {
 
   async #ask(): Promise<TunnelResource> {
     const site = encodeURIComponent(this.#site);
-    const asAdmin = (): Promise<TunnelResource> => this.#office.post(`/kith/sites/${site}/tunnels`);
+    const asAdmin = (): Promise<TunnelResource> => this.office.post(`/kith/sites/${site}/tunnels`);
     if (this.#app === null) return asAdmin();
     try {
-      return await this.#office.post(`/kith/apps/${encodeURIComponent(this.#app)}/sites/${site}/tunnels`);
+      return await this.office.post(`/kith/apps/${encodeURIComponent(this.#app)}/sites/${site}/tunnels`);
     } catch (error) {
       if (!(error instanceof ApiError) || error.status !== 404) throw error;
       // The app may be the site's own, such as its database server.

@@ -6,6 +6,7 @@ export async function printLog(
   { screen, world }: Pick<Context, 'screen' | 'world'>,
   lines: readonly string[],
 ): Promise<void> {
+  if (lines.length === 0) return;
   const shown = lines.map((line) =>
     screen.isJson ? JSON.stringify(line) : paintLogLine(line, screen.paint),
   );

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { get, json, post } from '../endpoint.ts';
 import { label } from '../fields.ts';
 import type { LogSessionResource } from '../monitoring/log-session.ts';
+import type { LogSearchResource } from '../monitoring/log-search.ts';
 
 export const LOG_LINES_MAX = 1_500;
 
@@ -19,6 +20,11 @@ export const logSessionEndpoints = {
     scope: 'read',
     body: create,
     result: json<LogSessionResource>(),
+  }),
+  search: get('/kith/apps/:app/logs', {
+    title: 'Search the log by time and text',
+    needs: 'view',
+    result: json<LogSearchResource>(),
   }),
   read: get('/log-sessions/:secret', {
     title: 'Read logs as server-sent events',

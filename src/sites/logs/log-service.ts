@@ -53,3 +53,8 @@ export function appsWithDrains(view: View, site: SiteId): readonly AppId[] {
     .map(({ id }) => id)
     .toSorted();
 }
+
+/** How each of a site's lines begins in the office's log. */
+export function sitePrefix(name: string): string {
+  return `site=${name} `;
+}
