@@ -167,7 +167,8 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
   'week-of-logs': {
     gain: "You can search a week of logs, and an app's log shows its database's lock waits and slow statements",
     cost: 'Logs take more disk space, and any personal data in them stays longer',
-    forScripts: "Logs and log drains also get the database's lines",
+    forScripts:
+      "Logs and log drains also get the database's lines. PostgreSQL's own log omits statements and the details of apps' errors",
     docs: 'monitoring/logs.md',
   },
 };

@@ -36,7 +36,8 @@ const HARMLESS = new RegExp(
     String.raw`duration: [\d.]+ ms`,
     String.raw`process \d+ (?:still waiting for|acquired|detected deadlock while waiting for) ${LOCK_MODE}`,
     'deadlock detected|out of (?:shared )?memory|division by zero|syntax error|invalid input syntax',
-    'current transaction is aborted|could not serialize access|permission denied|unexpected EOF on client connection',
+    'current transaction is aborted|could not serialize access|permission denied',
+    `unexpected EOF on (?:client|standby) connection|standby ${NAME} is now a synchronous standby`,
     'sorry, too many clients already|remaining connection slots are reserved|connection to client lost',
     `(?:too many connections|password authentication failed) for (?:role|database|user)(?: ${NAME})?`,
     '(?:canceling|terminating) (?:statement|connection|autovacuum|the wait)[a-z -]{0,80}',
@@ -63,7 +64,7 @@ export function parseServerLine(line: string): ServerLine | null {
 
 /** Dumps, restores and checks. An app that takes one of these names only hides its own lines. */
 export function isByKith({ user, application }: ServerLine): boolean {
-  return isAdmin(user) || /^(?:pg_dump|pg_restore|kith|kith restore \w+)$/.test(application);
+  return isAdmin(user) || /^(?:pg_dump|pg_restore|kith(?: restore \w+)?)$/.test(application);
 }
 
 /** What the server's own log shows of a line. It never has a statement. */
