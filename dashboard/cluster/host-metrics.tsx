@@ -26,8 +26,8 @@ function hostPlots(frame: MetricsResource, { id, name }: PeerResource, timeline:
   const host = frame.hosts.find(({ peer }) => peer.id === id);
   if (host === undefined) return <Empty text={`Only ${name} has these plots, and it did not answer.`} />;
   const peaks = host.peaks ?? host;
-  const memory = { used: peaks.memory_used_mib, total: host.memory_total_mib };
-  const disk = { used: peaks.disk_used_mib, total: host.disk_total_mib };
+  const memory = { 'most used': peaks.memory_used_mib, total: host.memory_total_mib };
+  const disk = { 'most used': peaks.disk_used_mib, total: host.disk_total_mib };
   const sensor = peaks.temperature_celsius;
   return (
     <>

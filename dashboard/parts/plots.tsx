@@ -1,5 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact';
-import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ResultAt } from '../../src/api/client.ts';
 import type { EventRow } from '../../src/api/monitoring/event.ts';
 import type { MetricsFrame } from '../../src/api/monitoring/metrics.ts';
@@ -40,6 +40,11 @@ export function Plots<Path extends MetricsPath>({ path, children, ...subject }: 
   }, [linked]);
   const metrics = useResource<MetricsPath>(path(range), { everyMs: range === '10m' ? 5_000 : 30_000 });
   const times = useMemo(() => (metrics.data === null ? [] : timesOf(metrics.data)), [metrics.data]);
+  const bar = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    // A host's plots are far down its page.
+    if (linked !== null && subject.host !== undefined) bar.current?.closest('section')?.scrollIntoView();
+  }, [linked, metrics.data === null]);
   const events = useEvents(subject).filter((event) => spanOf(event).to >= (times[0] ?? Infinity));
   const distance = ({ at }: EventRow): number => Math.abs(Date.parse(at) - (chosen ?? times.at(-1) ?? 0));
   const nearest = events.toSorted((a, b) => distance(a) - distance(b)).slice(0, LISTED_MAX);
@@ -58,7 +63,7 @@ export function Plots<Path extends MetricsPath>({ path, children, ...subject }: 
       <Loaded from={metrics}>
         {(data) => (
           <>
-            <div class="row spread plot-bar">
+            <div ref={bar} class="row spread plot-bar">
               <ChosenTime {...timeline} frame={data} apps={subject.apps} />
               <p class="muted">
                 <span class="plot-mark deploy" /> deploy <span class="plot-mark incident" /> incident

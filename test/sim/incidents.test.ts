@@ -68,6 +68,23 @@ test('a single host records its full disk once it has room', () => {
   ).toEqual([['disk_full', 5]]);
 });
 
+test('still names what filled a disk after it has been deleted', () => {
+  const { stage, incidents } = setUp();
+  const uses = [{ disk: 'data', kind: 'backups', name: 'the trash', mib: 6_144 }];
+  stage
+    .peer(1)
+    .dispatch({ tag: 'resources', disk: { freeMiB: 1_500, totalMiB: 9_000, uses }, memoryUsedMiB: 0 });
+  stage.run(2 * MINUTE);
+  stage.peer(1).setDisk(null);
+  stage.run(MINUTE);
+  expect(incidents.settled()).toMatchObject([
+    {
+      title: expect.stringContaining('is filling up. Most space goes to the trash (6 GiB)'),
+      to: expect.any(Number),
+    },
+  ]);
+});
+
 test("an app that a dead host takes along is a step of that host's outage", () => {
   const { stage, app } = setUp();
   const [host, reader] = [stage.peer(1), stage.peer(0)];

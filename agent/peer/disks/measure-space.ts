@@ -105,7 +105,7 @@ async function countBytes(args: readonly string[], withinMs: number, signal: Abo
   const options = { withinMs, signal, env: { PATH: process.env['PATH'], LC_ALL: 'C' } };
   let output = '';
   try {
-    for await (const chunk of streamOutput('nice', ['-n', '19', 'du', '-skxcH', ...args], options))
+    for await (const chunk of streamOutput('nice', ['du', '-skxcH', ...args], options))
       output += chunk.toString();
   } catch (error) {
     // A file that vanishes meanwhile makes du fail, but its sum is right.

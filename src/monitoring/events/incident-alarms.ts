@@ -68,12 +68,13 @@ function errorAlarm(sight: OwnSight, app: App): IncidentAlarm | null {
 }
 
 function accountOf({ self, view, statuses }: OwnSight, trouble: Trouble): Account {
-  const { id, severity, what, about, involves, cause } = trouble;
+  const { id, severity, what, detail, about, involves, cause } = trouble;
   const subject = KINDS.get(id)?.subject;
   const isOfApp = subject === 'app' || subject === 'process';
   const peers = statuses.map(({ peer }) => peer);
   // What follows a colon may quote a program, and any part of a URL may be a secret.
-  const title = plainLine(what.replace(/: .*/s, '').replaceAll(/"?\w+:\/\/\S*/g, 'its URL'), WORD_LENGTH_MAX);
+  const said = what.replace(/: .*/s, '').replaceAll(/"?\w+:\/\/\S*/g, 'its URL');
+  const title = plainLine(detail ? `${said}. ${detail}` : said, WORD_LENGTH_MAX);
   const isInDoubt = cause !== undefined && !seesMajority(statuses);
   return {
     problem: id,

@@ -13,8 +13,9 @@ export const PEAK_ROW = {
 
 /** Completes the stored peaks with the averages of an app's row, which are all that a tick or an older agent has. */
 export function peaksOf([memory = 0, cpu = 0, ...counts]: Row, seconds: number, stored: Row = []): Row {
-  const rate = (sum: number): number => Math.round((sum / seconds) * 100) / 100;
-  const averages = [0, 0, Math.round(memory / seconds), rate(cpu)];
+  // Rounds up, so that no peak is below its average.
+  const rate = (sum: number): number => Math.ceil((sum * 1_000) / seconds) / 1_000;
+  const averages = [0, 0, Math.ceil(memory / seconds), rate(cpu)];
   if (counts.length > 0)
     averages.push(
       rate(sumOf(counts.slice(0, SUM_AT))),

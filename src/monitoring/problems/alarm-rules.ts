@@ -81,6 +81,8 @@ export type AlarmRule = {
   readonly isGrouped?: true;
   /** Facts may give `why` as "CAUSE: OUTPUT". A program's output can hold a secret, so it is not sent. */
   readonly hidesOutput?: true;
+  /** The `detail` names the cause in Kith's own words, so the incident keeps it. */
+  readonly recordsDetail?: true;
 };
 
 /** Longer than an agent's restart, and than a takeover of dynos. */

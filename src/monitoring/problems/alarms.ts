@@ -151,7 +151,14 @@ function alarmOf({ subject, rule, found }: Raised, cause?: Problem): Alarm {
   const { id, severity, what = '', about, involves } = found;
   return {
     ...grouped,
-    trouble: { id, severity, what, about, involves },
+    trouble: {
+      id,
+      severity,
+      what,
+      about,
+      involves,
+      ...(rule.recordsDetail && { detail: found.detail ?? null }),
+    },
     ...bad(subject, found.holdMs ?? rule.holdMs, notice),
     ...(found.occasion && { occasion: found.occasion.name }),
   };

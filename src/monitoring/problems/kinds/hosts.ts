@@ -18,7 +18,7 @@ type CheckFailed = Given<'host', { check: Given<'name' | 'why'> | null; isLate: 
 type UpgradeFailed = Given<'host' | 'peer' | 'id' | 'version', { why: string | null }>;
 type MessageUnsent = Given<'host' | 'peer' | 'to', { unsent: Omit<UnsentFact, 'to'> }>;
 
-const DISK: AlarmRule = { event: 'disk.full', topic: 'disk', holdMs: DOWN_MS };
+const DISK: AlarmRule = { event: 'disk.full', topic: 'disk', holdMs: DOWN_MS, recordsDetail: true };
 const NOTICE_ENDS = 'This notice disappears after a day';
 
 type Disk = Given<'host' | 'peer' | 'trouble', { isVolumesOnly: boolean }>;
@@ -254,7 +254,7 @@ export const HOST_KINDS = {
     subject: 'host',
     severity: 'warning',
     // If it shared the alarm of a full disk, nobody would be told when it gets that far.
-    alarm: { event: 'disk.filling', topic: 'space', holdMs: DOWN_MS },
+    alarm: { event: 'disk.filling', topic: 'space', holdMs: DOWN_MS, recordsDetail: true },
     describe: (level: Crowded & Pick<DiskLevel, 'disk' | 'freeMiB' | 'totalMiB'>) => ({
       ...spaceAdvice(level, collectHint(level)),
       about: `${level.peer}/${level.disk}`,
