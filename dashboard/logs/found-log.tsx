@@ -31,9 +31,17 @@ export function FoundLog({ app, asked }: Props): VNode {
   // Brings the place where the new lines meet the old ones to the middle. At first, that is the hit or the end.
   useLayoutEffect(() => {
     const row = box.current?.querySelectorAll('div')[earlier.lines.length - shownEarlier.current - 1];
-    if (row !== undefined) box.current?.scrollTo(0, row.offsetTop - box.current.clientHeight / 2);
+    centre(row);
     if (!later.isBusy) shownEarlier.current = earlier.lines.length;
   }, [earlier.lines, later.isBusy]);
+  // Turning a phone wraps the lines differently, which would move the hit out of sight.
+  useLayoutEffect(() => {
+    const observer = new ResizeObserver(() =>
+      centre(box.current?.querySelector<HTMLElement>('[aria-current=true]')),
+    );
+    if (box.current !== null) observer.observe(box.current);
+    return () => observer.disconnect();
+  }, []);
   const error = earlier.error ?? later.error;
   const { notes } = back === null ? later : earlier;
   return (
@@ -56,6 +64,11 @@ export function FoundLog({ app, asked }: Props): VNode {
   );
 }
 
+/** Unlike `scrollIntoView`, this leaves the page where it is. */
+function centre(row: HTMLElement | null | undefined): void {
+  row?.parentElement?.scrollTo(0, row.offsetTop - row.parentElement.clientHeight / 2);
+}
+
 /** A traceback would be lost among the requests of a busy app. */
 function Suspects({ app, asked }: Props): VNode | null {
   const { since, until } = asked;
@@ -68,7 +81,7 @@ function Suspects({ app, asked }: Props): VNode | null {
   if (lines.length === 0) return null;
   return (
     <div class="output suspects" role="group" aria-label="First errors">
-      <strong>The first errors in this range. Choose one to see the lines around it.</strong>
+      <strong>The first errors in this range</strong>
       {lines.map((line) => (
         <FoundRow app={app} asked={asked} line={line} />
       ))}

@@ -26,6 +26,7 @@ function Search({ app, asked }: AppProps & { readonly asked: Asked }): VNode {
     APP_OUTPUT,
     ...app.formation.map(({ type }) => type),
     'router',
+    'postgres',
     'api',
     chosen || APP_OUTPUT,
   ]);

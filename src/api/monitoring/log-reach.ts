@@ -72,10 +72,11 @@ function describeRange({ view, found, sinceUs, untilUs, zone, now }: Search): st
 
 function describeStart({ view, found, zone }: Search): string {
   const firstUs = Math.min(...found.seen.flatMap(({ sinceUs }) => sinceUs ?? []));
+  const atLeast = found.seen.some(({ cutTypes }) => cutTypes !== undefined) ? ' at least' : '';
   const start =
     firstUs === Infinity
       ? 'No such lines are stored there'
-      : `The log reaches back to ${formatTime(firstUs / 1_000, zone)}`;
+      : `The log reaches back${atLeast} to ${formatTime(firstUs / 1_000, zone)}`;
   const hours = logRetentionHours(view);
   return hours === null
     ? `${start}. Hosts keep only an app's latest lines. For a week, an admin can run \`kith cluster:set week-of-logs=on\``
