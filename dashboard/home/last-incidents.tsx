@@ -19,6 +19,7 @@ export function LastIncidents(): VNode | null {
       onToggle={({ currentTarget }) => setOpen(currentTarget.open)}
     >
       <summary>{counted(rows.length, 'incident')} in the last 24 hours</summary>
+      <h2 class="unseen">Incidents</h2>
       {isOpen && <EventList events={rows} namesApps />}
     </details>
   );

@@ -85,6 +85,7 @@ test('tells a power cut once, with its length', async () => {
   await ui.page.reload();
   await ui.page.getByText('in the last 24 hours').click();
   await ui.sees('birch lost power or crashed', '.last-incidents');
+  await ui.audit('incidents');
   await ui.go('events');
   await ui.sees('birch lost power or crashed');
   await ui.audit('events');

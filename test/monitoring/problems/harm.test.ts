@@ -80,3 +80,11 @@ test("an app's viewers get no problem that names other apps", () => {
   const all = [problem('database_down', EXAMPLES.database_down), problem('app_errors', EXAMPLES.app_errors)];
   expect(viewersProblems(all)).toMatchObject([{ id: 'app_errors' }]);
 });
+
+test('a dead host hurts visitors if it ran the only web dyno', () => {
+  const facts = peerFacts(peer, { name: 'ash', dynos: [dynoFact(wantedSlot(`${APP_ID}/web.1`))] });
+  expect(look('web', [{}], { statuses: [{ peer, verdict: 'down', facts }], now: 3_600_000 })).toMatchObject({
+    state: 'down',
+    harm: [{ id: 'peer_not_alive' }],
+  });
+});
