@@ -93,3 +93,11 @@ test('the dashboard and doctor say "host" and "problem"', () => {
   });
   expect(faults).toEqual([]);
 });
+
+test('the dashboard formats times in one file', () => {
+  const format = /DateTimeFormat\([^)]|to(?:Locale)?(?:Date|Time|UTC)String|Date\(.*\)\.to(?:Locale)?String/;
+  const files = globSync('dashboard/**/*.{ts,tsx}', { cwd: root });
+  expect(files.filter((file) => format.test(readFileSync(join(root, file), 'utf8')))).toEqual([
+    'dashboard/lib/format.ts',
+  ]);
+});

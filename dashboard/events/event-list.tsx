@@ -113,7 +113,7 @@ function Output({ event }: { readonly event: EventResource }): VNode {
 /** @param day the one that the heading names */
 function Clock({ at, day }: { readonly at: string; readonly day: string | null }): VNode {
   return (
-    <time dateTime={at} title={new Date(at).toString()}>
+    <time dateTime={at} title={formatMoment(at)}>
       {formatMoment(at).replace(`${day} `, '')}
     </time>
   );
