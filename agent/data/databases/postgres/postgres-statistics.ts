@@ -5,7 +5,7 @@ import type {
   OutliersResource,
   PostgresResource,
 } from '../../../../src/api/addons/postgres.ts';
-import { findBlockers } from '../../../../src/data/databases/postgres-log/find-blockers.ts';
+import { findBlockers } from '../../../../src/api/addons/find-blockers.ts';
 import { LOG_SETTINGS } from '../../../../src/data/databases/postgres-log/log-settings.ts';
 import {
   maskStatement,

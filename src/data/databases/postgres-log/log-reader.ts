@@ -7,14 +7,13 @@
  * - After the runtime has split a long line, or lost lines. The length and the numbering show that.
  * - After a full pipe has mixed two writes. That takes a burst of output, so all text is in doubt for a while after one.
  */
-import { LINE_BYTES_MAX } from '../../../monitoring/logs/split.ts';
 import { forServerLog, parseServerLine, unmarkedForServerLog, type ServerLine } from './log-line.ts';
 import { LOG_MARK } from './log-settings.ts';
 import { STATEMENT_CHARS_MAX } from './mask-statement.ts';
 import { isOfAddon, troubleOf, type Trouble } from './trouble.ts';
 
-/** A split never falls inside a character. */
-const SPLIT_BYTES_MIN = LINE_BYTES_MAX - 4;
+/** Runtimes split a line at 10,000 bytes, but never inside a character. */
+const SPLIT_BYTES_MIN = 9_996;
 /** A full pipe holds at least 28 KiB, which a runtime reads far faster than this. */
 const BURST_BYTES = 24 * 1024;
 const CALM_BYTES_PER_US = 0.032;

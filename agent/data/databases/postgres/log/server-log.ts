@@ -1,6 +1,6 @@
 import type { ConnectionsResource } from '../../../../../src/api/addons/connection.ts';
 import { describeBlocker } from '../../../../../src/api/addons/describe-postgres.ts';
-import { findBlockers } from '../../../../../src/data/databases/postgres-log/find-blockers.ts';
+import { findBlockers } from '../../../../../src/api/addons/find-blockers.ts';
 import { LogReader, type OutputLine } from '../../../../../src/data/databases/postgres-log/log-reader.ts';
 import {
   MATTERS_MS,

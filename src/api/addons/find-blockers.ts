@@ -1,6 +1,6 @@
-import type { ConnectionResource } from '../../../api/addons/connection.ts';
-import type { BlockerResource } from '../../../api/addons/postgres.ts';
-import { maskStatement } from './mask-statement.ts';
+import type { ConnectionResource } from './connection.ts';
+import type { BlockerResource } from './postgres.ts';
+import { maskStatement } from '../../data/databases/postgres-log/mask-statement.ts';
 
 const BLOCKERS_MAX = 5;
 
