@@ -23,6 +23,7 @@ import { MemoryLogs } from './memory-logs.ts';
 import { SLUG } from './slug.ts';
 import { AgentRedisServers } from '../../agent/data/databases/redis/agent-redis-servers.ts';
 import { AgentSiteLinks } from '../../agent/sites/link/site-links.ts';
+import type { ApiServices } from '../../agent/api/api.ts';
 
 export type Answer = {
   readonly status: number;
@@ -33,6 +34,7 @@ export type Answer = {
 
 export type Harness = AsyncDisposable & {
   readonly localPeer: LedgerPeer;
+  readonly services: Pick<ApiServices, 'endings' | 'jobs'>;
   readonly logs: MemoryLogs;
   readonly builds: FakeBuilds;
   readonly blobs: FileBlobs;
@@ -96,10 +98,18 @@ export async function startApi(
   const logged: string[] = [];
   const socketPath = join(dir.path, 'kith.sock');
   const addons = new AgentAddons(localPeer, databaseProviders(localPeer, '127.0.0.1'));
+  const services: Harness['services'] = {
+    endings: { failures: async () => [], note: () => {}, runLines: async () => new Map() },
+    jobs: {
+      runsOf: () => [],
+      problemOf: () => null,
+      runNow: () => Promise.reject(new Error('This peer runs no dynos')),
+    },
+  };
   const server = await openApi({
     localPeer,
     logs,
-    endings: { failures: async () => [], note: () => {}, runLines: async () => new Map() },
+    ...services,
     blobs,
     builds,
     incidents: { drafts: async () => [] },
@@ -112,11 +122,6 @@ export async function startApi(
     },
     notifications: { test: async () => null },
     clusterBuilds: builds,
-    jobs: {
-      runsOf: () => [],
-      problemOf: () => null,
-      runNow: () => Promise.reject(new Error('This peer runs no dynos')),
-    },
     releases: new FakeReleases(),
     siteLinks: new AgentSiteLinks(localPeer),
     stack: new FakeStack(),
@@ -201,6 +206,7 @@ export async function startApi(
     logged,
     call,
     deployedApp,
+    services,
     async [Symbol.asyncDispose]() {
       builds.finish();
       await server[Symbol.asyncDispose]();

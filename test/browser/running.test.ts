@@ -194,6 +194,9 @@ test('adds, runs, pauses and removes a job', async () => {
   await ui.act('Add a job', { Command: 'echo report', Schedule: '0 3 29 2 *' }, 'Add');
   await ui.act('Run echo report', {}, 'Run now');
   await ui.sees('succeeded', 'td');
+  await ui.button('History of echo report').click();
+  await ui.sees(/^report$/, 'dialog .output');
+  await ui.page.keyboard.press('Escape');
   await ui.act('Pause all jobs', {}, 'Pause');
   await ui.sees('paused', 'td');
   await ui.act('Remove echo report', {}, 'Remove');
@@ -202,12 +205,14 @@ test('adds, runs, pauses and removes a job', async () => {
 
 test("the console and a job get the app's volume while it crashes, and the CLI says what it lacks", async () => {
   const source = writeApp(join(ui.cluster.dir, 'broken'));
-  writeFileSync(join(source, 'Procfile'), 'web: exit 1\n');
+  writeFileSync(join(source, 'Procfile'), 'web: echo no config; exit 1\n');
   await ui.send('POST', '/apps', { name: 'broken' });
   await ui.send('PUT', '/apps/broken/buildpack-installations', { updates: [{ buildpack: 'procfile' }] });
   await ui.ash.kith(['volumes:create', 'data', '-a', 'broken']);
   await ui.ash.kith(['volumes:mount', 'data', 'web:/app/data', '-a', 'broken']);
   await ui.ash.tryKith(['builds:create', '--source', source, '-a', 'broken']);
+  await ui.go('apps/broken/dynos');
+  await ui.sees('no config', '.output');
   await ui.go('apps/broken/jobs');
   await ui.button('Add a job').click();
   // The page learns of the mount only with its next overview.

@@ -889,6 +889,20 @@ test('ps:wait returns when all dynos run the newest release', async () => {
   expect(looks).toBe(3);
 });
 
+test('ps says on stderr why a dyno crashed that is up again', async () => {
+  await using stub = await StubApi.start();
+  const { peer, updated_at } = dynoOf();
+  const crash = { dyno: 'web.1', reason: 'exited with status 1', peer, count: 2, last_at: updated_at };
+  stub
+    .on('GET /apps/blog/formation', [formationOf()])
+    .on('GET /apps/blog/dynos', [dynoOf()])
+    .on('GET /kith/apps/blog/unplaced', [])
+    .on('GET /kith/apps/blog/crashes', [{ ...crash, last_lines: ['KeyError'] }]);
+  const { stdout, stderr } = await kith(stub, 'ps');
+  expect(stderr).toMatch(/web\.1 exited with status 1: 2 times, last on .*\n {4}KeyError\n/);
+  expect(stdout).not.toContain('exited');
+});
+
 test('ps:wait warns if the app has no code yet', async () => {
   await using stub = await StubApi.start();
   stub.on(newest, []).on('GET /apps/blog/formation', []).on('GET /apps/blog/dynos', []);

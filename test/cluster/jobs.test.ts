@@ -72,8 +72,9 @@ test('a run survives a restart of its agent, and still forbids a second run', SL
 });
 
 test('one of two hosts runs jobs alone, and reports the at-most-once jobs as missed', SLOW, async () => {
-  const once = await add(OFTEN, 'exit 3', '--at-most-once');
-  await sees(ash, once.id, { state: 'failed', exit_status: 3 });
+  const once = await add(OFTEN, 'echo rejected; exit 3', '--at-most-once');
+  for (const peer of cluster.peers)
+    await sees(peer, once.id, { state: 'failed', exit_status: 3, last_lines: ['rejected'] });
   birch.kill();
   await sees(ash, (await add(OFTEN, 'true')).id, { state: 'succeeded' });
   await sees(ash, once.id, {

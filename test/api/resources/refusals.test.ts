@@ -22,6 +22,7 @@ import { appId, blobId, createApp, deploy, testSigner } from '../../ledger/build
 import { theftOf } from '../../ledger/theft-commands.ts';
 import { as, letIn, tokenFor } from '../callers.ts';
 import { at, NO_BACKUPS, startApi, type Harness } from '../harness.ts';
+import { BLANK_RUN } from '../../../src/dynos/jobs/history.ts';
 
 const ANN = 'ann@example.com';
 const [VAULT, OWN] = [appId(1), appId(2)];
@@ -587,6 +588,25 @@ test("a database server's output is hidden from users who may only view it", asy
   const lastLines = async (who: string) => (await ask(who, 'GET /kith/apps/own/releases/1/last-lines')).body;
   expect(await lastLines('no-manage')).toMatchObject({ lines: ['secret row'] });
   expect(await lastLines('guest')).toEqual({ dyno: null, lines: [] });
+
+  const lines = ['secret row'];
+  const crash = { id: 'one', app: OWN, host: api.localPeer.self, process: 'web.1', text: 'exited', lines };
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(api.services.endings, 'failures').mockResolvedValue([
+    { ...crash, kind: 'exit', count: 1, firstAt: 0, lastAt: Date.now() },
+  ]);
+  vi.spyOn(api.services.endings, 'runLines').mockResolvedValue(new Map([['one', lines]]));
+  vi.spyOn(api.services.jobs, 'runsOf').mockReturnValue([
+    { ...BLANK_RUN, id: 'one', state: 'failed', tick: 0, lastTick: 0 },
+  ]);
+  const job = at(await make('POST /kith/apps/own/jobs', { schedule: '@daily', command: 'true' }), 'id');
+  for (const path of ['crashes', `jobs/${job}`]) {
+    const shown = async (who: string) => JSON.stringify((await ask(who, `GET /kith/apps/own/${path}`)).body);
+    expect(await shown('no-manage')).toContain('secret row');
+    expect(await shown('guest')).toContain('"one"');
+    expect(await shown('guest')).not.toContain('secret row');
+  }
+  await make(`DELETE /kith/apps/own/jobs/${job}`, {});
 });
 
 test('an app that equals root takes neither a command nor a release from a member', async () => {

@@ -189,7 +189,7 @@ export const APP_KINDS = {
       about: `${appId}/${id}`,
       what: `App "${app}"`,
       why,
-      hint: `Fix the cause, then run \`kith schedule:run ${id} --tail -a ${app}\``,
+      hint: `See why with \`kith schedule ${id} -a ${app}\`. Fix the cause, then run \`kith schedule:run ${id} --tail -a ${app}\``,
       remedy: { type: 'run_job', app, id },
       notice: {
         title: `Job ${name} of "${app}" failed`,
