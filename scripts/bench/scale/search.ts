@@ -61,7 +61,7 @@ async function fill(cluster: BenchCluster, sizes: readonly number[], endMs: numb
 }
 
 async function measure(cluster: BenchCluster, log: Log, endMs: number): Promise<Result> {
-  const rounds = log.lines > 1e6 ? 3 : 7;
+  const rounds = log.lines > 1e6 ? 1 : 7;
   const pids = cluster.agents.flatMap(({ dir }) =>
     hostProcesses(dir).filter((pid) => roleOf(pid) === 'agent'),
   );

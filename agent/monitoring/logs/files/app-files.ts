@@ -53,7 +53,7 @@ export class AppFiles {
   /** Opens only the plain segments, of which a lane usually has one. */
   async load(names: readonly string[]): Promise<void> {
     const present = new Set(names);
-    const leftovers = names.filter((name) => name === DRAFT);
+    const leftovers: string[] = names.filter((name) => name === DRAFT);
     for (const segment of names
       .flatMap((name) => parseSegmentName(name) ?? [])
       .sort((a, b) => a.number - b.number)) {
