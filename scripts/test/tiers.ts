@@ -121,7 +121,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'sim/{failover-disks,homes,mirrors,volumes}',
   ],
   monitoring: [
-    'browser/{events,frame,home}',
+    'browser/{events,frame,home,morning-after}',
     'cluster/{dashboard,drains,drains-tls,logs,monitoring}',
     'sim/{incidents,notifications}',
   ],
