@@ -12,6 +12,7 @@ import { isAppId } from './app-id.ts';
 import { AppFiles, type Overflow } from './files/app-files.ts';
 import { LANE_LIMITS, type LaneHost, type LaneLimits } from './files/lane-writer.ts';
 import { LogRing, RING_LINES } from './ring.ts';
+import type { KeptLog, UpkeepOptions } from './files/upkeep.ts';
 
 /** A dyno's line cannot wait much longer: see `agent/peer/output-positions.ts`. */
 const WRITE_MS = 200;
@@ -19,13 +20,9 @@ const WRITE_MS = 200;
 const WRITE_BACK_MS = 30_000;
 const JUMP_MS_MIN = 60_000;
 
-export type RetentionOptions = {
+export type RetentionOptions = UpkeepOptions & {
   /** Null, which is the default, keeps only the rings. */
   readonly retentionMs?: () => number | null;
-  /** Rejects if the ledger may lack the op that set the retention. */
-  readonly mustKnowRetention?: () => Promise<void>;
-  /** For tests: the free space above the disk's reserve. */
-  readonly roomBytes?: () => Promise<number>;
   readonly laneLimits?: Partial<LaneLimits>;
 };
 
@@ -39,8 +36,6 @@ export type RingStoreOptions = RetentionOptions & {
   /** See `RingOwner`. */
   readonly onEvicted?: (app: AppId, page: LogPage) => void;
 };
-
-export type KeptLog = { readonly ring: LogRing; readonly files: AppFiles };
 
 /** Keeps the rings of all apps in memory, and copies their lines to the apps' files after a short delay. */
 export class RingStore implements AsyncDisposable {

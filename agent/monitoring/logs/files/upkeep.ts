@@ -4,10 +4,10 @@ import { promisify } from 'node:util';
 import { constants, zstdCompress } from 'node:zlib';
 import { replaceFile } from '../../../../outside/replace.ts';
 import { logBudgetBytes, overBudget } from '../../../../src/monitoring/logs/budget.ts';
-import { Expiry } from '../../../../src/monitoring/logs/expiry.ts';
+import { Expiry, type LogClock } from '../../../../src/monitoring/logs/expiry.ts';
 import type { Cut, Segment } from '../../../../src/monitoring/logs/segment.ts';
 import { reserveOf } from '../../../lib/files/keep-room.ts';
-import type { KeptLog, RingStore, RingStoreOptions } from '../ring-store.ts';
+import type { LogRing } from '../ring.ts';
 import { DRAFT, type AppFiles } from './app-files.ts';
 import { noteCut } from './cuts.ts';
 import { freeBuffer } from '../../../lib/processes/spent-buffers.ts';
@@ -18,8 +18,29 @@ const ZSTD = {
   params: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_checksumFlag]: 1 },
 };
 
+export type KeptLog = { readonly ring: LogRing; readonly files: AppFiles };
+
+export type UpkeepOptions = {
+  readonly dir: string;
+  /** Rejects if the ledger may lack the op that set the retention. */
+  readonly mustKnowRetention?: () => Promise<void>;
+  /** For tests: the free space above the disk's reserve. */
+  readonly roomBytes?: () => Promise<number>;
+};
+
+/** See `RingStore`. */
+type Store = {
+  readonly logs: readonly KeptLog[];
+  readonly segments: readonly Segment[];
+  readonly retentionMs: number | null;
+  readonly isClosing: boolean;
+  isFresh(segment: Segment): boolean;
+  readClock(): LogClock;
+  betweenWrites(work: () => Promise<void>): Promise<void>;
+};
+
 /** Deletes what has expired, packs the closed segments, and then keeps to the budget. Calls must not overlap. */
-export async function keepUp(store: RingStore, options: RingStoreOptions): Promise<void> {
+export async function keepUp(store: Store, options: UpkeepOptions): Promise<void> {
   const errors: unknown[] = [];
   // Packing fails on a full disk, which needs the deletions most.
   const attempt = (work: Promise<void>): Promise<unknown> =>
@@ -52,16 +73,16 @@ export async function keepUp(store: RingStore, options: RingStoreOptions): Promi
 }
 
 /** Null if only the rings are kept. */
-export function expiryOf(store: RingStore): Expiry | null {
+export function expiryOf(store: Store): Expiry | null {
   const { retentionMs } = store;
   return retentionMs === null ? null : new Expiry(store.segments, store.readClock(), retentionMs);
 }
 
 async function expire(
-  store: RingStore,
+  store: Store,
   log: KeptLog,
   expiry: Expiry | null,
-  { mustKnowRetention }: RingStoreOptions,
+  { mustKnowRetention }: UpkeepOptions,
 ): Promise<void> {
   const segments = [...log.files.segments];
   if (expiry !== null) log.ring.dropWhile(expiry.ofLines(segments));
@@ -80,7 +101,7 @@ function beforeRing({ ring, files }: KeptLog, segments: readonly Segment[]): rea
 }
 
 async function drop(
-  store: RingStore,
+  store: Store,
   files: AppFiles,
   segments: readonly Segment[],
   cut: Cut | null,

@@ -5,8 +5,8 @@ import type { LogQuery } from '../../../../src/monitoring/logs/query.ts';
 import { lanesFor, type Cut, type Segment } from '../../../../src/monitoring/logs/segment.ts';
 import { unlessLate } from '../../../lib/waiting/unless-late.ts';
 import { cutsOf } from '../files/cuts.ts';
-import { expiryOf } from '../files/upkeep.ts';
-import type { RingStore, KeptLog } from '../ring-store.ts';
+import { expiryOf, type KeptLog } from '../files/upkeep.ts';
+import type { RingStore } from '../ring-store.ts';
 import { blocksOf, ringShelf, type Block, type Shelf } from './shelf.ts';
 
 const WRITE_MS_MAX = 2_000;
