@@ -272,7 +272,7 @@ test('opens the plots at a time, marks deploys, and leads to the log of a chosen
 test("sums up an app's requests and its last deploy", async () => {
   await ash.request('blog');
   await go('apps/blog');
-  await sees(/Requests\s*[1-9][\d,]* in 24 hours\s*Errors.*Half within .*Last deploy\s*Deploy /);
+  await sees(/Requests\s*[1-9][\d,]* in 24 hours\s*Errors.*Half within .*Last deploy\s*Rollback to v\d+/);
 });
 
 test('shows a lost host, its problem, and its dynos on the other hosts', async () => {
