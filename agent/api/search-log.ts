@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { logReach } from '../../src/api/monitoring/log-reach.ts';
+import { logReach } from './log-reach.ts';
 import type { LogLineResource, LogSearchResource } from '../../src/api/monitoring/log-search.ts';
 import { parseParams } from '../../src/api/parse-params.ts';
 import { peerRef } from '../../src/api/peer-names.ts';

@@ -23,7 +23,7 @@ import { followOrder } from './stacks/follow-order.ts';
 import { rebuildServers } from '../data/databases/setup/rebuild-servers.ts';
 import { followVariants, type VariantParts } from '../deploys/builds/variants/follow-variants.ts';
 import { commitReader } from '../deploys/git/commit-reader.ts';
-import { logRetentionMs } from '../../src/monitoring/logs/retention.ts';
+import { logRetentionMs } from '../../src/ledger/log-retention/retention.ts';
 import { backupRoomMiB } from '../../src/lib/limits/disk-reserve.ts';
 import type { DiskFact } from '../../src/facts.ts';
 import { spaceSurvey } from '../peer/disks/space-survey.ts';

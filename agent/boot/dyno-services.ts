@@ -37,7 +37,7 @@ import { underOrders } from '../../src/peer/leases/stop-orders.ts';
 import { DynoTails } from '../peer/dyno-tails.ts';
 import { AgentEndings } from '../monitoring/endings/agent-endings.ts';
 import { availableMiB } from '../dynos/lib/host-memory.ts';
-import { lastLinesSince } from '../../src/monitoring/logs/retention.ts';
+import { lastLinesSince } from '../../src/ledger/log-retention/retention.ts';
 
 /** The parts that run dynos on this host. */
 export type DynoServices = LocalPeerServices &

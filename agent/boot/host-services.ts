@@ -24,7 +24,7 @@ import { prepareStack } from './stacks/prepare-stack.ts';
 import { openHostStacks, type HostStacks } from './stacks/host-stacks.ts';
 import { openHostDocker, type HostDocker } from './stacks/host-docker.ts';
 import { blobSurroundings } from '../peer/blob-surroundings.ts';
-import { logRetentionMs } from '../../src/monitoring/logs/retention.ts';
+import { logRetentionMs } from '../../src/ledger/log-retention/retention.ts';
 import { mustBeComplete } from '../hosts/store/damage-notes.ts';
 
 /** The parts that use this host: its disk, its runtime for dynos, and its HTTP ports. */

@@ -14,7 +14,7 @@ import type { Servers } from '../../src/interfaces/servers.ts';
 import { ERROR_LOOK_MS, ErrorWatch } from '../monitoring/metrics/error-watch.ts';
 import { ownSight } from '../../src/monitoring/problems/sight.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
-import { IncidentChannel } from '../monitoring/events/incident-channel.ts';
+import { IncidentChannel } from '../monitoring/notifications/incident-channel.ts';
 import { samplesIn } from '../../src/monitoring/metrics/history.ts';
 
 export type Monitoring = {

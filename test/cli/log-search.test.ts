@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest';
 import { runCli } from '../../cli/lib/line/run-cli.ts';
-import { logReach } from '../../src/api/monitoring/log-reach.ts';
+import { logReach } from '../../agent/api/log-reach.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { Member } from '../../src/ledger/cluster/cluster-types.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
-import { logRetentionMs } from '../../src/monitoring/logs/retention.ts';
+import { logRetentionMs } from '../../src/ledger/log-retention/retention.ts';
 import { startApi, type Harness } from '../api/harness.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { fakeWorld, runKith } from './run-kith.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { Incident } from '../../src/ledger/events/event-types.ts';
-import { incidentsIn } from '../../src/ledger/events/incidents-in.ts';
-import { incidentAlarms } from '../../src/monitoring/events/incident-alarms.ts';
+import { incidentsIn, withDrafts } from '../../src/ledger/events/incidents-in.ts';
+import { incidentAlarms } from '../../src/monitoring/problems/incident-alarms.ts';
 import {
   afterRecords,
   draftsOf,
@@ -9,9 +9,8 @@ import {
   incidentRecorder,
   NO_INCIDENTS,
   stepIncidents,
-  withDrafts,
   type IncidentsState,
-} from '../../src/monitoring/events/step-incidents.ts';
+} from '../../src/monitoring/notifications/step-incidents.ts';
 import { CALM_LOOK_MS } from '../../src/monitoring/notifications/step-notifier.ts';
 import { alarmsIn } from '../../src/monitoring/problems/alarms.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';

@@ -27,7 +27,7 @@ import { currentRelease } from '../../../src/ledger/releases/current-release.ts'
 import { fallbackFields } from '../../../src/api/deploys/fallback.ts';
 import { slugIdOf } from '../../../src/api/deploys/slug.ts';
 import { shownDynos } from '../../../src/peer/outcomes/shown-dynos.ts';
-import { appState, viewersProblems } from '../../../src/api/monitoring/app-state.ts';
+import { appState, viewersProblems } from '../../../src/monitoring/problems/app-state.ts';
 import { processHealth } from '../../../src/monitoring/metrics/process-health.ts';
 import { problemsByApp } from '../../../src/monitoring/problems/diagnose.ts';
 import { ownSight } from '../../../src/monitoring/problems/sight.ts';

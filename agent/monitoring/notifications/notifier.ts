@@ -29,8 +29,8 @@ import type { Chores } from '../../lib/chores/chores.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import type { Alarm } from '../../../src/monitoring/notifications/alarm.ts';
-import { incidentAlarms, type IncidentAlarm } from '../../../src/monitoring/events/incident-alarms.ts';
-import type { IncidentChannel } from '../events/incident-channel.ts';
+import { incidentAlarms, type IncidentAlarm } from '../../../src/monitoring/problems/incident-alarms.ts';
+import type { IncidentChannel } from './incident-channel.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
 
 /** A timer on the grid may fire half a second early. */

@@ -14,13 +14,12 @@ import { describeEntry, messageOfEntry } from './describe-entry.ts';
 import { describeOutage, isPlanned, isSetup, mergeReports, SLACK_MS, type Outage } from './tell-outages.ts';
 import { heirId } from '../../ledger/apps/trash/heirs.ts';
 import type { Failure } from '../../interfaces/endings.ts';
-import { incidentsIn } from '../../ledger/events/incidents-in.ts';
-import { withDrafts } from '../../monitoring/events/step-incidents.ts';
+import { incidentsIn, withDrafts } from '../../ledger/events/incidents-in.ts';
 import { isOngoing, isWithin, overlaps } from './event-span.ts';
 import { groupByCause, incidentRow } from './fold-incidents.ts';
 import { forClient, tellFailure, tellIncident, type Databases, type ToldIncident } from './tell-incidents.ts';
 import type { TimeRange } from '../../lib/text/time-range.ts';
-import { isForAppViewers } from '../monitoring/app-state.ts';
+import { isForAppViewers } from '../../monitoring/problems/app-state.ts';
 
 /** Several peers may record one failover, and one command may write the same op for each of its steps. */
 const REPEAT_MS = 10_000;

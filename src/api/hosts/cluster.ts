@@ -5,7 +5,7 @@ import { peerRef } from '../peer-names.ts';
 import type { WebPorts } from '../../ledger/web-ports/web-port-types.ts';
 import { SAFEGUARDS } from '../../ledger/safeguards/safeguard-types.ts';
 import { neededFormat, type NeededFormat } from './needed-format.ts';
-import { logRetentionHours } from '../../monitoring/logs/retention.ts';
+import { logRetentionHours } from '../../ledger/log-retention/retention.ts';
 
 export type ClusterResource = {
   readonly id: string | null;

@@ -1,4 +1,3 @@
-import type { Query } from '../client.ts';
 import type { PeerRef } from '../peer-names.ts';
 
 export type LogLineResource = {
@@ -46,7 +45,7 @@ const PAGE_HITS = 5_000;
 
 /** Reads pages until they have held `hitsMax` hits, or the search ends. */
 export async function* logPages(
-  get: (query: Query) => Promise<LogSearchResource>,
+  get: (query: `?${string}`) => Promise<LogSearchResource>,
   first: LogSearchParams,
   hitsMax: number,
 ): AsyncGenerator<LogSearchResource> {

@@ -40,3 +40,27 @@ function merge(records: readonly NonNullable<Entry['record']>[]): Incident {
       to: later.to === null ? null : Math.max(later.to, earlier.to ?? later.to),
     }));
 }
+
+/** A draft replaces the record that it builds on. */
+export function withDrafts(recorded: IncidentsBySubject, drafts: readonly Incident[]): IncidentsBySubject {
+  if (drafts.length === 0) return recorded;
+  const known = new Map(recorded);
+  for (const draft of drafts) {
+    if (isOvertaken(draft, recorded)) continue;
+    const others = (known.get(draft.subject) ?? []).filter(({ number }) => number !== draft.number);
+    known.set(
+      draft.subject,
+      [...others, draft].sort((a, b) => a.number - b.number),
+    );
+  }
+  return known;
+}
+
+export function isOvertaken(
+  { subject, number, serial, to }: Incident,
+  recorded: IncidentsBySubject,
+): boolean {
+  return (recorded.get(subject) ?? []).some((each) =>
+    each.number === number ? each.serial > serial : each.number > number && to === null,
+  );
+}

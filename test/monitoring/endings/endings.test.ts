@@ -9,7 +9,7 @@ import type { AppId, DynoId, JobId, PeerId } from '../../../src/ids.ts';
 import type { Ending, EndingNote } from '../../../src/monitoring/endings/ending.ts';
 import { foldFailures, withCopies, withNote } from '../../../src/monitoring/endings/fold-endings.ts';
 import { fairShare, pruneEndings } from '../../../src/monitoring/endings/prune-endings.ts';
-import { lastLinesSince } from '../../../src/monitoring/logs/retention.ts';
+import { lastLinesSince } from '../../../src/ledger/log-retention/retention.ts';
 import { testChores } from '../../helpers/chores.ts';
 import { MemoryNetwork } from '../../helpers/memory-mesh.ts';
 import { WatchedDisk } from '../../helpers/watched-disk.ts';

@@ -4,7 +4,7 @@ import { tellingLines } from '../../../src/api/events/telling-lines.ts';
 import type { Failure } from '../../../src/interfaces/endings.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import { incidentsIn } from '../../../src/ledger/events/incidents-in.ts';
-import { incidentAlarms } from '../../../src/monitoring/events/incident-alarms.ts';
+import { incidentAlarms } from '../../../src/monitoring/problems/incident-alarms.ts';
 import {
   afterRecords,
   draftsOf,
@@ -12,7 +12,7 @@ import {
   incidentRecorder,
   NO_INCIDENTS,
   stepIncidents,
-} from '../../../src/monitoring/events/step-incidents.ts';
+} from '../../../src/monitoring/notifications/step-incidents.ts';
 import { latestSpell } from '../../../src/monitoring/metrics/error-spell.ts';
 import { alarmsOf } from '../../../src/monitoring/problems/alarms.ts';
 import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';

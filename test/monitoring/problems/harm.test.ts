@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { formationResource, processTypes } from '../../../src/api/dynos/formation.ts';
-import { appState, viewersProblems } from '../../../src/api/monitoring/app-state.ts';
+import { appState, viewersProblems } from '../../../src/monitoring/problems/app-state.ts';
 import type { DynoFact } from '../../../src/facts.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { emptyFold } from '../../../src/ledger/fold.ts';

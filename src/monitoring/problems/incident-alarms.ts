@@ -8,9 +8,9 @@ import { failedShareText } from '../metrics/error-spell.ts';
 import { wantsWeb } from '../metrics/serving.ts';
 import { bad, separately, unclear, type Alarm, type Trouble } from '../notifications/alarm.ts';
 import { seesMajority } from '../notifications/senders.ts';
-import { KINDS, type ProblemId } from '../problems/problem.ts';
-import type { OwnSight } from '../problems/sight.ts';
-import { errorSubject } from '../problems/watched-subjects.ts';
+import { KINDS, type ProblemId } from './problem.ts';
+import type { OwnSight } from './sight.ts';
+import { errorSubject } from './watched-subjects.ts';
 
 export type Account = Pick<Incident, 'problem' | 'title' | 'isError' | 'app' | 'process' | 'host' | 'away'>;
 

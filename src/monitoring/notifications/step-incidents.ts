@@ -9,14 +9,19 @@
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import { INCIDENTS_PER_OP_MAX, type Incident } from '../../ledger/events/event-types.ts';
-import { incidentKey, type IncidentsBySubject } from '../../ledger/events/incidents-in.ts';
+import {
+  incidentKey,
+  type IncidentsBySubject,
+  isOvertaken,
+  withDrafts,
+} from '../../ledger/events/incidents-in.ts';
 import { FORMAT_WITH_FALLBACKS } from '../../ledger/format.ts';
 import { haveUpgraded } from '../../upgraded.ts';
-import { unclear } from '../notifications/alarm.ts';
-import { alarmSender } from '../notifications/senders.ts';
-import { nextWatch, type Watch } from '../notifications/watch.ts';
+import { unclear } from './alarm.ts';
+import { alarmSender } from './senders.ts';
+import { nextWatch, type Watch } from './watch.ts';
 import { isUnexamined, type Diagnosis } from '../problems/alarms.ts';
-import type { Account, IncidentAlarm } from './incident-alarms.ts';
+import type { Account, IncidentAlarm } from '../problems/incident-alarms.ts';
 
 const HOUR_MS = 3_600_000;
 const BURST_RECORDS = 6;
@@ -110,27 +115,6 @@ export function afterRecords(state: IncidentsState, records: readonly Incident[]
 
 export function draftsOf({ drafts }: IncidentsState): readonly Incident[] {
   return [...drafts.values()].map(({ incident }) => incident);
-}
-
-/** A draft replaces the record that it builds on. */
-export function withDrafts(recorded: IncidentsBySubject, drafts: readonly Incident[]): IncidentsBySubject {
-  if (drafts.length === 0) return recorded;
-  const known = new Map(recorded);
-  for (const draft of drafts) {
-    if (isOvertaken(draft, recorded)) continue;
-    const others = (known.get(draft.subject) ?? []).filter(({ number }) => number !== draft.number);
-    known.set(
-      draft.subject,
-      [...others, draft].sort((a, b) => a.number - b.number),
-    );
-  }
-  return known;
-}
-
-function isOvertaken({ subject, number, serial, to }: Incident, recorded: IncidentsBySubject): boolean {
-  return (recorded.get(subject) ?? []).some((each) =>
-    each.number === number ? each.serial > serial : each.number > number && to === null,
-  );
 }
 
 /** A former recorder still writes what is due, such as the incidents from while its disk was full. */

@@ -1,7 +1,7 @@
-import type { ProcessHealth } from '../../monitoring/metrics/process-health.ts';
-import type { Problem, ProblemResource } from '../../monitoring/problems/problem-types.ts';
-import { KINDS, problemResource } from '../../monitoring/problems/problem.ts';
-import type { AppOverview, AppState } from './overview.ts';
+import type { ProcessHealth } from '../metrics/process-health.ts';
+import type { Problem, ProblemResource } from './problem-types.ts';
+import { KINDS, problemResource } from './problem.ts';
+import type { AppOverview, AppState } from '../../api/monitoring/overview.ts';
 
 type Known = Pick<AppOverview, 'maintenance' | 'formation' | 'idle' | 'database_down' | 'awaits_answer'>;
 

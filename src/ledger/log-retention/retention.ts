@@ -1,5 +1,5 @@
-import { LOG_HOURS_MAX } from '../../ledger/log-retention/retention-types.ts';
-import type { View } from '../../ledger/view.ts';
+import { LOG_HOURS_MAX } from './retention-types.ts';
+import type { View } from '../view.ts';
 
 type Settings = Pick<View, 'safeguards' | 'logHours'>;
 

@@ -9,7 +9,7 @@ import { app } from '../../../src/ledger/body-fields.ts';
 import { incidentShape } from '../../../src/ledger/events/event-area.ts';
 import type { Incident } from '../../../src/ledger/events/event-types.ts';
 import { incidentsIn } from '../../../src/ledger/events/incidents-in.ts';
-import type { IncidentAlarm } from '../../../src/monitoring/events/incident-alarms.ts';
+import type { IncidentAlarm } from '../../../src/monitoring/problems/incident-alarms.ts';
 import {
   afterRecords,
   draftsOf,
@@ -17,7 +17,7 @@ import {
   incidentRecorder,
   NO_INCIDENTS,
   stepIncidents,
-} from '../../../src/monitoring/events/step-incidents.ts';
+} from '../../../src/monitoring/notifications/step-incidents.ts';
 import type { Diagnosis } from '../../../src/monitoring/problems/alarms.ts';
 import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
