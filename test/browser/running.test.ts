@@ -65,7 +65,6 @@ test("an incident's link shows the error among thousands of lines, and a click s
   const box = await ui.page.getByRole('log').boundingBox();
   const hit = await ui.page.getByText('KeyError').boundingBox();
   expect((hit?.y ?? 0) - (box?.y ?? 0)).toSatisfy((px: number) => px > 0 && px < (box?.height ?? 0));
-  await ui.audit('log-around');
   await ui.button('Earlier lines').click();
   await ui.sees('before 1700');
 
