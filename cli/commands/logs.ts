@@ -1,5 +1,5 @@
 import { defineCommand } from '../lib/line/command.ts';
-import { UsageError } from '../lib/line/cli-error.ts';
+import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { printLog } from '../lib/print/print-log.ts';
 import { streamLog } from '../lib/dynos/run/log-stream.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
@@ -51,9 +51,9 @@ export default defineCommand({
       source: flags.source,
       dyno: flags.dyno ?? flags['process-type'],
     };
+    const { source, dyno } = query;
     const onLost = (reason: string): void => screen.warn(`${reason}. Reconnecting…`);
     if ((since ?? until ?? grep) !== undefined || query.lines > SESSION_LINES_MAX) {
-      const { source, dyno } = query;
       const around = parseCount('context', flags.context, 0);
       const search = new LogSearch(context, {
         since,
@@ -70,8 +70,20 @@ export default defineCommand({
     }
     const appPath = await context.appPath();
     await warnOfUnaskedHosts(context, 'Lines that were logged there are missing');
+    let isEmpty = true;
     for await (const lines of streamLog(api, appPath, query, onLost)) {
+      isEmpty &&= lines.length === 0;
       await printLog(context, lines);
+    }
+    // A session has only the app's latest lines, so other processes may have pushed out all of this one's.
+    if (isEmpty && !flags.tail && query.lines > 0 && (source ?? dyno) !== undefined) {
+      // An older agent has no more than its session.
+      await new LogSearch(context, { source, dyno, time_zone: localZone() })
+        .print(query.lines)
+        .catch((error: unknown) => {
+          if (!(error instanceof CliError)) throw error;
+        });
+      return;
     }
     if (screen.isForPerson && flags.num === undefined)
       screen.note('To look further back, try `kith logs --since 12h --grep error -C 10`');

@@ -59,3 +59,7 @@ test("no log has a statement's values", async () => {
   for (const app of ['shop', 'kith-postgresql'])
     expect(await onCall.kith(['logs', '-a', app, '--grep', CARD])).toBe('');
 });
+
+test("a job's lines are found without a time, although others have followed them", async () => {
+  expect(await type('logs -a shop --dyno scheduler')).toContain('No such file');
+});
