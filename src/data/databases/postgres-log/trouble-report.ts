@@ -1,6 +1,7 @@
 import type { DATABASE_KINDS } from '../../../interfaces/endings.ts';
 import { preciseDuration } from '../../../lib/text/duration.ts';
 import type { Trouble } from './trouble.ts';
+import { assertNever } from '../../../step.ts';
 
 type Kind = (typeof DATABASE_KINDS)[number];
 export type ReportEffect =
@@ -95,6 +96,8 @@ export class TroubleReport {
       }
       case 'failed':
         return wait?.start == null ? [] : log('lock-wait', 'did not get its lock');
+      default:
+        return assertNever(trouble);
     }
   }
 
