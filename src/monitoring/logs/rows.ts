@@ -31,14 +31,14 @@ export function extend(extent: Extent, more: Extent): void {
   extent.rawBytes += more.rawBytes;
 }
 
-/** A torn last row does not count. */
+/** A damaged row counts as left out. A torn last row does not count. */
 export function extentOf(bytes: Buffer): Extent {
   const extent = emptyExtent();
   const row = new RowReader(bytes);
   for (let at = 0; at < bytes.length; at = row.end + 1) {
     if (row.read(at)) count(extent, row.timeUs, row.seq);
-    else
-      extent.leftOut += Number(/^# (\d{1,12}) lines/.exec(bytes.toString('latin1', at, row.end))?.[1] ?? 0);
+    else if (row.end < bytes.length)
+      extent.leftOut += Number(/^# (\d{1,12}) lines/.exec(bytes.toString('latin1', at, row.end))?.[1] ?? 1);
   }
   extent.rawBytes = bytes.lastIndexOf(NEWLINE) + 1;
   return extent;

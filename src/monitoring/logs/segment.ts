@@ -24,8 +24,8 @@ export type Segment = Extent & {
   packedBytes: number | null;
 };
 
-/** Why a segment was deleted. */
-export type Cut = 'age' | 'space';
+/** Why a segment was deleted, and the time of its last line. */
+export type Cut = { readonly by: 'age' | 'space'; readonly untilUs: number };
 
 export function laneOf({ source, process }: Origin): string {
   const type = typeOf(process);

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
 import pino from 'pino';
@@ -167,6 +167,49 @@ test('a damaged segment costs only its own lines, and an interrupted packing non
   });
 });
 
+test.for([0, 1])('a search tells of damage among the latest lines, in file %i', async (index) => {
+  const host = await openHost(TINY);
+  await host.store('packed');
+  host.say('plain');
+  await host.store('whole');
+  const file = host.files()[index]!;
+  await host.restart(() => writeFileSync(file, readFileSync(file).fill(65, 0, 4)));
+  expect(await host.search()).toMatchObject({ lines: { length: 2 }, seen: [{ leftOut: 1 }] });
+});
+
+test('lines wait for a disk that refuses them, up to a limit', async () => {
+  const dir = await testDir();
+  const host = await openHost({ dir });
+  writeFileSync(join(dir, app), 'in place of the folder');
+  await host.store('no space left');
+  expect((await host.search()).seen[0]?.leftOut).toBeUndefined();
+  for (let round = 0; round < 3; round += 1) await host.flood();
+  expect((await host.search({ process: 'web' })).seen[0]?.leftOut).toBe(1);
+  rmSync(join(dir, app));
+  await host.logs().collect();
+  await host.restart();
+  expect(await host.texts({ process: 'web' })).toEqual(['no space left']);
+  const { lines, seen } = await host.search({ process: 'router' });
+  expect(lines.length).toBeLessThan(8_000);
+  expect(seen[0]?.leftOut).toBe(12_000 - lines.length);
+});
+
+test('after the safeguard is turned on, a search says which lines were dropped before', async () => {
+  const host = await openHost();
+  host.world.retentionMs = null;
+  host.say('once', 'run.1');
+  for (let round = 0; round < 6; round += 1) await host.flood(1_500);
+  host.world.now += HOUR;
+  host.world.retentionMs = 7 * DAY;
+  await host.flood();
+  await host.restart();
+  expect((await host.search({ process: 'run' })).seen).toEqual([
+    { peer: 'a', sinceUs: START * 1_000 + 1, cutBy: 'space', cutTypes: ['run'] },
+  ]);
+  host.world.retentionMs = HOUR / 2;
+  expect((await host.search({ process: 'run' })).seen[0]?.cutBy).toBe('age');
+});
+
 test('a trickle keeps a week in a few files, and a shorter retention deletes and hides older lines', async () => {
   const host = await openHost();
   for (let hour = 0; hour <= 240; hour += 6) {
@@ -242,7 +285,13 @@ test('a filling disk costs only the largest process type of the largest app its 
   expect(host.bytes()).toBeLessThan(17 * MIB);
   expect(await host.search({ limit: 1 })).toMatchObject({
     lines: [{ text: 'job failed' }],
-    seen: [{ cutBy: 'space', cutTypes: ['web'], sinceUs: (START + 2_000) * 1_000 }],
+    seen: [
+      {
+        cutBy: 'space',
+        cutTypes: ['web'],
+        sinceUs: expect.toSatisfy((us: number) => us > (START + 1_000) * 1_000),
+      },
+    ],
   });
   expect((await host.search({ process: 'scheduler' })).seen[0]?.cutBy).toBeUndefined();
   expect(await host.texts({}, otherApp)).toHaveLength(4_000);

@@ -36,6 +36,8 @@ export class AppFiles {
   /** Oldest first within each lane. */
   readonly segments: Set<Segment> = new Set();
   readonly lanes: Map<string, LaneWriter> = new Map();
+  /** The segments whose last reading failed. */
+  readonly damaged: WeakSet<Segment> = new WeakSet();
   /** No line up to this one waits in the ring. */
   takenSeq = 0;
   #seenSeq = 0;
@@ -95,6 +97,13 @@ export class AppFiles {
 
   /** The segment's rows, or null if they are damaged or gone. */
   async read(segment: Segment): Promise<Buffer | null> {
+    const rows = await this.#read(segment);
+    if (rows === null) this.damaged.add(segment);
+    else this.damaged.delete(segment);
+    return rows;
+  }
+
+  async #read(segment: Segment): Promise<Buffer | null> {
     const { packedBytes, rawBytes } = segment;
     try {
       const stored = await readFile(this.pathOf(segment));
@@ -106,7 +115,7 @@ export class AppFiles {
       // Node's zstd accepts a truncated file.
       return rows.length === rawBytes ? rows : null;
     } catch {
-      return packedBytes === segment.packedBytes ? null : this.read(segment);
+      return packedBytes === segment.packedBytes ? null : this.#read(segment);
     }
   }
 

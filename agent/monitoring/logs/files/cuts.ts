@@ -1,4 +1,4 @@
-/* `cuts.json` notes the reason for the latest deletion in each lane, so that a search can say why it sees no further back. */
+/* `cuts.json` notes the latest deletion in each lane, so that a search can say how far back it sees, and why. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -8,7 +8,7 @@ import type { Cut } from '../../../../src/monitoring/logs/segment.ts';
 import type { AppFiles } from './app-files.ts';
 
 const NAME = 'cuts.json';
-const shape = z.record(z.string(), z.enum(['age', 'space'])).catch({});
+const shape = z.record(z.string(), z.object({ by: z.enum(['age', 'space']), untilUs: z.number() })).catch({});
 /** A full disk may refuse the file just when it matters. */
 const loaded = new WeakMap<AppFiles, Promise<Map<string, Cut>>>();
 
@@ -18,10 +18,8 @@ export function cutsOf(files: AppFiles): Promise<Map<string, Cut>> {
   return cuts;
 }
 
-export async function noteCut(files: AppFiles, lane: string, cut: Cut): Promise<void> {
-  const cuts = await cutsOf(files);
-  if (cuts.get(lane) === cut) return;
-  const text = JSON.stringify(Object.fromEntries(cuts.set(lane, cut)));
+export async function saveCuts(files: AppFiles): Promise<void> {
+  const text = JSON.stringify(Object.fromEntries(await cutsOf(files)));
   await replaceFile(join(files.dir, NAME), text, { isExpendable: true }).catch(() => undefined);
 }
 

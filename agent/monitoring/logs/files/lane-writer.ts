@@ -8,8 +8,8 @@ import { freeBuffer } from '../../../lib/processes/spent-buffers.ts';
 const KIB = 1024;
 /** The first chunk is small, because most writes hold a few lines. */
 const CHUNK_BYTES = { first: 2 * KIB, later: 160 * KIB };
-/** What may wait for a slow disk. */
-const CHUNKS_MAX = 128;
+/** What may wait for a disk. */
+const CHUNKS_MAX = { slow: 128, failing: 4 };
 
 /** Sizes are those of the rows before compression. */
 export type LaneLimits = {
@@ -49,6 +49,7 @@ export class LaneWriter {
   #openedMs = 0;
   /** The file may be missing, or end in half a row. */
   #isInDoubt = true;
+  #disk: keyof typeof CHUNKS_MAX = 'slow';
   #chunks: RowWriter[] = [];
   #allowedBytes: number;
   #allowedAt = performance.now();
@@ -66,6 +67,14 @@ export class LaneWriter {
     return this.#chunks.length > 0;
   }
 
+  /** About how many lines before this one are in no segment, and counted in none. */
+  missingBefore(seq: number): number {
+    return this.#chunks.reduce(
+      (sum, { extent }) => sum + extent.leftOut + (extent.firstSeq < seq ? extent.lines : 0),
+      this.leftOut,
+    );
+  }
+
   /** Goes on with a segment of the agent's last run. */
   resume(segment: Segment): void {
     this.open = segment.packedBytes === null ? segment : null;
@@ -81,7 +90,7 @@ export class LaneWriter {
       this.#allowedBytes + ((now - this.#allowedAt) * bytesPerSecond) / 1_000,
     );
     this.#allowedAt = now;
-    return this.#allowedBytes > 0 && this.#chunks.length < CHUNKS_MAX;
+    return this.#allowedBytes > 0 && this.#chunks.length < CHUNKS_MAX[this.#disk];
   }
 
   add(timeUs: number, seq: number, label: Buffer, text: Uint8Array): void {
@@ -98,14 +107,15 @@ export class LaneWriter {
     this.#allowedBytes -= chunk.extent.rawBytes - before;
   }
 
-  /** Calls must not overlap. Rows that cannot be written count as left out. */
+  /** Calls must not overlap. Rows that cannot be written wait for the next call. */
   async write(isDurable: boolean): Promise<void> {
     const chunks = this.#chunks;
     this.#chunks = [];
     try {
       while (chunks.length > 0) await this.#append(chunks, isDurable);
     } finally {
-      for (const { extent } of chunks) this.leftOut += extent.lines + extent.leftOut;
+      this.#disk = chunks.length > 0 ? 'failing' : 'slow';
+      this.#chunks.unshift(...chunks);
     }
   }
 
@@ -120,7 +130,7 @@ export class LaneWriter {
     for (const chunk of chunks) {
       taken.push(chunk);
       bytes += chunk.extent.rawBytes;
-      if (bytes >= bytesMax) break;
+      if (bytes >= bytesMax || this.#disk === 'failing') break;
     }
     const path = join(this.#dir, segmentName(segment));
     if (this.#isInDoubt) {

@@ -9,7 +9,7 @@ import type { Cut, Segment } from '../../../../src/monitoring/logs/segment.ts';
 import { reserveOf } from '../../../lib/files/keep-room.ts';
 import type { LogRing } from '../ring.ts';
 import { DRAFT, type AppFiles } from './app-files.ts';
-import { noteCut } from './cuts.ts';
+import { cutsOf, saveCuts } from './cuts.ts';
 import { freeBuffer } from '../../../lib/processes/spent-buffers.ts';
 
 /** Level 1 is the fastest, and packs router lines better than the default. */
@@ -90,7 +90,7 @@ async function expire(
     expiry === null ? beforeRing(log, segments) : segments.filter((each) => expiry.hasExpired(each));
   if (expired().length === 0) return;
   await mustKnowRetention?.();
-  await drop(store, log.files, expired(), expiry === null ? null : 'age');
+  await drop(store, log.files, expired(), expiry === null ? 'space' : 'age');
 }
 
 /** The segments that a start does not need to refill the ring. In a flood, the ring is ahead of the files. */
@@ -104,16 +104,19 @@ async function drop(
   store: Store,
   files: AppFiles,
   segments: readonly Segment[],
-  cut: Cut | null,
+  by: Cut['by'],
 ): Promise<void> {
+  if (segments.length === 0) return;
+  const cuts = await cutsOf(files);
   for (const [segment, lastSeq] of segments.map((each) => [each, each.lastSeq] as const)) {
     if (files.isOpen(segment)) await store.betweenWrites(async () => files.close(segment));
     // It has taken new lines since it was chosen.
     if (segment.lastSeq !== lastSeq) continue;
     await rm(files.pathOf(segment), { force: true });
     files.segments.delete(segment);
-    if (cut !== null) await noteCut(files, segment.lane, cut);
+    cuts.set(segment.lane, { by, untilUs: segment.maxUs });
   }
+  await saveCuts(files);
 }
 
 /** @param isFresh a power cut could lose these lines anyway, so a flood causes no syncs */

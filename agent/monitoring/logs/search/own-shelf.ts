@@ -2,7 +2,7 @@ import type { AppId, PeerId } from '../../../../src/ids.ts';
 import type { Reach } from '../../../../src/monitoring/logs/findings.ts';
 import type { LogFilter } from '../../../../src/monitoring/logs/line.ts';
 import type { LogQuery } from '../../../../src/monitoring/logs/query.ts';
-import { lanesFor, type Cut, type Segment } from '../../../../src/monitoring/logs/segment.ts';
+import { lanesFor, type Segment } from '../../../../src/monitoring/logs/segment.ts';
 import { unlessLate } from '../../../lib/waiting/unless-late.ts';
 import { cutsOf } from '../files/cuts.ts';
 import { expiryOf, type KeptLog } from '../files/upkeep.ts';
@@ -25,12 +25,6 @@ export async function ownShelf(store: RingStore, peer: PeerId, app: AppId, query
   const all = [...files.segments];
   const hasExpired = expiry.ofLines(all);
   const segments = all.filter((segment) => !expiry.hasExpired(segment));
-  const damaged = new Set<Segment>();
-  const read = async (segment: Segment): Promise<Buffer> => {
-    const rows = await files.read(segment);
-    if (rows === null) damaged.add(segment);
-    return rows ?? Buffer.alloc(0);
-  };
   const ring = blocksOf(latest.filter((line) => !hasExpired(line)));
   const stored = segments
     .filter(({ firstSeq }) => firstSeq < ringSeq)
@@ -40,31 +34,32 @@ export async function ownShelf(store: RingStore, peer: PeerId, app: AppId, query
       firstSeq: each.firstSeq,
       lastSeq: each.lastSeq,
       lane: each.lane,
-      read: () => read(each),
+      read: async () => (await files.read(each)) ?? Buffer.alloc(0),
     }));
 
   const reach = (): Reach => {
     const isAsked = lanesFor(query);
-    const leftOut = leftOutOf(log, segments, damaged, query);
+    const leftOut = leftOutOf(log, segments, ringSeq, query);
     const beginUs = ({ minUs, firstSeq }: Segment): number =>
       hasExpired({ timeUs: minUs, seq: firstSeq }) ? expiry.horizonUs : minUs;
-    const lanesCutBy = (cut: Cut): string[] =>
-      [...cuts.keys()].filter((lane) => isAsked(lane) && cuts.get(lane) === cut);
+    const asked = [...cuts].filter(([lane]) => isAsked(lane));
     const oldestUs = (some: readonly Segment[]): number =>
       some.reduce((us, each) => Math.min(us, beginUs(each)), ring[0]?.minUs ?? Infinity);
-    const short = lanesCutBy('space');
+    const short = asked.filter(([, { by, untilUs }]) => by === 'space' && untilUs >= expiry.horizonUs);
     const sinceUs = Math.max(
       oldestUs(segments),
-      ...short.map((lane) => oldestUs(segments.filter((each) => each.lane === lane))),
+      ...short.map(([lane, { untilUs }]) =>
+        Math.min(untilUs + 1, oldestUs(segments.filter((each) => each.lane === lane))),
+      ),
     );
     const common = { sinceUs: sinceUs === Infinity ? null : sinceUs, ...(leftOut > 0 && { leftOut }) };
     if (short.length > 0)
       return {
         ...common,
         cutBy: 'space',
-        cutTypes: [...new Set(short.map((lane) => lane.replace(/.*\./, '')))],
+        cutTypes: [...new Set(short.map(([lane]) => lane.replace(/.*\./, '')))],
       };
-    const isAged = lanesCutBy('age').length > 0 || all.some((each) => beginUs(each) !== each.minUs);
+    const isAged = asked.length > 0 || all.some((each) => beginUs(each) !== each.minUs);
     return isAged ? { ...common, cutBy: 'age' } : common;
   };
   const blocks = (filter: LogFilter): readonly Block[] => {
@@ -82,7 +77,7 @@ export async function ownShelf(store: RingStore, peer: PeerId, app: AppId, query
 function leftOutOf(
   { files }: KeptLog,
   segments: readonly Segment[],
-  damaged: ReadonlySet<Segment>,
+  ringSeq: number,
   query: LogQuery,
 ): number {
   const { sinceUs = 0, untilUs = Infinity } = query;
@@ -93,10 +88,10 @@ function leftOutOf(
   for (const segment of segments) {
     const { lane, minUs, maxUs, leftOut, lines } = segment;
     if (maxUs >= sinceUs && Math.min(minUs, endsUs.get(lane) ?? 0) <= untilUs && isAsked(lane))
-      count += leftOut + (damaged.has(segment) ? lines : 0);
+      count += leftOut + (files.damaged.has(segment) ? lines : 0);
     endsUs.set(lane, maxUs);
   }
-  for (const [lane, { leftOut }] of files.lanes)
-    if (isAsked(lane) && (endsUs.get(lane) ?? 0) <= untilUs) count += leftOut;
+  for (const [lane, writer] of files.lanes)
+    if (isAsked(lane) && (endsUs.get(lane) ?? 0) <= untilUs) count += writer.missingBefore(ringSeq);
   return count;
 }
