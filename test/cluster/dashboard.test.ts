@@ -331,5 +331,7 @@ test('shows a possible split when a host falls silent', async () => {
   );
   const other = cluster.peer(alive.name as 'birch');
   other.agent.signalAgent('SIGSTOP');
-  await sees(new RegExp(`probably the one that is cut off. It cannot reach .*${other.name}`));
+  await page.locator('.problems > details > summary').first().click();
+  await sees('probably the one that is cut off');
+  await sees(`"${other.name}" is on, and only its agent is silent`);
 });
