@@ -146,6 +146,7 @@ async function openHostLogs(context: AgentContext): Promise<Logs> {
     log: context.log.child({ component: 'logs' }),
     now: Date.now,
     retentionMs: () => logRetentionMs(context.view()),
+    isDestroyed: (app) => context.view().apps.get(app)?.destroyed === true,
     mustKnowRetention: () => mustBeComplete(context.dir.store),
   });
 }

@@ -23,6 +23,7 @@ const JUMP_MS_MIN = 60_000;
 export type RetentionOptions = UpkeepOptions & {
   /** Null, which is the default, keeps only the rings. */
   readonly retentionMs?: () => number | null;
+  readonly isDestroyed?: (app: AppId) => boolean;
   readonly laneLimits?: Partial<LaneLimits>;
 };
 
@@ -50,6 +51,7 @@ export class RingStore implements AsyncDisposable {
   readonly #apps = new Map<AppId, KeptLog>();
   /** The apps whose last write failed, and the upkeep if it did. */
   readonly #failing = new Set<AppId | undefined>();
+  readonly #removed = new Set<AppId>();
   readonly #fresh = new WeakSet<Segment>();
   #timer: NodeJS.Timeout | null = null;
   #nextWrite: Promise<void> | null = null;
@@ -144,6 +146,7 @@ export class RingStore implements AsyncDisposable {
   async remove(app: AppId): Promise<void> {
     if (!isAppId(app)) return;
     this.#apps.delete(app);
+    this.#removed.add(app);
     await this.#betweenUpkeeps(() => this.betweenWrites(() => removeTree(join(this.#options.dir, app))));
     this.#failing.delete(app);
   }
@@ -193,6 +196,8 @@ export class RingStore implements AsyncDisposable {
   }
 
   #create(app: AppId): KeptLog | null {
+    // Its dynos may still be stopping. A concurrent restore can bring the app back.
+    if (this.#removed.has(app) && this.#options.isDestroyed?.(app) === true) return null;
     if (isAppId(app)) return this.#keep(app, new AppFiles(this.#host, join(this.#options.dir, app)), []);
     this.#options.log.warn({ app }, 'dropped log line with an invalid app id');
     return null;

@@ -210,6 +210,18 @@ test('after the safeguard is turned on, a search says which lines were dropped b
   expect((await host.search({ process: 'run' })).seen[0]?.cutBy).toBe('age');
 });
 
+test("the last words of a purged app's dynos are not stored, unless the app returns", async () => {
+  let isDestroyed = true;
+  const host = await openHost({ isDestroyed: () => isDestroyed });
+  await host.store('in the trash');
+  await host.logs().remove(app);
+  await host.store('stopping');
+  expect(host.files).toThrow('ENOENT');
+  isDestroyed = false;
+  await host.store('back');
+  expect(await host.texts()).toEqual(['back']);
+});
+
 test('a trickle keeps a week in a few files, and a shorter retention deletes and hides older lines', async () => {
   const host = await openHost();
   for (let hour = 0; hour <= 240; hour += 6) {
@@ -252,6 +264,7 @@ test.for([5_000, START - 2 * DAY, START + 900 * DAY])(
       await host.logs().collect();
       expect(await host.texts()).toHaveLength(index + 1);
     }
+    expect((await host.search()).seen[0]?.sinceUs).toBe((START - 5 * DAY) * 1_000);
   },
 );
 

@@ -9,7 +9,7 @@ const KIB = 1024;
 /** The first chunk is small, because most writes hold a few lines. */
 const CHUNK_BYTES = { first: 2 * KIB, later: 160 * KIB };
 /** What may wait for a disk. */
-const CHUNKS_MAX = { slow: 128, failing: 4 };
+const CHUNKS_MAX = { slow: 256, failing: 4 };
 
 /** Sizes are those of the rows before compression. */
 export type LaneLimits = {
@@ -50,6 +50,8 @@ export class LaneWriter {
   /** The file may be missing, or end in half a row. */
   #isInDoubt = true;
   #disk: keyof typeof CHUNKS_MAX = 'slow';
+  /** The chunks that a write has begun with. They take no more rows. */
+  #writing: RowWriter[] = [];
   #chunks: RowWriter[] = [];
   #allowedBytes: number;
   #allowedAt = performance.now();
@@ -69,7 +71,7 @@ export class LaneWriter {
 
   /** About how many lines before this one are in no segment, and counted in none. */
   missingBefore(seq: number): number {
-    return this.#chunks.reduce(
+    return [...this.#writing, ...this.#chunks].reduce(
       (sum, { extent }) => sum + extent.leftOut + (extent.firstSeq < seq ? extent.lines : 0),
       this.leftOut,
     );
@@ -90,7 +92,7 @@ export class LaneWriter {
       this.#allowedBytes + ((now - this.#allowedAt) * bytesPerSecond) / 1_000,
     );
     this.#allowedAt = now;
-    return this.#allowedBytes > 0 && this.#chunks.length < CHUNKS_MAX[this.#disk];
+    return this.#allowedBytes > 0 && this.#writing.length + this.#chunks.length < CHUNKS_MAX[this.#disk];
   }
 
   add(timeUs: number, seq: number, label: Buffer, text: Uint8Array): void {
@@ -110,12 +112,13 @@ export class LaneWriter {
   /** Calls must not overlap. Rows that cannot be written wait for the next call. */
   async write(isDurable: boolean): Promise<void> {
     const chunks = this.#chunks;
+    this.#writing = chunks;
     this.#chunks = [];
     try {
       while (chunks.length > 0) await this.#append(chunks, isDurable);
     } finally {
       this.#disk = chunks.length > 0 ? 'failing' : 'slow';
-      this.#chunks.unshift(...chunks);
+      this.#chunks.unshift(...chunks.splice(0));
     }
   }
 

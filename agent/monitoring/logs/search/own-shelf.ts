@@ -10,6 +10,7 @@ import type { RingStore } from '../ring-store.ts';
 import { blocksOf, ringShelf, type Block, type Shelf } from './shelf.ts';
 
 const WRITE_MS_MAX = 2_000;
+const PLAUSIBLE_US_MIN = Date.UTC(2020, 0) * 1_000;
 
 /** The ring supplies the latest lines, which a flood or a full disk may keep from the files. Segments supply the rest. */
 export async function ownShelf(store: RingStore, peer: PeerId, app: AppId, query: LogQuery): Promise<Shelf> {
@@ -43,8 +44,11 @@ export async function ownShelf(store: RingStore, peer: PeerId, app: AppId, query
     const beginUs = ({ minUs, firstSeq }: Segment): number =>
       hasExpired({ timeUs: minUs, seq: firstSeq }) ? expiry.horizonUs : minUs;
     const asked = [...cuts].filter(([lane]) => isAsked(lane));
-    const oldestUs = (some: readonly Segment[]): number =>
-      some.reduce((us, each) => Math.min(us, beginUs(each)), ring[0]?.minUs ?? Infinity);
+    const oldestUs = (some: readonly Segment[]): number => {
+      const times = [...some.map(beginUs), ...ring.map(({ minUs }) => minUs)].sort((a, b) => a - b);
+      // The lines of a boot in 1970 do not make the log reach back that far.
+      return times.find((us) => us >= PLAUSIBLE_US_MIN) ?? times[0] ?? Infinity;
+    };
     const short = asked.filter(([, { by, untilUs }]) => by === 'space' && untilUs >= expiry.horizonUs);
     const sinceUs = Math.max(
       oldestUs(segments),
