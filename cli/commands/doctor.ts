@@ -34,6 +34,7 @@ export default defineCommand({
       if (at > 0 || section.tag !== 'problems') screen.heading(section.title);
       printSection(screen, section);
     }
+    if (screen.isForPerson) screen.note('For trouble that has ended, see `kith events --since 24h`');
     for (const { op, reason } of found.quarantined)
       screen.line(`  op ${op.slice(0, 12)}… was quarantined: ${reason}`);
     // The other states are among the problems.

@@ -86,6 +86,8 @@ export default defineCommand({
       return;
     }
     if (screen.isForPerson && flags.num === undefined)
-      screen.note('To look further back, try `kith logs --since 12h --grep error -C 10`');
+      screen.note(
+        `To look further back, try \`kith logs --since 12h --grep error -C 10 -a ${await context.app()}\``,
+      );
   },
 });

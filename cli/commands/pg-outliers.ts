@@ -1,3 +1,4 @@
+import { orAbsent } from '../lib/api/or-absent.ts';
 import { findDatabase, POSTGRESQL } from '../lib/data/databases/databases.ts';
 import { explainOlderAgent } from '../lib/data/databases/postgres-facts.ts';
 import { CliError } from '../lib/line/cli-error.ts';
@@ -20,6 +21,11 @@ export default defineCommand({
     const { api, screen, args, flags } = context;
     const count = parseCount('num', flags.num, 10);
     const addon = await findDatabase(context, POSTGRESQL, args.addon);
+    const server = await orAbsent(api.get(`/kith/addons/${addon.id}/server`));
+    if (server?.accepts_writes === false)
+      throw new CliError(`The server of ${addon.name} is down`, {
+        hint: `See why with \`kith pg:info ${addon.name} -a ${addon.app.name}\``,
+      });
     const path = `/kith/addons/${addon.id}/outliers` as const;
     if (flags.reset) {
       await screen.finalStep(`Resetting the statistics of ${addon.name}`, () =>
@@ -31,7 +37,7 @@ export default defineCommand({
     if (found.why_unavailable !== null) throw new CliError(found.why_unavailable);
     const statements = found.statements.slice(0, count);
     if (screen.isJson) return screen.json({ ...found, statements });
-    if (statements.length === 0) return screen.line(`${addon.name} has no statistics yet`);
+    if (found.statements.length === 0) return screen.line(`${addon.name} has no statistics yet`);
     const rows = statements.map(({ total_ms, share, calls, io_ms, query }) => [
       interval(total_ms),
       `${(share * 100).toFixed(1)}%`,

@@ -1,10 +1,12 @@
 /* The rows of a summary that say what happened lately. */
 import type { ComponentChildren, VNode } from 'preact';
+import { spanText } from '../../src/api/events/event-span.ts';
 import type { AppMetricsResource } from '../../src/api/monitoring/metrics.ts';
+import { EvidenceLinks } from '../events/evidence-links.tsx';
 import { formatMoment, formatMs, formatNumber, UNKNOWN } from '../lib/format.ts';
-import { spanOf } from '../lib/plot-times.ts';
+import { spanAround, spanOf, timesOf } from '../lib/plot-times.ts';
 import { useLists, useResources } from '../lib/resource.ts';
-import { appLink, logLink, plotsLink } from '../lib/route.ts';
+import { appLink, logLink } from '../lib/route.ts';
 import { Badge, Prose } from '../parts/basics.tsx';
 import { Fact } from './fact.tsx';
 import type { GroupProps } from './props.ts';
@@ -23,19 +25,21 @@ export function Traffic({ apps }: Props): VNode {
     apps.map(({ id }) => `/kith/apps/${id}/metrics?range=24h` as const),
     { everyMs: EVERY_MS },
   );
-  const each = (show: (totals: Totals, app: string) => ComponentChildren): ComponentChildren =>
-    (error === null ? data : null)?.map(({ app, totals }) => (
-      <p key={app.id}>
-        {apps.length > 1 && `${app.name}: `}
-        {totals === undefined ? UNKNOWN : show(totals, app.name)}
+  const each = (
+    show: (totals: Totals, metrics: AppMetricsResource) => ComponentChildren,
+  ): ComponentChildren =>
+    (error === null ? data : null)?.map((metrics) => (
+      <p key={metrics.app.id}>
+        {apps.length > 1 && `${metrics.app.name}: `}
+        {metrics.totals === undefined ? UNKNOWN : show(metrics.totals, metrics)}
       </p>
     )) ?? UNKNOWN;
   const missing = data?.[0]?.missing ?? [];
   return (
     <>
       <Fact name="Requests">
-        {each(({ requests }, app) => (
-          <a href={appLink(app, 'metrics')}>{requests.toLocaleString('en')} in 24 hours</a>
+        {each(({ requests }, { app }) => (
+          <a href={appLink(app.name, 'metrics')}>{requests.toLocaleString('en')} in 24 hours</a>
         ))}
         {missing.length > 0 && (
           <small class="muted">Without those at {missing.join(', ')}, which did not answer.</small>
@@ -47,9 +51,19 @@ export function Traffic({ apps }: Props): VNode {
   );
 }
 
-function errorsText({ errors, requests }: Totals): string {
+/** A few errors make no incident, so this leads to their log. */
+function errorsText({ errors, requests }: Totals, metrics: AppMetricsResource): ComponentChildren {
   if (errors === 0) return 'None';
-  return `${errors.toLocaleString('en')} with status 5xx (${formatNumber((100 * errors) / requests)}%)`;
+  const text = `${errors.toLocaleString('en')} with status 5xx (${formatNumber((100 * errors) / requests)}%)`;
+  const latest = timesOf(metrics).findLast((_, at) => (metrics.peaks?.errors_per_second[at] ?? 0) > 0);
+  if (latest === undefined) return text;
+  const { from, to } = spanAround(latest, metrics);
+  const [since, until] = [from, to].map((time) => new Date(time).toJSON());
+  return (
+    <>
+      {text} · <a href={logLink({ app: metrics.app.name, since, until }) ?? ''}>Log of the latest</a>
+    </>
+  );
 }
 
 function timesText({ p50_ms: half, p95_ms: most }: Totals): string {
@@ -70,18 +84,15 @@ export function Incidents({ apps }: Props): VNode {
   return (
     <Fact name="Incidents">
       {recent.length === 0 && (data === null ? UNKNOWN : 'None recorded in 7 days')}
-      {recent.slice(0, INCIDENTS_MAX).map(({ id, at, message, clue = {} }) => (
-        <div key={id}>
+      {recent.slice(0, INCIDENTS_MAX).map((event) => (
+        <div key={event.id}>
           <p>
-            <Prose text={message} />
+            <Prose text={event.message} />
           </p>
-          <small class="row">
-            <time class="muted" dateTime={at}>
-              {formatMoment(at)}
-            </time>
-            {Object.entries({ Log: logLink(clue), Plots: plotsLink(clue) }).map(
-              ([name, link]) => link && <a href={link}>{name}</a>,
-            )}
+          <small class="muted">
+            <time dateTime={event.at}>{formatMoment(event.at)}</time>
+            {spanText(event) !== null && ` · ${spanText(event)}`}
+            <EvidenceLinks event={event} />
           </small>
         </div>
       ))}

@@ -5,8 +5,7 @@ import { Empty, Prose } from '../parts/basics.tsx';
 import { counted, formatMoment } from '../lib/format.ts';
 import { isOngoing, spanText } from '../../src/api/events/event-span.ts';
 import { tellingLines } from '../../src/api/events/telling-lines.ts';
-import { logLink, plotsLink } from '../lib/route.ts';
-import type { Clue } from '../../src/monitoring/problems/problem-types.ts';
+import { EvidenceLinks } from './evidence-links.tsx';
 
 type Props = { readonly events: readonly EventRow[]; readonly namesApps: boolean };
 
@@ -38,7 +37,7 @@ function Row({ row, namesApps }: Pick<Props, 'namesApps'> & { readonly row: Even
       {namesApps && event.app !== null && <b>{event.app.name} </b>}
       <Prose text={event.message} />
       {spanText(event) !== null && <span class="muted"> · {spanText(event)}</span>}
-      {event.clue !== undefined && <Links clue={event.clue} />}
+      <EvidenceLinks event={event} />
     </>
   );
   return (
@@ -69,26 +68,6 @@ function Row({ row, namesApps }: Pick<Props, 'namesApps'> & { readonly row: Even
         )}
       </div>
     </li>
-  );
-}
-
-function Links({ clue }: { readonly clue: Clue }): VNode {
-  const [log, plots] = [logLink(clue), plotsLink(clue)];
-  return (
-    <>
-      {log !== null && (
-        <>
-          {' '}
-          · <a href={log}>Log</a>
-        </>
-      )}
-      {plots !== null && (
-        <>
-          {' '}
-          · <a href={plots}>Plots</a>
-        </>
-      )}
-    </>
   );
 }
 

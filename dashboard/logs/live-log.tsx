@@ -7,7 +7,7 @@ import { readStream } from '../lib/stream.ts';
 import { Badge } from '../parts/basics.tsx';
 import { Failure } from '../parts/notice.tsx';
 import { Terminal } from '../parts/terminal.tsx';
-import type { AppProps } from '../app/props.ts';
+import type { TabProps } from '../app/props.ts';
 import { LogRow } from './log-row.tsx';
 
 type Tail = { readonly lines: readonly Line[]; readonly error: ApiError | null };
@@ -16,9 +16,10 @@ const BACKLOG_LINES = 300;
 /** A busy app sends lines faster than a phone can draw them. */
 const DRAW_MS = 200;
 
-export function LiveLog({ app, filter }: AppProps & { readonly filter: string }): VNode {
+export function LiveLog({ app, overview, filter }: TabProps & { readonly filter: string }): VNode {
   const { lines, error } = useTail(app.id);
   const [frozen, setFrozen] = useState<readonly Line[] | null>(null);
+  const away = overview.peers.filter(({ state }) => state !== 'alive').map(({ name }) => name);
   const shown = frozen ?? lines;
   const rows = useMemo(
     () => filterLines(shown, filter).map((line) => <LogRow key={line.key} line={line} />),
@@ -37,6 +38,7 @@ export function LiveLog({ app, filter }: AppProps & { readonly filter: string })
       <div class="row">
         <button onClick={() => setFrozen(frozen ? null : lines)}>{frozen ? 'Resume' : 'Pause'}</button>
         <Badge state={frozen ? 'paused' : error ? 'reconnecting' : 'live'} />
+        {away.length > 0 && <span class="muted">Lines from {away.join(', ')} may be missing.</span>}
       </div>
     </>
   );

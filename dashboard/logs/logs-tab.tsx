@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { AppProps } from '../app/props.ts';
+import type { TabProps } from '../app/props.ts';
 import { formatMoment } from '../lib/format.ts';
 import { appLink, useRouteQuery, withQuery } from '../lib/route.ts';
 import { Field, optionalOf, Select } from '../parts/fields.tsx';
@@ -11,12 +11,19 @@ import { LiveLog } from './live-log.tsx';
 const APP_OUTPUT = 'App output';
 
 /** Follows the log, unless the address holds a search. */
-export function LogsTab({ app }: AppProps): VNode {
+export function LogsTab({ app, overview }: TabProps): VNode {
   const query = useRouteQuery();
-  return <Search key={`${app.id}?${query.toString()}`} app={app} asked={Object.fromEntries(query)} />;
+  return (
+    <Search
+      key={`${app.id}?${query.toString()}`}
+      app={app}
+      overview={overview}
+      asked={Object.fromEntries(query)}
+    />
+  );
 }
 
-function Search({ app, asked }: AppProps & { readonly asked: Asked }): VNode {
+function Search({ app, overview, asked }: TabProps & { readonly asked: Asked }): VNode {
   const [filter, setFilter] = useState('');
   const [round, setRound] = useState(0);
   const live = appLink(app.name, 'logs');
@@ -68,7 +75,11 @@ function Search({ app, asked }: AppProps & { readonly asked: Asked }): VNode {
           {!isLive && <a href={live}>Live</a>}
         </div>
       </form>
-      {isLive ? <LiveLog app={app} filter={filter} /> : <FoundLog key={round} app={app} asked={asked} />}
+      {isLive ? (
+        <LiveLog app={app} overview={overview} filter={filter} />
+      ) : (
+        <FoundLog key={round} app={app} asked={asked} />
+      )}
     </section>
   );
 }

@@ -131,7 +131,7 @@ function Marks({ times, events, chosen }: Timeline): VNode {
       {events.map((event) => (
         <span
           key={event.id}
-          class={event.type === 'deploy' ? 'plot-mark deploy' : 'plot-mark incident'}
+          class={`plot-mark ${event.type}`}
           title={event.message}
           style={place(spanOf(event))}
         />

@@ -66,7 +66,8 @@ export function Plots<Path extends MetricsPath>({ path, children, ...subject }: 
             <div ref={bar} class="row spread plot-bar">
               <ChosenTime {...timeline} frame={data} apps={subject.apps} />
               <p class="muted">
-                <span class="plot-mark deploy" /> deploy <span class="plot-mark incident" /> incident
+                <span class="plot-mark deploy" /> deploy <span class="plot-mark incident" /> incident{' '}
+                <span class="plot-mark outage" /> host away
               </p>
             </div>
             <div class="halves">{children(data as ResultAt<'GET', Path>, timeline)}</div>

@@ -54,16 +54,32 @@ test('a second click shows why requests failed', async () => {
 
 test("a second click shows an incident's plots, and names the host that they lack", async () => {
   await openIncidents();
+  const at = await ui.page
+    .locator('.last-incidents li', { hasText: /photos.*memory/ })
+    .locator('time')
+    .first()
+    .getAttribute('datetime');
   await follow(/photos.*memory/, 'Plots');
   await ui.sees(/quota/i);
-  await ui.sees('birch');
-  expect(ui.page.url()).toContain('apps/photos/metrics?at=');
+  await ui.sees('requests of birch');
+  await ui.page.locator('.plot .plot-mark.outage').first().waitFor();
+  expect(decodeURIComponent(ui.page.url())).toContain(`apps/photos/metrics?at=${at}`);
+});
+
+test("an app's summary says how long incidents lasted, and leads to an error that made none", async () => {
+  await ui.go('apps/till');
+  await ui.sees(/requests failed.*lasted/);
+  await ui.go('');
+  await ui.page.getByRole('link', { name: 'shop', exact: true }).first().click();
+  await ui.page.getByRole('link', { name: 'Log of the latest' }).click();
+  await ui.sees("KeyError: 'voucher'", '.suspects');
 });
 
 test('a search finds the one exception among 50,000 lines', async () => {
   await ui.go('');
   await ui.page.getByRole('link', { name: 'shop', exact: true }).first().click();
   await ui.page.getByRole('link', { name: 'Monitor' }).click();
+  await ui.sees('Lines from birch may be missing');
   await ui.fillIn({ Text: 'error' });
   await ui.page.keyboard.press('Enter');
   await ui.page.getByRole('link', { name: "KeyError: 'voucher'" }).first().click();

@@ -177,7 +177,24 @@ test('pg:info works with an agent that has no statistics, and pg:outliers says w
     status: 0,
     stdout: expect.stringMatching(/Database: +d\n.*no statistics/s),
   });
-  expect((await runKith(['pg:outliers'], { env })).stderr).toContain('kith upgrade');
+  expect((await runKith(['pg:outliers'], { env })).stderr).toContain('kith help upgrade');
+});
+
+test('pg:info leaves out the address for a user who may not read config vars', async () => {
+  const { api, env } = await stub();
+  api.on('GET /apps/blog/addons', [POSTGRES]);
+  api.refuse(CONFIG, 403, { id: 'forbidden', message: 'No permission' });
+  expect(await runKith(['pg:info'], { env })).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining('Plan:'),
+  });
+});
+
+test('pg:outliers says that the server is down, without waiting for it', async () => {
+  const { api, env } = await stub();
+  api.on('GET /apps/blog/addons', [POSTGRES]);
+  api.on(`GET /kith/addons/${POSTGRES.id}/server`, { accepts_writes: false });
+  expect((await runKith(['pg:outliers'], { env })).stderr).toMatch(/is down.*kith pg:info/s);
 });
 
 test('providers:set reads its value from stdin and rejects it as an argument', async () => {

@@ -121,7 +121,7 @@ export class LogSearch {
       // This fails if it was the app that the agent did not know.
       await api.get(`/apps/${app}`);
       throw new CliError('This agent is too old to search logs, and keeps only the last 1,500 lines', {
-        hint: 'Read them with `kith logs -n 1500`, and see `kith help upgrade`',
+        hint: `Read them with \`kith logs -n 1500 -a ${app}\`, and see \`kith help upgrade\``,
         exit: error.exit,
       });
     }

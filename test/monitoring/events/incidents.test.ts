@@ -195,8 +195,13 @@ test.each([
 });
 
 test('the few last lines keep an error above a long stack', () => {
-  const stack = Array.from({ length: 9 }, () => '    at onError (app.js)');
+  const stack = Array.from({ length: 9 }, (_, line) => `    at onError (app.js:${line})`);
   expect(tellingLines(['ready', 'TypeError: no coupon', ...stack])[0]).toBe('TypeError: no coupon');
+});
+
+test('a repeated line does not push the others out of the few last lines', () => {
+  const repeats = Array.from({ length: 9 }, () => 'Retrying');
+  expect(tellingLines(['Opening a.tiff', ...repeats])).toEqual(['Opening a.tiff', 'Retrying']);
 });
 
 // Each part is STEPS*ERRORS/REQUESTS, with steps of 10 seconds.

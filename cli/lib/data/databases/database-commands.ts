@@ -1,4 +1,5 @@
 import { databaseIn } from '../../../../src/data/databases/redis/database-zero.ts';
+import { ApiError } from '../../line/cli-error.ts';
 import { defineCommand, type Command } from '../../line/command.ts';
 import { addressOf, findDatabase, POSTGRESQL } from './databases.ts';
 import { ENGINE_NAMES } from '../../../../src/api/servers/engines.ts';
@@ -29,7 +30,11 @@ export function infoCommand(kind: typeof POSTGRESQL): Command {
       const activity =
         kind === POSTGRESQL ? await readActivity(api, addon, server?.accepts_writes === false) : null;
       if (screen.isJson) return screen.json({ ...addon, server, ...activity });
-      const url = await addressOf(api, addon, kind);
+      const url = await addressOf(api, addon, kind).catch((error: unknown) => {
+        // The address is in a config var. The rest is for everyone who may view the app.
+        if (error instanceof ApiError && error.status === 403) return null;
+        throw error;
+      });
       const redis =
         server?.engine === 'redis' ? await api.get(`/kith/addons/${addon.id}/redis`).catch(() => null) : null;
       screen.heading(addon.name);
@@ -39,9 +44,11 @@ export function infoCommand(kind: typeof POSTGRESQL): Command {
         ...(server && statusFacts(server)),
         ...(redis && redisFacts(redis)),
         App: addon.app.name,
-        Server: url.host,
-        Database: decodeURIComponent(databaseIn(url)),
-        User: decodeURIComponent(url.username),
+        ...(url && {
+          Server: url.host,
+          Database: decodeURIComponent(databaseIn(url)),
+          User: decodeURIComponent(url.username),
+        }),
         'Config vars': addon.config_vars.join(', '),
         ...(await rollbackFact(api, addon)),
         Created: addon.created_at,

@@ -64,6 +64,6 @@ export function showStatements(
 export function explainOlderAgent(error: unknown): never {
   if (!(error instanceof ApiError) || error.status !== 404) throw error;
   throw new CliError("This host's version of Kith has no statistics of databases", {
-    hint: 'Upgrade it with `kith upgrade`',
+    hint: 'To upgrade it, see `kith help upgrade`',
   });
 }
