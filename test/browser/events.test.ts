@@ -1,4 +1,5 @@
 // @module-tag chromium
+// @module-tag python
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
