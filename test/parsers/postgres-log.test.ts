@@ -144,6 +144,21 @@ test("keeps the scripts' and the server's own lines, and says nothing of a dump"
   expect(troubles).toEqual([]);
 });
 
+test('says why the server fails, also right after a burst of errors', () => {
+  const { own } = read(
+    message(SHOP, 'ERROR:  Z').repeat(100) +
+      `${LOG_MARK} 1 00000 postmaster:DETAIL:  Der fehlgeschlagene Prozess führte aus: Z\n` +
+      `${LOG_MARK} 1 XX000 startup:PANIC:  no checkpoint\n !     Cannot start\nZ\n`,
+  );
+  expect(own.slice(100)).toEqual(['PANIC:  no checkpoint', ' !     Cannot start']);
+});
+
+test('reads a slow statement with any name, from an application with any name', () => {
+  const slow = message(SHOP, 'LOG:  duration: 2500.000 ms  execute fetch user: SELECT 9');
+  const { troubles } = read(slow.replace('psql'.padEnd(63), String.raw`\xd0\x98`.repeat(10)));
+  expect(troubles).toMatchObject([{ statement: 'SELECT ?' }]);
+});
+
 test('reads long runs of one character', () => {
   for (const run of ['1', "'", '"', '$', '$a', '/*', '\\', ' ', '?,', '1e+', '\n'].map((text) =>
     text.repeat(20_000),

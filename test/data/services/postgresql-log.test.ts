@@ -127,6 +127,12 @@ test("removes only Kith's settings, and says what a server without the library n
   await setLogging(await connect(admin), false);
   const stored = `SELECT name FROM pg_file_settings WHERE sourcefile LIKE '%auto.conf'`;
   expect(await query(admin, stored)).toEqual([{ name: 'log_min_duration_statement' }]);
+  await query(admin, 'ALTER SYSTEM RESET ALL');
+  await query(admin, 'ALTER SYSTEM SET log_lock_waits = on');
+  await setLogging(await connect(admin), true);
+  await query(admin, `ALTER SYSTEM SET log_line_prefix = '%m '`);
+  await setLogging(await connect(admin), false);
+  expect(await query(admin, stored)).toEqual([{ name: 'log_lock_waits' }, { name: 'log_line_prefix' }]);
   await query(admin, 'ALTER SYSTEM SET shared_preload_libraries = auto_explain');
   await service.stop();
   service.start();

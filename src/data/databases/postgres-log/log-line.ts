@@ -17,8 +17,9 @@ export type ServerLine = {
 
 export const LOCK_MODE = '(?:Access|Row|ShareUpdate|ShareRow)?(?:Share|Exclusive)Lock';
 
+/** PostgreSQL 16 and later cut an application's name first, and then write each byte outside ASCII as four. */
 const MARKED = new RegExp(
-  String.raw`^${LOG_MARK} (\d{1,10}) (\w{5}) ([\w -]{1,96}):(?:>(.{63}) (.{63}) (.{63}) )?([A-Z]+):  (?:\2: )?(.*)$`,
+  String.raw`^${LOG_MARK} (\d{1,10}) (\w{5}) ([\w -]{1,96}):(?:>(.{63}) (.{63}) (.{63,252}?) )?([A-Z]+):  (?:\2: )?(.*)$`,
   's',
 );
 const UNMARKED =
@@ -27,7 +28,7 @@ const FIELD = /^(?:DETAIL|HINT|QUERY|CONTEXT|STATEMENT|LOCATION|BACKTRACE)$/;
 /** These never run an app's statements or functions, as parallel workers and autovacuum do. */
 const SERVER_BACKEND =
   /^(?:postmaster|startup|checkpointer|archiver|background writer|wal(?:writer|receiver)|[a-z ]+ launcher)$/;
-const HAS_STATEMENT = /^(?:\w{5}: )?(?:duration:|statement:|execute |Failed process was running)/;
+const HAS_STATEMENT = /^(?:\w{5}: )?(?:duration:|statement:|execute )/;
 
 const NAME = String.raw`"[\w./-]{1,120}"`;
 /** The starts of messages that hold no value. Any other may, and an app can raise any SQLSTATE with its own text. */
@@ -44,11 +45,13 @@ const HARMLESS = new RegExp(
     '(?:the )?database system is [a-z ]{1,40}|connection (?:received|authenticated|authorized)|disconnection',
     `could not [a-z]+ (?:blocks? [\\d.]+ in |to |from )?file ${NAME}(?:: [A-Za-z/ ]{1,40})?`,
     'could not (?:receive data from|send data to) client|could not accept SSL connection',
+    'SSL error|(?:incomplete|invalid length of) startup packet|unsupported frontend protocol',
     String.raw`invalid page in block \d+ of relation "?[\w/]+"?|page verification failed`,
     String.raw`server process \(PID \d+\) was terminated by signal \d+`,
     `(?:relation|role|database) ${NAME} (?:does not exist|already exists|is not permitted to log in)`,
     `(?:duplicate key value violates unique constraint|could not create unique index) ${NAME}`,
     `automatic (?:vacuum|analyze) of table ${NAME}|database ${NAME} must be vacuumed`,
+    String.raw`the rebuild needs \d+ MiB of free disk space`,
     String.raw`The server is full: closing a connection of kith_[\da-f]{32}`,
   ].join('|')})`,
 );
@@ -68,14 +71,16 @@ export function isByKith({ user, application }: ServerLine): boolean {
 }
 
 /** What the server's own log shows of a line. It never has a statement. */
-export function forServerLog(line: ServerLine, isDoubtful: boolean): string | null {
+export function forServerLog(line: ServerLine): string | null {
   const { state, backend, user, database, level, text } = line;
   if (isByKith(line) && /^(?:duration:|process \d+|Process(?:es)? holding) /.test(text)) return null;
+  // This is the statement of a process that has crashed, in any language.
+  if (backend === 'postmaster' && state === '00000' && level === 'DETAIL') return null;
   const isUpkeep = isAdmin(user) && (database === 'postgres' || backend === 'walsender');
   const isServers =
     SERVER_BACKEND.test(backend) || (isUpkeep && /^(?:0[01]|5|XX)/.test(state) && !FIELD.test(level));
   const session = [user, database].map((name) => (/^\w+$/.test(name) ? name : '[unknown]')).join('@');
-  return shown(user === '' ? '' : `${session} `, line, isServers && !isDoubtful);
+  return shown(user === '' ? '' : `${session} `, line, isServers);
 }
 
 /** The same for the scripts' output, and for a server that has another prefix. */

@@ -5,7 +5,8 @@
  * - After a line break in a message. PostgreSQL adds a tab there.
  * - After a line break in a name. See `LOG_MARK`.
  * - After the runtime has split a long line, or lost lines. The length and the numbering show that.
- * - After a full pipe has mixed two writes. That takes a burst of output, so all text is in doubt for a while after one.
+ * - After a full pipe has mixed two writes. That takes a burst of output, so apps' text is in doubt for a while after one.
+ *   The server's own messages are too short to be mixed, and matter most then.
  */
 import { forServerLog, parseServerLine, unmarkedForServerLog, type ServerLine } from './log-line.ts';
 import { LOG_MARK } from './log-settings.ts';
@@ -18,6 +19,7 @@ const SPLIT_BYTES_MIN = 9_996;
 const BURST_BYTES = 24 * 1024;
 const CALM_BYTES_PER_US = 0.032;
 const DOUBT_US = 2_000_000;
+const SCRIPT_WARNING = ' !     ';
 const PREFIX = new RegExp(String.raw`${LOG_MARK} \d`);
 
 export type OutputLine = { readonly seq: number; readonly timeUs: number; readonly text: string };
@@ -69,10 +71,11 @@ export class LogReader {
       return null;
     }
     this.flush();
-    if (line === null) return isDoubtful ? null : unmarkedForServerLog(text);
+    if (line === null)
+      return isDoubtful && !text.startsWith(SCRIPT_WARNING) ? null : unmarkedForServerLog(text);
     if (isOfAddon(line) && /^(?:LOG|ERROR|FATAL)$/.test(line.level))
       this.#open = { line, timeUs, isDoubtful, text: line.text, detail: '', field: 'text' };
-    return forServerLog(line, isDoubtful);
+    return forServerLog(line);
   }
 
   flush(): void {

@@ -6,11 +6,11 @@ export const LOG_MARK = 'Kith-reads-this-prefix-to-remove-values-and-to-find-the
 
 /**
  * A reload applies all of these. The prefix comes first, so that no statement is logged without it. Its names have a
- * fixed width, so that none can pose as the next field.
+ * fixed width, so that none can pose as the next field. The odd spellings tell these values from an admin's own.
  */
 export const LOG_SETTINGS = {
   log_line_prefix: `${LOG_MARK} %p %e %b:%q>%-63u %-63d %-63a `,
-  log_parameter_max_length: '0',
-  log_lock_waits: 'on',
-  log_min_duration_statement: '2000ms',
+  log_parameter_max_length: '0.0B',
+  log_lock_waits: 'Yes',
+  log_min_duration_statement: '2000.0ms',
 } as const;

@@ -21,7 +21,7 @@ const LOCK = new RegExp(
   String.raw`^process \d+ (still waiting for|acquired) (${LOCK_MODE}) on (\w+) .{1,120} after (\d{1,12})\.\d+ ms`,
 );
 const SLOW =
-  /^duration: (\d{1,12})\.\d+ ms(?:  (?:statement|(?:parse|bind|execute(?: fetch from)?) [\w<>/.-]+): (.*))?/s;
+  /^duration: (\d{1,12})\.\d+ ms(?:  (?:statement|(?:parse|bind|execute(?: fetch from)?) [^:\n]+): (.*))?/s;
 const LOCKED: ReadonlyMap<string, string> = new Map([
   ['relation', 'a table or index'],
   ['transaction', 'a row'],

@@ -17,6 +17,8 @@ import { setLogging } from './set-logging.ts';
 import { hasOutdatedLogins } from '../../../../../src/ledger/volumes/recovery.ts';
 
 const PROVIDER = 'kith-postgresql';
+/** From `services/postgresql/settings`. It shows that the safeguard's settings are gone. */
+const USUAL_PREFIX = /^\w+@\w+ [A-Z]+:  /;
 
 type Parts = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'self'>;
@@ -59,6 +61,7 @@ export class ServerLogs {
 
   /** @returns the text for the server's own log, if any */
   read(app: AppId, line: OutputLine & { readonly dyno: DynoId }): string | null {
+    if (!this.#isWanted && USUAL_PREFIX.test(line.text)) this.#logs.delete(line.dyno);
     const known = this.#logs.get(line.dyno);
     if (known !== undefined) return known.read(line);
     // The settings are part of the data, so a restored or former server may have them without the safeguard.

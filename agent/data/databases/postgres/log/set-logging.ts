@@ -11,17 +11,18 @@ export async function setLogging(client: Client, isWanted: boolean): Promise<voi
   );
   const stored = new Map(rows.map(({ name, setting }) => [name, setting]));
   const prefix = stored.get('log_line_prefix');
-  if (prefix === undefined ? !isWanted : prefix !== LOG_SETTINGS.log_line_prefix) return;
+  // With an admin's prefix, nothing would mark the statements for removal.
+  const isOn = isWanted && (prefix === undefined || prefix === LOG_SETTINGS.log_line_prefix);
   // Kith's own statements set passwords.
-  if (prefix === undefined)
+  if (isOn && prefix === undefined)
     await client.query(
       'SET synchronous_commit = local; ALTER ROLE CURRENT_USER SET log_min_duration_statement = -1',
     );
   const settings = Object.entries(LOG_SETTINGS);
-  for (const [name, value] of isWanted ? settings : settings.toReversed()) {
-    if (isWanted && !stored.has(name))
+  for (const [name, value] of isOn ? settings : settings.toReversed()) {
+    if (isOn && !stored.has(name))
       await client.query(`ALTER SYSTEM SET ${name} = ${client.escapeLiteral(value)}`);
-    if (!isWanted && stored.get(name) === value) await client.query(`ALTER SYSTEM RESET ${name}`);
+    if (!isOn && stored.get(name) === value) await client.query(`ALTER SYSTEM RESET ${name}`);
   }
   await client.query('SELECT pg_reload_conf()');
 }
