@@ -81,7 +81,7 @@ test('names who blocks whom, even while the plan has no connection left', async 
   await expect
     .poll(() => logs['shop'], POLL)
     .toMatch(/code = \?\) is blocked by .*idle in transaction.*LOCK invoices/);
-  expect(logs['shop']).toContain('Too many connections');
+  await expect.poll(() => logs['shop'], POLL).toContain('Too many connections');
   expect(await shop.inspect()).toMatchObject({
     connections: 20,
     connection_limit: 20,
