@@ -40,6 +40,7 @@ import { unlessLate } from '../lib/waiting/unless-late.ts';
 const ROUTES_SPREAD_MS = 250;
 const DRAIN_MS = 30_000;
 const LAST_OUTPUT_MS = 10_000;
+const KILLED = 137;
 const PREFETCHES_AT_ONCE = 2;
 
 export type DynoManagerParts = {
@@ -99,6 +100,8 @@ export class DynoManager {
   readonly #mounted = new Map<DynoId, ReadonlySet<VolumeId>>();
   /** Finished dynos whose removal the runtime has not confirmed. */
   readonly #leftovers = new Map<DynoId, { readonly mayRun: boolean }>();
+  /** Formation dynos that have lost a process for memory. */
+  readonly #survivors = new Set<DynoId>();
   #screen: Screen = (_, { text }, pass) => pass(text);
   readonly #removals: KeptChore;
   #isRuntimeAway = false;
@@ -345,7 +348,13 @@ export class DynoManager {
       return;
     }
     this.#parts.tails?.onRuntime(event);
-    if (event.tag === 'exited' && event.outOfMemory) this.#parts.onOutOfMemory?.(event.dyno);
+    if (event.tag === 'lostProcess') return this.#onLostProcess(event.dyno);
+    // Docker blames an earlier kill for any failure of the container, even days later.
+    const outOfMemory =
+      event.tag === 'exited' &&
+      event.outOfMemory &&
+      (event.status === KILLED || !this.#survivors.has(event.dyno));
+    if (outOfMemory) this.#parts.onOutOfMemory?.(event.dyno);
     const slot = this.#slots.get(event.dyno);
     if (slot === undefined) {
       this.#parts.onForeign(event);
@@ -370,7 +379,7 @@ export class DynoManager {
           tag: 'exited',
           status: event.status,
           signal: event.signal,
-          outOfMemory: event.outOfMemory,
+          outOfMemory,
         });
         break;
       case 'output':
@@ -384,6 +393,15 @@ export class DynoManager {
         });
         break;
     }
+  }
+
+  #onLostProcess(dyno: DynoId): void {
+    this.#parts.onOutOfMemory?.(dyno);
+    const slot = this.#slots.get(dyno);
+    if (slot === undefined) return;
+    this.#survivors.add(dyno);
+    this.#say({ slot }, 'A process was killed for lack of memory. The dyno keeps running');
+    this.#parts.tails?.onLostProcess(dyno, slot);
   }
 
   /** Called once the port accepts connections. A server with a volume may need longer (see `STARTING_FILE`). */
@@ -404,6 +422,7 @@ export class DynoManager {
     const unread = this.#foundExited.get(dyno);
     if (unread !== undefined) await unlessLate(unread.promise, LAST_OUTPUT_MS);
     this.#parts.tails?.forget(dyno);
+    this.#survivors.delete(dyno);
     if (mayRun) await runtime.signal(dyno, 'SIGKILL');
     await runtime.remove(dyno);
     if (this.#mounted.delete(dyno)) onUnmounted();

@@ -119,6 +119,21 @@ export class DynoTails implements AsyncDisposable {
     if (tail.hasExited || kind === 'start') end(tail);
   }
 
+  /** The note names no `dyno`, because one dyno can lose many processes, and still crash. */
+  onLostProcess(dyno: DynoId, slot: DynoLife['slot']): void {
+    const tail = this.#tails.get(dyno) ?? { lines: [] };
+    const kill = this.#killOf(tail, true, slot.size, ownLimitsOf(slot.container, slot.size));
+    if (kill === null || isTestDyno(slot)) return;
+    this.#parts.endings.note({
+      ...kill,
+      app: slot.app,
+      process: `${slot.type}.${slot.index}`,
+      kind: 'memory',
+      text: `lost a process, which ${kill.text}`,
+      lines: outputOf(tail),
+    });
+  }
+
   onRunEnd(job: JobId, fact: OneOffFact, { failure, isPlanned, outOfMemory }: OneOffEnd): void {
     const { endings, localPeer } = this.#parts;
     const { dyno, app, name, size, release } = fact;
@@ -173,7 +188,7 @@ export class DynoTails implements AsyncDisposable {
     use: (lines: readonly string[]) => void,
   ): void {
     const { logs, localPeer } = this.#parts;
-    const lines = tail.lines.filter(({ isKiths }) => !isKiths).map(({ text }) => text);
+    const lines = outputOf(tail);
     if (tail.adoptedUs === undefined || lines.length >= LINES_MAX) return use(lines);
     const untilUs = Math.min(tail.adoptedUs, tail.lines[0]?.timeUs ?? Infinity) - 1;
     const query = {
@@ -193,6 +208,10 @@ export class DynoTails implements AsyncDisposable {
       .finally(() => this.#searches.delete(used));
     this.#searches.add(used);
   }
+}
+
+function outputOf({ lines }: Tail): readonly string[] {
+  return lines.filter(({ isKiths }) => !isKiths).map(({ text }) => text);
 }
 
 function push({ lines }: Tail, line: Tail['lines'][number]): void {

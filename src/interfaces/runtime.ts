@@ -100,6 +100,8 @@ export type RuntimeEvent =
   /** The dyno accepts connections. The address family may differ from the one reported by `started`. */
   | { readonly tag: 'listening'; readonly dyno: DynoId; readonly address: DynoAddress }
   | ({ readonly tag: 'exited'; readonly dyno: DynoId } & DynoExit)
+  /** The kernel has killed one of a container's processes for memory, and the others go on. */
+  | { readonly tag: 'lostProcess'; readonly dyno: DynoId }
   /** Whether dynos can be started. `on` is false while the Engine is down or the keeper is frozen, and `reason` explains it to users. */
   | { readonly tag: 'available'; readonly on: boolean; readonly reason: string }
   /** The new value of `Runtime.isolation`. */

@@ -62,7 +62,7 @@ function host({ hasExited = false, availableMiB = 4_000, ageMs = 1_000, listenin
     await tails[Symbol.asyncDispose]();
     return notes;
   };
-  return { tails, manager, send, exit };
+  return { tails, manager, send, exit, tell };
 }
 
 test('a crash keeps its own lines, also those from before a restart of the agent', async () => {
@@ -122,4 +122,13 @@ test.each([
   const fact = { dyno, name: 'scheduler.1', size: 'basic', since: 0 };
   tails.onRunEnd('report' as JobId, fact as never, { failure, isPlanned, outOfMemory: false });
   expect(await exit()).toMatchObject(kinds.map((kind) => ({ kind, lines: ['earlier'] })));
+});
+
+test("a worker's kill for memory is recorded, and does not explain a later exit", async () => {
+  const { tell, exit } = host();
+  tell({ tag: 'lostProcess', dyno });
+  expect(await exit({ ...EXIT, outOfMemory: true })).toMatchObject([
+    { kind: 'memory', peakMiB: 1_024 },
+    { kind: 'exit', text: 'exited with status 1' },
+  ]);
 });

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { DockerDyno, type DockerDynoParts } from '../../../agent/dynos/runtimes/docker/docker-dyno.ts';
 import type { DynoRuntimeEvent } from '../../../src/interfaces/runtime.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
@@ -23,4 +23,17 @@ test('a container that was adopted after its exit reports its output, then the e
   dyno.found({ listening: null, alive: false, exited: { status: 9, signal: null, outOfMemory: false } });
   await dyno.run();
   expect(events).toMatchObject([{ text: 'last words' }, { tag: 'exited', status: 9 }]);
+});
+
+test('reports a kill for memory separately only if the container outlives it', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const emit = vi.fn();
+  const dyno = new DockerDyno({ position: { since: '', seq: 0 }, emit } as unknown as DockerDynoParts);
+  dyno.onOom();
+  await vi.runAllTimersAsync();
+  dyno.onOom();
+  dyno.onDie();
+  await vi.runAllTimersAsync();
+  expect(emit.mock.calls).toEqual([[{ tag: 'lostProcess' }]]);
 });

@@ -17,6 +17,8 @@ const LAST_OUTPUT_MS = 5_000;
 /** Limits how long a backlog of lines delays the report of an exit. */
 const LAST_OUTPUT_WAITS_MAX = 6;
 const ASK_MS_MAX = 10_000;
+/** A container that still runs this long after a kill for memory has lost only a worker. */
+const SURVIVAL_MS = 5_000;
 const KILLED = 137;
 
 type Exit = NonNullable<FoundDyno['exited']>;
@@ -60,6 +62,8 @@ export class DockerDyno {
   #isAlive = false;
   #exited: Exit | null = null;
   #hadOom = false;
+  #isOver = false;
+  #survival: NodeJS.Timeout | null = null;
   /** Once set, no more log lines are reported. */
   #hasLastOutput = false;
   #stream: Readable | null = null;
@@ -70,6 +74,7 @@ export class DockerDyno {
   constructor(parts: DockerDynoParts) {
     this.parts = parts;
     this.#savedSince = parts.position.since;
+    void this.#over.promise.then(() => (this.#isOver = true));
     const { dyno, emit } = parts;
     this.#log = new DynoLog(parts.position, parts.toldSeq, ({ seq, timeUs, text }) =>
       emit({ tag: 'output', dyno, seq, timeUs, text }),
@@ -144,6 +149,11 @@ export class DockerDyno {
 
   onOom(): void {
     this.#hadOom = true;
+    if (this.#survival !== null) return;
+    this.#survival = setTimeout(() => {
+      this.#survival = null;
+      if (!this.#isOver) this.parts.emit({ tag: 'lostProcess', dyno: this.parts.dyno });
+    }, SURVIVAL_MS).unref();
   }
 
   /** @returns the client's end of the dyno's stdio */
@@ -195,16 +205,14 @@ export class DockerDyno {
 
   /** Reads the log until the container has exited. Reconnects after interruptions such as an Engine restart. */
   async #readLog(): Promise<void> {
-    let isOver = false;
-    void this.#over.promise.then(() => (isOver = true));
     while (!this.#closing.signal.aborted && !this.#hasLastOutput) {
       // Only a read that starts after the exit is sure to see the whole log.
-      const isLast = isOver;
+      const isLast = this.#isOver;
       const outcome = await this.#readOnce();
       if (outcome === 'again') continue;
       const isRead = outcome === 'read';
       if (isLast && isRead) break;
-      if (!isOver) await Promise.race([sleep(FOLLOW_AGAIN_MS), this.#over.promise]);
+      if (!this.#isOver) await Promise.race([sleep(FOLLOW_AGAIN_MS), this.#over.promise]);
       else if (!isRead) await pause(FOLLOW_AGAIN_MS, this.#closing.signal);
     }
     if (!this.#closing.signal.aborted && !this.#hasLastOutput) this.#log.end();
