@@ -43,6 +43,8 @@ export type LocalPeerServices = {
   readonly disk: DiskWatch;
   readonly collector: Collector;
   readonly examine: Examine;
+  /** The routine checks that read no disk and ask no other process. */
+  readonly knownProblems: () => readonly Problem[];
   readonly indexes: IndexKeeper;
 };
 
@@ -73,18 +75,21 @@ export function createLocalPeer(
   collector.include({ collect: () => mendBlobs(agent, isNeeded) });
   scrubBlobs(agent);
   const portHost = { name, router, runtime, forwards: agent.forwards, state: () => loop.state };
+  const knownProblems = (): readonly Problem[] => [
+    ...agent.localNames.problems(),
+    ...indexes.problems(),
+    ...damagedBlobs(agent.blobs, name),
+    ...slowStarts(agent.view(), loop.state.own, Date.now()),
+    ...agent.setbacks.problems(agent.view(), name, loop.state.duties),
+  ];
   // Notifications ask only for these checks, so every kind of problem with an alarm belongs here.
   const routine = async (): Promise<readonly Problem[]> => {
-    const { fold, own, duties } = loop.state;
+    const { fold } = loop.state;
     return [
       ...(await webPortProblems(config, loop.state, router)),
       ...(await examinePorts(portHost)),
-      ...agent.localNames.problems(),
       ...(await storeProblems(agent.dir.store, name)),
-      ...indexes.problems(),
-      ...damagedBlobs(agent.blobs, name),
-      ...slowStarts(fold.view, own, Date.now()),
-      ...agent.setbacks.problems(fold.view, name, duties),
+      ...knownProblems(),
       ...(await runChecks(name, {
         'old copies of databases': () => keptCopies(dir.path, name, fold.view),
         'unclear changes': () => unclearFiles(`${dir.path}/volumes`, name, fold.view),
@@ -144,5 +149,5 @@ export function createLocalPeer(
     localPeer,
     folderOf: ({ volume, copy }) => folders.path(volume, copy),
   });
-  return { localPeer, oldHosts, inside, usage, disk, collector, examine, indexes };
+  return { localPeer, oldHosts, inside, usage, disk, collector, examine, knownProblems, indexes };
 }

@@ -63,15 +63,10 @@ export function startMonitoring(
     firstMs: ERROR_LOOK_MS,
     everyMs: ERROR_LOOK_MS,
     run: async () => {
-      const { errorWatch, recorder, config, loop } = agent;
-      // These are the routine checks that read no disk.
+      const { errorWatch, recorder, config } = agent;
       await agent.incidents.tip(
         errorWatch.suspects((apps) => samplesIn(recorder.history, '1m', apps)),
-        [
-          ...agent.setbacks.problems(agent.view(), config.name, loop.state.duties),
-          ...(agent.runtime.knownProblems?.(config.name) ?? []),
-          ...agent.localNames.problems(),
-        ],
+        [...(agent.runtime.knownProblems?.(config.name) ?? []), ...agent.knownProblems()],
       );
       await errorWatch.look(performance.now());
     },

@@ -121,7 +121,7 @@ export class IncidentChannel implements Incidents {
   /** Tells the recorder of what only this host can see, so that it need not ask while all is well. */
   async tip(apps: readonly AppId[], problems: readonly Problem[]): Promise<void> {
     const { localPeer, mesh, log } = this.#parts;
-    const told = problems.map(({ about }) => about).join();
+    const told = problems.map(({ id, about }) => `${id} ${about}`).join();
     const tip = { apps, hasOtherProblems: told !== this.#toldProblems };
     if (apps.length === 0 && !tip.hasOtherProblems) return;
     const recorder = incidentRecorder(localPeer.peers());

@@ -1,4 +1,4 @@
-import { liveApps } from '../../api/app.ts';
+import { findApp, liveApps } from '../../api/app.ts';
 import { peerRef } from '../../api/peer-names.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Incident } from '../../ledger/events/event-types.ts';
@@ -9,7 +9,8 @@ import { wantsWeb } from '../metrics/serving.ts';
 import { bad, separately, unclear, type Alarm, type Trouble } from '../notifications/alarm.ts';
 import { seesMajority } from '../notifications/senders.ts';
 import { KINDS, type ProblemId } from './problem.ts';
-import type { OwnSight } from './sight.ts';
+import { diskProblems } from './checks/hosts.ts';
+import { liveFacts, type OwnSight } from './sight.ts';
 import { errorSubject } from './watched-subjects.ts';
 
 export type Account = Pick<Incident, 'problem' | 'title' | 'isError' | 'app' | 'process' | 'host' | 'away'>;
@@ -36,12 +37,23 @@ export function incidentAlarms(sight: OwnSight, alarms: readonly Alarm[]): reado
   const lasting = alarms.flatMap((alarm): readonly IncidentAlarm[] => {
     const { subject, state, trouble } = alarm;
     if (subject.startsWith('errors/')) return [];
-    // Sleep and maintenance end an outage, although a channel is not told that the app is back.
-    if (state === 'unclear') return subject.startsWith('app/') ? [] : [alarm];
+    if (state === 'unclear') return hasEnded(sight, subject) ? [] : [alarm];
     if (trouble === undefined || trouble.severity === 'info' || LISTED.has(trouble.id)) return [];
     return [{ ...separately(alarm), account: accountOf(sight, trouble) }];
   });
   return [...lasting, ...liveApps(sight.view).flatMap((app) => errorAlarm(sight, app) ?? [])];
+}
+
+/**
+ * A channel hears of no recovery during sleep or maintenance, or until a disk has ample room. That can last for months,
+ * so an incident ends with its problem.
+ */
+function hasEnded({ view, statuses }: OwnSight, subject: string): boolean {
+  const [topic, about] = subject.split('/');
+  if (topic !== 'disk' && topic !== 'space') return topic === 'app' || topic === 'database';
+  const facts = liveFacts(statuses).find(({ peer }) => peer === about);
+  // A worse problem hides that a disk is filling up.
+  return facts?.disk !== undefined && diskProblems(view, facts).every(({ id }) => id === 'disk_filling');
 }
 
 function errorAlarm(sight: OwnSight, app: App): IncidentAlarm | null {
@@ -80,7 +92,7 @@ function accountOf({ self, view, statuses }: OwnSight, trouble: Trouble): Accoun
     problem: id,
     title: isInDoubt ? `${title}, as far as "${peerRef(view, self).name}" can tell` : title,
     isError: severity === 'error' || id === 'database_down',
-    app: liveApps(view).find(({ name }) => isOfApp && name === involves?.app)?.id ?? null,
+    app: isOfApp ? (findApp(view, involves?.app ?? '')?.id ?? null) : null,
     process: subject === 'process' ? (about?.split('/')[1] ?? null) : null,
     host: peers.find((peer) => peerRef(view, peer).name === involves?.hosts[0]) ?? null,
     away: peers.find((peer) => `host/${peer}` === cause) ?? null,

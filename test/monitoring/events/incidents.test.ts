@@ -14,11 +14,13 @@ import {
   stepIncidents,
 } from '../../../src/monitoring/notifications/step-incidents.ts';
 import { latestSpell } from '../../../src/monitoring/metrics/error-spell.ts';
-import { alarmsOf } from '../../../src/monitoring/problems/alarms.ts';
+import { alarmsIn, alarmsOf } from '../../../src/monitoring/problems/alarms.ts';
 import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
 import { problem } from '../../../src/monitoring/problems/problem.ts';
 import type { Role } from '../../../src/rights.ts';
 import { clusterWithApp, NOON } from '../../ledger/builders.ts';
+import { peerFacts } from '../../dynos/placement/builders.ts';
+import { warningMiB } from '../../../src/lib/limits/disk-filling.ts';
 import { sightOf } from '../problems/sights.ts';
 
 const MINUTE = 60_000;
@@ -146,6 +148,20 @@ test('the ledger gets no advice, output or URLs', () => {
   home.pass(20, failing, quoting, problem('singleton_needs_both_hosts', { ...dyno, type: 'web' }));
   expect(home.rows()).toHaveLength(2);
   expect(JSON.stringify(home.peer.view.timeline)).not.toContain('hunter2');
+});
+
+test.each([
+  ['alive', warningMiB(100_000) - 1, 'bad'],
+  ['alive', warningMiB(100_000) + 1, 'gone'],
+  ['alive', 1, 'unclear'],
+  ['down', 90_000, 'unclear'],
+] as const)('the filling disk of a host that is %s with %i MiB free is %s', (verdict, freeMiB, state) => {
+  const { view, id: peer } = new Home().peer;
+  const sight = sightOf(view, [
+    { peer, verdict, facts: peerFacts(peer, { disk: { freeMiB, totalMiB: 100_000 } }) },
+  ]);
+  const alarms = incidentAlarms(sight, alarmsIn(sight, null));
+  expect(alarms.find(({ subject }) => subject === `space/${peer}/data`)?.state ?? 'gone').toBe(state);
 });
 
 test('nobody records incidents beside an older agent', () => {
