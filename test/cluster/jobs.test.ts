@@ -81,4 +81,5 @@ test('one of two hosts runs jobs alone, and reports the at-most-once jobs as mis
     state: 'missed',
     reason: 'no majority: 1 of 2 hosts could vote, and 2 are needed',
   });
+  expect(await ash.kith(['events', '-a', 'blog'])).toContain(`Job ${once.id} was missed: no majority`);
 });

@@ -7,6 +7,8 @@ import { route } from '../router.ts';
 import { serversOf } from './followers.ts';
 import { outputPermission } from '../server-output.ts';
 import type { Failure } from '../../../src/interfaces/endings.ts';
+import type { AppId } from '../../../src/ids.ts';
+import { jobsIn } from '../../../src/ledger/jobs/jobs-of.ts';
 
 export const eventRoutes = [
   route(eventEndpoints.list, async (request) => {
@@ -25,12 +27,10 @@ export const eventRoutes = [
         addonsOn(request.view(), ENGINE_NAMES[engine].provider, id),
       ]),
     );
-    // The row of an outage has incidents among its steps.
-    const needsIncidents = (type ?? 'incident') === 'incident' || (filter.isFolded && type === 'outage');
-    const [{ listEvents }, drafts, failures] = await Promise.all([
-      import('../../../src/api/events/list-events.ts'),
-      needsIncidents ? request.api.incidents.drafts() : [],
-      needsIncidents ? request.api.endings.failures(filter.app ?? null) : [],
+    const { listEvents, needsIncidents } = await import('../../../src/api/events/list-events.ts');
+    const [drafts, failures] = await Promise.all([
+      needsIncidents(filter) ? request.api.incidents.drafts() : [],
+      needsIncidents(filter) ? failuresOf(request, filter.app) : [],
     ]);
     const events = listEvents(
       request.view(),
@@ -47,6 +47,15 @@ export const eventRoutes = [
     return ok({ events: events.slice(0, limit), has_more: events.length > limit });
   }),
 ];
+
+async function failuresOf({ api }: ApiRequest, app: AppId | undefined): Promise<readonly Failure[]> {
+  const { unfinishedRuns } = await import('../../../src/monitoring/endings/unfinished-runs.ts');
+  const jobs = jobsIn(api.localPeer.view()).filter((job) => job.app === (app ?? job.app));
+  return [
+    ...(await api.endings.failures(app ?? null)),
+    ...unfinishedRuns(jobs, api.jobs.runsOf, api.localPeer.self),
+  ];
+}
 
 function readable(request: ApiRequest, failure: Failure): Failure {
   const app = request.view().apps.get(failure.app);

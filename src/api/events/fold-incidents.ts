@@ -29,8 +29,8 @@ export function groupByCause<Away extends Absence>(
     const outage = outages.find((each) => isDuring(effect, each));
     if (outage !== undefined) return outage;
     const cause = [...(FURTHER_CAUSES[effect.problem] ?? []), ...causesOf(effect)]
-      .flatMap((id) => byProblem.get(id) ?? [])
-      .find((each) => !path.includes(each) && explains(each, effect));
+      .map((id) => byProblem.get(id)?.find((each) => explains(each, effect) && !path.includes(each)))
+      .find((each) => each !== undefined);
     return cause === undefined ? effect : rootOf(cause, [...path, effect]);
   };
   return Map.groupBy(

@@ -57,7 +57,9 @@ export function listEvents(
   const misdated = (at: number): number => Number(at - now > AHEAD_MS_MAX);
   const entries = readableEntries(view, reader, filter.app, databases).sort(compareStamps);
   const outages = outagesOf(view, unrecorded, filter.app, now);
-  const incidents = readableIncidents(view, unrecorded, reader, filter.app, databases, now);
+  const incidents = needsIncidents(filter)
+    ? readableIncidents(view, unrecorded, reader, filter.app, databases, now)
+    : [];
   const effects = isFolded ? groupByCause(incidents, outages) : null;
   const isInRange = ({ hlc }: Entry): boolean => overlaps(hlc.ms, hlc.ms, filter);
   const byOutage = Map.groupBy(entries, (entry) => (isFolded ? causeOf(entry, outages) : undefined));
@@ -99,6 +101,11 @@ export function listEvents(
         misdated(Date.parse(a.at)) - misdated(Date.parse(b.at)) || Date.parse(b.at) - Date.parse(a.at),
     );
   return [...rows.filter(isOnTop), ...ended].slice(0, limit);
+}
+
+/** The row of an outage has incidents among its steps. */
+export function needsIncidents({ type = 'incident', isFolded = false }: EventFilter): boolean {
+  return type === 'incident' || (isFolded && type === 'outage');
 }
 
 /** Incidents without an app are for those who may run the doctor. An app's timeline has the hosts' errors among them. */

@@ -75,10 +75,13 @@ export function tellIncident(
 }
 
 export function tellFailure(view: View, failure: Failure): ToldIncident {
-  const { id, app, process, kind, text, lines, first, host, firstAt, lastAt, count, job } = failure;
+  const { id, app, process, kind, text, lines, first, firstAt, lastAt, count, job } = failure;
   const { problem, isOfDatabase = false } = FAILURES[kind];
   const type = process.replace(/\.\d+$/, '');
   const name = job === undefined ? process : `Job ${job}`;
+  // A run without a dyno took place on no host.
+  const host = job !== undefined && process === type ? null : failure.host;
+  const where = host === null ? '' : ` on ${peerRef(view, host).name}`;
   const atFirst = first === undefined || first.text === text ? '' : `. The first time, it ${first.text}`;
   const loopFrom = steadyFrom(firstAt, lastAt, count);
   return {
@@ -97,9 +100,7 @@ export function tellFailure(view: View, failure: Failure): ToldIncident {
       at: isoTime(firstAt),
       type: 'incident',
       level: isOfDatabase ? 'warning' : 'error',
-      message: isOfDatabase
-        ? `Its database ${text}`
-        : `${name} on ${peerRef(view, host).name} ${text}${atFirst}`,
+      message: isOfDatabase ? `Its database ${text}` : `${name}${where} ${text}${atFirst}`,
       app: appRef(view, app),
       user: null,
       incident: {

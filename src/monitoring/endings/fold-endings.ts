@@ -64,17 +64,22 @@ export function uncopied(endings: readonly Ending[], remaining: ReadonlySet<Peer
 /** Merges the answers of several hosts, latest first. A dyno that fails on one host after another makes one row. */
 export function foldFailures(answers: readonly Ending[]): readonly Failure[] {
   const newest = new Map(answers.toSorted((a, b) => a.count - b.count).map((each) => [each.id, each]));
+  return [...Map.groupBy(newest.values(), subjectOf).values()]
+    .flatMap(joinRepeats)
+    .filter(isFailure)
+    .map(({ dynos: _dynos, copy: _copy, ...failure }) => failure)
+    .sort((a, b) => b.lastAt - a.lastAt);
+}
+
+function joinRepeats(ofSubject: readonly Ending[]): readonly Ending[] {
   const rows: Ending[] = [];
-  for (const next of [...newest.values()].sort((a, b) => a.firstAt - b.firstAt || (a.id < b.id ? -1 : 1))) {
+  for (const next of ofSubject.toSorted((a, b) => a.firstAt - b.firstAt || (a.id < b.id ? -1 : 1))) {
     const at = rows.findLastIndex((row) => isRepeat(row, next));
     const row = rows[at];
     if (row === undefined) rows.push(next);
     else rows[at] = joined(row, next, next.lastAt >= row.lastAt ? next : row);
   }
-  return rows
-    .filter(isFailure)
-    .map(({ dynos: _dynos, copy: _copy, ...failure }) => failure)
-    .sort((a, b) => b.lastAt - a.lastAt);
+  return rows;
 }
 
 function isRepeat(earlier: Ending, next: Ending): boolean {
