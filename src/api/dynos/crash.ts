@@ -26,7 +26,7 @@ export function recentCrashes(
 ): readonly CrashResource[] {
   return failures.flatMap((failure) => {
     const kind = CRASH_KINDS.find((each) => each === failure.kind);
-    if (kind === undefined || failure.lastAt < now - RECENT_MS) return [];
+    if (kind === undefined || Math.abs(now - failure.lastAt) > RECENT_MS) return [];
     return {
       id: failure.id,
       dyno: failure.process,

@@ -10,6 +10,7 @@ import type { Ending, EndingNote } from '../../../src/monitoring/endings/ending.
 import { foldFailures, withCopies, withNote } from '../../../src/monitoring/endings/fold-endings.ts';
 import { fairShare, pruneEndings } from '../../../src/monitoring/endings/prune-endings.ts';
 import { lastLinesSince } from '../../../src/ledger/log-retention/retention.ts';
+import { recentCrashes } from '../../../src/api/dynos/crash.ts';
 import { testChores } from '../../helpers/chores.ts';
 import { MemoryNetwork } from '../../helpers/memory-mesh.ts';
 import { WatchedDisk } from '../../helpers/watched-disk.ts';
@@ -185,4 +186,9 @@ test("lines end with a shortened log, and rows end with their app's trash", asyn
   world.apps.set(SHOP, { destroyed: true, fate: { tag: 'purged' } });
   announce();
   await expect.poll(stored, SOON).toBe('');
+});
+
+test('a crash from a clock that was far ahead is not recent', () => {
+  const failures = foldFailures(noted([{ now: 9_000 * HOUR }, { now: HOUR }]));
+  expect(recentCrashes({ members: new Map() } as never, failures, 0)).toMatchObject([{ id: 'ash-1' }]);
 });
