@@ -7,6 +7,7 @@ import { afterAll, expect, test } from 'vitest';
 import { CARD, NIGHT_MS, playBadNight } from '../bad-night.ts';
 import type { Peer } from '../peer.ts';
 import { useJourney } from './journey.ts';
+import { SOON } from '../cluster.ts';
 
 const cluster = useJourney(2);
 const cleanUp = new DisposableStack();
@@ -52,6 +53,12 @@ test('an incident names the command that shows why requests failed', async () =>
 test('a search finds one exception with its traceback, and names the host that it lacks', async () => {
   const found = await type('logs -a shop --grep keyerror -C 10');
   for (const text of ["KeyError: 'voucher'", 'Traceback', 'birch']) expect(found).toContain(text);
+});
+
+// The database and the job may have run on any host, so the tests below need all logs.
+test("a host's lines return with it", { timeout: NIGHT_MS }, async () => {
+  await cluster.peer('birch').start();
+  await expect.poll(() => type('logs -a mail --grep fatal'), SOON).toContain('the mail queue is damaged');
 });
 
 test("no log has a statement's values", async () => {
