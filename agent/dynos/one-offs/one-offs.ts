@@ -57,7 +57,7 @@ type Running = {
 export type OneOffEnd = {
   /** Completes a sentence that begins with the dyno's name. Null if the command succeeded. */
   readonly failure: string | null;
-  /** It was stopped through no fault of its own, for example by a user. */
+  /** It was stopped on purpose, for example by a user. */
   readonly isPlanned: boolean;
   readonly outOfMemory: boolean;
 };

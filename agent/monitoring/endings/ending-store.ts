@@ -171,7 +171,7 @@ export class EndingStore implements Endings {
     return [isUrgent ? 'new' : 'repeated'];
   }
 
-  /** A failure is no problem for the doctor, which already reports silent hosts and full disks. */
+  /** The doctor is not told of a failure, because it already reports silent hosts and full disks. */
   async #copy(signal: AbortSignal): Promise<void> {
     const { mesh, localPeer, log } = this.#parts;
     const copies = fairShare(this.#uncopied(), MESSAGE_BYTES);

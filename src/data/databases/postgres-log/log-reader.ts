@@ -93,7 +93,7 @@ export class LogReader {
     const followsGap = seq > last.seq + 1;
     const bytes = Buffer.byteLength(text);
     this.#last = { seq, timeUs, bytes };
-    // A restarted agent resumes anywhere, but that is no sign of a flood.
+    // A restarted agent can resume at any line. That does not indicate a flood.
     this.#doubtUs = isTorn || (followsGap && last.seq > 0) ? DOUBT_US : Math.max(0, this.#doubtUs - passedUs);
     this.#burstBytes = Math.min(
       BURST_BYTES,
