@@ -78,7 +78,30 @@ test.each([
   ['UPDATE t SET a = true WHERE b IN (1, 2, 3, 4)', 'UPDATE t SET a = ? WHERE b IN (?, …)'],
   ['ALTER ROLE r PASSWORD "x"; LOCK t', 'ALTER ROLE r PASSWORD …; LOCK t'],
   [`SELECT 'a\\', b, 'c'`, 'SELECT…'],
-])('masks %s', (sql, masked) => expect(maskStatement(sql)).toBe(masked));
+])('masks %s', (sql, masked) => expect(maskStatement(sql, { hasSucceeded: true })).toBe(masked));
+
+test.each([
+  'UPDATE users SET "password" = "Z", b = "Z" WHERE "Z" = c OR d IS DISTINCT FROM "Z"',
+  'INSERT INTO "users" ("a", "b") VALUES ("Z", crypt("Z", "Z")) ON CONFLICT ("a") DO UPDATE SET b = "Z"',
+  'INSERT INTO t SELECT "Z" AS "a", "Z" FROM u JOIN v ON lower("Z") = b WHERE c IN ("Z", "Z") AND d LIKE "Z"',
+  'ALTER TABLE "t" ADD "a" text DEFAULT "Z"',
+])("hides the values in MySQL's quotes of a statement that waits: %s", (sql) => {
+  const { troubles } = read(
+    message(SHOP, 'ERROR:  deadlock detected', '40P01') +
+      message(SHOP, `DETAIL:  Process 2 waits\nProcess 1: ${sql}`),
+  );
+  expect(troubles).toMatchObject([{ statement: sql.replaceAll('"Z"', '?') }]);
+});
+
+test.each([
+  'SELECT "users".* FROM "users" INNER JOIN "posts" ON "posts"."user_id" = "users"."id" ORDER BY "n", "m"',
+  'UPDATE "users" SET "name" = $1, "seen_at" = now() WHERE "id" IN ($2) AND "deleted_at" IS NULL',
+  'INSERT INTO "public"."users" ("name", "email") VALUES ($1, $2) RETURNING "id"',
+  'ALTER TABLE "posts" ADD CONSTRAINT "fk" FOREIGN KEY ("user_id") REFERENCES "users" ("id")',
+  'CREATE INDEX "by_email" ON "users" ("email")',
+])("keeps an ORM's quoted names in a statement that waits: %s", (sql) => {
+  expect(maskStatement(sql)).toBe(sql);
+});
 
 test('does not log the SQL of pg:psql', () => {
   expect(startLine(`psql -c 'SELECT\n9'`)).toBe('Starting process with command `psql -c …`');

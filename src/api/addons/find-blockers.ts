@@ -23,7 +23,9 @@ export function findBlockers(connections: readonly ConnectionResource[]): readon
                 state: waitsFor(pid) > 0 ? 'waiting' : own.application === 'pg_dump' ? 'dumping' : own.state,
                 state_seconds: own.state_seconds,
                 // A statement that has failed may have values outside of quotes.
-                query: own.state.endsWith('(aborted)') ? '' : maskStatement(own.query),
+                query: own.state.endsWith('(aborted)')
+                  ? ''
+                  : maskStatement(own.query, { hasSucceeded: own.state === 'idle in transaction' }),
               },
         blocks: waiting.map((each) => each.pid),
         blocked_query: maskStatement(waiting[0]?.query ?? ''),

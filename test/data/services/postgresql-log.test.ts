@@ -96,6 +96,17 @@ test('names who blocks whom, even while the plan has no connection left', async 
   expect(notes.slice(before).filter(({ kind }) => kind === 'refused-connection')).toEqual([]);
 });
 
+test("hides a value in MySQL's quotes, which PostgreSQL rejects only once it has the lock", async () => {
+  const [holder, waiter] = [await connect(shop.url), await connect(shop.url)];
+  await holder.query('BEGIN; LOCK "invoices"');
+  const waiting = waiter.query('UPDATE "invoices" SET "code" = "hush"').catch(String);
+  await expect
+    .poll(shop.inspect, POLL)
+    .toMatchObject({ blockers: [{ blocked_query: 'UPDATE "invoices" SET "code" = ?' }] });
+  await holder.query('COMMIT');
+  expect(await waiting).toContain('column "hush" does not exist');
+});
+
 test('reports a deadlock', async () => {
   const clients = [await connect(shop.url), await connect(shop.url)];
   const remove = (row: number) => `DELETE FROM invoices WHERE code = 'hush${row}'`;

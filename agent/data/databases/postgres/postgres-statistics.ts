@@ -88,7 +88,7 @@ export async function readOutliers(
       return { statements: [], why_unavailable: UNAVAILABLE['42501'] ?? null };
     // PostgreSQL leaves comments in the text, and values in utility statements.
     return {
-      statements: rows.map((row) => ({ ...row, query: maskStatement(row.query) })),
+      statements: rows.map((row) => ({ ...row, query: maskStatement(row.query, { hasSucceeded: true }) })),
       why_unavailable: null,
     };
   } catch (error) {

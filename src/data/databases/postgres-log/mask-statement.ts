@@ -25,12 +25,32 @@ const QUERY = /^(?:select|insert|update|delete|merge|with|explain)$/i;
 /** In other statements than queries, a value without quotes can follow these words. */
 const BEFORE_BARE_VALUE = /^(?:set|password|options|identified)$/i;
 
+const NAME = String.raw`"[\p{L}\d_]+"`;
+const NAMES = `${NAME}(?:, ?${NAME})*`;
+/** Matches each quoted name in a masked line. The group has those that stand where nobody would put a value. */
+const QUOTED = new RegExp(
+  `(${[
+    String.raw`(?<=\.)${NAME}|${NAME}(?=\.)`,
+    String.raw`\b(?:(?<!distinct )from|join|update|table|only|lock|truncate|returning|by) ${NAMES}`,
+    String.raw`\b(?:as|set|add|drop|column|constraint|index|concurrently|exists) ${NAME}`,
+    String.raw`\b(?:into (?:[\w.]|${NAME})+|(?:on|references) ${NAME}|conflict|key) ?\(${NAMES}\)|\binto ${NAME}`,
+    // A column that is assigned, or compared with a value.
+    String.raw`(?<=, ?)${NAME}(?= ?=)|${NAME}(?= ?(?:[<>=!]+|in|i?like) ?\(?[?$]| is (?:not )?null)`,
+  ].join('|')})|${NAME}`,
+  'giu',
+);
+
 /**
  * SQL on one line, without comments and with `?` for each value. Ends early at anything that is unfinished or has two
  * readings. `sql` may lack its end, but never its start.
+ * @param hasSucceeded if not, a quoted name may be a value in MySQL's quotes. PostgreSQL rejects that only after it has
+ * waited for the table's lock.
  * @see https://www.postgresql.org/docs/15/sql-syntax-lexical.html
  */
-export function maskStatement(sql: string): string {
+export function maskStatement(
+  sql: string,
+  { hasSucceeded = false }: { readonly hasSucceeded?: boolean } = {},
+): string {
   const head = sql.slice(0, STATEMENT_CHARS_MAX);
   let [shown, verb, at, isHidden] = ['', '', 0, false];
   for (let token = tokenAt(head, at); token !== null; token = tokenAt(head, at)) {
@@ -44,7 +64,9 @@ export function maskStatement(sql: string): string {
     isHidden = BEFORE_BARE_VALUE.test(text) && !QUERY.test(verb);
     if (isHidden) shown += ` ${OMITTED}`;
   }
-  const line = plainLine(shown, Infinity).replace(/\?(?:, ?\?){3,}/g, `?, ${OMITTED}`);
+  const line = plainLine(shown, Infinity)
+    .replace(QUOTED, (name, sure?: string) => (hasSucceeded ? name : (sure ?? '?')))
+    .replace(/\?(?:, ?\?){3,}/g, `?, ${OMITTED}`);
   return shortened(at < sql.length && !isHidden ? line + OMITTED : line, SHOWN_CHARS_MAX);
 }
 

@@ -46,7 +46,11 @@ function logged({ state, text, detail, isDoubtful }: Message): What | null {
   if (state !== '00000') return null;
   const [, ms, sql = ''] = SLOW.exec(text) ?? [];
   if (ms !== undefined)
-    return { tag: 'slow', ms: Number(ms), statement: isDoubtful ? '' : maskStatement(sql) };
+    return {
+      tag: 'slow',
+      ms: Number(ms),
+      statement: isDoubtful ? '' : maskStatement(sql, { hasSucceeded: true }),
+    };
   const [, verb, mode, object = '', waitedMs] = LOCK.exec(text) ?? [];
   if (verb === undefined) return null;
   const lock = `${mode} on ${LOCKED.get(object) ?? 'an object'}`;
