@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { holdsNextTurn } from '../../src/hosts/upgrades/holds-next-turn.ts';
+import { describeServer } from '../../src/api/servers/describe-server.ts';
 import { planSwitch } from '../../src/api/servers/plan-switch.ts';
 import { serverStatus } from '../../src/api/servers/server-status.ts';
 import type { WatchedServer } from '../../src/api/servers/watched-servers.ts';
@@ -143,6 +144,18 @@ test.each<[string, Scene, string, RegExp]>([
   expect(problems.map(({ severity, message, hint }) => `${severity} ${message} ${hint}`).join()).toMatch(
     text,
   );
+});
+
+test.each<[Scene, string, string]>([
+  [{}, 'birch (in sync)', 'automatic'],
+  [
+    { birch: { doubt: 'restarted' } },
+    'birch (catching up)',
+    'not possible. The follower on "birch" is not in sync',
+  ],
+])('gives one answer on whether the follower is in sync: %j', (scene, Follower, Failover) => {
+  const facts = describeServer(build(scene).server.status, { promotion: '', size: String });
+  expect(facts).toMatchObject({ Follower, Failover });
 });
 
 test.each([

@@ -36,9 +36,14 @@ export function describeServer(
   };
 }
 
+/** `in_sync` is only the record. A follower that has restarted or lost writes must first prove that it has caught up. */
+export function isInSyncNow({ in_sync, state, doubt }: FollowerStatus): boolean {
+  return in_sync && state === 'streaming' && doubt === undefined;
+}
+
 export function describeFollower(follower: FollowerStatus, size: Wording['size']): string {
-  const { state, in_sync: isInSync, lag_bytes: lag } = follower;
-  const doing = isInSync && state === 'streaming' ? 'in sync' : STATES[state];
+  const { state, lag_bytes: lag } = follower;
+  const doing = isInSyncNow(follower) ? 'in sync' : STATES[state];
   return describeCopy(follower, lag === null || lag === 0 ? doing : `${doing}, ${size(lag)} behind`);
 }
 

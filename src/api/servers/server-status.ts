@@ -9,6 +9,7 @@ import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { diskTrouble } from '../../lib/limits/disk-need.ts';
 import { peerRef } from '../peer-names.ts';
+import { isInSyncNow } from './describe-server.ts';
 import type { CopyStatus, ServerStatus } from './status-types.ts';
 import { takesOrders, isMarkedExtra } from '../../lib/databases/servers.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
@@ -153,8 +154,7 @@ function survival({ follower, witness }: Hosts, obstacle: string | null): Surviv
     return unprotected(`It has no follower${obstacle === null ? '' : `, because ${obstacle}`}`);
   const subject = `The follower on "${follower.peer.name}"`;
   if (follower.state === 'unreachable') return unprotected(`${subject} is not reachable`);
-  if (!follower.in_sync || follower.state !== 'streaming' || follower.doubt !== undefined)
-    return unprotected(withProblem(`${subject} is not in sync`, follower));
+  if (!isInSyncNow(follower)) return unprotected(withProblem(`${subject} is not in sync`, follower));
   if (follower.fault === 'disk' || follower.fault === 'refuses')
     return unprotected(withProblem(`${subject} cannot write`, follower));
   if (witness === null) return { survives: 'manual', reason: 'There is no third host to act as witness' };
