@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { logReach } from './log-reach.ts';
+import { logReach } from '../../src/api/monitoring/log-reach.ts';
 import type { LogLineResource, LogSearchResource } from '../../src/api/monitoring/log-search.ts';
 import { parseParams } from '../../src/api/parse-params.ts';
 import { peerRef } from '../../src/api/peer-names.ts';
@@ -10,9 +10,9 @@ import { mustFindSite } from '../../src/ledger/sites/links.ts';
 import type { View } from '../../src/ledger/view.ts';
 import { parseTimeRange } from '../../src/lib/text/time-range.ts';
 import { CONTEXT_MAX, PAGE_MAX } from '../../src/monitoring/logs/findings.ts';
-import { formatLogTime } from '../../src/monitoring/logs/format.ts';
+import { formatLogTime } from '../../src/lib/text/log-time.ts';
 import type { LogFilter } from '../../src/monitoring/logs/line.ts';
-import type { FoundLine } from '../../src/monitoring/logs/query.ts';
+import type { FoundLine } from '../../src/monitoring/logs/query-types.ts';
 import { sitePrefix } from '../../src/sites/logs/log-service.ts';
 import type { ApiRequest } from './api.ts';
 import { outputPermission, withoutOutput } from './server-output.ts';
@@ -37,6 +37,7 @@ const paramsShape = z.object({
 export async function searchLog(request: ApiRequest, filter: LogFilter): Promise<LogSearchResource> {
   const params = parseParams(paramsShape, request.query());
   const { grep, context, limit, cursor, site, time_zone: zone = 'UTC' } = params;
+  if (context && !grep) throw new PlatformError('invalid_params', 'The parameter "context" needs "grep"');
   const [view, app, now] = [request.view(), request.app(), Date.now()];
   const range = parseTimeRange(params, zone, now);
   const prefix = site === undefined ? '' : sitePrefix(mustFindSite(view, site).name);

@@ -77,11 +77,12 @@ export default defineCommand({
     }
     // A session has only the app's latest lines, so other processes may have pushed out all of this one's.
     if (isEmpty && !flags.tail && query.lines > 0 && (source ?? dyno) !== undefined) {
-      // An older agent has no more than its session.
       await new LogSearch(context, { source, dyno, time_zone: localZone() })
         .print(query.lines)
         .catch((error: unknown) => {
           if (!(error instanceof CliError)) throw error;
+          // The session has answered, so this is no failure. An older agent cannot search at all.
+          screen.warn(`Earlier lines were not searched. ${error.message}`);
         });
       return;
     }

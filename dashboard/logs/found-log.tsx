@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import type { LogLineResource, LogSearchParams } from '../../src/api/monitoring/log-search.ts';
-import { formatLogTime } from '../../src/monitoring/logs/format.ts';
+import { formatLogTime } from '../../src/lib/text/log-time.ts';
 import type { AppProps } from '../app/props.ts';
 import { withoutCodes } from '../lib/format.ts';
 import { appLink, withQuery } from '../lib/route.ts';

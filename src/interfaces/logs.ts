@@ -2,7 +2,7 @@ import type { AppId, PeerId } from '../ids.ts';
 import type { LogFilter, LogLine } from '../monitoring/logs/line.ts';
 import type { LogPosition } from '../monitoring/logs/position.ts';
 import type { LogMarks } from '../monitoring/logs/tail-progress.ts';
-import type { LogFindings, LogQuery } from '../monitoring/logs/query.ts';
+import type { LogFindings, LogQuery } from '../monitoring/logs/query-types.ts';
 
 /** A log line, or a notice that lines were lost. `boot` identifies the agent run that numbered the line. */
 export type LogItem =

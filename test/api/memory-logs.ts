@@ -6,7 +6,7 @@ import type { LogItem, Logs } from '../../src/interfaces/logs.ts';
 import { ringShelf } from '../../agent/monitoring/logs/search/shelf.ts';
 import { ShelfSearch } from '../../agent/monitoring/logs/search/shelf-search.ts';
 import { mergeFindings } from '../../src/monitoring/logs/findings.ts';
-import type { LogFindings, LogQuery } from '../../src/monitoring/logs/query.ts';
+import type { LogFindings, LogQuery } from '../../src/monitoring/logs/query-types.ts';
 
 /** Logs of one peer, in memory. */
 export class MemoryLogs implements Logs {

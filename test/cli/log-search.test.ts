@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { runCli } from '../../cli/lib/line/run-cli.ts';
-import { logReach } from '../../agent/api/log-reach.ts';
+import { logReach } from '../../src/api/monitoring/log-reach.ts';
 import type { PeerId } from '../../src/ids.ts';
 import type { Member } from '../../src/ledger/cluster/cluster-types.ts';
 import { FORMAT } from '../../src/ledger/format.ts';
@@ -49,6 +49,7 @@ test('finds plain text with its context, and says how far back it saw if it find
   expect((await kith(`logs --since ${time} --until ${time}`)).stdout).toBe(`${line}\n`);
   const stderr = expect.stringMatching(/No lines match[^]*reaches back to[^]*week-of-logs=on/);
   expect(await kith('logs --grep .*')).toEqual({ status: 0, stdout: '', stderr });
+  expect((await api.call('GET', '/kith/apps/blog/logs?context=1')).status).toBe(422);
   for (const flags of ['-C 1', '--tail --until 1h', '--since soon', '--grep a -C 101'])
     expect((await kith(`logs ${flags}`)).status, flags).toBe(2);
 });
@@ -82,6 +83,14 @@ test('tells an older agent from an unknown app', async () => {
   expect((await search()).stderr).not.toContain('too old');
   stub.on('GET /apps/blog', {});
   expect((await search()).stderr).toContain('too old to search logs');
+});
+
+test('says so if a process has no recent lines, and the search for earlier ones fails', async () => {
+  await using api = await startApi();
+  const { kith } = await blogOf(api);
+  vi.spyOn(api.logs, 'search').mockRejectedValue(new Error('broken'));
+  const stderr = expect.stringContaining('Earlier lines were not searched');
+  expect(await kith('logs --dyno worker')).toEqual({ status: 0, stdout: '', stderr });
 });
 
 test('an admin can shorten the week, which counts only with the safeguard', async () => {

@@ -47,7 +47,7 @@ import { RING_LINES } from './ring.ts';
 import { LogSpool, type SpoolLimits } from './spool.ts';
 import { TailSession } from './tail-session.ts';
 import type { LogSearcher } from './search/searcher.ts';
-import type { LogFindings, LogQuery } from '../../../src/monitoring/logs/query.ts';
+import type { LogFindings, LogQuery } from '../../../src/monitoring/logs/query-types.ts';
 
 /** How long a tail may stay unaware of lines that gossip lost. */
 const CHECK_MS = 3_000;

@@ -1,5 +1,5 @@
 import { onOneLine } from '../../lib/text/visible-text.ts';
-import { formatLogTime } from './format.ts';
+import { formatLogTime } from '../../lib/text/log-time.ts';
 import type { LogLine } from './line.ts';
 
 /** A message for a log drain: one of the app's lines, or a notice about its log. */

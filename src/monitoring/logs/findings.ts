@@ -4,7 +4,7 @@
  */
 import { PlatformError } from '../../errors.ts';
 import type { AppId, PeerId } from '../../ids.ts';
-import type { LogFindings, LogQuery } from './query.ts';
+import type { LogFindings, LogQuery } from './query-types.ts';
 import type { StoredLine } from './rows.ts';
 
 /** A page ends with the hit that reaches one of these limits. */

@@ -9,7 +9,7 @@ import { openLogs, type LogsOptions } from '../../../agent/monitoring/logs/logs.
 import type { AppId } from '../../../src/ids.ts';
 import { logBudgetBytes } from '../../../src/monitoring/logs/budget.ts';
 import { Expiry } from '../../../src/monitoring/logs/expiry.ts';
-import type { LogQuery } from '../../../src/monitoring/logs/query.ts';
+import type { LogQuery } from '../../../src/monitoring/logs/query-types.ts';
 import { newSegment } from '../../../src/monitoring/logs/segment.ts';
 import { testChores } from '../../helpers/chores.ts';
 import { MemoryNetwork } from '../../helpers/memory-mesh.ts';

@@ -4,7 +4,7 @@ import { ShelfSearch } from '../../../agent/monitoring/logs/search/shelf-search.
 import { blocksOf, ringShelf, type Block } from '../../../agent/monitoring/logs/search/shelf.ts';
 import type { AppId, PeerId } from '../../../src/ids.ts';
 import { compareKeys, mergeFindings, type PeerFindings } from '../../../src/monitoring/logs/findings.ts';
-import type { FoundLine, LogQuery } from '../../../src/monitoring/logs/query.ts';
+import type { FoundLine, LogQuery } from '../../../src/monitoring/logs/query-types.ts';
 import {
   extentOf,
   formatRow,

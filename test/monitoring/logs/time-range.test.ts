@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseTimeRange } from '../../../src/lib/text/time-range.ts';
-import { formatLogTime } from '../../../src/monitoring/logs/format.ts';
+import { formatLogTime } from '../../../src/lib/text/log-time.ts';
 
 const NOW = Date.parse('2026-12-26T08:00Z');
 

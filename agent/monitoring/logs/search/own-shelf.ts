@@ -1,7 +1,7 @@
 import type { AppId, PeerId } from '../../../../src/ids.ts';
 import type { Reach } from '../../../../src/monitoring/logs/findings.ts';
 import type { LogFilter } from '../../../../src/monitoring/logs/line.ts';
-import type { LogQuery } from '../../../../src/monitoring/logs/query.ts';
+import type { LogQuery } from '../../../../src/monitoring/logs/query-types.ts';
 import { lanesFor, type Segment } from '../../../../src/monitoring/logs/segment.ts';
 import { unlessLate } from '../../../lib/waiting/unless-late.ts';
 import { cutsOf } from '../files/cuts.ts';

@@ -16,7 +16,7 @@ import {
   type KeyedLine,
   type PeerFindings,
 } from '../../../../src/monitoring/logs/findings.ts';
-import type { LogFindings, LogQuery } from '../../../../src/monitoring/logs/query.ts';
+import type { LogFindings, LogQuery } from '../../../../src/monitoring/logs/query-types.ts';
 import { LINE_BYTES_MAX } from '../../../../src/monitoring/logs/split.ts';
 import { parseNumberedLine } from '../../../../src/monitoring/logs/wire.ts';
 import { openStream } from '../../../lib/peer-service/ask.ts';

@@ -13,7 +13,7 @@ import {
   type PeerFindings,
 } from '../../../../src/monitoring/logs/findings.ts';
 import { Grep } from '../../../../src/monitoring/logs/grep.ts';
-import type { LogQuery } from '../../../../src/monitoring/logs/query.ts';
+import type { LogQuery } from '../../../../src/monitoring/logs/query-types.ts';
 import { RowReader } from '../../../../src/monitoring/logs/rows.ts';
 import type { Block, Shelf } from './shelf.ts';
 import { freeBuffer } from '../../../lib/processes/spent-buffers.ts';

@@ -1,16 +1,16 @@
-import type { PeerId } from '../../src/ids.ts';
-import type { App } from '../../src/ledger/apps/app-types.ts';
-import { LOG_HOURS_MAX } from '../../src/ledger/log-retention/retention-types.ts';
-import type { View } from '../../src/ledger/view.ts';
-import { exactDuration } from '../../src/lib/text/duration.ts';
-import type { TimeRange } from '../../src/lib/text/time-range.ts';
-import { formatTime } from '../../src/lib/text/zoned-time.ts';
-import { formatLogTime } from '../../src/monitoring/logs/format.ts';
-import type { LogFindings } from '../../src/monitoring/logs/query.ts';
-import { logRetentionHours } from '../../src/ledger/log-retention/retention.ts';
-import { peerRef } from '../../src/api/peer-names.ts';
-import { listNames } from '../../src/api/survival/describe-loss.ts';
-import type { LogSearchResource } from '../../src/api/monitoring/log-search.ts';
+import type { PeerId } from '../../ids.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { LOG_HOURS_MAX } from '../../ledger/log-retention/retention-types.ts';
+import type { View } from '../../ledger/view.ts';
+import { exactDuration } from '../../lib/text/duration.ts';
+import type { TimeRange } from '../../lib/text/time-range.ts';
+import { formatTime } from '../../lib/text/zoned-time.ts';
+import { formatLogTime } from '../../lib/text/log-time.ts';
+import type { LogFindings } from '../../monitoring/logs/query-types.ts';
+import { logRetentionHours } from '../../ledger/log-retention/retention.ts';
+import { peerRef } from '../peer-names.ts';
+import { listNames } from '../survival/describe-loss.ts';
+import type { LogSearchResource } from './log-search.ts';
 
 type Search = TimeRange & {
   readonly view: View;
