@@ -9,7 +9,7 @@ import { registerDutyWorkers } from './boot/duty-workers.ts';
 import { openDynoServices, type DynoServices } from './boot/dyno-services.ts';
 import { ensureToken, foundCluster } from './boot/found.ts';
 import { openHostServices, type HostServices } from './boot/host-services.ts';
-import { startMonitoring } from './boot/monitoring.ts';
+import { startMonitoring, type Monitoring } from './boot/monitoring.ts';
 import { servePeers } from './boot/serve-peers.ts';
 import { openSites } from './boot/sites.ts';
 import { startLoop } from './boot/start-loop.ts';
@@ -110,6 +110,7 @@ export async function openAgent(
       agent.loop.dispatch({ tag: 'closing', why: how === 'leave' ? 'shutdown' : 'restart' });
       await (how === 'leave' ? leave(agent) : untilExcused(agent.localPeer, agent.loop));
       if (how === 'switch') await agent.floating.handOver();
+      await agent.recorder.finish();
       closing.abort();
       await opened.disposeAsync();
       await agent.chores.settled();
@@ -157,13 +158,16 @@ function describeReady({ config, loop, mesh, own, router, runtime }: AgentContex
   };
 }
 
-async function leave(agent: AgentContext & HostServices & DynoServices): Promise<void> {
+async function leave(
+  agent: AgentContext & HostServices & DynoServices & Pick<Monitoring, 'recorder'>,
+): Promise<void> {
   const { localPeer, loop, oneOffs, router, runtime, log } = agent;
   await handOver(localPeer, loop, log);
   await agent.localNames.leave();
   await oneOffs.shutdown();
   await agent.floating.handOver();
   await untilExcused(localPeer, loop);
+  await agent.recorder.finish();
   loop.dispatch({ tag: 'leave' });
   // The goodbye reaches the other peers while the router finishes its requests.
   await router.shutdown(ROUTER_SHUTDOWN_MS);

@@ -197,6 +197,18 @@ test('answers as /openapi.json describes, for the cluster and for an app that ru
   expect(successes).toBeGreaterThan(60);
 });
 
+test('keeps the requests of the last seconds before an agent stops', LONG, async () => {
+  const counted = async (): Promise<number> => {
+    const { totals, missing } = await history();
+    return missing.length === 0 ? (totals?.requests ?? 0) : -1;
+  };
+  const earlier = await counted();
+  for (let sent = 0; sent < 50; sent += 1) await birch.request('blog');
+  await birch.stop();
+  await birch.start();
+  await expect.poll(counted, SOON).toBeGreaterThanOrEqual(earlier + 50);
+});
+
 test('keeps the history across a restart, and names a missing peer', LONG, async () => {
   const hasRequests = async (): Promise<boolean> => (await history()).p95_ms.some((ms) => ms !== null);
   await expect.poll(() => ash.kith(['top']), SOON).toMatch(/birch .*% of[^]*blog .* MiB/);

@@ -15,6 +15,8 @@ import {
 import type { Reading } from '../../../src/monitoring/metrics/reading.ts';
 import type { RouterCounts, Row } from '../../../src/monitoring/metrics/request-counts.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
+import type { KeptChore } from '../../lib/chores/chore-types.ts';
+import { unlessLate } from '../../lib/waiting/unless-late.ts';
 import { loadHistory, saveHistory } from './history-file.ts';
 import { findSensors, readHost } from './read-host.ts';
 
@@ -25,6 +27,7 @@ const SAVE_EVERY_TICKS = 15 * TICKS_PER_MINUTE;
 const DELAY_PROBE_MS = 200;
 /** Even five wake-ups a second are many, so the probe runs only while someone asks for readings. */
 const PROBED_TICKS = 60 * TICKS_PER_MINUTE;
+const FINISH_MS_MAX = 2_000;
 
 export type RecorderParts = {
   readonly path: string;
@@ -55,6 +58,7 @@ export class Recorder {
   #counts: RouterCounts | null = null;
   /** Unlike the monotonic clock, the uptime includes the time that a laptop sleeps. */
   #sampledAt = 0;
+  #measuring: KeptChore | null = null;
 
   constructor(parts: RecorderParts) {
     this.#parts = parts;
@@ -89,11 +93,11 @@ export class Recorder {
 
   /** Records until `signal` aborts, then saves the history. */
   async run(signal: AbortSignal): Promise<void> {
-    const { path, router, usage, chores, log } = this.#parts;
+    const { path, router, chores, log } = this.#parts;
     this.#history = await loadHistory(path, log);
     this.#counts = await router.counts();
     this.#sampledAt = uptime();
-    const chore = chores.keep({
+    this.#measuring = chores.keep({
       name: 'measure this host',
       firstMs: TICK_SECONDS * 1_000,
       everyMs: () => Math.max(1, Math.round(this.#sampledAt + TICK_SECONDS - uptime())) * 1_000,
@@ -101,11 +105,21 @@ export class Recorder {
       run: () => this.#record(),
     });
     if (!signal.aborted) await once(signal, 'abort');
-    await chore.stop();
-    if (usage.hasNewKill)
-      await this.#record().catch((err: unknown) => log.warn({ err }, 'cannot record the last metrics'));
+    await this.finish();
     this.#delay.disable();
     await saveHistory(path, this.#history, log);
+  }
+
+  /** Takes a last sample, of the time since the latest tick. Call it while the router can still give its counts. */
+  async finish(): Promise<void> {
+    const measuring = this.#measuring;
+    if (measuring === null) return;
+    this.#measuring = null;
+    const recording = measuring
+      .stop()
+      .then(() => this.#record())
+      .catch((err: unknown) => this.#parts.log.warn({ err }, 'cannot record the last metrics'));
+    await unlessLate(recording, FINISH_MS_MAX);
   }
 
   async #record(): Promise<void> {
