@@ -115,8 +115,8 @@ test('every file and folder that a page or a comment names exists', () => {
 });
 
 test('docs/internals/formats.md lists every kind of op', () => {
-  const page = read('docs/internals/formats.md');
-  expect(Object.keys(OP_BODIES).filter((kind) => !page.includes(`\`${kind}\``))).toEqual([]);
+  const [, index = ''] = read('docs/internals/formats.md').split('## Index of op kinds');
+  expect(Object.keys(OP_BODIES).filter((kind) => !index.includes(`\`${kind}\``))).toEqual([]);
 });
 
 test('each version in the changelog says what to do, and has its parts in order', () => {
