@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { countsAsIncident } from '../../src/api/events/counts-as-incident.ts';
 import { counted } from '../lib/format.ts';
 import { useResource } from '../lib/resource.ts';
 import { lazy } from '../parts/lazy.tsx';
@@ -10,7 +11,7 @@ const EventList = lazy(async () => (await import('../events/event-list.tsx')).Ev
 export function LastIncidents(): VNode | null {
   const [isOpen, setOpen] = useState(false);
   const { data } = useResource('/kith/events?fold=true&since=24h&limit=500', { everyMs: 60_000 });
-  const rows = data?.events.filter(({ level }) => level === 'warning' || level === 'error') ?? [];
+  const rows = data?.events.filter(countsAsIncident) ?? [];
   if (rows.length === 0) return null;
   return (
     <details

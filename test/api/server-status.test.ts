@@ -4,6 +4,8 @@ import { describeServer } from '../../src/api/servers/describe-server.ts';
 import { planSwitch } from '../../src/api/servers/plan-switch.ts';
 import { serverStatus } from '../../src/api/servers/server-status.ts';
 import type { WatchedServer } from '../../src/api/servers/watched-servers.ts';
+import type { DynoFact } from '../../src/facts.ts';
+import { EXPECTED_MS } from '../../src/monitoring/problems/alarm-rules.ts';
 import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
 import type { View } from '../../src/ledger/view.ts';
@@ -31,6 +33,7 @@ type Scene = {
   readonly birch?: Partial<ReplicaFact>;
   readonly quantity?: number;
   readonly format?: number;
+  readonly dyno?: Partial<DynoFact>;
 };
 
 const HOSTS = ['ash', 'birch', 'pi'];
@@ -51,7 +54,7 @@ const FULL = { fault: 'memory_full', problem: 'No memory' };
 const REPLACED = { ...BEHIND, former: { peer: 'pi' as never, copy: 'c' } };
 const WAITING = { state: 'idle', isOpen: false } as const;
 
-function build({ roles, off = [], ash, birch, quantity = 1, format = 8 }: Scene): {
+function build({ roles, off = [], ash, birch, quantity = 1, format = 8, dyno: patch }: Scene): {
   view: View;
   peers: PeerStatus[];
   server: WatchedServer;
@@ -78,6 +81,7 @@ function build({ roles, off = [], ash, birch, quantity = 1, format = 8 }: Scene)
       app: app.id,
       type: 'server',
       phase: 'up',
+      ...patch,
       ...(roles !== null && { replica: replicas[at] }),
     };
     const dynos = at < 2 && quantity > 0 ? [dyno] : [];
@@ -421,4 +425,13 @@ test('a failure lasts until the server has finished the work', () => {
   });
   expect(lateSuccesses(sight, [])).toEqual([]);
   expect(lateSuccesses(sight, ['server-history:kith-redis'])).toHaveLength(1);
+});
+
+test.each([
+  [0, EXPECTED_MS],
+  [1, undefined],
+])('a new server that starts after %i crashes gets the hold %s', (crashes, holdMs) => {
+  const { view, peers, server } = build({ roles: null, dyno: { phase: 'starting', crashes } });
+  const down = serverProblems(view, peers, [server]).filter(({ id }) => id === 'database_down');
+  expect(down.map((each) => each.holdMs)).toEqual([holdMs]);
 });

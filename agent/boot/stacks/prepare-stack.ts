@@ -2,7 +2,7 @@ import { realpath } from 'node:fs/promises';
 import type { ContainerInfo } from 'dockerode';
 import type { EngineStack } from '../../../src/interfaces/stack.ts';
 import { planStackStart } from '../../../src/deploys/stack/plan-stack-start.ts';
-import { NO_STACK } from '../../../src/deploys/stack/stack-order.ts';
+import { IMPORTING_STACK, NO_STACK } from '../../../src/deploys/stack/stack-order.ts';
 import { DEFAULT_STACK } from '../../../src/stacks.ts';
 import { isAlive } from '../../lib/docker/docker.ts';
 import { findEngine } from '../../lib/docker/engine.ts';
@@ -27,7 +27,7 @@ const restarted = new Set<string>();
 /** @returns why the agent must run without dynos, or null. It restarts when that reason ends. */
 export async function prepareStack(context: AgentContext, stacks: HostStacks): Promise<string | null> {
   if (stacks.opensWithHelpers) return null;
-  if ((await install(context, stacks.base)) === 'importing') return 'Docker is importing the stack image';
+  if ((await install(context, stacks.base)) === 'importing') return IMPORTING_STACK;
   if (!(await mustAwaitStack(context, stacks.base))) return null;
   const { view, chores, log } = context;
   log.warn('this host runs no dynos until it has a stack image; see `kith stack`');

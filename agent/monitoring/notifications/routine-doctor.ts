@@ -6,6 +6,7 @@ import { diagnose } from '../../../src/monitoring/problems/diagnose.ts';
 import type { Examination, Problem } from '../../../src/monitoring/problems/problem-types.ts';
 import { liveFacts, type OwnSight } from '../../../src/monitoring/problems/sight.ts';
 import type { View } from '../../../src/ledger/view.ts';
+import { REPAIR_MS } from '../../../src/monitoring/problems/alarm-rules.ts';
 import { KINDS } from '../../../src/monitoring/problems/problem.ts';
 
 /** The waits end just before a look of the notifier. */
@@ -14,6 +15,8 @@ const EVERY_MS = 9_000;
 const CALM_MS = 29_000;
 /** Without a channel, hosts are asked this often whether a problem that only they can see has ended. */
 const RECHECK_MS = 100_000;
+/** A new problem is checked at each chance for this long. Otherwise one missed round would make it an incident. */
+const NEW_MS = REPAIR_MS + CALM_MS;
 /** In a large cluster, this bounds the average rate of requests. */
 const PER_HOST_MS = 1_000;
 
@@ -27,6 +30,7 @@ export class RoutineDoctor {
   /** A live host that misses a round keeps its last result, so that its problems do not start anew. */
   readonly #examined = new Map<PeerId, Examination>();
   #last: Round | null = null;
+  #changedAt = -Infinity;
   readonly #tips: () => number;
 
   constructor(localPeer: LocalPeer, sight: () => OwnSight, tips: () => number) {
@@ -57,7 +61,9 @@ export class RoutineDoctor {
     for (const each of await localPeer.examine({ isRoutine: true })) this.#examined.set(each.peer, each);
     this.rediagnose();
     this.#last = round;
-    return found() !== before;
+    const hasChanged = found() !== before;
+    if (hasChanged) this.#changedAt = round.at;
+    return hasChanged;
   }
 
   /** Uses the latest examinations, and asks no host. */
@@ -80,7 +86,7 @@ export class RoutineDoctor {
     const isAlarming = ({ id, severity }: Problem): boolean =>
       severity !== 'info' && KINDS.get(id)?.alarm !== undefined;
     return (
-      sinceMs >= RECHECK_MS &&
+      (sinceMs >= RECHECK_MS || at - this.#changedAt < NEW_MS) &&
       (this.#examined.values().some(({ problems }) => problems.some(isAlarming)) ||
         this.diagnosis.problems.some(({ id }) => id === 'clock_wrong') ||
         liveFacts(this.#localPeer.peers()).some(({ peer }) => !this.#examined.has(peer)))

@@ -24,6 +24,7 @@ export type OrderPeer = { readonly verdict: Verdict; readonly facts: OrderHost |
  * Agents of all versions compare this value, so it is part of the protocol and must not be reworded.
  */
 export const NO_STACK = 'Docker has no stack image yet';
+export const IMPORTING_STACK = 'Docker is importing the stack image';
 
 /** The repository of Debian's base image. */
 export const DEFAULT_BASE = 'debian';

@@ -1,4 +1,9 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { RoutineDoctor } from '../../../agent/monitoring/notifications/routine-doctor.ts';
+import { countsAsIncident } from '../../../src/api/events/counts-as-incident.ts';
+import type { EventRow } from '../../../src/api/monitoring/event.ts';
+import { REPAIR_MS } from '../../../src/monitoring/problems/alarm-rules.ts';
+import { EXAMPLES } from '../problems/examples.ts';
 import { listEvents, type EventFilter } from '../../../src/api/events/list-events.ts';
 import { tellingLines } from '../../../src/api/events/telling-lines.ts';
 import type { Failure } from '../../../src/interfaces/endings.ts';
@@ -240,4 +245,41 @@ test.each([
   expect(spell ? `${spell.from / 1_000}-${spell.to / 1_000} ${spell.isOver ? 'over' : 'open'}` : 'none').toBe(
     expected,
   );
+});
+
+test.each([
+  ['cut', 12, 0, false],
+  ['ongoing', 12, 0, false],
+  ['cut', 12, 1, true],
+  ['cut', 60, 0, true],
+  ['power', 12, 0, true],
+])(
+  'the home page counts an outage (%s) of %i seconds with %i effects: %s',
+  (cause, seconds, length, counts) => {
+    const row = { level: 'warning', outage: { cause, seconds }, steps: Array.from({ length }) };
+    expect(countsAsIncident(row as unknown as EventRow)).toBe(counts);
+  },
+);
+
+test("a host's passing problem ends within its hold, although the host misses a round", async () => {
+  let now = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now);
+  onTestFinished(() => clock.mockRestore());
+  const { view } = new Home().peer;
+  const peer = [...view.members.keys()][0]!;
+  const statuses = [{ peer, verdict: 'alive', facts: peerFacts(peer, { format: 22 }) }] as const;
+  const closed = problem('web_port_closed', EXAMPLES.web_port_closed);
+  const rounds = [[{ peer, aheadMs: 0, problems: [closed] }], []];
+  const examine = async () => rounds.shift() ?? [{ peer, aheadMs: 0, problems: [] }];
+  const doctor = new RoutineDoctor(
+    { view: () => view, peers: () => statuses, examine } as never,
+    () => sightOf(view, statuses),
+    () => 0,
+  );
+  const seen = [];
+  for (; now < REPAIR_MS; now += 10_000) {
+    if (doctor.isDue(true)) await doctor.refresh();
+    seen.push(doctor.diagnosis?.problems.some(({ id }) => id === closed.id));
+  }
+  expect([seen[0], seen.at(-1)]).toEqual([true, false]);
 });

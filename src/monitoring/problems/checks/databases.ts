@@ -12,8 +12,10 @@ import type { Roles } from '../../../ledger/volumes/roles-types.ts';
 import type { NamedServer, WayOut } from '../kinds/databases.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
-import { stillRuns, type OwnSight } from '../sight.ts';
+import { liveFacts, stillRuns, type OwnSight } from '../sight.ts';
 import { writerOf } from '../../../ledger/volumes/holders.ts';
+import { addonsOn } from '../../../data/databases/redis/extra-servers.ts';
+import { dynosByApp } from '../../../lib/reports/dynos-by-app.ts';
 import { sharingAddons } from '../../../data/databases/redis/sharing-addons.ts';
 import type { ServerScripts } from '../../../interfaces/servers.ts';
 
@@ -28,7 +30,7 @@ export function serverProblems(
   return servers.flatMap((server) => [
     ...flawsOf(server),
     ...leftoversOf(view, peers, server, scripts?.known(server) ?? null),
-    ...outageOf(server, peers, looks),
+    ...outageOf(view, server, peers, looks),
     ...gapsOf(server, hostCount(view) <= 1),
   ]);
 }
@@ -81,6 +83,7 @@ function* leftoversOf(
 
 /** A restart, a switch or a deliberate stop is not an error, because scripts rely on the exit status of `doctor`. */
 function* outageOf(
+  view: View,
   server: WatchedServer,
   peers: readonly PeerStatus[],
   looks: OwnSight['looks'],
@@ -102,9 +105,19 @@ function* outageOf(
     rejectsWrites: status.rejects_writes === true,
     needsHelp: !isStopped && (isStuck || isBroken),
     isCopied: (volume.hold !== null || !volume.ready) && primary.state !== 'unreachable',
+    isFirstStart: isFirstStart(view, server, peers),
     isUnwatched: stillRuns(looks, writerOf(volume), app.id),
     isMuted: app.maintenance,
   });
+}
+
+/** A new server first creates its files, which is slow on a busy host. No app has a database on it yet. */
+function isFirstStart(view: View, { app, engine }: WatchedServer, peers: readonly PeerStatus[]): boolean {
+  const dynos = liveFacts(peers).flatMap((facts) => dynosByApp(facts).get(app.id) ?? []);
+  return (
+    dynos.some(({ phase, crashes }) => (phase === 'fetching' || phase === 'starting') && crashes === 0) &&
+    addonsOn(view, ENGINE_NAMES[engine].provider, app.id).every(({ state }) => state === 'provisioning')
+  );
 }
 
 function wayOutOf({ status }: WatchedServer): WayOut {

@@ -16,7 +16,7 @@ import { liveFacts, whyCutOff, type OwnSight } from '../sight.ts';
 import { needsDefault } from '../../../deploys/stack/host-stack.ts';
 import { mergeRuntimes } from '../../../deploys/stack/merge-runtimes.ts';
 import type { HostRuntime } from '../../../deploys/stack/runtime-types.ts';
-import { NO_STACK } from '../../../deploys/stack/stack-order.ts';
+import { IMPORTING_STACK, NO_STACK } from '../../../deploys/stack/stack-order.ts';
 import { currentName } from '../../../api/hosts/peer.ts';
 import { isoTime } from '../../../api/time.ts';
 import { volumesAt } from '../../../ledger/volumes/volumes-at.ts';
@@ -110,7 +110,8 @@ export function* hostProblems(view: View, statuses: readonly PeerStatus[]): Gene
   for (const facts of live) {
     const { peer, runtime, runtimeDown: why, draining } = facts;
     const host = currentName(view, peer, facts);
-    const lacks = why === NO_STACK ? 'stack' : runtime === 'process' ? 'keeper' : 'engine';
+    const lacks =
+      why === NO_STACK || why === IMPORTING_STACK ? 'stack' : runtime === 'process' ? 'keeper' : 'engine';
     if (why != null) yield onHost(view, peer, problem('runtime_down', { host, why, lacks }));
     // A drain outlasts a reboot, so it is easy to forget. A peer also reports `draining` while its agent stops.
     else if (draining) yield onHost(view, peer, problem('peer_drained', { host, peer }));

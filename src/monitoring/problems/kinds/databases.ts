@@ -25,6 +25,7 @@ type Outage = NamedServer &
       rejectsWrites: boolean;
       needsHelp: boolean;
       isCopied: boolean;
+      isFirstStart?: boolean;
       isMuted: boolean;
       /** It still runs on a host whose agent is silent. */
       isUnwatched?: boolean;
@@ -53,7 +54,7 @@ export const DATABASE_KINDS = {
     describe: (given: Outage) => ({
       about: given.id,
       ...(given.needsHelp && { severity: 'error' }),
-      ...(given.isCopied && { holdMs: EXPECTED_MS }),
+      ...((given.isCopied || given.isFirstStart) && { holdMs: EXPECTED_MS }),
       isMuted: given.isMuted,
       hurtsVisitors: given.users.length > 0 && given.isUnwatched !== true,
       what: outageTitle(given),

@@ -1,4 +1,4 @@
-import { HOST_ALARM } from '../alarm-rules.ts';
+import { EXPECTED_MS, HOST_ALARM } from '../alarm-rules.ts';
 import { DISK_FAULTS } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import { stateText } from '../../../lib/reports/folder-state.ts';
@@ -35,6 +35,8 @@ export const RUNTIME_KINDS = {
     describe: ({ host, why, lacks }: Given<'host' | 'why', { lacks: 'stack' | 'keeper' | 'engine' }>) => ({
       about: [host],
       what: `Host "${host}" cannot start dynos`,
+      // A first start imports the stack, which takes minutes on an SD card.
+      ...(lacks === 'stack' && { holdMs: EXPECTED_MS }),
       why,
       hint:
         lacks === 'stack'
