@@ -12,7 +12,12 @@ import { describeSubject, QUESTIONS, VERDICTS } from '../../src/api/inventory/de
 import type { DataResource, PlannedSwitch } from '../../src/api/inventory/inventory-types.ts';
 import { printRuntimes } from '../lib/deploys/host-runtimes.ts';
 import { printStepsInShort } from '../lib/hosts/upgrade/print-steps.ts';
-import { foldEffects, sectionsOf, type ProblemSection } from '../../src/api/monitoring/fold-effects.ts';
+import {
+  foldEffects,
+  keepsOwnStep,
+  sectionsOf,
+  type ProblemSection,
+} from '../../src/api/monitoring/fold-effects.ts';
 
 export default defineCommand({
   details:
@@ -57,7 +62,10 @@ function printSection(screen: Screen, { problems }: ProblemSection): void {
   const mark = { error: paint.red('✘'), warning: paint.yellow('!'), info: paint.cyan('i') };
   for (const { severity, message, hint, effects } of problems) {
     screen.line(`${mark[severity]} ${message}`);
-    for (const effect of effects) screen.line(paint.dim(`  - ${effect.message}`));
+    for (const effect of effects) {
+      screen.line(paint.dim(`  - ${effect.message}`));
+      if (keepsOwnStep(effect)) screen.line(`    ${paint.dim(screen.completed(effect.hint))}`);
+    }
     screen.line(`  ${paint.dim(screen.completed(hint))}`);
   }
 }

@@ -1,5 +1,6 @@
 import type { JobResource, JobRunResource } from '../../src/api/dynos/job.ts';
 import { JOB_ARG, jobsPath, jobTime, nextRunText, warnOfProblem } from '../lib/dynos/jobs.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { formatDuration } from '../../src/lib/text/duration.ts';
@@ -15,9 +16,12 @@ export default defineCommand({
     "With an id, shows the job's settings, its whole history, and the last lines of its latest run and latest failure. Times are in the job's time zone.",
   async run(context) {
     const { api, screen, args, flags } = context;
+    if (flags.dyno !== undefined && args.job === undefined)
+      throw new UsageError('--dyno needs the id of a job', 'List the jobs with `kith schedule -a APP`');
     if (args.job !== undefined) {
       const job = await api.get(await jobsPath(context, args.job));
-      if (screen.isJson) return screen.json(job);
+      if (screen.isJson)
+        return screen.json({ ...job, runs: job.runs.filter(({ dyno }) => dyno === (flags.dyno ?? dyno)) });
       showJob(context, job);
       return showLastLines(context, job, flags.dyno);
     }

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { sectionsOf, type FoldedProblem } from '../../src/api/monitoring/fold-effects.ts';
+import { keepsOwnStep, sectionsOf, type FoldedProblem } from '../../src/api/monitoring/fold-effects.ts';
 import type { OverviewResource } from '../../src/api/monitoring/overview.ts';
 import { counted, withMoments } from '../lib/format.ts';
 import { mayAdminister } from '../lib/rights.ts';
@@ -71,7 +71,12 @@ function Entry({ problem, overview, hurts }: EntryProps & { readonly hurts: bool
       {effects.length > 0 && (
         <details>
           <summary>{counted(effects.length, 'effect')}</summary>
-          {effects.map((each) => paragraph(each.message))}
+          {effects.map((each) => (
+            <>
+              {paragraph(each.message)}
+              {each.remedy && keepsOwnStep(each) && remedyButton(each.remedy, overview)}
+            </>
+          ))}
         </details>
       )}
       <div class="remedy">{button}</div>

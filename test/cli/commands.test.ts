@@ -731,6 +731,29 @@ const CASES: readonly {
     },
     shows: /Visitors suffer now\s+! Mostly 5xx.*Other problems\s+! Slow disk.*Advice\s+i No follower/s,
   },
+  {
+    line: 'doctor',
+    asks: ['GET /kith/doctor', 'GET /kith/peers/~'],
+    api: {
+      'GET /kith/doctor': {
+        problems: [
+          { id: 'x', severity: 'error', message: 'pi is down', hint: 'Start it', group: 'pi' },
+          {
+            id: 'y',
+            severity: 'error',
+            message: 'Pinned',
+            hint: 'Unpin',
+            group: 'pi',
+            remedy: { type: 'unpin' },
+          },
+        ],
+        quarantined: [],
+        waiting: 0,
+      },
+    },
+    shows: '✘ pi is down\n  - Pinned\n    Unpin\n  Start it\n',
+    status: 1,
+  },
   { line: 'whoami', api: { 'GET /account': { email: 'ada@example.com' } }, shows: 'ada@example.com\n' },
   {
     line: 'tokens',
@@ -1050,4 +1073,12 @@ test.each(['bash', 'zsh', 'fish'])('completion for %s names the commands', async
 
 test('without a command, prints the help', async () => {
   expect(await runKith([])).toEqual(await runKith(['help']));
+});
+
+test('`kith schedule --dyno` needs a job, and selects that run in JSON too', async () => {
+  await using api = await StubApi.start();
+  api.on('GET /kith/apps/blog/jobs/abc', { runs: [{ dyno: 'scheduler.1' }, { dyno: 'scheduler.2' }] });
+  expect((await kith(api, 'schedule --dyno scheduler.2 -a blog')).stderr).toContain('needs the id of a job');
+  const { stdout } = await kith(api, 'schedule abc --dyno scheduler.2 -a blog --json');
+  expect(JSON.parse(stdout)).toEqual({ runs: [{ dyno: 'scheduler.2' }] });
 });

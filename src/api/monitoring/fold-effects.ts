@@ -10,6 +10,11 @@ export function foldEffects(problems: readonly ProblemResource[]): readonly Fold
   );
 }
 
+/** Whether an effect shows its next step under its cause. A pinned app can go on without its host. */
+export function keepsOwnStep({ remedy }: ProblemResource): boolean {
+  return remedy?.type === 'unpin';
+}
+
 export type ProblemSection = {
   readonly tag: 'harm' | 'problems' | 'advice';
   readonly title: string;

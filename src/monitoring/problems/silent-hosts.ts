@@ -1,4 +1,5 @@
 /* Each check advises on its own subject. These two steps make one piece of advice out of all that a silent host causes. */
+import { keepsOwnStep } from '../../api/monitoring/fold-effects.ts';
 import { causesAmong } from './causes.ts';
 import { CUT_OFF_HINT, cutOffFrom } from './kinds/shared.ts';
 import type { Problem } from './problem-types.ts';
@@ -27,7 +28,7 @@ export function withoutTakeovers({ statuses }: OwnSight, problems: readonly Prob
   );
 }
 
-/** Sets `group`. A problem stays apart if it has another cause, or if its hint can work now. */
+/** Sets `group`. A problem stays apart if it has another cause, or if that would hide a hint that can work now. */
 export function markEffects(sight: OwnSight, problems: readonly Problem[]): readonly Problem[] {
   const running = sight.statuses.filter(({ verdict }) => verdict === 'alive').length;
   const causesOf = causesAmong(problems);
@@ -43,7 +44,7 @@ export function markEffects(sight: OwnSight, problems: readonly Problem[]): read
     if (awaited !== undefined) return awaited;
     const needed = HOSTS_NEEDED.get(each.id) ?? 0;
     if (running < needed && needed <= running + hosts.length) return behind[0] ?? hosts[0];
-    if (each.remedy !== undefined) return offersTakeover(each) ? behind[0] : undefined;
+    if (each.remedy !== undefined) return offersTakeover(each) || keepsOwnStep(each) ? behind[0] : undefined;
     return behind[0] ?? covering.get(`${KINDS.get(each.id)?.alarm?.event} ${each.about}`);
   };
   const marked = problems.map((each) => {

@@ -11,6 +11,10 @@ import type { Unplaced } from '../../../src/dynos/placement/types.ts';
 import { brokenRules } from '../../../src/monitoring/problems/checks/network.ts';
 import { diagnose } from '../../../src/monitoring/problems/diagnose.ts';
 import type { Examination, Problem } from '../../../src/monitoring/problems/problem-types.ts';
+import { markEffects } from '../../../src/monitoring/problems/silent-hosts.ts';
+import { foldEffects } from '../../../src/api/monitoring/fold-effects.ts';
+import { IMPORTING_STACK, NO_STACK } from '../../../src/deploys/stack/stack-order.ts';
+import { EXPECTED_MS } from '../../../src/monitoring/problems/alarm-rules.ts';
 import { sightOf } from '../../monitoring/problems/sights.ts';
 import { reserveMiB } from '../../../src/lib/limits/disk-reserve.ts';
 
@@ -212,4 +216,30 @@ test.each([
   const slot = `${APP_ID}/web.1` as SlotKey;
   const [first] = found({}, [], [{ slot, tag, reason: 'Pinned, and is being backed up', peers: [] }]);
   expect([first?.severity, first?.remedy?.type]).toEqual([severity, button]);
+});
+
+test.each([
+  ['down', [{ id: 'peer_not_alive', effects: [{ remedy: { type: 'unpin' } }] }]],
+  ['alive', [{ id: 'dyno_unplaced', effects: [] }]],
+] as const)('folds a pinned dyno under its host only if that is dead (%s)', (verdict, errors) => {
+  const statuses = [attic, barn, cellar].map((peer) => ({
+    peer,
+    verdict: peer === barn ? verdict : ('alive' as const),
+    facts: peerFacts(peer, { name: peer }),
+  }));
+  const unplaced = [
+    { slot: `${APP_ID}/web.1` as SlotKey, tag: 'pinned', reason: '', peers: [barn] },
+  ] as const;
+  const sight = sightOf(view, statuses, { self: attic, unplaced, now: 3_600_000 });
+  const rows = foldEffects(markEffects(sight, diagnose(sight, [])));
+  expect(rows.filter(({ severity }) => severity === 'error')).toMatchObject(errors);
+});
+
+test.each([
+  [NO_STACK, EXPECTED_MS],
+  [IMPORTING_STACK, EXPECTED_MS],
+  ['Docker does not answer', undefined],
+])('gives a host more time only while it waits for its stack: %s', (runtimeDown, holdMs) => {
+  const down = found({ barn: { runtimeDown } }).filter(({ id }) => id === 'runtime_down');
+  expect(down.map((each) => each.holdMs)).toEqual([holdMs]);
 });
