@@ -137,6 +137,7 @@ export async function makeSlug(
       }),
       ...(latestSlugs(app).some((slug) => 'web' in slug.processTypes) && { KITH_HAS_WEB: '1' }),
       ...(hasOldDefaults && { KITH_KEEPS_DEFAULTS: '1' }),
+      ...(slugFields.isStrict && { KITH_STRICT_BUILD: '1' }),
       SOURCE_VERSION: request.version ?? '',
       REQUEST_ID: request.request ?? request.build,
     },

@@ -8,6 +8,7 @@ import {
   type ChoiceJob,
 } from '../../../src/deploys/builds/choose-builder.ts';
 import { skipsAppJson, unusedFields } from '../../../src/deploys/builds/heroku-push.ts';
+import { buildsStrictly } from '../../../src/deploys/builds/is-older-app.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Layout } from '../../../src/ledger/apps/layout.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
@@ -37,7 +38,7 @@ export type BuildPlan = {
   /** Null if buildpacks build the app. */
   readonly image: ImagePlan | null;
   readonly buildpacks: readonly string[];
-  readonly slugFields: Pick<SlugRef, 'setup' | 'skipsAppJson'>;
+  readonly slugFields: Pick<SlugRef, 'setup' | 'skipsAppJson' | 'isStrict'>;
   readonly skipsPostdeploy: boolean;
 };
 
@@ -80,7 +81,11 @@ export async function planBuild(parts: Parts, job: ChoiceJob, source: Source): P
     appJson,
     image,
     buildpacks: isImage ? [] : preferBundled(listed, job),
-    slugFields: { ...(hasSetup && { setup }), ...(skips && { skipsAppJson: true }) },
+    slugFields: {
+      ...(hasSetup && { setup }),
+      ...(skips && { skipsAppJson: true }),
+      ...(buildsStrictly(parts.localPeer.view(), app, variantOf) && { isStrict: true }),
+    },
     skipsPostdeploy: !setsUp && setup.postdeploy !== null,
   };
 }

@@ -39,3 +39,18 @@ export function keepsDefaults(view: Pick<View, 'apps'>, app: App, variantOf?: Sl
   if (variantOf !== undefined) return variantOf.hasDefaults !== true;
   return precedents(view, app).some((slugs) => slugs.every((slug) => slug.hasDefaults !== true));
 }
+
+/**
+ * Whether the app's builds follow the safeguard `strict-builds`. Its first build decides, because a later change could
+ * give the app another database. An imported app has run elsewhere, and keeps what it relied on there.
+ */
+export function buildsStrictly(
+  view: Pick<View, 'apps' | 'safeguards'>,
+  app: App,
+  variantOf?: SlugRef,
+): boolean {
+  if (variantOf !== undefined) return variantOf.isStrict === true;
+  const earlier = precedents(view, app);
+  if (earlier.length === 0) return view.safeguards.has('strict-builds') && app.imported === null;
+  return earlier.every((slugs) => slugs.some((slug) => slug.isStrict === true));
+}

@@ -171,6 +171,12 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
       "Logs and log drains also get the database's lines. PostgreSQL's own log omits statements and the details of apps' errors",
     docs: 'monitoring/logs.md',
   },
+  'strict-builds': {
+    gain: "A new app builds as its tools expect: a Dockerfile's `ARG` gets the config var of its name, and Laravel uses an attached PostgreSQL",
+    cost: 'Such a config var can end up in the image. Apps that are already deployed build as before',
+    forScripts: "A new app's push fails if its Python lockfile is outdated, or if `web` cannot start",
+    docs: 'deploys/builds.md',
+  },
 };
 
 export const SAFEGUARD_STEPS = Object.fromEntries(

@@ -76,6 +76,7 @@ export const slug: z.ZodType<SlugRef> = z.object({
   wantsBuffering: z.literal(true).exactOptional(),
   fileTimes: z.object({ givenMs: count, firstMs: count, lastMs: count }).exactOptional(),
   skipsAppJson: z.literal(true).exactOptional(),
+  isStrict: z.literal(true).exactOptional(),
   jobs: z.array(jobSpec).exactOptional(),
   source: blob.nullable(),
   sourceBases: z.array(blob).exactOptional(),

@@ -48,6 +48,8 @@ export type SlugRef = {
   readonly hasDefaults?: true;
   /** The build left Heroku's fields of app.json to setups, so later builds may do so too. */
   readonly skipsAppJson?: true;
+  /** The build followed the safeguard `strict-builds`, so later builds do so too. */
+  readonly isStrict?: true;
   /** The `cron` entries of app.json. */
   readonly jobs?: readonly JobSpec[];
   /** For an uploaded slug, the API id assigned before the upload. A slug built by Kith derives its API id from `id`. */

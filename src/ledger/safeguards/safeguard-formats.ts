@@ -14,6 +14,7 @@ const NEEDS: Readonly<Partial<Record<Safeguard, Need>>> = {
   'strict-deploys': [formats.FORMAT_WITH_FALLBACKS, 'that safeguard'],
   'strict-takeovers': [formats.FORMAT_WITH_FALLBACKS, 'that safeguard'],
   'week-of-logs': [formats.FORMAT_WITH_FALLBACKS, 'that safeguard'],
+  'strict-builds': [formats.FORMAT_WITH_FALLBACKS, 'that safeguard'],
 };
 
 /** The format that all members need before the safeguard is turned on, and what an older one would ignore. */

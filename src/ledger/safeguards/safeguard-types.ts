@@ -27,6 +27,7 @@ export const SAFEGUARDS = [
   'strict-deploys',
   'strict-takeovers',
   'week-of-logs',
+  'strict-builds',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 

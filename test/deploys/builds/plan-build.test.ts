@@ -18,7 +18,7 @@ async function plan(files: Files, { app, slug, isOldCluster = false, variantOf }
   await using dir = await tempDir();
   await writeFiles(dir.path, files);
   const localPeer = new FakeHost();
-  if (!isOldCluster) localPeer.safeguards.add('heroku-push');
+  if (!isOldCluster) localPeer.safeguards.add('heroku-push').add('strict-builds');
   const { id, owner: user } = localPeer.createApp('shop', app);
   if (slug)
     await localPeer.command({ type: 'release.deploy', app: id, slug: { ...SLUG, ...slug }, description: '' });
@@ -74,6 +74,21 @@ test.each<[string, Files, Scene]>([
   ['in an older cluster', PROCFILE, { isOldCluster: true }],
 ])('builds the Dockerfile of an app %s', async (_, files, scene) => {
   expect((await plan({ ...IMAGE, ...files }, scene)).image).toMatchObject({ dockerfile: 'Dockerfile' });
+});
+
+test.each<[string, Scene, true | undefined]>([
+  ['a new app', {}, true],
+  [
+    'an app that has built strictly, even without the safeguard',
+    { slug: { isStrict: true }, isOldCluster: true },
+    true,
+  ],
+  ['an app that was deployed before the safeguard', { slug: {} }, undefined],
+  ['an imported app', { app: { imported: {} as App['imported'] } }, undefined],
+  ['a new app in an older cluster', { isOldCluster: true }, undefined],
+  ['a variant of an earlier slug', { variantOf: SLUG }, undefined],
+])('decides whether the build is strict for %s', async (_, scene, isStrict) => {
+  expect((await plan(PROCFILE, scene)).slugFields.isStrict).toBe(isStrict);
 });
 
 test("a push applies only Kith's fields of app.json, and lists the others", async () => {
