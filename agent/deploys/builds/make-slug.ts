@@ -40,6 +40,7 @@ import { mustBePortable } from './variants/must-be-portable.ts';
 import { NoVariant } from '../../../src/deploys/variants/no-variant.ts';
 import { latestSlugs } from '../../../src/ledger/reach.ts';
 import type { Part } from '../lib/image-layers.ts';
+import { firstFew } from '../../../src/lib/text/first-few.ts';
 
 /** Dependencies shared by all builds on this peer. */
 export type SlugParts = LayerParts &
@@ -84,7 +85,8 @@ export async function makeSlug(
   // Reject an invalid Procfile before spending minutes on the build.
   const skipped: string[] = [];
   const procfile = await procfileOf(appDir, (reason) => skipped.push(reason));
-  for (const reason of skipped) print(` !     ${visibleText(reason)}. Skipping that line.`);
+  for (const warning of firstFew(skipped.map((reason) => `${reason}. Skipping that line.`)))
+    print(` !     ${visibleText(warning)}`);
   const typesBefore = variantOf?.processTypes ?? latestSlugs(job.app)[0]?.processTypes ?? {};
   await letScriptsRun(appDir, Object.values(procfile ?? {}), print);
   const planned = await planBuild(parts, job, { root, appDir, layout, hasProcfile: procfile !== null });
@@ -268,7 +270,7 @@ function scheduleOf(appJson: AppJson | null, print: (line: string) => void): Pic
 
 function checksIn(appJson: AppJson | null, print: (line: string) => void): Pick<SlugRef, 'checks'> {
   if (appJson?.checks === undefined) return {};
-  for (const warning of appJson.checks.warnings) print(` !     ${warning}`);
+  for (const warning of firstFew(appJson.checks.warnings)) print(` !     ${warning}`);
   return { checks: appJson.checks.byType };
 }
 

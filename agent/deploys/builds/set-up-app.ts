@@ -9,6 +9,7 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { CommandContext } from '../../../src/ledger/command.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import { readAppFile } from './app-tree.ts';
+import { firstFew } from '../../../src/lib/text/first-few.ts';
 
 const SECRET_BYTES = 32;
 
@@ -79,11 +80,13 @@ export async function setUpConfig(
     }
   }
   // Many templates use an empty value as a placeholder.
-  for (const { key } of unset.filter(({ value, required }) => (value ?? '') === '' && required)) {
-    print(
-      ` !     app.json requires the config var ${key}, which has no value: kith config:set ${key}=VALUE -a APP`,
+  const lacking = unset
+    .filter(({ value, required }) => (value ?? '') === '' && required)
+    .map(
+      ({ key }) =>
+        `app.json requires the config var ${key}, which has no value: kith config:set ${key}=VALUE -a APP`,
     );
-  }
+  for (const warning of firstFew(lacking)) print(` !     ${warning}`);
   return localPeer.view().apps.get(app.id) ?? app;
 }
 

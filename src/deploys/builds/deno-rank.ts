@@ -18,7 +18,7 @@ export type DenoFacts = {
  */
 export type DenoRank = 'first' | 'usual' | 'doubtful' | 'never';
 
-const RUNS_DENO = /^[^#\n]*(?<![\w./-])deno\s/m;
+const RUNS_DENO = /(?:^|\n)[^#\n]*(?<![\w./-])deno\s/;
 const OF_DENO = /^deno\.(?:jsonc?|lock)$/;
 const OF_NODE = /^(?:package-lock\.json|npm-shrinkwrap\.json|yarn\.lock|pnpm-lock\.yaml|bun\.lockb?)$/;
 const OF_A_SITE = /^(?:static\.json|(?:public\/)?index\.html)$/;
@@ -36,7 +36,12 @@ export function denoRank({ names, procfile, lacksProgram, manifest, config }: De
     const needsNode =
       has(OF_NODE) ||
       /\b(?:node|npm|npx|yarn|pnpm|bun)\s/.test(commands) ||
-      /"(?:start[^"]*|build|heroku-postbuild|workspaces)"\s*:|ependencies"[^}]*"deno"/.test(manifest) ||
+      /"(?:start[^"]*|build|heroku-postbuild|workspaces)"\s*:/.test(manifest) ||
+      manifest
+        .split('}')
+        .some(
+          (part) => part.includes('ependencies"') && part.includes('"deno"', part.indexOf('ependencies"')),
+        ) ||
       (!hasWeb && has(/^(?:server\.js|static\.json)$/));
     return has(OF_DENO) && startsWeb && !needsNode ? 'first' : otherwise;
   }

@@ -1,7 +1,12 @@
+import { ANY_CHARACTER, compileGlob, type Glob, type GlobPart } from './glob.ts';
+
 /** Whether to exclude a path from the build context. Paths are relative and separated by `/`. */
 export type DockerIgnores = (path: string) => boolean;
 
-type Rule = { readonly pattern: RegExp; readonly takesBack: boolean };
+type Rule = { readonly glob: Glob; readonly takesBack: boolean };
+
+/** The limit on a class keeps a line of unclosed brackets quick. */
+const TOKEN = /\*+|\[\^?[^\]]{1,200}\]|\\.|[^*?[\\]+|[^]/gu;
 
 /**
  * Parses a `.dockerignore`. Patterns are anchored at the root, `**` spans folders, a matched folder includes its
@@ -15,40 +20,35 @@ export function parseDockerignore(text: string): DockerIgnores {
     .filter((line) => line !== '' && !line.startsWith('#'))
     .flatMap(toRule);
   return (path) =>
-    rules.reduce((ignored, rule) => (rule.pattern.test(path) ? !rule.takesBack : ignored), false);
+    rules.findLast(({ glob }) => glob(path).some((end) => end === path.length || path[end] === '/'))
+      ?.takesBack === false;
 }
 
 function toRule(line: string): readonly Rule[] {
   const takesBack = line.startsWith('!');
   const parts = (takesBack ? line.slice(1) : line).split('/').filter((part) => part !== '' && part !== '.');
   if (parts.length === 0 || parts.includes('..')) return [];
-  const source = parts.map((part) => (part === '**' ? '(?:.*/)?' : `${partSource(part)}/`)).join('');
-  // Drop the final slash: the pattern matches the path itself and anything under it.
-  const whole = parts.at(-1) === '**' ? `${source.slice(0, -'(?:.*/)?'.length)}.*` : source.slice(0, -1);
-  return [{ pattern: new RegExp(`^${whole}(?:/.*)?$`, 's'), takesBack }];
+  const glob = parts.flatMap((part, at): readonly GlobPart[] => {
+    if (at === parts.length - 1) return partsOf(part);
+    return part === '**' ? [{ tag: 'folders' }] : [...partsOf(part), { tag: 'text', text: '/' }];
+  });
+  return [{ glob: compileGlob(glob), takesBack }];
 }
 
-function partSource(part: string): string {
-  let source = '';
-  for (const [token] of part.matchAll(/\*+|\?|\[\^?[^\]]+\]|\\.|[^]/gu)) {
-    if (token.startsWith('**')) source += '.*';
-    else if (token === '*') source += '[^/]*';
-    else if (token === '?') source += '[^/]';
-    else if (/^\[.+\]$/.test(token)) source += classSource(token);
-    else source += escapeRegExp(token.length === 2 && token.startsWith('\\') ? token.slice(1) : token);
-  }
-  return source;
+function partsOf(name: string): readonly GlobPart[] {
+  return Array.from(name.matchAll(TOKEN), ([token]): GlobPart => {
+    if (token.startsWith('*')) return { tag: token === '*' ? 'star' : 'anything' };
+    if (token === '?') return ANY_CHARACTER;
+    if (/^\[.+\]$/.test(token)) return classOf(token);
+    return { tag: 'text', text: token.replace(/^\\(?=.)/, '') };
+  });
 }
 
 /** An invalid class such as `[z-a]` matches literally instead of throwing. */
-function classSource(token: string): string {
+function classOf(token: string): GlobPart {
   try {
-    return new RegExp(token.replaceAll(/\[(?!\^?[^[]*\]$)/g, '\\['), 's').source;
+    return { tag: 'one', of: new RegExp(token.replaceAll(/\[(?!\^?[^[]*\]$)/g, '\\['), 's') };
   } catch {
-    return escapeRegExp(token);
+    return { tag: 'text', text: token };
   }
-}
-
-function escapeRegExp(text: string): string {
-  return text.replaceAll(/[\\^$.*+?()[\]{}|/-]/g, String.raw`\$&`);
 }

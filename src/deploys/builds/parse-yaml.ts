@@ -1,16 +1,18 @@
-import { isScalar, parseDocument, visit, type Document } from 'yaml';
+import { isScalar, parseDocument, visit, YAMLParseError, type Document } from 'yaml';
 import { messageOf, PlatformError } from '../../errors.ts';
 
 /** Every scalar is a string, so `1.10` and `yes` stay as written. An empty value is '', and a key whose value is `null` is absent. */
 export type Yaml = string | readonly Yaml[] | { readonly [key: string]: Yaml };
 
-const CHARS_MAX = 100_000;
+export const YAML_CHARS_MAX = 100_000;
 /** Limits alias expansion, because a few lines can expand to billions of nodes. */
 const ALIASES_MAX = 100;
 const OPTIONS = {
   schema: 'failsafe',
   merge: true,
   stringKeys: true,
+  // The library compares each key with all others, which takes seconds. See `repeatedKey`.
+  uniqueKeys: false,
   prettyErrors: false,
   logLevel: 'silent',
 } as const;
@@ -21,9 +23,9 @@ const OPTIONS = {
  * @throws PlatformError `build_failed` with the number of the invalid line
  */
 export function parseYaml(text: string, file: string): Yaml {
-  if (text.length > CHARS_MAX) throw refused(file, `it has more than ${CHARS_MAX} characters`);
+  if (text.length > YAML_CHARS_MAX) throw refused(file, `it has more than ${YAML_CHARS_MAX} characters`);
   const document = parseWithColons(text);
-  const [error] = document.errors;
+  const error = document.errors[0] ?? repeatedKey(document);
   if (error !== undefined) {
     const line = text.slice(0, error.pos[0]).split('\n').length;
     throw new PlatformError('build_failed', `Cannot read line ${line} of ${file}: ${error.message}`, {
@@ -60,6 +62,23 @@ function parseWithColons(text: string): Document.Parsed {
   });
   const second = parseDocument(quoted, OPTIONS);
   return second.errors.length === 0 ? second : document;
+}
+
+function repeatedKey(document: Document.Parsed): YAMLParseError | undefined {
+  let error: YAMLParseError | undefined;
+  visit(document, {
+    Map(_, { items }) {
+      const seen = new Set<unknown>();
+      for (const { key } of items) {
+        if (!isScalar(key)) continue;
+        const [at = 0] = key.range ?? [];
+        if (seen.has(key.value))
+          error ??= new YAMLParseError([at, at], 'DUPLICATE_KEY', 'Map keys must be unique');
+        seen.add(key.value);
+      }
+    },
+  });
+  return error;
 }
 
 function isNull(node: unknown): boolean {

@@ -5,6 +5,8 @@ import { withPasteFlaw } from '../../lib/text/pasted-text.ts';
 /** Process types and the shell command of each, in the order of the file. */
 export type Commands = Readonly<Record<string, string>>;
 
+/** More than that is a log or other text, whose first words would each become a type. */
+const TYPES_MAX = 1_000;
 const DECLARATION = /^([A-Za-z0-9_-]{1,128}):\s*(.+)$/;
 
 /** Rewrites `web npm start`, which Heroku accepts, and `web : npm start` to the usual form. */
@@ -17,11 +19,12 @@ export function withColons(text: string): string {
  * type wins. Non-breaking spaces, common in text copied from web pages, become spaces because shells do not split on
  * them.
  * @param onSkip called for each line of another form, which Heroku skips too
- * @throws PlatformError `build_failed` if a command is not text
+ * @throws PlatformError `build_failed` if a command is not text, or there are too many
  * @see https://devcenter.heroku.com/articles/procfile#procfile-format
  */
 export function parseProcfile(text: string, onSkip: (reason: string) => void = () => {}): Commands {
   const commands = new Map<string, string>();
+  let hasSkipped = false;
   for (const [index, raw] of withColons(text.replace(/^\uFEFF/, ''))
     .split(/\r\n|\n|\r/)
     .entries()) {
@@ -29,12 +32,10 @@ export function parseProcfile(text: string, onSkip: (reason: string) => void = (
     if (line === '' || line.startsWith('#')) continue;
     const [, type, command] = DECLARATION.exec(line) ?? [];
     if (type === undefined || command === undefined) {
-      onSkip(
-        withPasteFlaw(
-          `Cannot read line ${index + 1} of the Procfile: found "${line.slice(0, 200)}"`,
-          text.replaceAll('\u00A0', ' '),
-        ),
-      );
+      const reason = `Cannot read line ${index + 1} of the Procfile: found "${line.slice(0, 200)}"`;
+      // Looking for the cause reads the whole file.
+      onSkip(hasSkipped ? reason : withPasteFlaw(reason, text.replaceAll('\u00A0', ' ')));
+      hasSkipped = true;
       continue;
     }
     if (line.includes('\0')) {
@@ -54,6 +55,14 @@ export function parseProcfile(text: string, onSkip: (reason: string) => void = (
       );
     }
     commands.set(type, command.trim());
+    if (commands.size > TYPES_MAX)
+      throw new PlatformError(
+        'build_failed',
+        `The Procfile has more than the limit of ${TYPES_MAX} process types`,
+        {
+          hint: 'Delete the lines that do not belong there. Each line declares one process type, as in `web: npm start`',
+        },
+      );
   }
   return Object.fromEntries(commands);
 }

@@ -1,11 +1,10 @@
-import ignore from 'ignore';
+import { ANY_CHARACTER, compileGlob, type GlobPart } from './glob.ts';
 
 /** Whether to leave a path out of the slug. Paths are relative, separated by `/`, and have no trailing slash. */
 export type Ignores = (path: string, isFolder: boolean) => boolean;
 
-const TOKEN = /\*\*\/|\*+|\[!?[^\]/]+\]|\\.|./gs;
-// Each `**/` inside a name doubles the patterns for its line. Beyond this number it is read as git reads it.
-const PATTERNS_PER_LINE_MAX = 8;
+/** The limit on a class keeps a line of unclosed brackets quick. */
+const TOKEN = /\*\*\/|\*+|\[!?[^\]/]{1,200}\]|\\.|[^*?[\\]+|./gs;
 
 /**
  * Parses a `.slugignore`. The syntax is that of `.gitignore`, except that lines starting with `!` are skipped, as on
@@ -13,41 +12,38 @@ const PATTERNS_PER_LINE_MAX = 8;
  * @see https://devcenter.heroku.com/articles/slug-compiler#ignoring-files-with-slugignore
  */
 export function parseSlugignore(text: string): Ignores {
-  const patterns = text
+  const rules = text
     .split(/\r\n|\n|\r/)
     .map((line) => line.trim())
-    .filter((line) => line !== '' && !line.startsWith('#') && !line.startsWith('!'))
-    .flatMap(toGitPatterns);
-  // Without `allowRelativePaths`, an unexpected path throws.
-  const matcher = ignore({ ignoreCase: false, allowRelativePaths: true }).add(patterns);
-  return (path, isFolder) => matcher.ignores(isFolder ? `${path}/` : path);
+    .filter((line) => !line.startsWith('#') && !line.startsWith('!'))
+    .flatMap(toRule);
+  return (path, isFolder) => rules.some((ignores) => ignores(path, isFolder));
 }
 
-/** Rewrites the unusual syntax that Kith and git read differently, so that existing apps keep their slugs. */
-function toGitPatterns(line: string): readonly string[] {
+function toRule(line: string): readonly Ignores[] {
   const body = line.replace(/(?<!\/)\/+$/, '');
   if (body === '') return [];
-  let patterns = [body.includes('/') ? '/' : '**/'];
-  for (const [token] of body.replace(/^\//, '').matchAll(TOKEN)) {
-    const canSplit = token === '**/' && patterns.length < PATTERNS_PER_LINE_MAX;
-    // `**/` spans folders even inside a name.
-    patterns = patterns.flatMap((start) =>
-      canSplit && !start.endsWith('/') ? [start, `${start}*/**/`] : [start + toGitToken(token)],
-    );
-  }
-  return patterns.map((pattern) => (line.endsWith('/') ? `${pattern}/` : pattern));
+  const parts = Array.from(body.replace(/^\//, '').matchAll(TOKEN), ([token]) => partOf(token));
+  const glob = compileGlob(body.includes('/') ? parts : [{ tag: 'folders' }, ...parts]);
+  const fitsFiles = !line.endsWith('/');
+  return [
+    (path, isFolder) =>
+      glob(path).some((end) => (end === path.length ? isFolder || fitsFiles : path[end] === '/')),
+  ];
 }
 
-function toGitToken(token: string): string {
-  if (token.startsWith('**') && token !== '**/') return '*';
-  if (token === '\\/') return '/';
+/** Some unusual syntax differs from git's, so that existing apps keep their slugs. */
+function partOf(token: string): GlobPart {
+  // `**/` spans folders even inside a name.
+  if (token.startsWith('*')) return { tag: token === '**/' ? 'folders' : 'star' };
+  if (token === '?' || token === '[!]' || token === '[^]') return ANY_CHARACTER;
   // An unclosed bracket and a trailing backslash are literal, where git would drop the line.
-  if (token === '[' || token === '\\' || token === ' ') return `\\${token}`;
-  if (!token.startsWith('[')) return token;
-  if (token === '[!]' || token === '[^]') return '?';
+  if (token === '[' || !token.startsWith('[')) return { tag: 'text', text: token.replace(/^\\(?=.)/s, '') };
   // Brackets have no escapes or named classes, and an invalid range such as `[user-id]` is literal text.
-  const members = token.slice(1, -1);
-  const ranges = members.replace(/^[!^]/, '').matchAll(/(.)-(.)/gs);
-  if (ranges.some(([, from = '', to = '']) => from > to)) return token.replaceAll(/[[\\*?]/g, '\\$&');
-  return `[${members.replaceAll(/[[\\]/g, '\\$&')}]`;
+  const members = token.slice(1, -1).replace(/^!/, '^').replaceAll(/[[\\]/g, '\\$&');
+  try {
+    return { tag: 'one', of: new RegExp(`(?!/)[${members}]`) };
+  } catch {
+    return { tag: 'text', text: token };
+  }
 }

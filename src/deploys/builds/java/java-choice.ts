@@ -25,7 +25,7 @@ const MAVEN = /^pom\.(?:xml|atom|clj|groovy|rb|scala|ya?ml)$/;
 const GRADLE = /^(?:gradlew|(?:build|settings)\.gradle(?:\.kts)?)$/;
 /** Clojure and Scala projects often carry a generated pom.xml. */
 const OTHER_TOOL = /^(?:project\.clj|deps\.edn)$|\.sbt$/;
-const RUNS_JAVA = /(?:^|[\s;&("']|bin\/)java["']?\s|\btarget\/(?:\S+\/)?bin\/|\bbuild\/install\//;
+const RUNS_JAVA = /(?:^|[\s;&("']|bin\/)java["']?\s|\btarget\/(?:\S{1,200}\/)?bin\/|\bbuild\/install\//;
 const FRAMEWORK = /spring(?:framework)?[.-]boot|quarkus|micronaut/;
 const INSTALLS_NODE = /frontend-maven-plugin|node-gradle|com\.vaadin/;
 

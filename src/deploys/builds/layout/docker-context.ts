@@ -31,7 +31,7 @@ export async function dockerContext(
       (source) => fixedPart(source) !== '' && tree.entries.has(inFolder(folder, fixedPart(source))),
     ).length;
   // `COPY . .` fits anywhere, but the packages of a workspace need its root.
-  const hasFilter = /\bturbo\S* prune|--filter|--workspace|\byarn workspace/.test(text);
+  const hasFilter = /\bturbo\S{0,100} prune|--filter|--workspace|\byarn workspace/.test(text);
   const roots = workspaces.filter(({ packages }) => hasFilter || packages.length > 0).map(({ root }) => root);
   const [best = usual] = [...roots, usual, ...workspaces.map(({ root }) => root), ''].toSorted(
     (a, b) => score(b) - score(a),

@@ -19,7 +19,7 @@ export async function goWorkspace(tree: SourceTree, folder: string): Promise<Wor
   const words =
     (await tree.read(inFolder(root, 'go.work'))).replaceAll(/\/\/.*/g, '').match(/[^\s()"]+/g) ?? [];
   const modules = new Map<string, string>();
-  for (const dir of words.flatMap((word) => resolvePath(root, word) ?? [])) {
+  for (const dir of new Set(words.flatMap((word) => resolvePath(root, word) ?? []))) {
     const [, name] = /^module[ \t]+"?([^\s"]+)/m.exec(await tree.read(inFolder(dir, 'go.mod'))) ?? [];
     if (name !== undefined) modules.set(dir, name);
   }
@@ -51,10 +51,11 @@ export async function uvWorkspace(tree: SourceTree, folder: string): Promise<Wor
     if (dir !== null) members.set(dir, { name: /^name = "([^"\n]*)"/m.exec(text)?.[1] ?? '', text });
   }
   if (!members.has(folder)) return null;
+  const byName = new Map([...members].map(([dir, { name }]) => [name, dir]));
   const packages = await neededBy(folder, (dir) =>
-    [...members]
-      .filter(([, { name }]) => members.get(dir)?.text.includes(`{ name = "${name}"`))
-      .map(([other]) => other),
+    [...(members.get(dir)?.text.matchAll(/\{ name = "([^"\n]*)"/g) ?? [])].flatMap(
+      ([, name = '']) => byName.get(name) ?? [],
+    ),
   );
   return {
     tool: 'uv',

@@ -5,6 +5,8 @@ import { parseJson } from '../parse-json.ts';
 import { ancestorsOf, below, inFolder, nameOf, parentOf, resolvePath, withSlashes } from './paths.ts';
 import { filesIn, filesNamed, type SourceTree } from './source-tree.ts';
 import { neededBy, type Workspace } from './workspace.ts';
+import { PlatformError } from '../../../errors.ts';
+import { YAML_CHARS_MAX } from '../parse-yaml.ts';
 
 const LOCKS = [
   'package-lock.json',
@@ -19,6 +21,10 @@ const SETTINGS =
     ' ',
   );
 const DENO = /^deno\.jsonc?$/;
+
+/** Each pattern is tried on each package, and each choice in braces repeats its pattern. */
+const PATTERNS_MAX = 10_000;
+const PATTERN_CHARS_MAX = 4_096;
 
 const texts = z.array(z.string());
 const globs = z
@@ -47,12 +53,17 @@ export async function nodeWorkspace(tree: SourceTree, folder: string): Promise<W
   const read = (dir: string): Promise<Manifest> => readManifest(tree, inFolder(dir, 'package.json'));
   for (const root of ancestorsOf(folder)) {
     const yaml = await tree.read(inFolder(root, 'pnpm-workspace.yaml'));
+    if (yaml.length > YAML_CHARS_MAX)
+      throw tooLarge(`pnpm-workspace.yaml has more than the limit of ${YAML_CHARS_MAX} characters`);
     const listed = [
       ...(await read(root)).workspaces,
-      ...globs.parse(leniently(() => parse(yaml, { logLevel: 'error' }))),
+      ...globs.parse(
+        leniently(() => parse(yaml, { logLevel: 'error', uniqueKeys: false, prettyErrors: false })),
+      ),
     ];
     const members = membersOf(tree, root, listed, /^package\.json$/);
-    if (!members.includes(folder)) continue;
+    const isMember = new Set(members);
+    if (!isMember.has(folder)) continue;
     const byName = new Map<string, string>();
     // npm names a package after its folder by default.
     for (const dir of [root, ...members]) byName.set((await read(dir)).name || nameOf(dir), dir);
@@ -60,7 +71,9 @@ export async function nodeWorkspace(tree: SourceTree, folder: string): Promise<W
       namesIn(await read(dir)).flatMap(
         (name) =>
           byName.get(name) ??
-          members.filter((other) => name.startsWith('.') && other === resolvePath(dir, name)),
+          [(name.startsWith('.') ? resolvePath(dir, name) : null) ?? []]
+            .flat()
+            .filter((other) => isMember.has(other)),
       );
     const packages = await neededBy(folder, dependenciesOf);
     const isLocked = (dir: string): boolean => LOCKS.some((name) => tree.entries.has(inFolder(dir, name)));
@@ -116,20 +129,25 @@ function membersOf(
   listed: readonly string[],
   file: RegExp,
 ): readonly string[] {
+  const patterns = listed.map(withSlashes).flatMap(withoutBraces);
+  if (patterns.length > PATTERNS_MAX)
+    throw tooLarge(`The workspace has more than the limit of ${PATTERNS_MAX} patterns`);
   // The added name keeps `apps/*` from matching deeper folders.
-  const isListed = parseDockerignore(
-    listed
-      .map(withSlashes)
-      .flatMap(withoutBraces)
-      .map((glob) => `${glob}/package.json`)
-      .join('\n'),
-  );
+  const isListed = parseDockerignore(patterns.map((glob) => `${glob}/package.json`).join('\n'));
   return filesNamed(tree, root, file)
     .map(parentOf)
     .filter((dir) => isListed(`${below(root, dir)}/package.json`));
 }
 
+function tooLarge(message: string): PlatformError {
+  return new PlatformError('build_failed', message, {
+    hint: 'Use patterns such as packages/* instead of single folders',
+  });
+}
+
 function withoutBraces(glob: string): readonly string[] {
+  if (glob.length > PATTERN_CHARS_MAX)
+    throw tooLarge(`A pattern of the workspace has more than the limit of ${PATTERN_CHARS_MAX} characters`);
   const [, before, choices, after] = /^([^{]*)\{([^}]*)\}(.*)$/.exec(glob) ?? [];
   return choices?.split(',').map((choice) => `${before}${choice}${after}`) ?? [glob];
 }
