@@ -357,7 +357,7 @@ export class AgentPeer implements LocalPeer {
     const isOver = (): boolean => !loop.state.draining || this.#movable() === 0 || !this.#hasHeir();
     if (await this.when(isOver, { withinMs: DRAIN_MS_MAX, signal: this.#parts.closing })) return;
     throw new PlatformError('timeout', `This host still runs ${this.#movable()} dynos after ten minutes`, {
-      hint: 'The other hosts may have no room: see `kith peers` and `kith ps -a APP`',
+      hint: 'The other hosts may have no room, or a dyno may have a longer stop_timeout: see `kith peers` and `kith ps -a APP`',
     });
   }
 

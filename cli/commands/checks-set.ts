@@ -4,6 +4,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { parseDuration } from '../../src/lib/text/duration.ts';
 import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -14,7 +15,12 @@ export default defineCommand({
   flags: {
     path: { value: 'PATH', summary: 'HTTP path that must return a status from 200 to 399' },
     content: { value: 'TEXT', summary: 'text that the response must contain' },
-    header: { kind: 'list', value: 'NAME:VALUE', summary: 'request header' },
+    header: {
+      kind: 'list',
+      value: 'NAME:VALUE',
+      summary: 'request header',
+      pairs: (word) => keyValue(word, ':'),
+    },
     command: { value: 'COMMAND', summary: 'shell command that must exit with status 0' },
     interval: { value: 'TIME', summary: 'pause between checks (default: 10s)' },
     timeout: { value: 'TIME', summary: 'time limit of one check (default: 5s)' },
@@ -56,6 +62,7 @@ export default defineCommand({
     if (screen.isJson) screen.json(reply);
     else if (reply.checks.length > 0) printChecks(screen, [reply]);
     else screen.warn(`${args.type} has no check that this timing applies to. Add --path or --command`);
+    for (const note of reply.notes ?? []) screen.warn(note);
     await warnOfUnknownType(context, args.type);
   },
 });
@@ -66,6 +73,7 @@ async function turnOff(context: Context, type: string): Promise<void> {
   await screen.finalStep(`Turning off health checks for ${type} of ${screen.app(app)}`, () =>
     api.put(checkPath(app, type), { enabled: false }),
   );
+  await warnOfUnknownType(context, type);
 }
 
 function parseHeader(text: string): readonly [string, string] {

@@ -1,17 +1,24 @@
 import { changeContainer, parseSetting, SETTINGS, containerPath, granting } from '../lib/dynos/containers.ts';
-import { warnOfUnusedLimits } from '../lib/dynos/limits.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
-import { isPrivilegePair, PRIVILEGE_SETTINGS } from '../lib/dynos/privilege-settings.ts';
+import { isPrivilegePair, PRIVILEGE_SETTINGS, replaceable } from '../lib/dynos/privilege-settings.ts';
 import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 export default defineCommand({
   ofApp: true,
   args: {
     type: { is: 'required', summary: 'process type, such as web' },
-    settings: { is: 'rest', summary: 'NAME=VALUE pairs' },
+    settings: {
+      is: 'rest',
+      summary: 'NAME=VALUE pairs',
+      pairs: (word) =>
+        isPrivilegePair(word)
+          ? replaceable(word)
+          : keyValue(word).map(([key, value]) => [key.replaceAll('-', '_'), value]),
+    },
   },
-  details: `Settings: ${SETTINGS.join(', ')}. Timeouts are in seconds. Only an admin can set root=true and the privileges: ${Object.keys(PRIVILEGE_SETTINGS).join(', ')}. A change replaces the dynos of that type.`,
+  details: `Settings: ${SETTINGS.join(', ')}. Timeouts are in seconds. Only an admin can set root=true and the privileges: ${Object.keys(PRIVILEGE_SETTINGS).join(', ')}. A change replaces the dynos of an image. A pushed app uses only stop_timeout and boot_timeout, which apply without a restart.`,
   examples: [
     'kith ps:set web port=80 root=true',
     'kith ps:set db stop_signal=SIGINT stop_timeout=120 shm_mib=256',
@@ -28,6 +35,5 @@ export default defineCommand({
       ...(await granting(context.api, containerPath(app, type), settings.filter(isPrivilegePair))),
     });
     await warnOfUnknownType(context, type);
-    await warnOfUnusedLimits(context, type, change);
   },
 });

@@ -6,7 +6,8 @@ import { showPrivilege } from '../lib/dynos/privilege-settings.ts';
 
 export default defineCommand({
   ofApp: true,
-  details: 'Lists only what differs from the defaults. The settings apply to images, not to slugs.',
+  details:
+    'Lists only what differs from the defaults. An app that buildpacks have built uses only stop_timeout and boot_timeout.',
   async run(context) {
     const { api, screen } = context;
     const containers = await api.get(`/kith${await context.appPath('/containers')}`);
@@ -20,6 +21,7 @@ export default defineCommand({
       })),
     );
     screen.table(['TYPE', 'SETTING', 'VALUE'], named.flatMap(rowsOf));
+    for (const { type, notes = [] } of containers) for (const note of notes) screen.warn(`${type}: ${note}`);
   },
 });
 

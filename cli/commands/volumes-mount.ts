@@ -1,6 +1,7 @@
 import { warnOfOtherHome } from '../lib/deploys/push/layout.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseMount, volumesPath } from '../lib/data/volumes.ts';
+import { warnOfUnknownType } from '../lib/dynos/unknown-type.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -19,6 +20,7 @@ export default defineCommand({
       `Mounting ${screen.paintErr.cyan(args.name)} at ${args.place} on ${screen.app(app)}`,
       () => api.patch(volumesPath(app, args.name), { mount }),
     );
+    await warnOfUnknownType(context, mount.type);
     if (screen.isJson) return screen.json(volume);
     await warnOfOtherHome(context, mount.path);
     const where = `now run only on ${volume.peer.name}`;

@@ -121,3 +121,5 @@ export const FORMAT_WITH_UPGRADE_STEPS = 21;
 export const FORMAT_WITH_FALLBACKS = 22;
 /** The first version that runs a restore point's job on the host of its data. */
 export const FORMAT_WITH_JOB_HOSTS = 22;
+/** The first version that applies `stop_timeout` and `boot_timeout` to slugs. */
+export const FORMAT_WITH_SLUG_TIMEOUTS = 22;

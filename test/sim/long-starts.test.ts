@@ -80,3 +80,39 @@ test('the last live release returns after a reboot, although the failed one is s
   const dynos = [...peer.state.dynos.values()].map(({ slot, state }) => `${slot.format} ${state.tag}`);
   expect(dynos.toSorted()).toEqual(['image starting', 'slug up']);
 });
+
+test("a slug's boot_timeout keeps both the dyno and its release waiting", () => {
+  const stage = new OutcomeStage(1);
+  const [peer, app] = [stage.peer(0), stage.id];
+  stage.lookEveryMs = 2_000;
+  stage.run(60_000);
+  const starts = stage.starts();
+  const settings = { bootSeconds: 1_800 };
+  stage.do(peer, { type: 'container.update', app, process: 'web' as ProcessType, settings, files: {} });
+  peer.runtime.slowBootMs = 25 * 60_000;
+  stage.do(peer, {
+    type: 'release.deploy',
+    app,
+    slug: stage.release(peer).slug as SlugRef,
+    description: 'Slow',
+  });
+  stage.run(24 * 60_000);
+  expect(stage.outcomes()).toEqual(['pending']);
+  stage.reach('live', 5 * 60_000);
+  expect(stage.starts() - starts).toBe(1);
+});
+
+test("a slug's running dyno takes a new stop_timeout without a restart", () => {
+  const stage = new OutcomeStage(1);
+  const [peer, app] = [stage.peer(0), stage.id];
+  stage.run(60_000);
+  const starts = stage.starts();
+  const settings = { stopSeconds: 120 };
+  stage.do(peer, { type: 'container.update', app, process: 'web' as ProcessType, settings, files: {} });
+  stage.run(60_000);
+  stage.do(peer, { type: 'formation.scale', app, updates: [{ type: 'web', quantity: 0 }] });
+  const life = () => [...peer.state.dynos.values()][0];
+  stage.until('the dyno stops', () => life()?.state.tag === 'stopping', 60_000);
+  expect(life()?.slot.timeouts?.stopSeconds).toBe(120);
+  expect(stage.starts()).toBe(starts);
+});

@@ -22,17 +22,23 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { changedPrivileges, afterWaysChanged } from './privileges.ts';
 import { BOOT_FALLBACK_SECONDS } from '../../../src/ledger/containers/boot-fallback.ts';
+import { idleContainerSettings } from '../../../src/api/idle-settings.ts';
 
 export const containerRoutes = [
   route(containerEndpoints.list, list),
-  route(containerEndpoints.info, (request) => ok(containerResource(request.app(), typeOf(request)))),
+  route(containerEndpoints.info, (request) => ok(shown(request, typeOf(request)))),
   route(containerEndpoints.update, update),
   route(containerEndpoints.files, (request) => ok(openFiles(request))),
 ];
 
 function list(request: ApiRequest): Reply<readonly ContainerResource[]> {
   const app = request.app();
-  return ok([...app.containers.keys()].sort().map((type) => containerResource(app, type)));
+  return ok([...app.containers.keys()].sort().map((type) => shown(request, type)));
+}
+
+function shown(request: ApiRequest, type: ProcessType): ContainerResource {
+  const notes = idleContainerSettings(request.app(), type, request.peers());
+  return { ...containerResource(request.app(), type), ...(notes.length > 0 && { notes }) };
 }
 
 async function update(request: ApiRequest, change: ContainerChange): Promise<Reply<ContainerResource>> {
@@ -66,7 +72,7 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
     ...privileges,
   });
   const warnings = await afterWaysChanged(request, before, app, process);
-  return ok({ ...containerResource(request.app(), process), ...warnings });
+  return ok({ ...shown(request, process), ...warnings });
 }
 
 function typeOf(request: ApiRequest): ProcessType {

@@ -23,6 +23,8 @@ import { makeSlugWithRecipe } from './variants/with-recipe.ts';
 import { isVariantComing } from '../../../src/peer/outcomes/is-variant-coming.ts';
 import { removeTree } from '../../lib/files/remove-tree.ts';
 import { mustKeepWeb } from '../../../src/deploys/builds/must-keep-web.ts';
+import { idleInBuild } from '../../../src/api/idle-settings.ts';
+import { firstFew } from '../../../src/lib/text/first-few.ts';
 
 /** What all builds on this peer share. */
 export type BuildSite = BuilderOptions & {
@@ -134,6 +136,7 @@ async function compile(
   const cacheDir = await openFolders(site, request.app, workDir);
   const app = mustFindApp(site, request.app);
   const slug = await makeSlugWithRecipe(site.parts, { request, app, workDir, cacheDir, print, signal });
+  for (const note of firstFew(idleInBuild(app, slug.ref))) print(` !     ${note}`);
   const { bundleBases: sourceBases = [], subject = '' } = request;
   return {
     ...slug,

@@ -5,6 +5,7 @@ import type { Client } from '../api/client.ts';
 import { CliError, UsageError } from '../line/cli-error.ts';
 import type { FlagSpec, FlagValue } from '../line/specs.ts';
 import { parseNetwork, showNetwork } from './network-setting.ts';
+import { keyValue, type Pair } from '../../../src/lib/text/overridden.ts';
 
 type PrivilegeSetting = {
   /** The placeholder in help. Absent for a switch. */
@@ -95,9 +96,20 @@ export const PRIVILEGE_SETTINGS: Readonly<Record<string, PrivilegeSetting>> = {
 export const PRIVILEGE_FLAGS: object = Object.fromEntries(
   Object.entries(PRIVILEGE_SETTINGS).map(([name, { value, summary }]): [string, FlagSpec] => [
     name.replaceAll('_', '-'),
-    value === undefined ? { kind: 'boolean', summary } : { kind: 'list', value, summary },
+    value === undefined
+      ? { kind: 'boolean', summary }
+      : { kind: 'list', value, summary, pairs: (text) => replaceable(`${name}=${text}`) },
   ]),
 );
+
+/** What a later privilege of the same setting would replace. Most are added to the earlier ones. */
+export function replaceable(pair: string): readonly Pair[] {
+  return keyValue(pair).flatMap(([name, text]): readonly Pair[] => {
+    if (name === 'sysctl') return keyValue(text);
+    if (name === 'volume' || name === 'folder') return [[`The mount at ${text.split(':')[1] ?? text}`, pair]];
+    return name === 'gpus' || name === 'network' ? [[name, text]] : [];
+  });
+}
 
 /** The values of `PRIVILEGE_FLAGS`, as `NAME=VALUE`. */
 export function privilegePairs(flags: Readonly<Record<string, FlagValue>>): readonly string[] {

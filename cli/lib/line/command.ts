@@ -1,11 +1,12 @@
 import type { CommandList } from './command-list.ts';
 import type { Context } from './context.ts';
-import type { ArgSpecs, ArgValues, FlagSpec, FlagSpecs, FlagValues } from './specs.ts';
+import type { ArgSpecs, ArgValues, FlagSpec, FlagSpecs, FlagValues, Parsed } from './specs.ts';
 import type { World } from './world.ts';
 
 export type CommandContext<F extends FlagSpecs = FlagSpecs, A extends ArgSpecs = ArgSpecs> = Context & {
   readonly flags: FlagValues<F>;
   readonly args: ArgValues<A>;
+  readonly given: Parsed['given'];
   readonly commands: CommandList;
 };
 

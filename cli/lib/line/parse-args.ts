@@ -10,10 +10,12 @@ import {
   type FlagSpec,
   type FlagSpecs,
   type FlagValue,
+  type PairsIn,
   type Parsed,
 } from './specs.ts';
 import { suggest } from './suggest.ts';
 import { appMentions, splitTrailing } from './trailing-flags.ts';
+import { overridden, type Pair } from '../../../src/lib/text/overridden.ts';
 
 const SITE_FLAG = /^--site(?:=|$)/;
 
@@ -52,6 +54,7 @@ export function parseArgs(name: string, command: Command, words: readonly string
   }
   const positional: string[] = [];
   const given = new Set<string>();
+  const valued: Pair[] = [];
   const notes: string[] = [];
   const mentions: AppMention[] = [];
   const queue = [...words];
@@ -84,6 +87,7 @@ export function parseArgs(name: string, command: Command, words: readonly string
     }
     const value = inline ?? queue.shift();
     if (value === undefined) throw new UsageError(`--${flag} needs a value (${spec.value ?? 'VALUE'})`, hint);
+    valued.push([flag, value]);
     const former = flags[flag];
     flags[flag] = spec.kind === 'list' ? [...(Array.isArray(former) ? former : []), value] : value;
   }
@@ -91,7 +95,23 @@ export function parseArgs(name: string, command: Command, words: readonly string
   const args =
     flags['help'] === true ? {} : placeArgs(command.args ?? {}, positional, filledArgs(specs, flags), hint);
   const isAppOpen = mentions.length > 0 && !given.has('app') && !given.has('remote');
-  return { flags, args, notes, ...(isAppOpen && { mentions }) };
+  const warnings = [
+    ...overridden(
+      valued.flatMap(([flag, value]) => (specs[flag]?.kind === 'list' ? [] : [[`--${flag}`, value]])),
+    ),
+    ...overriddenKeys(specs, flags),
+    ...overriddenKeys(command.args ?? {}, args),
+  ];
+  return { flags, args, given: valued, warnings, notes, ...(isAppOpen && { mentions }) };
+}
+
+function overriddenKeys(specs: FlagSpecs | ArgSpecs, values: Parsed['flags']): readonly string[] {
+  return Object.entries<{ readonly pairs?: PairsIn }>(specs).flatMap(([name, { pairs }]) => {
+    const words = values[name];
+    return pairs === undefined || typeof words !== 'object'
+      ? []
+      : overridden(words.flatMap((word) => pairs(word)));
+  });
 }
 
 /** A lone `-` stands for stdin, and `-1` for a number. */

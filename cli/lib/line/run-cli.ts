@@ -86,6 +86,7 @@ async function runCommand(
     }
   }
   for (const note of parsed.notes ?? []) context.screen.note(`Note: ${note}`);
+  for (const warning of parsed.warnings) context.screen.warn(warning);
   try {
     const { site } = parsed.flags;
     if (typeof site === 'string' && goesToSites(name, command))
@@ -113,13 +114,13 @@ async function appAtSite(context: CommandContext, name: string, command: Command
   return named ?? context.app().catch(() => null);
 }
 
-function commandContext(world: World, { flags, args }: Parsed): CommandContext {
+function commandContext(world: World, { flags, args, given }: Parsed): CommandContext {
   const [host, data, app, remote] = ['host', 'data', 'app', 'remote'].map((name) =>
     typeof flags[name] === 'string' ? flags[name] : undefined,
   );
   const context = new Context(world, { host, data, app, remote, isJson: flags['json'] === true });
   // The cast is safe because `parseArgs` used the same specs that these types derive from.
-  return Object.assign(context, { flags, args, commands: COMMAND_LIST }) as CommandContext;
+  return Object.assign(context, { flags, args, given, commands: COMMAND_LIST }) as CommandContext;
 }
 
 /** Maps `kith --help` and `kith --version` to the `help` and `version` commands. */

@@ -1,3 +1,8 @@
+import type { Pair } from '../../../src/lib/text/overridden.ts';
+
+/** The keys and values in one word of a list, where a later value replaces an earlier one. The parser warns of that. */
+export type PairsIn = (word: string) => readonly Pair[];
+
 export type FlagSpec = {
   /** Without a kind, the flag takes one value. A `list` may be repeated. */
   readonly kind?: 'boolean' | 'list';
@@ -14,11 +19,16 @@ export type FlagSpec = {
    * only if a dyno size follows. Without `takes`, the short form always belongs to the remote command.
    */
   readonly takes?: (value: string) => boolean;
+  readonly pairs?: PairsIn;
 };
 export type FlagSpecs = Readonly<Record<string, FlagSpec>>;
 
 /** `rest` collects all remaining arguments. */
-export type ArgSpec = { readonly is: 'required' | 'optional' | 'rest'; readonly summary?: string };
+export type ArgSpec = {
+  readonly is: 'required' | 'optional' | 'rest';
+  readonly summary?: string;
+  readonly pairs?: PairsIn;
+};
 export type ArgSpecs = Readonly<Record<string, ArgSpec>>;
 
 export type FlagValues<F extends FlagSpecs> = {
@@ -64,6 +74,9 @@ export type FlagValue = string | boolean | readonly string[] | undefined;
 export type Parsed = {
   readonly flags: Readonly<Record<string, FlagValue>>;
   readonly args: Readonly<Record<string, string | readonly string[] | undefined>>;
+  /** The flags that have values, in the order of the line. */
+  readonly given: readonly Pair[];
+  readonly warnings: readonly string[];
   /** Lines for stderr that say how ambiguous words were read. */
   readonly notes?: readonly string[];
   /** Flags that went to a remote command, although they may be the line's only name of an app. */

@@ -9,9 +9,10 @@ import { wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
 import { checkFailure, describeCrash } from '../outcomes/hopeless-dynos.ts';
 import type { ProcessType } from '../../ids.ts';
 import { describeVerdict, OUTCOME_MS_MAX, type Verdict } from './verdict.ts';
+import { BOOT_TIMEOUT_MS, slugTimeoutsOf } from '../../ledger/containers/slug-timeouts.ts';
 
-/** A web dyno has 60 s to listen on $PORT; fetching the slug comes before that. */
-const LAUNCH_MS_MAX = 75_000;
+/** Fetching the slug comes before the time that a dyno has to listen on $PORT. */
+const FETCH_MS = 15_000;
 /** The longest extra wait for health checks. The release goes on after that. */
 const CHECKS_MS_MAX = 300_000;
 /** How long to wait before reporting that no peer has room, or explaining a slow start. */
@@ -57,7 +58,8 @@ export function lookAtLaunch(
   const late = types.filter((type) => !mine.some((dyno) => dyno.type === type && dyno.state === 'up'));
   const isPatient = passedMs < PATIENCE_MS;
   const checks = types.flatMap((type) => checksOf(app, release.slug, type as ProcessType).checks);
-  const limitMs = LAUNCH_MS_MAX + Math.min(startLimitMs(checks), CHECKS_MS_MAX);
+  const bootMs = Math.max(BOOT_TIMEOUT_MS, ...types.map((type) => slugBootMs(app, release, type)));
+  const limitMs = FETCH_MS + bootMs + Math.min(startLimitMs(checks), CHECKS_MS_MAX);
   const isLate = passedMs >= limitMs;
   if (isLate || (!isPatient && unplaced.length > 0)) {
     const found =
@@ -73,7 +75,7 @@ export function lookAtLaunch(
   const crashed = mine.find((dyno) => late.includes(dyno.type) && dyno.last_end);
   const wait =
     crashed === undefined
-      ? explainWait(late, release)
+      ? explainWait(late, app, release)
       : `${crashed.name} ${crashed.last_end}. Trying again...`;
   return { isOver: false, lines: isPatient ? [] : [checks.length > 0 ? explainChecks(late, mine) : wait] };
 }
@@ -85,10 +87,17 @@ function whyIdle({ slug }: Release): string {
     : ` !     No dynos are running yet. Scale up a process type, e.g. kith ps:scale ${type}=1 -a APP`;
 }
 
-function explainWait(late: readonly string[], { slug }: Release): string {
-  if (late.includes('web') && slug?.format === 'image') return 'Waiting for web to listen on its port...';
+function slugBootMs(app: App, { slug }: Release, type: string): number {
+  const seconds =
+    slug?.format === 'image' ? undefined : slugTimeoutsOf(app, type as ProcessType)?.bootSeconds;
+  return seconds === undefined ? BOOT_TIMEOUT_MS : seconds * 1_000;
+}
+
+function explainWait(late: readonly string[], app: App, release: Release): string {
+  if (late.includes('web') && release.slug?.format === 'image')
+    return 'Waiting for web to listen on its port...';
   return late.includes('web')
-    ? 'Waiting up to 60 seconds for web to listen on $PORT...'
+    ? `Waiting up to ${slugBootMs(app, release, 'web') / 1_000} seconds for web to listen on $PORT...`
     : `Waiting for ${late.join(', ')} to start...`;
 }
 

@@ -17,6 +17,8 @@ export type ContainerResource = {
   readonly privileges?: readonly Privilege[];
   /** Only after a change that has opened a way in. */
   readonly warnings?: readonly string[];
+  /** The settings that have no effect, and why. Absent if there are none. */
+  readonly notes?: readonly string[];
   readonly cap_drop: readonly string[] | null;
   /** An empty list removes the image's entrypoint. */
   readonly entrypoint: readonly string[] | null;

@@ -4,6 +4,7 @@ import type { HealthCheck, Probe } from '../../ledger/health-checks/check-types.
 import { checksOf, type TypeChecks } from '../../ledger/health-checks/checks-of.ts';
 import { RELEASE_TYPE } from '../../ledger/releases/release-status.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
+import { idleCheck } from '../idle-settings.ts';
 
 /** Has one of `path`, `command` and `uptime`. */
 type ProbeFields = {
@@ -30,6 +31,8 @@ export type HealthChecksResource = {
   /** Whether the type has a setting, which may change only the timing. */
   readonly has_setting: boolean;
   readonly checks: readonly CheckResource[];
+  /** Why the setting has no effect. Absent if it has one. */
+  readonly notes?: readonly string[];
 };
 
 /** One entry for each process type that is deployed or has a setting. */
@@ -41,7 +44,14 @@ export function healthChecksOf(app: App): readonly HealthChecksResource[] {
 
 export function healthChecksResource(app: App, type: ProcessType): HealthChecksResource {
   const { source, checks } = checksOf(app, currentSlug(app), type);
-  return { type, source, has_setting: app.checks.has(type), checks: checks.map(checkResource) };
+  const notes = idleCheck(app, type);
+  return {
+    type,
+    source,
+    has_setting: app.checks.has(type),
+    checks: checks.map(checkResource),
+    ...(notes.length > 0 && { notes }),
+  };
 }
 
 function checkResource(check: HealthCheck): CheckResource {

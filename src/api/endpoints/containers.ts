@@ -80,7 +80,7 @@ const change = z.object({
 
 export type ContainerChange = z.infer<typeof change>;
 
-/** How a process type runs its image. Settings may precede the app's first release, and do not affect slugs. */
+/** How a process type runs its image. Settings may precede the app's first release, and only the timeouts affect slugs. */
 export const containerEndpoints = {
   list: get('/kith/apps/:app/containers', {
     title: "List an app's container settings",

@@ -7,8 +7,26 @@ import { parseChangedHeader, parseHeaderName, parseHeaderValue } from './parse-h
 /** Shown instead of a password. */
 export const HIDDEN = '(hidden)';
 
-const KEYS =
-  'allow, basic-auth:USER, forward-auth, auth-headers, exempt, timeout, idle, keepalive, buffering, compression, header:NAME, remove-headers, redirect:DOMAIN, path:DOMAIN/PATH, protocol, https-port, port:PORT, allow:PORT';
+export const RULE_KEYS = [
+  'allow',
+  'basic-auth:USER',
+  'forward-auth',
+  'auth-headers',
+  'exempt',
+  'timeout',
+  'idle',
+  'keepalive',
+  'buffering',
+  'compression',
+  'header:NAME',
+  'remove-headers',
+  'redirect:DOMAIN',
+  'path:DOMAIN/PATH',
+  'protocol',
+  'https-port',
+  'port:PORT',
+  'allow:PORT',
+] as const;
 const SECONDS_MAX = 7 * 86_400;
 const LIST_MAX = 200;
 const PASSWORD_CHARS_MAX = 256;
@@ -63,7 +81,7 @@ export function parseRuleKey(key: string): string {
     case undefined:
     default:
       throw new PlatformError('invalid_params', `Unknown routing rule ${JSON.stringify(key)}`, {
-        hint: `Available rules: ${KEYS}`,
+        hint: `Available rules: ${RULE_KEYS.join(', ')}`,
       });
   }
 }

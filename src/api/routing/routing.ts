@@ -9,7 +9,7 @@ import { HIDDEN } from './parse-rule.ts';
 import { NO_TIMEOUT } from '../../ledger/traffic/image-timeouts.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import type { WayInResource } from '../ways/way-resources.ts';
-import { hasLogin } from '../../ledger/traffic/openings.ts';
+import { idleRules } from '../idle-settings.ts';
 
 export type RoutingResource = {
   /** The rules that are set, as `PATCH` takes them. Passwords are hidden. */
@@ -67,20 +67,11 @@ function shownValue(view: View, key: string, value: string): string {
   return value.replace(id, other?.destroyed === false ? other.name : GONE_APP);
 }
 
-function notesOf({ name, routing, current, releases }: App): readonly string[] {
-  const keys = [...routing.keys()];
-  const slug = current === null ? null : releases.get(current)?.slug;
+function notesOf(app: App): readonly string[] {
+  const { routing } = app;
+  const slug = currentSlug(app);
   return [
-    ...keys
-      .filter((key) => slug && slug.format !== 'image' && /^(?:port:|https-port)/.test(key))
-      .map((key) => `${key} has no effect, because ${name} does not run an image`),
-    ...keys
-      .filter((key) => key.startsWith('allow:') && !routing.has(key.replace('allow', 'port')))
-      .map((key) => `${key} has no effect without ${key.replace('allow', 'port')}`),
-    ...(routing.has('exempt') && !hasLogin(routing) ? ['exempt has no effect without a login'] : []),
-    ...(routing.has('auth-headers') && !routing.has('forward-auth')
-      ? ['auth-headers has no effect without forward-auth']
-      : []),
+    ...idleRules(app),
     ...(slug?.wantsBuffering === true && !routing.has('buffering')
       ? ['The buildpack turned buffering on, so chunked uploads reach the app with a Content-Length']
       : []),

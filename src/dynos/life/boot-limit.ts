@@ -2,7 +2,8 @@ import { SERVER_COMMAND } from '../../lib/databases/takes-orders.ts';
 import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
 import { containerBootLine } from './container-times.ts';
 import { R10, R10_DATA, R10_OPEN, R10_WEB } from './error-lines.ts';
-import { BOOT_TIMEOUT_MS, RECOVERY_TIMEOUT_MS } from './timeouts.ts';
+import { RECOVERY_TIMEOUT_MS } from './timeouts.ts';
+import { BOOT_TIMEOUT_MS } from '../../ledger/containers/slug-timeouts.ts';
 import type { DynoLife } from './types.ts';
 import { runsAsInDocker } from './runs-as-in-docker.ts';
 import { hasBootFallback } from '../../ledger/containers/boot-fallback.ts';
@@ -15,7 +16,7 @@ function recovers({ type, listens, volumes }: DynoLife['slot']): boolean {
 export function bootMs(slot: DynoLife['slot']): number {
   // It may copy a whole database, or wait for hosts that are off.
   if (slot.isSeat === true) return Infinity;
-  const setMs = (slot.container?.bootSeconds ?? 0) * 1_000;
+  const setMs = ((slot.container ?? slot.timeouts)?.bootSeconds ?? 0) * 1_000;
   if (setMs > 0 && !hasBootFallback(slot.container, slot.isInGroup === true)) return setMs;
   if (runsAsInDocker(slot)) return Infinity;
   // Rebuilding one large index can take hours, and would begin again after each kill.
@@ -31,7 +32,7 @@ export function overdueMs(slot: DynoLife['slot']): number {
 export function bootTimeout({ slot, address }: DynoLife): string {
   if (slot.container !== undefined || runsAsInDocker(slot))
     return containerBootLine(address?.port, bootMs(slot));
-  if (recovers(slot)) return R10_DATA;
+  if (recovers(slot) && slot.timeouts?.bootSeconds === undefined) return R10_DATA;
   const other = slot.listens ? R10_OPEN : R10;
   return (slot.type === 'web' ? R10_WEB : other).replace('60 seconds', `${bootMs(slot) / 1_000} seconds`);
 }

@@ -2,10 +2,11 @@ import type { WantedSlot } from '../placement/types.ts';
 import { R12 } from './error-lines.ts';
 import { EXIT_TIMEOUT_MS } from './timeouts.ts';
 
-type Slot = Pick<WantedSlot, 'container'>;
+type Slot = Pick<WantedSlot, 'container' | 'timeouts'>;
 
-export function exitMs({ container }: Slot): number {
-  return container?.stopSeconds === undefined ? EXIT_TIMEOUT_MS : container.stopSeconds * 1_000;
+export function exitMs({ container, timeouts }: Slot): number {
+  const seconds = (container ?? timeouts)?.stopSeconds;
+  return seconds === undefined ? EXIT_TIMEOUT_MS : seconds * 1_000;
 }
 
 export function stoppingLine({ container }: Slot): string {
@@ -15,7 +16,7 @@ export function stoppingLine({ container }: Slot): string {
 }
 
 export function exitTimeoutLine(slot: Slot): string {
-  if (slot.container === undefined) return R12;
+  if (slot.container === undefined) return R12.replace('30 seconds', `${exitMs(slot) / 1_000} seconds`);
   return `Error R12 (Exit timeout) -> At least one process failed to exit within ${exitMs(slot) / 1_000} seconds of the stop signal`;
 }
 

@@ -2,8 +2,6 @@
 export const FETCH_TIMEOUT_MS = 120_000;
 /** How long a client waits for a one-off dyno, whose slug may be large. The peer fails sooner if it makes no progress. */
 export const ONE_OFF_START_MS = 3_600_000;
-// R10: a web dyno gets 60 s to bind $PORT. https://devcenter.heroku.com/articles/error-codes#r10-boot-timeout
-export const BOOT_TIMEOUT_MS = 60_000;
 /** A data server recovers its data before it listens. Killing it too early would restart the recovery forever. */
 export const RECOVERY_TIMEOUT_MS = 30 * 60_000;
 /** How long others wait for the start of a dyno that `runsAsInDocker`. An install from the dashboard has four hours. */

@@ -3,6 +3,7 @@ import type { ContainerRules } from '../../ledger/containers/container-of.ts';
 import type { DynoFact, PeerFacts, Verdict } from '../../facts.ts';
 import type { HealthCheck } from '../../ledger/health-checks/check-types.ts';
 import type { Pin } from '../../ledger/apps/app-types.ts';
+import type { SlugTimeouts } from '../../ledger/containers/slug-timeouts.ts';
 
 /** One dyno position that the formation requires, such as `web.1`, with the generation it should run. */
 export type WantedSlot = {
@@ -38,6 +39,8 @@ export type WantedSlot = {
   /** Absent for the default stack, and for container images, which have none. */
   readonly stack?: string;
   readonly container?: ContainerRules;
+  /** Only for a slug. An image has them in `container`. */
+  readonly timeouts?: SlugTimeouts;
   /** See `SlugRef`. */
   readonly isForDocker?: true;
   /** Absent if the dyno has a network to itself. */

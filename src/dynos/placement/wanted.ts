@@ -36,6 +36,7 @@ import {
 import { holdOf } from '../../ledger/releases/outcomes/standing.ts';
 import { TEST_INDEX } from '../../lib/names/test-dyno.ts';
 import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
+import { slugTimeoutsOf } from '../../ledger/containers/slug-timeouts.ts';
 
 type Made = { readonly members: View['members']; readonly slots: readonly WantedSlot[] };
 type Chunk = { readonly apps: readonly App[]; readonly ids: ReadonlySet<AppId>; made?: Made };
@@ -181,6 +182,7 @@ function slotsOf(
   const volumes = volumesOf(view, app, entry.type);
   const mark = sharesMark(view, app, entry.type);
   const container = containerRulesOf(app, entry.type, slug);
+  const timeouts = slug.format === 'image' ? undefined : slugTimeoutsOf(app, entry.type);
   const variants = variantsOf(app, slug).map((variant) => ({
     arch: variant.arch,
     slug: variant.id,
@@ -218,6 +220,7 @@ function slotsOf(
       format: slug.format ?? 'slug',
       ...(isOwnStack(slug.stack) ? { stack: slug.stack } : {}),
       ...(container === null ? {} : { container }),
+      ...(timeouts && { timeouts }),
       ...(slug.isForDocker && { isForDocker: true }),
       volumes,
       ...(app.group === null ? {} : { isInGroup: true }),

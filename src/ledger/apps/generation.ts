@@ -43,7 +43,7 @@ function openOf(app: App, type: ProcessType): readonly string[] {
   return publishesOwnPort(app, type, 'udp') ? ['udp'] : [];
 }
 
-/** Container settings do not affect slugs. */
+/** A slug's dynos have only the timeouts, which they take as they run. */
 function containerOf(app: App, type: ProcessType, release: ReleaseId): readonly string[] {
   const version = app.containers.get(type)?.version;
   return version !== undefined && app.releases.get(release)?.slug?.format === 'image' ? [version] : [];

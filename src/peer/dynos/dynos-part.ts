@@ -16,6 +16,7 @@ import { evadesLease } from '../leases/leased-writers.ts';
 import { lastLiveStart } from './last-live.ts';
 import { slotOn } from '../../dynos/placement/slot-on.ts';
 import { isOverruled, whyBound } from '../leases/stop-orders.ts';
+import { followTimeouts } from './follow-timeouts.ts';
 
 const FRESH_DEADLINE_MS = 0.75 * FETCH_TIMEOUT_MS;
 
@@ -70,8 +71,9 @@ export function stopOverruled(work: Work): void {
     if (isOverruled(work.state, life.slot.volumes)) live(work, life, { tag: 'overruled' });
 }
 
-function live(work: Work, life: DynoLife, event: DynoEvent): void {
+function live(work: Work, before: DynoLife, event: DynoEvent): void {
   const { state, now } = work;
+  const life = followTimeouts(before, state.fold.view);
   const next = stepDyno(life, event, now);
   if (next.state === life && next.effects.length === 0) return;
   for (const effect of next.effects) {

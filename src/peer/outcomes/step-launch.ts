@@ -10,7 +10,7 @@ import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
 import { isNews } from '../../ledger/releases/outcomes/decide-outcome.ts';
 import { outcomeOf, wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
 import type { Failure, Launch } from '../../ledger/releases/outcomes/outcome-types.ts';
-import { knownSlots } from '../../dynos/placement/wanted.ts';
+import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import type { Step } from '../../step.ts';
 import { nameApp } from '../../lib/text/name-app.ts';
 import { shownDynos } from './shown-dynos.ts';
@@ -36,6 +36,8 @@ import { asksNewDynos } from '../../ledger/releases/outcomes/must-answer.ts';
 import { planHold } from './plan-hold.ts';
 import { liveDynos } from './live-dynos.ts';
 import { beginRetry, lacksService, stepRetry, type Retry } from './step-retry.ts';
+import type { WantedSlot } from '../../dynos/placement/types.ts';
+import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';
 
 /** After a longer gap between two looks, this agent has stalled, and its facts are stale. */
 const GAP_MS_MAX = 5_000;
@@ -242,12 +244,21 @@ function failureOf(
     };
   }
   const startMs = Math.min(Math.max(0, startingAt - beganAt), LONG_START_MS);
-  const limitMs = startMs + EXPECTED_MS + steadyMs + checksMs;
+  const limitMs = startMs + EXPECTED_MS + steadyMs + checksMs + grantedMs(knownSlots(view, app));
   if (lookedAt - beganAt < limitMs) return null;
   return {
     cause: 'timeout',
     reason: `Not every dyno has stayed up after ${Math.round(limitMs / 60_000)} minutes`,
   };
+}
+
+/** The time that `boot_timeout` and `stop_timeout` add to a deploy. A start as in Docker has its own allowance. */
+function grantedMs(slots: readonly WantedSlot[]): number {
+  return slots.reduce((longestMs, slot) => {
+    const { bootSeconds = 0, stopSeconds = 0 } = slot.container ?? slot.timeouts ?? {};
+    const seconds = (runsAsInDocker(slot) ? 0 : bootSeconds) + (stopsFirst(slot) ? stopSeconds : 0);
+    return Math.max(longestMs, seconds * 1_000);
+  }, 0);
 }
 
 export function crashFailure(dyno: DynoResource): Failure {

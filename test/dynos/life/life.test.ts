@@ -14,7 +14,6 @@ import {
   wantsRestart,
 } from '../../../src/dynos/life/life.ts';
 import {
-  BOOT_TIMEOUT_MS,
   DRAIN_MS_MIN,
   DRAIN_TIMEOUT_MS,
   EXIT_TIMEOUT_MS,
@@ -24,6 +23,7 @@ import {
 } from '../../../src/dynos/life/timeouts.ts';
 import type { DynoEffect, DynoEvent, DynoLife } from '../../../src/dynos/life/types.ts';
 import type { WantedSlot } from '../../../src/dynos/placement/types.ts';
+import { BOOT_TIMEOUT_MS } from '../../../src/ledger/containers/slug-timeouts.ts';
 
 const at = (mono: number) => ({ mono, wall: 1_700_000_000_000 + mono });
 

@@ -1,0 +1,19 @@
+import type { ProcessType } from '../../ids.ts';
+import type { App } from '../apps/app-types.ts';
+
+// R10: a web dyno gets 60 s to bind $PORT. https://devcenter.heroku.com/articles/error-codes#r10-boot-timeout
+export const BOOT_TIMEOUT_MS = 60_000;
+
+/** The only container settings that also apply to a slug. Undefined stands for the default. */
+export type SlugTimeouts = {
+  readonly stopSeconds?: number | undefined;
+  readonly bootSeconds?: number | undefined;
+};
+
+export function slugTimeoutsOf(
+  { containers }: Pick<App, 'containers'>,
+  type: ProcessType,
+): SlugTimeouts | undefined {
+  const { stopSeconds, bootSeconds } = containers.get(type)?.settings ?? {};
+  return stopSeconds === undefined && bootSeconds === undefined ? undefined : { stopSeconds, bootSeconds };
+}

@@ -1,0 +1,92 @@
+import { expect, test } from 'vitest';
+import { containerEndpoints } from '../../src/api/endpoints/containers.ts';
+import { CONTAINER_NEEDS, idleInBuild, idleRules, RULE_NEEDS } from '../../src/api/idle-settings.ts';
+import { RULE_KEYS } from '../../src/api/routing/parse-rule.ts';
+import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
+import type { App } from '../../src/ledger/apps/app-types.ts';
+import { currentSlug } from '../../src/ledger/releases/current-release.ts';
+import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
+import { bareApp } from '../helpers/bare-app.ts';
+import { startApi } from './harness.ts';
+import type { ZodObject } from 'zod';
+
+const CONTAINERS = '/kith/apps/blog/containers';
+const FOR_SLUGS = { stop_timeout: 120, boot_timeout: 180 };
+const FOR_IMAGES = {
+  port: 80,
+  user: 'www',
+  root: true,
+  cap_drop: ['CHOWN'],
+  privileges: [{ kind: 'privileged' }],
+  entrypoint: ['a'],
+  working_dir: '/srv',
+  hostname: 'a',
+  domainname: 'b',
+  extra_hosts: ['nas:192.168.1.5'],
+  docker_defaults: true,
+  offline: true,
+  tunnel: true,
+  init: false,
+  stop_signal: 'SIGINT',
+  sized: false,
+  memory_mib: 64,
+  reserved_mib: 32,
+  cpus: 1,
+  pids: 9,
+  shm_mib: 128,
+  files: { '/a': { content: '' } },
+};
+
+test('every setting and rule says what it needs, and has an example here', () => {
+  const settings = Object.keys((containerEndpoints.update.body as unknown as ZodObject).shape)
+    .filter((name) => name !== 'boot_fallback')
+    .sort();
+  expect(Object.keys(CONTAINER_NEEDS).sort()).toEqual(settings);
+  expect(Object.keys({ ...FOR_SLUGS, ...FOR_IMAGES }).sort()).toEqual(settings);
+  expect(Object.keys(RULE_NEEDS)).toEqual(RULE_KEYS);
+});
+
+test('a pushed app accepts every setting, and names each that does nothing', async () => {
+  await using api = await startApi();
+  await api.deployedApp();
+  expect((await api.call('PATCH', `${CONTAINERS}/web`, FOR_SLUGS)).body).not.toHaveProperty('notes');
+  for (const [name, value] of Object.entries(FOR_IMAGES)) {
+    expect((await api.call('PATCH', `${CONTAINERS}/web`, { [name]: value })).body).toMatchObject({
+      notes: expect.arrayContaining([
+        `The setting ${name} has no effect, because blog does not run an image`,
+      ]),
+    });
+  }
+});
+
+test.each([
+  ['containers/run', { stop_timeout: 60 }, 'on one-off dynos'],
+  ['containers/worker', { boot_timeout: 60 }, 'waits for no port of worker'],
+  ['containers/web', { stop_timeout: 60 }, 'on "old", which runs an older agent'],
+  ['health-checks/run', { command: 'true' }, 'on one-off dynos'],
+])('%s says that %j has no effect', async (path, body, reason) => {
+  await using api = await startApi();
+  await api.deployedApp();
+  api.localPeer.statuses.push({ peer: api.localPeer.self, facts: { format: 21, name: 'old' } } as PeerStatus);
+  const reply = await api.call(path.startsWith('health') ? 'PUT' : 'PATCH', `/kith/apps/blog/${path}`, body);
+  expect(reply.body).toMatchObject({ notes: [expect.stringContaining(reason)] });
+});
+
+test.each([
+  ['exempt', 'exempt has no effect without a login'],
+  ['allow:81', 'allow:81 has no effect without port:81'],
+  ['allow', undefined],
+])('the rule %s alone gets the note %s', (key, note) => {
+  expect(idleRules(bareApp({ routing: new Map([[key, 'x']]) }))[0]).toBe(note);
+});
+
+test('a build names earlier settings and entries of app.json that it cannot use', async () => {
+  await using api = await startApi();
+  const id = await api.deployedApp();
+  await api.call('PATCH', `${CONTAINERS}/web`, { port: 80 });
+  const app = api.localPeer.view().apps.get(id) as App;
+  expect(idleInBuild(app, { ...(currentSlug(app) as SlugRef), checks: { web: [], wbe: [] } })).toEqual([
+    'web: The setting port has no effect, because blog does not run an image',
+    '"healthchecks.wbe" in app.json has no effect, because blog has no process type "wbe"',
+  ]);
+});
