@@ -41,7 +41,9 @@ const dist = resolve(process.argv[2] ?? join(root, 'dist'));
 if (process.argv[2] === undefined) rmSync(dist, { recursive: true, force: true });
 
 // Modules read these through outside/read-script.ts.
-const scripts = globSync('{agent,cli,outside}/**/*.{sh,zsh,pl,py,lua,mjs}', { cwd: root });
+const scripts = globSync(['{agent,cli,outside}/**/*.{sh,zsh,pl,py,lua,mjs}', 'cli/lib/**/*.cjs'], {
+  cwd: root,
+});
 for (const path of [...scripts, 'cli/kith', 'scripts/stack', 'buildpacks', 'dashboard', 'services'])
   cpSync(join(root, path), join(dist, path), { recursive: true });
 cpSync(join(root, 'src/api/responses.json'), join(dist, 'src/api/responses.json'));

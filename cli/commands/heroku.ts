@@ -8,6 +8,8 @@
  * 4. agent/api/one-port.ts accepts HTTP, TLS and the attach protocol on one TCP port. agent/api/rendezvous.ts implements
  *    the attach protocol. If the client's stdin is not a terminal, it waits for the client's ^D before closing.
  * 5. The Heroku CLI uses one Request-Id for concurrent requests, so agent/api/dispatch.ts also compares their contents.
+ * 6. Some commands ignore that environment. cli/lib/heroku/plan-heroku.ts refuses those that would send the token to
+ *    Heroku, and cli/lib/heroku/preload.cjs stops any other such request.
  *
  * In tests, test/heroku-cli/heroku.ts sends each command to a different peer than the last, and
  * test/heroku-cli/loopback-guard.ts fails any command that tries to leave loopback. Commands that read no input share a
@@ -15,16 +17,19 @@
  */
 import { once } from 'node:events';
 import { UsageError } from '../lib/line/cli-error.ts';
-import { defineCommand } from '../lib/line/command.ts';
+import { defineCommand, type CommandContext } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { Forwarder, forwardPort } from '../lib/heroku/forwarder.ts';
 import { targetOf, tokenOf, writeCa, type Target } from '../lib/heroku/heroku-access.ts';
 import { registryOf } from '../lib/deploys/registry/docker.ts';
-import { registryEnv } from '../lib/heroku/registry-preload.ts';
+import { ENV_WARNING, ownCommandFor } from '../lib/heroku/plan-heroku.ts';
+import { preloadEnv } from '../lib/heroku/preload-env.ts';
+import { runCli } from '../lib/line/run-cli.ts';
 import { herokuEnv } from '../lib/heroku/heroku-env.ts';
 import { findHeroku } from '../lib/heroku/heroku-program.ts';
 import { passThrough } from '../lib/heroku/pass-through.ts';
 import { shellQuote } from '../lib/print/quote.ts';
+import { remoteApp } from '../lib/deploys/push/git.ts';
 
 export default defineCommand({
   args: { command: { is: 'rest', summary: 'Heroku CLI command to run, such as `ps --app blog`' } },
@@ -34,7 +39,7 @@ export default defineCommand({
   },
   endsFlags: true,
   details:
-    "Put Kith's flags before the command and the Heroku CLI's flags after it. The Heroku CLI connects only to 127.0.0.1, so Kith forwards a local port if the peer is on another host. See `kith help docs/reference/api.md` for the supported commands.",
+    "Put Kith's flags before the command and the Heroku CLI's flags after it. The Heroku CLI connects only to 127.0.0.1, so Kith forwards a local port if the peer is on another host. For pg:info, redis:cli and the like, Kith runs its own command. It refuses commands that would send the token to Heroku. See `kith help docs/reference/api.md` for the supported commands.",
   examples: [
     'kith heroku ps --app blog',
     'kith heroku --host 10.0.0.2:5001 run bash --app blog',
@@ -50,16 +55,36 @@ export default defineCommand({
         flags.env ? '--env cannot be used with a command' : 'No command was given',
         'Run a command, as in `kith heroku apps`, or print the environment with `kith heroku --env`',
       );
+    const own = ownCommandFor(args.command);
+    if (own !== null) return runOwn(context, own, args.command.slice(1));
     const target = await targetOf(context);
     if (flags.env) return printEnv(context, target, flags.forward);
     await using forwarder = target.isNear ? null : await forward(target);
     const port = forwarder?.port ?? target.port;
     const env = await envFor(context, target, port);
-    const usesRegistry = args.command[0]?.startsWith('container') === true;
-    const registry = usesRegistry ? registryEnv(await registryOf(context), world.env) : {};
-    return await passThrough(findHeroku(world), args.command, world, { ...world.env, ...env, ...registry });
+    const [name = ''] = args.command;
+    const registry = name.startsWith('container') ? { KITH_REGISTRY: await registryOf(context) } : {};
+    // `heroku local` starts the user's own programs, which would inherit the preload.
+    const preload = /^local(?::|$)/.test(name) ? {} : preloadEnv(world.env);
+    return await passThrough(findHeroku(world), args.command, world, {
+      ...world.env,
+      ...env,
+      ...registry,
+      ...preload,
+    });
   },
 });
+
+/** Finds the app as the Heroku CLI does, so that all commands of a script act on the same one. */
+async function runOwn(
+  { world, given, screen }: Context & Pick<CommandContext, 'given'>,
+  name: string,
+  words: readonly string[],
+): Promise<number> {
+  const app = world.env['HEROKU_APP'] || (await remoteApp(world, 'heroku')) || world.env['KITH_APP'];
+  const flags = [...given.map(([flag, value]) => `--${flag}=${value}`), ...(screen.isJson ? ['--json'] : [])];
+  return await runCli([name, ...flags, ...words], { ...world, env: { ...world.env, KITH_APP: app } });
+}
 
 async function envFor(context: Context, { host, isNear }: Target, port: number) {
   const { world } = context;
@@ -91,6 +116,7 @@ async function printEnv(context: Context, target: Target, isToForward: boolean):
   await using forwarder = isToForward && !target.isNear ? await Forwarder.open(target, port) : null;
   if (screen.isJson) screen.json(env);
   else screen.lines(Object.entries(env).map(([name, value]) => `export ${name}=${shellQuote(value)}`));
+  screen.warn(ENV_WARNING);
   if (target.isNear) return;
   if (forwarder === null) {
     screen.note(
