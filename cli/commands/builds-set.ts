@@ -1,9 +1,10 @@
 import { changeLayout, printChangedLayout } from '../lib/deploys/push/layout.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 export default defineCommand({
   ofApp: true,
-  args: { settings: { is: 'rest', summary: 'NAME=VALUE pairs' } },
+  args: { settings: { is: 'rest', summary: 'NAME=VALUE pairs', pairs: keyValue } },
   details:
     "Settings: folder (the app's subfolder in a monorepo), watch (further paths whose changes deploy it, separated by commas), context (root or folder: what the build sees), dockerfile and procfile. All paths start at the repository's root.",
   examples: ['kith builds:set folder=apps/web', "kith builds:set 'watch=config,!**/*.md'"],

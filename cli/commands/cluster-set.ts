@@ -4,6 +4,7 @@ import { closedWebPorts } from '../lib/network/web-ports.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { LOG_HOURS_MAX } from '../../src/ledger/log-retention/retention-types.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 const HINT = `Use NAME=on or NAME=off. Available safeguards: ${SAFEGUARDS.join(', ')}. For ports, use web-ports=80,443. For logs, use log-retention=3d`;
 const PORTS = 'web-ports=';
@@ -11,7 +12,11 @@ const RETENTION = 'log-retention=';
 
 export default defineCommand({
   args: {
-    settings: { is: 'rest', summary: 'NAME=on, NAME=off, web-ports=HTTP,HTTPS or log-retention=DURATION' },
+    settings: {
+      is: 'rest',
+      summary: 'NAME=on, NAME=off, web-ports=HTTP,HTTPS or log-retention=DURATION',
+      pairs: keyValue,
+    },
   },
   details:
     "With web-ports=80,443, every host also serves apps on these ports. With log-retention=3d, hosts delete log lines after three days instead of seven. Safeguards are on in new clusters, and off in upgraded ones. With end-links, a user's apps lose an app's group, volumes, add-ons and pipeline when the user loses access to that app. With reserve-names, only admins can use the names that `kith zones` lists. With private-names, APP.localhost, APP.local and a private cluster domain answer only to the home network. With local-names, apps answer at APP.local and the dashboard at kith.local. With newest-stack, new apps get debian-13 if every host can run it. With restic-backups, new backup schedules of volumes and the cluster use restic. With wait-for-tunnels, sidecars wait for their VPN's tunnel. With strict-joins, a cluster that has apps refuses new hosts that may ignore private-names or another feature in use. With hide-server-logs, viewers cannot read a database server's output. With strict-root, only admins can change an app that has a device such as a disk, or writes to the files of an app that equals root. With merge-events, webhooks also get one message for a silent host and its effects. With keep-reserve, live copies, followers and backups stop at a disk's reserve. With heroku-push, an app with a Procfile uses buildpacks even if it has a Dockerfile, and only setups apply Heroku's fields of app.json. With heroku-redis, a new Redis add-on gets database 0, and never shares its server. With check-releases, Kith sends GET / to each new release, to see whether it answers with errors. With save-before-updates, automatic updates that you turn on save a restore point first. With strict-deploys, a deploy fails if Kith keeps the former release, a failed release is not promoted, and one that answers with errors is held back. With strict-takeovers, a host that sees no majority takes over or removes a silent host only with --force. With week-of-logs, hosts keep logs for a week, and an app's log shows its database's lock waits and slow statements. With strict-builds, a new app's Dockerfile gets config vars for its ARGs, Laravel uses an attached PostgreSQL, and an outdated Python lockfile fails the push. Turning one on removes nothing: `kith doctor` lists what to check. With rehearsal=off, a restored cluster becomes the real one.",

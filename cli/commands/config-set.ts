@@ -6,6 +6,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { SITE_VARS_FLAG } from '../lib/sites/site-vars.ts';
 import { readAll } from '../lib/line/prompt.ts';
 import { isUnreadFile } from '../lib/line/unread-file.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 const HINT = 'Example: `kith config:set KEY=value -a APP`';
 
@@ -13,7 +14,11 @@ export default defineCommand({
   ofApp: true,
   flags: { site: SITE_VARS_FLAG },
   args: {
-    pairs: { is: 'rest', summary: 'KEY=value pairs; if omitted, reads lines or JSON from stdin' },
+    pairs: {
+      is: 'rest',
+      summary: 'KEY=value pairs; if omitted, reads lines or JSON from stdin',
+      pairs: keyValue,
+    },
   },
   details:
     'Reads stdin only if you give no KEY=value. The input can be an .env file, or the output of `config --json` or `config --shell` from ' +

@@ -5,6 +5,7 @@ import { dockerArch } from '../../src/lib/images/manifest.ts';
 import { docker } from '../lib/deploys/registry/docker.ts';
 import { recursiveBuilds, singleBuild } from '../lib/deploys/registry/dockerfiles.ts';
 import { imagePrefix, TYPES_ARG } from '../lib/deploys/registry/image-names.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -15,7 +16,12 @@ export default defineCommand({
       short: 'R',
       summary: 'build each Dockerfile.TYPE in this folder and below',
     },
-    arg: { kind: 'list', value: 'KEY=value', summary: 'build arguments, separated by commas' },
+    arg: {
+      kind: 'list',
+      value: 'KEY=value',
+      summary: 'build arguments, separated by commas',
+      pairs: (word) => buildArgsIn(word).flatMap((each) => keyValue(each)),
+    },
     'context-path': { value: 'DIR', summary: "build context (default: the Dockerfile's folder)" },
     'no-cache': { kind: 'boolean', summary: "build without Docker's cache" },
     platform: {
@@ -33,7 +39,7 @@ export default defineCommand({
     const builds = planned.map((each) => ({ ...each, image: `${prefix}/${each.type}:${each.tag}` }));
     const platform = flags.platform ?? (await foreignPlatform(context));
     const options = [
-      ...flags.arg.flatMap((list) => list.split(/,(?=\w+=)/)).map((pair) => `--build-arg=${pair}`),
+      ...flags.arg.flatMap(buildArgsIn).map((pair) => `--build-arg=${pair}`),
       ...(flags['no-cache'] ? ['--no-cache'] : []),
       ...(platform === null ? [] : [`--platform=${platform}`]),
     ];
@@ -57,4 +63,8 @@ async function foreignPlatform({ api }: Context): Promise<string | null> {
   const [first] = archs;
   if (first === undefined || archs.includes(process.arch)) return null;
   return `linux/${dockerArch(first)}`;
+}
+
+function buildArgsIn(list: string): readonly string[] {
+  return list.split(/,(?=\w+=)/);
 }

@@ -7,6 +7,7 @@ import { waitForImage } from '../lib/deploys/push/wait-for-image.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseCount } from '../lib/line/parse-count.ts';
 import { parsePrivileges, PRIVILEGE_FLAGS, privilegePairs } from '../lib/dynos/privilege-settings.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -19,6 +20,7 @@ export default defineCommand({
       kind: 'list',
       value: 'TYPE[=COMMAND]',
       summary: 'process type, optionally with a shell command; repeatable',
+      pairs: keyValue,
     },
     port: {
       value: 'PORT',

@@ -4,11 +4,12 @@ import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { World } from '../lib/line/world.ts';
 import { parseSizeMiB } from '../lib/line/parse-size.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 const FORMS = 'Use days=NUMBER, budget=SIZE such as 500MB or 20GB, or target=TARGET';
 
 export default defineCommand({
-  args: { settings: { is: 'rest', summary: 'days=NUMBER, budget=SIZE or target=TARGET' } },
+  args: { settings: { is: 'rest', summary: 'days=NUMBER, budget=SIZE or target=TARGET', pairs: keyValue } },
   details:
     'Also turns the history on. A target is PEER, PEER:/DIRECTORY or https://HOST/BUCKET/PREFIX, as for `kith backups:schedule`. The value `auto` restores a default. Lower limits delete the oldest history.',
   examples: ['kith pg:history:set days=7', 'kith pg:history:set target=attic:/mnt/nas/kith budget=50GB'],

@@ -11,42 +11,65 @@ import { mustHaveFormat } from '../lib/data/databases/dump-format.ts';
 import { fileReadBy, fileWrittenBy, findSqlFiles, packSqlFiles } from '../lib/data/databases/sql-files.ts';
 import type { Context } from '../lib/line/context.ts';
 import { fileError } from '../lib/line/file-error.ts';
+import type { Pair } from '../../src/lib/text/overridden.ts';
 
 /** In Docker, /tmp counts as memory, so the files go into the dyno's own folder. */
 const UNPACK = ['mkdir -p ".sql$KITH_SQL_DIR"', 'tar -xmf - -C .sql', 'cd ".sql$KITH_SQL_DIR"'];
+
+/** A command that only prepares the session. */
+const SETTING = /^\s*(?:\\p?set|\\timing|set)\b[^;]*(?:;\s*)?$/i;
+
+type Step = { readonly flag: '-c' | '-f'; readonly text: string };
 
 export default defineCommand({
   ofApp: true,
   args: { addon: { is: 'optional', summary: 'add-on name or attachment name' } },
   flags: {
-    command: { short: 'c', value: 'SQL', summary: 'run this SQL and exit' },
-    file: { short: 'f', value: 'FILE', summary: 'run this local SQL file and exit' },
+    command: { kind: 'list', short: 'c', value: 'SQL', summary: 'run this SQL and exit' },
+    file: { kind: 'list', short: 'f', value: 'FILE', summary: 'run this local SQL file and exit' },
   },
   details:
-    "If Kith runs the server, `psql` runs in a one-off dyno. Otherwise your local `psql` is used and must be able to reach the server. A file goes on after a failed statement, and exits with 0. To stop there with status 3, add `-c '\\set ON_ERROR_STOP on'`.",
+    "If Kith runs the server, `psql` runs in a one-off dyno. Otherwise your local `psql` is used and must be able to reach the server. A file goes on after a failed statement, and exits with 0. To stop there with status 3, add `-c '\\set ON_ERROR_STOP on'`. If you repeat -c or -f, they run in order, in one session, and the first error ends it.",
   examples: [
     'kith pg:psql -a blog',
     "kith pg:psql -a blog -c 'SELECT count(*) FROM posts'",
     'kith pg:psql -a blog -f schema.sql',
+    'kith pg:psql -a blog -f copy.sql -f delete.sql',
   ],
   async run(context) {
     const { api, args } = context;
-    const { command, file } = context.flags;
+    const { command: commands, file: files } = context.flags;
     const addon = await findDatabase(context, POSTGRESQL, args.addon);
     const url = await addressOf(api, addon, POSTGRESQL);
+    const steps = stepsOf(context.given);
     const client = {
       addon: addon.id,
       program: 'psql',
-      args: command === undefined ? [] : ['-c', command],
+      // By itself, psql would go on to a DELETE after the COPY before it has failed, and exit with 0.
+      args: commands.length > 1 || files.length > 1 ? ['-v', 'ON_ERROR_STOP=1'] : [],
       env: postgresEnvironment(url),
-      mayReadFiles: file === undefined && (command === undefined || /^\\[ic!]/i.test(command)),
+      mayReadFiles:
+        files.length === 0 && (commands.length === 0 || commands.some((each) => /^\\[ic!]/i.test(each))),
     };
-    if (command !== undefined && needsDyno(context, url)) warnOfFiles(context, command);
-    if (file === undefined) return runDatabaseClient(context, url, client);
-    if (needsDyno(context, url)) return runFileOrPipe(context, url, client, file);
-    return runDatabaseClient(context, url, { ...client, args: [...client.args, '-f', file] });
+    if (needsDyno(context, url)) {
+      for (const command of commands) warnOfFiles(context, command);
+      if (files.length > 0) return uploadAndRun(context, url, client, steps);
+    }
+    const words = steps.flatMap(({ flag, text }) => [flag, text]);
+    return runDatabaseClient(context, url, { ...client, args: [...client.args, ...words] });
   },
 });
+
+/** In the order of the line. Scripts rely on `-f FILE -c '\set …'` to apply the setting to the file. */
+function stepsOf(given: readonly Pair[]): readonly Step[] {
+  const steps = given.flatMap(([flag, text]): readonly Step[] =>
+    flag === 'command' || flag === 'file' ? [{ flag: flag === 'file' ? '-f' : '-c', text }] : [],
+  );
+  const [first, last, ...others] = steps;
+  const isSetLate =
+    others.length === 0 && first?.flag === '-f' && last?.flag === '-c' && SETTING.test(last.text);
+  return isSetLate ? steps.toReversed() : steps;
+}
 
 /** Heroku runs `psql` locally, so its users expect a command's files to be local. */
 function warnOfFiles(context: Context, command: string): void {
@@ -65,50 +88,52 @@ function warnOfLostFile({ screen }: Context, command: string): void {
   );
 }
 
-async function runFileOrPipe(
-  context: Context,
-  url: URL,
-  client: DatabaseClient,
-  file: string,
-): Promise<number> {
-  const path = resolve(context.world.cwd, file);
-  const fail = (error: unknown): never => {
-    throw fileError(path, error);
-  };
-  if (file !== '-' && (await stat(path).catch(fail)).isFile())
-    return runFile(context, url, client, path, file);
-  // A pipe can be read only once, and has no size.
-  await using dir = await mkdtempDisposable(join(tmpdir(), 'kith-sql-'));
-  const copy = join(dir.path, 'input');
-  await pipeline(file === '-' ? context.world.stdin : createReadStream(path), createWriteStream(copy)).catch(
-    fail,
-  );
-  return await runFile(context, url, client, copy, file);
-}
-
 /**
- * Uploads the whole file before `psql` starts. From a stream that breaks, `psql` would run the unfinished statement,
- * such as a DELETE without its WHERE.
+ * Uploads all files before `psql` starts. From a stream that breaks, `psql` would run the unfinished statement, such as
+ * a DELETE without its WHERE.
  */
-async function runFile(
+async function uploadAndRun(
   context: Context,
   url: URL,
   client: DatabaseClient,
-  path: string,
-  name: string,
+  steps: readonly Step[],
 ): Promise<number> {
   const { world } = context;
-  await mustHaveFormat(path, name, 'sql');
-  const files = await findSqlFiles(path, world.cwd, (line) => warnOfLostFile(context, line));
+  await using pipes = new AsyncDisposableStack();
+  const args = [...client.args];
+  const files = new Map<string, number>();
+  for (const { flag, text } of steps) {
+    if (flag === '-c') {
+      args.push(flag, text);
+      continue;
+    }
+    if (text === '-' && world.stdin.readableEnded) continue;
+    const path = await regularFile(context, text, pipes);
+    await mustHaveFormat(path, text, 'sql');
+    for (const [each, size] of await findSqlFiles(path, world.cwd, (line) => warnOfLostFile(context, line)))
+      files.set(each, size);
+    args.push(flag, relative(world.cwd, path));
+  }
   const errors: Error[] = [];
-  const stdin = packSqlFiles(files, (error) => errors.push(error));
   const status = await runDatabaseClient(context, url, {
     ...client,
-    args: [...client.args, '-f', relative(world.cwd, path)],
+    args,
     env: { ...client.env, KITH_SQL_DIR: world.cwd },
     before: UNPACK,
-    stdin,
+    stdin: packSqlFiles(files, (error) => errors.push(error)),
   });
   if (errors[0] !== undefined) throw errors[0];
   return status;
+}
+
+/** The file's path. A pipe can be read only once and has no size, so it is copied into a folder that `pipes` removes. */
+async function regularFile({ world }: Context, file: string, pipes: AsyncDisposableStack): Promise<string> {
+  const path = resolve(world.cwd, file);
+  const fail = (error: unknown): never => {
+    throw fileError(path, error);
+  };
+  if (file !== '-' && (await stat(path).catch(fail)).isFile()) return path;
+  const copy = join(pipes.use(await mkdtempDisposable(join(tmpdir(), 'kith-sql-'))).path, 'input');
+  await pipeline(file === '-' ? world.stdin : createReadStream(path), createWriteStream(copy)).catch(fail);
+  return copy;
 }

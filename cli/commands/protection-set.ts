@@ -2,12 +2,19 @@ import { showPolicy } from '../lib/data/policy.ts';
 import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { parseSizeMiB } from '../lib/line/parse-size.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 const FORMS =
   'The settings copies, failover, backups and outside are on or off. Failover can also be patient or fast. The others are at=CRON, time-zone=ZONE, keep=COUNT, test-days=COUNT and test-budget=SIZE. An office backs up its sites with sites=on, and has sites-at=CRON, sites-quota=SIZE and sites-budget=SIZE or off';
 
 export default defineCommand({
-  args: { settings: { is: 'rest', summary: 'on, off or KEY=VALUE' } },
+  args: {
+    settings: {
+      is: 'rest',
+      summary: 'on, off or KEY=VALUE',
+      pairs: (word) => (word === 'on' || word === 'off' ? [['on or off', word]] : keyValue(word)),
+    },
+  },
   flags: {
     'dry-run': { kind: 'boolean', summary: 'only show what would change' },
     adopt: { kind: 'boolean', summary: 'also let existing live copies fail over' },

@@ -2,12 +2,13 @@ import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { isStuck } from '../lib/dynos/all-dynos.ts';
 import type { Context } from '../lib/line/context.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 type Update = { readonly type: string; readonly quantity: string; readonly size?: string };
 
 export default defineCommand({
   ofApp: true,
-  args: { changes: { is: 'rest', summary: 'web=3, worker+1, web=2:Standard-2X' } },
+  args: { changes: { is: 'rest', summary: 'web=3, worker+1, web=2:Standard-2X', pairs: keyValue } },
   examples: ['kith ps:scale', 'kith ps:scale web=3 worker+1'],
   async run(context) {
     const { api, screen, args } = context;

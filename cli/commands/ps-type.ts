@@ -3,12 +3,19 @@ import type { FormationResource } from '../../src/api/dynos/formation.ts';
 import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Screen } from '../lib/print/screen.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 type Update = { readonly type: string; readonly size: string };
 
 export default defineCommand({
   ofApp: true,
-  args: { changes: { is: 'rest', summary: 'web=Standard-2X, or Standard-2X for all process types' } },
+  args: {
+    changes: {
+      is: 'rest',
+      summary: 'web=Standard-2X, or Standard-2X for all process types',
+      pairs: keyValue,
+    },
+  },
   examples: ['kith ps:type', 'kith ps:type web=standard-2x worker=standard-1x', 'kith ps:type standard-1x'],
   async run(context) {
     const { api, screen, args } = context;

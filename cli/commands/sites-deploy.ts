@@ -7,6 +7,7 @@ import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { stoppedSites } from '../../src/api/sites/stopped-sites.ts';
 import { confirmStops } from '../lib/sites/stops.ts';
+import { keyValue } from '../../src/lib/text/overridden.ts';
 
 /** The office checks the sites' architectures and stacks first. For most apps that takes seconds. */
 const PREPARE_MS = 60_000;
@@ -15,7 +16,11 @@ const LOOK_MS = 500;
 export default defineCommand({
   ofApp: true,
   args: {
-    quantities: { is: 'rest', summary: 'dynos at each site, such as web=2 (default: as in this cluster)' },
+    quantities: {
+      is: 'rest',
+      summary: 'dynos at each site, such as web=2 (default: as in this cluster)',
+      pairs: keyValue,
+    },
   },
   flags: {
     first: { kind: 'list', value: 'SITES', summary: 'sites that try each release before the others' },
@@ -31,6 +36,7 @@ export default defineCommand({
       kind: 'list',
       value: 'SITES',
       summary: 'keep sites on their release, or on an approved one: york=v7',
+      pairs: (word) => word.split(',').flatMap((each) => keyValue(each)),
     },
     unhold: { kind: 'list', value: 'SITES', summary: 'let held sites follow the rollout again' },
     retry: { kind: 'boolean', summary: 'start the rollout again from the first sites' },

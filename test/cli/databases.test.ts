@@ -36,7 +36,7 @@ async function spy(name: string): Promise<{ path: string; called: () => string }
   const dir = await tempDir();
   onTestFinished(() => dir[Symbol.asyncDispose]());
   const file = join(dir.path, 'called');
-  writeFileSync(join(dir.path, name), `#!/bin/sh\n{ echo "args: $*"; env; } > ${file}\n`);
+  writeFileSync(join(dir.path, name), `#!/bin/sh\n{ printf '%s\\n' "args: $*"; env; } > ${file}\n`);
   chmodSync(join(dir.path, name), 0o755);
   return {
     path: `${dir.path}${delimiter}${process.env['PATH']}`,
@@ -56,6 +56,21 @@ test('pg:psql passes the password only through the environment', async () => {
   for (const line of [`PGPASSWORD=${PASSWORD}`, 'PGHOST=10.0.0.7', 'PGPORT=5433', 'PGSSLMODE=require']) {
     expect(called).toContain(line);
   }
+});
+
+test.each([
+  ['pg:psql -c A -f b.sql -c C', '-v ON_ERROR_STOP=1 -c A -f b.sql -c C'],
+  ['pg:psql -c A -f b.sql', '-c A -f b.sql'],
+  ['pg:psql -f a.sql -c B', '-f a.sql -c B'],
+  ['pg:psql -f a.sql -c \\timing', '-c \\timing -f a.sql'],
+  ['heroku psql -c A -c B', '-v ON_ERROR_STOP=1 -c A -c B'],
+])('%s runs psql %s', async (line, args) => {
+  const { api, env } = await stub();
+  const psql = await spy('psql');
+  const value = 'postgres://kith_a:secret@10.0.0.7:5433/kith';
+  api.on('GET /apps/blog/addons', [POSTGRES]).on(CONFIG, [{ name: 'DATABASE_URL', value }]);
+  expect((await runKith(line.split(' '), { env: { ...env, PATH: psql.path } })).stderr).toBe('');
+  expect(psql.called().split('\n')).toContain(`args: ${args}`);
 });
 
 test('redis:cli passes the password only through the environment', async () => {

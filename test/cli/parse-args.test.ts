@@ -4,6 +4,8 @@ import runCommand from '../../cli/commands/run.ts';
 import { defineCommand } from '../../cli/lib/line/command.ts';
 import { ENV_FLAG, ONE_OFF_FLAGS } from '../../cli/lib/dynos/run/one-off.ts';
 import { parseArgs } from '../../cli/lib/line/parse-args.ts';
+import { commandNames, loadCommand } from '../../cli/commands.ts';
+import { flagWarnings, readConfig } from '../../agent/boot/config/config.ts';
 
 const command = defineCommand({
   ofApp: true,
@@ -148,4 +150,56 @@ test('names the invalid argument and gives a hint', () => {
 test('rejects extra arguments', () => {
   const none = defineCommand({ run: async () => undefined });
   expect(() => parseArgs('apps', none, ['extra'])).toThrow('Unexpected argument "extra"');
+});
+
+test('warns of a repeated flag that loses a value, without showing the values', () => {
+  const { flags, warnings } = parse(
+    'one',
+    '-a',
+    'blog',
+    '--app=shop',
+    '-n1',
+    '-n1',
+    '-t',
+    '-t',
+    '-eA',
+    '-eB',
+  );
+  expect(flags['app']).toBe('shop');
+  expect(warnings).toEqual(['--app is given 2 times. Only its last value counts']);
+});
+
+test.each([
+  ['config:set A=1 B=2 A=3', ['A']],
+  ['config:set A=1 A=1', []],
+  ['ps:set web stop-timeout=5 stop_timeout=9 cap_add=CHOWN cap_add=KILL', ['stop_timeout']],
+  ['ps:set web sysctl=a=1 sysctl=b=1 sysctl=a=2', ['a']],
+  ['ps:scale web=1 web=2', ['web']],
+  ['protection:set on off', ['on or off']],
+  ['run -e A=1;B=2 -e B=3 env C=1 C=2', ['B']],
+  ['checks:set web --header A:1 --header A:2', ['A']],
+  ['container:push web --arg A=1,A=2', ['A']],
+])('%s warns of the keys %j', async (line, keys) => {
+  const [name = '', ...words] = line.split(' ');
+  const { warnings } = parseArgs(name, await loadCommand(name), words);
+  expect(warnings.map((warning) => warning.split(' is given')[0])).toEqual(keys);
+});
+
+test('every list of KEY=VALUE tells the parser its keys, unless it refuses or keeps a repeated one', async () => {
+  const without = new Set<string>();
+  for (const name of commandNames()) {
+    const { args = {}, flags = {} } = await loadCommand(name);
+    for (const [arg, { is, summary = '', pairs }] of Object.entries(args))
+      if (is === 'rest' && summary.includes('=') && pairs === undefined) without.add(`${name} ${arg}`);
+    for (const [flag, { kind, value, summary, pairs }] of Object.entries(flags))
+      if (kind === 'list' && `${value}${summary}`.includes('=') && pairs === undefined)
+        without.add(`--${flag}`);
+  }
+  expect([...without].sort()).toEqual(['routing:set rules']);
+});
+
+test('the agent warns of a repeated flag, and uses its last value', () => {
+  const argv = ['--data', '/nonexistent', '--http', '81', '--http=82'];
+  expect(flagWarnings(argv)).toEqual(['--http is given 2 times. Only its last value counts']);
+  expect(readConfig(argv, {}).http).toBe(82);
 });

@@ -26,6 +26,12 @@ export async function expectSqlFilesToRun(peer: Peer, app: string, cwd: string):
 
   const strict = await psql('-c', '\\set ON_ERROR_STOP on', '-f', 'my db/all.sql');
   expect(strict.status).toBe(3);
+  writeFileSync(join(cwd, 'add.sql'), 'INSERT INTO t VALUES (1)');
+  const steps = ['-c', 'CREATE TEMP TABLE t (n int)', '-f', 'add.sql', '-f', 'add.sql'];
+  expect((await psql(...steps, '-c', "SELECT 'rows=' || count(*) FROM t")).stdout).toContain('rows=2');
+  const stopped = await psql('-c', 'TABLE dogs', '-c', "SELECT 'went on'");
+  expect([stopped.status, stopped.stdout]).toEqual([1, expect.not.stringContaining('went on')]);
+
   const { stdout: seen } = await psql('-c', '\\! env; ls data/postgresql');
   expect(seen).toContain('PGUSER');
   expect(seen).not.toMatch(/ADMIN_PASSWORD|PG_VERSION/);

@@ -14,6 +14,7 @@ import {
   parseWebPorts,
 } from '../../../src/lib/settings/host-settings.ts';
 import { STEADY_MS } from '../../../src/api/deploys/steadiness.ts';
+import { overridden } from '../../../src/lib/text/overridden.ts';
 
 export type RuntimeChoice = 'auto' | 'docker' | 'process';
 
@@ -158,7 +159,7 @@ export const AGENT_USAGE = [
 export function readConfig(argv: readonly string[], env: NodeJS.ProcessEnv, logLevel = 'info'): AgentConfig {
   const flags = readFlags(argv);
   const dir = findDataDir(argv, env);
-  const named = flags['config'] ?? env['KITH_CONFIG'];
+  const named = flags['config']?.at(-1) ?? env['KITH_CONFIG'];
   const known = Object.keys(SETTINGS);
   const file =
     named === undefined
@@ -173,7 +174,7 @@ export function readConfig(argv: readonly string[], env: NodeJS.ProcessEnv, logL
     const isOurs =
       setting !== 'host' || (fromEnv !== undefined && (isIPv6(fromEnv) || !/:\d+$|\//.test(fromEnv)));
     return (
-      flags[setting] ??
+      flags[setting]?.at(-1) ??
       (isOurs && fromEnv !== undefined && fromEnv !== '' ? fromEnv : null) ??
       file[setting]?.() ??
       null
@@ -224,8 +225,18 @@ export function defaultDataDir(): string {
   return process.getuid?.() === 0 ? '/var/lib/kith' : join(homedir(), '.local', 'share', 'kith');
 }
 
-function readFlags(argv: readonly string[]): Partial<Record<string, string>> {
-  const options = Object.fromEntries(AGENT_SETTINGS.map(({ flag }) => [flag, { type: 'string' as const }]));
+export function flagWarnings(argv: readonly string[]): readonly string[] {
+  return overridden(
+    Object.entries(readFlags(argv)).flatMap(([flag, values = []]) =>
+      values.map((value) => [`--${flag}`, value] as const),
+    ),
+  );
+}
+
+function readFlags(argv: readonly string[]): Partial<Record<string, readonly string[]>> {
+  const options = Object.fromEntries(
+    AGENT_SETTINGS.map(({ flag }) => [flag, { type: 'string', multiple: true } as const]),
+  );
   try {
     return parseArgs({ args: gatherAddresses(argv), options, allowPositionals: false }).values;
   } catch (cause) {

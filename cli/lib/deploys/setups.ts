@@ -7,6 +7,7 @@ import { poll, whilePending } from '../api/poll.ts';
 import type { World } from '../line/world.ts';
 import type { Screen } from '../print/screen.ts';
 import { shownOutput } from '../print/shown-output.ts';
+import { keyValue } from '../../../src/lib/text/overridden.ts';
 
 /** Idle timeout. A quiet build does not trigger it, because the peer sends keep-alives. */
 const SILENCE_MS = 10 * 60_000;
@@ -23,6 +24,7 @@ export const SETUP_FLAGS = {
     short: 'e',
     value: 'KEY=VALUE',
     summary: 'config var to set; may be given more than once',
+    pairs: keyValue,
   },
   version: { value: 'VERSION', summary: 'source version to show in the release (default: current commit)' },
 } as const;

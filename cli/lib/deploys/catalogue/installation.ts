@@ -29,11 +29,17 @@ import type { KeptRun } from '../compose/kept/keep-run.ts';
 import { readKept } from '../compose/kept/read-kept.ts';
 import { mustNotBeBlocked } from '../compose/up.ts';
 import { entrySource, planEntrySource } from './entry-source.ts';
+import { keyValue } from '../../../../src/lib/text/overridden.ts';
 
 export const INSTALLATION_FLAGS = {
   url: { value: 'URL', summary: "address that users open (default: the app's URL)" },
   mirror: { value: 'REGISTRY', summary: 'pull all images from this registry' },
-  set: { kind: 'list', value: 'KEY=VALUE', summary: 'answer a question that `kith catalogue:info` lists' },
+  set: {
+    kind: 'list',
+    value: 'KEY=VALUE',
+    summary: 'answer a question that `kith catalogue:info` lists',
+    pairs: keyValue,
+  },
   ...CONSENT_FLAGS,
   ...OWNER_FLAGS,
 } as const satisfies FlagSpecs;

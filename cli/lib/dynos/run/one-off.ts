@@ -8,12 +8,14 @@ import type { Context } from '../../line/context.ts';
 import { parseCount } from '../../line/parse-count.ts';
 import { joinCommand } from '../../print/quote.ts';
 import type { Terminal } from '../../line/terminal.ts';
+import { keyValue } from '../../../../src/lib/text/overridden.ts';
 
 export const ENV_FLAG = {
   kind: 'list',
   short: 'e',
   value: 'KEY=VALUE',
   summary: 'environment variable; repeat the flag or separate several with ";"',
+  pairs: (word: string) => word.split(';').flatMap((each) => keyValue(each)),
   takes: (value: string) => /^[A-Za-z_]\w*=/.test(value),
 } as const;
 
