@@ -463,3 +463,14 @@ test.each([
   expect(logs(late.effects)).toEqual([expect.stringContaining('port 80, without a time limit')]);
   expect(phaseOf(late.life)).toBe('starting');
 });
+
+test("waits for a slug's own stop_timeout, and names it in R12", () => {
+  const life = { ...up(), slot: { ...up().slot, timeouts: { stopSeconds: 120 } } };
+  const term = live(life, [
+    [0, { tag: 'stop' }],
+    [DRAIN_TIMEOUT_MS, { tag: 'tick' }],
+  ]);
+  const killAt = DRAIN_TIMEOUT_MS + 120_000;
+  expect(nextDynoWake(term.life)).toBe(killAt);
+  expect(logs(live(term.life, [[killAt, { tag: 'tick' }]]).effects)[0]).toContain('120 seconds of SIGTERM');
+});
