@@ -1,4 +1,4 @@
-"""Registers the app's code, commands and version as an editable install would, without running its build backend.
+"""Puts the app's code on Python's path. Unless uv or Poetry has installed the project, also adds its commands and version.
 
 Usage: link_project.py BUILD_DIR TARGET SITE
 """
@@ -27,6 +27,9 @@ def main():
     name = project.get("name", poetry.get("name"))
     if not isinstance(name, str):
         return
+    stem = re.sub(r"[-_.]+", "_", name)
+    if any(re.fullmatch(rf"{re.escape(stem)}-[^-]+\.dist-info", each, re.IGNORECASE) for each in os.listdir(site)):
+        return
     scripts = {**poetry.get("scripts", {}), **project.get("scripts", {})}
     os.makedirs(os.path.join(target, "bin"), exist_ok=True)
     for command, entry in scripts.items():
@@ -39,11 +42,10 @@ def main():
             file.write(SCRIPT.format(module=module.strip(), first=call.split(".")[0], call=call))
         os.chmod(path, 0o755)
     version = project.get("version", poetry.get("version", "0"))
-    info = os.path.join(site, f"{re.sub(r'[-_.]+', '_', name)}-{version}.dist-info")
-    if not os.path.exists(info):
-        os.makedirs(info)
-        with open(os.path.join(info, "METADATA"), "w", encoding="utf-8") as file:
-            file.write(f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n")
+    info = os.path.join(site, f"{stem}-{version}.dist-info")
+    os.makedirs(info, exist_ok=True)
+    with open(os.path.join(info, "METADATA"), "w", encoding="utf-8") as file:
+        file.write(f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n")
 
 
 main()

@@ -2,32 +2,35 @@
 
 import os
 import re
-from urllib.parse import parse_qs, urlsplit
+from urllib.parse import parse_qs, quote, urlsplit
 
 from pip._vendor.packaging.markers import InvalidMarker, Marker
+from pip._vendor.packaging.requirements import InvalidRequirement, Requirement
 
 from ranges import allows, to_pip
+from sources import is_pypi, plain, uv_indexes, uv_root, uv_settings
 from texts import read_json, read_toml, refuse
 
 
 class Wanted:
     """One requirement in pip syntax. Git and folder sources have no hashes."""
 
-    def __init__(self, text, hashes=()):
+    def __init__(self, text, hashes=(), index=None):
         self.text = text
+        # The index that the project names for this package.
+        self.index = index
         self.hashes = tuple(sorted(set(hashes)))
 
 
 class Plan:
-    def __init__(self, wanted, indexes=(), is_locked=True):
+    def __init__(self, wanted, versions=None, indexes=(), only_index=None):
         self.wanted = wanted
+        # The locked version of each package, which is "" for some. None without a lockfile.
+        self.versions = versions
         # In addition to pip's default index.
-        self.indexes = [url for url in dict.fromkeys(indexes) if url and "//pypi.org/" not in url]
-        self.is_locked = is_locked
-
-
-def plain(name):
-    return re.sub(r"[-_.]+", "-", name).lower()
+        self.indexes = [url for url in dict.fromkeys([*indexes, *(each.index for each in wanted)]) if "://" in (url or "") and not is_pypi(url)]
+        # The project's replacement for pip's default index.
+        self.only_index = only_index
 
 
 def applies(marker, extras=()):
@@ -55,6 +58,33 @@ def must_suit(file, wanted, version):
             "Change that range to include the stack's version (and update any lockfile), or add a Dockerfile:",
             "push it to a host with Docker, after kith buildpacks:clear -a APP && kith stack:set container -a APP",
         )
+
+
+def unmet(declared, versions):
+    """The first declared requirement that the locked versions do not meet, or None."""
+    # An override may contradict a declared range.
+    is_overridden = "override-dependencies" in uv_settings(uv_root())
+    for each in declared.wanted:
+        try:
+            need = Requirement(each.text)
+        except InvalidRequirement:
+            continue
+        version = versions.get(plain(need.name))
+        fits = version is not None and (not version or is_overridden or allows(str(need.specifier), version))
+        if not fits and applies(need.marker and str(need.marker)):
+            return f"{need.name}{need.specifier}"
+    return None
+
+
+def versions_of(packages):
+    return {plain(each["name"]): each.get("version", "") for each in packages}
+
+
+def with_login(url, prefix, name):
+    """Adds the login that the tool would read from config vars."""
+    key = f"{prefix}_{re.sub(r'[^A-Z0-9]', '_', name.upper())}"
+    user, password = (quote(os.environ.get(f"{key}_{part}", ""), safe="") for part in ("USERNAME", "PASSWORD"))
+    return re.sub(r"://([^/]*@)?", f"://{user}:{password}@", url, count=1) if user or password else url
 
 
 def walk(roots, packages_for, dependencies_of):
@@ -99,8 +129,11 @@ def uv(folder, _version):
                  each.get("source", {}).get("virtual")) == "."), None)
     roots = [(root["name"], [], root.get("version"))] if root else [
         (each["name"], [], each.get("version")) for each in lock.get("package", []) if own(each)]
-    wanted, indexes = [], []
-    for package in walk(roots, package_for, dependencies_of):
+    # The lockfile omits logins.
+    logins = {re.sub(r"://[^/]*@", "://", each["url"]).rstrip("/"): with_login(each["url"], "UV_INDEX", each.get("name", ""))
+              for each in uv_indexes(folder) if "url" in each}
+    wanted, needed = [], walk(roots, package_for, dependencies_of)
+    for package in needed:
         source = package.get("source", {})
         if own(package):
             path = source.get("editable", source.get("virtual"))
@@ -120,9 +153,9 @@ def uv(folder, _version):
         elif "path" in source or "directory" in source:
             wanted.append(Wanted(f"./{source.get('path', source.get('directory'))}"))
         else:
-            indexes.append(source.get("registry", ""))
-            wanted.append(Wanted(f"{package['name']}=={package['version']}", hashes))
-    return Plan(wanted, [url for url in indexes if "://" in url])
+            index = source.get("registry", "")
+            wanted.append(Wanted(f"{package['name']}=={package['version']}", hashes, logins.get(index.rstrip("/"), index)))
+    return Plan(wanted, versions_of(needed))
 
 
 # https://python-poetry.org/docs/basic-usage/#installing-with-poetrylock
@@ -150,8 +183,8 @@ def poetry(folder, version):
             and applies(entry.get("markers"), [extra] if extra else [])
         ]
 
-    wanted, indexes = [], []
-    for package in walk(_poetry_roots(project, version), package_for, dependencies_of):
+    wanted, needed = [], walk(_poetry_roots(project, version), package_for, dependencies_of)
+    for package in needed:
         source = package.get("source", {})
         files = package.get("files") or metadata.get("files", {}).get(package["name"], [])
         hashes = [file["hash"] for file in files if "hash" in file]
@@ -163,9 +196,9 @@ def poetry(folder, version):
         elif source.get("type") == "url":
             wanted.append(Wanted(f"{package['name']} @ {source['url']}", hashes))
         else:
-            indexes.append(source.get("url", ""))
-            wanted.append(Wanted(f"{package['name']}=={package['version']}", hashes))
-    return Plan(wanted, indexes)
+            index = with_login(source.get("url", ""), "POETRY_HTTP_BASIC", source.get("reference", ""))
+            wanted.append(Wanted(f"{package['name']}=={package['version']}", hashes, index))
+    return Plan(wanted, versions_of(lock.get("package", [])))
 
 
 def _poetry_marker(package):
@@ -200,18 +233,30 @@ def _poetry_roots(project, version):
 # https://pipenv.pypa.io/en/latest/pipfile.html
 def pipenv(folder, _version):
     lock = read_json(os.path.join(folder, "Pipfile.lock"))
-    wanted = [_pipenv_entry(name, entry) for name, entry in lock.get("default", {}).items() if applies(entry.get("markers"))]
-    return Plan(wanted, [source.get("url", "") for source in lock.get("_meta", {}).get("sources", [])])
+    packages = lock.get("default", {})
+    versions = {plain(name): entry.get("version", "").lstrip("=") for name, entry in packages.items()}
+    return _pipenv_plan(packages, lock.get("_meta", {}).get("sources", []), versions)
 
 
 def pipfile(folder, _version):
     given = read_toml(os.path.join(folder, "Pipfile"))
+    packages = {name: {"version": entry} if isinstance(entry, str) else entry for name, entry in given.get("packages", {}).items()}
+    return _pipenv_plan(packages, given.get("source", []), None)
+
+
+def _pipenv_plan(packages, sources, versions):
+    """Pipenv takes a package from the source that it names, or else from the first."""
+    urls = {source.get("name"): os.path.expandvars(source.get("url", "")) for source in sources}
+    urls.setdefault("pypi", "https://pypi.org/simple")
+    first = next(iter(urls.values()))
     wanted = []
-    for name, entry in given.get("packages", {}).items():
-        entry = {"version": entry} if isinstance(entry, str) else entry
-        if applies(entry.get("markers")):
-            wanted.append(_pipenv_entry(name, entry))
-    return Plan(wanted, [source.get("url", "") for source in given.get("source", [])], is_locked=False)
+    for name, entry in packages.items():
+        if not applies(entry.get("markers")):
+            continue
+        wanted.append(_pipenv_entry(name, entry))
+        if not {"git", "path", "file"} & set(entry):
+            wanted[-1].index = urls.get(entry["index"], entry["index"]) if "index" in entry else first
+    return Plan(wanted, versions, urls.values(), None if is_pypi(first) else first)
 
 
 def _pipenv_entry(name, entry):
@@ -230,7 +275,7 @@ def pyproject(folder, version):
     """Reads unlocked dependencies."""
     project = read_toml(os.path.join(folder, "pyproject.toml"))
     tool = project.get("tool", {}).get("poetry", {}).get("dependencies", {})
-    wanted = [Wanted(text) for text in project.get("project", {}).get("dependencies", [])]
+    wanted = []
     for name, given in tool.items():
         for entry in _poetry_entries(given):
             if name == "python" or entry.get("optional") or not applies(entry.get("markers")):
@@ -241,6 +286,11 @@ def pyproject(folder, version):
                 wanted.append(Wanted(from_git(text, entry["git"], branch, entry.get("subdirectory"))))
             elif "path" in entry:
                 wanted.append(Wanted(f"./{entry['path']}"))
+            elif "url" in entry:
+                wanted.append(Wanted(f"{text} @ {entry['url']}"))
             elif allows(entry.get("python", "*"), version):
                 wanted.append(Wanted(text + to_pip(entry.get("version", "*"))))
-    return Plan(wanted, is_locked=False)
+    # Poetry 2 lets its own table say where a dependency of `project` comes from.
+    placed = {plain(name) for name, given in tool.items() if any({"git", "path", "url"} & set(each) for each in _poetry_entries(given))}
+    listed = project.get("project", {}).get("dependencies", [])
+    return Plan([Wanted(text) for text in listed if plain(re.match(r"\s*([\w.-]*)", text)[1]) not in placed] + wanted)

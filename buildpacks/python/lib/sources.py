@@ -21,6 +21,13 @@ def chosen(folder):
     return next((name for name in names if name != "requirements.txt" and _needs_anything(folder, name)), None)
 
 
+def unused_locks(folder):
+    """A note on the lockfiles that the build ignores, or None."""
+    used = chosen(folder)
+    locks = [name for name in there(folder) if name.endswith(".lock") and name != used]
+    return f"Using {used}, not {' or '.join(locks)}: keep only the one that you update" if used and locks else None
+
+
 def requirement_lines(folder, name="requirements.txt"):
     """The lines of a requirements file, with comments removed and continuations joined."""
     lines = re.sub(r"\\\n", " ", read(os.path.join(folder, name)) or "").split("\n")
@@ -48,6 +55,60 @@ def python_range(folder, name):
         project, poetry = _project(folder)
         return project.get("requires-python", poetry.get("python"))
     return None
+
+
+def is_pypi(url):
+    return re.match(r"https?://pypi\.(python\.)?org/", url) is not None
+
+
+def uv_root():
+    """The folder of the app's workspace, or the app's own."""
+    return os.environ.get("KITH_UV_WORKSPACE", ".")
+
+
+def uv_settings(folder):
+    project = read_toml(os.path.join(folder, "pyproject.toml")) or {}
+    return {**project.get("tool", {}).get("uv", {}), **(read_toml(os.path.join(folder, "uv.toml")) or {})}
+
+
+def uv_indexes(folder):
+    """The indexes that the project and its config vars give uv, in the form of `[[tool.uv.index]]`."""
+    defaults = [os.environ.get(key) for key in ("UV_DEFAULT_INDEX", "UV_INDEX_URL")]
+    others = " ".join(os.environ.get(key, "") for key in ("UV_INDEX", "UV_EXTRA_INDEX_URL", "UV_FIND_LINKS")).split()
+    indexes = []
+    for settings in (uv_settings(folder), uv_settings(uv_root())):
+        indexes += settings.get("index", [])
+        defaults.append(settings.get("index-url"))
+        others += settings.get("extra-index-url", []) + settings.get("find-links", [])
+    return indexes + [{"url": re.sub(r"^[\w.-]+=", "", url), "default": url in defaults} for url in defaults + others if url]
+
+
+def has_own_sources(folder):
+    """The tool that takes some of the project's packages from another place than PyPI, or None."""
+    given = read_toml(os.path.join(folder, "pyproject.toml")) or {}
+    if any(not is_pypi(each["url"]) for each in given.get("tool", {}).get("poetry", {}).get("source", []) if "url" in each):
+        return "poetry"
+    has_index = any(not is_pypi(each.get("url", "")) and not each.get("explicit") for each in uv_indexes(folder))
+    return "uv" if has_index or uv_settings(folder).get("sources") else None
+
+
+def plain(name):
+    return re.sub(r"[-_.]+", "-", name).lower()
+
+
+def private_pins(folder):
+    """Maps each package that the project always takes from a private index to that index's URL."""
+    poetry = (read_toml(os.path.join(folder, "pyproject.toml")) or {}).get("tool", {}).get("poetry", {})
+    pipfile = read_toml(os.path.join(folder, "Pipfile")) or {}
+    pins = {}
+    for packages, key, indexes in ((uv_settings(folder).get("sources", {}), "index", uv_indexes(folder)),
+                                   (poetry.get("dependencies", {}), "source", poetry.get("source", [])),
+                                   (pipfile.get("packages", {}), "index", pipfile.get("source", []))):
+        urls = {each["name"]: each["url"] for each in indexes if "name" in each and "url" in each and not is_pypi(each["url"])}
+        for name, entry in packages.items():
+            if isinstance(entry, dict) and entry.get(key) in urls and not {"marker", "extra", "group"} & set(entry):
+                pins[plain(name)] = urls[entry[key]]
+    return pins
 
 
 def _project(folder):

@@ -24,17 +24,13 @@ make_venv() {
   [ -e .heroku/python ] || ln -sfT ../.kith/python .heroku/python
 }
 
-# relocate_venv: removes the build's path from what pip has installed.
+# relocate_venv: removes the build's path from the installed packages.
 relocate_venv() {
-  local path='.*/\.(kith|heroku)/python/bin/python[0-9.]*' file text
+  local path='.*/\.(kith|heroku)/python/bin/python[0-9.]*'
   # Scripts have the Python path in their first line, or in the second if it is too long for a shebang.
   find "$TARGET/bin" -type f -exec sed -i -E \
     -e "1s,^#!$path.*,#!/usr/bin/env python3," -e "2s,^('''exec') $path\"?,\1 python3," {} +
-  for file in "$SITE"/*.pth; do
-    grep -qsF "$BUILD_DIR" "$file" || continue
-    text=$'\n'$(<"$file")
-    echo "${text//$'\n'"$BUILD_DIR"/$'\n'../../../../..}" >"$file"
-  done
+  "$PYTHON" -EsB "$PACK_DIR/lib/relocate.py" "$BUILD_DIR" "$SITE"
 }
 
 # keep_packages_first: an older app may rely on a package hiding its own gunicorn.py or alembic/. Links such packages
@@ -55,6 +51,15 @@ keep_packages_first() {
   done
 }
 
+# pip prints the user of a URL, and Poetry can print all of it.
+hide_logins() { sed -uE 's,://[^/[:space:]]*@,://****@,g'; }
+
+# run_pip COMMAND ARGUMENT...
+run_pip() {
+  with_config "$TARGET/bin/python3" -m pip "$1" --disable-pip-version-check --no-input --cache-dir "$CACHE_DIR/pip" \
+    "${OFFLINE[@]}" "${@:2}" 2>&1 | hide_logins | indent
+}
+
 # pip_install ARGUMENT...
 pip_install() {
   local own=()
@@ -62,8 +67,7 @@ pip_install() {
   [ -n "$IS_FETCHED" ] || own=(--ignore-installed --no-warn-conflicts)
   # With SOURCE_DATE_EPOCH, bytecode names its source by hash. File times change in the slug, so every process would
   # otherwise compile its imports again.
-  SOURCE_DATE_EPOCH=$(date +%s) with_config "$TARGET/bin/python3" -m pip install --disable-pip-version-check --no-input \
-    --no-warn-script-location --cache-dir "$CACHE_DIR/pip" "${own[@]}" "${OFFLINE[@]}" "$@" 2>&1 | indent
+  SOURCE_DATE_EPOCH=$(date +%s) run_pip install --no-warn-script-location "${own[@]}" "$@"
 }
 
 # Many older packages import pkg_resources, which today's setuptools lacks. Heroku has this version up to Python 3.12.
@@ -72,14 +76,14 @@ add_setuptools() {
   pip_install --quiet setuptools==70.3.0 || info 'Continuing without setuptools'
 }
 
-# venv_key STEPS: prints a hash of all that decides which packages the steps install, or fails if that is unknown.
+# venv_key STEPS [TEXT]: prints a hash of all that decides which packages the steps install, or fails if that is unknown.
 venv_key() {
   local settings
   settings=$(with_config env | grep '^PIP_' | sort) || true
   ! grep -qE '^PIP_(CONSTRAINT|REQUIREMENT|FIND_LINKS|CONFIG_FILE|NO_CACHE_DIR)=' <<<"$settings" || return 1
   {
-    echo "$IS_FETCHED $HOSTTYPE $settings"
-    cat "$CACHE_DIR/pip.for" "$PACK_DIR"/lib/{venv.sh,run-pip} "$PACK_DIR/../lib/python.sh" Aptfile bin/pre_compile 2>/dev/null || true
+    echo "$IS_FETCHED $HOSTTYPE $settings ${2:-}"
+    cat "$CACHE_DIR/pip.for" "$PACK_DIR"/lib/{venv.sh,tools.sh,run-pip} "$PACK_DIR/../lib/python.sh" Aptfile bin/pre_compile 2>/dev/null || true
     [ "${#OFFLINE[@]}" = 0 ] || sha256sum vendor/* wheels/* 2>/dev/null || true
     "$PYTHON" -EsB "$PACK_DIR/lib/list_wanted.py" "$1"
   } | sha256sum | cut -d' ' -f1

@@ -16,6 +16,7 @@ import { inDyno } from './in-dyno.ts';
 import { makeWheel } from './wheels.ts';
 
 const PACK_MS = 300_000;
+const REAL_INDEX = (process.env['PIP_INDEX_URL'] ?? 'https://pypi.org/simple').replace(/\/$/, '');
 const run = promisify(execFile);
 const LIB = join(import.meta.dirname, '../../../buildpacks/python/lib');
 
@@ -548,4 +549,214 @@ test('fetches a Python that the stack lacks and ships it with the app', { timeou
   const [file, args, options] = inDyno(slug, 'hello', {});
   const { stdout } = await run(file, args, { cwd: options.cwd, env: options.env });
   expect(stdout).toMatch(/\/\.kith\/cpython\/bin\/python3\n$/);
+});
+
+/** Two indexes with the package `prices`. /public/ stands for the host's mirror, and /corp/ needs a login. */
+async function openIndexes(dir: string) {
+  const hashes: Record<string, string> = {};
+  for (const [index, name] of [
+    ['public', 'prices'],
+    ['public', 'mailer'],
+    ['corp', 'prices'],
+  ] as const) {
+    await mkdir(join(dir, index, name), { recursive: true });
+    const code = { [`${name}.py`]: `WHO = "${index}"\n` };
+    hashes[`${index}/${name}`] = await makeWheel(join(dir, index, name), name, code);
+  }
+  const server = createServer(({ url = '', headers }, response) => {
+    const [, index = '', name = '', file] = url.split('/');
+    const wheel = `${name}-1.0-py3-none-any.whl`;
+    const hash = hashes[`${index}/${name}`];
+    if (index === 'corp' && headers.authorization !== `Basic ${btoa('annie:sesame')}`)
+      response.writeHead(401).end();
+    // The tools and the build backends are the real ones.
+    else if (hash === undefined && index === 'public')
+      response.writeHead(302, { location: `${REAL_INDEX}/${name}/` }).end();
+    else if (hash === undefined) response.writeHead(404).end();
+    else if (file === wheel)
+      void readFile(join(dir, index, name, wheel)).then((bytes) => response.end(bytes));
+    else
+      response.setHeader('content-type', 'text/html').end(`<a href="${wheel}#sha256=${hash}">${wheel}</a>`);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  vi.stubEnv('PIP_INDEX_URL', `${url}/public/`);
+  const peer = await openBuildPeer();
+  vi.unstubAllEnvs();
+  peer.localPeer.safeguards.add('strict-builds');
+  return {
+    url,
+    hashes,
+    peer,
+    /** Returns the build's output, and what the command prints in a dyno. */
+    async push(app: App, files: Files, command: string) {
+      const { outcome, output } = await peer.build(app, { Procfile: 'worker: sleep 9', ...files });
+      if (outcome.status !== 'succeeded') return { output, said: null };
+      const [file, args, { cwd, env }] = inDyno(await peer.slug(app), command, {});
+      return { output, said: (await run(file, args, { cwd, env })).stdout };
+    },
+    async [Symbol.asyncDispose]() {
+      await peer[Symbol.asyncDispose]();
+      server.close().closeAllConnections();
+    },
+  };
+}
+
+const WHO = 'python -c "import prices; print(prices.WHO)"';
+const projectWith = (dependencies: string, rest = '') =>
+  `[project]\nname = "shop"\nrequires-python = ">=3.11"\ndependencies = [${dependencies}]\n${rest || 'version = "1"'}\n`;
+
+test.for([
+  [
+    'uv',
+    'UV_INDEX_CORP',
+    `dynamic = ["version"]
+[build-system]
+requires = ["setuptools"]
+build-backend = "setuptools.build_meta"
+[tool.setuptools]
+packages = ["shop"]
+package-dir = { shop = "code" }
+dynamic = { version = { attr = "shop.VERSION" } }
+[tool.uv]
+sources = { prices = { index = "corp" } }
+index = [{ name = "corp", url = "URL", explicit = true }]`,
+  ],
+  [
+    'poetry',
+    'POETRY_HTTP_BASIC_CORP',
+    `version = "1.4"
+[tool.poetry]
+packages = [{ include = "shop", from = "lib" }]
+dependencies = { prices = { source = "corp" } }
+source = [{ name = "corp", url = "URL", priority = "explicit" }]`,
+  ],
+] as const)(
+  '%s installs a project from its private source',
+  { timeout: PACK_MS },
+  async ([tool, login, rest]) => {
+    await using dir = await tempDir();
+    await using indexes = await openIndexes(dir.path);
+    const { localPeer } = indexes.peer;
+    const tables = `${rest.replace('URL', `${indexes.url}/corp/`)}
+[project.scripts]
+shop = "shop:main"
+[project.entry-points.tills]
+cash = "shop"`;
+    const files = {
+      'pyproject.toml': projectWith('"prices", "mailer"', tables),
+      [tool === 'uv' ? 'code/__init__.py' : 'lib/shop/__init__.py']: `VERSION = "1.4"
+def main():
+    import importlib.metadata as about, mailer, prices
+    print(prices.WHO, mailer.WHO, about.version("shop"), *about.entry_points(group="tills").names)
+`,
+    };
+    const app = localPeer.createApp('shop');
+    localPeer.rollback(app.id, SLUG);
+    const refused = await indexes.push(app, files, 'shop');
+    expect(refused.said).toBeNull();
+    expect(refused.output).toContain('pip could install public packages in their place');
+    localPeer.setConfig(app.id, { [`${login}_USERNAME`]: 'annie', [`${login}_PASSWORD`]: 'sesame' });
+    const { output, said } = await indexes.push(
+      app,
+      files,
+      `shop && ! grep -rl sesame . && ! ls ${tool}.lock`,
+    );
+    expect(said, output).toBe('corp public 1.4 cash\n');
+    expect(output).not.toMatch(/annie|sesame/);
+  },
+);
+
+test(
+  "uv takes PyPI's packages from the mirror, and refuses an outdated lockfile",
+  { timeout: PACK_MS },
+  async () => {
+    await using dir = await tempDir();
+    await using indexes = await openIndexes(dir.path);
+    const lock = `version = 1
+requires-python = ">=3.11"
+[[package]]
+name = "prices"
+version = "1.0"
+source = { registry = "https://pypi.org/simple" }
+wheels = [{ url = "${indexes.url}/gone/prices-1.0-py3-none-any.whl", hash = "sha256:${indexes.hashes['public/prices']}" }]
+[[package]]
+name = "shop"
+version = "1"
+source = { virtual = "." }
+dependencies = [{ name = "prices" }]
+[package.metadata]
+requires-dist = [{ name = "prices" }]
+`;
+    const push = (app: App, dependencies: string) =>
+      indexes.push(
+        app,
+        { 'uv.lock': lock, 'pyproject.toml': projectWith(dependencies) },
+        `${WHO}; cat uv.lock`,
+      );
+    const app = indexes.peer.localPeer.createApp('shop');
+    for (const isFirst of [true, false]) {
+      const { output, said } = await push(app, '"prices"');
+      expect(said, output).toBe(`public\n${lock}`);
+      expect(output).not.toContain('pip instead');
+      expect(output.includes('packages of the last build')).toBe(!isFirst);
+    }
+    const outdated = { output: expect.stringContaining('uv.lock is outdated') as string };
+    expect(await push(app, '"prices", "mailer"')).toEqual({ ...outdated, said: null });
+    const older = indexes.peer.localPeer.createApp('older');
+    indexes.peer.localPeer.rollback(older.id, SLUG);
+    expect(await push(older, '"prices", "mailer"')).toEqual({ ...outdated, said: `public\n${lock}` });
+  },
+);
+
+test('takes a Pipenv package only from the source that it names', { timeout: PACK_MS }, async () => {
+  await using dir = await tempDir();
+  await using indexes = await openIndexes(dir.path);
+  const app = indexes.peer.localPeer.createApp('shop');
+  indexes.peer.localPeer.setConfig(app.id, {
+    LOGIN: 'annie:sesame',
+    PIP_EXTRA_INDEX_URL: `${indexes.url}/public`,
+  });
+  const corp = `${indexes.url.replace('//', '//$LOGIN@')}/corp/`;
+  const Pipfile = `source = [{ name = "pypi", url = "https://pypi.org/simple" }, { name = "corp", url = "${corp}" }]
+packages = { mailer = "*", prices = { index = "corp" } }`;
+  const lock = {
+    _meta: { sources: [{ name: 'corp', url: corp }] },
+    default: { prices: { version: '==1.0', index: 'corp' } },
+  };
+  for (const files of [{ Pipfile }, { 'Pipfile.lock': JSON.stringify(lock) }]) {
+    const { output, said } = await indexes.push(app, files, `${WHO} && ! grep -rl sesame .`);
+    expect(said, output).toBe('corp\n');
+    expect(output).not.toMatch(/annie|sesame/);
+  }
+  expect(await indexes.push(app, { Pipfile, 'Pipfile.lock': JSON.stringify(lock) }, WHO)).toEqual({
+    output: expect.stringContaining('Pipfile.lock is outdated: it lacks mailer') as string,
+    said: null,
+  });
+});
+
+test("gives pip only a package's own index if poetry.lock has no hash for it", async () => {
+  const { steps, plain } = await plan({
+    'pyproject.toml': '[project]\ndependencies = ["prices>=2"]\n',
+    'poetry.lock':
+      '[[package]]\nname = "prices"\nversion = "1"\nsource = { type = "legacy", url = "https://example.com/simple" }\n',
+  });
+  expect(plain).toBe('');
+  expect(steps[1]).toBe('outdated poetry.lock it lacks prices>=2, which pyproject.toml requires');
+  expect(steps[2]).toMatch(/^pip --no-deps -r .*private-0.txt$/);
+});
+
+test.for([
+  ['requirements.txt', 'Prices==1'],
+  ['poetry.lock', '[[package]]\nname = "prices"\nversion = "1"\n'],
+] as const)("refuses a %s that has the public package in place of the project's", async ([file, text]) => {
+  const { steps } = await plan({
+    'pyproject.toml': `[tool.poetry]
+dependencies = { prices = { version = "*", source = "corp" } }
+source = [{ name = "corp", url = "https://example.com/simple" }]`,
+    [file]: text,
+  });
+  expect(steps.at(-2)).toBe(
+    `The project takes prices from a private index, but ${file} would install the public package.`,
+  );
 });
