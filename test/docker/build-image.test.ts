@@ -35,6 +35,8 @@ const OLDER_APP = {
   usesExposedPort: false,
   ownPort: null,
   containers: new Map(),
+  config: new Map(),
+  isStrict: false,
   loginFor: () => null,
 };
 const APP = randomUUID() as AppId;

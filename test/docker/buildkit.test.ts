@@ -2,11 +2,11 @@
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, assert, beforeAll, expect, test } from 'vitest';
 import { pullBase } from '../../agent/deploys/builds/images/base-images.ts';
 import {
   CACHE_BYTES_MAX,
@@ -111,6 +111,8 @@ async function build(
     usesExposedPort: true,
     ownPort: null,
     containers: new Map(),
+    config: new Map(),
+    isStrict: true,
     loginFor: () => null,
     print: (line) => lines.push(line.trim()),
     signal: AbortSignal.timeout(240_000),
@@ -198,6 +200,32 @@ test.each(['buildkit', 'classic', 'as-needed'] as const)(
     expect((await build(`${text}COPY --from=${other.image} /www /www`, withLogin)).slug).toBeNull();
     expect(other.authorized).toEqual([]);
     expect((await build(text, { builder })).slug).toBeNull();
+  },
+);
+
+test.each(['buildkit', 'classic'] as const)(
+  'an ARG gets its config var, which stays out of the output and the history (%s)',
+  async (builder) => {
+    const TOKEN = 'first-"half"\nsecond-half';
+    const config = new Map(Object.entries({ TOKEN, SHOP: 'leeds', OTHER: 'unasked' }));
+    const blobs = new FileBlobs(dir.path);
+    const job = { builder, config, blobs, request: { app: randomUUID() } as BuildRequest };
+    const text = `FROM ${base}\nARG TOKEN\nARG SHOP=none\nENV SHOP=$SHOP\nRUN echo "got $TOKEN in $SHOP[$OTHER]"\n`;
+    const { slug, lines, output } = await build(text, job);
+    assert(slug !== null, output);
+    expect(lines).toContain('These config vars fill the ARGs of their names: TOKEN, SHOP');
+    expect(lines).toContain('$TOKEN in $SHOP[]');
+    expect(lines).toContain("!     The image's ENV or labels have the values of SHOP.");
+    const stored = await readFile(blobs.path(slug.id), 'utf8');
+    expect(stored).toContain('"SHOP=leeds"');
+    const failed = await build(`${text}COPY $SHOP /`, job);
+    expect(failed.slug).toBeNull();
+    expect(output + failed.output).not.toMatch(/half|leeds|---> [0-9a-f]{12}/);
+    expect(stored).not.toContain('half');
+    const left = await engine.docker.listImages({
+      filters: { reference: [`kith/build:*${job.request.app}*`] },
+    });
+    expect(left).toEqual([]);
   },
 );
 

@@ -102,6 +102,7 @@ export async function makeSlug(
       workDir,
       recordPath: parts.imageRecord,
       history: latestOf(parts, app),
+      isStrict: slugFields.isStrict === true,
       repeatedMs: variantOf?.fileTimes?.givenMs,
       ...(await imageChoices(parts.localPeer, { ...job, app }, appDir, config)),
       print,

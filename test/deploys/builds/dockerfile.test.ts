@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { configArgs, hideArgs } from '../../../src/deploys/builds/build-args.ts';
 import { namesIn, parseDockerfile } from '../../../src/deploys/builds/dockerfile.ts';
 import { followsDocker } from '../../../src/deploys/builds/dockerfile-habits.ts';
 import { defaultPortOf, webPortOf } from '../../../src/dynos/containers/image-defaults.ts';
@@ -63,4 +64,26 @@ test('only an app whose Dockerfile was built earlier, or its pipeline, keeps the
   };
   expect([follows([]), follows([{ buildpack: 'Go' }]), follows([older, newer])]).toEqual([true, true, true]);
   expect([follows([older]), follows([], [older]), follows([older], [newer])]).toEqual([false, false, false]);
+});
+
+test.each<[boolean, string | null, Record<string, string>, string]>([
+  [true, null, { A: 'a', B: 'b' }, 'fill the ARGs of their names: A, B'],
+  [true, '', {}, 'do not get the config vars of their names: A, B'],
+  [false, null, {}, 'kith config:set KITH_BUILD_ARGS=A,B -a APP'],
+  [false, 'B, C', { B: 'b' }, 'do not get the config vars of their names: A'],
+])('chooses config vars for ARGs if strict is %s and KITH_BUILD_ARGS is %j', (isStrict, list, args, line) => {
+  const file = parseDockerfile('ARG A\nFROM x\narg A B="not C here" FIXED UNSET\nENV C=1');
+  const config = new Map(Object.entries({ A: 'a', B: 'b', C: 'c', FIXED: 'f' }));
+  if (list !== null) config.set('KITH_BUILD_ARGS', list);
+  const passed = configArgs(file, { FIXED: 'yml' }, config, isStrict);
+  expect(passed.args).toEqual(args);
+  expect(passed.lines.join('\n')).toContain(line);
+  expect(passed.lines.join('\n')).toContain('their config vars are not passed: FIXED');
+});
+
+test('hides the values of ARGs, also in parts and in escaped forms', () => {
+  const hide = hideArgs({ URL: 'postgres://ann:sesame@db/shop', KEY: 'a "b"/c', ON: '1' });
+  expect(hide('1 postgres://ann:sesame@db/shop sesame a \\"b\\"/c a%20%22b%22%2Fc')).toBe(
+    '1 $URL $URL $KEY $KEY',
+  );
 });

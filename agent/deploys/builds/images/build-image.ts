@@ -25,9 +25,15 @@ export type ImageJob = {
   readonly plan: ImagePlan;
   readonly needs: DockerfileNeeds;
   readonly env: Readonly<Record<string, string>>;
+  /** Removes the values of config vars from Docker's error. */
+  readonly hide: (text: string) => string;
+  /** Whether to leave the ids of images out of the output, because another app could build on them. */
+  readonly isPrivate: boolean;
   readonly print: (line: string) => void;
   readonly signal: AbortSignal;
 };
+
+const IMAGE_ID_LINE = /^\s*(?:--->|Successfully built) [0-9a-f]{12,64}\s*$/;
 
 export type BuiltImage = { readonly name: string; readonly info: ImageInspectInfo };
 
@@ -50,7 +56,9 @@ export async function buildImage(job: ImageJob): Promise<BuiltImage> {
     const answer = await (tag === 'classic'
       ? docker.buildImage(context, { ...what, ...classicBuilder(engine), abortSignal: signal })
       : buildByBuildKit(docker, context, { ...what, ...network, buildargs: apart }, signal));
-    await followBuild(answer, steps, print);
+    await followBuild(answer, steps, (line) => {
+      if (!job.isPrivate || !IMAGE_ID_LINE.test(line)) print(line);
+    });
   } catch (cause) {
     await keepSteps(docker, steps.stages.concat(steps.last ?? []), name);
     signal.throwIfAborted();
@@ -80,10 +88,9 @@ function classicBuilder(engine: BuildEngine): Docker.ImageBuildOptions {
 }
 
 async function refusal(job: ImageJob, cause: unknown): Promise<PlatformError> {
-  const reason = reasonOf(cause).replace(
-    /^failed to solve(?: with frontend \S+)?: (?:failed to create LLB definition: )?/,
-    '',
-  );
+  const reason = job
+    .hide(reasonOf(cause))
+    .replace(/^failed to solve(?: with frontend \S+)?: (?:failed to create LLB definition: )?/, '');
   const hint = await hintOn(job, reason);
   const more = hint === null ? { cause } : { cause, hint };
   return new PlatformError('build_failed', `the Dockerfile failed: ${reason}`, more);

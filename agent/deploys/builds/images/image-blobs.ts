@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import type Docker from 'dockerode';
 import { extract } from 'tar-stream';
 import { PlatformError } from '../../../../src/errors.ts';
+import { withoutArgs } from '../../../../src/deploys/builds/build-args.ts';
 import { Expansion } from '../../../../src/deploys/images/expansion.ts';
 import { JSON_BYTES_MAX, LAYERS_MAX } from '../../../../src/lib/images/manifest.ts';
 import type { Blobs } from '../../../../src/interfaces/blobs.ts';
@@ -27,8 +28,9 @@ type Archive = {
 };
 
 /**
- * Exports a Docker image to the blob store: its configuration unchanged, and each layer compressed with zstd. The file
+ * Exports a Docker image to the blob store: its configuration, and each layer compressed with zstd. The file
  * at `recordPath` maps layer hashes to blobs, so that shared layers are stored once.
+ * @param args the build's secrets, which the configuration must not record
  * @throws PlatformError `build_failed` if the image is too large
  */
 export async function storeImage(
@@ -37,6 +39,7 @@ export async function storeImage(
   recordPath: string,
   signal: AbortSignal,
   print: (line: string) => void,
+  args: Readonly<Record<string, string>> = {},
 ): Promise<ImageParts> {
   using _ = setInterval(() => print('       Still storing...'), PROGRESS_MS);
   const archive = await readArchive(image, signal);
@@ -63,7 +66,9 @@ export async function storeImage(
       hint: 'Use a smaller base image or a multi-stage build',
     });
   }
-  const config = await blobs.write(Readable.from([archive.config]));
+  const hasArgs = Object.keys(args).length > 0;
+  const stored = hasArgs ? Buffer.from(withoutArgs(archive.config.toString(), args)) : archive.config;
+  const config = await blobs.write(Readable.from([stored]));
   return { config, layers, warnings: expansion.warnings() };
 }
 

@@ -23,6 +23,7 @@ export type ImageChoices = Pick<BaseJob, 'loginFor'> & {
   /** The port that the user chose for `web`. */
   readonly ownPort: number | null;
   readonly containers: App['containers'];
+  readonly config: ReadonlyMap<string, string>;
 };
 
 export async function imageChoices(
@@ -44,6 +45,7 @@ export async function imageChoices(
       app.containers.get('web' as ProcessType)?.settings.port ??
       (usesExposedPort ? portOf(config.get('PORT')) : null),
     containers: app.containers,
+    config,
     loginFor: (host) => {
       const { login, owner } = registryWay(localPeer, request.user, host);
       return login && { ...login, isShared: owner === null };

@@ -2,12 +2,14 @@ import { readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { ImageInspectInfo } from 'dockerode';
+import { configArgs, describeKeptArgs, hideArgs } from '../../../../src/deploys/builds/build-args.ts';
 import { namesIn, parseDockerfile } from '../../../../src/deploys/builds/dockerfile.ts';
 import { BY_DOCKERFILE } from '../../../../src/deploys/builds/dockerfile-habits.ts';
 import { PLAIN_SYNTAX, readDockerfileNeeds } from '../../../../src/deploys/builds/dockerfile-needs.ts';
 import { describeProcessTypes, processTypes } from '../../../../src/deploys/builds/process-types.ts';
 import type { Commands } from '../../../../src/deploys/builds/procfile.ts';
 import { PlatformError } from '../../../../src/errors.ts';
+import type { AppId } from '../../../../src/ids.ts';
 import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import { builtImageTimes, nextImageTimes } from '../../../../src/ledger/releases/file-times.ts';
 import type { SlugRef } from '../../../../src/ledger/releases/release-types.ts';
@@ -20,7 +22,7 @@ import { nodeArch } from '../../../../src/lib/images/manifest.ts';
 import type { BuildRequest } from '../../../../src/interfaces/builds.ts';
 import { readAppFile } from '../app-tree.ts';
 import { buildContext } from './build-context.ts';
-import type { BuildEngine } from '../sandbox/build-engine.ts';
+import { buildImageName, type BuildEngine } from '../sandbox/build-engine.ts';
 import { buildImage, type BuiltImage } from './build-image.ts';
 import { storeImage } from './image-blobs.ts';
 import type { ImagePlan } from './image-plan.ts';
@@ -28,6 +30,7 @@ import type { ImageChoices } from './image-choices.ts';
 import { idOf } from './base-images.ts';
 import { openBuilder, type ImageBuilder } from './open-builder.ts';
 import { prepareBases } from './prepare-bases.ts';
+import { keepOnlySteps, removeUnlessUsed } from './cached-steps.ts';
 import { removeCache } from './engine-caches.ts';
 import { reasonOf } from '../../../lib/docker/engine.ts';
 import { mountRecordPath, withCacheMounts } from './with-cache-mounts.ts';
@@ -45,6 +48,7 @@ export type MakeImageJob = ImageChoices & {
   /** The file that maps layer hashes to blobs. */
   readonly recordPath: string;
   readonly history: Pick<App, 'recent' | 'createdAt'>;
+  readonly isStrict: boolean;
   /** For a variant, the time of the first build's context. */
   readonly repeatedMs?: number | undefined;
   readonly print: (line: string) => void;
@@ -83,13 +87,22 @@ async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<Sl
     throw new PlatformError('build_failed', "the Dockerfile's path has a link that leads out of the app");
   const file = parseDockerfile((await readAppFile(context, plan.dockerfile)) ?? '');
   const needs = readDockerfileNeeds(file);
-  const { bases, ports } = namesIn(file, plan.args, (await engine.docker.version()).Arch);
+  const passed = configArgs(file, plan.args, job.config, job.isStrict);
+  const args = { ...plan.args, ...passed.args };
+  const { bases, ports } = namesIn(file, args, (await engine.docker.version()).Arch);
   const app = request.app;
-  const common = { ...job, engine, app };
+  const hide = hideArgs(passed.args);
+  const printHidden = (line: string): void => print(hide(line));
+  const common = { ...job, engine, app, plan: { ...plan, args }, hide, print: printHidden };
   await using builder = await openBuilder(common, needs);
   const used = builder.tag === 'classic' ? 'classic builder' : 'BuildKit';
   print(`-----> Building ${join(plan.contextDir, plan.dockerfile)} with Docker's ${used}`);
-  await using _ = await prepareBases(common, builder, bases, file.syntax);
+  for (const line of passed.lines) print(line);
+  // In the host's Engine, another app's Dockerfile could start from these steps, whose history has the values.
+  const isPrivate = builder.tag !== 'confined' && Object.keys(passed.args).length > 0;
+  await using duties = new AsyncDisposableStack();
+  if (isPrivate) duties.defer(() => removeSteps(engine, app));
+  duties.use(await prepareBases(common, builder, bases, file.syntax));
   if (builder.tag === 'confined') await dropMissingSyntax(builder, file.syntax, context, job);
   const ownList = job.builder === 'buildkit' ? `${plan.dockerfile}.dockerignore` : null;
   const times = nextImageTimes(job.history, Date.now());
@@ -97,7 +110,7 @@ async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<Sl
   const timeMs = variantTime(job, hasMounts) ?? times.givenMs;
   const pack = (): Promise<Readable> => buildContext(context, plan.dockerfile, timeMs, ownList);
   const build = async (mountNamespace: string): Promise<BuiltImage> =>
-    await buildImage({ ...common, builder, context: await pack(), mountNamespace, needs });
+    await buildImage({ ...common, builder, context: await pack(), mountNamespace, needs, isPrivate });
   const { name, info } = await (hasMounts ? withCacheMounts(common, await pack(), build) : build(app));
   print('-----> Build succeeded!');
   const types = processTypes(commandsOf(plan, job.procfile), commandOfImage(info, plan.main));
@@ -105,6 +118,7 @@ async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<Sl
   for (const line of describeProcessTypes(types, BY_DOCKERFILE)) print(line);
   const port = 'web' in types.all ? choosePort(job, webPortOf(info.Config, ports)) : {};
   for (const line of describeDeniedRoot(types.all, info.Config.User, job.containers)) print(line);
+  for (const line of describeKeptArgs([info.Config.Env, info.Config.Labels], passed.args)) print(line);
   print('');
   print('-----> Storing the image...');
   const { config, layers, warnings } = await storeImage(
@@ -113,6 +127,7 @@ async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<Sl
     job.recordPath,
     signal,
     print,
+    passed.args,
   );
   for (const warning of warnings) print(` !     ${warning}`);
   const bytes = layers.reduce((sum, layer) => sum + layer.bytes, config.bytes);
@@ -134,6 +149,12 @@ async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<Sl
     ...imageChecks(info.Config, Object.keys(types.all)),
     source: request.bundle,
   };
+}
+
+async function removeSteps({ docker, owner }: BuildEngine, app: AppId): Promise<void> {
+  const name = buildImageName(owner, app);
+  await removeUnlessUsed(docker, name);
+  await keepOnlySteps(docker, [], name);
 }
 
 /** A variant repeats the first build's time, unless a cache mount on this host may hold newer outputs of older code. */
