@@ -50,7 +50,8 @@ export function buildEnv(agentEnv: NodeJS.ProcessEnv, toolsBin: string): Readonl
   });
   return {
     ...Object.fromEntries(network),
-    PATH: `${toolsBin}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`,
+    // Go's own installer uses the last folder.
+    PATH: `${toolsBin}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/go/bin`,
     KITH_BUILD_NODE: `${toolsBin}/node`,
     LANG: 'C.UTF-8',
     STACK,

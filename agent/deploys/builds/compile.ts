@@ -8,17 +8,20 @@ import { aptfileMiBMax, readsAptfile } from '../../../src/deploys/builds/aptfile
 import { APT_BUILDPACK, parseBuildpack } from '../../../src/deploys/builds/buildpack-choice.ts';
 import type { Commands } from '../../../src/deploys/builds/procfile.ts';
 import { parseReleaseDefaults, type ReleaseDefaults } from '../../../src/deploys/builds/release-yaml.ts';
+import { runOrder, type OrderSigns, type Turn } from '../../../src/deploys/builds/run-order.ts';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { shownUrl } from '../../../src/lib/names/secret-url.ts';
 import { exists } from '../../lib/files/disk.ts';
+import { readAppFile } from './app-tree.ts';
 import type { BuildpackStore } from './buildpacks/buildpack-store.ts';
+import { checkWeb, hasOwnPrograms } from './buildpacks/check-web.ts';
 import type { Choice, Pack } from './buildpacks/choice.ts';
 import { chooseBundled } from './buildpacks/choose-bundled.ts';
 import type { HostTools } from './host-tools.ts';
 import type { Layer, LayerStore } from './buildpacks/layer-store.ts';
 import { parseLayerWish } from './buildpacks/layer-wish.ts';
 import { runInSandbox } from './sandbox/run-in-sandbox.ts';
-import { type Ended, type OnLine } from './sandbox/sandbox.ts';
+import { dynoHomeOf, type Ended, type OnLine } from './sandbox/sandbox.ts';
 import type { Sandbox, SandboxCommand, ShownFolder } from './sandbox/sandbox.ts';
 import { makePlaces, showLayers } from './buildpacks/show-layers.ts';
 import { SLUG_BYTES_MAX } from './slug-pack.ts';
@@ -40,6 +43,11 @@ export type CompileJob = {
   readonly procfile: Commands | null;
   /** The kind of app that the web dynos run now, or null if there are none. */
   readonly servedAs: string | null;
+  /** The kind of app that the current release has, or null before the first deploy. */
+  readonly builtAs: string | null;
+  readonly isStrict: boolean;
+  /** Reads the Procfile again, because a build may write it. */
+  readonly readProcfile: () => Promise<Commands | null>;
   readonly reliesOnAptfile: boolean;
   /** The size of the current slug, or 0. */
   readonly slugBytes: number;
@@ -67,7 +75,9 @@ export type Compiled = {
 };
 
 const COMPILE = readScript(import.meta.dirname, 'compile.sh');
-/** Appears as /app. Heroku's buildpacks install through links there, so that absolute paths also hold in dynos. */
+const ON_DYNO_PATH = readScript(import.meta.dirname, 'on-dyno-path.sh');
+const NOT_ON_PATH = 3;
+/** Appears as /app, and is HOME. Heroku's buildpacks install through links there, so that absolute paths also hold in dynos. */
 const DYNO_HOME = 'dyno-home';
 
 /**
@@ -77,6 +87,8 @@ const DYNO_HOME = 'dyno-home';
  */
 export async function compileApp(job: CompileJob): Promise<Compiled> {
   await prepareFolders(job);
+  const hadOwnPrograms = hasOwnPrograms(choiceFor(job));
+  await mentionProjectToml(job);
   const chosen =
     job.buildpacks.length > 0
       ? []
@@ -88,9 +100,14 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
   const packs: Pack[] = [];
   const layers = new Map<string, Layer>();
   const texts = job.buildpacks.length > 0 ? job.buildpacks : chosen.map(({ text }) => text);
-  for (const [index, text] of texts.entries()) {
+  let waiting: { readonly pack: Pack; readonly job: CompileJob } | null = null;
+  let shown: readonly ShownFolder[] = [];
+  for (const [index, turn] of runOrder(texts, await orderSigns(job)).entries()) {
+    const { text } = turn;
     job.print(`-----> Using buildpack: ${shownUrl(text)}`);
-    const pack = chosen[index] ?? (await detect(job, text, join(job.workDir, 'packs', String(index))));
+    const pack =
+      chosen.find((each) => each.text === text) ??
+      (await detect(job, text, join(job.workDir, 'packs', String(index))));
     if (pack === null) {
       adviseFolder(job);
       throw new PlatformError('build_failed', `App not compatible with buildpack: ${shownUrl(text)}`, {
@@ -101,21 +118,29 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
     await mustHaveSmallSettings(job.appDir, text);
     for (const layer of await layersOf(job, pack)) layers.set(layer.path, layer);
     await linkLayers(job, [...layers.keys()]);
-    await compile(
-      job,
-      pack,
-      apt === null ? packs : [apt, ...packs],
-      await showLayers([...layers.values()], job),
-    );
+    shown = await showLayers([...layers.values()], job);
+    const own: CompileJob = turn.beside === undefined ? (waiting?.job ?? job) : sharingTurn(job, turn);
+    await compile(own, pack, apt === null ? packs : [apt, ...packs], shown);
     packs.push(pack);
+    if (waiting !== null) {
+      await makePlaces([...layers.values()], join(job.workDir, 'app'), job.sandbox);
+      const finishing = { ...own, env: { ...own.env, KITH_NODE_STEP: 'finish' } };
+      await compile(finishing, waiting.pack, apt === null ? packs : [apt, ...packs], shown);
+    }
+    waiting = turn.beside === undefined ? null : { pack, job: own };
     await makePlaces([...layers.values()], join(job.workDir, 'app'), job.sandbox);
   }
-  const last = packs.at(-1);
+  const last = packs.findLast(({ text }) => text === texts.at(-1));
   if (last === undefined) throw new PlatformError('build_failed', 'No buildpack is set');
   const released = (await release(job, last, job.print)) ?? withoutRelease(job, last);
   // If Kith added the Node.js buildpack, keep its `npm start` in case the framework has no default. Its bin/release is
   // allowed to fail.
-  const added = chosen.length > 1 && packs[0] !== undefined ? await release(job, packs[0], () => {}) : null;
+  const node = chosen.slice(0, -1).find(({ text }) => text === 'nodejs');
+  const added = node === undefined ? null : await release(job, node, () => {});
+  await checkWeb(
+    { ...choiceFor(job, shown), procfile: await job.readProcfile() },
+    { buildpacks: packs.map(({ text }) => text), isDetected: chosen.length > 0, hadOwnPrograms },
+  );
   return {
     name: last.name,
     buildpacks: (apt?.isComplete === true ? [apt, ...packs] : packs).map(({ text }) => shownUrl(text)),
@@ -123,6 +148,36 @@ export async function compileApp(job: CompileJob): Promise<Compiled> {
     configVars: isOurs(last.text) ? released.configVars : {},
     layers: [...layers.values()],
   };
+}
+
+/** Both buildpacks of a shared turn get these variables. */
+function sharingTurn(job: CompileJob, { beside = '', isListedAfter }: Turn): CompileJob {
+  return {
+    ...job,
+    env: { ...job.env, KITH_NODE_BESIDE: beside, ...(isListedAfter && { KITH_NODE_IS_LAST: '1' }) },
+  };
+}
+
+async function orderSigns({ appDir, isStrict }: CompileJob): Promise<OrderSigns> {
+  const has = (name: string): Promise<boolean> => exists(join(appDir, name));
+  const gems = (await readAppFile(appDir, 'Gemfile.lock')) ?? '';
+  return {
+    isStrict,
+    railsRunsNode:
+      /^ {4}(?:(?:js|css)bundling-rails|webpacker|shakapacker|vite_ruby) \(/m.test(gems) &&
+      (await has('package.json')),
+    djangoCollects: (await has('manage.py')) && !(await has('bin/post_compile')),
+  };
+}
+
+async function mentionProjectToml({ appDir, buildpacks, print }: CompileJob): Promise<void> {
+  const text = (await readAppFile(appDir, 'project.toml')) ?? '';
+  if (!/^[ \t]*\[+(?:io\.buildpacks|build\b|com\.heroku)/m.test(text)) return;
+  print(' !     project.toml is not read, because Kith does not run Cloud Native Buildpacks.');
+  if (buildpacks.length > 0) return;
+  print(
+    ' !     Use `kith buildpacks:add` for its buildpacks, `kith config:set` for its variables, and an Aptfile for its packages.',
+  );
 }
 
 function adviseFolder({ folderAdvice, print }: CompileJob): void {
@@ -201,7 +256,7 @@ async function ownAll(job: CompileJob, paths: readonly string[]): Promise<void> 
   if (uid !== null) await runProgram('chown', ['-hR', `${uid}:${uid}`, '--', ...paths], UNTIL_STUCK);
 }
 
-function choiceFor(job: CompileJob): Choice {
+function choiceFor(job: CompileJob, shown: readonly ShownFolder[] = []): Choice {
   const { appDir } = job;
   const offline = { isOffline: true };
   return {
@@ -210,6 +265,8 @@ function choiceFor(job: CompileJob): Choice {
     config: job.config,
     isInGoWorkspace: job.env['KITH_GO_WORKSPACE'] !== undefined,
     servedAs: job.servedAs,
+    builtAs: job.builtAs,
+    isStrict: job.isStrict,
     print: job.print,
     detect: (name) => detect(job, name, join(job.workDir, 'packs', `try-${name}`)),
     async obstacle({ dir }) {
@@ -221,6 +278,10 @@ function choiceFor(job: CompileJob): Choice {
     async isInstalled(program) {
       const { status } = await run(job, 'command -v "$1"', [program], () => {}, offline);
       return status === 0;
+    },
+    async isOnDynoPath(program) {
+      const { status } = await run(job, ON_DYNO_PATH, [appDir, program], () => {}, { ...offline, shown });
+      return status !== NOT_ON_PATH;
     },
   };
 }
@@ -319,5 +380,7 @@ function run(
     dynoHome: inWork(DYNO_HOME),
     ...more,
   };
-  return runInSandbox(job.sandbox, command, onLine, job.signal);
+  const hasApp = job.sandbox.kind !== 'none' && dynoHomeOf(command).length > 0;
+  const env = hasApp ? { ...command.env, HOME: '/app' } : command.env;
+  return runInSandbox(job.sandbox, { ...command, env }, onLine, job.signal);
 }

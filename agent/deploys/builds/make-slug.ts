@@ -128,6 +128,12 @@ export async function makeSlug(
     config,
     procfile,
     servedAs: servedAs(app),
+    builtAs: (variantOf ?? latestSlugs(app)[0])?.buildpack ?? null,
+    isStrict: slugFields.isStrict === true,
+    readProcfile: async () => {
+      await mustStayInPlace(root, place);
+      return await procfileOf(place.appDir);
+    },
     reliesOnAptfile: reliesOnAptfile(app),
     slugBytes: (app.current && app.releases.get(app.current)?.slug?.bytes) ?? 0,
     env: {

@@ -37,3 +37,9 @@ export function bundledOrder(names: readonly string[]): BundledOrder {
     hasScripts: names.includes('package.json'),
   };
 }
+
+/** Whether the app has the file of a web framework of this buildpack's language. */
+export function isFramework(buildpack: string, names: readonly string[]): boolean {
+  const pattern = Object.entries(FRAMEWORKS).find(([name]) => name === buildpack)?.[1];
+  return pattern !== undefined && names.some((name) => pattern.test(name));
+}

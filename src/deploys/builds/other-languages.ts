@@ -5,9 +5,13 @@ export type OtherLanguage = {
   readonly buildpack: string | null;
   /** Build output folders that git normally ignores. An app that includes one is prebuilt. */
   readonly outputs: readonly string[];
+  /** The start of the hint, which goes on with the command that sets the buildpack. */
+  readonly advice?: string;
 };
 
 type Known = OtherLanguage & { readonly marks: RegExp };
+
+const AS_IMAGE = 'run `kith stack:set container -a APP`. Without Docker, try';
 
 // The file patterns come from each buildpack's bin/detect.
 const LANGUAGES: readonly Known[] = [
@@ -16,6 +20,7 @@ const LANGUAGES: readonly Known[] = [
     marks: /^mix\.exs$/,
     buildpack: 'https://github.com/HashNuke/heroku-buildpack-elixir',
     outputs: ['_build'],
+    advice: `For Phoenix, run \`mix phx.gen.release --docker\`, commit its files, and ${AS_IMAGE}`,
   },
   {
     name: 'Clojure',
@@ -29,12 +34,14 @@ const LANGUAGES: readonly Known[] = [
     marks: /\.(?:slnx?|csproj|fsproj|vbproj)$/,
     buildpack: 'heroku/dotnet',
     outputs: ['publish', 'out', 'bin/Release'],
+    advice: 'Add a Dockerfile, or run `kith stack:set debian-13 -a APP` and',
   },
   {
     name: 'Rust',
     marks: /^Cargo\.toml$/,
     buildpack: 'https://github.com/emk/heroku-buildpack-rust',
     outputs: ['target'],
+    advice: `Add a Dockerfile that begins with "FROM rust" and runs \`cargo build --release\`, and ${AS_IMAGE}`,
   },
   {
     name: 'Crystal',
@@ -55,10 +62,14 @@ export function otherLanguage(names: readonly string[]): OtherLanguage | null {
 }
 
 /** The hint for an app that no bundled buildpack can build. */
-export function wayOut({ buildpack }: OtherLanguage): string {
-  const others =
-    'Peers with a Docker Engine can also build a Dockerfile. If the app needs no build, run `kith buildpacks:set procfile -a APP`';
-  return buildpack === null
-    ? `Run \`kith buildpacks:set BUILDPACK -a APP\` with a buildpack's git URL, and push again. ${others}`
-    : `Run \`kith buildpacks:set ${buildpack} -a APP\`, and push again. ${others}`;
+export function wayOut({ buildpack, advice }: OtherLanguage): string {
+  const set =
+    buildpack === null
+      ? "`kith buildpacks:set BUILDPACK -a APP` with a buildpack's git URL"
+      : `\`kith buildpacks:set ${buildpack} -a APP\``;
+  const ways =
+    advice === undefined
+      ? `Run ${set}, and push again. Peers with a Docker Engine can also build a Dockerfile`
+      : `${advice} ${set}, and push again`;
+  return `${ways}. If the app needs no build, run \`kith buildpacks:set procfile -a APP\``;
 }

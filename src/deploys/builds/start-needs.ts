@@ -6,11 +6,14 @@ export type StartNeeds = {
   readonly program: string;
   /** Paths in the app. */
   readonly files: readonly string[];
+  /** The file that an interpreter runs. */
+  readonly script?: string;
 };
 
 /** A command with these may recover from a failure, or find its program elsewhere. */
 const UNPREDICTABLE = /[;|`]|\$\(|\bPATH=|(?<![&>])&(?![&>])/;
 const PREFIX = /^(?:\w+=[^'"\\]*|exec|env)$/;
+const INTERPRETER = /^(?:node|python3?|ruby|php|sh)$/;
 const RELATIVE = /^(?:\.\/)?\w[\w.-]*(?:\/\w[\w.-]*)*$/;
 
 /** Reads the first step of a command. Null if only running it could tell what it needs. */
@@ -22,7 +25,14 @@ export function startNeeds(command: string): StartNeeds | null {
   const isArchive = (word: string, at: number): boolean =>
     (program === 'java' && words[at - 1] === '-jar') ||
     (program === 'dotnet' && words[at - 1] === 'dotnet' && word.endsWith('.dll'));
-  return { program, files: words.filter((word, at) => isArchive(word, at) && RELATIVE.test(word)) };
+  const first = words[words.indexOf(program) + 1] ?? '';
+  const isScript =
+    INTERPRETER.test(program) && RELATIVE.test(first) && /\.(?:[cm]?js|py|rb|php|sh)$/.test(first);
+  return {
+    program,
+    files: words.filter((word, at) => isArchive(word, at) && RELATIVE.test(word)),
+    ...(isScript && { script: first }),
+  };
 }
 
 /** Languages whose package files often come with other apps, for docs or tools. */

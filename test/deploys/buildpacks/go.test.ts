@@ -197,3 +197,17 @@ if [ "$*" = 'env GOVERSION' ]; then echo go1.97.3; else exec /usr/bin/go "$@"; f
     expect(later.output).toContain("Download failed. Trying the stack's 1.");
   },
 );
+
+test('builds a Go app as Go beside the files of tools', { timeout: PACK_MS }, async () => {
+  const files = {
+    'go.mod': 'module example.com/gopher/v2\n\ngo 1.19\n',
+    'main.go': MAIN,
+    'package.json': '{}',
+  };
+  peer.localPeer.setConfig(app.id, {});
+  for (const more of [{}, { 'requirements.txt': '', Procfile: 'web: ./bin/gopher\n' }] as Files[]) {
+    const { outcome, output } = await peer.build(app, { ...files, ...more });
+    expect(outcome.status, output).toBe('succeeded');
+    expect(output.match(/(?<=Using buildpack: )\w+/g)).toEqual(['go']);
+  }
+});

@@ -1,11 +1,15 @@
 import { execFile, spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { openBuildPeer, tarFolder, writeFiles } from '../builds/build-peer.ts';
+import { probeSandbox } from '../../../agent/deploys/builds/sandbox/sandbox.ts';
+import type { App } from '../../../src/ledger/apps/app-types.ts';
+import { openBuildPeer, tarFolder, writeFiles, type Files } from '../builds/build-peer.ts';
 import { eventually } from '../../helpers/eventually.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
+import { withAssetTool } from './asset-tool.ts';
 import { inDyno } from './in-dyno.ts';
 import { freePort } from '../../helpers/free-port.ts';
 import { makeWheel } from './wheels.ts';
@@ -126,6 +130,72 @@ test(
     expect(hashed.outcome.status).toBe('failed');
   },
 );
+
+test.each<[string, boolean, readonly string[], string]>([
+  ['a new app', true, [], 'True'],
+  ['a new app that lists Node.js last', true, ['python', 'nodejs'], 'True'],
+  ['an older app, which never collects the build tools', false, [], 'False'],
+])(
+  "builds Django's assets before collectstatic in %s",
+  { timeout: PACK_MS, tags: ['pip'] },
+  async (_, isStrict, buildpacks, hasTools) => {
+    await using peer = await openBuildPeer();
+    if (isStrict) peer.localPeer.safeguards.add('strict-builds');
+    await using dir = await tempDir();
+    await writeFiles(dir.path, {
+      ...withAssetTool(
+        `${isStrict ? 'python -c "import django" && ' : ''}bundle-up requirements.txt bundled`,
+      ),
+      'requirements.txt': 'django==1.0\n',
+      'manage.py': `import os
+open("collected", "w").write(open("bundled").read() + str(os.path.exists("node_modules/bundle-up")))`,
+      Procfile: 'web: python manage.py\n',
+      'vendor/.keep': '',
+    });
+    await makeWheel(join(dir.path, 'vendor'), 'django', { 'django/__init__.py': '' });
+    const app = peer.localPeer.createApp('snake', { buildpacks });
+    const { outcome, output } = await peer.build(app, await tarFolder(dir.path));
+    expect(outcome.status, output).toBe('succeeded');
+    const slug = await peer.slug(app);
+    expect(await readFile(join(slug, 'collected'), 'utf8')).toBe(`django==1.0\n${hasTools}`);
+    expect(await readFile(join(slug, 'runs'), 'utf8')).toBe('x');
+    expect(existsSync(join(slug, 'node_modules/bundle-up'))).toBe(false);
+  },
+);
+
+test(
+  "lets the Procfile's program choose the language, unless the app is deployed with another",
+  { timeout: PACK_MS, tags: ['pip'] },
+  async () => {
+    await using peer = await openBuildPeer();
+    const used = async (app: App, files: Files) => {
+      const { outcome, output } = await peer.build(app, { 'requirements.txt': '', 'app.py': '', ...files });
+      expect(outcome.status, output).toBe('succeeded');
+      return output.match(/(?<=Using buildpack: )\w+/g);
+    };
+    const tools = { 'package.json': '{"scripts":{"lint":"prettier ."}}', Procfile: 'web: python3 app.py\n' };
+    const fresh = peer.localPeer.createApp('fresh');
+    expect(await used(fresh, tools)).toEqual(['python']);
+    expect(await used(fresh, { ...tools, ...withAssetTool('true') })).toEqual(['nodejs', 'python']);
+    const older = peer.localPeer.createApp('older');
+    const both = { ...tools, Procfile: 'web: node app.js\nworker: python3 app.py\n', 'app.js': '' };
+    expect(await used(older, both)).toEqual(['nodejs']);
+    expect(await used(older, tools)).toEqual(['nodejs']);
+    peer.localPeer.safeguards.add('strict-builds');
+    expect(await used(peer.localPeer.createApp('strict'), both)).toEqual(['python', 'nodejs']);
+  },
+);
+
+test('a build has /app as its HOME', { timeout: PACK_MS }, async () => {
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('shop');
+  await peer.build(app, {
+    'package.json': '{"scripts":{"start":"true","build":"echo $HOME >$HOME/a && cp $HOME/a home"}}',
+  });
+  const home = await readFile(join(await peer.slug(app), 'home'), 'utf8');
+  // Without a sandbox, /app would be the host's.
+  expect(home === '/app\n').toBe((await probeSandbox()).kind === 'bubblewrap');
+});
 
 test('scripts of the bundled buildpacks have no syntax errors', async () => {
   const root = join(import.meta.dirname, '../../../buildpacks');

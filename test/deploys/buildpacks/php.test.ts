@@ -1,6 +1,7 @@
 // @module-tag php
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { chmod, readFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -11,6 +12,7 @@ import { openBuildPeer, writeFiles, type Files } from '../builds/build-peer.ts';
 import { eventually } from '../../helpers/eventually.ts';
 import { freePort } from '../../helpers/free-port.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
+import { withAssetTool } from './asset-tool.ts';
 import { inDyno } from './in-dyno.ts';
 
 const PACK_MS = 300_000;
@@ -114,3 +116,65 @@ test('rejects a PHP app without a lockfile', { timeout: PACK_MS }, async () => {
   const { output } = await peer.build(app, { 'composer.json': '{"require":{"php":">=8","a/b":"*"}}' });
   expect(output).toContain('There is no composer.lock.');
 });
+
+test.each([true, false])(
+  "builds Laravel's assets with Composer's packages (strict: %s)",
+  { timeout: PACK_MS },
+  async (isStrict) => {
+    await using peer = await openBuildPeer();
+    if (isStrict) peer.localPeer.safeguards.add('strict-builds');
+    const app = peer.localPeer.createApp('shop');
+    const { outcome, output } = await peer.build(app, {
+      ...withAssetTool('bundle-up vendor/autoload.php bundled'),
+      artisan: '',
+      'composer.json': '{"scripts":{"compile":"cp bundled compiled"},"repositories":[{"packagist":false}]}',
+    });
+    expect(outcome.status, output).toBe('succeeded');
+    expect(output.match(/Installing packages with Composer/g)).toHaveLength(1);
+    expect(output.includes('Trying that again')).toBe(!isStrict);
+    const dir = await peer.slug(app);
+    expect(await readFile(join(dir, 'compiled'), 'utf8')).toContain('ComposerAutoloaderInit');
+    expect(await readFile(join(dir, 'runs'), 'utf8')).toBe('x');
+    expect(existsSync(join(dir, 'node_modules/bundle-up'))).toBe(false);
+  },
+);
+
+test(
+  'gives the attached PostgreSQL only to a new Laravel app that has no other database',
+  async () => {
+    const url = 'postgres://ann:secret@db/shop';
+    await using peer = await openBuildPeer();
+    const deploy = async (name: string, files: Files = {}) => {
+      const app = peer.localPeer.createApp(name);
+      await peer.build(app, { artisan: '', 'index.php': '', ...files });
+      return app;
+    };
+    const seen = async (dir: string, env: Readonly<Record<string, string>> = {}) => {
+      const [file, args, options] = inDyno(dir, 'echo $DB_CONNECTION $DB_URL', { DATABASE_URL: url, ...env });
+      const { stdout, stderr } = await promisify(execFile)(file, args, { cwd: dir, env: options.env });
+      return [stdout.trim(), stderr];
+    };
+    const older = await deploy('older');
+    peer.localPeer.safeguards.add('strict-builds');
+    await peer.build(older, { artisan: '', 'index.php': '' });
+    expect(await seen(await peer.slug(older))).toEqual(['', '']);
+    const own = await deploy('own', { 'config/database.php': "<?php return ['default' => 'legacy'];" });
+    expect(await seen(await peer.slug(own))).toEqual(['', '']);
+
+    const dir = await peer.slug(await deploy('shop'));
+    expect(await seen(dir)).toEqual([
+      `pgsql ${url}`,
+      expect.stringContaining('uses the attached PostgreSQL'),
+    ]);
+    expect(await seen(dir, { DYNO: 'run.1' })).toEqual([`pgsql ${url}`, '']);
+    expect(await seen(dir, { DB_CONNECTION: 'sqlite' })).toEqual(['sqlite', '']);
+    expect(await seen(dir, { DB_HOST: 'elsewhere' })).toEqual(['', '']);
+    expect(await seen(dir, { DATABASE_URL: 'mysql://db/shop' })).toEqual(['', '']);
+    await writeFiles(dir, { 'database/database.sqlite': 'rows' });
+    expect(await seen(dir)).toEqual(['', expect.stringContaining('keeps using database/database.sqlite')]);
+    expect((await seen(dir, { DB_CONNECTION: 'pgsql' }))[0]).toBe(`pgsql ${url}`);
+    await writeFiles(dir, { 'database/database.sqlite': '', '.env': 'DB_CONNECTION=mysql\n' });
+    expect(await seen(dir)).toEqual(['', expect.stringContaining('.env file names a database')]);
+  },
+  PACK_MS,
+);

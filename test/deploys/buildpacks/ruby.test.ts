@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -6,6 +7,7 @@ import { expect, test } from 'vitest';
 import { bundledOrder } from '../../../src/deploys/builds/bundled-order.ts';
 import { openBuildPeer, type Files } from '../builds/build-peer.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
+import { withAssetTool } from './asset-tool.ts';
 import { serveGems } from './gems.ts';
 import { inDyno } from './in-dyno.ts';
 
@@ -87,6 +89,40 @@ test(
         'from the gem\nproduction\nUTF-8\n',
       );
     }
+  },
+);
+
+test.each<[string, boolean, readonly string[], string]>([
+  ['a new app', true, [], 'x'],
+  ['a new app that lists Node.js last', true, ['heroku/ruby', 'heroku/nodejs'], 'x'],
+  ['a new app that lists only Ruby', true, ['heroku/ruby'], 'x'],
+  ['an older app, which also builds before it has its gems', false, ['nodejs', 'ruby'], 'xx'],
+])(
+  "keeps the build tools for Rails's assets, and then prunes them, in %s",
+  { timeout: PACK_MS, tags: ['ruby'] },
+  async (_, isStrict, buildpacks, runs) => {
+    const empty = { 'lib/empty.rb': '' };
+    await using gems = await serveGems({ rake: await rake(), railties: empty, 'jsbundling-rails': empty });
+    await using peer = await openBuildPeer();
+    if (isStrict) peer.localPeer.safeguards.add('strict-builds');
+    const app = peer.localPeer.createApp('shop', { buildpacks });
+    const { outcome, output } = await peer.build(app, {
+      ...appOf(gems.url, await ask('print RUBY_VERSION'), ['jsbundling-rails', 'railties', 'rake']),
+      ...withAssetTool('bundle-up config.ru bundled'),
+      'config.ru': '# the app',
+      Procfile: 'web: rake serve\n',
+      Rakefile: `task("assets:precompile") { sh "npm install --no-audit && npm run build" }
+task("assets:clean") { File.write("cleaned", "") }`,
+    });
+    expect(outcome.status, output).toBe('succeeded');
+    const dir = await peer.slug(app);
+    expect(await readFile(join(dir, 'runs'), 'utf8')).toBe(runs);
+    const has = ['node_modules/bundle-up', 'tmp/pids', 'cleaned'].map((path) => existsSync(join(dir, path)));
+    expect(has).toEqual([false, true, isStrict]);
+    const isNodeLast = buildpacks.at(-1) === 'heroku/nodejs';
+    expect(peer.localPeer.current(app.id).slug?.buildpack).toBe(isNodeLast ? 'Node.js' : 'Ruby');
+    const workers = await readFile(join(dir, '.profile.d/WEB_CONCURRENCY.sh'), 'utf8');
+    expect(workers.includes('SENSIBLE_DEFAULTS')).toBe(!isNodeLast);
   },
 );
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseBuildpack } from '../../../src/deploys/builds/buildpack-choice.ts';
+import { commandLanguages } from '../../../src/deploys/builds/command-languages.ts';
 import { otherLanguage } from '../../../src/deploys/builds/other-languages.ts';
 import { startNeeds } from '../../../src/deploys/builds/start-needs.ts';
 import { missingToolFile } from '../../../src/deploys/builds/tool-files.ts';
@@ -89,6 +90,8 @@ test.each<[string, Files, string]>([
   ],
   ['a Gemfile without a lockfile', { Gemfile: '', ...SCRIPT }, 'Skipping the Ruby buildpack'],
   ['a site with PHP tools', { 'composer.json': TOOLS, 'index.html': '' }, 'Skipping the PHP buildpack'],
+  ['a missing program in an older app', { Procfile: 'web: bin/shop\n' }, 'has no "bin/shop"'],
+  ['project.toml', { 'project.toml': '[[io.buildpacks.group]]\n', ...SCRIPT }, 'project.toml is not read'],
   [
     'a task without its package.json',
     { Procfile: 'web: sh a\ndocs: npm run docs\n' },
@@ -125,4 +128,33 @@ test.each<[string, Files, string]>([
   const { outcome, output } = await peer.build(peer.localPeer.createApp('shop'), files);
   expect(outcome.status).toBe('failed');
   expect(output).toContain(reason);
+});
+
+test('reads the languages of a command from its programs', () => {
+  const of = (command: string) => commandLanguages(command, (program) => program === 'bin/clock');
+  expect(of('A=1 exec ./bin/clock --node 2>&1')).toEqual(['go']);
+  expect(of('npm run migrate && gunicorn app:app')).toEqual(['nodejs', 'python']);
+  expect(of('bin/rails s; vendor/bin/heroku-php-nginx')).toEqual(['ruby', 'php']);
+  expect(of('./serve python')).toEqual([]);
+});
+
+test.each<[Files, string | null]>([
+  [{ Procfile: 'web: bin/shop\n' }, 'the built app has no "bin/shop"'],
+  [{ Procfile: 'web: sh dist/main.sh\n' }, 'the built app has no "dist/main.sh"'],
+  [{ Procfile: 'web: shop-server\n', 'index.html': '' }, 'the built app has no "shop-server"'],
+  [{ Procfile: 'web: mix phx.server\n', 'mix.exs': '' }, 'mix phx.gen.release --docker'],
+  [{ Procfile: 'web: dotnet shop.dll\n', 'shop.csproj': '' }, 'kith stack:set debian-13 -a shop'],
+  [{ Procfile: 'web: python serve.py\n', 'serve.py': '' }, null],
+  [{ Procfile: 'web: data/shop\nworker: bin/bot\n' }, null],
+  [{ Procfile: 'web: bin/shop\n', '.profile': '' }, null],
+  [{ Procfile: 'web: bin/shop || sleep 9\n' }, null],
+])("rejects a new app's build only if web certainly cannot start: %j", async (files, reason) => {
+  await using peer = await openBuildPeer();
+  peer.localPeer.safeguards.add('strict-builds');
+  const app = peer.localPeer.createApp('shop');
+  const { outcome, output } = await peer.build(app, files);
+  expect(outcome.status, output).toBe(reason === null ? 'succeeded' : 'failed');
+  expect(output).toContain(reason ?? 'Build succeeded');
+  peer.localPeer.setBuildpacks(app.id, ['procfile']);
+  expect((await peer.build(app, files)).outcome.status).toBe('succeeded');
 });

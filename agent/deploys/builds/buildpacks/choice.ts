@@ -10,6 +10,9 @@ export type Choice = {
   readonly isInGoWorkspace: boolean;
   /** The kind of app that the web dynos run now, such as `Node.js`. */
   readonly servedAs: string | null;
+  /** The kind of app that the current release has, or null before the first deploy. */
+  readonly builtAs: string | null;
+  readonly isStrict: boolean;
   readonly print: (line: string) => void;
   /** Null if the bundled buildpack does not recognize the app. */
   readonly detect: (name: string) => Promise<Pack | null>;
@@ -17,4 +20,6 @@ export type Choice = {
   readonly obstacle: (pack: Pack) => Promise<string | null>;
   /** Whether a shell on the app's stack finds the program. */
   readonly isInstalled: (program: string) => Promise<boolean>;
+  /** Whether a dyno of the built app finds the program. This runs the app's profile. */
+  readonly isOnDynoPath: (program: string) => Promise<boolean>;
 };

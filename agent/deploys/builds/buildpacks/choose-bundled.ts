@@ -1,53 +1,37 @@
-/*
- * Chooses the bundled buildpacks for an app that sets none. Files of a language that Kith cannot build here do not prove
- * that the app needs a build. Such a push gets a warning, and is rejected only if its web process cannot start.
- */
+/* Chooses the bundled buildpacks for an app that sets none. check-web.ts judges the result after the build. */
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
-import { join, posix } from 'node:path';
+import { join } from 'node:path';
 import { bundledOrder } from '../../../../src/deploys/builds/bundled-order.ts';
 import { javaTool, planJava } from '../../../../src/deploys/builds/java/java-choice.ts';
-import { wayOut, type OtherLanguage } from '../../../../src/deploys/builds/other-languages.ts';
-import { needsBuildpack, startNeeds, type StartNeeds } from '../../../../src/deploys/builds/start-needs.ts';
-import { missingToolFile } from '../../../../src/deploys/builds/tool-files.ts';
+import { needsBuildpack } from '../../../../src/deploys/builds/start-needs.ts';
 import { PlatformError } from '../../../../src/errors.ts';
+import { hasOwnPrograms, missingForWeb, notBuilt, WITHOUT_BUILD } from './check-web.ts';
 import type { Choice, Pack } from './choice.ts';
 import { denoOrder } from './deno-order.ts';
 import { readJavaSigns } from '../java/java-signs.ts';
 import { unbuiltLanguage } from './unbuilt-language.ts';
+import { withNamedLanguages } from './with-named-languages.ts';
 
-/** These deploy the sources as they are. */
-const WITHOUT_BUILD: readonly string[] = ['static', 'procfile'];
-
-/** @throws PlatformError `build_failed` if no buildpack fits, or the web process cannot start */
+/** @throws PlatformError `build_failed` if no buildpack fits */
 export async function chooseBundled(choice: Choice): Promise<readonly Pack[]> {
   const { appDir, procfile, print } = choice;
   print('-----> Determining which buildpack to use for this app');
   const names = await readdir(appDir);
   const { ask, hasScripts } = bundledOrder(choice.isInGoWorkspace ? [...names, 'go.work'] : names);
-  const unbuilt = await unbuiltLanguage(appDir, procfile);
   const pack = await firstUsable(choice, await denoOrder(choice, names, ask));
   const java = await javaPacks(choice, names, pack);
   if (java.length > 0) return java;
   if (pack === null) {
+    const unbuilt = await unbuiltLanguage(appDir, procfile);
     if (unbuilt !== null) throw notBuilt(unbuilt, '');
     print(' !     No default language could be detected for this app.');
     throw new PlatformError('build_failed', 'no buildpack recognizes this app', {
       hint: `Kith looks for package.json, Gemfile, requirements.txt, go.mod, composer.json, pom.xml, build.gradle, deno.json, index.html or Procfile at the root. Choose another buildpack with \`kith buildpacks:set BUILDPACK -a APP\``,
     });
   }
-  // Without a Procfile, an HTML page next to the sources may be the whole site.
-  if (unbuilt !== null && procfile !== null && WITHOUT_BUILD.includes(pack.text)) {
-    const missing = await missingForWeb(choice, unbuilt.outputs);
-    if (missing !== null) throw notBuilt(unbuilt, ` The web process cannot start without "${missing}".`);
-    print(
-      ` !     This app has files of ${unbuilt.name}, which no bundled buildpack builds. It is deployed as it is.`,
-    );
-    print(` !     ${wayOut(unbuilt)}`);
-  }
-  checkToolFiles(choice, names);
   const node = hasScripts && pack.text !== 'nodejs' ? await choice.detect('nodejs') : null;
-  return node === null ? [pack] : [node, pack];
+  return await withNamedLanguages(choice, node === null ? [pack] : [node, pack], ask);
 }
 
 /** Empty if the app stays with the other buildpack. */
@@ -99,53 +83,4 @@ async function firstUsable(choice: Choice, ask: readonly string[]): Promise<Pack
     return pack;
   }
   return skipped[0]?.pack ?? null;
-}
-
-/** Whether the app's profile, Aptfile or PATH could supply more than the build sees. */
-function hasOwnPrograms({ appDir, config }: Choice): boolean {
-  return (
-    config.has('PATH') || ['.profile', '.profile.d', 'Aptfile'].some((name) => existsSync(join(appDir, name)))
-  );
-}
-
-/** What the web process needs, if that is certain. */
-function webNeeds(choice: Choice): StartNeeds | null {
-  const web = choice.procfile?.['web'];
-  return web === undefined || hasOwnPrograms(choice) ? null : startNeeds(web);
-}
-
-/**
- * A program or file that the web process certainly lacks if nothing is built.
- * @param outputs folders that a build would create
- */
-async function missingForWeb(choice: Choice, outputs: readonly string[]): Promise<string | null> {
-  const needs = webNeeds(choice);
-  if (needs === null) return null;
-  const { program, files } = needs;
-  // Any other folder could be a volume.
-  const isBuilt = (path: string): boolean =>
-    !path.includes('/') || ['bin', ...outputs].some((folder) => path.startsWith(`${folder}/`));
-  const isMissing = (path: string): boolean =>
-    isBuilt(posix.normalize(path)) && !existsSync(join(choice.appDir, path));
-  if (program.includes('/')) return isMissing(program) ? program : null;
-  return files.find(isMissing) ?? ((await choice.isInstalled(program)) ? null : program);
-}
-
-function checkToolFiles(choice: Choice, names: readonly string[]): void {
-  if (choice.config.has('BUNDLE_GEMFILE')) return;
-  for (const [type, command] of Object.entries(choice.procfile ?? {})) {
-    const file = missingToolFile(command, names);
-    if (file === null) continue;
-    const found = `Procfile runs "${command}" as ${type}, but the app has no ${file}.`;
-    const hint = `Commit ${file} at the root of the repository, or correct the Procfile`;
-    if (type === 'web' && webNeeds(choice) !== null)
-      throw new PlatformError('build_failed', `the ${found}`, { hint });
-    choice.print(` !     The ${found}`);
-    choice.print(` !     ${hint}`);
-  }
-}
-
-function notBuilt(language: OtherLanguage, more: string): PlatformError {
-  const message = `this app uses ${language.name}, and no bundled buildpack installs its dependencies.${more}`;
-  return new PlatformError('build_failed', message, { hint: wayOut(language) });
 }

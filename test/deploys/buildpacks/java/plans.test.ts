@@ -54,6 +54,9 @@ test.for<[string, string, Files, Partial<Choice>?]>([
     config: new Map(),
     isInGoWorkspace: false,
     servedAs: null,
+    builtAs: null,
+    isStrict: false,
+    isOnDynoPath: async () => false,
     print: () => {},
     detect: (text) =>
       Promise.resolve()
