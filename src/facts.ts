@@ -3,6 +3,7 @@ import type { Hlc } from './ledger/hlc.ts';
 import type { NapFact } from './lib/reports/nap.ts';
 import type { ReplicaFact, ServerTrouble } from './lib/reports/replica.ts';
 import type { MirrorFact } from './lib/reports/mirror.ts';
+import type { UnkeptData } from './lib/reports/unkept-data.ts';
 
 /** What a dyno is doing, as peers, routers and `ps` see it. Only `up` is routed. */
 export type DynoPhase = 'fetching' | 'starting' | 'up' | 'draining' | 'stopping' | 'crashed';
@@ -40,6 +41,8 @@ export type DynoFact = {
   readonly usedMiB?: number;
   readonly replica?: ReplicaFact;
   readonly trouble?: ServerTrouble;
+  /** Data outside its volumes, as of the latest look. */
+  readonly unkept?: readonly UnkeptData[];
 };
 
 /** A one-off dyno (`run.1234`): shown by `ps`, never placed or moved. */

@@ -69,6 +69,7 @@ import type { RedisServers } from '../../src/interfaces/redis-servers.ts';
 import type { BegunActs } from './begun-acts.ts';
 import type { Endings } from '../../src/interfaces/endings.ts';
 import type { Incidents } from '../../src/interfaces/incidents.ts';
+import type { UnkeptFiles } from '../../src/interfaces/unkept-files.ts';
 
 /** The parts of the agent that handlers call. */
 export type ApiServices = {
@@ -95,6 +96,7 @@ export type ApiServices = {
   readonly siteLinks: SiteLinks;
   readonly stack: LocalStack;
   readonly volumes: Volumes;
+  readonly unkept: UnkeptFiles;
   readonly replicas: Replicas;
   readonly mirrors: Pick<Mirrors, 'verify'>;
   /** Waits until the near hosts and their routers know what this host knows; see `agent/peer/neighbours.ts`. */

@@ -42,6 +42,8 @@ export async function startBackground(agent: AllServices): Promise<void> {
   for (const disk of ['data', 'volumes'] as const) agent.chores.keep(spaceSurvey(agent, disk));
   agent.collector.repeat(agent.chores);
   agent.volumes.start();
+  agent.unkeptWatch.start(agent.chores);
+  agent.dataKeeper.start(agent.chores);
   agent.mirrors.start();
   new UnattendedMoves({ ...agent, state: () => agent.loop.state }).start();
   shareStack(agent);

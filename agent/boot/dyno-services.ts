@@ -38,6 +38,11 @@ import { DynoTails } from '../peer/dyno-tails.ts';
 import { AgentEndings } from '../monitoring/endings/agent-endings.ts';
 import { availableMiB } from '../dynos/lib/host-memory.ts';
 import { lastLinesSince } from '../../src/ledger/log-retention/retention.ts';
+import type { UnkeptFiles } from '../../src/interfaces/unkept-files.ts';
+import { DataKeeper } from '../data/volumes/unkept/data-keeper.ts';
+import { KeepOrders } from '../data/volumes/unkept/keep-orders.ts';
+import { openUnkeptFiles } from '../data/volumes/unkept/unkept-files.ts';
+import { UnkeptWatch } from '../data/volumes/unkept/unkept-watch.ts';
 
 /** The parts that run dynos on this host. */
 export type DynoServices = LocalPeerServices &
@@ -52,6 +57,9 @@ export type DynoServices = LocalPeerServices &
     readonly endings: AgentEndings;
     readonly tails: DynoTails;
     readonly volumes: AgentVolumes;
+    readonly unkept: UnkeptFiles;
+    readonly unkeptWatch: UnkeptWatch;
+    readonly dataKeeper: DataKeeper;
     readonly volumeAccess: VolumeAccess;
     readonly replicas: AgentReplicas;
     readonly versions: VersionSurvey;
@@ -64,10 +72,24 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   const folders = await VolumeFolders.open(join(dir.path, 'volumes'), (err) =>
     log.warn({ err }, 'failed to finish an interrupted restore'),
   );
-  const oneOffs = parts.use(createOneOffs(agent, folders));
+  const orders = await KeepOrders.open(dir.path, () => loop.changes.announce());
+  const oneOffs = parts.use(createOneOffs(agent, folders, orders));
   loop.perform('oneOffLease', ({ dyno, event }) => oneOffs.onLease(dyno, event));
-  const local = createLocalPeer(agent, oneOffs, folders);
+  const unkeptWatch = new UnkeptWatch({
+    ...agent,
+    self: agent.mesh.self,
+    dynos: () => loop.state.dynos,
+    report: (dyno, unkept) => loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'unkept', unkept } }),
+  });
+  const local = createLocalPeer(agent, oneOffs, folders, unkeptWatch);
   const { localPeer } = local;
+  const dataKeeper = new DataKeeper({
+    ...agent,
+    localPeer,
+    folders,
+    orders,
+    isRunning: (dyno) => !['gone', 'crashed'].includes(loop.state.dynos.get(dyno)?.state.tag ?? 'gone'),
+  });
   const linesSince = (): number => lastLinesSince(agent.view(), Date.now());
   const endings: AgentEndings = parts.use(
     new AgentEndings({
@@ -93,7 +115,13 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   loop.perform('release', (order) => releaseRunner.run(order));
 
   const lastLines = new LastLines({ localPeer, mesh: agent.mesh, tails, linesSince });
-  const dynos = createDynoManager(agent, folders, { oneOffs, releaseRunner, tails, usage: local.usage });
+  const dynos = createDynoManager(agent, folders, orders, {
+    oneOffs,
+    releaseRunner,
+    tails,
+    usage: local.usage,
+    dataKeeper,
+  });
   const unproven = performDynoEffects(agent, dynos);
 
   const isClaimed = (volume: VolumeId): boolean =>
@@ -115,7 +143,11 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     onlineBackup: (ref, signal) => onlineBackup({ ...agent, localPeer }, ref, signal),
     // A copy right after `kith run` or `kith ps:stop` waits for the dyno's removal instead of failing.
     oneOffWith: (volume) => oneOffs.withVolume(volume, false),
-    isUsed: (volume) => dynos.isMounted(volume) || oneOffs.withVolume(volume) !== null || isClaimed(volume),
+    isUsed: (volume) =>
+      dynos.isMounted(volume) ||
+      oneOffs.withVolume(volume) !== null ||
+      isClaimed(volume) ||
+      orders.filling(volume) !== undefined,
     log: log.child({ component: 'volumes' }),
   });
   const stillTrees = new AgentStillTrees({
@@ -139,6 +171,9 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     endings,
     tails,
     volumes,
+    unkept: openUnkeptFiles({ ...agent, localPeer, watch: unkeptWatch, keeper: dataKeeper }),
+    unkeptWatch,
+    dataKeeper,
     volumeAccess: {
       replacedPath: (volume) => folders.replacedPath(volume),
       hasLease: (volume, copy) => holdsLease(loop.state, { volume, copy }, now()),
@@ -149,7 +184,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
   };
 }
 
-function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
+function createOneOffs(agent: Earlier, folders: VolumeFolders, orders: KeepOrders): OneOffs {
   const { mesh, keys, loop, view } = agent;
   return new OneOffs({
     ...agent,
@@ -158,7 +193,10 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
     container: (app, type, slug) => withLocalLender(loop.state, dynoContainer(app, type, slug, keys)),
     volumesOf(id, type) {
       const app = view().apps.get(id);
-      return app === undefined ? [] : underOrders(loop.state, volumesOf(view(), app, type));
+      const mounts = app === undefined ? [] : underOrders(loop.state, volumesOf(view(), app, type));
+      return mounts.map((each) =>
+        orders.filling(each.volume) === undefined ? each : { ...each, stopped: "is getting a dyno's files" },
+      );
     },
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
     leases: new OneOffLeases({
@@ -175,12 +213,14 @@ function createOneOffs(agent: Earlier, folders: VolumeFolders): OneOffs {
 function createDynoManager(
   agent: Earlier,
   folders: VolumeFolders,
+  orders: KeepOrders,
   {
     oneOffs,
     releaseRunner,
     tails,
     usage,
-  }: Pick<DynoServices, 'oneOffs' | 'releaseRunner' | 'tails' | 'usage'>,
+    dataKeeper,
+  }: Pick<DynoServices, 'oneOffs' | 'releaseRunner' | 'tails' | 'usage' | 'dataKeeper'>,
 ): DynoManager {
   const { keys, loop, view } = agent;
   return new DynoManager({
@@ -188,6 +228,8 @@ function createDynoManager(
     tails,
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
     onUnmounted: () => loop.changes.announce(),
+    releaseFiles: (dyno) => dataKeeper.release(dyno),
+    awaitsData: (slot) => orders.holdsBack(slot),
     appName: (app) => view().apps.get(app)?.name,
     async makeCopy(app, volume, copy) {
       await folders.take(volume, copy, true);

@@ -32,6 +32,10 @@ import { usedUpWatches } from '../data/live-copies/used-up-watches.ts';
 import { FolderAges } from '../data/lib/folder-ages.ts';
 import { AgentOldHosts } from '../peer/old-hosts.ts';
 import { lastRouterPlaces } from '../../src/peer/routes/reach.ts';
+import type { UnkeptWatch } from '../data/volumes/unkept/unkept-watch.ts';
+import { unlessLate } from '../lib/waiting/unless-late.ts';
+
+const LOOKS_MS = 1_000;
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
 export type LocalPeerServices = {
@@ -52,6 +56,7 @@ export function createLocalPeer(
   agent: AgentContext & HostServices,
   oneOffs: OneOffs,
   folders: VolumeFolders,
+  unkept: Pick<UnkeptWatch, 'refresh'>,
 ): LocalPeerServices {
   const { config, dir, loop, router, runtime, log } = agent;
   const { name } = config;
@@ -103,7 +108,9 @@ export function createLocalPeer(
     if (isRoutine === true) return [...(runtime.knownProblems?.(name) ?? []), ...(await routine())];
     if (published !== undefined) return await examinePorts(portHost, published);
     const proxy = proxyProblem(name, router.untrustedProxy, Date.now(), config.trustProxy ?? []);
-    const found = await examineHost({ dir: dir.path, name, runtime });
+    // The results of these looks travel in the facts.
+    const looks = unlessLate(unkept.refresh(), LOOKS_MS);
+    const [found] = await Promise.all([examineHost({ dir: dir.path, name, runtime }), looks]);
     const { self, restoredAt, fold, own } = loop.state;
     const restore = restoreProblem({ self, name, restoredAt }, fold.view, Date.now());
     // Facts carry this too, but they may be what cannot be sent.

@@ -45,6 +45,7 @@ import { livePeersNear } from '../../src/peer/places-in.ts';
 import { intentsOf, siteChanges } from '../../src/sites/rollouts/site-changes.ts';
 import { awaitedByBuild } from '../../src/deploys/stack/host-runtimes.ts';
 import { urlToOpen } from '../../src/lib/names/app-urls.ts';
+import { unkeptLines, unkeptResources } from '../../src/api/data/unkept.ts';
 
 /** The parts that users talk to: API, git and builds. */
 export type UserServices = Monitoring & {
@@ -108,6 +109,10 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       localPeer,
       blobs,
       addons,
+      async unkeptWarnings(id) {
+        const [found, app] = [await agent.unkept.look(id), localPeer.view().apps.get(id)];
+        return app === undefined ? [] : unkeptLines(unkeptResources(app, found), 'before');
+      },
       webUrl: urlOf,
       localUrl,
       bestUrl: bestUrlOf,

@@ -72,6 +72,10 @@ export type DynoManagerParts = {
   readonly makeCopy: (app: AppId, volume: VolumeId, copy: string) => Promise<void>;
   /** Called when a dyno has released its volumes. */
   readonly onUnmounted: () => void;
+  /** Resolves once the dyno's files may be deleted. */
+  readonly releaseFiles?: (dyno: DynoId) => Promise<void>;
+  /** Whether the slot's data is still on its way from an earlier dyno to a volume. */
+  readonly awaitsData?: (slot: WantedSlot) => boolean;
   readonly when: When;
   /** Called when the runtime becomes available or unavailable. */
   readonly onAvailable: (on: boolean, reason: string) => void;
@@ -220,6 +224,9 @@ export class DynoManager {
       const doubt = this.#doubtOf(life, queue === this.#wakes);
       await queue.prepare(this.#preparation(slugOf(life.slot), doubt), signal);
       signal.throwIfAborted();
+      const { awaitsData, when } = this.#parts;
+      if (awaitsData?.(life.slot) === true)
+        await when(() => !awaitsData(life.slot), { withinMs: Infinity, signal });
       const { app, isSeat, volumes } = life.slot;
       for (const { volume, copy } of isSeat ? volumes : []) await this.#parts.makeCopy(app, volume, copy);
       // These may wait long for a lease or an order, and must not hold up other dynos.
@@ -424,6 +431,7 @@ export class DynoManager {
     this.#parts.tails?.forget(dyno);
     this.#survivors.delete(dyno);
     if (mayRun) await runtime.signal(dyno, 'SIGKILL');
+    await this.#parts.releaseFiles?.(dyno);
     await runtime.remove(dyno);
     if (this.#mounted.delete(dyno)) onUnmounted();
     positions.forget(dyno);

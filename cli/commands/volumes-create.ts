@@ -1,5 +1,7 @@
 import { defineCommand } from '../lib/line/command.ts';
 import { volumesPath } from '../lib/data/volumes.ts';
+import { keepData } from '../lib/data/keep-data.ts';
+import { UsageError } from '../lib/line/cli-error.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -10,12 +12,27 @@ export default defineCommand({
       summary:
         'peer that stores the volume (default: the peer you are connected to, if it suits the app and has room)',
     },
+    from: { value: 'DYNO', summary: "move this dyno's unprotected data into the volume, and mount it" },
+    confirm: {
+      value: 'APP',
+      summary: 'with --from: give up the separate files of the other dynos of its type',
+    },
   },
   details:
-    'A volume is a folder that outlives dynos and releases. It is stored on one host, and dynos that mount it run on that host.',
-  examples: ['kith volumes:create data --peer pi', 'kith volumes:mount data web:/app/data'],
+    "A volume is a folder that outlives dynos and releases. It is stored on one host, and dynos that mount it run on that host. With --from, the dyno stops, the volume gets its SQLite databases or its image's VOLUME, and the dyno starts again. Data in several folders gets one volume for each.",
+  examples: [
+    'kith volumes:create data --peer pi',
+    'kith volumes:mount data web:/app/data',
+    'kith volumes:create data --from web.1',
+  ],
   async run(context) {
     const { api, screen, args, flags } = context;
+    if (flags.from !== undefined && flags.peer !== undefined)
+      throw new UsageError(
+        'Cannot use --peer with --from',
+        "The volume starts on the dyno's host. To move it afterwards, see `kith help volumes:move`",
+      );
+    if (flags.from !== undefined) return await keepData(context, args.name, flags.from, flags.confirm);
     const app = await context.app();
     const made = await screen.progress(
       `Creating volume ${screen.paintErr.cyan(args.name)} on ${screen.app(app)}`,

@@ -25,6 +25,7 @@ const BUTTONS: Readonly<Record<Remedy['type'], string | null>> = {
   end_share: 'volumes:unshare',
   free_space: 'peers:collect',
   invite_host: 'invite',
+  keep_data: 'volumes:create',
   keep_port: 'ports:open',
   leave_group: 'names:leave',
   leave_pipeline: 'pipelines:remove',

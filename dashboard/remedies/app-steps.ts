@@ -28,6 +28,18 @@ export function appStep(remedy: AppRemedy): Step | null {
           location.hash = `#/installs/${id}`;
         },
       };
+    case 'keep_data': {
+      const { dyno, name, others } = remedy;
+      const losesOthers = others.length > 0;
+      return {
+        label: 'Keep the data',
+        effect: `${dyno} stops, its data moves into the new volume ${name}, and it starts again. From then on, each deploy causes brief downtime.${losesOthers ? ` The separate files of ${others.join(', ')} are lost.` : ''}`,
+        needs: 'operate',
+        ...(losesOthers && { confirm: app }),
+        run: () =>
+          api.post(`/kith/apps/${app}/unkept-data/volumes`, { name, dyno, discard_others: losesOthers }),
+      };
+    }
     case 'rename_addon':
       return {
         label: 'Rename the add-on',

@@ -7,6 +7,7 @@ import type { Freezer, FreezerTurns } from './freezer.ts';
 import type { GroupNetwork } from './group-network.ts';
 import type { SlugFiles } from './slug-files.ts';
 import type { Problem } from '../monitoring/problems/problem-types.ts';
+import type { FileScan } from '../lib/reports/unkept-data.ts';
 
 /** Everything that a runtime needs to run one dyno. */
 export type DynoSpec = {
@@ -69,7 +70,12 @@ export type VolumeMount = {
   /** Other users write to it, so the files keep their owners. Only for Docker, like `isReadOnly`. */
   readonly hasOtherWriters?: boolean;
   readonly isReadOnly?: true | undefined;
+  /** Paths in the dyno that become links to the volume's files of the same names. */
+  readonly links?: readonly string[];
 };
+
+/** Packs a file of an exited dyno under its name, or a folder as `.`. Null if the dyno does not have it. */
+export type LeftFiles = (path: string, kind: 'file' | 'folder') => Promise<Readable | null>;
 
 /** Where this peer's router finds a web dyno. */
 export type DynoAddress = { readonly host: string; readonly port: number };
@@ -218,6 +224,10 @@ export interface Runtime extends AsyncDisposable {
    * Streams a dyno's file or folder as a tar archive, under its base name. Rejects with `not_found` if it is missing.
    */
   copyOut(dyno: DynoId, path: string): Promise<Readable>;
+  /** Looks for data in a dyno's own files, in another process and within a time limit. Null if the dyno is gone. */
+  scanFiles?(dyno: DynoId): Promise<FileScan | null>;
+  /** Opens the files of a dyno that has exited, even under an earlier agent. Null while it runs. */
+  leftFiles?(dyno: DynoId): Promise<LeftFiles | null>;
   /** Runs a script without network, config vars, volumes or root, and returns its stdout. It cannot outlive the agent. */
   runIsolated(spec: IsolatedSpec, signal: AbortSignal): Promise<string>;
   /**

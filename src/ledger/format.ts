@@ -123,3 +123,5 @@ export const FORMAT_WITH_FALLBACKS = 22;
 export const FORMAT_WITH_JOB_HOSTS = 22;
 /** The first version that applies `stop_timeout` and `boot_timeout` to slugs. */
 export const FORMAT_WITH_SLUG_TIMEOUTS = 22;
+/** The first version that finds data outside volumes, and makes volumes from it. */
+export const FORMAT_WITH_DYNO_DATA = 22;

@@ -239,6 +239,8 @@ view           read            GET    /kith/apps/:app/volume-backups
 operate        write           DELETE /kith/apps/:app/volume-backups/:backup
 view           read            GET    /kith/apps/:app/volume-shares
 operate        write           DELETE /kith/apps/:app/volume-shares/:share
+view           read            GET    /kith/apps/:app/unkept-data
+operate        write           POST   /kith/apps/:app/unkept-data/volumes
 operate        write           POST   /kith/apps/:app/volumes
 view           read            GET    /kith/apps/:app/volumes
 operate        write           DELETE /kith/apps/:app/volumes/:volume

@@ -11,6 +11,7 @@ import { eventually } from '../helpers/eventually.ts';
 import { deploy, formationMet } from './apps.ts';
 import { NO_POLICY, useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
+import { keepsDynoData, keepsDynoDataThroughPowerCut } from './kept-data-story.ts';
 
 const TEST_MS = 480_000;
 const WITHIN = { withinMs: WAIT_MS };
@@ -77,6 +78,14 @@ async function runsOn(peer: Peer, on: Peer): Promise<void> {
 function copiesAt(peer: Peer): readonly string[] {
   return readdirSync(join(peer.dir, 'volumes')).filter((name) => !name.startsWith('.'));
 }
+
+test("a dyno's databases are named, and one command keeps their rows", { timeout: TEST_MS }, () =>
+  keepsDynoData(cluster.dir, ash, birch),
+);
+
+test("a power cut loses no row while one command keeps a dyno's data", { timeout: TEST_MS }, () =>
+  keepsDynoDataThroughPowerCut(cluster.dir, [ash, birch, cedar], (peer) => peer.kill()),
+);
 
 test(
   'volume data survives a deploy, an agent restart, an agent crash, a move and a backup',

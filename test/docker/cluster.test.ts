@@ -1,5 +1,5 @@
 // @module-tag docker
-import { readFileSync } from 'node:fs';
+import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { connectEngine } from '../../agent/lib/docker/engine.ts';
@@ -11,6 +11,7 @@ import { useCluster, WAIT_MS } from '../cluster/cluster.ts';
 import type { Peer } from '../cluster/peer.ts';
 import { Repo } from '../cluster/repo.ts';
 import { eventually } from '../helpers/eventually.ts';
+import { keepsDynoData, keepsDynoDataThroughPowerCut } from '../cluster/kept-data-story.ts';
 
 const TEST_MS = 400_000;
 /** Turning 100 MB of Node.js into an image layer is slow on a busy disk. */
@@ -69,6 +70,45 @@ async function workerLines(peer: Peer): Promise<readonly number[]> {
   const lines = [...text.matchAll(/ run (\S+) line (\d+)$/gm)];
   return lines.filter(([, run]) => run === lines.at(-1)?.[1]).map(([, , number]) => Number(number));
 }
+
+test("a container's databases are named, and one command keeps their rows", { timeout: TEST_MS }, () =>
+  keepsDynoData(cluster.dir, ash, birch),
+);
+
+test("a power cut loses no row while one command keeps a container's data", { timeout: TEST_MS }, () =>
+  keepsDynoDataThroughPowerCut(cluster.dir, [ash, birch, cedar], (peer) => peer.killWithContainers()),
+);
+
+test.for([
+  { app: 'with-shell', lines: ['RUN ["/bin/busybox", "--install", "-s", "/bin"]'] },
+  { app: 'without-shell', lines: [] },
+])("an image's database and VOLUME are kept: $app", { timeout: TEST_MS }, async ({ app, lines }) => {
+  const repo = await Repo.create(join(cluster.dir, app), { busybox: '' });
+  copyFileSync('/bin/busybox', join(repo.dir, 'busybox'));
+  await repo.commit({
+    Dockerfile: [
+      'FROM scratch',
+      'COPY busybox /bin/busybox',
+      ...lines,
+      'COPY --chown=1000 code /srv/',
+      'COPY --chown=1000 code /srv2/',
+      'VOLUME /srv2',
+      'USER 1000',
+      'CMD ["/bin/busybox", "sh", "/srv/code"]',
+    ].join('\n'),
+    code: `[ -s /srv/a.db ] || printf 'SQLite format 3\\0' >/srv/a.db
+echo start >>/srv/a.db
+echo start >>/srv2/log
+exec /bin/busybox httpd -f -p $PORT -h /`,
+  });
+  await ash.kith(['apps:create', app, '--no-remote']);
+  const { stderr } = await repo.push(ash, app);
+  expect(stderr).toContain('the SQLite database "/srv/a.db", and the image\'s VOLUME "/srv2"');
+  await birch.kith(['volumes:create', 'data', '--from', 'web.1', '-a', app]);
+  for (const path of ['/srv/a.db', '/srv2/log']) await answers(ash, app, /start\nstart\n$/, path);
+  expect(await ash.call(`/kith/apps/${app}/unkept-data`)).toEqual([]);
+  await ash.kith(['apps:destroy', app, '--confirm', app]);
+});
 
 test(
   'a pushed app with a layer runs in containers on all peers and responds through each',

@@ -27,6 +27,10 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { BACKUP_SECRETS } from '../../../src/interfaces/backups.ts';
 import { newSeed } from '../../sites/lib/link-keys.ts';
+import { liveApps } from '../../../src/api/app.ts';
+import { unkeptDynos, unkeptResources } from '../../../src/api/data/unkept.ts';
+import { listSome } from '../../../src/lib/text/list-some.ts';
+import { visibleText } from '../../../src/lib/text/visible-text.ts';
 
 type Change = BodyOf<typeof protectionEndpoints.set>;
 
@@ -66,7 +70,19 @@ async function preview(request: ApiRequest, change: Change): Promise<PolicyPlanR
     subject: backupSubjectText(request.view(), subject),
     text,
   }));
+  effects.push(...unkeptGaps(request));
   return { ...shown(request, policy), effects: effects.sort((a, b) => a.subject.localeCompare(b.subject)) };
+}
+
+function unkeptGaps(request: ApiRequest): readonly PolicyEffect[] {
+  const dynos = unkeptDynos(request.peers());
+  return liveApps(request.view()).flatMap((app) =>
+    unkeptResources(app, dynos).map(({ dyno, paths, command }): PolicyEffect => ({
+      kind: 'gap',
+      subject: `data in ${listSome(paths.map(visibleText))} of ${app.name}`,
+      text: `is outside a volume, and is lost when ${dyno} restarts. To keep it, run \`${command}\``,
+    })),
+  );
 }
 
 async function write(request: ApiRequest, commands: Iterable<Command>): Promise<Reply<PolicyResource>> {

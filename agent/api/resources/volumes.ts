@@ -40,8 +40,10 @@ import { quantityOf } from '../../../src/ledger/apps/placement-rules.ts';
 import { mirrorOf, writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { reserveWarnings } from '../../../src/lib/limits/disk-reserve.ts';
 import { recordDeletion } from '../../lib/record-deletion.ts';
+import { unkeptRoutes } from './unkept-data.ts';
 
 export const volumeRoutes = [
+  ...unkeptRoutes,
   route(volumeEndpoints.list, list),
   route(volumeEndpoints.create, create),
   route(volumeEndpoints.info, async (request) => ok(await info(request))),

@@ -13,6 +13,8 @@ export type BuilderOptions = {
   readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'command' | 'open' | 'seal'>;
   readonly blobs: Blobs;
   readonly addons: DataCounter;
+  /** Warns of data that a deploy of the app would erase. */
+  readonly unkeptWarnings?: (app: AppId) => Promise<readonly string[]>;
   readonly log: Logger;
   /** The architecture of native code built here: `x64` or `arm64`. */
   readonly runtimeArch: string;

@@ -75,6 +75,7 @@ export async function runBuild(
   let outcome: BuildOutcome;
   try {
     signal.throwIfAborted();
+    for (const line of (await site.unkeptWarnings?.(request.app)) ?? []) print(` !     ${line}`);
     await running.waiting;
     // A database server's scripts are tiny, so they need only the room that every blob needs.
     const isTiny = !isImage && request.isUrgent === true;

@@ -18,6 +18,8 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Release } from '../../../src/ledger/releases/release-types.ts';
 import { newestReleases } from '../../../src/ledger/releases/release-history.ts';
 import { servesWeb } from '../../../src/ledger/releases/outcomes/must-answer.ts';
+import { unkeptLines, unkeptResources } from '../../../src/api/data/unkept.ts';
+import type { UnkeptFiles } from '../../../src/interfaces/unkept-files.ts';
 
 /** The report also depends on elapsed time, so recheck even without a change of state. */
 const RECHECK_MS = 1_000;
@@ -27,6 +29,7 @@ const GIVE_WAY_MS = 75_000;
 export type WatchParts = Pick<Releases, 'lastLines'> & {
   readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'unplaced' | 'when'>;
   readonly urlToOpen: (app: App) => string;
+  readonly unkept?: Pick<UnkeptFiles, 'look'>;
 };
 
 type Sight = {
@@ -82,6 +85,8 @@ export async function watchLaunch(
   say(app, ending);
   if (verdict.tag !== 'done') return verdict.release.undeployed !== true;
   await until(({ dynos }, passedMs) => !awaitsStandby(verdict.release, dynos, passedMs));
+  const found = (await parts.unkept?.look(app.id)) ?? [];
+  for (const line of unkeptLines(unkeptResources(app, found), 'after')) print(` !     ${line}`);
   if (servesWeb(app, release)) print(`${parts.urlToOpen(app)} deployed to Kith`);
   print('Verifying deploy... done.');
   return true;

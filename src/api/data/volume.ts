@@ -32,6 +32,8 @@ export type VolumeResource = {
   readonly warn?: false;
   /** The process type that mounts the volume, and the mount path. */
   readonly mount: { readonly type: string; readonly path: string } | null;
+  /** Present if it was made from a dyno's files: the paths in the dynos that are links into it. */
+  readonly links?: readonly string[];
   readonly created_at: string;
 };
 
@@ -76,6 +78,7 @@ export function volumeResource(
     ...(copy && { live_copy: copy }),
     ...(volume.isSilenced && { warn: false }),
     mount: mount && { type: mount.type, path: mount.path },
+    ...(volume.links && { links: volume.links }),
     created_at: isoTime(createdAt),
   };
 }

@@ -1,4 +1,5 @@
 import type { App } from '../../ledger/apps/app-types.ts';
+import { lentTo } from '../../ledger/volumes/shares.ts';
 
 /** The paths at which a process type mounts volumes. A one-off dyno or job of that type gets them too. */
 export type TypeMounts = { readonly type: string; readonly paths: readonly string[] };
@@ -17,7 +18,9 @@ export function typeMountsOf({ volumes, shares }: App): readonly TypeMounts[] {
 /** The paths at which other process types have volumes, while `type` has only files that end with its dyno. */
 export function unmountedField(app: App, type: string): { readonly unmounted?: readonly TypeMounts[] } {
   const all = typeMountsOf(app);
-  const own = new Set(all.find((each) => each.type === type)?.paths);
+  const own = new Set(
+    all.find((each) => each.type === type)?.paths ?? lentTo(app, type).map(({ path }) => path),
+  );
   const unmounted = all
     .map((each) => ({ type: each.type, paths: each.paths.filter((path) => !own.has(path)) }))
     .filter(({ paths }) => paths.length > 0);

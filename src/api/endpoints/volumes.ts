@@ -10,6 +10,7 @@ import type {
 import type { VolumeBackupResource } from '../data/volume-backup.ts';
 import type { VolumeShareResource } from '../data/volume-share.ts';
 import type { EvidenceResource } from '../hosts/evidence.ts';
+import type { UnkeptResource } from '../data/unkept.ts';
 
 const create = z.object({ name: label(100), peer: label(200).nullish() });
 const update = z.object({ mount: z.object({ type: label(128), path: label(1_000) }).nullable() });
@@ -40,6 +41,18 @@ export const volumeEndpoints = {
     needs: 'operate',
     body: create,
     result: json<PlacedVolumeResource>(),
+  }),
+  unkept: get('/kith/apps/:app/unkept-data', {
+    title: "Look for data that the app's dynos have outside volumes",
+    needs: 'view',
+    result: json<readonly UnkeptResource[]>(),
+  }),
+  // A separate endpoint, so that an older agent never makes an empty volume instead.
+  keep: post('/kith/apps/:app/unkept-data/volumes', {
+    title: "Move a dyno's data into new volumes",
+    needs: 'operate',
+    body: z.object({ name: label(100), dyno: label(200), discard_others: z.boolean().nullish() }),
+    result: json<readonly VolumeResource[]>(),
   }),
   info: get('/kith/apps/:app/volumes/:volume', {
     title: 'Show a volume',

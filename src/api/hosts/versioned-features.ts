@@ -305,6 +305,13 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     isUsed: inApps(({ heldBack }) => heldBack !== undefined),
     harm: 'own-dynos',
   },
+  {
+    format: formats.FORMAT_WITH_DYNO_DATA,
+    name: "volumes from a dyno's files",
+    effect: ', and its dynos do not find those databases',
+    isUsed: inApps(({ volumes }) => volumes.values().some(({ links = [] }) => links.length > 0)),
+    harm: 'own-dynos',
+  },
 ];
 
 function inApps(isUsed: (app: App) => boolean): Feature['isUsed'] {

@@ -20,6 +20,7 @@ export const DATA_NOUNS: Readonly<Record<DataResource['type'], string>> = {
   postgresql: 'database',
   redis: 'Redis',
   folder: 'host folder',
+  dyno: 'data in',
 };
 
 /** `volume data of blog` */

@@ -11,9 +11,10 @@ export type SurvivalAnswer = {
 
 /** A volume, a database or a host folder, with its protection. */
 export type DataResource = {
-  /** The id of the volume or add-on. For a folder, `APP_ID/NAME`. */
+  /** The id of the volume or add-on. For a folder, `APP_ID/NAME`. For data in a dyno, `APP_ID/DYNO/PATH`. */
   readonly id: string;
-  readonly type: 'volume' | Engine | 'folder';
+  /** `dyno` is data outside a volume. Its name is its path. */
+  readonly type: 'volume' | Engine | 'folder' | 'dyno';
   readonly name: string;
   readonly app: AppRef;
   /** The host that writes it. Null for a host folder, and for a database on a server that Kith does not run. */

@@ -11,6 +11,9 @@ import { lastTestRestore } from './test-restores.ts';
 import type { Addon } from '../../ledger/addons/addon-types.ts';
 import { copiesOf } from '../../ledger/backups/copies.ts';
 import type { RecordedCopy } from '../../ledger/backups/copy-types.ts';
+import { unkeptPaths } from '../../lib/reports/unkept-data.ts';
+import { visibleText } from '../../lib/text/visible-text.ts';
+import { unkeptDynos, unkeptName } from '../data/unkept.ts';
 
 const UNPROTECTED: SurvivalAnswer = { verdict: 'no', text: 'Kith does not protect host folders' };
 
@@ -29,7 +32,7 @@ export function inventoryOf(
   return holdingsOf(survey)
     .filter(({ id, app }) => used.has(id) || used.has(app.id))
     .map((holding) => dataResource(survey, holding))
-    .concat(apps.flatMap(foldersOf))
+    .concat(apps.flatMap(foldersOf), unkeptOf(survey, apps))
     .sort((a, b) => a.app.name.localeCompare(b.app.name) || a.name.localeCompare(b.name));
 }
 
@@ -64,6 +67,30 @@ function inheritedCopies(survey: Survey, app: App, addon: Addon | null | undefin
     ...copiesOf(survey.view, { type: 'database', app: app.id, addon: addon.from }, survey),
     ...inheritedCopies(survey, app, app.addons.get(addon.from)),
   ];
+}
+
+function unkeptOf({ view, peers }: Survey, apps: readonly App[]): readonly DataResource[] {
+  return unkeptDynos(peers).flatMap((dyno) => {
+    const app = apps.find(({ id }) => id === dyno.app);
+    if (app === undefined) return [];
+    const lost: SurvivalAnswer = {
+      verdict: 'no',
+      text: `outside a volume, lost when ${unkeptName(dyno)} restarts`,
+    };
+    return dyno.unkept.flatMap(unkeptPaths).map((path): DataResource => ({
+      id: `${app.id}/${unkeptName(dyno)}${path}`,
+      type: 'dyno',
+      name: visibleText(path),
+      app: appRef(app),
+      peer: peerRef(view, dyno.peer),
+      last_backup: null,
+      last_verified: null,
+      test_failed_at: null,
+      dead_host: lost,
+      deletion: lost,
+      fire: lost,
+    }));
+  });
 }
 
 function foldersOf(app: App): readonly DataResource[] {

@@ -11,10 +11,16 @@ export type MountOf = (
 
 /** Reads the view at each start, because a dyno that restarts after a crash has the slot from before a new share. */
 export function volumeMounts(view: () => View, folder: (volume: VolumeId, copy: string) => string): MountOf {
-  return ({ volume, copy, path, isReadOnly }, { app: id, type, release }) => {
+  return ({ volume, copy, path, isReadOnly, links }, { app: id, type, release }) => {
     const app = view().apps.get(id);
     const slug = app?.releases.get(release)?.slug ?? null;
     const hasOthers = app === undefined || hasOtherWriters(view(), { app, type, slug }, volume);
-    return { source: folder(volume, copy), path, isReadOnly, hasOtherWriters: hasOthers };
+    return {
+      source: folder(volume, copy),
+      path,
+      isReadOnly,
+      hasOtherWriters: hasOthers,
+      ...(links && { links }),
+    };
   };
 }

@@ -29,7 +29,7 @@ export function imageWarnings(app: App, type: ProcessType, image: Image, port?: 
     .map((path) => plainLine(path, 200))
     .map(
       (path) =>
-        `Data in ${path} is lost at each restart. To keep it: kith volumes:create NAME -a APP, then kith volumes:mount NAME ${type}:${path} -a APP`,
+        `Data in ${path} is lost at each restart. To keep it, once the dyno is up: kith volumes:create data --from ${type}.1 -a APP`,
     );
   const isIdle = app.formation.size > 0 && (app.formation.get(type)?.quantity ?? 0) === 0;
   return [

@@ -137,6 +137,8 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
       return withReplica(life, event.fact);
     case 'trouble':
       return stay({ ...life, trouble: event.trouble });
+    case 'unkept':
+      return stay({ ...life, unkept: event.unkept });
     case 'cycle':
       return onCycle(life);
     case 'drained':

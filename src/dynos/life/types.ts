@@ -7,6 +7,7 @@ import type { WantedSlot } from '../placement/types.ts';
 import type { ReplicaFact, ServerTrouble } from '../../lib/reports/replica.ts';
 import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
 import type { CrashKind } from '../../interfaces/endings.ts';
+import type { UnkeptData } from '../../lib/reports/unkept-data.ts';
 
 /** The lifecycle state of one dyno on this peer, from claim to `gone`. Times are in mono ms. */
 export type DynoLife = {
@@ -36,6 +37,7 @@ export type DynoLife = {
   /** See `first-answer.ts`. */
   readonly asks?: { readonly count: number; readonly isOut: boolean; readonly answer?: 'good' | 'bad' };
   readonly trouble?: ServerTrouble | null;
+  readonly unkept?: readonly UnkeptData[];
   readonly state: DynoState;
 };
 
@@ -101,6 +103,7 @@ export type DynoEvent =
   | { readonly tag: 'measured'; readonly memoryMiB: number }
   | { readonly tag: 'replica'; readonly fact: ReplicaFact | null }
   | { readonly tag: 'trouble'; readonly trouble: ServerTrouble | null }
+  | { readonly tag: 'unkept'; readonly unkept: readonly UnkeptData[] }
   | { readonly tag: 'stop'; readonly next?: Replacement }
   /** Another host has taken over the dyno's data, or is about to. */
   | { readonly tag: 'overruled' }

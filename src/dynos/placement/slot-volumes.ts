@@ -28,6 +28,7 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
           ...place,
           host: view.members.get(place.peer)?.name,
           path,
+          ...(owner.id === app.id && volume.links && { links: volume.links }),
           ...(sharesFrom(view, owner.id, id).length > 0 && { isShared: true }),
           ...(share?.isReadOnly === true && { isReadOnly: true }),
           ...(owner.id !== app.id && { owner: owner.name }),

@@ -77,6 +77,8 @@ export type SlotVolume = {
   readonly host?: string | undefined;
   readonly copy: string;
   readonly path: string;
+  /** See `Volume.links`. */
+  readonly links?: readonly string[];
   /** The volume has a share, so it needs Docker. */
   readonly isShared?: true;
   readonly isReadOnly?: true;

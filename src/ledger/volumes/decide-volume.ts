@@ -20,7 +20,7 @@ const VOLUMES_MAX = 50;
 
 export function createVolume(
   fold: Fold,
-  { app: id, volume, name, place }: CommandOf<'volume.create'>,
+  { app: id, volume, name, place, links: asked }: CommandOf<'volume.create'>,
 ): readonly OpDraft[] {
   const { state, app } = mustApp(fold, id);
   const refuse = (code: 'invalid_params' | 'conflict', found: string, hint: string): never => {
@@ -46,7 +46,11 @@ export function createVolume(
     refuse('conflict', `"${app.name}" has reached the limit of ${VOLUMES_MAX} volumes`, 'Destroy one first');
   }
   mustMember(fold, place.peer, `Cannot create volume "${name}"`);
-  const created: OpDraft = { parents: [], body: { kind: 'volume.create', app: id, volume, name, place } };
+  const links = asked ?? namesake?.links;
+  const created: OpDraft = {
+    parents: [],
+    body: { kind: 'volume.create', app: id, volume, name, place, ...(links && { links }) },
+  };
   if (namesake === undefined) return [created];
   // The new volume replaces a lost one of the same name, and inherits its mount and shares.
   const { mount } = namesake;

@@ -4,7 +4,7 @@ import type { FoldOp } from '../fold-op.ts';
 import { compareStamps } from '../hlc.ts';
 import type { OpBodyOf } from '../op.ts';
 import { headsOf, writtenBy, type Register } from '../register.ts';
-import type { Backup, KeptBackup, Volume, VolumeBody, VolumeHold, VolumePlace } from './volume-types.ts';
+import type { Backup, KeptBackup, Volume, VolumeBody, VolumeHold } from './volume-types.ts';
 import type { Recovery, RecoveryProgress } from './recovery-types.ts';
 import type { Replication } from './roles-types.ts';
 import { newestRoles, overruledSeats, rolesView, withRoles, type RoleLines } from './fold-roles.ts';
@@ -24,7 +24,7 @@ export type VolumeMove = Pick<OpBodyOf<'volume.move'>, 'to' | 'from' | 'recovery
  * duplicate of the create op, so the initial location counts only until the first move.
  */
 export type VolumeState = {
-  readonly created: Register<{ readonly name: string; readonly place: VolumePlace }>;
+  readonly created: Register<Pick<Volume, 'name' | 'place' | 'links'>>;
   readonly moved: Register<VolumeMove>;
   /** By `progressKey`. */
   readonly progress: ReadonlyMap<string, Register<RecoveryProgress>>;
@@ -75,8 +75,8 @@ export type OwnVolumeBody = Exclude<VolumeBody, { kind: 'volume.share' }>;
 export function applyVolume(state: VolumeState = NEW, op: FoldOp, body: OwnVolumeBody): VolumeState {
   switch (body.kind) {
     case 'volume.create': {
-      const { name, place } = body;
-      return { ...state, created: writtenBy(op, state.created, { name, place }) };
+      const { name, place, links } = body;
+      return { ...state, created: writtenBy(op, state.created, { name, place, ...(links && { links }) }) };
     }
     case 'volume.mount':
       return { ...state, mount: writtenBy(op, state.mount, body.mount) };
@@ -183,6 +183,7 @@ export function toVolumes(states: ReadonlyMap<VolumeId, VolumeState>): ReadonlyM
       name: created.value.name,
       createdAt: created.hlc.ms,
       place,
+      ...(created.value.links && { links: created.value.links }),
       from: moved?.value.from ?? null,
       ready: state.ready.has(place.copy),
       mount: mount === undefined || mount.value === null ? null : { ...mount.value, by: mount.id },

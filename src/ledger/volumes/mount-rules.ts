@@ -79,7 +79,11 @@ function volumeFault(
 }
 
 function typeFault(view: View, app: App, volume: Volume, { type, path, isShare }: Place): Fault | null {
-  const others = mountedBy(view, app, type).filter((other) =>
+  // Volumes that one-off dynos only borrow give way.
+  const mounted = mountedBy(view, app, type).filter(
+    (other) => other.share !== null || other.volume?.mount?.type === type,
+  );
+  const others = mounted.filter((other) =>
     isShare ? other.share?.path !== path : other.share !== null || other.volume?.id !== volume.id,
   );
   // Only the Docker runtime nests mounts, and only shares require it.

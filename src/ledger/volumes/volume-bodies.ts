@@ -4,6 +4,7 @@ import { UUID, app, blob, bytes, count, matching, name, peer, processType, text 
 import type { BodySchemas } from '../body-fields.ts';
 import type { VolumeBody } from './volume-types.ts';
 import type { Roles } from './roles-types.ts';
+import { isPlainPath } from '../../lib/limits/mount-paths.ts';
 
 const volume = matching<VolumeId>(UUID);
 /** Restricted because it is used in directory names. */
@@ -56,7 +57,13 @@ export const mirrorWishShape = z.object({
 });
 
 export const volumeBodies: BodySchemas<VolumeBody> = {
-  'volume.create': z.object({ app, volume, name, place }),
+  'volume.create': z.object({
+    app,
+    volume,
+    name,
+    place,
+    links: z.array(text(1_000).refine(isPlainPath)).max(100).exactOptional(),
+  }),
   'volume.mount': z.object({
     app,
     volume,

@@ -34,6 +34,7 @@ export type VolumeBody =
       readonly volume: VolumeId;
       readonly name: string;
       readonly place: VolumePlace;
+      readonly links?: readonly string[];
     }
   /** Mounts the volume at `path` in the dynos of `type`. Null unmounts it. */
   | {
@@ -121,6 +122,7 @@ export type VolumeCommand =
       readonly volume: VolumeId;
       readonly name: string;
       readonly place: VolumePlace;
+      readonly links?: readonly string[];
     }
   | {
       readonly type: 'volume.mount';
@@ -232,6 +234,11 @@ export type Volume = {
   readonly name: string;
   readonly createdAt: number;
   readonly place: VolumePlace;
+  /**
+   * Present if the volume was made from a dyno's files. Wherever it is mounted in its app, each of these paths is a link
+   * to the file of that name in the volume.
+   */
+  readonly links?: readonly string[];
   /** The previous location, whose copy is kept until `place` is ready. Null before the first move. */
   readonly from: VolumePlace | null;
   /** Whether the peer in `place` has confirmed that it has the copy. */

@@ -50,6 +50,7 @@ import { safeguardProblems } from '../../hosts/upgrades/safeguard-steps.ts';
 import { withoutTakeovers } from './silent-hosts.ts';
 import { markHarm } from './harm.ts';
 import { withClues } from './clues.ts';
+import { unkeptProblems } from './checks/unkept-data.ts';
 
 /** The cluster's problems as this peer sees them, each cause before its effects. */
 export function diagnose(sight: OwnSight, examinations: readonly Examination[]): readonly Problem[] {
@@ -78,6 +79,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...orderProblems(view),
     ...lostDataProblems(view, statuses),
     ...uncopiedProblems(view, statuses, servers, now),
+    ...unkeptProblems(view, statuses),
     ...damageProblems(view, statuses, now),
     ...awayProblems(sight),
     ...differingWebPorts(view, statuses),

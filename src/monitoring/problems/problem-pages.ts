@@ -35,6 +35,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   commit_build_failed: 'docs/deploys/builds.md',
   commit_not_fetched: 'docs/deploys/releases.md#deploy-from-a-repository',
   data_away: 'docs/data/failover.md#data-goes-home',
+  data_outside_volume: 'docs/data/volumes.md#keep-the-data-of-a-running-dyno',
   database_copy_kept: 'docs/trouble/lost-data.md#kept-data',
   database_damaged: 'docs/trouble/bad-disk.md',
   database_down: 'docs/data/failover.md#what-happens-when',

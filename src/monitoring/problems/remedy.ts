@@ -40,6 +40,13 @@ export type AppRemedy = { readonly app: string } & (
   | { readonly type: 'retry_release'; readonly release: string; readonly slug: string }
   | { readonly type: 'create_addon'; readonly plan: string; readonly prefix: string }
   | { readonly type: 'tell_url'; readonly project: string; readonly entry: string; readonly url: string }
+  /** `name` is for the new volume. `others` are the dynos whose own files are lost. */
+  | {
+      readonly type: 'keep_data';
+      readonly dyno: string;
+      readonly name: string;
+      readonly others: readonly string[];
+    }
   | { readonly type: 'remove_rule'; readonly key: string }
   | {
       readonly type: 'run_job' | 'rename_addon' | 'detach_addon' | 'end_share' | 'leave_pipeline';

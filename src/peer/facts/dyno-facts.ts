@@ -95,5 +95,6 @@ function dynoFact(life: DynoLife): DynoFact {
     }),
     ...(life.replica && { replica: life.replica }),
     ...(life.trouble && { trouble: life.trouble }),
+    ...(life.unkept !== undefined && life.unkept.length > 0 && { unkept: life.unkept }),
   };
 }

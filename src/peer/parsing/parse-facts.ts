@@ -3,6 +3,18 @@ import type { PeerFacts } from '../../facts.ts';
 import { COUNT_MAX, Flaw } from './read-fields.ts';
 import { PROBLEM_LENGTH_MAX } from '../../lib/reports/replica.ts';
 import { FILES_LISTED_MAX, PATH_LENGTH_MAX } from '../../lib/reports/mirror.ts';
+import {
+  UNKEPT_FOLDERS_MAX,
+  UNKEPT_NAMES_MAX,
+  UNKEPT_PATH_LENGTH_MAX,
+  type UnkeptData,
+} from '../../lib/reports/unkept-data.ts';
+
+export const unkeptShape: z.ZodType<UnkeptData> = z.object({
+  folder: z.string().max(UNKEPT_PATH_LENGTH_MAX),
+  databases: z.array(z.string().max(UNKEPT_PATH_LENGTH_MAX)).max(UNKEPT_NAMES_MAX),
+  isWhole: z.boolean(),
+});
 
 /** The longest crash reason in `ends`. A longer one makes peers reject the whole record. */
 export const END_LENGTH_MAX = 300;
@@ -48,6 +60,7 @@ const dyno = z.object({
   trouble: z
     .object({ fault: z.string().max(40), problem: z.string().max(PROBLEM_LENGTH_MAX) })
     .exactOptional(),
+  unkept: z.array(unkeptShape).max(UNKEPT_FOLDERS_MAX).exactOptional(),
 });
 const oneOff = z.object({
   dyno: z.string().max(64),

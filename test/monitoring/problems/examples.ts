@@ -328,5 +328,17 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   backup_unproven: { id, backup, why, isLasting: false },
   bucket_versioned: { backup },
   no_restic: { host, isUsed: true, hasVolume: true },
+  data_outside_volume: {
+    app,
+    found: {
+      dyno: 'web.1',
+      paths: ['/app/db.sqlite3'],
+      others: [],
+      volume: 'data',
+      message:
+        'web.1 of "blog" has data outside a volume, which is lost at its next deploy or restart: the SQLite database "/app/db.sqlite3"',
+      command: 'kith volumes:create data --from web.1 -a blog',
+    },
+  },
   data_away: { app, data: 'The volume "data" of "blog"', at: 'pi', home: host, why, command },
 };

@@ -30,6 +30,7 @@ import type {
   ExecSpec,
   FoundDyno,
   IsolatedSpec,
+  LeftFiles,
   RouterPort,
   Runtime,
   RuntimeEvent,
@@ -70,6 +71,9 @@ import type { Problem } from '../../../../src/monitoring/problems/problem-types.
 import type { Place } from '../../../../src/place.ts';
 import { runInIsolatedContainer } from './run-isolated.ts';
 import { LogPositions } from './output/log-positions.ts';
+import type { FileScan } from '../../../../src/lib/reports/unkept-data.ts';
+import { sparedDynos } from '../../../lib/spared-dynos.ts';
+import { leftContainerFiles, scanContainerFiles } from './own-files.ts';
 
 const START_MS_MAX = 60_000;
 /** Allows for a disk with many terabytes and snapshots. */
@@ -292,6 +296,19 @@ class DockerRuntime implements Runtime {
     return await copyOutOf(this.#enter(dyno), path, this.#parts.tasks);
   }
 
+  async scanFiles(dyno: DynoId): Promise<FileScan | null> {
+    if (this.#dynos.running(dyno) === null) return null;
+    return await scanContainerFiles(this.#enter(dyno), this.#parts.tasks);
+  }
+
+  async leftFiles(dyno: DynoId): Promise<LeftFiles | null> {
+    const found = (await ownContainers(this.#parts)).find(
+      ({ Labels }) => Labels[LABEL.role] === 'dyno' && dynoIdOf(Labels) === dyno,
+    );
+    if (found === undefined) return () => Promise.resolve(null);
+    return isAlive(found.State) ? null : leftContainerFiles(this.#parts.engine.getContainer(found.Id));
+  }
+
   async runIsolated(spec: IsolatedSpec, signal: AbortSignal): Promise<string> {
     const { engine, peer } = this.#parts;
     const image = spec.slug === null ? await this.#images.stackId() : await this.#images.prepare(spec.slug);
@@ -320,8 +337,12 @@ class DockerRuntime implements Runtime {
 
   async shutdown(): Promise<void> {
     await this[Symbol.asyncDispose]();
-    for (const { Id } of await ownContainers(this.#parts)) await removeContainer(this.#parts.engine, Id);
-    await this.#parts.files.removeOthers(() => false);
+    const spared = await sparedDynos(this.#parts.dir);
+    for (const { Id, Labels } of await ownContainers(this.#parts)) {
+      if (spared.has(dynoIdOf(Labels))) await unlessGone(this.#parts.engine.getContainer(Id).kill());
+      else await removeContainer(this.#parts.engine, Id);
+    }
+    await this.#parts.files.removeOthers((dyno) => spared.has(dyno));
     await Promise.all([
       this.allowPorts([]),
       this.#parts.groups.clear(),

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import type { Container } from 'dockerode';
-import { DYNO_UID } from '../../../../src/dynos/containers/users.ts';
+import { DYNO_UID, type Owner } from '../../../../src/dynos/containers/users.ts';
 import type { DynoRuntimeEvent, DynoSpec } from '../../../../src/interfaces/runtime.ts';
 import type { ImageDefaults } from '../../../../src/dynos/containers/image-defaults.ts';
 import { splitsOutput } from '../../lib/splits-output.ts';
@@ -43,6 +43,7 @@ import { mustHaveUsablePort } from './networks/usable-port.ts';
 import type { Sidecars } from './networks/sidecars.ts';
 import { localDynoOf } from './networks/docker-groups.ts';
 import { PlainPing } from './images/plain-ping.ts';
+import { placeLinks } from './own-files.ts';
 
 const MAKE_MS_MAX = 60_000;
 const ASK_MS_MAX = 15_000;
@@ -92,6 +93,7 @@ export class DynoMaker {
       );
       if (lending !== null) await sidecars.untilArmed(spec, networkHolder.id);
       container = await this.#create(spec, image, networkHolder, port, run, lending);
+      await placeLinks(container, spec.volumes);
       await parts.hostAccess.enter(spec.dyno, container.id, networkHolder);
       if (guard?.idFile !== undefined) await parts.files.writeId(spec.dyno, container.id);
       const stdio = spec.attach === null ? null : await attachTo(container, spec.attach);
@@ -135,10 +137,20 @@ export class DynoMaker {
     for (const { path } of volumes) mustBeMountable(path, slug.format);
     const image = await this.#options.images.prepared(slug);
     if (container !== undefined) return image;
-    // All other dynos run as the same user, which must own the volume's files.
-    await ownVolumes(volumes, DYNO_UID);
+    const { uid, gid } =
+      slug.format === 'image' && volumes.length > 0
+        ? await this.#plainUserOf(image)
+        : { uid: DYNO_UID, gid: DYNO_UID };
+    await ownVolumes(volumes, uid, undefined, gid);
     const places = volumes.map(({ path }) => path);
     return await this.#options.images.withFolders(image, slug, places);
+  }
+
+  /** An image without container settings runs as its `USER`, unless that is root. */
+  async #plainUserOf(image: string): Promise<Owner> {
+    const { parts } = this.#options;
+    await using content = new ImageFiles(parts, image);
+    return await imageUserOf({ mayBeRoot: false }, await defaultsOf(parts.engine, image), content);
   }
 
   /** Finds the user and prepares volumes and files. Null for a dyno without `container`. */

@@ -11,6 +11,7 @@ import type { DockerParts } from './parts.ts';
 import type { SlugImages } from './images/slug-images.ts';
 import { sortContainers, type SortedContainers } from './sort-containers.ts';
 import type { KeptChore } from '../../../lib/chores/chore-types.ts';
+import { sparedDynos } from '../../../lib/spared-dynos.ts';
 
 const SWEEP_AGAIN_MS = 2_000;
 /** The files are polled, because they get replaced and are often symlinks. */
@@ -69,11 +70,12 @@ export class Housekeeping {
       this.#lacksRules = true;
       this.#restoring.wake();
     });
+    const spared = await sparedDynos(parts.dir);
     const infos = await ownContainers(parts);
     this.#tellEnded(infos);
     const sorted = sortContainers(infos, {
       network: network.name,
-      isWanted: (info) => this.#isWanted(info),
+      isWanted: (info) => this.#isWanted(info) || spared.has(dynoIdOf(info.Labels)),
       isSpare: (id) => networkHolders.has(id),
     });
     if (!dynos.hasListed)

@@ -43,6 +43,8 @@ export type DockerRuntimeOptions = {
 /** Dependencies shared across the Docker runtime. */
 export type DockerParts = {
   readonly engine: Engine;
+  /** The peer's data directory. */
+  readonly dir: string;
   /** Identifies this peer in the Engine; see `peerHash`. */
   readonly peer: string;
   readonly stackImage: string;
@@ -96,6 +98,7 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
   const chores = new Chores({ log, setbacks, closing });
   return {
     engine,
+    dir,
     peer,
     stackImage,
     slugImage: options.slugImage,

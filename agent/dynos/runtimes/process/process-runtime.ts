@@ -21,6 +21,7 @@ import type {
   ExecSpec,
   FoundDyno,
   IsolatedSpec,
+  LeftFiles,
   Runtime,
   RuntimeEvent,
   SlugDoubt,
@@ -50,6 +51,9 @@ import { examineCgroups } from './examine-cgroups.ts';
 import type { Setbacks } from '../../../../src/interfaces/setbacks.ts';
 import type { Problem } from '../../../../src/monitoring/problems/problem-types.ts';
 import { runInIsolatedSandbox } from './run-isolated.ts';
+import type { FileScan } from '../../../../src/lib/reports/unkept-data.ts';
+import { sparedDynos } from '../../../lib/spared-dynos.ts';
+import { leftProcessFiles, scanProcessFiles } from './own-files.ts';
 
 export type ProcessRuntimeOptions = {
   /** The peer's data directory. */ readonly dir: string;
@@ -125,7 +129,7 @@ class ProcessRuntime implements Runtime {
       runtime.#addWriter(record, await foldersOf(record, runtime.#places.filesOf(record.dyno)));
     }
     await runtime.freezer.releaseAll((err) => parts.log.warn({ err }, 'could not thaw a dyno'));
-    const kept = new Set(records.map((record) => record.dyno));
+    const kept = new Set(records.map((record) => record.dyno)).union(await sparedDynos(parts.dir));
     runtime.#tasks.run('clean up after exited dynos', await runtime.#places.findLeftovers(kept));
     return runtime;
   }
@@ -240,6 +244,16 @@ class ProcessRuntime implements Runtime {
     );
   }
 
+  async scanFiles(dyno: DynoId): Promise<FileScan | null> {
+    const record = this.#dynos.running(dyno);
+    return record === null ? null : await scanProcessFiles(this.#places.filesOf(dyno), record.ownUid);
+  }
+
+  async leftFiles(dyno: DynoId): Promise<LeftFiles | null> {
+    const isRunning = (await this.#link.list()).some((each) => each.dyno === dyno && each.exited === null);
+    return isRunning ? null : leftProcessFiles(this.#places.filesOf(dyno));
+  }
+
   async stats(dyno: DynoId): Promise<DynoStats | null> {
     const record = this.#dynos.running(dyno);
     if (record === null) return null;
@@ -256,7 +270,8 @@ class ProcessRuntime implements Runtime {
   async shutdown(): Promise<void> {
     await this.#link.shutdown();
     await this[Symbol.asyncDispose]();
-    await removeDynosDirs(this.#parts.dir, this.#parts.owner);
+    if ((await sparedDynos(this.#parts.dir)).size === 0)
+      await removeDynosDirs(this.#parts.dir, this.#parts.owner);
     await this.#parts.cgroups?.close();
   }
 

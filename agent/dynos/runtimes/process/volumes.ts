@@ -1,6 +1,6 @@
 import type { Stats } from 'node:fs';
 import { lstat, mkdir, rm, stat, symlink } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { notFound, PlatformError } from '../../../../src/errors.ts';
 import type { VolumeMount } from '../../../../src/interfaces/runtime.ts';
 import { mustBeMountable, unmountable } from '../lib/volumes.ts';
@@ -47,6 +47,17 @@ export async function placeVolumes(
       await symlink(source, place);
     }
   }
+  for (const { path, links = [] } of volumes) for (const link of links) await placeLink(app, link, path);
+}
+
+/** Within /app the link is relative, because a dyno without namespaces has its files at another path. */
+async function placeLink(app: string, link: string, mount: string): Promise<void> {
+  if (!link.startsWith('/app/')) return;
+  const inHome = relative('/app', link);
+  const target = join(mount, basename(link));
+  await makeFolders(app, dirname(inHome), link);
+  await rm(join(app, inHome), { recursive: true, force: true });
+  await symlink(mount.startsWith('/app/') ? relative(dirname(link), target) : target, join(app, inHome));
 }
 
 /** Creates one level at a time, so that a symlink in the slug cannot make the agent create directories elsewhere. */

@@ -19,6 +19,7 @@ import { isStuck } from '../../dynos/all-dynos.ts';
 import { hasErrors } from '../../../../src/ledger/releases/outcomes/has-errors.ts';
 import { VERDICT_RELEASES } from '../../../../src/api/deploys/verdict.ts';
 import { confirmRelease, mustStillRun, recovers } from './wait-for-release.ts';
+import { unkeptLines } from '../../../../src/api/data/unkept.ts';
 
 const HINT = 'Check `kith ps -a APP` and `kith logs -a APP` for the cause';
 
@@ -106,6 +107,9 @@ export async function waitForDynos(
   );
   if (newest !== undefined && (flags.strict === true || isWanted({ type: 'web' })))
     await confirmRelease(context, newest, { isStrict: flags.strict, withinMs: deadline - performance.now() });
+  // Older agents cannot tell, and a missing warning must not fail a deploy.
+  const unkept = await api.get(`/kith${await context.appPath('/unkept-data')}`).catch(() => []);
+  for (const each of unkept) screen.warn(unkeptLines([each], 'after').join('\n'));
   return steady;
 }
 

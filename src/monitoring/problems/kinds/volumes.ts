@@ -9,6 +9,7 @@ import type { Remedy } from '../remedy.ts';
 import { forecastText, type Forecast } from '../takeover-forecast.ts';
 import { formatDuration, preciseDuration } from '../../../lib/text/duration.ts';
 import { FULL_HINT } from '../../../data/backup-sites/quota.ts';
+import type { UnkeptResource } from '../../../api/data/unkept.ts';
 
 /** `id` is the volume's, and `hosts` has the holder of its live copy. */
 type LiveCopy<More = unknown> = Given<'app' | 'volume' | 'id' | 'state', { hosts: readonly string[] } & More>;
@@ -52,6 +53,15 @@ export const VOLUME_KINDS = {
         remedy: { type: 'recover_volume', app, volume },
       };
     },
+  },
+  data_outside_volume: {
+    subject: 'app',
+    severity: 'warning',
+    describe: ({ app, found }: Given<'app', { found: UnkeptResource }>) => ({
+      what: found.message,
+      hint: `To keep ${found.others.length === 0 ? 'it' : `the files of ${found.dyno}`}, run \`${found.command}\``,
+      remedy: { type: 'keep_data', app, dyno: found.dyno, name: found.volume, others: found.others },
+    }),
   },
   restore_blocked: {
     subject: 'app',

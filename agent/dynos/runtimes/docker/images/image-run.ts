@@ -34,7 +34,7 @@ export type ImageRun = {
 };
 
 export async function imageUserOf(
-  settings: DynoContainer,
+  settings: Partial<DynoContainer> & Pick<DynoContainer, 'mayBeRoot'>,
   defaults: ImageDefaults,
   image: Pick<ImageFiles, 'text'>,
 ): Promise<ImageUser> {

@@ -1,0 +1,199 @@
+/*
+ * Moves the data that a dyno has written into new volumes, without losing its last writes:
+ *
+ * 1. The order goes to the disk (keep-orders.ts). From then on, nothing removes the dyno's files, and no dyno or copy
+ *    touches the volumes.
+ * 2. The volumes are mounted in the ledger, which stops the dyno as any mount does.
+ * 3. Once the dyno has exited, its files are copied into the volumes.
+ * 4. The order is deleted. The old dyno can now be removed, and its successor starts.
+ *
+ * Steps 2 and 3 are repeated until they succeed, also after a restart. If the dyno exits early, step 3 comes first.
+ */
+import { chmod, chown, readdir, stat } from 'node:fs/promises';
+import { moveDurably } from '../../../../outside/replace.ts';
+import { messageOf, PlatformError } from '../../../../src/errors.ts';
+import type { AppId, DynoId, VolumeId } from '../../../../src/ids.ts';
+import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
+import type { LeftFiles, Runtime } from '../../../../src/interfaces/runtime.ts';
+import type { KeepOrder } from '../../../../src/interfaces/unkept-files.ts';
+import type { Volume } from '../../../../src/ledger/volumes/volume-types.ts';
+import { DATABASE_PARTS, pathIn, type UnkeptData } from '../../../../src/lib/reports/unkept-data.ts';
+import { unpackFolder } from '../../../lib/archives/folder-tar.ts';
+import { BY_KITH } from '../../../lib/by-kith.ts';
+import { UNTIL_STUCK } from '../../../lib/chores/chore-types.ts';
+import type { Chores } from '../../../lib/chores/chores.ts';
+import { isEmptyFolder } from '../../../lib/files/disk.ts';
+import { mayChangeOwners } from '../../../lib/processes/capabilities.ts';
+import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
+import { swapEntries } from '../swap-entries.ts';
+import type { VolumeFolders } from '../volume-folders.ts';
+import type { KeepOrders } from './keep-orders.ts';
+
+const AGAIN = { firstMs: 1_000, maxMs: 30_000 };
+const READY_MS = 10_000;
+
+export type DataKeeperParts = {
+  readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'command' | 'when'>;
+  readonly runtime: Pick<Runtime, 'leftFiles'>;
+  readonly folders: VolumeFolders;
+  readonly orders: KeepOrders;
+  /** Whether the dyno is still meant to run. */
+  readonly isRunning: (dyno: DynoId) => boolean;
+};
+
+export class DataKeeper {
+  readonly #parts: DataKeeperParts;
+  readonly #inTurn = oneAtATime();
+  /** Why the latest copy failed. */
+  readonly #failures = new Map<DynoId, string>();
+  /** Volumes for which the dyno had no files left. */
+  readonly #missed = new Set<VolumeId>();
+
+  constructor(parts: DataKeeperParts) {
+    this.#parts = parts;
+  }
+
+  start(chores: Chores): void {
+    const { orders, localPeer } = this.#parts;
+    chores.keepEach({
+      name: "keep dynos' data",
+      watch: () => [orders.all()],
+      due: () => orders.all(),
+      workOf: ({ app, type, dyno }) => `move the data of ${type} of ${app} into a volume (${dyno})`,
+      run: async ({ dyno }) => {
+        await this.#mount(dyno);
+        // After a reboot, no removal may come.
+        if (!this.#parts.isRunning(dyno)) await this.#save(dyno);
+        await localPeer.when(() => orders.of(dyno) === undefined, { withinMs: AGAIN.firstMs });
+      },
+      untilNotDue: true,
+      retry: AGAIN,
+      withinMs: UNTIL_STUCK,
+    });
+  }
+
+  async accept(order: KeepOrder): Promise<void> {
+    const { orders, localPeer, folders, isRunning } = this.#parts;
+    const isHere = (): boolean =>
+      order.parts.every((part) => this.#volumeAt(order.app, part)?.ready === true);
+    if (!(await localPeer.when(isHere, { withinMs: READY_MS })))
+      throw refusal('the volume is not ready on its host', 'Run the command again');
+    await this.#inTurn(async () => {
+      const open = orders.of(order.dyno);
+      if (open !== undefined && order.parts.every(({ volume }) => orders.filling(volume) === open)) return;
+      if (open !== undefined)
+        throw refusal('it is on its way to another volume', 'See `kith volumes -a APP`');
+      for (const { volume, copy } of order.parts) {
+        if (orders.filling(volume) !== undefined || !(await isEmptyFolder(folders.path(volume, copy))))
+          throw refusal('a volume of that name already has files', 'Choose another name');
+      }
+      if (!isRunning(order.dyno)) throw refusal('the dyno has just stopped', 'See `kith ps -a APP`');
+      await orders.set({ ...order, isMounted: false, isSaved: false });
+    });
+  }
+
+  /** Call before a dyno is removed. Rejects while its files are still needed. */
+  async release(dyno: DynoId): Promise<void> {
+    if (this.#parts.orders.of(dyno) === undefined || (await this.#save(dyno))) return;
+    throw new PlatformError('unavailable', 'Cannot copy the data of a dyno that is still running');
+  }
+
+  /** Waits at most `withinMs`, and tells whether the volume has its files by then. */
+  async isKept(id: VolumeId, withinMs: number): Promise<boolean> {
+    const { orders, localPeer } = this.#parts;
+    if (!(await localPeer.when(() => orders.filling(id) === undefined, { withinMs }))) {
+      const open = orders.filling(id);
+      const failure = open && this.#failures.get(open.dyno);
+      if (failure === undefined) return false;
+      const hint = 'The files are safe, and Kith keeps trying. The dynos start once it succeeds';
+      throw refusal(failure, hint);
+    }
+    if (!this.#missed.has(id)) return true;
+    throw refusal('the dyno no longer had those files, so the volume is empty', 'See `kith logs -a APP`');
+  }
+
+  async #mount(dyno: DynoId): Promise<void> {
+    const { orders, localPeer } = this.#parts;
+    const order = orders.of(dyno);
+    if (order === undefined || order.isMounted) return;
+    await this.#noting(dyno, async () => {
+      for (const { volume, path } of order.parts) {
+        const app = localPeer.view().apps.get(order.app);
+        if (app?.destroyed !== false || !app.volumes.has(volume)) continue;
+        const mount = { process: order.type, path };
+        await localPeer.command({ type: 'volume.mount', app: app.id, volume, mount }, BY_KITH);
+      }
+    });
+    await this.#inTurn(() => orders.set({ ...(orders.of(dyno) ?? order), isMounted: true }));
+  }
+
+  /** False if the dyno still runs. */
+  #save(dyno: DynoId): Promise<boolean> {
+    const { orders, runtime } = this.#parts;
+    return this.#inTurn(async () => {
+      const order = orders.of(dyno);
+      if (order === undefined || order.isSaved) return true;
+      const files = await runtime.leftFiles?.(dyno);
+      if (files == null) return false;
+      await this.#noting(dyno, async () => {
+        for (const part of order.parts) await this.#fill(order.app, part, files);
+      });
+      await orders.set({ ...order, isSaved: true });
+      return true;
+    });
+  }
+
+  async #fill(app: AppId, part: KeepOrder['parts'][number], files: LeftFiles): Promise<void> {
+    const { folders } = this.#parts;
+    const { volume, copy, data } = part;
+    await using staged = await folders.scratch();
+    if (!(await copyOut(files, data, staged.path))) return void this.#missed.add(volume);
+    // The volume was destroyed, or has failed over without these files.
+    if (this.#volumeAt(app, part) === undefined)
+      return await moveDurably(staged.path, await folders.keptPath(volume, copy));
+    const live = folders.path(volume, copy);
+    const { uid, gid, mode } = await stat(staged.path);
+    const trees = { staged: staged.path, live, trash: folders.replacedPath(volume) };
+    await swapEntries(trees, await readdir(staged.path));
+    if (!data.isWhole) return;
+    // Programs such as PostgreSQL check their folder.
+    await chmod(live, mode);
+    if (mayChangeOwners()) await chown(live, uid, gid);
+  }
+
+  #volumeAt(app: AppId, { volume, copy }: KeepOrder['parts'][number]): Volume | undefined {
+    const { localPeer } = this.#parts;
+    const found = localPeer.view().apps.get(app)?.volumes.get(volume);
+    return found?.place.peer === localPeer.self && found.place.copy === copy ? found : undefined;
+  }
+
+  async #noting(dyno: DynoId, work: () => Promise<void>): Promise<void> {
+    try {
+      await work();
+      this.#failures.delete(dyno);
+    } catch (error) {
+      this.#failures.set(dyno, messageOf(error));
+      throw error;
+    }
+  }
+}
+
+/** False if the dyno has none of the files. */
+async function copyOut(files: LeftFiles, data: UnkeptData, dir: string): Promise<boolean> {
+  const paths = data.isWhole
+    ? [data.folder]
+    : data.databases.flatMap((name) => DATABASE_PARTS.map((end) => pathIn(data.folder, name + end)));
+  let hasAny = false;
+  for (const path of paths) {
+    const tar = await files(path, data.isWhole ? 'folder' : 'file');
+    if (tar === null) continue;
+    // Otherwise tar leaves at the end marker, and cuts off the Engine's response before it has ended.
+    await unpackFolder([tar], dir, ['--ignore-zeros']);
+    hasAny = true;
+  }
+  return hasAny;
+}
+
+function refusal(found: string, hint: string): PlatformError {
+  return new PlatformError('conflict', `Cannot keep the dyno's data: ${found}`, { hint });
+}

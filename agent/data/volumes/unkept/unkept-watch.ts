@@ -1,0 +1,97 @@
+import type { Logger } from 'pino';
+import type { UnkeptDyno } from '../../../../src/api/data/unkept.ts';
+import { sortUnkept } from '../../../../src/data/volumes/sort-unkept.ts';
+import type { DynoLife } from '../../../../src/dynos/life/types.ts';
+import type { AppId, DynoId, PeerId } from '../../../../src/ids.ts';
+import type { Runtime } from '../../../../src/interfaces/runtime.ts';
+import { grantedPaths } from '../../../../src/ledger/containers/privileges.ts';
+import { runsServerScript } from '../../../../src/lib/databases/servers.ts';
+import type { UnkeptData } from '../../../../src/lib/reports/unkept-data.ts';
+import type { Chores } from '../../../lib/chores/chores.ts';
+import { Semaphore } from '../../../lib/waiting/semaphore.ts';
+
+/** Most frameworks write their database as they start. */
+const FIRST_MS = 5_000;
+/** Each later look waits as long as the dyno has run, within these bounds. */
+const [AGAIN_MS_MIN, AGAIN_MS_MAX] = [10 * 60_000, 6 * 3_600_000];
+/** For a diagnosis, a look stays valid for this share of the dyno's age. An open dashboard thus costs little. */
+const FRESH_SHARE = 0.25;
+const LOOKS_AT_ONCE = 2;
+
+export type UnkeptWatchParts = {
+  readonly self: PeerId;
+  readonly runtime: Pick<Runtime, 'scanFiles'>;
+  readonly dynos: () => ReadonlyMap<DynoId, DynoLife>;
+  readonly report: (dyno: DynoId, unkept: readonly UnkeptData[]) => void;
+  readonly closing: AbortSignal;
+  readonly log: Logger;
+};
+
+/** Looks for data that this host's dynos keep outside their volumes, and puts it in their facts. */
+export class UnkeptWatch {
+  readonly #parts: UnkeptWatchParts;
+  readonly #turns = new Semaphore(LOOKS_AT_ONCE);
+  /** Each dyno's latest look, which may still be running. `at` is in monotonic ms. */
+  readonly #looks = new Map<DynoId, { readonly at: number; readonly done: Promise<void> }>();
+
+  constructor(parts: UnkeptWatchParts) {
+    this.#parts = parts;
+  }
+
+  start(chores: Chores): void {
+    chores.keepEach({
+      name: 'look for data outside volumes',
+      watch: () => [this.#parts.dynos()],
+      due: () => this.#watched(),
+      workOf: ({ dyno }) => `look for data outside volumes (${dyno})`,
+      firstMs: FIRST_MS,
+      everyMs: (life) => Math.min(Math.max(ageMs(life), AGAIN_MS_MIN), AGAIN_MS_MAX),
+      run: (life) => this.#look(life, FIRST_MS / 2),
+    });
+  }
+
+  /** Looks again where the latest look is old. */
+  async refresh(): Promise<void> {
+    await Promise.all(this.#watched().map((life) => this.#look(life, ageMs(life) * FRESH_SHARE)));
+  }
+
+  async lookAt(app: AppId): Promise<readonly UnkeptDyno[]> {
+    const ofApp = (): readonly DynoLife[] => this.#watched().filter(({ slot }) => slot.app === app);
+    await Promise.all(ofApp().map((life) => this.#look(life, 0)));
+    return ofApp().flatMap(({ dyno, slot: { type, index }, unkept = [] }) =>
+      unkept.length === 0 ? [] : { peer: this.#parts.self, dyno, app, type, index, unkept },
+    );
+  }
+
+  #watched(): readonly DynoLife[] {
+    const dynos = this.#parts.dynos();
+    for (const dyno of this.#looks.keys()) if (!dynos.has(dyno)) this.#looks.delete(dyno);
+    return [...dynos.values()].filter(({ state, slot }) => state.tag === 'up' && !runsServerScript(slot));
+  }
+
+  #look(life: DynoLife, validMs: number): Promise<void> {
+    const last = this.#looks.get(life.dyno);
+    if (last !== undefined && performance.now() - last.at < validMs) return last.done;
+    const done = this.#scan(life);
+    this.#looks.set(life.dyno, { at: performance.now(), done });
+    return done;
+  }
+
+  /** After a failure, the previous result stands. */
+  async #scan({ dyno, slot }: DynoLife): Promise<void> {
+    const { runtime, dynos, report, closing, log } = this.#parts;
+    try {
+      const scan = await this.#turns.run(AbortSignal.any([closing]), async () => runtime.scanFiles?.(dyno));
+      if (scan == null || closing.aborted) return;
+      const mounts = [...slot.volumes.map(({ path }) => path), ...grantedPaths(slot.container)];
+      const unkept = sortUnkept(scan, mounts, slot.format);
+      if (JSON.stringify(unkept) !== JSON.stringify(dynos().get(dyno)?.unkept ?? [])) report(dyno, unkept);
+    } catch (err) {
+      log.info({ dyno, app: slot.app, err }, 'failed to look for data outside volumes');
+    }
+  }
+}
+
+function ageMs({ launchedAt }: DynoLife): number {
+  return performance.now() - launchedAt.mono;
+}

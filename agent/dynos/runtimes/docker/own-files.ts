@@ -1,0 +1,135 @@
+import { pipeline, type Readable } from 'node:stream';
+import type { Container } from 'dockerode';
+import { extract, pack } from 'tar-stream';
+import { unkeptVolumes } from '../../../../src/dynos/containers/image-defaults.ts';
+import type { LeftFiles, VolumeMount } from '../../../../src/interfaces/runtime.ts';
+import {
+  folderOfPath,
+  isCachePath,
+  nameOfPath,
+  pathIn,
+  type FileScan,
+} from '../../../../src/lib/reports/unkept-data.ts';
+import { inspectContainer, statusOf, within } from '../../../lib/docker/engine.ts';
+import type { Tasks } from '../../../lib/waiting/tasks.ts';
+import { parseScan, SCAN_BYTES_MAX, SCAN_MS_MAX, SCAN_SCRIPT } from '../lib/scan-files.ts';
+import { runIn, type EnteredDyno } from './exec.ts';
+
+const ASK_MS_MAX = 60_000;
+/** The Engine writes this file when it creates a container. */
+const START_FILE = '/.dockerenv';
+const HEADER = 'SQLite format 3\0';
+const HEADERS_MAX = 20;
+const DATABASE_NAME = /\.(db|sqlite3?)(-wal|-journal)?$/;
+/** The kinds of a change. https://docs.docker.com/reference/api/engine/latest/#tag/Container/operation/ContainerChanges */
+const [ADDED, DELETED] = [1, 2];
+
+type Change = { readonly Path: string; readonly Kind: number };
+
+export async function scanContainerFiles(dyno: EnteredDyno, tasks: Tasks): Promise<FileScan> {
+  const scan = await scanInside(dyno, tasks);
+  if (dyno.isSlug && scan !== null) return scan;
+  const { Config, Created } = await inspectContainer(dyno.container, ASK_MS_MAX);
+  return {
+    ...(scan ?? (await scanChanges(dyno.container, Date.parse(Created)))),
+    declared: unkeptVolumes({ Volumes: Config.Volumes ?? {} }, []),
+  };
+}
+
+export function leftContainerFiles(container: Container): LeftFiles {
+  return (path, kind) => archiveOf(container, kind === 'folder' ? `${path}/.` : path);
+}
+
+/** Replaces files of a container that has not started with links into its volumes. */
+export async function placeLinks(container: Container, volumes: readonly VolumeMount[]): Promise<void> {
+  if (volumes.every(({ links = [] }) => links.length === 0)) return;
+  const tar = pack();
+  for (const { path, links = [] } of volumes) {
+    for (const link of links)
+      tar.entry({ type: 'symlink', name: link.slice(1), linkname: pathIn(path, nameOfPath(link)) });
+  }
+  tar.finalize();
+  const content = Buffer.concat((await Array.fromAsync(tar)) as Buffer[]);
+  await within(ASK_MS_MAX, 'a request to copy files', container.putArchive(content, { path: '/' }));
+}
+
+/** Null if the image lacks a shell or the script's programs. */
+async function scanInside(dyno: EnteredDyno, tasks: Tasks): Promise<FileScan | null> {
+  const root = dyno.isSlug ? '/app' : '/';
+  const Cmd = ['/bin/sh', '-c', SCAN_SCRIPT, 'sh', START_FILE, dyno.isSlug ? 'fine' : 'coarse'];
+  const program = { Cmd, Env: [], WorkingDir: root };
+  const { stdio, ended } = await runIn(dyno, program, { isTty: false, isSplit: false }, tasks);
+  try {
+    stdio.end();
+    const output = await within(SCAN_MS_MAX, 'a search for databases', firstBytes(stdio, SCAN_BYTES_MAX));
+    const { status } = await within(SCAN_MS_MAX, 'a search for databases', ended);
+    if (status === 126 || status === 127) return null;
+    if (status !== 0) throw new Error(`The search for databases exited with status ${status}`);
+    return parseScan(output.toString(), root);
+  } finally {
+    stdio.destroy();
+  }
+}
+
+/** The Engine compares all files for this list, so it serves only images without a shell, which are small. */
+async function scanChanges(container: Container, createdAt: number): Promise<FileScan> {
+  const changes = (await within(ASK_MS_MAX, 'a request for changes', container.changes())) as Change[] | null;
+  const kept = (changes ?? []).filter(({ Path, Kind }) => Kind !== DELETED && !isCachePath(Path));
+  const folders = new Set(kept.map(({ Path }) => folderOfPath(Path)));
+  const files = kept.map(({ Path }) => Path).filter((path) => !folders.has(path));
+  const likely = new Set([...files.filter((path) => DATABASE_NAME.test(path)), ...files]);
+  const databases: string[] = [];
+  for (const path of likely.values().take(HEADERS_MAX)) {
+    const file = await startOf(container, path);
+    // Opening a file for writing already counts as a change. An archive has whole seconds.
+    if (file === null || file.writtenAt < createdAt - 1_000) continue;
+    const main = path.replace(/-(wal|journal)$/, '');
+    if ((main === path ? file : await startOf(container, main))?.header === HEADER) databases.push(main);
+  }
+  // The list does not show what else a folder of the image holds.
+  const isNew = (folder: string): boolean => kept.some(({ Path, Kind }) => Path === folder && Kind === ADDED);
+  return { databases, code: databases.map(folderOfPath).filter((folder) => !isNew(folder)), declared: [] };
+}
+
+/** Null unless the path is a regular file with content. */
+async function startOf(
+  container: Container,
+  path: string,
+): Promise<{ readonly header: string; readonly writtenAt: number } | null> {
+  const archive = await archiveOf(container, path);
+  if (archive === null) return null;
+  const read = async (): ReturnType<typeof startOf> => {
+    for await (const entry of pipeline(archive, extract(), () => {})) {
+      const { type, size, mtime } = entry.header;
+      if (type !== 'file' || size === 0) return null;
+      const header = (await firstBytes(entry, HEADER.length)).toString('latin1');
+      return { header, writtenAt: mtime.getTime() };
+    }
+    return null;
+  };
+  try {
+    return await within(ASK_MS_MAX, 'a request to copy files', read());
+  } finally {
+    archive.destroy();
+  }
+}
+
+async function firstBytes(stream: AsyncIterable<unknown>, bytesMax: number): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of stream as AsyncIterable<Buffer>) {
+    chunks.push(chunk);
+    bytes += chunk.length;
+    if (bytes >= bytesMax) break;
+  }
+  return Buffer.concat(chunks).subarray(0, bytesMax);
+}
+
+async function archiveOf(container: Container, path: string): Promise<Readable | null> {
+  try {
+    return (await within(ASK_MS_MAX, 'a request to copy files', container.getArchive({ path }))) as Readable;
+  } catch (error) {
+    if (statusOf(error) === 404) return null;
+    throw error;
+  }
+}

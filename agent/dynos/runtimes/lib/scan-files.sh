@@ -1,0 +1,35 @@
+# shellcheck shell=sh
+# Lists the SQLite databases below the working directory that were written after the file $1, as `data PATH`. After each,
+# `code PATH` names some files from the build in its folder. It follows no link, and opens only regular files.
+#
+# With `coarse` as $2, a database from the same second as $1 counts too, because BusyBox compares whole seconds.
+# shellcheck disable=SC3013
+start=$1 grain=$2 reads=0 found=0
+for program in find stat head; do command -v "$program" >/dev/null || exit 127; done
+is_new() {
+  if [ "$grain" = coarse ]; then ! [ "$start" -nt "$1" ]; else [ -n "$(find "$1" -newer "$start")" ]; fi
+}
+find . -xdev -maxdepth 10 \
+  \( -name node_modules -o -name .git -o -name .heroku -o -name site-packages -o -name cache -o -name .cache \
+  -o -name tmp -o -path '*/vendor/bundle' -o -path ./usr/lib -o -path ./usr/include -o -path ./usr/share/doc \
+  -o -path ./usr/local/bundle -o -path ./usr/local/go \) -prune -o \
+  -type f \( -newer "$start" -o -name '*.db' -o -name '*.sqlite' -o -name '*.sqlite3' \) \
+  -exec stat -c '%s %n' {} + 2>/dev/null |
+  while read -r size path; do
+    case $size in 0 | '' | *[!0-9]*) continue ;; esac
+    case $path in
+      ./*-wal | ./*-journal) path=${path%-*} ;;
+      ./*.db | ./*.sqlite | ./*.sqlite3) is_new "$path" || continue ;;
+      # A database consists of pages of at least 512 bytes.
+      ./*) if [ $((size % 512)) != 0 ] || [ $((reads += 1)) -gt 200 ]; then continue; fi ;;
+      *) continue ;;
+    esac
+    if [ ! -f "$path" ] || [ -L "$path" ]; then continue; fi
+    [ "$(head -c 15 "$path")" = 'SQLite format 3' ] || continue
+    printf 'data %s\n' "$path"
+    find "${path%/*}" -xdev \( -type l -o -type f ! -newer "$start" \) \
+      ! -name .keep ! -name .gitkeep ! -name .gitignore | head -n 20 |
+      while read -r file; do printf 'code %s\n' "$file"; done
+    [ $((found += 1)) -lt 100 ] || break
+  done 2>/dev/null
+exit 0

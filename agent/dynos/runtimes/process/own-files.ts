@@ -1,0 +1,37 @@
+import { lstat, realpath } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
+import { run } from '../../../../outside/run.ts';
+import type { LeftFiles } from '../../../../src/interfaces/runtime.ts';
+import type { FileScan } from '../../../../src/lib/reports/unkept-data.ts';
+import { TAR_ENV, tarOutput } from '../../../lib/archives/folder-tar.ts';
+import { unlessMissing } from '../../../lib/files/disk.ts';
+import { parseScan, SCAN_BYTES_MAX, SCAN_MS_MAX, SCAN_SCRIPT } from '../lib/scan-files.ts';
+import type { DynoFiles } from './dyno-files.ts';
+
+/** Runs as the dyno's user, but outside it: an exec command would run the app's profile scripts. */
+export async function scanProcessFiles({ app }: DynoFiles, uid: number | null): Promise<FileScan> {
+  const output = await run('sh', ['-c', SCAN_SCRIPT, 'sh', '../etc/passwd', 'fine'], {
+    cwd: app,
+    env: TAR_ENV,
+    uid: uid ?? undefined,
+    isGroup: true,
+    withinMs: SCAN_MS_MAX,
+    bytesMax: SCAN_BYTES_MAX,
+  });
+  return parseScan(output, '/app');
+}
+
+/** The dyno has exited, so it cannot put a link in the place of a checked folder. */
+export function leftProcessFiles({ app }: DynoFiles): LeftFiles {
+  return async (path, kind) => {
+    const home = await unlessMissing(realpath(app));
+    if (home === null || !path.startsWith('/app/')) return null;
+    const place = join(home, path.slice('/app/'.length));
+    if ((await unlessMissing(realpath(place))) !== place) return null;
+    const found = await lstat(place);
+    if (!(kind === 'folder' ? found.isDirectory() : found.isFile())) return null;
+    const tar = kind === 'folder' ? tarOutput(place) : tarOutput(dirname(place), [`./${basename(place)}`]);
+    return Readable.from(tar, { objectMode: false });
+  };
+}

@@ -1,0 +1,12 @@
+import { join } from 'node:path';
+import { namesOf } from './files/disk.ts';
+
+/** Has one file for each dyno whose data is on its way to a volume; see `agent/data/volumes/unkept/keep-orders.ts`. */
+export function sparedFolder(dataDir: string): string {
+  return join(dataDir, 'keeping');
+}
+
+/** The dynos whose files must outlast a shutdown or a reboot. */
+export async function sparedDynos(dataDir: string): Promise<ReadonlySet<string>> {
+  return new Set(await namesOf(sparedFolder(dataDir)));
+}

@@ -1,0 +1,128 @@
+import type { DynoFact } from '../../facts.ts';
+import type { PeerId } from '../../ids.ts';
+import type { PeerStatus } from '../../interfaces/local-peer.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { pathIn, unkeptPaths, type UnkeptData } from '../../lib/reports/unkept-data.ts';
+import { listSome } from '../../lib/text/list-some.ts';
+import { visibleText } from '../../lib/text/visible-text.ts';
+
+/** A running dyno with data outside its volumes. */
+export type UnkeptDyno = Pick<DynoFact, 'dyno' | 'app' | 'type' | 'index'> & {
+  readonly peer: PeerId;
+  readonly unkept: readonly UnkeptData[];
+};
+
+/** The data that the dynos of one process type lose when they stop. */
+export type UnkeptResource = {
+  /** The dyno whose files `command` keeps. */
+  readonly dyno: string;
+  /** Its SQLite databases, and its image's `VOLUME` paths without a mount. */
+  readonly paths: readonly string[];
+  /** Other dynos of its type that have such files of their own. */
+  readonly others: readonly string[];
+  /** A free name for the volume. */
+  readonly volume: string;
+  readonly message: string;
+  readonly command: string;
+};
+
+/** One volume that takes over a dyno's data. */
+export type KeepPlan = {
+  readonly name: string;
+  readonly data: UnkeptData;
+  readonly path: string;
+  readonly links: readonly string[];
+};
+
+/** The dynos that are up, by the facts of live peers. */
+export function unkeptDynos(peers: readonly PeerStatus[]): readonly UnkeptDyno[] {
+  return peers.flatMap(({ peer, verdict, facts }) =>
+    (verdict === 'alive' ? (facts?.dynos ?? []) : []).flatMap(({ dyno, app, type, index, phase, unkept }) =>
+      unkept === undefined || phase !== 'up' ? [] : { peer, dyno, app, type, index, unkept },
+    ),
+  );
+}
+
+export function unkeptName({ type, index }: UnkeptDyno): string {
+  return `${type}.${index}`;
+}
+
+export function unkeptResources(app: App, all: readonly UnkeptDyno[]): readonly UnkeptResource[] {
+  const own = all.filter((each) => each.app === app.id).sort((a, b) => a.index - b.index);
+  return [...Map.groupBy(own, ({ type }) => type).values()].flatMap(([first, ...rest]) => {
+    if (first === undefined) return [];
+    const dyno = unkeptName(first);
+    const paths = first.unkept.flatMap(unkeptPaths);
+    const others = [...new Set(rest.map(unkeptName))].filter((name) => name !== dyno);
+    const volume = freeName(app, first);
+    const apart =
+      others.length === 0
+        ? ''
+        : `. Each dyno has its own files: ${listSome([dyno, ...others])} share no data`;
+    return {
+      dyno,
+      paths,
+      others,
+      volume,
+      message: `${dyno} of "${app.name}" has data outside a volume, which is lost at its next deploy or restart: ${describe(first.unkept)}${apart}`,
+      command: `kith volumes:create ${volume} --from ${dyno} -a ${app.name}`,
+    };
+  });
+}
+
+/** For the output of a deploy, before it replaces the dynos or after it. */
+export function unkeptLines(found: readonly UnkeptResource[], moment: 'before' | 'after'): readonly string[] {
+  const lead =
+    moment === 'before'
+      ? 'This deploy erases it. To keep it, run this before the build ends'
+      : 'To keep it, run';
+  return found.flatMap(({ message, command }) => [`${message}.`, `${lead}: ${command}`]);
+}
+
+/** One volume for each folder. All are made at once, because the first mount replaces the dyno. */
+export function planKeep(
+  name: string,
+  unkept: readonly UnkeptData[],
+  format: 'slug' | 'image',
+): readonly KeepPlan[] {
+  return unkept.map((data, index) => {
+    const own = index === 0 ? name : `${name}-${index + 1}`;
+    if (data.isWhole) return { name: own, data, path: data.folder, links: [] };
+    // Without namespaces, a dyno can mount only below /app. In an image, /app may be another volume.
+    const path = `${format === 'slug' ? '/app' : ''}/.volumes/${own}`;
+    return { name: own, data, path, links: data.databases.map((each) => pathIn(data.folder, each)) };
+  });
+}
+
+function describe(unkept: readonly UnkeptData[]): string {
+  const quoted = (isDeclared: boolean): readonly string[] =>
+    unkept
+      .filter(({ databases }) => (databases.length === 0) === isDeclared)
+      .flatMap(unkeptPaths)
+      .map((path) => `"${visibleText(path)}"`);
+  const [databases, declared] = [quoted(false), quoted(true)];
+  return [
+    ...(databases.length === 0
+      ? []
+      : [`the SQLite database${databases.length > 1 ? 's' : ''} ${listSome(databases)}`]),
+    ...(declared.length === 0 ? [] : [`the image's VOLUME ${listSome(declared)}`]),
+  ].join(', and ');
+}
+
+/** The name of an interrupted attempt counts as free, so that a repeat continues it. */
+function freeName({ volumes }: App, { type, peer }: UnkeptDyno): string {
+  const taken = [...volumes.values()].filter(
+    ({ links, mount, place }) => links === undefined || mount !== null || place.peer !== peer,
+  );
+  const stem =
+    type === 'web'
+      ? 'data'
+      : `${type
+          .toLowerCase()
+          .replaceAll(/[^a-z0-9]/g, '')
+          .slice(0, 18)}data`;
+  for (let number = 1; ; number += 1) {
+    const name = number === 1 ? stem : `${stem}${number}`;
+    if (!taken.some((each) => each.name === name || each.name.startsWith(`${name}-`))) return name;
+  }
+}

@@ -1,0 +1,51 @@
+/** Data in one folder of a dyno that is deleted with the dyno. */
+export type UnkeptData = {
+  readonly folder: string;
+  /** The names of its written SQLite databases. Empty for an image's `VOLUME`. */
+  readonly databases: readonly string[];
+  /** The folder holds no code, so a volume can take its place. Otherwise only the databases move, and leave links. */
+  readonly isWhole: boolean;
+};
+
+/** What a runtime has found in a dyno, as absolute paths inside it. */
+export type FileScan = {
+  /** SQLite databases that were written since the dyno's start. */
+  readonly databases: readonly string[];
+  /** Some of the files from the build that lie in or below the folders of those databases. */
+  readonly code: readonly string[];
+  /** The image's `VOLUME` paths. */
+  readonly declared: readonly string[];
+};
+
+/** These bound a dyno's facts. */
+export const UNKEPT_FOLDERS_MAX = 16;
+export const UNKEPT_NAMES_MAX = 32;
+export const UNKEPT_PATH_LENGTH_MAX = 500;
+
+/** The endings of the files that hold a database's rows. SQLite makes the `-shm` file again. */
+export const DATABASE_PARTS = ['', '-wal', '-journal'] as const;
+
+export function pathIn(folder: string, name: string): string {
+  return `${folder === '/' ? '' : folder}/${name}`;
+}
+
+export function nameOfPath(path: string): string {
+  return path.slice(path.lastIndexOf('/') + 1);
+}
+
+export function folderOfPath(path: string): string {
+  return path.slice(0, path.lastIndexOf('/')) || '/';
+}
+
+/** The databases, or else the folder. */
+export function unkeptPaths({ folder, databases }: UnkeptData): readonly string[] {
+  return databases.length === 0 ? [folder] : databases.map((name) => pathIn(folder, name));
+}
+
+const CACHE_FOLDER = /\/(\.?caches?|te?mp|node_modules|__pycache__)(\/|$)/i;
+/** As in Rails' `production_cache.sqlite3`. Its `production_cable.sqlite3` holds only messages on their way. */
+const CACHE_FILE = /(^|[._-])cache([._-]|$)|_cable\.sqlite3$/i;
+
+export function isCachePath(path: string): boolean {
+  return CACHE_FOLDER.test(path) || CACHE_FILE.test(nameOfPath(path));
+}
