@@ -3,8 +3,8 @@
 
 # outdated_lock FILE [REASON]: fails the build of a new app. Other apps may have been running from that file.
 outdated_lock() {
-  local tool=${1%.lock} lines
-  lines=("$1 is outdated${2:+: $2}." "Run \`${tool/Pipfile/pipenv} lock\`, commit $1, and push again.")
+  local locker=${1%.lock} lines
+  lines=("$1 is outdated${2:+: $2}." "Run \`${locker/Pipfile/pipenv} lock\`, commit $1, and push again.")
   [ -z "${KITH_STRICT_BUILD:-}" ] || fail "${lines[@]}"
   [ -n "${IS_OUTDATED:-}" ] || warn "${lines[@]}" 'The build goes on with the locked packages, so the app may lack some.'
   IS_OUTDATED=1
@@ -30,7 +30,7 @@ run_tool() { tools run "$@" 2>&1 | hide_logins | tee "$TOOL_LOG" | indent; }
 
 # tool_key: like venv_key. Without a lockfile, the packages may differ in each build.
 tool_key() {
-  [[ -f $TOOL.lock && $bare == "$(find "$TARGET")" ]] || return 0
+  [[ -f $TOOL.lock && $BARE == "$(find "$TARGET")" ]] || return 0
   venv_key '' "$(cat "$TOOL.lock" pyproject.toml "$CACHE_DIR/$TOOL.for" && with_config env | grep -E '^(UV|POETRY)_' | sort)" || true
 }
 
