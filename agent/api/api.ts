@@ -29,7 +29,7 @@ import { entryOf, grantOf } from '../../src/api/people/grant.ts';
 import type { Entry, Grant } from '../../src/api/people/grant.ts';
 import { uuidOf } from '../../src/api/ids.ts';
 import { parseParams } from '../../src/api/parse-params.ts';
-import { pageOf, parseRange } from '../../src/api/range.ts';
+import { headerSafe, pageOf, parseRange } from '../../src/api/range.ts';
 import type { Rangeable } from '../../src/api/range.ts';
 import { mustHaveUpgraded } from '../../src/upgraded.ts';
 import { closeSignal } from '../lib/waiting/close-signal.ts';
@@ -70,6 +70,11 @@ import type { BegunActs } from './begun-acts.ts';
 import type { Endings } from '../../src/interfaces/endings.ts';
 import type { Incidents } from '../../src/interfaces/incidents.ts';
 import type { UnkeptFiles } from '../../src/interfaces/unkept-files.ts';
+import { DASHBOARD_HEADER } from '../../src/api/dashboard-header.ts';
+import { ignoredFieldsWarning } from '../../src/api/ignored-fields.ts';
+import type { Given, GivenChanges } from '../../src/ledger/given.ts';
+
+const WARNING_HEADER = 'X-Heroku-Warning';
 
 /** The parts of the agent that handlers call. */
 export type ApiServices = {
@@ -193,7 +198,31 @@ export class ApiRequest {
   /** Parses the JSON body and validates it against the endpoint's schema. */
   read<Body>(schema: z.ZodType<Body> | null): Body {
     if (schema === null) return undefined as Body;
-    return parseParams(schema, parseJson(this.body ?? Buffer.alloc(0)));
+    const sent = parseJson(this.body ?? Buffer.alloc(0));
+    const body = parseParams(schema, sent);
+    const warning = this.message.url?.startsWith('/kith/') ? null : ignoredFieldsWarning(sent, body);
+    if (warning !== null) this.warn(warning);
+    return body;
+  }
+
+  /** Adds a sentence to the header that Heroku's clients print. */
+  warn(sentence: string): void {
+    const before = this.response.getHeader(WARNING_HEADER) ?? '';
+    this.response.setHeader(WARNING_HEADER, headerSafe(`${String(before)} ${sentence}`.trim()));
+  }
+
+  /** The values to read back as given. Kith's own clients get none, because they show what really runs. */
+  given(of: { readonly given?: Given } | undefined): Given {
+    const { headers } = this.message;
+    return headers['user-agent'] === 'kith-cli' || DASHBOARD_HEADER in headers ? {} : (of?.given ?? {});
+  }
+
+  /** Stores values to read back as given, after the write that they belong to. */
+  async keepGiven(app: AppId, given: GivenChanges): Promise<void> {
+    const before = this.view().apps.get(app)?.given;
+    if (Object.entries(given).every(([key, value]) => (before?.[key] ?? null) === value)) return;
+    // The ledger takes one write per request id.
+    await this.api.localPeer.command({ type: 'app.given', app, given }, { ...this.context, request: null });
   }
 
   /** The current view of the cluster. Call it again after a command. */

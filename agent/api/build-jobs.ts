@@ -3,6 +3,7 @@ import type { AnyBuild } from '../../src/api/deploys/build.ts';
 import type { Builds, AnyBuildRequest, BuildOutcome } from '../../src/interfaces/builds.ts';
 import type { Releases } from '../../src/interfaces/releases.ts';
 import { toPlatformError } from './respond.ts';
+import { givenField } from '../../src/ledger/given.ts';
 
 const JOBS_MAX = 200;
 
@@ -27,6 +28,7 @@ export class BuildJobs {
       build: request.build,
       status: 'pending',
       commit: request.version,
+      ...givenField(request.given),
       buildpacks: [],
       output: null,
       release: null,

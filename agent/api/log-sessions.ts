@@ -14,6 +14,8 @@ export type LogSession = {
   readonly filter: LogFilter;
   /** See `agent/api/server-output.ts`. */
   readonly hidesOutput: boolean;
+  /** The client cannot read server-sent events. */
+  readonly isPlain: boolean;
   readonly createdAt: number;
 };
 

@@ -8,6 +8,7 @@ import {
   lineEvent,
   missingEvent,
   parseCursor,
+  plainLines,
 } from '../../src/monitoring/logs/log-event.ts';
 import type { LogCursor } from '../../src/monitoring/logs/log-event.ts';
 import { TailProgress } from '../../src/monitoring/logs/tail-progress.ts';
@@ -22,7 +23,7 @@ import type { Api, ApiRequest } from './api.ts';
 const KEEP_ALIVE_MS = 25_000;
 
 /**
- * Serves a log session as Server-Sent Events. A plain session ends after the backlog. A tail runs until the client
+ * Serves a log session as Server-Sent Events, or as bare lines. A session ends after the backlog. A tail runs until the client
  * leaves, the server closes or `ended` aborts; the reason of `ended` becomes the last line. Clients can resume with
  * `Last-Event-ID`.
  */
@@ -34,23 +35,26 @@ export async function streamLogs(
   const { api, message, response } = request;
   const lastEventId = message.headers['last-event-id']?.toString();
   const signal = request.signal(ended);
-  response.writeHead(200, { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store' });
+  const isPlain = session.isPlain || message.headers.accept === 'text/plain';
+  const framed = (events: string): string => (isPlain ? plainLines(events) : events);
+  const type = isPlain ? 'text/plain; charset=utf-8' : 'text/event-stream';
+  response.writeHead(200, { 'Content-Type': type, 'Cache-Control': 'no-store' }).flushHeaders();
   // Without this, the Heroku CLI lingers for 3 s after the stream ends.
-  response.write('retry: 10\n\n');
-  const keepAlive = setInterval(() => response.write(': ping\n\n'), KEEP_ALIVE_MS);
+  response.write(framed('retry: 10\n\n'));
+  const keepAlive = setInterval(() => response.write(framed(': ping\n\n')), KEEP_ALIVE_MS);
   try {
     const events = session.tail
       ? tailEvents(api.logs, session, lastEventId, signal)
       : backlogEvents(api, session, parseCursor(lastEventId));
     for await (const event of events) {
       if (signal.aborted) break;
-      await writeAll(response, event, signal);
+      await writeAll(response, framed(event), signal);
     }
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
     clearInterval(keepAlive);
-    if (ended.aborted) response.write(endEvent(reasonOf(ended).message, nowUs()));
+    if (ended.aborted) response.write(framed(endEvent(reasonOf(ended).message, nowUs())));
     // After a clean end, a tail reconnects automatically. A reset would make it fail.
     response.end();
   }

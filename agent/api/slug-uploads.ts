@@ -4,6 +4,7 @@ import type { AppId } from '../../src/ids.ts';
 import type { UserEmail } from '../../src/ledger/values.ts';
 import type { Grant } from '../../src/api/people/grant.ts';
 import type { StackSpec } from '../../src/stacks.ts';
+import type { Given } from '../../src/ledger/given.ts';
 
 const KEPT_MS = 3_600_000;
 const UPLOADS_MAX = 200;
@@ -21,6 +22,7 @@ export type SlugUpload = {
   /** SHA-256 in hex. */
   readonly checksum: string | null;
   readonly buildpack: string | null;
+  readonly given?: Given;
   readonly at: number;
 };
 

@@ -2,6 +2,7 @@ import type { ErrorResource } from '../../src/api/error.ts';
 import type { ApiClient, BodyAt, Known, ResultAt } from '../../src/api/client.ts';
 import type { Method } from '../../src/api/endpoint.ts';
 import { dropRejectedToken, session } from './session.ts';
+import { DASHBOARD_HEADER } from '../../src/api/dashboard-header.ts';
 
 export class ApiError extends Error {
   /** Null if the peer did not respond. */
@@ -63,6 +64,7 @@ async function send<T>(method: Method, path: string, options: Options = {}): Pro
       method,
       headers: {
         Accept: 'application/vnd.heroku+json; version=3',
+        [DASHBOARD_HEADER]: '1',
         'Content-Type': file === undefined ? 'application/json' : 'application/octet-stream',
         ...(token === null ? {} : { Authorization: `Bearer ${token}` }),
         ...(range === undefined ? {} : { Range: range }),

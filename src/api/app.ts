@@ -39,10 +39,10 @@ export type AppResource = {
   readonly updated_at: string;
   readonly released_at: string | null;
   readonly archived_at: null;
-  readonly internal_routing: null;
-  readonly organization: null;
+  readonly internal_routing: boolean | null;
+  readonly organization: NamedResource | null;
   readonly team: NamedResource;
-  readonly space: null;
+  readonly space: (NamedResource & { readonly shield: boolean }) | null;
   readonly process_tier: 'production';
 };
 

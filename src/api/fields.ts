@@ -37,13 +37,11 @@ export const appName = z
 export const processType = z.string().regex(PROCESS_TYPE_PATTERN, 'must be a process type like "web"');
 
 const SIZE_NAMES = DYNO_SIZES.map(({ name }) => name).join(', ');
+export const dynoSizeName = z.string().refine((size) => parseSize(size) !== null, {
+  error: ({ input }) => `Unknown dyno size "${String(input)}". Available sizes: ${SIZE_NAMES}`,
+});
 /** Case-insensitive, and normalized to the API's spelling. */
-export const dynoSize = z
-  .string()
-  .refine((size) => parseSize(size) !== null, {
-    error: ({ input }) => `Unknown dyno size "${String(input)}". Available sizes: ${SIZE_NAMES}`,
-  })
-  .transform((size): string => parseSize(size)?.name ?? size);
+export const dynoSize = dynoSizeName.transform((size): string => parseSize(size)?.name ?? size);
 
 export const configKey = z
   .string()
@@ -59,6 +57,14 @@ export const hostname = z
 
 /** Never rejected: a value that does not name one of Kith's stacks selects the default. */
 export const newAppStack = z.string().nullish().catch(null);
+
+/** Text that Kith only reads back. Never rejected: any other value is ignored. */
+export const remark = z.string().max(2_000).nullish().catch(null);
+/** Like `remark`, for a name. */
+export const givenName = label(200).nullish().catch(null);
+
+/** Python's `heroku3` sends 0 for false. */
+export const flag = z.union([z.boolean(), z.literal([0, 1]).transform(Boolean)], 'must be true or false');
 
 /** The field of every request that can overrule a silent host. See `Consent`. */
 export const consentFields = { without_majority: z.boolean().optional() };

@@ -132,4 +132,4 @@ function boundText(bound: Bound | null, opening: string, closing: string): strin
   return bound.exclusive ? `${opening}${text}${closing}` : text;
 }
 
-const headerSafe = (text: string): string => text.replace(/[^\x20-\x7e]/g, '?');
+export const headerSafe = (text: string): string => text.replace(/[^\x20-\x7e]/g, '?');

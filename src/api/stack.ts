@@ -5,6 +5,8 @@ import { isoTime } from './time.ts';
 /** The default stack, under the name that classic buildpacks expect. */
 export const STACK_NAME = DEFAULT_STACK.name;
 export const REGION_NAME = 'here';
+const HEROKU_REGIONS =
+  'us eu dublin frankfurt london montreal mumbai oregon singapore sydney tokyo virginia'.split(' ');
 
 /** The default name of the Docker image that dynos run on. `scripts/stack` builds it. */
 export const STACK_IMAGE = DEFAULT_STACK.image;
@@ -19,8 +21,15 @@ export function stackRef(name: string): NamedResource {
   return { id: uuidOf('stack', name), name };
 }
 
-export function regionRef(): NamedResource {
-  return { id: uuidOf('region', REGION_NAME), name: REGION_NAME };
+export function regionRef(name: string = REGION_NAME): NamedResource {
+  return { id: uuidOf('region', name), name };
+}
+
+/** Each of Heroku's regions stands for the cluster's only one. */
+export function findRegion(idOrName: string): NamedResource | undefined {
+  return [REGION_NAME, ...HEROKU_REGIONS]
+    .map((name) => regionRef(name))
+    .find(({ id, name }) => id === idOrName || name === idOrName);
 }
 
 export function stackResource(name: string, defaultName: string) {

@@ -4,6 +4,7 @@ import type { App } from '../ledger/apps/app-types.ts';
 import type { UserEmail } from '../ledger/values.ts';
 import type { AppId, BlobId, ReleaseId } from '../ids.ts';
 import type { Build, SlugRef } from '../ledger/releases/release-types.ts';
+import type { Given } from '../ledger/given.ts';
 
 export type BuildRequest = {
   readonly app: AppId;
@@ -17,6 +18,7 @@ export type BuildRequest = {
   readonly source: Readable;
   /** A commit or version name. Its first 8 characters appear in the release description: `Deploy 0b0e75c1`. */
   readonly version: string | null;
+  readonly given?: Given;
   /** The first line of the commit's message. */
   readonly subject?: string;
   /** A git bundle of the push, already in the blob store. Null if the source has no complete history. */
@@ -40,7 +42,7 @@ export type BuildRequest = {
 /** A build that has no source. `make` puts an existing image into the blob store. */
 export type ImageBuild = Pick<
   BuildRequest,
-  'app' | 'build' | 'user' | 'request' | 'act' | 'version' | 'refuse'
+  'app' | 'build' | 'user' | 'request' | 'act' | 'version' | 'given' | 'refuse'
 > & {
   readonly make: (print: (line: string) => void, signal: AbortSignal) => Promise<SlugRef>;
   /** Runs when the image is on other peers, just before `refuse`. */

@@ -12,6 +12,7 @@ import type {
 import type { Blobs } from '../../src/interfaces/blobs.ts';
 import type { LedgerPeer } from './ledger-peer.ts';
 import { SLUG } from './slug.ts';
+import { givenField } from '../../src/ledger/given.ts';
 
 /** A slug compiler that builds any source except the text `fail`. The test controls when a build proceeds. */
 export class FakeBuilds implements Builds, ClusterBuilds {
@@ -60,6 +61,7 @@ export class FakeBuilds implements Builds, ClusterBuilds {
         output: null,
         release: release.id,
         startedAt: Date.now(),
+        ...givenField(request.given),
       },
       context,
     );

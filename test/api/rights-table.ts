@@ -7,6 +7,7 @@ user           global          PATCH  /account
 user           identity        GET    /account
 user           global          POST   /account/app-transfers
 user           read            GET    /account/app-transfers
+user           read            GET    /account/app-transfers/:transfer
 user           read            GET    /account/features
 user           read            GET    /account/features/:feature
 user           read            GET    /account/keys
@@ -469,6 +470,7 @@ user           read            GET    /pipelines/:pipeline/review-apps
 user           read-protected  GET    /pipelines/:pipeline/stage/:stage/config-vars
 user           write-protected PATCH  /pipelines/:pipeline/stage/:stage/config-vars
 user           read            GET    /regions
+user           read            GET    /regions/:region
 user           write           POST   /review-apps
 user           read            GET    /review-apps/:review
 user           write           DELETE /review-apps/:review

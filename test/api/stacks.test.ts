@@ -85,7 +85,9 @@ test.each(['/apps', '/teams/apps'])('POST %s sets a known stack and ignores othe
     at((await api.call('POST', path, { stack })).body, 'build_stack', 'name');
   expect(await stackFor('debian-13')).toBe('debian-13');
   expect(await stackFor('container')).toBe('container');
-  for (const other of ['heroku-22', '', null, 22]) expect(await stackFor(other)).toBe('heroku-24');
+  for (const other of ['', null, 22]) expect(await stackFor(other)).toBe('heroku-24');
+  expect(await stackFor('heroku-22')).toBe('heroku-22');
+  expect([...api.localPeer.view().apps.values()].map(({ stack }) => stack)).not.toContain('heroku-22');
 });
 
 test('creates no app on a stack that has no image', async () => {

@@ -12,7 +12,7 @@ import { addonNameOf } from '../../../src/api/addons/addon-name.ts';
 import { isStuck } from '../../../src/api/addons/addon-trash.ts';
 import { mustFindAddon, noAddon, resolveAddons } from '../../../src/api/addons/find-addon.ts';
 import type { AddonResource } from '../../../src/api/addons/addon.ts';
-import { mustFindPlan } from '../../../src/api/addons/addon-service.ts';
+import { findService, mustFindPlan } from '../../../src/api/addons/addon-service.ts';
 import { findApp } from '../../../src/api/app.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { addonEndpoints } from '../../../src/api/endpoints/addons.ts';
@@ -23,6 +23,9 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { inView } from './in-view.ts';
+import { addonAsGiven, givenPlan, planKey } from '../../../src/api/as-given.ts';
+import { UUID } from '../../../src/ledger/body-fields.ts';
+import type { AddonService } from '../../../src/interfaces/addon-provider.ts';
 
 /** Providers have 25 s to respond. Most take less than 3 s. */
 const PROVISION_WAIT_MS = 25_000;
@@ -86,6 +89,9 @@ export async function make(request: ApiRequest, app: App, body: Wish): Promise<R
     confirm: body.confirm ?? null,
     ...(body.from === undefined ? {} : { from: body.from }),
   });
+  await request.keepGiven(app.id, {
+    [planKey(id)]: givenPlan(body.plan, { service: service.id, plan: plan.name }),
+  });
   await inView(request, PROVISION_WAIT_MS, () => isAnswered(request, id));
   const addon = mustAddon(request, id);
   if (addon.refused) throw new PlatformError('invalid_params', addon.message ?? 'The provider refused.');
@@ -120,10 +126,9 @@ async function update(
 
 /** @returns the provider's message */
 async function changePlan(request: ApiRequest, addon: Addon, name: string): Promise<string | null> {
-  const { service, plan } = mustFindPlan(
-    request.api.addons.services(),
-    name.includes(':') ? name : `${addon.service}:${name}`,
-  );
+  const services = request.api.addons.services();
+  const asked = fullPlanName(services, addon, name);
+  const { service, plan } = mustFindPlan(services, asked);
   if (service.id !== addon.service) {
     throw new PlatformError(
       'invalid_params',
@@ -143,7 +148,18 @@ async function changePlan(request: ApiRequest, addon: Addon, name: string): Prom
   if (said !== null && !said.done) {
     throw new PlatformError('invalid_params', said.message ?? `The provider of "${addon.name}" refused.`);
   }
+  await request.keepGiven(addon.app, {
+    [planKey(addon.id)]: givenPlan(asked, { service: service.id, plan: plan.name }),
+  });
   return said?.message ?? null;
+}
+
+/** A client may send a plan's id or its short name. The service alone, as Terraform sends it, keeps the plan. */
+function fullPlanName(services: readonly AddonService[], addon: Addon, name: string): string {
+  if (name.includes(':') || UUID.test(name)) return name;
+  const named = findService(services, name);
+  const isService = named?.id === addon.service && !named.plans.some((plan) => plan.name === name);
+  return isService ? `${name}:${addon.plan}` : `${addon.service}:${name}`;
 }
 
 function answerTo(
@@ -251,7 +267,9 @@ export function mustAddon(request: ApiRequest, id: AddonId): Addon {
 export function shown(request: ApiRequest, addon: Addon): AddonResource {
   const { addons, servers } = request.api;
   const message = servers.startsFor(addon) ? `Starting the server "${addon.service}" first` : addon.message;
-  return addonResource(request.view(), addons.services(), { ...addon, message }, webUrl(request, addon));
+  const view = request.view();
+  const resource = addonResource(view, addons.services(), { ...addon, message }, webUrl(request, addon));
+  return addonAsGiven(resource, request.given(view.apps.get(addon.app)));
 }
 
 /** The single sign-on URL admits anyone who has it, so it requires `operate` and a scope that covers config vars. */

@@ -15,7 +15,7 @@ import { firstStack } from '../choose-stack.ts';
 import type { Reply } from '../reply.ts';
 import { streamOutput } from '../output-stream.ts';
 import { route } from '../router.ts';
-import { freshAppName, mustNotTakeName } from './apps.ts';
+import { freshAppName, givenPlace, mustNotTakeName } from './apps.ts';
 import { replicate } from './slugs.ts';
 
 export const appSetupRoutes = [
@@ -46,6 +46,7 @@ async function create(
     buildpacks,
     review: null,
   });
+  await request.keepGiven(made.app.id, givenPlace(request, body.app?.region, stack));
   return accepted(present(request, made));
 }
 

@@ -23,11 +23,17 @@ import { directUrl } from '../../../src/api/routing/direct-url.ts';
 import { extraServerOf } from '../../../src/data/databases/redis/extra-servers.ts';
 import { SERVER_TYPE } from '../../../src/lib/databases/servers.ts';
 import { listSome } from '../../../src/lib/text/list-some.ts';
+import { appAsGiven } from '../../../src/api/as-given.ts';
+import { givenName } from '../../../src/api/fields.ts';
+import { findRegion } from '../../../src/api/stack.ts';
+import { FORMAT_WITH_WAYS_IN } from '../../../src/ledger/format.ts';
+import type { GivenChanges } from '../../../src/ledger/given.ts';
+import { CONTAINER_STACK, findStack, STACK_NAMES } from '../../../src/stacks.ts';
 
 export const appRoutes = [
   route(appEndpoints.list, listVisibleApps),
   route(appEndpoints.listOfUser, listOfUser),
-  route(appEndpoints.create, createApp),
+  route(appEndpoints.create, (request, body) => createApp(request, body, null)),
   route(appEndpoints.info, (request) => ok(presentApp(request, request.app()))),
   route(appEndpoints.update, update),
   route(appEndpoints.destroy, destroyApp),
@@ -60,11 +66,15 @@ function listApps(request: ApiRequest, apps: readonly App[]): Reply<readonly App
   );
 }
 
+/** @param team as the request names it */
 export async function createApp(
   request: ApiRequest,
-  { name, stack }: BodyOf<typeof appEndpoints.create>,
+  { name, stack, region, space, internal_routing }: BodyOf<typeof appEndpoints.create>,
+  team: string | null,
 ): Promise<Reply<AppResource>> {
   if (name != null) mustNotTakeName(request, name);
+  const isInternal = internal_routing === true;
+  if (isInternal) request.mustHaveUpgraded(FORMAT_WITH_WAYS_IN, 'routing rules');
   const app = request.freshId('app') as AppId;
   const fallbackName = freshAppName();
   const ops = await request.command({
@@ -75,14 +85,44 @@ export async function createApp(
     ...presetStack(request),
     ...firstStack(request, name ?? fallbackName, stack ?? null),
   });
-  return created(presentApp(request, await createdApp(request, app, ops)));
+  const made = await createdApp(request, app, ops);
+  if (isInternal) {
+    const rule = { type: 'routing.set', app: made.id, changes: { allow: 'home,dynos' } } as const;
+    await request.api.localPeer.command(rule, { ...request.context, request: null });
+  }
+  if (space != null) request.warn('"space" has no effect: Kith has no private spaces.');
+  await request.keepGiven(made.id, {
+    ...givenPlace(request, region, stack),
+    team,
+    space: space ?? null,
+    internal_routing: isInternal ? 'true' : null,
+  });
+  return created(presentApp(request, request.view().apps.get(made.id) ?? made));
+}
+
+/** The region and stack to read back for a new app. Warns of a stack that Kith lacks. */
+export function givenPlace(
+  request: ApiRequest,
+  region: string | null | undefined,
+  stack: string | null | undefined,
+): GivenChanges {
+  const name = givenName.parse(stack) ?? null;
+  const isLacking = name !== null && name !== CONTAINER_STACK && findStack(name) === undefined;
+  if (isLacking)
+    request.warn(`Kith has no stack "${name}", and uses its default. Available stacks: ${STACK_NAMES}.`);
+  return {
+    region: region == null ? null : (findRegion(region)?.name ?? region),
+    stack: isLacking ? name : null,
+  };
 }
 
 async function update(
   request: ApiRequest,
-  { name, maintenance, build_stack, upgrade_database = false }: BodyOf<typeof appEndpoints.update>,
+  { name, maintenance, build_stack: asked, upgrade_database = false }: BodyOf<typeof appEndpoints.update>,
 ): Promise<Reply<AppResource>> {
   const app = request.app();
+  // A client may send back the stack that it has read.
+  const build_stack = asked === request.given(app).stack ? undefined : asked;
   if (build_stack !== undefined) mustFitStack(request, app, build_stack, upgrade_database);
   // As on Heroku, renaming requires `manage` and other changes `operate`. Neither permission implies the other.
   if (name !== undefined && name !== app.name) {
@@ -98,6 +138,7 @@ async function update(
     };
     await request.command({ type: 'app.update', app: app.id, ...change });
   }
+  if (build_stack !== undefined) await request.keepGiven(app.id, { stack: null });
   return ok(presentApp(request, request.view().apps.get(app.id) ?? app));
 }
 
@@ -134,7 +175,8 @@ export function mustServeNobody({ api }: ApiRequest, app: App): void {
 }
 
 /** The app resource, with URLs that work for this request's client. */
-export function presentApp({ api, baseUrl }: ApiRequest, app: App): AppResource {
+export function presentApp(request: ApiRequest, app: App): AppResource {
+  const { api, baseUrl } = request;
   const urls = {
     web: api.webUrl(app),
     local: api.localUrl(app),
@@ -142,7 +184,7 @@ export function presentApp({ api, baseUrl }: ApiRequest, app: App): AppResource 
     direct: directUrl(app, api.localPeer.view(), api.localPeer.peers()),
     git: `${baseUrl}/${app.name}.git`,
   };
-  return appResource(app, urls, teamRef(api.localPeer.view()));
+  return appAsGiven(appResource(app, urls, teamRef(api.localPeer.view())), request.given(app));
 }
 
 export function freshAppName(): string {

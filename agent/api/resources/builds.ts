@@ -12,7 +12,7 @@ import { buildEndpoints } from '../../../src/api/endpoints/builds.ts';
 import { buildsFor } from '../../../src/api/deploys/history-pages.ts';
 import { parseRange } from '../../../src/api/range.ts';
 import type { AnyBuildRequest } from '../../../src/interfaces/builds.ts';
-import { BUILDPACK_SECRET_KEY, sealUrls } from '../../../src/lib/names/secret-url.ts';
+import { BUILDPACK_SECRET_KEY, sealUrls, shownUrl } from '../../../src/lib/names/secret-url.ts';
 import { created, ok } from '../api.ts';
 import type { Api, ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
@@ -21,6 +21,8 @@ import { outputSecret, readOutputSecret } from '../output-secret.ts';
 import { streamOutput } from '../output-stream.ts';
 import { route } from '../router.ts';
 import { awaitedByBuild } from '../../../src/deploys/stack/host-runtimes.ts';
+import { givenField } from '../../../src/ledger/given.ts';
+import { buildAsGiven } from '../../../src/api/as-given.ts';
 
 type NewBuild = BodyOf<typeof buildEndpoints.create>;
 
@@ -71,6 +73,11 @@ async function create(
     act: context.act,
     source,
     version,
+    ...givenField({
+      buildpacks: named?.map((each) => shownUrl(each)).join('\n') || null,
+      checksum: source_blob.checksum,
+      version_description: source_blob.version_description,
+    }),
     bundle: null,
     ...(ignore_layout === true && { ignoresLayout: true }),
     ...(named === null ? {} : { buildpacks: named }),
@@ -189,5 +196,6 @@ function noSuchBuild(app: App, build: string): PlatformError {
 
 function present(request: ApiRequest, app: App, build: AnyBuild): BuildResource {
   const path = `${request.baseUrl}/apps/${app.id}/builds/${build.build}/output`;
-  return buildResource(app, build, `${path}/${outputSecret(build.build, request.grant('view', app.id))}`);
+  const url = `${path}/${outputSecret(build.build, request.grant('view', app.id))}`;
+  return buildAsGiven(buildResource(app, build, url), request.given(build));
 }

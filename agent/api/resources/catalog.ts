@@ -1,6 +1,6 @@
 import { DYNO_SIZES } from '../../../src/dyno-sizes.ts';
 import { dynoSizeResource } from '../../../src/api/dynos/dyno-sizes.ts';
-import { regionResource, stackResource } from '../../../src/api/stack.ts';
+import { findRegion, regionResource, stackResource, type RegionResource } from '../../../src/api/stack.ts';
 import { STACKS } from '../../../src/stacks.ts';
 import { catalogEndpoints } from '../../../src/api/endpoints/catalog.ts';
 import { ok } from '../api.ts';
@@ -9,6 +9,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { defaultStack } from '../../../src/deploys/stack/default-stack.ts';
 import { dataDiskTrouble } from '../../../src/lib/limits/disk-need.ts';
+import { notFound } from '../../../src/errors.ts';
 
 /** Resources that do not depend on an app. */
 export const catalogRoutes = [
@@ -19,7 +20,14 @@ export const catalogRoutes = [
     return ok(STACKS.map(({ name }) => stackResource(name, preset.name)));
   }),
   route(catalogEndpoints.regions, ({ api }) => ok([regionResource(api.localPeer.view().clusterName)])),
+  route(catalogEndpoints.region, region),
 ];
+
+function region(request: ApiRequest): Reply<RegionResource> {
+  const found = findRegion(request.param('region'));
+  if (found !== undefined) return ok({ ...regionResource(request.view().clusterName), ...found });
+  throw notFound('region', `Couldn't find the region "${request.param('region')}".`);
+}
 
 /** Returns 503 if this peer is no longer in its cluster or cannot write, so that clients choose another peer. */
 function health({

@@ -18,6 +18,8 @@ import { created, ok } from '../api.ts';
 import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
+import { findUser } from '../../../src/api/people/find-user.ts';
+import { UUID } from '../../../src/ledger/body-fields.ts';
 
 export const collaboratorRoutes = [collaboratorEndpoints, teamCollaboratorEndpoints].flatMap((endpoints) => [
   route(endpoints.list, (request) => ok(collaboratorsOf(request.view(), request.app()))),
@@ -30,14 +32,16 @@ export const collaboratorRoutes = [collaboratorEndpoints, teamCollaboratorEndpoi
 export const transferRoutes = [
   // Transfers take effect immediately, so none is ever pending.
   route(transferEndpoints.list, () => ok([])),
+  route(transferEndpoints.info, showTransfer),
   route(transferEndpoints.create, transfer),
 ];
 
 async function create(
   request: ApiRequest,
-  { user, permissions }: BodyOf<typeof collaboratorEndpoints.create>,
+  { user: asked, permissions }: BodyOf<typeof collaboratorEndpoints.create>,
 ): Promise<Reply<CollaboratorResource>> {
   const app = request.app();
+  const user = userNamed(request, asked);
   if (app.collaborators.has(user)) {
     throw new PlatformError(
       'invalid_params',
@@ -91,17 +95,41 @@ async function transfer(
   { app: asked, recipient }: BodyOf<typeof transferEndpoints.create>,
 ): Promise<Reply<AppTransferResource>> {
   const app = request.appNamed(asked, 'manage');
-  await transferApp(request, app, recipient);
-  const now = isoTime(Date.now());
-  return created({
-    id: uuidOf('app transfer', `${app.id}/${app.owner}/${recipient}`),
+  const to = userNamed(request, recipient);
+  await transferApp(request, app, to);
+  return created(transferResource(app, app.owner, to, Date.now()));
+}
+
+/** Transfers are not stored. The latest one shows in the app, whose former owner is now a collaborator. */
+function showTransfer(request: ApiRequest): Reply<AppTransferResource> {
+  const id = request.param('transfer');
+  const found = request
+    .visibleApps()
+    .flatMap((app) =>
+      [...app.collaborators.values()].map(({ user, updatedAt }) =>
+        transferResource(app, user, app.owner, updatedAt),
+      ),
+    )
+    .find((each) => each.id === id);
+  if (found !== undefined) return ok(found);
+  throw notFound('app_transfer', `Couldn't find the app transfer "${id}".`);
+}
+
+function transferResource(app: App, from: string, to: string, at: number): AppTransferResource {
+  return {
+    id: uuidOf('app transfer', `${app.id}/${from}/${to}`),
     app: appRef(app),
-    owner: userResource(app.owner),
-    recipient: userResource(recipient),
+    owner: userResource(from),
+    recipient: userResource(to),
     state: 'accepted',
-    created_at: now,
-    updated_at: now,
-  });
+    created_at: isoTime(at),
+    updated_at: isoTime(at),
+  };
+}
+
+/** Heroku's clients may name a user by id. */
+function userNamed(request: ApiRequest, asked: string): string {
+  return (UUID.test(asked) ? findUser(request.view(), asked, request.caller.user) : null) ?? asked;
 }
 
 /** Transfers an app. The recipient must be a known user, or the app would be orphaned. */

@@ -12,12 +12,18 @@ import { route } from '../router.ts';
 import { mustNotTakeDomain } from '../../../src/ledger/zones/must-not-be-reserved.ts';
 
 export const domainRoutes = [
-  route(domainEndpoints.list, (request) => request.list(domainsOf(request), ['hostname', 'id'])),
+  route(domainEndpoints.list, list),
   route(domainEndpoints.create, create),
   route(domainEndpoints.info, (request) => ok(mustFind(request, request.param('domain')))),
   route(domainEndpoints.update, update),
   route(domainEndpoints.destroy, remove),
 ];
+
+/** Python's `heroku3` sorts by `domain`, the former name of `hostname`. */
+function list(request: ApiRequest): Reply<readonly DomainResource[]> {
+  const rows = domainsOf(request).map((each) => ({ ...each, domain: each.hostname, resource: each }));
+  return request.list(rows, ['hostname', 'id', 'domain'], ({ resource }) => resource);
+}
 
 async function create(
   request: ApiRequest,

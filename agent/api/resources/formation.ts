@@ -23,16 +23,21 @@ import type { AutosleepResource } from '../../../src/api/dynos/autosleep.ts';
 import { canaryResource } from '../../../src/api/deploys/traffic.ts';
 import { afterWaysChanged } from './privileges.ts';
 import { peerNamed } from './backup-schedules.ts';
+import { formationAsGiven, givenSize, sizeKey } from '../../../src/api/as-given.ts';
+import { dynoSizeResource } from '../../../src/api/dynos/dyno-sizes.ts';
+import { DYNO_SIZES } from '../../../src/dyno-sizes.ts';
 
 export const formationRoutes = [
   route(formationEndpoints.list, list),
-  route(formationEndpoints.updateAll, async (request, { updates }) => ok(await change(request, updates))),
+  route(formationEndpoints.updateAll, async (request, { updates }) =>
+    ok(await change(request, updates.map(withSize))),
+  ),
   route(formationEndpoints.info, (request) => {
     const app = request.app();
     return ok(show(request, app, mustFindProcessType(app, request.param('type'))));
   }),
   route(formationEndpoints.update, async (request, update) => {
-    const [changed] = await change(request, [{ ...update, type: request.param('type') }]);
+    const [changed] = await change(request, [withSize({ ...update, type: request.param('type') })]);
     assert(changed !== undefined);
     return ok(changed);
   }),
@@ -59,7 +64,7 @@ type Rule =
 function show(request: ApiRequest, app: App, type: ProcessType): FormationResource {
   const canary = type === 'web' ? canaryResource(app) : null;
   return {
-    ...formationResource(app, type),
+    ...formationAsGiven(formationResource(app, type), request.given(app)),
     ...placementRules(request.view(), app, type),
     ...(canary === null ? {} : { canary }),
   };
@@ -102,6 +107,15 @@ async function change(request: ApiRequest, asked: readonly Update[]): Promise<re
   return updates.map(({ type }) => show(request, request.app(), type as ProcessType));
 }
 
+function withSize(update: Update): Update {
+  const { id, name } = update.dyno_size ?? {};
+  const size =
+    update.size ??
+    name ??
+    (id == null ? undefined : (DYNO_SIZES.map(dynoSizeResource).find((each) => each.id === id)?.name ?? id));
+  return { ...update, size };
+}
+
 function scales({ quantity, size }: Update): boolean {
   return quantity !== undefined || size !== undefined;
 }
@@ -113,6 +127,10 @@ async function scale(request: ApiRequest, app: App, updates: readonly Update[]):
     ...(size === undefined ? {} : { size }),
   }));
   await request.command({ type: 'formation.scale', app: app.id, updates: changes });
+  const sizes = updates.flatMap(({ type, size }) =>
+    size === undefined ? [] : [[sizeKey(type), givenSize(size)] as const],
+  );
+  await request.keepGiven(app.id, Object.fromEntries(sizes));
 }
 
 function pin(

@@ -20,10 +20,12 @@ export const logSessionRoutes = [
 ];
 
 const LINES_DEFAULT = 100;
+/** The API variant of Python's `heroku3`, which reads the log without saying what format it accepts. */
+const HEROKU3_VARIANT = 'version=3.cedar-acm';
 
 async function create(
   request: ApiRequest,
-  { lines, tail, source, dyno }: BodyOf<typeof logSessionEndpoints.create>,
+  { lines, tail, source, dyno, dyno_name, type }: BodyOf<typeof logSessionEndpoints.create>,
 ): Promise<Reply<LogSessionResource>> {
   const permission = outputPermission(request.view(), request.caller, request.app());
   const { session, secret } = request.api.logSessions.open({
@@ -32,7 +34,8 @@ async function create(
     hidesOutput: permission === null,
     lines: lines ?? LINES_DEFAULT,
     tail: tail ?? false,
-    filter: filterOf(source ?? undefined, dyno ?? undefined),
+    filter: filterOf(source ?? undefined, dyno ?? processOf(type, dyno_name)),
+    isPlain: request.message.headers.accept?.includes(HEROKU3_VARIANT) === true,
   });
   return created({
     id: session.id,
@@ -40,6 +43,11 @@ async function create(
     created_at: isoTime(session.createdAt),
     updated_at: isoTime(session.createdAt),
   });
+}
+
+/** A dyno's name is `web.1`, or `1` together with its type. */
+function processOf(type: string | null | undefined, name: string | null | undefined): string | undefined {
+  return type == null || name == null || name.includes('.') ? (name ?? type ?? undefined) : `${type}.${name}`;
 }
 
 async function search(request: ApiRequest): Promise<Reply<LogSearchResource>> {

@@ -5,7 +5,6 @@ import type { Pipeline } from '../../../src/ledger/pipelines/pipeline-types.ts';
 import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { pipelineEndpoints } from '../../../src/api/endpoints/pipelines.ts';
 import { findUser } from '../../../src/api/people/find-user.ts';
-import { userUuid } from '../../../src/api/ids.ts';
 import { stageConfigOf } from '../../../src/api/pipelines/pipeline-config.ts';
 import {
   couplingsIn,
@@ -26,11 +25,13 @@ import type { ApiRequest } from '../api.ts';
 import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { presentRelease } from './releases.ts';
+import { pipelineAsGiven } from '../../../src/api/as-given.ts';
+import type { Given } from '../../../src/ledger/given.ts';
 
 export const pipelineRoutes = [
   route(pipelineEndpoints.list, list),
   route(pipelineEndpoints.create, create),
-  route(pipelineEndpoints.info, (request) => ok(pipelineResource(pipelineOf(request)))),
+  route(pipelineEndpoints.info, (request) => ok(present(request, pipelineOf(request)))),
   route(pipelineEndpoints.update, update),
   route(pipelineEndpoints.destroy, destroy),
   route(pipelineEndpoints.transfer, transfer),
@@ -52,13 +53,20 @@ export function ownPipelineOf(request: ApiRequest): Pipeline {
   return pipeline;
 }
 
+function present(request: ApiRequest, pipeline: Pipeline): PipelineResource {
+  return pipelineAsGiven(pipelineResource(pipeline), request.given(pipeline));
+}
+
 /** Lists pipelines, optionally filtered by `?eq[name]=`. */
 function list(request: ApiRequest): Reply<readonly PipelineResource[]> {
   const wanted = request.searchParams().get('eq[name]');
   const found = visiblePipelines(request.view(), request.caller).filter(
     ({ name, id }) => wanted === null || name === wanted || id === wanted,
   );
-  return request.list(found.map(pipelineResource), ['name', 'id', 'created_at', 'updated_at']);
+  return request.list(
+    found.map((each) => present(request, each)),
+    ['name', 'id', 'created_at', 'updated_at'],
+  );
 }
 
 async function create(
@@ -66,9 +74,9 @@ async function create(
   { name, owner }: BodyOf<typeof pipelineEndpoints.create>,
 ): Promise<Reply<PipelineResource>> {
   const pipeline = request.freshId('pipeline') as PipelineId;
-  const given = owner == null ? {} : { owner: ownerNamed(request, owner) };
+  const given = owner == null ? {} : { owner: ownerNamed(request, owner), ...givenOwner(owner) };
   await request.command({ type: 'pipeline.set', pipeline, name, ...given });
-  return created(pipelineResource(mustFindPipeline(request.view(), pipeline, request.caller)));
+  return created(present(request, mustFindPipeline(request.view(), pipeline, request.caller)));
 }
 
 async function update(
@@ -77,13 +85,13 @@ async function update(
 ): Promise<Reply<PipelineResource>> {
   const { id: pipeline } = ownPipelineOf(request);
   if (name !== undefined) await request.command({ type: 'pipeline.set', pipeline, name });
-  return ok(pipelineResource(mustFindPipeline(request.view(), pipeline, request.caller)));
+  return ok(present(request, mustFindPipeline(request.view(), pipeline, request.caller)));
 }
 
 async function destroy(request: ApiRequest): Promise<Reply<PipelineResource>> {
   const pipeline = ownPipelineOf(request);
   await request.command({ type: 'pipeline.remove', pipeline: pipeline.id });
-  return ok(pipelineResource(pipeline));
+  return ok(present(request, pipeline));
 }
 
 async function transfer(
@@ -93,19 +101,27 @@ async function transfer(
   const pipeline = mustFindPipeline(request.view(), named, request.caller);
   mustOwnPipeline(pipeline, request.caller);
   const owner = ownerNamed(request, new_owner);
-  await request.command({ type: 'pipeline.set', pipeline: pipeline.id, owner });
+  await request.command({ type: 'pipeline.set', pipeline: pipeline.id, owner, ...givenOwner(new_owner) });
   return created({
     pipeline: { id: pipeline.id },
-    previous_owner: { id: userUuid(pipeline.owner), type: 'user' },
-    new_owner: { id: userUuid(owner), type: 'user' },
+    previous_owner: ownerRef(request, pipeline),
+    new_owner: ownerRef(request, request.view().pipelines.get(pipeline.id) ?? pipeline),
   });
 }
 
+type Owner = NonNullable<BodyOf<typeof pipelineEndpoints.create>['owner']>;
+
+function ownerRef(request: ApiRequest, pipeline: Pipeline): PipelineTransferResource['new_owner'] {
+  const { id, type } = present(request, pipeline).owner;
+  return { id, type };
+}
+
+function givenOwner({ id, type }: Owner): { readonly given?: Given } {
+  return type == null || type === 'user' ? {} : { given: { owner_id: id, owner_type: type } };
+}
+
 /** Resolves the new owner. The cluster is the only team, so a team as owner resolves to the caller. */
-function ownerNamed(
-  request: ApiRequest,
-  { id, type }: NonNullable<BodyOf<typeof pipelineEndpoints.create>['owner']>,
-): UserEmail {
+function ownerNamed(request: ApiRequest, { id, type }: Owner): UserEmail {
   if (type != null && type !== 'user') return request.caller.user;
   const found = findUser(request.view(), id, request.caller.user);
   if (found !== null) return found;

@@ -21,6 +21,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { startSetup } from './app-setups.ts';
 import { ownPipelineOf, pipelineOf } from './pipelines.ts';
+import { givenField } from '../../../src/ledger/given.ts';
 
 export const reviewAppRoutes = [
   route(reviewAppEndpoints.showConfig, (request) => ok(mustBeOn(pipelineOf(request)))),
@@ -50,7 +51,14 @@ async function configure(request: ApiRequest, body: Config): Promise<ReviewConfi
     destroysStale: body.destroy_stale_apps ?? before?.destroysStale ?? false,
     staleDays: body.stale_days ?? before?.staleDays ?? STALE_DAYS_DEFAULT,
     automatic: body.automatic_review_apps ?? before?.automatic ?? false,
+    ...givenField({
+      ...before?.given,
+      ...(body.wait_for_ci != null && { wait_for_ci: body.wait_for_ci ? 'true' : null }),
+      ...(body.deploy_target && { target_id: body.deploy_target.id, target_type: body.deploy_target.type }),
+    }),
   };
+  if (body.wait_for_ci === true)
+    request.warn('"wait_for_ci" has no effect: review apps do not wait for tests.');
   await request.command({ type: 'pipeline.review', pipeline: id, review });
   return mustBeOn(pipelineOf(request));
 }

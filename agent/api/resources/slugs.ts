@@ -21,6 +21,7 @@ import type { SlugUpload } from '../slug-uploads.ts';
 import { nextSlugTimes } from '../../../src/ledger/releases/file-times.ts';
 import { NOTHING_RECENT } from '../../../src/ledger/releases/recent.ts';
 import { withUpload } from '../read-upload.ts';
+import { givenField } from '../../../src/ledger/given.ts';
 
 export const slugRoutes = [
   route(slugEndpoints.create, create),
@@ -45,6 +46,7 @@ function create(request: ApiRequest, body: BodyOf<typeof slugEndpoints.create>):
     commit: body.commit ?? null,
     checksum: body.checksum == null ? null : parseChecksum(body.checksum),
     buildpack: body.buildpack_provided_description ?? null,
+    ...givenField({ commit_description: body.commit_description }),
     at: Date.now(),
   };
   return created(announced(request, upload, request.api.slugUploads.open(upload)));
@@ -73,7 +75,10 @@ async function put(request: ApiRequest): Promise<Reply<Empty>> {
     await replicate(api, packed.id);
     watch.signal.throwIfAborted();
     const checksum = `SHA256:${bytes.sha256 ?? ''}`;
-    await api.localPeer.command({ type: 'slug.create', app, slug, checksum }, { user, request: null });
+    await api.localPeer.command(
+      { type: 'slug.create', app, slug, checksum, ...givenField(upload.given) },
+      { user, request: null },
+    );
   } catch (error) {
     if (!blobsInReach(api.localPeer.view()).has(packed.id)) await api.blobs.remove(packed.id);
     throw error;
@@ -114,6 +119,7 @@ function announced({ baseUrl }: ApiRequest, upload: SlugUpload, secret: string):
     checksum: checksum === null ? null : `SHA256:${checksum}`,
     bytes: null,
     buildpack,
+    given: upload.given,
     at,
   });
 }
@@ -134,6 +140,7 @@ function sent({ baseUrl }: ApiRequest, app: App, slug: SlugRef): SlugResource {
     checksum: upload?.checksum ?? `SHA256:${slug.id}`,
     bytes,
     buildpack,
+    given: upload?.given,
     at: upload?.hlc.ms ?? first?.createdAt ?? app.createdAt,
   });
 }

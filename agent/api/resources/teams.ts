@@ -76,10 +76,10 @@ function mustBeTeam(request: ApiRequest, asked: string): void {
 
 async function createTeamApp(
   request: ApiRequest,
-  { name, stack, team }: BodyOf<typeof teamEndpoints.createApp>,
+  { team, personal, ...app }: BodyOf<typeof teamEndpoints.createApp>,
 ): Promise<Reply<AppResource>> {
   if (team != null) mustBeTeam(request, team);
-  return createApp(request, { name, stack });
+  return createApp(request, app, personal === true ? null : (team ?? null));
 }
 
 function presentTeamApp(request: ApiRequest) {

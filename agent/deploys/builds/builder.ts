@@ -42,6 +42,7 @@ import { removeTree } from '../../lib/files/remove-tree.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
 import { awaitsDatabase, awaitStack } from './await-stack.ts';
+import { givenField } from '../../../src/ledger/given.ts';
 
 const CACHE_KEPT_MS = 30 * 24 * 3_600_000;
 const WAITING_MAX = 20;
@@ -154,6 +155,7 @@ export class Builder implements Builds, VariantBuilder {
         build: request.build,
         status: 'pending' as const,
         commit: request.version,
+        ...givenField(request.given),
         buildpacks: mustFindApp(this.#site, app).buildpacks,
         output: null,
         release: null,

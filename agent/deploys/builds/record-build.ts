@@ -5,6 +5,7 @@ import type { BuildOutcome, AnyBuildRequest } from '../../../src/interfaces/buil
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { OutputLog } from '../lib/output-log.ts';
 import { PlatformError } from '../../../src/errors.ts';
+import { givenField } from '../../../src/ledger/given.ts';
 
 export type EndedBuild = {
   readonly request: AnyBuildRequest;
@@ -45,6 +46,7 @@ export async function recordBuild(
       output: id,
       release: outcome.status === 'succeeded' ? outcome.release : null,
       startedAt,
+      ...givenField(request.given),
     },
     // The request id already belongs to the release.
     { user: request.user, request: null, act: request.act },

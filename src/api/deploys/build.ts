@@ -21,7 +21,9 @@ export type BuildResource = {
   readonly source_blob: {
     readonly url: string | null;
     readonly version: string | null;
-    readonly checksum: null;
+    /** Absent before format 22. */
+    readonly version_description?: string | null;
+    readonly checksum: string | null;
   };
   readonly release: { readonly id: string } | null;
   readonly slug: { readonly id: string } | null;
@@ -41,7 +43,12 @@ export function buildResource(app: App, build: AnyBuild, outputUrl: string): Bui
     app: appRef(app),
     status: build.status,
     output_stream_url: outputUrl,
-    source_blob: { url: null, version: build.commit, checksum: null },
+    source_blob: {
+      url: null,
+      version: build.commit,
+      version_description: build.given?.version_description ?? null,
+      checksum: build.given?.checksum ?? null,
+    },
     release: build.release === null ? null : { id: releaseUuid(build.release) },
     slug: slug === null ? null : { id: slugIdOf(slug) },
     buildpacks: build.buildpacks.map(buildpackRef),

@@ -3,6 +3,7 @@ import { slugUuid } from '../ids.ts';
 import { stackRef, type NamedResource } from '../stack.ts';
 import { slugKey } from '../../ledger/releases/type-images.ts';
 import { isoTime } from '../time.ts';
+import type { Given } from '../../ledger/given.ts';
 
 export type SlugResource = {
   readonly id: string;
@@ -10,7 +11,7 @@ export type SlugResource = {
   readonly process_types: Readonly<Record<string, string>>;
   readonly stack: NamedResource;
   readonly commit: string | null;
-  readonly commit_description: null;
+  readonly commit_description: string | null;
   readonly checksum: string | null;
   readonly size: number | null;
   readonly buildpack_provided_description: string | null;
@@ -33,6 +34,7 @@ export type SlugFacts = {
   readonly checksum: string | null;
   readonly bytes: number | null;
   readonly buildpack: string | null;
+  readonly given: Given | undefined;
   readonly at: number;
 };
 
@@ -43,7 +45,7 @@ export function slugResource(facts: SlugFacts): SlugResource {
     process_types: facts.processTypes,
     stack: stackRef(facts.stack),
     commit: facts.commit,
-    commit_description: null,
+    commit_description: facts.given?.commit_description ?? null,
     checksum: facts.checksum,
     size: facts.bytes,
     buildpack_provided_description: facts.buildpack,

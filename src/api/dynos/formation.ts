@@ -4,12 +4,13 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import { missingTypeHint } from '../../ledger/apps/decide-formation.ts';
 import { appRef, type AppRef } from '../app.ts';
 import { DEFAULT_SIZE } from '../../dyno-sizes.ts';
-import { formationUuid } from '../ids.ts';
+import { formationUuid, uuidOf } from '../ids.ts';
 import { isoTime } from '../time.ts';
 import { isSingleton, quantityOf } from '../../ledger/apps/placement-rules.ts';
 import type { PlacementRules } from './placement-rules.ts';
 import type { CanaryResource } from '../deploys/traffic.ts';
 import { currentRelease } from '../../ledger/releases/current-release.ts';
+import type { NamedResource } from '../stack.ts';
 
 export type FormationResource = PlacementRules & {
   readonly id: string;
@@ -18,6 +19,8 @@ export type FormationResource = PlacementRules & {
   readonly command: string;
   readonly quantity: number;
   readonly size: string;
+  /** Heroku's newer form of `size`. Absent before format 22. */
+  readonly dyno_size?: NamedResource;
   /** Kith extension: the quantity before the whole app was scaled to zero. */
   readonly stopped_quantity?: number;
   /** Kith extension, present on `web` during a canary. */
@@ -35,13 +38,15 @@ export function processTypes(app: App): readonly ProcessType[] {
 
 export function formationResource(app: App, type: ProcessType): FormationResource {
   const entry = app.formation.get(type);
+  const size = entry?.size ?? DEFAULT_SIZE.name;
   return {
     id: formationUuid(app.id, type),
     app: appRef(app),
     type,
     command: commands(app).get(type) ?? '',
     quantity: quantityOf(app, type),
-    size: entry?.size ?? DEFAULT_SIZE.name,
+    size,
+    dyno_size: { id: uuidOf('dyno-size', size), name: size },
     ...(entry?.stopped !== undefined &&
       commands(app).has(type) && { stopped_quantity: isSingleton(app, type) ? 1 : entry.stopped }),
     created_at: isoTime(app.createdAt),

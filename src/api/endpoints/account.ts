@@ -2,12 +2,13 @@ import { z } from 'zod';
 import { get, json, patch } from '../endpoint.ts';
 import { userName } from '../fields.ts';
 import type { AccountResource, UserResource } from '../people/account.ts';
+import { ignored } from '../ignored-fields.ts';
 
 /** The fields that Heroku lets users change. A Kith account consists only of a name, which is fixed. */
 const update = z.object({
   name: z.string().max(200).nullish(),
-  allow_tracking: z.boolean().optional(),
-  beta: z.boolean().optional(),
+  allow_tracking: ignored(z.boolean()),
+  beta: ignored(z.boolean()),
   email: userName.optional(),
 });
 

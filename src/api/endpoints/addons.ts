@@ -22,7 +22,11 @@ const create = z.object({
   config: z.record(label(100), optionValue).nullish(),
   confirm: name.nullish(),
 });
-const update = z.object({ plan: named.nullish(), name: name.nullish() });
+const update = z.object({
+  /** Heroku's Go client sends an empty plan with a new name. */
+  plan: z.union([named, z.literal('').transform(() => null)]).nullish(),
+  name: name.nullish(),
+});
 const destroy = z.object({ force: z.boolean().nullish() });
 const resolve = z.object({ addon: name, addon_service: named.nullish(), app: name.nullish() });
 const attach = z.object({

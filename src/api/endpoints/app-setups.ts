@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { del, get, json, patch, post } from '../endpoint.ts';
-import { appName, configKey, envValue, label } from '../fields.ts';
+import { appName, configKey, envValue, givenName, label } from '../fields.ts';
 import { ref } from './pipelines.ts';
 import type { AppSetupResource, ReviewAppResource } from '../pipelines/app-setup.ts';
 import type { PipelineRepoResource } from '../pipelines/pipeline.ts';
@@ -14,7 +14,7 @@ const sourceBlob = z.object({
 const buildpack = z.union([label(2_000), z.object({ url: label(2_000) }).transform(({ url }) => url)]);
 const create = z.object({
   source_blob: sourceBlob,
-  app: z.object({ name: appName.nullish(), stack: ref.nullish() }).nullish(),
+  app: z.object({ name: appName.nullish(), stack: ref.nullish(), region: givenName }).nullish(),
   overrides: z
     .object({
       env: z.record(configKey, envValue).nullish(),
@@ -23,12 +23,20 @@ const create = z.object({
     .nullish(),
 });
 
-/** Heroku's clients also send `repo` and `wait_for_ci`, which are ignored. The repository comes from a pipeline app. */
 const reviewConfig = z.object({
   base_name: label(20).nullish(),
   automatic_review_apps: z.boolean().nullish(),
   destroy_stale_apps: z.boolean().nullish(),
   stale_days: z.int().min(1).max(365).nullish(),
+  wait_for_ci: z.boolean().nullish().catch(null),
+  deploy_target: z
+    .object({ id: label(200), type: label(200) })
+    .nullish()
+    .catch(null),
+  /** The repository comes from an app of the pipeline, so any other than the one that Kith reports is ignored. */
+  repo: z.string().startsWith('kith/').nullish().catch(null),
+  /** The Heroku CLI repeats the pipeline of the path. */
+  pipeline: givenName,
 });
 const createReview = z.object({
   branch: label(500),

@@ -1,13 +1,19 @@
 import { z } from 'zod';
 import { del, get, json, patch, post } from '../endpoint.ts';
-import { appName, label, newAppStack } from '../fields.ts';
+import { appName, flag, givenName, label, newAppStack } from '../fields.ts';
 import type { AppResource } from '../app.ts';
 
-/** Heroku's `region` and similar fields are ignored. */
-const create = z.object({ name: appName.nullish(), stack: newAppStack });
+/** The Heroku CLI sends `space` and `internal_routing` for personal apps too. */
+export const newApp = z.object({
+  name: appName.nullish(),
+  stack: newAppStack,
+  region: givenName,
+  space: givenName,
+  internal_routing: flag.nullish().catch(null),
+});
 const update = z.object({
   name: appName.optional(),
-  maintenance: z.boolean().optional(),
+  maintenance: flag.optional(),
   build_stack: label(200).optional(),
   /** Sent by `pg:upgrade`, to change the stack of a database server. */
   upgrade_database: z.boolean().optional(),
@@ -23,7 +29,7 @@ export const appEndpoints = {
   create: post('/apps', {
     title: 'Create an app',
     needs: 'member',
-    body: create,
+    body: newApp,
     result: json<AppResource>(),
   }),
   info: get('/apps/:app', { title: 'Show an app', needs: 'view', result: json<AppResource>() }),

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { del, get, json, post, put, type Empty } from '../endpoint.ts';
-import { label } from '../fields.ts';
+import { label, remark } from '../fields.ts';
 import type { AppId } from '../../ids.ts';
 import type { BuildResource, SourceResource } from '../deploys/build.ts';
 
@@ -8,6 +8,7 @@ const create = z.object({
   source_blob: z.object({
     url: z.url({ protocol: /^https?$/ }).max(4_096),
     version: label(200).nullish(),
+    version_description: remark,
     checksum: label(200).nullish(),
   }),
   /** The source is the app alone, not its repository. */

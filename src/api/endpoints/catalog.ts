@@ -20,4 +20,5 @@ export const catalogEndpoints = {
     needs: 'user',
     result: json<readonly RegionResource[]>(),
   }),
+  region: get('/regions/:region', { title: 'Show a region', needs: 'user', result: json<RegionResource>() }),
 };

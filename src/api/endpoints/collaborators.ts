@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import { del, get, json, patch, post } from '../endpoint.ts';
-import { label, permissions, userName } from '../fields.ts';
+import { flag, label, permissions, userName } from '../fields.ts';
 import type { AppTransferResource, CollaboratorResource } from '../people/collaborator.ts';
 
 const create = z.object({
   user: userName,
   permissions: permissions.nullish(),
-  silent: z.boolean().nullish(),
+  silent: flag.nullish(),
 });
 const update = z.object({ permissions });
 const transfer = z.object({ app: label(200), recipient: userName, silent: z.boolean().nullish() });
@@ -54,6 +54,11 @@ export const transferEndpoints = {
     title: 'List pending app transfers',
     needs: 'user',
     result: json<readonly never[]>(),
+  }),
+  info: get('/account/app-transfers/:transfer', {
+    title: 'Show an app transfer',
+    needs: 'user',
+    result: json<AppTransferResource>(),
   }),
   create: post('/account/app-transfers', {
     title: 'Transfer an app to another owner',

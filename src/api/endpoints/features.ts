@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { get, json, patch } from '../endpoint.ts';
 import type { FeatureResource } from '../feature.ts';
+import { flag } from '../fields.ts';
 
 export const featureEndpoints = {
   list: get('/apps/:app/features', {
@@ -16,7 +17,7 @@ export const featureEndpoints = {
   update: patch('/apps/:app/features/:feature', {
     title: 'Enable or disable a feature',
     needs: 'operate',
-    body: z.object({ enabled: z.boolean() }),
+    body: z.object({ enabled: flag }),
     result: json<FeatureResource>(),
   }),
 };

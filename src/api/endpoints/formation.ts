@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { del, get, json, patch, put } from '../endpoint.ts';
-import { dynoSize, processType } from '../fields.ts';
+import { dynoSizeName, processType } from '../fields.ts';
 import { dockerImage } from './registry.ts';
 import { DEVICE_PATTERN, DEVICES_MAX } from '../../ledger/apps/placement-rules.ts';
 import { AUTOSLEEP_SECONDS } from '../../ledger/apps/autosleep.ts';
@@ -15,7 +15,9 @@ const quantity = z.union(
 );
 const update = z.object({
   quantity: quantity.optional(),
-  size: dynoSize.optional(),
+  size: dynoSizeName.optional(),
+  /** Heroku's newer form of `size`. */
+  dyno_size: z.object({ id: z.string().nullish(), name: dynoSizeName.nullish() }).nullish().catch(null),
   docker_image: dockerImage.optional(),
 });
 const updates = z.array(update.extend({ type: processType }));

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { get, json, post } from '../endpoint.ts';
-import { label } from '../fields.ts';
+import { flag, givenName, label } from '../fields.ts';
 import type { LogSessionResource } from '../monitoring/log-session.ts';
 import type { LogSearchResource } from '../monitoring/log-search.ts';
 
@@ -8,9 +8,12 @@ export const LOG_LINES_MAX = 1_500;
 
 const create = z.object({
   lines: z.int().min(0).max(LOG_LINES_MAX).nullish(),
-  tail: z.boolean().nullish(),
+  tail: flag.nullish(),
   source: label(100).nullish(),
   dyno: label(200).nullish(),
+  /** Heroku's newer forms of `dyno`. */
+  dyno_name: givenName,
+  type: givenName,
 });
 
 export const logSessionEndpoints = {

@@ -20,8 +20,12 @@ export const ref = z
   .union([label(320), z.object({ id: label(320) }), z.object({ name: label(320) })])
   .transform((named): string => (typeof named === 'string' ? named : 'id' in named ? named.id : named.name));
 
-/** Heroku's clients also send `generation`, which is ignored. */
-const create = z.object({ name: pipelineName, owner: owner.nullish() });
+const create = z.object({
+  name: pipelineName,
+  owner: owner.nullish(),
+  /** Kith has only Heroku's generation `cedar`, and ignores any other. */
+  generation: ref.pipe(z.literal('cedar')).nullish().catch(null),
+});
 const update = z.object({ name: pipelineName.optional() });
 const transfer = z.object({ pipeline: ref, new_owner: owner });
 const couple = z.object({ app: ref, pipeline: ref, stage: z.enum(STAGES) });

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { get, json, post, put, type Empty } from '../endpoint.ts';
-import { label, processType } from '../fields.ts';
+import { label, processType, remark } from '../fields.ts';
 import { ref } from './pipelines.ts';
 import type { SlugResource } from '../deploys/slug.ts';
 
@@ -8,6 +8,7 @@ const create = z.object({
   process_types: z.record(processType, z.string().min(1).max(32_768)),
   stack: ref.nullish(),
   commit: label(200).nullish(),
+  commit_description: remark,
   checksum: label(200).nullish(),
   buildpack_provided_description: label(200).nullish(),
 });

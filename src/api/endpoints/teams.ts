@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { del, get, json, patch, post, put } from '../endpoint.ts';
-import { appName, label, newAppStack, role, userName } from '../fields.ts';
+import { label, role, userName } from '../fields.ts';
 import type { AppResource } from '../app.ts';
 import type {
   MemberResource,
@@ -9,11 +9,12 @@ import type {
   TeamResource,
 } from '../people/team.ts';
 import type { AccessChange } from '../people/pass.ts';
+import { ignored } from '../ignored-fields.ts';
+import { newApp } from './apps.ts';
 
-const member = z.object({ email: userName, role, federated: z.boolean().nullish() });
-const createApp = z.object({
-  name: appName.nullish(),
-  stack: newAppStack,
+const member = z.object({ email: userName, role, federated: ignored(z.boolean().nullable()) });
+const createApp = newApp.extend({
+  personal: z.boolean().nullish().catch(null),
   team: label(200).nullish(),
   locked: z.literal(false).nullish(),
 });

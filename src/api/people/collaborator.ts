@@ -30,10 +30,16 @@ export function collaboratorsOf(view: View, app: App): readonly CollaboratorReso
   return rows(app).map((row) => collaboratorResource(view, app, row));
 }
 
-/** @param asked an e-mail address, or a user's id */
+/** @param asked an e-mail address, or the id of a user or a collaborator */
 export function findCollaborator(view: View, app: App, asked: string): CollaboratorResource | null {
-  const row = rows(app).find(({ user }) => sameUser(user, asked) || userUuid(user) === asked);
+  const row = rows(app).find(
+    ({ user }) => sameUser(user, asked) || [userUuid(user), collaboratorUuid(app, user)].includes(asked),
+  );
   return row === undefined ? null : collaboratorResource(view, app, row);
+}
+
+function collaboratorUuid(app: App, user: UserEmail): string {
+  return uuidOf('collaborator', `${app.id}/${user}`);
 }
 
 function rows(app: App): readonly Row[] {
@@ -55,7 +61,7 @@ function collaboratorResource(view: View, app: App, { user, permissions, at }: R
   const role = roleOf(view, user);
   const isOwner = sameUser(user, app.owner);
   return {
-    id: uuidOf('collaborator', `${app.id}/${user}`),
+    id: collaboratorUuid(app, user),
     app: appRef(app),
     user: { ...userResource(user), federated: false },
     role: isOwner && role !== 'admin' ? 'owner' : (role ?? 'collaborator'),

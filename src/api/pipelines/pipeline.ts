@@ -12,7 +12,7 @@ import { isoTime } from '../time.ts';
 export type PipelineResource = {
   readonly id: string;
   readonly name: string;
-  readonly owner: { readonly id: string; readonly type: 'user'; readonly email: string };
+  readonly owner: { readonly id: string; readonly type: string; readonly email: string };
   readonly generation: { readonly id: string; readonly name: 'cedar' };
   readonly created_at: string;
   readonly updated_at: string;

@@ -11,13 +11,15 @@ const NAME_LENGTH_MAX = 30;
 export type ReviewConfigResource = {
   readonly pipeline: { readonly id: string };
   readonly pipeline_uuid: string;
+  /** Absent before format 22. */
+  readonly pipeline_id?: string;
   readonly repo: { readonly id: null };
   readonly automatic_review_apps: boolean;
-  readonly wait_for_ci: false;
+  readonly wait_for_ci: boolean;
   readonly base_name: string | null;
   readonly destroy_stale_apps: boolean;
   readonly stale_days: number;
-  readonly deploy_target: null;
+  readonly deploy_target: { readonly id: string; readonly type: string } | null;
   readonly created_at: string;
   readonly updated_at: string;
 };
@@ -26,16 +28,18 @@ export type ReviewConfigResource = {
 export function reviewConfigResource(pipeline: Pipeline): ReviewConfigResource | null {
   const { id, review, createdAt, updatedAt } = pipeline;
   if (review === null) return null;
+  const { wait_for_ci, target_id, target_type = 'region' } = review.given ?? {};
   return {
     pipeline: { id },
     pipeline_uuid: id,
+    pipeline_id: id,
     repo: { id: null },
     automatic_review_apps: review.automatic === true,
-    wait_for_ci: false,
+    wait_for_ci: wait_for_ci !== undefined,
     base_name: review.baseName,
     destroy_stale_apps: review.destroysStale,
     stale_days: review.staleDays,
-    deploy_target: null,
+    deploy_target: target_id === undefined ? null : { id: target_id, type: target_type },
     created_at: isoTime(createdAt),
     updated_at: isoTime(updatedAt),
   };

@@ -2,7 +2,7 @@ import { transferApp } from '../access/decide-collaborator.ts';
 import { anywhere, atApp, type Area } from '../area.ts';
 import { appBodies } from './app-bodies.ts';
 import type { AppBody, AppCommand } from './app-types.ts';
-import { createApp, setBuildpacks, setLayout, updateApp } from './decide-app.ts';
+import { createApp, setBuildpacks, setGiven, setLayout, updateApp } from './decide-app.ts';
 import { restartFormation, scaleFormation, setAutosleep } from './decide-formation.ts';
 import { appFolds } from './fold-app.ts';
 import { setPin, setSingleton } from './decide-placement.ts';
@@ -17,6 +17,8 @@ export const appArea: Area<AppBody, AppCommand> = {
       home: ({ app, name }, view) => (name !== undefined && name !== view.apps.get(app)?.name ? name : app),
       decide: updateApp,
     },
+    // A home peer on an older version would drop the values.
+    'app.given': { home: anywhere, decide: setGiven },
     'app.destroy': { home: atApp, decide: destroyApp },
     // A home peer on an older version would not know this command.
     'project.destroy': { home: anywhere, decide: destroyProject },

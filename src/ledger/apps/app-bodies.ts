@@ -6,6 +6,7 @@ import type { AppBody } from './app-types.ts';
 import { DEVICE_PATTERN, DEVICES_MAX } from './placement-rules.ts';
 import { layoutFields } from './layout.ts';
 import { LOSS_LENGTH_MAX, LOSSES_MAX } from './trash/trash-types.ts';
+import { givenChanges } from '../given.ts';
 
 const appName = matching<AppName>(APP_NAME_PATTERN);
 const entry = z.object({ id: app, name });
@@ -27,6 +28,7 @@ export const appBodies: BodySchemas<AppBody> = {
     stack: text(64).exactOptional(),
     namesStack: z.literal(true).exactOptional(),
     features: z.record(name, z.boolean()).exactOptional(),
+    given: givenChanges,
   }),
   'app.destroy': z.object({
     app,

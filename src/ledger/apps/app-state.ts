@@ -48,6 +48,7 @@ import type { Layout } from './layout.ts';
 import { fateOf, NEVER_DESTROYED, type TrashState } from './trash/trash-state.ts';
 import { lastHeir } from './trash/heirs.ts';
 import { runInstead } from '../releases/outcomes/standing.ts';
+import { givenField } from '../given.ts';
 
 /** An app's registers. The view's `App` is derived from them, and new ops take their parents from them. */
 export type AppState = {
@@ -65,6 +66,7 @@ export type AppState = {
   readonly maintenance: Register<boolean>;
   /** Whether each feature is enabled, by name. */
   readonly features: ReadonlyMap<string, Register<boolean>>;
+  readonly given: ReadonlyMap<string, Register<string | null>>;
   readonly layout: Register<Layout | null>;
   readonly buildpacks: Register<readonly string[]>;
   readonly stack: Register<string>;
@@ -130,6 +132,7 @@ export function newApp(id: AppId): AppState {
     collaborators: new Map(),
     maintenance: [],
     features: new Map(),
+    given: new Map(),
     buildpacks: [],
     layout: [],
     stack: [],
@@ -202,6 +205,7 @@ export function toApp(
     features: new Set(
       [...state.features].flatMap(([feature, writes]) => (writes[0]?.value === true ? [feature] : [])),
     ),
+    ...givenField(Object.fromEntries(latest(state.given, ({ value }) => value))),
     destroyed,
     ...(fate && { fate }),
     releases: releases.releases,
@@ -291,6 +295,7 @@ function toBuild({ value, hlc }: Write<OpOf<'build.record'>['body']>, releases: 
     output,
     release,
     user,
+    ...givenField(value.given),
     createdAt: startedAt,
     updatedAt: hlc.ms,
   };

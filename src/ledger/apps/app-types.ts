@@ -40,6 +40,7 @@ import type { Traffic } from '../traffic/traffic-types.ts';
 import type { Recent } from '../releases/recent.ts';
 import type { Layout } from './layout.ts';
 import type { Fate, TrashBody, TrashCommand } from './trash/trash-types.ts';
+import type { Given, GivenChanges } from '../given.ts';
 
 /** Ops for an app's own settings and its formation. */
 export type AppBody =
@@ -65,6 +66,7 @@ export type AppBody =
       readonly namesStack?: true;
       /** Features to enable or disable. */
       readonly features?: Readonly<Record<string, boolean>>;
+      readonly given?: GivenChanges;
     }
   | TrashBody
   | {
@@ -126,6 +128,7 @@ export type AppCommand =
       readonly namesStack?: true;
       readonly features?: Readonly<Record<string, boolean>>;
     }
+  | { readonly type: 'app.given'; readonly app: AppId; readonly given: GivenChanges }
   | TrashCommand
   /** Changes the app's owner. The previous owner becomes a collaborator. */
   | { readonly type: 'app.transfer'; readonly app: AppId; readonly to: UserEmail }
@@ -177,6 +180,7 @@ export type App = Traffic & {
   readonly compressesByDefault?: true;
   /** Names of the enabled features. */
   readonly features: ReadonlySet<string>;
+  readonly given?: Given;
   readonly destroyed: boolean;
   /** Absent if the app was never destroyed. */
   readonly fate?: Fate;

@@ -105,6 +105,16 @@ export function updateApp(
   return [{ parents: [...new Set(parents)], body }];
 }
 
+export function setGiven(fold: Fold, command: CommandOf<'app.given'>): readonly OpDraft[] {
+  const { state, app } = mustApp(fold, command.app);
+  const changed = Object.entries(command.given).filter(
+    ([key, value]) => (app.given?.[key] ?? null) !== value,
+  );
+  if (changed.length === 0) return [];
+  const parents = [...new Set(changed.flatMap(([key]) => headsOf(state.given.get(key))))];
+  return [{ parents, body: { kind: 'app.update', app: app.id, given: Object.fromEntries(changed) } }];
+}
+
 export function setBuildpacks(fold: Fold, command: CommandOf<'buildpacks.set'>): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
   const { buildpacks } = command;

@@ -15,7 +15,7 @@ export const appFolds: Folds<AppBody> = {
     rename(app, op, body.name);
     app.hasNewPorts = true;
   },
-  'app.update': (app, op, { name, owner, maintenance, stack, namesStack, features = {} }) => {
+  'app.update': (app, op, { name, owner, maintenance, stack, namesStack, features = {}, given = {} }) => {
     const { state } = app;
     if (name !== undefined) rename(app, op, name);
     if (owner !== undefined) app.set({ owner: writtenBy(op, state.owner, owner) });
@@ -25,6 +25,8 @@ export const appFolds: Folds<AppBody> = {
     for (const [feature, on] of Object.entries(features)) {
       app.change('features', feature, (before) => writtenBy(op, before, on));
     }
+    for (const [key, value] of Object.entries(given))
+      app.change('given', key, (before) => writtenBy(op, before, value));
   },
   ...trashFolds,
   'formation.scale': (app, op, { type, quantity, size, sleeps, stopped, beforeDeploy }) => {

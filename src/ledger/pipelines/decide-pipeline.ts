@@ -1,3 +1,4 @@
+import { dequal } from 'dequal';
 import { mustSuitData } from '../addons/must-suit-data.ts';
 import { notFound, PlatformError } from '../../errors.ts';
 import type { AppId, PipelineId } from '../../ids.ts';
@@ -17,6 +18,7 @@ import { fallbackOf, otherCodeSince } from '../releases/outcomes/fallback.ts';
 import { outcomeOf } from '../releases/outcomes/outcome-of.ts';
 import type { Release } from '../releases/release-types.ts';
 import { slugKey } from '../releases/type-images.ts';
+import { givenField } from '../given.ts';
 
 const NAME_PATTERN = /^[a-z][a-z0-9-]{2,29}$/;
 const TARGETS_MAX = 100;
@@ -40,13 +42,21 @@ export function setPipeline(
   if (state === undefined) {
     const name = mustFreeName(fold, command.name ?? '', id);
     const owner = command.owner ?? user;
-    return [{ parents: [], body: { kind: 'pipeline.set', pipeline: id, name, owner } }];
+    return [
+      {
+        parents: [],
+        body: { kind: 'pipeline.set', pipeline: id, name, owner, ...givenField(command.given) },
+      },
+    ];
   }
   const { pipeline } = mustPipeline(fold, id);
   const name = command.name === undefined ? pipeline.name : mustFreeName(fold, command.name, id);
   const owner = command.owner ?? pipeline.owner;
-  if (name === pipeline.name && owner === pipeline.owner) return [];
-  return [{ parents: headsOf(state.set), body: { kind: 'pipeline.set', pipeline: id, name, owner } }];
+  const given = givenField((command.owner === undefined ? pipeline : command).given);
+  if (name === pipeline.name && owner === pipeline.owner && dequal(given.given, pipeline.given)) return [];
+  return [
+    { parents: headsOf(state.set), body: { kind: 'pipeline.set', pipeline: id, name, owner, ...given } },
+  ];
 }
 
 /** The pipeline's apps remain, but no longer belong to a pipeline. */

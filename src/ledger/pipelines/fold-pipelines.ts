@@ -6,6 +6,7 @@ import type { OpBodyOf } from '../op.ts';
 import type { Sealed, UserEmail } from '../values.ts';
 import { writtenBy, type Register } from '../register.ts';
 import type { Pipeline, PipelineBody, Promotion, ReviewSettings, Stage } from './pipeline-types.ts';
+import { givenField, type Given } from '../given.ts';
 
 /** All pipelines, and every promotion ever requested. */
 export type PipelinesState = {
@@ -17,7 +18,7 @@ export type PipelineState = {
   /** Wall ms of its first and its latest op. */
   readonly createdAt: number;
   readonly updatedAt: number;
-  readonly set: Register<{ readonly name: string; readonly owner: UserEmail }>;
+  readonly set: Register<{ readonly name: string; readonly owner: UserEmail; readonly given?: Given }>;
   /** Config vars that review apps start with, by `STAGE KEY`. */
   readonly config: ReadonlyMap<string, Register<Sealed | null>>;
   readonly review: Register<ReviewSettings | null>;
@@ -71,8 +72,8 @@ function changed(
 ): Partial<PipelineState> {
   switch (body.kind) {
     case 'pipeline.set': {
-      const { name, owner } = body;
-      return { set: writtenBy(op, before.set, { name, owner }) };
+      const { name, owner, given } = body;
+      return { set: writtenBy(op, before.set, { name, owner, ...givenField(given) }) };
     }
     case 'pipeline.config': {
       const config = new Map(before.config);
@@ -105,10 +106,22 @@ export function toPipelines({ pipelines }: PipelinesState): ReadonlyMap<Pipeline
   return new Map(
     live.map(({ id, state, set }) => {
       const { createdAt, updatedAt } = state;
-      const { name, owner } = set.value;
+      const { owner, name, given } = set.value;
       const review = state.review[0]?.value ?? null;
       const shown = nameOf.get(id) ?? name;
-      return [id, { id, name: shown, owner, createdAt, updatedAt, config: toConfig(state), review }];
+      return [
+        id,
+        {
+          id,
+          name: shown,
+          owner,
+          createdAt,
+          updatedAt,
+          config: toConfig(state),
+          review,
+          ...givenField(given),
+        },
+      ];
     }),
   );
 }

@@ -16,12 +16,13 @@ import {
 } from '../body-fields.ts';
 import { slug } from '../releases/release-bodies.ts';
 import { STAGES, type PipelineBody } from './pipeline-types.ts';
+import { given } from '../given.ts';
 
 const promotion = matching<PromotionId>(UUID);
 const stage = z.enum(STAGES);
 
 export const pipelineBodies: BodySchemas<PipelineBody> = {
-  'pipeline.set': z.object({ pipeline, name, owner: user }),
+  'pipeline.set': z.object({ pipeline, name, owner: user, given }),
   'pipeline.remove': z.object({ pipeline }),
   'pipeline.config': z.object({ pipeline, stage, config: z.record(configKey, bytes.nullable()) }),
   'pipeline.review': z.object({
@@ -32,6 +33,7 @@ export const pipelineBodies: BodySchemas<PipelineBody> = {
         destroysStale: z.boolean(),
         staleDays: count.max(1_000),
         automatic: z.boolean().exactOptional(),
+        given,
       })
       .nullable(),
   }),

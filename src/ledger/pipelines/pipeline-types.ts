@@ -1,6 +1,7 @@
 import type { AppId, OpId, PipelineId, PromotionId, ReleaseId } from '../../ids.ts';
 import type { Sealed, UserEmail } from '../values.ts';
 import type { SlugRef } from '../releases/release-types.ts';
+import type { Given } from '../given.ts';
 
 /** Pipeline stages, in promotion order. */
 export const STAGES = ['test', 'review', 'development', 'staging', 'production'] as const;
@@ -18,6 +19,7 @@ export type ReviewSettings = {
   readonly staleDays: number;
   /** Whether each open pull request in a connected repository gets a review app. */
   readonly automatic?: boolean;
+  readonly given?: Given;
 };
 
 /** The branch or pull request that a review app runs. */
@@ -48,6 +50,7 @@ export type PipelineBody =
       readonly pipeline: PipelineId;
       readonly name: string;
       readonly owner: UserEmail;
+      readonly given?: Given;
     }
   | { readonly kind: 'pipeline.remove'; readonly pipeline: PipelineId }
   /** Config vars that apps of a stage start with. */
@@ -87,6 +90,8 @@ export type PipelineCommand =
       readonly pipeline: PipelineId;
       readonly name?: string;
       readonly owner?: UserEmail;
+      /** Counts only together with `owner`. */
+      readonly given?: Given;
     }
   | { readonly type: 'pipeline.remove'; readonly pipeline: PipelineId }
   | {
@@ -119,6 +124,7 @@ export type Pipeline = {
   /** Unique. */
   readonly name: string;
   readonly owner: UserEmail;
+  readonly given?: Given;
   readonly createdAt: number;
   readonly updatedAt: number;
   /** Config vars that apps of a stage start with, by `STAGE KEY`. */

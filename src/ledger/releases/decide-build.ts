@@ -3,6 +3,7 @@ import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
+import { givenField } from '../given.ts';
 
 export function recordBuild(
   fold: Fold,
@@ -30,6 +31,7 @@ export function recordBuild(
         user,
         startedAt,
         hasRules: true,
+        ...givenField(command.given),
       },
     },
   ];
@@ -38,12 +40,14 @@ export function recordBuild(
 /** Records an uploaded slug, so that it can be released. */
 export function createSlug(
   fold: Fold,
-  { app: id, slug, checksum }: CommandOf<'slug.create'>,
+  { app: id, slug, checksum, given }: CommandOf<'slug.create'>,
   { user }: CommandContext,
 ): readonly OpDraft[] {
   const { app } = mustApp(fold, id);
   if (slug.upload !== undefined && app.uploads.has(slug.upload)) return [];
-  return [{ parents: [], body: { kind: 'slug.create', app: id, slug, checksum, user } }];
+  return [
+    { parents: [], body: { kind: 'slug.create', app: id, slug, checksum, user, ...givenField(given) } },
+  ];
 }
 
 export function setVariant(fold: Fold, { app, key, variant }: CommandOf<'variant.set'>): readonly OpDraft[] {

@@ -16,6 +16,7 @@ import {
 } from './recent.ts';
 import { recordOutcome } from './outcomes/decide-outcome.ts';
 import { launchDuties } from './outcomes/launch-duties.ts';
+import { givenField } from '../given.ts';
 
 export const releaseArea: Area<ReleaseBody, ReleaseCommand> = {
   bodies: releaseBodies,
@@ -34,8 +35,8 @@ export const releaseArea: Area<ReleaseBody, ReleaseCommand> = {
       app.set({ recent: withVariant(app.state.recent, key, variant, hlc) }),
     'variant.attempt': (app, { hlc }, { attempt }) =>
       app.set({ recent: withVariantAttempt(app.state.recent, attempt, hlc) }),
-    'slug.create': (app, { id, hlc }, { slug, checksum, user }) => {
-      const upload = { id, slug, checksum, user, hlc };
+    'slug.create': (app, { id, hlc }, { slug, checksum, user, given }) => {
+      const upload = { id, slug, checksum, user, hlc, ...givenField(given) };
       const { uploads, recent } = app.state;
       const key = slug.upload ?? slug.id;
       const known = uploads.get(key);

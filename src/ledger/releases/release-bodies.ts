@@ -22,6 +22,7 @@ import { imageOrigin } from '../images/image-bodies.ts';
 import type { ReleaseBody, SlugRef } from './release-types.ts';
 import { layoutFields } from '../apps/layout.ts';
 import { HOLD_STAGES } from './outcomes/outcome-types.ts';
+import { given } from '../given.ts';
 
 const layers = z.array(z.object({ id: blob, bytes: count })).max(512);
 const processTypes = z.record(processType, text(32_768));
@@ -163,7 +164,7 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
       failure: z.object({ reason: text(2_000), isFinal: z.boolean() }).nullable(),
     }),
   }),
-  'slug.create': z.object({ app, slug, checksum: text(200), user }),
+  'slug.create': z.object({ app, slug, checksum: text(200), user, given }),
   'build.record': z.object({
     app,
     build: name,
@@ -174,6 +175,7 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
     release: opId.nullable(),
     user,
     startedAt: z.number(),
+    given,
     hasRules: z.literal(true).exactOptional(),
   }),
 };

@@ -7,6 +7,7 @@ import type { Hlc } from '../hlc.ts';
 import type { JobSpec } from '../jobs/job-types.ts';
 import type { Launch } from './outcomes/outcome-types.ts';
 import type { Layout } from '../apps/layout.ts';
+import type { Given } from '../given.ts';
 
 export type SlugRef = {
   readonly id: BlobId;
@@ -179,6 +180,7 @@ export type ReleaseBody =
       readonly slug: SlugRef;
       readonly checksum: string;
       readonly user: UserEmail;
+      readonly given?: Given;
     }
   | {
       readonly kind: 'build.record';
@@ -193,6 +195,7 @@ export type ReleaseBody =
       readonly startedAt: number;
       /** Absent in builds that predate the address rules for buildpack URLs. */
       readonly hasRules?: true;
+      readonly given?: Given;
     };
 
 export type ReleaseCommand =
@@ -246,6 +249,7 @@ export type ReleaseCommand =
       readonly app: AppId;
       readonly slug: SlugRef;
       readonly checksum: string;
+      readonly given?: Given;
     }
   | {
       readonly type: 'build.record';
@@ -257,6 +261,7 @@ export type ReleaseCommand =
       readonly output: BlobId | null;
       readonly release: ReleaseId | null;
       readonly startedAt: number;
+      readonly given?: Given;
     };
 
 export type Release = {
@@ -313,6 +318,7 @@ export type SlugUpload = {
   readonly id: OpId;
   readonly slug: SlugRef;
   readonly checksum: string;
+  readonly given?: Given;
   readonly user: UserEmail;
   readonly hlc: Hlc;
 };
@@ -321,6 +327,7 @@ export type Build = {
   /** Whether the buildpack URLs were checked against the address rules for user-supplied URLs. */
   readonly hasRules: boolean;
   readonly build: string;
+  readonly given?: Given;
   readonly status: 'succeeded' | 'failed';
   readonly commit: string | null;
   readonly buildpacks: readonly string[];

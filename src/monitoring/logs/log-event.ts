@@ -57,6 +57,12 @@ export function endEvent(why: string, nowUs: number): string {
   return notice(why, nowUs);
 }
 
+/** The log lines in these events, without their framing. */
+export function plainLines(events: string): string {
+  const data = events.split('\n').filter((line) => line.startsWith('data: '));
+  return data.map((line) => `${line.slice('data: '.length)}\n`).join('');
+}
+
 function notice(text: string, timeUs: number): string {
   return `${dataOf(formatLogLine({ timeUs, source: 'heroku', process: 'logplex', text }))}\n\n`;
 }
