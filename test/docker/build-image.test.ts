@@ -1,7 +1,10 @@
 // @module-tag docker
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { createZstdDecompress } from 'node:zlib';
@@ -199,6 +202,16 @@ test("Dockerfile steps run with limits, and a failed step reports the Engine's m
   expect((failed as PlatformError).message).toContain(
     "the Dockerfile failed: The command '/bin/sh -c echo building && false'",
   );
+});
+
+test('points to the registry and to buildpacks if a base image cannot be pulled', async () => {
+  await using dir = await tempDir('kith-image-');
+  await using registry = createServer((_, response) => response.writeHead(503).end()).listen(0, '127.0.0.1');
+  await once(registry, 'listening');
+  const { port } = registry.address() as AddressInfo;
+  const files = { Dockerfile: `FROM 127.0.0.1:${port}/ruby:3.3\n` };
+  const failed = await build(dir.path, files).catch((error: unknown) => error);
+  expect((failed as PlatformError).hint, String(failed)).toContain('kith buildpacks:set');
 });
 
 test('a Dockerfile build stops when aborted', async () => {

@@ -16,6 +16,7 @@ import { atInternalHost } from '../../../src/lib/names/internal-host.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
 import { nextSlugTimes } from '../../../src/ledger/releases/file-times.ts';
+import { mountPaths } from '../../../src/ledger/volumes/shares.ts';
 import { PROVIDER_VAR } from '../../../src/lib/databases/servers.ts';
 import { shownUrl } from '../../../src/lib/names/secret-url.ts';
 import { visibleText } from '../../../src/lib/text/visible-text.ts';
@@ -145,6 +146,7 @@ export async function makeSlug(
         KITH_KEEPS_SCHEME: '1',
       }),
       ...(latestSlugs(app).some((slug) => 'web' in slug.processTypes) && { KITH_HAS_WEB: '1' }),
+      ...(mountPaths(app, 'web').length > 0 && { KITH_HAS_VOLUME: '1' }),
       ...(hasOldDefaults && { KITH_KEEPS_DEFAULTS: '1' }),
       ...(slugFields.isStrict && { KITH_STRICT_BUILD: '1' }),
       SOURCE_VERSION: request.version ?? '',

@@ -83,7 +83,7 @@ export function lookAtLaunch(
 function whyIdle({ slug }: Release): string {
   const [type] = Object.keys(slug?.processTypes ?? {}).filter((each) => each !== 'release');
   return type === undefined
-    ? ' !     Nothing to run: no process type is declared. Add a Procfile with a line like "web: COMMAND"'
+    ? ' !     Nothing to run: no process type is declared. Add a Procfile with "web: COMMAND" for a web server that listens on $PORT, or "worker: COMMAND" for another program'
     : ` !     No dynos are running yet. Scale up a process type, e.g. kith ps:scale ${type}=1 -a APP`;
 }
 

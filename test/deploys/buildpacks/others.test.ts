@@ -131,6 +131,34 @@ test(
   },
 );
 
+test('names what a new Django project lacks, step by step', { timeout: PACK_MS, tags: ['pip'] }, async () => {
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('snake');
+  const ADVICE = /not install Django|no web server|ALLOWED_HOSTS is empty|SQLite without a volume/g;
+  const adviceOn = async (files: Readonly<Record<string, string>>) => {
+    const { outcome, output } = await peer.build(app, { 'manage.py': '# django\n', ...files });
+    expect(outcome.status, output).toBe('succeeded');
+    return output.match(ADVICE) ?? [];
+  };
+  // The package on the path hides a Django that the host may have.
+  expect(await adviceOn({ 'django.py': 'raise ImportError\n' })).toEqual(['not install Django']);
+  const project = {
+    'bin/pre_compile': '#!/bin/sh\nmkdir "$(python -m site --user-site)/django"\n',
+    'shop/settings.py': "ALLOWED_HOSTS = []\nNAME = BASE_DIR / 'db.sqlite3'\n",
+  };
+  expect(await adviceOn(project)).toEqual([
+    'no web server',
+    'ALLOWED_HOSTS is empty',
+    'SQLite without a volume',
+  ]);
+  peer.localPeer.setConfig(app.id, { DATABASE_URL: 'postgres://db.example.com/shop' });
+  const production = {
+    'shop/production.py': "ALLOWED_HOSTS = ['example.com']\n",
+    Procfile: 'web: sleep 9\n',
+  };
+  expect(await adviceOn({ ...project, ...production })).toEqual([]);
+});
+
 test.each<[string, boolean, readonly string[], string]>([
   ['a new app', true, [], 'True'],
   ['a new app that lists Node.js last', true, ['python', 'nodejs'], 'True'],

@@ -117,6 +117,15 @@ test('rejects a PHP app without a lockfile', { timeout: PACK_MS }, async () => {
   expect(output).toContain('There is no composer.lock.');
 });
 
+test("says how to keep Laravel's tables, if they are in SQLite", { timeout: PACK_MS }, async () => {
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('shop');
+  const files = { artisan: '', 'composer.json': '{"repositories":[{"packagist":false}]}' };
+  expect((await peer.build(app, files)).output).toContain('kith ps:exec -a shop -- php artisan migrate');
+  peer.localPeer.setConfig(app.id, { DB_CONNECTION: 'mysql' });
+  expect((await peer.build(app, files)).output).not.toContain('SQLite');
+});
+
 test.each([true, false])(
   "builds Laravel's assets with Composer's packages (strict: %s)",
   { timeout: PACK_MS },

@@ -126,6 +126,28 @@ task("assets:clean") { File.write("cleaned", "") }`,
   },
 );
 
+test("says how to keep a Rails app's SQLite database", { timeout: PACK_MS, tags: ['ruby'] }, async () => {
+  const empty = { 'lib/empty.rb': '' };
+  await using gems = await serveGems({ railties: empty, sqlite3: empty });
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('shop');
+  const files = appOf(gems.url, await ask('print RUBY_VERSION'), ['railties', 'sqlite3']);
+  const yaml = `default: &default
+  adapter: sqlite3
+production:
+  <<: *default
+  # database: path/to/persistent/storage/production.sqlite3
+`;
+  const unnamed = await peer.build(app, { ...files, 'config/database.yml': yaml });
+  expect(unnamed.output).toContain('names no database for production');
+  const named = await peer.build(app, {
+    ...files,
+    'config/database.yml': `${yaml}  database: storage/production.sqlite3\n`,
+  });
+  expect(named.output).not.toContain('names no database for production');
+  expect(named.output).toContain('kith ps:exec -a shop -- rails db:prepare');
+});
+
 test('explains why a Ruby app cannot run', { timeout: PACK_MS, tags: ['ruby'] }, async () => {
   await using peer = await openBuildPeer();
   const app = peer.localPeer.createApp('gem');

@@ -96,7 +96,10 @@ async function refusal(job: ImageJob, cause: unknown): Promise<PlatformError> {
   return new PlatformError('build_failed', `the Dockerfile failed: ${reason}`, more);
 }
 
-/** Returns a hint if the limit, the builder or the Engine's version may have caused the failure. */
+const REGISTRY_FAILURE =
+  /"https?:\/\/[^"]+\/v2\/|pull access denied|manifest for \S+ not found|failed to resolve source metadata|unexpected HTTP status/;
+
+/** Returns a hint if a registry, the limit, the builder or the Engine's version may have caused the failure. */
 async function hintOn(
   { engine: { docker, memoryMiB }, builder: { tag, isFallback }, needs }: ImageJob,
   reason: string,
@@ -105,6 +108,10 @@ async function hintOn(
     `To try Docker's other builder: kith config:set ${BUILDER_SETTING}=${name} -a APP`;
   if (tag !== 'unconfined' && /code: 137|cannot allocate memory/.test(reason))
     return `The step was killed. A build on this host may use ${memoryMiB} MiB of memory`;
+  // The other builder would need the same registry.
+  if (REGISTRY_FAILURE.test(reason)) {
+    return "Check the base image's name, and that this host can reach its registry. To build with buildpacks instead, run: kith buildpacks:set LANGUAGE -a APP";
+  }
   if (isFallback === true) return null;
   if (tag === 'classic')
     return /non-zero code/.test(reason) && needs.buildKit === null ? null : other('buildkit');

@@ -48,7 +48,7 @@ export async function waitForDynos(
   const declared = await readFormation();
   if (declared.length === 0 && newest?.status === 'succeeded' && newest.slug !== null) {
     screen.warn(
-      `Nothing to run: ${newest.label} declares no process type. To run dynos, add a Procfile with a line like "web: COMMAND"`,
+      `Nothing to run: ${newest.label} declares no process type. To run dynos, add a Procfile with "web: COMMAND" for a web server that listens on $PORT, or "worker: COMMAND" for another program`,
     );
   } else if (newest?.outcome?.state === 'idle')
     screen.warn(`${newest.outcome.reason}. See \`kith ps:scale -a APP\``);
