@@ -15,6 +15,7 @@ import { openSites } from './boot/sites.ts';
 import { startLoop } from './boot/start-loop.ts';
 import { openUserServices } from './boot/user-services.ts';
 import type { AgentConfig } from './boot/config/config.ts';
+import { idleAgentSettings } from './boot/config/idle-agent-settings.ts';
 import { endSpawned } from './lib/processes/side-process.ts';
 import { handOver, untilExcused } from './peer/hand-over.ts';
 import { isRemoved } from '../src/peer/membership-part.ts';
@@ -98,6 +99,9 @@ export async function openAgent(
   await agent.reconnected;
   // A new host has just written its token.
   await agent.neighbours.share('all');
+
+  for (const note of idleAgentSettings(config, agent.runtime.kind, agent.loop.state.identity.cluster))
+    log.warn(note);
 
   const opened = parts.move();
   const running: Agent = {

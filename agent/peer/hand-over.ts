@@ -3,11 +3,10 @@ import type { Logger } from 'pino';
 import type { AgentPeer } from './agent-peer.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import { isCountedOn } from '../../src/peer/leases/farewell.ts';
+import { SHUTDOWN_STOP_MS } from '../../src/dynos/life/timeouts.ts';
 
 /** How long other peers have to take over before the remaining dynos are stopped. */
 const HAND_OVER_MS = 60_000;
-/** The 30 s between SIGTERM and SIGKILL, plus a margin. */
-const STOP_DYNOS_MS = 40_000;
 /** A vote takes two round trips and three writes, on hosts that may be slow. An upgrade allows 15 s for the whole close. */
 const FAREWELL_MS = { shutdown: 30_000, restart: 8_000 };
 
@@ -24,5 +23,5 @@ export async function handOver(localPeer: AgentPeer, loop: PeerLoop, log: Logger
     .catch((err: unknown) => log.warn({ err }, 'not all dynos were handed over'));
   await Promise.race([drained, sleep(HAND_OVER_MS, undefined, { ref: false })]);
   loop.dispatch({ tag: 'stopAll' });
-  await localPeer.when(() => loop.state.dynos.size === 0, { withinMs: STOP_DYNOS_MS });
+  await localPeer.when(() => loop.state.dynos.size === 0, { withinMs: SHUTDOWN_STOP_MS });
 }

@@ -1,6 +1,7 @@
 import { changeLayout, printChangedLayout } from '../lib/deploys/push/layout.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
+import { warnOfNoRepository } from '../lib/deploys/push/idle-choices.ts';
 
 export default defineCommand({
   ofApp: true,
@@ -10,5 +11,6 @@ export default defineCommand({
   examples: ['kith builds:set folder=apps/web', "kith builds:set 'watch=config,!**/*.md'"],
   async run(context) {
     printChangedLayout(context, await changeLayout(context, context.args.settings));
+    if (context.args.settings.some((word) => /^watch=./.test(word))) await warnOfNoRepository(context);
   },
 });

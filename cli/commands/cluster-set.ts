@@ -5,6 +5,7 @@ import { CliError, UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { LOG_HOURS_MAX } from '../../src/ledger/log-retention/retention-types.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
+import { DEFAULT_STACK } from '../../src/stacks.ts';
 
 const HINT = `Use NAME=on or NAME=off. Available safeguards: ${SAFEGUARDS.join(', ')}. For ports, use web-ports=80,443. For logs, use log-retention=3d`;
 const PORTS = 'web-ports=';
@@ -52,6 +53,10 @@ export default defineCommand({
     if (hours !== undefined && cluster.log_retention_hours === null)
       screen.warn('log-retention has no effect until you run `kith cluster:set week-of-logs=on`');
     if (ports != null) for (const problem of await closedWebPorts(api, ports)) screen.warn(problem);
+    const stacks =
+      safeguards['newest-stack'] === true ? await api.get('/kith/stacks').catch(() => null) : null;
+    if (stacks?.default === DEFAULT_STACK.name)
+      screen.warn(`newest-stack has no effect yet: new apps still get ${stacks.default}. See \`kith stack\``);
     if (safeguards['private-names'] === false)
       screen.warn(
         "The apps' default hostnames answer everyone who reaches a host, unless an app has its own rules",

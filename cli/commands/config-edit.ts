@@ -49,7 +49,8 @@ async function editAll(context: Editing, file: EditedFile, before: ConfigVars): 
         hint: 'To remove all config vars, use `kith config:unset KEY -a APP`',
       });
     try {
-      return await change(context, before, parseEnvFile(saved, 'the file'));
+      const after = parseEnvFile(saved, 'the file', (warning) => context.screen.warn(warning));
+      return await change(context, before, after);
     } catch (error) {
       // Saving the text unchanged means that the user wants to give up.
       if (!isMendable(error) || saved === text || context.world.stdin.isTTY !== true) throw error;

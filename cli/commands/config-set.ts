@@ -32,7 +32,9 @@ export default defineCommand({
     const { screen, args, world } = context;
     const isPiped = args.pairs.length === 0 && world.stdin.isTTY !== true;
     const input = isPiped ? await readAll(world) : '';
-    const patch = isPiped ? parseInput(input) : parsePairs(args.pairs, HINT);
+    const patch = isPiped
+      ? parseInput(input, (warning) => screen.warn(warning))
+      : parsePairs(args.pairs, HINT);
     if (Object.keys(patch).length === 0) throw new UsageError('No config var specified', HINT);
     const vars = await patchConfig(context, patch, 'Setting', context.flags.site);
     if (!isPiped && isUnreadFile(world.stdin)) {
@@ -53,8 +55,8 @@ export default defineCommand({
 });
 
 /** Parses an `.env` file or the output of `config --shell` or `config --json`. */
-function parseInput(text: string): ConfigVars {
-  if (!text.trimStart().startsWith('{')) return parseEnvFile(text, 'stdin');
+function parseInput(text: string, warn: (warning: string) => void): ConfigVars {
+  if (!text.trimStart().startsWith('{')) return parseEnvFile(text, 'stdin', warn);
   const pairs = Object.entries(parseObject(text)).map(([key, value]) => {
     if (typeof value === 'string') return `${key}=${value}`;
     throw new UsageError(`Cannot read the JSON on stdin: the value of "${key}" is not a string`);

@@ -3,6 +3,7 @@ import { defineCommand } from '../lib/line/command.ts';
 import { isStuck } from '../lib/dynos/all-dynos.ts';
 import type { Context } from '../lib/line/context.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
+import { printWarnings } from '../lib/print/print-warnings.ts';
 
 type Update = { readonly type: string; readonly quantity: string; readonly size?: string };
 
@@ -28,6 +29,7 @@ export default defineCommand({
       (after) =>
         `done, now running ${after.map(({ type, quantity, size }) => `${type} at ${quantity}:${size}`).join(', ')}`,
     );
+    for (const entry of changed) printWarnings(screen, entry);
     if (screen.isJson) screen.json(changed);
     else await warnOfUnplaced(context);
   },

@@ -4,6 +4,7 @@ import { UsageError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Screen } from '../lib/print/screen.ts';
 import { keyValue } from '../../src/lib/text/overridden.ts';
+import { printWarnings } from '../lib/print/print-warnings.ts';
 
 type Update = { readonly type: string; readonly size: string };
 
@@ -30,6 +31,7 @@ export default defineCommand({
     const changed = await screen.progress(`Scaling dynos on ${screen.app(await context.app())}`, () =>
       api.patch(path, { updates }),
     );
+    for (const entry of changed) printWarnings(screen, entry);
     if (screen.isJson) return screen.json(changed);
     showTypes(screen, await api.get(path));
   },

@@ -1,5 +1,6 @@
 import { CONTAINER_STACK, STACKS } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
+import { warnOfDockerfile, warnOfNoImage } from '../lib/deploys/push/idle-choices.ts';
 
 const NAMES = `${STACKS.map(({ name }) => name).join(', ')} or ${CONTAINER_STACK}`;
 
@@ -14,6 +15,7 @@ export default defineCommand({
       `Setting the stack of ${screen.app(await context.app())} to ${args.stack}`,
       async () => api.patch(await context.appPath(), { build_stack: args.stack }),
     );
+    await (args.stack === CONTAINER_STACK ? warnOfNoImage(context) : warnOfDockerfile(context));
     if (screen.isJson) return screen.json(found);
     if (args.stack === CONTAINER_STACK)
       return screen.note(

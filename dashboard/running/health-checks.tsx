@@ -11,6 +11,7 @@ import { Section } from '../parts/basics.tsx';
 import { DialogButton } from '../parts/dialog.tsx';
 import { Field, More, numberOf, optionalOf, Select, textOf } from '../parts/fields.tsx';
 import { List } from '../parts/table.tsx';
+import { Warnings } from '../parts/notice.tsx';
 
 type RowProps = { readonly row: HealthChecksResource };
 
@@ -40,7 +41,12 @@ export function HealthChecks({ app }: AppProps): VNode {
         empty="No process types yet."
         columns={{
           Type: ({ type }) => <b>{type}</b>,
-          Check: (row) => <Checks row={row} />,
+          Check: (row) => (
+            <>
+              <Checks row={row} />
+              <Warnings messages={row.notes ?? []} />
+            </>
+          ),
           Actions: (row) => app.may.deploy && <Edit app={app} row={row} />,
         }}
       />

@@ -18,6 +18,9 @@ import { olderMembers } from '../upgraded.ts';
 import { SETTING_NAMES } from './dynos/container.ts';
 import type { ContainerChange } from './endpoints/containers.ts';
 import type { RULE_KEYS } from './routing/parse-rule.ts';
+import { SHUTDOWN_STOP_MS } from '../dynos/life/timeouts.ts';
+import { containerRulesOf } from '../ledger/containers/container-of.ts';
+import { ownLimitsOf } from '../lib/limits/own-limits.ts';
 
 type Case = {
   readonly app: App;
@@ -157,6 +160,22 @@ export function idleContainerSettings(
     names,
     (name) => CONTAINER_NEEDS[name as keyof typeof CONTAINER_NEEDS],
   ).map((note) => `The setting ${note}`);
+}
+
+export function idleAtShutdown(stopSeconds: number): readonly string[] {
+  const secondsMax = SHUTDOWN_STOP_MS / 1_000;
+  if (stopSeconds <= secondsMax) return [];
+  return [
+    `A host that shuts down waits at most ${secondsMax} s for its dynos. To give them ${stopSeconds} s, run \`kith peers:drain HOST\` first`,
+  ];
+}
+
+export function idleSize(app: App, type: ProcessType): readonly string[] {
+  const [slug, size] = [currentSlug(app), app.formation.get(type)?.size ?? DEFAULT_SIZE.name];
+  if (slug === null || ownLimitsOf(containerRulesOf(app, type, slug), size) === null) return [];
+  return [
+    `The size ${size} has no effect, because ${type} is unsized. To apply it: kith ps:set ${type} sized=true -a ${app.name}`,
+  ];
 }
 
 export function idleRules(app: App): readonly string[] {

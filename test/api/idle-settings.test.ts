@@ -9,9 +9,10 @@ import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import { bareApp } from '../helpers/bare-app.ts';
 import { startApi } from './harness.ts';
 import type { ZodObject } from 'zod';
+import { BY_KITH } from '../../agent/lib/by-kith.ts';
 
 const CONTAINERS = '/kith/apps/blog/containers';
-const FOR_SLUGS = { stop_timeout: 120, boot_timeout: 180 };
+const FOR_SLUGS = { stop_timeout: 40, boot_timeout: 180 };
 const FOR_IMAGES = {
   port: 80,
   user: 'www',
@@ -60,9 +61,9 @@ test('a pushed app accepts every setting, and names each that does nothing', asy
 });
 
 test.each([
-  ['containers/run', { stop_timeout: 60 }, 'on one-off dynos'],
+  ['containers/run', { stop_timeout: 35 }, 'on one-off dynos'],
   ['containers/worker', { boot_timeout: 60 }, 'waits for no port of worker'],
-  ['containers/web', { stop_timeout: 60 }, 'on "old", which runs an older agent'],
+  ['containers/web', { stop_timeout: 35 }, 'on "old", which runs an older agent'],
   ['health-checks/run', { command: 'true' }, 'on one-off dynos'],
 ])('%s says that %j has no effect', async (path, body, reason) => {
   await using api = await startApi();
@@ -89,4 +90,29 @@ test('a build names earlier settings and entries of app.json that it cannot use'
     'web: The setting port has no effect, because blog does not run an image',
     '"healthchecks.wbe" in app.json has no effect, because blog has no process type "wbe"',
   ]);
+});
+
+test('a stop_timeout that is longer than a shutdown waits is accepted with a note', async () => {
+  await using api = await startApi();
+  await api.deployedApp();
+  expect((await api.call('PATCH', `${CONTAINERS}/web`, { stop_timeout: 41 })).body).toMatchObject({
+    stop_timeout: 41,
+    notes: [expect.stringContaining('waits at most 40 s')],
+  });
+});
+
+test('the default size warns that it does not limit an unsized image', async () => {
+  await using api = await startApi();
+  const app = await api.deployedApp();
+  const resize = async (size: string): Promise<unknown> =>
+    (await api.call('PATCH', '/apps/blog/formation/web', { size })).body;
+  await api.call('PATCH', `${CONTAINERS}/web`, { sized: false });
+  expect(await resize('basic')).not.toHaveProperty('warnings');
+  const slug = {
+    ...(currentSlug(api.localPeer.view().apps.get(app) as App) as SlugRef),
+    format: 'image' as const,
+  };
+  await api.localPeer.command({ type: 'release.deploy', app, slug, description: '' }, BY_KITH);
+  expect(await resize('standard-2x')).not.toHaveProperty('warnings');
+  expect(await resize('basic')).toMatchObject({ warnings: [expect.stringContaining('sized=true')] });
 });

@@ -184,8 +184,11 @@ test('sets a health check after a wrong path, and turns it off', async () => {
   await ui.audit('health-check');
   await ui.submit('Save');
   await ui.sees('GET /up every 7 s');
+  await ui.send('PUT', `/kith${APP}/health-checks/run`, { command: 'true' });
   await ui.act(title, { Check: 'Off' }, 'Save');
   await ui.sees(/^off$/, 'td');
+  await ui.sees('A health check has no effect on one-off dynos');
+  await ui.send('DELETE', `/kith${APP}/health-checks/run`);
 });
 
 test('adds, runs, pauses and removes a job', async () => {

@@ -465,7 +465,10 @@ const CASES: readonly {
   },
   {
     line: 'buildpacks:set heroku/ruby',
-    api: { 'PUT /apps/blog/buildpack-installations': [buildpack('heroku/ruby')] },
+    api: {
+      'PUT /apps/blog/buildpack-installations': [buildpack('heroku/ruby')],
+      'GET /kith/apps/blog/layout': {},
+    },
     sends: { 'PUT /apps/blog/buildpack-installations': { updates: [{ buildpack: 'heroku/ruby' }] } },
     shows: /^Buildpack set\. Next release on blog will use heroku\/ruby\.\n/,
   },
@@ -474,6 +477,7 @@ const CASES: readonly {
     api: {
       'GET /apps/blog/buildpack-installations': [buildpack('heroku/nodejs')],
       'PUT /apps/blog/buildpack-installations': [buildpack('heroku/ruby'), buildpack('heroku/nodejs', 1)],
+      'GET /kith/apps/blog/layout': {},
     },
     sends: {
       'PUT /apps/blog/buildpack-installations': {

@@ -236,3 +236,12 @@ test('ignores stdin when given KEY=value, and warns if stdin is an unread file',
   });
   expect(stdout).toBe('file 1\nclosed 0\nloop 0\nA=1\nloop 0\nB=2\n');
 });
+
+test('warns of a key that an .env file repeats, without its values', async () => {
+  await using stub = await startStub({});
+  const stdin = 'A=first\nB=1\nB=1\nA=last\n';
+  const ran = await runKith(['config:set', '--json'], { env: envOf(stub), stdin });
+  expect(ran).toMatchObject({ status: 0, stdout: '{}\n' });
+  expect(ran.stderr.match(/Warning.*/g)).toEqual(['Warning: A is given 2 times. Only its last value counts']);
+  expect(stub.sent(CHANGE).body).toEqual({ A: 'last', B: '1' });
+});

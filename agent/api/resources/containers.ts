@@ -22,7 +22,7 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { changedPrivileges, afterWaysChanged } from './privileges.ts';
 import { BOOT_FALLBACK_SECONDS } from '../../../src/ledger/containers/boot-fallback.ts';
-import { idleContainerSettings } from '../../../src/api/idle-settings.ts';
+import { idleAtShutdown, idleContainerSettings } from '../../../src/api/idle-settings.ts';
 
 export const containerRoutes = [
   route(containerEndpoints.list, list),
@@ -36,8 +36,8 @@ function list(request: ApiRequest): Reply<readonly ContainerResource[]> {
   return ok([...app.containers.keys()].sort().map((type) => shown(request, type)));
 }
 
-function shown(request: ApiRequest, type: ProcessType): ContainerResource {
-  const notes = idleContainerSettings(request.app(), type, request.peers());
+function shown(request: ApiRequest, type: ProcessType, more: readonly string[] = []): ContainerResource {
+  const notes = [...idleContainerSettings(request.app(), type, request.peers()), ...more];
   return { ...containerResource(request.app(), type), ...(notes.length > 0 && { notes }) };
 }
 
@@ -72,7 +72,7 @@ async function update(request: ApiRequest, change: ContainerChange): Promise<Rep
     ...privileges,
   });
   const warnings = await afterWaysChanged(request, before, app, process);
-  return ok({ ...shown(request, process), ...warnings });
+  return ok({ ...shown(request, process, idleAtShutdown(change.stop_timeout ?? 0)), ...warnings });
 }
 
 function typeOf(request: ApiRequest): ProcessType {

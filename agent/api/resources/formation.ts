@@ -26,6 +26,7 @@ import { peerNamed } from './backup-schedules.ts';
 import { formationAsGiven, givenSize, sizeKey } from '../../../src/api/as-given.ts';
 import { dynoSizeResource } from '../../../src/api/dynos/dyno-sizes.ts';
 import { DYNO_SIZES } from '../../../src/dyno-sizes.ts';
+import { idleSize } from '../../../src/api/idle-settings.ts';
 
 export const formationRoutes = [
   route(formationEndpoints.list, list),
@@ -104,7 +105,10 @@ async function change(request: ApiRequest, asked: readonly Update[]): Promise<re
     );
   }
   if (updates.some(scales)) await scale(request, app, updates.filter(scales));
-  return updates.map(({ type }) => show(request, request.app(), type as ProcessType));
+  return updates.map(({ type, size }) => {
+    const warnings = size === undefined ? [] : idleSize(request.app(), type as ProcessType);
+    return { ...show(request, request.app(), type as ProcessType), ...(warnings.length > 0 && { warnings }) };
+  });
 }
 
 function withSize(update: Update): Update {

@@ -5,7 +5,7 @@ import { parseArgs } from 'node:util';
 import { PlatformError } from '../../../src/errors.ts';
 import { STACK_IMAGE } from '../../../src/api/stack.ts';
 import { type Advertised, parseAdvertise } from './advertise.ts';
-import { readConfigFile } from './config-file.ts';
+import { readConfigFile, type ConfigFile } from './config-file.ts';
 import {
   parseRouterProcesses,
   parseSwitch,
@@ -15,6 +15,8 @@ import {
 } from '../../../src/lib/settings/host-settings.ts';
 import { STEADY_MS } from '../../../src/api/deploys/steadiness.ts';
 import { overridden } from '../../../src/lib/text/overridden.ts';
+
+export const DYNO_DISK_MIB = 20_480;
 
 export type RuntimeChoice = 'auto' | 'docker' | 'process';
 
@@ -63,6 +65,8 @@ export type AgentConfig = {
   /** How long a release's dynos must stay up before it is live. */
   readonly steadyMs: number;
   readonly logLevel: string;
+  /** Another data directory that the config file names, which comes too late. */
+  readonly idleDir?: string;
 };
 
 /** Each key is both a flag and a config file key. `env` is the matching environment variable. `help` ends with the default in brackets. */
@@ -181,8 +185,10 @@ export function readConfig(argv: readonly string[], env: NodeJS.ProcessEnv, logL
     );
   };
   const https = get('https');
+  const idleDir = dirIn(file) ?? dir;
   return {
     dir,
+    ...(idleDir !== dir && { idleDir }),
     host: get('host') ?? '::',
     advertise: parseAdvertise(get('advertise') ?? ''),
     http: parsePort('http', get('http') ?? '8001'),
@@ -200,7 +206,7 @@ export function readConfig(argv: readonly string[], env: NodeJS.ProcessEnv, logL
     domain: get('domain'),
     diskBudgetMiB: parseMiB('disk-budget', get('disk-budget') ?? '10240'),
     // Heroku documents no limit. This default keeps one dyno from filling the host's disk.
-    dynoDiskMiB: parseMiB('dyno-disk', get('dyno-disk') ?? '20480'),
+    dynoDiskMiB: parseMiB('dyno-disk', get('dyno-disk') ?? String(DYNO_DISK_MIB)),
     backupDir: parseBackupDir(get('backup-dir')),
     backupQuotaMiB: parseBackupQuota(get('backup-quota')),
     takesUpgrades: parseUpgrades(get('upgrades') ?? 'on'),
@@ -231,6 +237,16 @@ export function flagWarnings(argv: readonly string[]): readonly string[] {
       values.map((value) => [`--${flag}`, value] as const),
     ),
   );
+}
+
+/** The value is never used, so an invalid one is no error. */
+function dirIn(file: ConfigFile): string | null {
+  try {
+    const text = file['data']?.() ?? null;
+    return text === null ? null : resolve(text);
+  } catch {
+    return null;
+  }
 }
 
 function readFlags(argv: readonly string[]): Partial<Record<string, readonly string[]>> {

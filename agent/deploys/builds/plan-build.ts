@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AppJson } from '../../../src/deploys/builds/app-json.ts';
 import {
+  idleChoices,
   listBuildpacks,
   preferBundled,
   prefersImage,
@@ -17,6 +18,8 @@ import type { ImagePlan } from './images/image-plan.ts';
 import { placeImage } from './layout/place-image.ts';
 import type { BuildEngine } from './sandbox/build-engine.ts';
 import { appJsonOf, setUpConfig, type SetUpPeer } from './set-up-app.ts';
+import { idleInHerokuYaml } from '../../../src/deploys/builds/heroku-yaml.ts';
+import { readAppFile } from './app-tree.ts';
 
 type Parts = {
   readonly localPeer: SetUpPeer;
@@ -55,14 +58,16 @@ export async function planBuild(parts: Parts, job: ChoiceJob, source: Source): P
   // A setup has already stored the buildpacks of app.json.
   const listed = listBuildpacks(parts, { ...job, app }, skips ? [] : (appJson?.buildpacks ?? []));
   const imageFiles = ['heroku.yml', 'Dockerfile'].filter((name) => existsSync(join(source.appDir, name)));
-  const image = prefersImage(
+  const wantsImage = prefersImage(
     parts.localPeer.view(),
     job,
     { ...source, appJson, imageFiles },
     listed.length > 0,
-  )
-    ? await placeImage(source.root, source.layout, parts.engine, print)
-    : null;
+  );
+  const image = wantsImage ? await placeImage(source.root, source.layout, parts.engine, print) : null;
+  const yaml = wantsImage ? await readAppFile(source.appDir, 'heroku.yml') : null;
+  const idle = yaml === null ? [] : idleInHerokuYaml(yaml, app.recent.slugs.length === 0);
+  for (const note of [...idleChoices(job, source.layout, image), ...idle]) print(` !     ${note}`);
   const isImage = image !== null;
   const unused =
     appJson && !setsUp && app.recent.slugs.length === 0 ? unusedFields(app, appJson, isImage) : [];

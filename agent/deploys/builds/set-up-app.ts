@@ -28,6 +28,11 @@ export async function appJsonOf(
   if (appJson !== null) {
     for (const reason of appJson.skipped ?? [])
       print(` !     Skipping an invalid entry of app.json: ${visibleText(reason)}`);
+    for (const name of appJson.idleScripts ?? [])
+      if (name !== 'pr-predestroy' || environment === 'review')
+        print(
+          ` !     "scripts.${name}" in app.json has no effect, because Kith runs only "scripts.postdeploy"`,
+        );
     return appJson;
   }
   print(` !     Skipping app.json: ${visibleText(errors.join('; '))}`);

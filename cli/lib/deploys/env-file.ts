@@ -3,6 +3,7 @@ import { isGarbled } from '../../../src/lib/text/decode-text.ts';
 import type { ConfigVars } from './config-vars.ts';
 import { UsageError } from '../line/cli-error.ts';
 import { shellQuote } from '../print/quote.ts';
+import { overridden, type Pair } from '../../../src/lib/text/overridden.ts';
 
 /** Matches `KEY=`, with an optional `export` prefix. */
 const START = /^[ \t]*(?:export[ \t]+)?([^\s=#](?:[^=\n]*[^=\n \t])?)[ \t]*=[ \t]*/;
@@ -28,9 +29,11 @@ type Known = (name: string) => string | undefined;
  * Parses an `.env` file: `KEY=value` lines, comments and quoted values, which can span lines. Outside single quotes,
  * `${NAME}` expands to a value from an earlier line.
  * @param source name of the input for error messages, which never quote values because they may be secret
+ * @param warn receives a warning for each key that has several values
  */
-export function parseEnvFile(text: string, source: string): ConfigVars {
+export function parseEnvFile(text: string, source: string, warn?: (warning: string) => void): ConfigVars {
   const vars = new Map<string, string>();
+  const pairs: Pair[] = [];
   let rest = withLineFeeds(text);
   const end = rest.length;
   const all = rest;
@@ -78,9 +81,11 @@ export function parseEnvFile(text: string, source: string): ConfigVars {
           : readPlain(plain, known);
     if (isGarbled(value)) throw refuse(`the value of ${key} is not UTF-8`, 'Save the file in UTF-8');
     vars.set(key, value);
+    pairs.push([key, value]);
     const lineEnd = after.indexOf('\n', (quoted ?? other ?? plain).length);
     rest = lineEnd === -1 ? '' : after.slice(lineEnd + 1);
   }
+  for (const warning of overridden(pairs)) warn?.(warning);
   return Object.fromEntries(vars);
 }
 

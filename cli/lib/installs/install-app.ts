@@ -21,7 +21,7 @@ export async function installApp(
   const { api, screen } = context;
   const name = await context.app();
   // A typo in these leaves no empty app behind.
-  const config = parseEnvFile(source.variables ?? '', 'the config vars');
+  const config = parseEnvFile(source.variables ?? '', 'the config vars', (warning) => screen.warn(warning));
   if (source.type === 'image') parseImageName(source.image);
   const known = mayExist ? await orAbsent(api.get(`/apps/${name}`)) : null;
   const app =

@@ -25,7 +25,7 @@ export type FormationResource = PlacementRules & {
   readonly stopped_quantity?: number;
   /** Kith extension, present on `web` during a canary. */
   readonly canary?: CanaryResource;
-  /** Only after a change that has opened a way in. */
+  /** Only after a change that has opened a way in, or has set a size that does not apply. */
   readonly warnings?: readonly string[];
   readonly created_at: string;
   readonly updated_at: string;

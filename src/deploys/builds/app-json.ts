@@ -24,6 +24,8 @@ export type AppJson = {
   readonly checks?: AppJsonChecks;
   /** Why entries were left out. */
   readonly skipped?: readonly string[];
+  /** Scripts that Heroku or Dokku would run. */
+  readonly idleScripts?: readonly (typeof IDLE_SCRIPTS)[number][];
 };
 
 export type AddonWish = {
@@ -41,6 +43,7 @@ export type EnvWish = {
   readonly required: boolean;
 };
 
+const IDLE_SCRIPTS = ['pr-predestroy', 'dokku'] as const;
 const QUANTITY_MAX = 100;
 /** Keeps a long list of invalid entries from flooding the build output. */
 const SKIPPED_MAX = 20;
@@ -109,7 +112,7 @@ const shape = z.object({
     .max(20)
     .nullish(),
   scripts: z
-    .object({ postdeploy: z.union([z.string().max(COMMAND_LENGTH_MAX), commandObject]).nullish() })
+    .looseObject({ postdeploy: z.union([z.string().max(COMMAND_LENGTH_MAX), commandObject]).nullish() })
     .nullish(),
   addons: z
     .array(
@@ -257,7 +260,9 @@ function toAppJson({
   healthchecks,
 }: z.output<typeof shape>): AppJson {
   const postdeploy = scripts?.postdeploy ?? null;
+  const idleScripts = IDLE_SCRIPTS.filter((name) => scripts?.[name] != null);
   return {
+    ...(idleScripts.length > 0 && { idleScripts }),
     env: Object.entries(vars ?? {}).map(([key, wish]) => envWish(key, wish)),
     buildpacks: buildpacks ?? [],
     setup: {

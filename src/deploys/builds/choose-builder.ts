@@ -13,6 +13,7 @@ import type { AppJson } from './app-json.ts';
 import { shortName, withBundled } from './buildpack-addresses.ts';
 import { mustBeOpenToAll, parseBuildpack } from './buildpack-choice.ts';
 import { whyBuildpacks } from './heroku-push.ts';
+import { CONTAINER_STACK } from '../../stacks.ts';
 
 export type ChoiceJob = {
   readonly request: Pick<BuildRequest, 'user' | 'buildpacks' | 'environment'>;
@@ -94,4 +95,34 @@ export function prefersImage(
   print(`-----> Not using ${imageFiles.join(' and ')}, because ${reason}`);
   print(`       To build an image instead, run \`${steps.join(' && ')}\`, and deploy again.`);
   return false;
+}
+
+/**
+ * The app's settings that the chosen builder leaves unused.
+ * @param image null if buildpacks build the app
+ */
+export function idleChoices(
+  { app, request }: ChoiceJob,
+  layout: Layout | null,
+  image: { readonly run: object | null } | null,
+): readonly string[] {
+  const hasUrl = app.config.get('BUILDPACK_URL')?.value != null && request.buildpacks === undefined;
+  const hasBuildpacks = app.buildpacks.length > 0;
+  const isContainer = app.stack === CONTAINER_STACK;
+  const notes =
+    image === null
+      ? [
+          isContainer && 'The stack container has no effect, because buildpacks build this app',
+          hasUrl && hasBuildpacks && "The app's buildpacks have no effect, because BUILDPACK_URL is set",
+        ]
+      : [
+          (hasUrl || hasBuildpacks) && "The app's buildpacks have no effect, because a Dockerfile builds it",
+          app.hasNamedStack === true &&
+            !isContainer &&
+            "The app's stack has no effect, because a Dockerfile builds it",
+          image.run !== null &&
+            layout?.procfile != null &&
+            'The setting procfile has no effect, because heroku.yml has "run"',
+        ];
+  return notes.filter((note) => note !== false);
 }

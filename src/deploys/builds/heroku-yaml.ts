@@ -35,6 +35,24 @@ export function parseHerokuYaml(text: string): HerokuYaml {
   };
 }
 
+/** The sections of a valid file that a build leaves out. As on Heroku, `setup` concerns only a new app. */
+export function idleInHerokuYaml(text: string, isFirst: boolean): readonly string[] {
+  const document = mapOf(parseYaml(text, FILE), 'it');
+  const build = mapOf(document['build'] ?? {}, 'build');
+  const hasImage = Object.keys(mapOf(build['docker'] ?? {}, 'build.docker')).length > 0;
+  const sections = [
+    ['setup', isFirst ? document['setup'] : undefined, '. Use `kith addons:create` and `kith config:set`'],
+    ['build.languages', build['languages'], '. Use a Dockerfile or `kith buildpacks:add`'],
+    ['build.packages', build['packages'], '. Use a Dockerfile or an Aptfile'],
+    ['build.config', hasImage ? undefined : build['config'], ' without "build.docker"'],
+    ['release', hasImage ? undefined : document['release'], ' without "build.docker"'],
+    ['run', hasImage ? undefined : document['run'], ' without "build.docker"'],
+  ] as const;
+  return sections.flatMap(([name, value, rest]) =>
+    value === undefined ? [] : `"${name}" in ${FILE} has no effect${rest}`,
+  );
+}
+
 /** A worker-only app must not get a `web` process, which would be killed for not listening. */
 function mainOf(images: readonly string[], run: readonly string[]): string | null {
   if (images.length === 0 || images.includes('web')) return 'web';

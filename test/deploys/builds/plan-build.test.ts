@@ -11,10 +11,17 @@ import { uuid } from '../../ledger/pipeline-history.ts';
 import { writeFiles, type Files } from './build-peer.ts';
 import { FakeHost } from './fake-host.ts';
 import { validAppJson } from './valid-app-json.ts';
+import { NO_LAYOUT } from '../../../src/ledger/apps/layout.ts';
 
-type Scene = { app?: Partial<App>; slug?: Partial<SlugRef>; isOldCluster?: boolean; variantOf?: SlugRef };
+type Scene = {
+  environment?: string;
+  app?: Partial<App>;
+  slug?: Partial<SlugRef>;
+  isOldCluster?: boolean;
+  variantOf?: SlugRef;
+};
 
-async function plan(files: Files, { app, slug, isOldCluster = false, variantOf }: Scene = {}) {
+async function plan(files: Files, { app, slug, isOldCluster = false, variantOf, environment }: Scene = {}) {
   await using dir = await tempDir();
   await writeFiles(dir.path, files);
   const localPeer = new FakeHost();
@@ -26,12 +33,12 @@ async function plan(files: Files, { app, slug, isOldCluster = false, variantOf }
   const planned = await planBuild(
     { localPeer, engine: null, internalHost: '127.0.0.1' },
     {
-      request: { user },
+      request: { user, ...(environment && { environment }) },
       app: localPeer.app(id),
       print: (line) => lines.push(line),
       ...(variantOf && { variantOf }),
     },
-    { root: dir.path, appDir: dir.path, layout: null, hasProcfile: 'Procfile' in files },
+    { root: dir.path, appDir: dir.path, layout: app?.layout ?? null, hasProcfile: 'Procfile' in files },
   );
   return { ...planned, output: lines.join('\n') };
 }
@@ -162,4 +169,37 @@ test.each([
       builds: new Map([['1', { status, buildpacks: [address] } as unknown as Build]]),
     });
   expect([after('failed'), after('succeeded')]).toEqual([[name ?? address], [address]]);
+});
+
+const yaml = (text: string): Files => ({ ...IMAGE, 'heroku.yml': text });
+const SETUP = yaml(`${IMAGE['heroku.yml']}\nsetup:\n  config:\n    A: b`);
+const PREDESTROY = json({ scripts: { 'pr-predestroy': 'clean' } });
+
+test.each<[readonly string[], Files, Scene]>([
+  [[], IMAGE, { app: { stack: 'container', hasNamedStack: true } }],
+  [['The stack container'], PROCFILE, { app: { stack: 'container' } }],
+  [["The app's stack"], IMAGE, { app: { stack: 'debian-13', hasNamedStack: true }, isOldCluster: true }],
+  [
+    ["The app's buildpacks"],
+    IMAGE,
+    { app: { buildpacks: ['heroku/go'], layout: { ...NO_LAYOUT, dockerfile: 'Dockerfile' } } },
+  ],
+  [
+    ['The setting procfile'],
+    yaml(`${IMAGE['heroku.yml']}\nrun:\n  web: x`),
+    { app: { layout: { ...NO_LAYOUT, procfile: 'Procfile.api' } } },
+  ],
+  [['"setup" in heroku.yml'], SETUP, {}],
+  [[], SETUP, { slug: { format: 'image' } }],
+  [
+    ['"build.packages" in heroku.yml', '"release" in heroku.yml', '"run" in heroku.yml'],
+    yaml('build:\n  packages:\n    - jq\nrelease:\n  command: migrate\nrun:\n  web: x'),
+    {},
+  ],
+  [['"scripts.dokku" in app.json'], json({ scripts: { dokku: { predeploy: 'migrate' } } }), {}],
+  [['"scripts.pr-predestroy" in app.json'], PREDESTROY, { environment: 'review' }],
+  [[], PREDESTROY, {}],
+])('a build says that %j have no effect', async (names, files, scene) => {
+  const { output } = await plan(files, scene);
+  expect([...output.matchAll(/^ ! +(.*) ha(?:s|ve) no effect/gm)].map(([, name]) => name)).toEqual(names);
 });

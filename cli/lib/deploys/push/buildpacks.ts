@@ -1,5 +1,6 @@
 import { shownUrl } from '../../../../src/lib/names/secret-url.ts';
 import type { Context } from '../../line/context.ts';
+import { warnOfDockerfile } from './idle-choices.ts';
 
 export async function readBuildpacks(context: Context): Promise<readonly string[]> {
   const path = await context.appPath('/buildpack-installations');
@@ -18,6 +19,7 @@ export async function writeBuildpacks(
   const installed = await api.put(await context.appPath('/buildpack-installations'), {
     updates,
   });
+  if (what === 'set' || what === 'added') await warnOfDockerfile(context);
   if (screen.isJson) {
     screen.json(installed);
     return;
