@@ -79,6 +79,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     ...agent,
     self: agent.mesh.self,
     dynos: () => loop.state.dynos,
+    environment: (life) => lifeEnvironment(life, agent.view(), agent.keys),
     report: (dyno, unkept) => loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'unkept', unkept } }),
   });
   const local = createLocalPeer(agent, oneOffs, folders, unkeptWatch);
@@ -89,6 +90,7 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     folders,
     orders,
     isRunning: (dyno) => !['gone', 'crashed'].includes(loop.state.dynos.get(dyno)?.state.tag ?? 'gone'),
+    bytesAt: (dyno, paths) => unkeptWatch.bytesAt(dyno, paths),
   });
   const linesSince = (): number => lastLinesSince(agent.view(), Date.now());
   const endings: AgentEndings = parts.use(
@@ -128,7 +130,14 @@ export async function openDynoServices(parts: AsyncDisposableStack, agent: Earli
     loop.state.dynos.values().some(({ slot }) => slot.volumes.some((each) => each.volume === volume));
   const replicas = openReplicas(agent, localPeer);
   const { freezer } = agent.runtime;
-  const mirroring = await openMirrors(parts, { ...agent, localPeer, folders, freezer, dynos });
+  const mirroring = await openMirrors(parts, {
+    ...agent,
+    localPeer,
+    folders,
+    freezer,
+    dynos,
+    keepOrders: () => orders.all(),
+  });
   const volumes = new AgentVolumes({
     async stored() {
       await mustBeComplete(agent.dir.store);

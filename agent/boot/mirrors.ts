@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { PeerId } from '../../src/ids.ts';
 import type { Freezer } from '../../src/interfaces/freezer.ts';
+import type { KeepOrder } from '../../src/interfaces/unkept-files.ts';
 import type { LocalPeer } from '../../src/interfaces/local-peer.ts';
 import type { MirrorEngine, MirrorPart } from '../../src/interfaces/mirrors.ts';
 import { admitsFeed } from '../../src/data/live-copies/held-mirrors.ts';
@@ -27,6 +28,7 @@ type Earlier = AgentContext &
     readonly folders: VolumeFolders;
     readonly freezer: Freezer;
     readonly dynos: DynoManager;
+    readonly keepOrders: () => readonly KeepOrder[];
   };
 
 /** Connects the mirrors of volumes to the peer's state, its disk and its dynos. */

@@ -18,9 +18,9 @@ export type KeepOrder = {
 /** Data that dynos on any host have outside their volumes. */
 export interface UnkeptFiles {
   /** Looks into the app's dynos now. For a host that is slow or older, its facts count. Never rejects. */
-  look(app: AppId): Promise<readonly UnkeptDyno[]>;
+  look(app: AppId, withinMs?: number): Promise<readonly UnkeptDyno[]>;
   /** Resolves once the order is on the host's disk. From then on, that host finishes it unattended. */
   keep(peer: PeerId, order: KeepOrder): Promise<void>;
-  /** Resolves once no order for the volume is open. Rejects if the dyno had no files left, or an attempt fails. */
+  /** Resolves once no order for the volume is open. Rejects if it lacks some files then, or an attempt fails. */
   untilKept(peer: PeerId, volume: VolumeId): Promise<void>;
 }

@@ -85,28 +85,39 @@ test.for([
 ])("an image's database and VOLUME are kept: $app", { timeout: TEST_MS }, async ({ app, lines }) => {
   const repo = await Repo.create(join(cluster.dir, app), { busybox: '' });
   copyFileSync('/bin/busybox', join(repo.dir, 'busybox'));
-  await repo.commit({
-    Dockerfile: [
+  const dockerfile = (srv: string): string =>
+    [
       'FROM scratch',
-      'COPY busybox /bin/busybox',
+      'COPY busybox code /bin/',
       ...lines,
-      'COPY --chown=1000 code /srv/',
+      srv,
       'COPY --chown=1000 code /srv2/',
-      'VOLUME /srv2',
+      'COPY --chown=1000 code /srv2/inner/',
+      'VOLUME /srv2 /srv2/inner',
       'USER 1000',
-      'CMD ["/bin/busybox", "sh", "/srv/code"]',
-    ].join('\n'),
+      'CMD ["/bin/busybox", "sh", "/bin/code"]',
+    ].join('\n');
+  await repo.commit({
+    Dockerfile: dockerfile('COPY --chown=1000 code /srv/'),
     code: `[ -s /srv/a.db ] || printf 'SQLite format 3\\0' >/srv/a.db
 echo start >>/srv/a.db
 echo start >>/srv2/log
+echo start >>/srv2/inner/log
 exec /bin/busybox httpd -f -p $PORT -h /`,
   });
   await ash.kith(['apps:create', app, '--no-remote']);
   const { stderr } = await repo.push(ash, app);
   expect(stderr).toContain('the SQLite database "/srv/a.db", and the image\'s VOLUME "/srv2"');
   await birch.kith(['volumes:create', 'data', '--from', 'web.1', '-a', app]);
-  for (const path of ['/srv/a.db', '/srv2/log']) await answers(ash, app, /start\nstart\n$/, path);
+  for (const path of ['/srv/a.db', '/srv2/log', '/srv2/inner/log'])
+    await answers(ash, app, /start\nstart\n$/, path);
   expect(await ash.call(`/kith/apps/${app}/unkept-data`)).toEqual([]);
+  // The database's old path now leads into its volume, where a link would replace it.
+  await repo.commit({
+    Dockerfile: dockerfile('RUN ["/bin/busybox", "ln", "-s", "/.volumes/data-3", "/srv"]'),
+  });
+  await repo.push(ash, app);
+  await answers(ash, app, /(start\n){3}$/, '/srv/a.db');
   await ash.kith(['apps:destroy', app, '--confirm', app]);
 });
 

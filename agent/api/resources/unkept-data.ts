@@ -1,8 +1,10 @@
 import { randomBytes, randomUUID } from 'node:crypto';
 import {
+  isOvertaken,
   planKeep,
   unkeptName,
   unkeptResources,
+  whyUnkeepable,
   type KeepPlan,
   type UnkeptDyno,
 } from '../../../src/api/data/unkept.ts';
@@ -11,10 +13,11 @@ import type { BodyOf } from '../../../src/api/endpoint.ts';
 import { volumeEndpoints } from '../../../src/api/endpoints/volumes.ts';
 import { notFound, PlatformError } from '../../../src/errors.ts';
 import type { VolumeId } from '../../../src/ids.ts';
+import { grantedPaths } from '../../../src/ledger/containers/privileges.ts';
 import { FORMAT_WITH_DYNO_DATA } from '../../../src/ledger/format.ts';
 import { currentSlug } from '../../../src/ledger/releases/current-release.ts';
 import { writerOf } from '../../../src/ledger/volumes/holders.ts';
-import { MOUNTS_MAX, mustSuitType } from '../../../src/ledger/volumes/mount-rules.ts';
+import { mustSuitType } from '../../../src/ledger/volumes/mount-rules.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
 import { listSome } from '../../../src/lib/text/list-some.ts';
 import { created, ok, type ApiRequest } from '../api.ts';
@@ -31,6 +34,8 @@ export const unkeptRoutes = [
 ];
 
 const READY_MS = 10_000;
+/** Longer than a search may take, because an earlier result could lack a database. */
+const LOOK_MS = 30_000;
 
 /** Responds once the volumes have the files. A repeat continues an interrupted request. */
 async function keep(
@@ -40,7 +45,7 @@ async function keep(
   const { unkept } = request.api;
   const app = request.app().id;
   request.mustHaveUpgraded(FORMAT_WITH_DYNO_DATA, "volumes from a dyno's files");
-  const all = await unkept.look(app);
+  const all = await unkept.look(app, LOOK_MS);
   const source = all.find((each) => unkeptName(each) === dyno);
   const earlier = madeUnder(request, name).filter(({ mount }) => dyno.startsWith(`${mount?.type}.`));
   if (source === undefined && earlier.length === 0) {
@@ -49,12 +54,24 @@ async function keep(
   }
   if (source !== undefined && discardsOthers !== true) mustBeAlone(source, all);
   const volumes = source === undefined ? earlier : await order(request, name, source);
-  for (const volume of volumes) await unkept.untilKept(writerOf(volume), volume.id);
+  for (const volume of volumes) await unkept.untilKept(writerOf(volume), volume.id).catch(explainSilence);
   const latest = (): readonly Volume[] => volumes.map(({ id }) => mustFindVolume(request.app(), id));
   // Their host has mounted them, and its ops may still be on their way.
   await inView(request, READY_MS, () => latest().every(({ mount }) => mount !== null));
   return created(
     latest().map((each) => volumeResource(request.view(), request.peers(), request.app(), each)),
+  );
+}
+
+function explainSilence(error: unknown): never {
+  if (error instanceof PlatformError && error.code === 'conflict') throw error;
+  throw new PlatformError(
+    'unavailable',
+    "Cannot tell whether the dyno's data is in the volume: its host does not answer",
+    {
+      hint: 'The files are on that host, which finishes the copy by itself. Once `kith peers` shows it as alive, run the command again',
+      cause: error,
+    },
   );
 }
 
@@ -64,9 +81,12 @@ async function order(request: ApiRequest, name: string, source: UnkeptDyno): Pro
   const others = [...request.app().volumes.values()].filter(
     (each) => each.mount?.type === type && !plans.some((plan) => plan.name === each.name),
   );
-  if (others.length + plans.length > MOUNTS_MAX) {
-    const message = `Cannot keep the data of ${unkeptName(source)}: it lies in ${plans.length} folders, and a process type can mount ${MOUNTS_MAX} volumes`;
-    throw new PlatformError('conflict', message, { hint: 'Download it with `kith ps:copy PATH -a APP`' });
+  const folders = grantedPaths(request.app().containers.get(type));
+  const obstacle = whyUnkeepable(plans, others.length, folders);
+  if (obstacle !== null) {
+    throw new PlatformError('conflict', `Cannot keep the data of ${unkeptName(source)}: ${obstacle}`, {
+      hint: `Download it with \`kith ps:copy PATH --dyno ${unkeptName(source)} -a APP\` before the dyno restarts. Then put it into a volume: see \`kith help volumes:restore\``,
+    });
   }
   const made = [];
   for (const plan of plans) made.push({ plan, volume: await volumeFor(request, plan, source) });
@@ -89,7 +109,8 @@ async function volumeFor(request: ApiRequest, plan: KeepPlan, { app, peer }: Unk
   const isUsable =
     earlier?.place.peer === peer &&
     earlier.links?.join() === links.join() &&
-    (earlier.mount?.path ?? path) === path;
+    (earlier.mount?.path ?? path) === path &&
+    !isOvertaken(request.app(), earlier);
   const volume = isUsable ? earlier.id : (randomUUID() as VolumeId);
   const place = { peer, copy: randomBytes(8).toString('hex') };
   if (!isUsable) await request.command({ type: 'volume.create', app, volume, name, place, links });

@@ -31,6 +31,7 @@ import { dequal } from 'dequal';
 import { bidderOf, type Mount } from '../../../src/dynos/leases/volume-lease.ts';
 import type { Stance } from '../../../src/data/live-copies/stance.ts';
 import type { PeerEvent } from '../../../src/peer/events.ts';
+import type { KeepOrder } from '../../../src/interfaces/unkept-files.ts';
 import type { MirrorFact } from '../../../src/lib/reports/mirror.ts';
 import { stanceOf, stanceWhileStoring } from '../../../src/data/roles/live-copies/fencing.ts';
 
@@ -44,6 +45,8 @@ export type MirrorKeepersParts = VotersParts & {
   readonly dispatch: (event: PeerEvent) => void;
   /** What the file of a dyno's guard says. */
   readonly guardEnd: (dyno: DynoId) => number;
+  /** The orders that will give a dyno's files to volumes on this host. The list is replaced at each change. */
+  readonly keepOrders?: () => readonly KeepOrder[];
 };
 
 const mirroredById = remembered(
@@ -134,6 +137,8 @@ export class MirrorKeepers {
       held: () => engine.held(),
       routerAnswers: (peer: PeerId) => this.#routers.answers(peer),
     };
+    const isUnfilled = (): boolean =>
+      this.#parts.keepOrders?.().some(({ parts }) => parts.some((part) => part.volume === volume)) === true;
     let reported: Stance | null = null;
     const report = (stance: Stance): void => {
       if (!dequal(stance, reported)) dispatch({ tag: 'stance', volume, base, stance });
@@ -147,7 +152,9 @@ export class MirrorKeepers {
       signsOf,
       world() {
         const found = current();
-        return found && mirrorWorldOf(state(), found, { ...shell, now: performance.now(), uptime: uptime() });
+        if (found === null) return null;
+        const world = mirrorWorldOf(state(), found, { ...shell, now: performance.now(), uptime: uptime() });
+        return isUnfilled() ? { ...world, isStopping: true } : world;
       },
       perform: (effect) => {
         const found = current();

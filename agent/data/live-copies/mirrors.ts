@@ -113,7 +113,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
   /** Called after each change of state. */
   follow(): void {
     const { fold, stopping, verdictChanges, facts, own } = this.#parts.state();
-    const from = [fold.view, stopping, verdictChanges, facts, own];
+    const from = [fold.view, stopping, verdictChanges, facts, own, this.#parts.keepOrders?.()];
     if (isMadeFrom(this.#seen, from)) return;
     if (!isMadeFrom(this.#seen.slice(0, 2), from.slice(0, 2))) {
       this.#feeds.follow();

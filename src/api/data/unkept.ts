@@ -2,7 +2,10 @@ import type { DynoFact } from '../../facts.ts';
 import type { PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { pathIn, unkeptPaths, type UnkeptData } from '../../lib/reports/unkept-data.ts';
+import { MOUNTS_MAX } from '../../ledger/volumes/mount-rules.ts';
+import type { Volume } from '../../ledger/volumes/volume-types.ts';
+import { isWithin } from '../../lib/limits/mount-paths.ts';
+import { pathIn, UNKEPT_NAMES_MAX, unkeptPaths, type UnkeptData } from '../../lib/reports/unkept-data.ts';
 import { listSome } from '../../lib/text/list-some.ts';
 import { visibleText } from '../../lib/text/visible-text.ts';
 
@@ -94,6 +97,36 @@ export function planKeep(
   });
 }
 
+/**
+ * The first mount erases all that the plans leave out, so they must be complete and possible.
+ * @param mounted how many other volumes the process type has
+ * @param hostFolders the paths of its host folders
+ */
+export function whyUnkeepable(
+  plans: readonly KeepPlan[],
+  mounted: number,
+  hostFolders: readonly string[],
+): string | null {
+  if (mounted + plans.length > MOUNTS_MAX)
+    return `it needs ${mounted + plans.length} volumes, and a process type can mount ${MOUNTS_MAX}`;
+  if (plans.some(({ data }) => data.isPartial === true))
+    return `some databases would be lost. They are too many (at most ${UNKEPT_NAMES_MAX} beside code), or their names are not plain UTF-8`;
+  const inner = hostFolders.find((folder) => plans.some(({ path }) => isWithin(path, folder)));
+  return inner === undefined ? null : `the copy would include the host's files at "${visibleText(inner)}"`;
+}
+
+/** A later volume has one of its links, so the dynos would not find the rows in this one. */
+export function isOvertaken({ volumes }: App, { links = [], createdAt }: Volume): boolean {
+  return volumes
+    .values()
+    .some(
+      (other) =>
+        other.mount !== null &&
+        other.createdAt > createdAt &&
+        links.some((link) => other.links?.includes(link)),
+    );
+}
+
 function describe(unkept: readonly UnkeptData[]): string {
   const quoted = (isDeclared: boolean): readonly string[] =>
     unkept
@@ -110,9 +143,10 @@ function describe(unkept: readonly UnkeptData[]): string {
 }
 
 /** The name of an interrupted attempt counts as free, so that a repeat continues it. */
-function freeName({ volumes }: App, { type, peer }: UnkeptDyno): string {
-  const taken = [...volumes.values()].filter(
-    ({ links, mount, place }) => links === undefined || mount !== null || place.peer !== peer,
+function freeName(app: App, { type, peer }: UnkeptDyno): string {
+  const taken = [...app.volumes.values()].filter(
+    (each) =>
+      each.links === undefined || each.mount !== null || each.place.peer !== peer || isOvertaken(app, each),
   );
   const stem =
     type === 'web'

@@ -5,7 +5,8 @@ import { digest } from '../../ledger/codec.ts';
 import type { View } from '../../ledger/view.ts';
 import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
 import { lostVolumeText, lostWith, mirrorHostName } from '../../ledger/volumes/lost-volume.ts';
-import { mountedBy, shareKey, sharesFrom } from '../../ledger/volumes/shares.ts';
+import { isWithin } from '../../lib/limits/mount-paths.ts';
+import { mountedBy, shareKey, sharesFrom, type Mounted } from '../../ledger/volumes/shares.ts';
 import type { Volume, VolumeShare } from '../../ledger/volumes/volume-types.ts';
 import type { SlotVolume } from './types.ts';
 import { isRestoring } from '../../ledger/images/image-trial.ts';
@@ -17,7 +18,8 @@ const HOLDS = { move: 'is being moved', backup: 'is being backed up', restore: '
 
 /** The volumes that a process type's dynos mount, including its one-off dynos. */
 export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolume[] {
-  return mountedBy(view, app, type)
+  const mounted = mountedBy(view, app, type);
+  return mounted
     .flatMap(({ owner, volume, path, share }): readonly SlotVolume[] => {
       if (owner === null || volume === null) return share === null ? [] : [missing(share)];
       const { id, name, place } = volume;
@@ -28,7 +30,7 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
           ...place,
           host: view.members.get(place.peer)?.name,
           path,
-          ...(owner.id === app.id && volume.links && { links: volume.links }),
+          ...(owner.id === app.id && volume.links && { links: activeLinks(volume, mounted) }),
           ...(sharesFrom(view, owner.id, id).length > 0 && { isShared: true }),
           ...(share?.isReadOnly === true && { isReadOnly: true }),
           ...(owner.id !== app.id && { owner: owner.name }),
@@ -42,6 +44,17 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
       ];
     })
     .sort((a, b) => (`${a.volume}${a.path}` < `${b.volume}${b.path}` ? -1 : 1));
+}
+
+/**
+ * A link inside a mount would replace that volume's own file. If an app has replaced a link with a new database, the
+ * volume that was made later has the rows.
+ */
+function activeLinks({ links = [], createdAt }: Volume, mounted: readonly Mounted[]): readonly string[] {
+  const isTaken = (link: string, { path, volume }: Mounted): boolean =>
+    isWithin(path, link) ||
+    (volume !== null && volume.createdAt > createdAt && volume.links?.includes(link) === true);
+  return links.filter((link) => !mounted.some((other) => isTaken(link, other)));
 }
 
 /** A command such as `kith volumes:info data -a notes`. */

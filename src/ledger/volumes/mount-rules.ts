@@ -86,9 +86,10 @@ function typeFault(view: View, app: App, volume: Volume, { type, path, isShare }
   const others = mounted.filter((other) =>
     isShare ? other.share?.path !== path : other.share !== null || other.volume?.id !== volume.id,
   );
-  // Only the Docker runtime nests mounts, and only shares require it.
+  // Only the Docker runtime nests mounts. Shares require that, and so does an image's `VOLUME` inside another mount.
+  const mayNest = isShare || (volume.links !== undefined && formatOf(app) === 'image');
   const overlaps = others.some((other) =>
-    isShare || other.share !== null
+    mayNest || other.share !== null
       ? other.path === path
       : isWithin(other.path, path) || isWithin(path, other.path),
   );

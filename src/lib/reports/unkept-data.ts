@@ -5,17 +5,26 @@ export type UnkeptData = {
   readonly databases: readonly string[];
   /** The folder holds no code, so a volume can take its place. Otherwise only the databases move, and leave links. */
   readonly isWhole: boolean;
+  /** The dyno has further databases, which are too many or too oddly named for this list. */
+  readonly isPartial?: true;
 };
 
 /** What a runtime has found in a dyno, as absolute paths inside it. */
 export type FileScan = {
   /** SQLite databases that were written since the dyno's start. */
   readonly databases: readonly string[];
+  /** Their bytes, where known. */
+  readonly sizes?: ReadonlyMap<string, number>;
+  /** The search has ended early, because the databases were too many. */
+  readonly isCut?: boolean;
   /** Some of the files from the build that lie in or below the folders of those databases. */
   readonly code: readonly string[];
   /** The image's `VOLUME` paths. */
   readonly declared: readonly string[];
 };
+
+/** A config var with the files and folders that need no volume, with commas. */
+export const DISPOSABLE_VAR = 'KITH_DISPOSABLE';
 
 /** These bound a dyno's facts. */
 export const UNKEPT_FOLDERS_MAX = 16;

@@ -14,6 +14,7 @@ export const unkeptShape: z.ZodType<UnkeptData> = z.object({
   folder: z.string().max(UNKEPT_PATH_LENGTH_MAX),
   databases: z.array(z.string().max(UNKEPT_PATH_LENGTH_MAX)).max(UNKEPT_NAMES_MAX),
   isWhole: z.boolean(),
+  isPartial: z.literal(true).exactOptional(),
 });
 
 /** The longest crash reason in `ends`. A longer one makes peers reject the whole record. */

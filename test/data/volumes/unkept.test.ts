@@ -16,8 +16,10 @@ import { VolumeFolders } from '../../../agent/data/volumes/volume-folders.ts';
 import { dynoFiles } from '../../../agent/dynos/runtimes/process/dyno-files.ts';
 import { leftProcessFiles, scanProcessFiles } from '../../../agent/dynos/runtimes/process/own-files.ts';
 import { sparedDynos } from '../../../agent/lib/spared-dynos.ts';
+import { isOvertaken, planKeep, whyUnkeepable } from '../../../src/api/data/unkept.ts';
+import { volumesOf } from '../../../src/dynos/placement/slot-volumes.ts';
 import { sortUnkept } from '../../../src/data/volumes/sort-unkept.ts';
-import type { DynoId } from '../../../src/ids.ts';
+import type { DynoId, VolumeId } from '../../../src/ids.ts';
 import type { LeftFiles } from '../../../src/interfaces/runtime.ts';
 import type { FileScan } from '../../../src/lib/reports/unkept-data.ts';
 import { A, AT_A, REF, testDir, VOLUME, volumeLedger } from './volume-stage.ts';
@@ -72,6 +74,42 @@ describe('the search', () => {
     ]);
   });
 
+  test('finds a database whatever its name ends with', async () => {
+    const written = { 'my-journal': DATABASE, 'trail ': DATABASE };
+    expect(await found({}, written)).toEqual([
+      { folder: '/app', databases: ['my-journal', 'trail '], isWhole: false },
+    ]);
+  });
+
+  function many(folder: string, count: number): Record<string, string> {
+    return Object.fromEntries(
+      Array.from({ length: count }, (_, index) => [`${folder}${index}.db`, DATABASE]),
+    );
+  }
+
+  test.for([
+    { what: 'too many', written: many('', 40) },
+    { what: 'oddly named', written: { 'a.db': DATABASE, 'b\t.db': DATABASE } },
+  ])('refuses a plan that would lose databases which are $what', async ({ written }) => {
+    const plans = planKeep('data', await found({}, written), 'slug');
+    expect(whyUnkeepable(plans, 0, [])).toContain('some databases would be lost');
+  });
+
+  test('looks past a folder with many databases, and keeps that whole', async () => {
+    const written = { ...many('a/', 120), ...many('m/', 1), ...many('z/', 120) };
+    const plans = planKeep('data', await found({}, written), 'slug');
+    expect(plans.map(({ path }) => path)).toEqual(['/app/a', '/app/m', '/app/z']);
+    expect(whyUnkeepable(plans, 0, ['/media'])).toBeNull();
+    expect(whyUnkeepable(plans, 0, ['/app/a/media'])).toContain("the host's files");
+  });
+
+  test('leaves out the paths that the app calls disposable', () => {
+    const scan: FileScan = { databases: ['/srv/a.db', '/srv/b.db'], code: ['/srv/x'], declared: ['/data'] };
+    expect(sortUnkept(scan, [], 'image', '/data/, /srv/b.db,')).toEqual([
+      { folder: '/srv', databases: ['a.db'], isWhole: false },
+    ]);
+  });
+
   test('leaves out mounts, but not a VOLUME inside one', () => {
     const scan: FileScan = {
       databases: ['/srv/a.db', '/opt/b.db'],
@@ -96,12 +134,13 @@ describe("keeping a dyno's files", () => {
     const data = { folder: '/app', databases: ['a.db'], isWhole: false };
     const part = { volume: VOLUME, copy: AT_A.copy, path: '/app/.volumes/data', data };
     /** As after a start of the agent. */
-    const keeper = async (left: LeftFiles | null) =>
+    const keeper = async (left: LeftFiles | null, bytes = 1_024) =>
       new DataKeeper({
         folders,
         orders: await KeepOrders.open(dir, () => {}),
         runtime: { leftFiles: async () => left },
         isRunning: () => true,
+        bytesAt: () => bytes,
         localPeer: {
           self: A,
           view: () => ledger.view,
@@ -112,12 +151,19 @@ describe("keeping a dyno's files", () => {
     const order = { app: REF.app, dyno: DYNO, type: 'web', parts: [part] };
     return {
       dir,
+      files,
+      part,
       ledger,
       order,
       keeper,
       left: leftProcessFiles(files),
       live: folders.path(VOLUME, AT_A.copy),
     };
+  }
+
+  async function noteMounted(dir: string) {
+    const orders = await KeepOrders.open(dir, () => {});
+    await orders.set({ ...orders.of(DYNO)!, isMounted: true });
   }
 
   test('spares the dyno until its files are in the volume, through failures and restarts', async () => {
@@ -145,10 +191,31 @@ describe("keeping a dyno's files", () => {
   test('sets the files aside if their volume has gone meanwhile', async () => {
     const { dir, ledger, order, keeper, left } = await stage();
     await (await keeper(null)).accept(order);
+    await noteMounted(dir);
     ledger.run({ type: 'volume.destroy', ...REF });
-    await (await keeper(left)).release(DYNO);
+    const later = await keeper(left);
+    await later.release(DYNO);
     const [kept = ''] = readdirSync(join(dir, 'volumes', '.kept'));
     expect(existsSync(join(dir, 'volumes', '.kept', kept, 'a.db-wal'))).toBe(true);
+    await expect(later.isKept(VOLUME, 0)).rejects.toThrow('destroyed or recovered');
+  });
+
+  test('leaves the dyno running if its databases do not fit', async () => {
+    const { dir, order, keeper } = await stage();
+    await expect((await keeper(null, 2 ** 60)).accept(order)).rejects.toThrow('has room for');
+    expect(await sparedDynos(dir)).toEqual(new Set());
+  });
+
+  test('copies names with a backslash, and names a database that has vanished', async () => {
+    const { dir, files, order, part, keeper, left, live } = await stage();
+    write(files.app, { 'my\\notes/a\\t.db': DATABASE });
+    const data = { folder: '/app/my\\notes', databases: ['a\\t.db', 'gone.db'], isWhole: false };
+    await (await keeper(null)).accept({ ...order, parts: [{ ...part, data }] });
+    await noteMounted(dir);
+    const later = await keeper(left);
+    await later.release(DYNO);
+    expect(readdirSync(live)).toEqual(['a\\t.db']);
+    await expect(later.isKept(VOLUME, 0)).rejects.toThrow('no longer had /app/my\\notes/gone.db');
   });
 
   test('copies nothing through a link', async () => {
@@ -158,5 +225,35 @@ describe("keeping a dyno's files", () => {
     symlinkSync(files.tmp, join(files.app, 'storage'));
     expect(await leftProcessFiles(files)('/app/storage', 'folder')).toBeNull();
     expect(await leftProcessFiles(files)('/app/storage/a.db', 'file')).toBeNull();
+  });
+});
+
+describe("the links to a volume's databases", () => {
+  function withVolumes(...paths: readonly string[]) {
+    const ledger = volumeLedger();
+    const ids = paths.map((path, index) => {
+      const ref = { app: REF.app, volume: `${index}${VOLUME.slice(1, -1)}0` as VolumeId };
+      ledger.wall += 1_000;
+      ledger.run({ type: 'volume.create', ...ref, name: `v${index}`, place: AT_A, links: ['/app/db/a.db'] });
+      ledger.run({ type: 'volume.ready', ...ref, by: A, copy: AT_A.copy });
+      ledger.run({ type: 'volume.mount', ...ref, mount: { process: 'web', path } });
+      return ref.volume;
+    });
+    const mounts = volumesOf(ledger.view, ledger.app(), 'web');
+    return ids.map((id) => ({
+      links: mounts.find(({ volume }) => volume === id)?.links,
+      isOvertaken: isOvertaken(ledger.app(), ledger.app().volumes.get(id)!),
+    }));
+  }
+
+  test('lead to the latest volume that was made from a path', () => {
+    expect(withVolumes('/app/.volumes/a', '/app/.volumes/b')).toEqual([
+      { links: [], isOvertaken: true },
+      { links: ['/app/db/a.db'], isOvertaken: false },
+    ]);
+  });
+
+  test('never replace a file inside a mount', () => {
+    expect(withVolumes('/app/db')).toMatchObject([{ links: [] }]);
   });
 });

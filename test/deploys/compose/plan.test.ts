@@ -254,3 +254,9 @@ test('names the unset variables behind an invalid value', async () => {
     hint: expect.stringContaining('not set: TAG'),
   });
 });
+
+test('marks the paths under tmpfs as disposable, unless Kith ignores them anyway', async () => {
+  const { services } = await plan(one('tmpfs: [/tmp, /run, "/data:size=1m", /srv/x/]'));
+  expect(services[0]?.config).toEqual({ KITH_DISPOSABLE: '/data,/srv/x' });
+  expect((await plan(one('tmpfs: /tmp'))).services[0]?.config).toEqual({});
+});

@@ -300,10 +300,11 @@ describe('a writer out of sync', () => {
     expect(end()).toBe(END + 20_000);
   });
 
-  test.for(['nothing', 'the loop', 'the file'])(
-    'stores roles in sync only after its guards know their end (%s fails)',
+  test.for(['nothing', 'the loop', 'the file', "the copy of a dyno's data"])(
+    'stores roles in sync only after its guards know their end, and the volume has its files (%s fails)',
     async (failing) => {
       const canTell = failing === 'nothing';
+      const isUnfilled = failing.endsWith('data');
       const { work, state, mount, at } = hostOf(A, ALONE);
       state.facts = new Map([B, C].map((peer) => [peer, peerFacts(peer, { format: FORMAT_WITH_PLEDGES })]));
       const files = new LeaseFiles(await testDir(), null);
@@ -323,6 +324,7 @@ describe('a writer out of sync', () => {
           state: () => state,
           uptime: () => START,
           guardEnd: (dyno: DynoId) => files.read(dyno),
+          keepOrders: () => (isUnfilled ? [{ parts: [{ volume: VOLUME }] }] : []),
           store: {
             getRecord: async () => null,
             putRecord: async (_: string, { roles }: Votes) =>
@@ -330,7 +332,7 @@ describe('a writer out of sync', () => {
           },
           dispatch: (event: PeerEvent & { tag: 'stance' }) => {
             onStance(work, event);
-            if (canTell) tellGuard();
+            if (canTell || isUnfilled) tellGuard();
             if (failing === 'the file') at(START);
           },
         } as never,

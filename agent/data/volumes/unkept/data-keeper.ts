@@ -10,6 +10,7 @@
  * Steps 2 and 3 are repeated until they succeed, also after a restart. If the dyno exits early, step 3 comes first.
  */
 import { chmod, chown, readdir, stat } from 'node:fs/promises';
+import { join, relative } from 'node:path';
 import { moveDurably } from '../../../../outside/replace.ts';
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import type { AppId, DynoId, VolumeId } from '../../../../src/ids.ts';
@@ -17,12 +18,16 @@ import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
 import type { LeftFiles, Runtime } from '../../../../src/interfaces/runtime.ts';
 import type { KeepOrder } from '../../../../src/interfaces/unkept-files.ts';
 import type { Volume } from '../../../../src/ledger/volumes/volume-types.ts';
-import { DATABASE_PARTS, pathIn, type UnkeptData } from '../../../../src/lib/reports/unkept-data.ts';
+import { mountPaths } from '../../../../src/ledger/volumes/shares.ts';
+import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
+import { DATABASE_PARTS, unkeptPaths, type UnkeptData } from '../../../../src/lib/reports/unkept-data.ts';
+import { listSome } from '../../../../src/lib/text/list-some.ts';
 import { unpackFolder } from '../../../lib/archives/folder-tar.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import { UNTIL_STUCK } from '../../../lib/chores/chore-types.ts';
 import type { Chores } from '../../../lib/chores/chores.ts';
 import { isEmptyFolder } from '../../../lib/files/disk.ts';
+import { freeBytesOf, UNPACK_RESERVE_MIB } from '../../../lib/files/keep-room.ts';
 import { mayChangeOwners } from '../../../lib/processes/capabilities.ts';
 import { oneAtATime } from '../../../lib/waiting/one-at-a-time.ts';
 import { swapEntries } from '../swap-entries.ts';
@@ -31,6 +36,7 @@ import type { KeepOrders } from './keep-orders.ts';
 
 const AGAIN = { firstMs: 1_000, maxMs: 30_000 };
 const READY_MS = 10_000;
+const MIB = 1024 ** 2;
 
 export type DataKeeperParts = {
   readonly localPeer: Pick<LocalPeer, 'self' | 'view' | 'command' | 'when'>;
@@ -39,6 +45,8 @@ export type DataKeeperParts = {
   readonly orders: KeepOrders;
   /** Whether the dyno is still meant to run. */
   readonly isRunning: (dyno: DynoId) => boolean;
+  /** The known size of a dyno's data at these paths. */
+  readonly bytesAt: (dyno: DynoId, paths: readonly string[]) => number;
 };
 
 export class DataKeeper {
@@ -46,8 +54,8 @@ export class DataKeeper {
   readonly #inTurn = oneAtATime();
   /** Why the latest copy failed. */
   readonly #failures = new Map<DynoId, string>();
-  /** Volumes for which the dyno had no files left. */
-  readonly #missed = new Set<VolumeId>();
+  /** Why a volume lacks files although its order has ended. */
+  readonly #lacks = new Map<VolumeId, PlatformError>();
 
   constructor(parts: DataKeeperParts) {
     this.#parts = parts;
@@ -87,6 +95,7 @@ export class DataKeeper {
         if (orders.filling(volume) !== undefined || !(await isEmptyFolder(folders.path(volume, copy))))
           throw refusal('a volume of that name already has files', 'Choose another name');
       }
+      await this.#mustHaveRoom(order);
       if (!isRunning(order.dyno)) throw refusal('the dyno has just stopped', 'See `kith ps -a APP`');
       await orders.set({ ...order, isMounted: false, isSaved: false });
     });
@@ -108,8 +117,24 @@ export class DataKeeper {
       const hint = 'The files are safe, and Kith keeps trying. The dynos start once it succeeds';
       throw refusal(failure, hint);
     }
-    if (!this.#missed.has(id)) return true;
-    throw refusal('the dyno no longer had those files, so the volume is empty', 'See `kith logs -a APP`');
+    const lack = this.#lacks.get(id);
+    if (lack !== undefined) throw lack;
+    return true;
+  }
+
+  /** Otherwise the app would stop, and stay down until somebody frees space. */
+  async #mustHaveRoom({ dyno, parts }: KeepOrder): Promise<void> {
+    const { folders, bytesAt } = this.#parts;
+    const [first] = parts;
+    const paths = parts.flatMap(({ data }) => (data.isWhole ? data.folder : unkeptPaths(data)));
+    const bytes = bytesAt(dyno, paths);
+    if (first === undefined || bytes === 0) return;
+    const roomBytes = (await freeBytesOf(folders.path(first.volume, first.copy))) - UNPACK_RESERVE_MIB * MIB;
+    if (bytes <= roomBytes) return;
+    throw refusal(
+      `its databases have ${Math.ceil(bytes / MIB)} MiB, and its host has room for ${Math.max(0, Math.floor(roomBytes / MIB))} MiB`,
+      'The dyno keeps running. Free some space on its host, and run the command again',
+    );
   }
 
   async #mount(dyno: DynoId): Promise<void> {
@@ -136,28 +161,37 @@ export class DataKeeper {
       const files = await runtime.leftFiles?.(dyno);
       if (files == null) return false;
       await this.#noting(dyno, async () => {
-        for (const part of order.parts) await this.#fill(order.app, part, files);
+        for (const part of order.parts) await this.#fill(order, part, files);
       });
       await orders.set({ ...order, isSaved: true });
       return true;
     });
   }
 
-  async #fill(app: AppId, part: KeepOrder['parts'][number], files: LeftFiles): Promise<void> {
-    const { folders } = this.#parts;
+  async #fill(order: KeepOrder, part: KeepOrder['parts'][number], files: LeftFiles): Promise<void> {
+    const { folders, localPeer } = this.#parts;
     const { volume, copy, data } = part;
     await using staged = await folders.scratch();
-    if (!(await copyOut(files, data, staged.path))) return void this.#missed.add(volume);
-    // The volume was destroyed, or has failed over without these files.
-    if (this.#volumeAt(app, part) === undefined)
+    const app = localPeer.view().apps.get(order.app);
+    const mounts = [...order.parts.map(({ path }) => path), ...(app ? mountPaths(app, order.type) : [])];
+    const missing = await copyOut(files, data, mounts, staged.path);
+    const names = await readdir(staged.path);
+    if (missing.length > 0) {
+      const found = `the dyno no longer had ${listSome(missing)} when it stopped`;
+      this.#lacks.set(volume, refusal(found, 'See `kith logs -a APP`'));
+      if (names.length === 0) return;
+    }
+    if (this.#volumeAt(order.app, part) === undefined) {
+      const found = 'its volume was destroyed or recovered on another host meanwhile';
+      this.#lacks.set(volume, refusal(found, 'The files are safe as kept data. See `kith backups -a APP`'));
       return await moveDurably(staged.path, await folders.keptPath(volume, copy));
+    }
     const live = folders.path(volume, copy);
-    const { uid, gid, mode } = await stat(staged.path);
+    // Programs such as PostgreSQL check their folder, and SQLite creates files beside a database.
+    const { uid, gid, mode } = await stat(join(staged.path, data.isWhole ? '.' : (names[0] ?? '.')));
     const trees = { staged: staged.path, live, trash: folders.replacedPath(volume) };
-    await swapEntries(trees, await readdir(staged.path));
-    if (!data.isWhole) return;
-    // Programs such as PostgreSQL check their folder.
-    await chmod(live, mode);
+    await swapEntries(trees, names);
+    if (data.isWhole) await chmod(live, mode);
     if (mayChangeOwners()) await chown(live, uid, gid);
   }
 
@@ -178,20 +212,31 @@ export class DataKeeper {
   }
 }
 
-/** False if the dyno has none of the files. */
-async function copyOut(files: LeftFiles, data: UnkeptData, dir: string): Promise<boolean> {
-  const paths = data.isWhole
-    ? [data.folder]
-    : data.databases.flatMap((name) => DATABASE_PARTS.map((end) => pathIn(data.folder, name + end)));
-  let hasAny = false;
-  for (const path of paths) {
-    const tar = await files(path, data.isWhole ? 'folder' : 'file');
-    if (tar === null) continue;
-    // Otherwise tar leaves at the end marker, and cuts off the Engine's response before it has ended.
-    await unpackFolder([tar], dir, ['--ignore-zeros']);
-    hasAny = true;
+/**
+ * @param mounts the paths of other volumes, whose files Docker includes in the archive of an outer folder
+ * @returns the folder or the databases that the dyno lacks
+ */
+async function copyOut(
+  files: LeftFiles,
+  data: UnkeptData,
+  mounts: readonly string[],
+  dir: string,
+): Promise<readonly string[]> {
+  const { folder, isWhole } = data;
+  const inner = mounts.filter((path) => isWhole && path !== folder && isWithin(folder, path));
+  // Without the first, tar leaves at the end marker, and cuts off the Engine's response before it has ended.
+  const options = ['--ignore-zeros', '--anchored', '--no-wildcards'].concat(
+    inner.map((path) => `--exclude=./${relative(folder, path)}`),
+  );
+  const missing: string[] = [];
+  for (const path of isWhole ? [folder] : unkeptPaths(data)) {
+    for (const end of isWhole ? [''] : DATABASE_PARTS) {
+      const tar = await files(path + end, isWhole ? 'folder' : 'file');
+      if (tar !== null) await unpackFolder([tar], dir, options);
+      else if (end === '') missing.push(path);
+    }
   }
-  return hasAny;
+  return missing;
 }
 
 function refusal(found: string, hint: string): PlatformError {

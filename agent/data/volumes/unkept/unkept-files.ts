@@ -66,7 +66,7 @@ export function openUnkeptFiles({ mesh, localPeer, watch, keeper }: Parts): Unke
   serve(mesh, keepService, (order) => keeper.accept(order).then(() => null));
   serve(mesh, waitService, (asked) => keeper.isKept(asked.volume, WAIT_MS));
   return {
-    async look(id) {
+    async look(id, withinMs = LOOK_MS) {
       const hosts = localPeer
         .peers()
         .filter(
@@ -79,8 +79,8 @@ export function openUnkeptFiles({ mesh, localPeer, watch, keeper }: Parts): Unke
         const asked =
           host.peer === mesh.self
             ? watch.lookAt(id)
-            : askPeer(mesh, host.peer, lookService, { app: id }, { withinMs: LOOK_MS });
-        const found = await unlessLate(asked, LOOK_MS).catch(() => 'late' as const);
+            : askPeer(mesh, host.peer, lookService, { app: id }, { withinMs });
+        const found = await unlessLate(asked, withinMs).catch(() => 'late' as const);
         return found === 'late' ? unkeptDynos([host]).filter((each) => each.app === id) : found;
       });
       return (await Promise.all(answers)).flat();

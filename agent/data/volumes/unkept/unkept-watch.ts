@@ -6,7 +6,8 @@ import type { AppId, DynoId, PeerId } from '../../../../src/ids.ts';
 import type { Runtime } from '../../../../src/interfaces/runtime.ts';
 import { grantedPaths } from '../../../../src/ledger/containers/privileges.ts';
 import { runsServerScript } from '../../../../src/lib/databases/servers.ts';
-import type { UnkeptData } from '../../../../src/lib/reports/unkept-data.ts';
+import { DISPOSABLE_VAR, type UnkeptData } from '../../../../src/lib/reports/unkept-data.ts';
+import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
 import type { Chores } from '../../../lib/chores/chores.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 
@@ -22,6 +23,7 @@ export type UnkeptWatchParts = {
   readonly self: PeerId;
   readonly runtime: Pick<Runtime, 'scanFiles'>;
   readonly dynos: () => ReadonlyMap<DynoId, DynoLife>;
+  readonly environment: (life: DynoLife) => Readonly<Record<string, string>>;
   readonly report: (dyno: DynoId, unkept: readonly UnkeptData[]) => void;
   readonly closing: AbortSignal;
   readonly log: Logger;
@@ -33,6 +35,7 @@ export class UnkeptWatch {
   readonly #turns = new Semaphore(LOOKS_AT_ONCE);
   /** Each dyno's latest look, which may still be running. `at` is in monotonic ms. */
   readonly #looks = new Map<DynoId, { readonly at: number; readonly done: Promise<void> }>();
+  readonly #sizes = new Map<DynoId, ReadonlyMap<string, number>>();
 
   constructor(parts: UnkeptWatchParts) {
     this.#parts = parts;
@@ -63,9 +66,17 @@ export class UnkeptWatch {
     );
   }
 
+  /** The size of the dyno's databases at or below these paths, at the latest look. */
+  bytesAt(dyno: DynoId, paths: readonly string[]): number {
+    return [...(this.#sizes.get(dyno) ?? [])]
+      .filter(([path]) => paths.some((outer) => isWithin(outer, path)))
+      .reduce((sum, [, bytes]) => sum + bytes, 0);
+  }
+
   #watched(): readonly DynoLife[] {
     const dynos = this.#parts.dynos();
-    for (const dyno of this.#looks.keys()) if (!dynos.has(dyno)) this.#looks.delete(dyno);
+    for (const known of [this.#looks, this.#sizes])
+      for (const dyno of known.keys()) if (!dynos.has(dyno)) known.delete(dyno);
     return [...dynos.values()].filter(({ state, slot }) => state.tag === 'up' && !runsServerScript(slot));
   }
 
@@ -78,13 +89,15 @@ export class UnkeptWatch {
   }
 
   /** After a failure, the previous result stands. */
-  async #scan({ dyno, slot }: DynoLife): Promise<void> {
-    const { runtime, dynos, report, closing, log } = this.#parts;
+  async #scan(life: DynoLife): Promise<void> {
+    const { dyno, slot } = life;
+    const { runtime, dynos, environment, report, closing, log } = this.#parts;
     try {
       const scan = await this.#turns.run(AbortSignal.any([closing]), async () => runtime.scanFiles?.(dyno));
       if (scan == null || closing.aborted) return;
       const mounts = [...slot.volumes.map(({ path }) => path), ...grantedPaths(slot.container)];
-      const unkept = sortUnkept(scan, mounts, slot.format);
+      const unkept = sortUnkept(scan, mounts, slot.format, environment(life)[DISPOSABLE_VAR]);
+      if (scan.sizes !== undefined) this.#sizes.set(dyno, scan.sizes);
       if (JSON.stringify(unkept) !== JSON.stringify(dynos().get(dyno)?.unkept ?? [])) report(dyno, unkept);
     } catch (err) {
       log.info({ dyno, app: slot.app, err }, 'failed to look for data outside volumes');

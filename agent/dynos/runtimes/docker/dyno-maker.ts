@@ -93,7 +93,7 @@ export class DynoMaker {
       );
       if (lending !== null) await sidecars.untilArmed(spec, networkHolder.id);
       container = await this.#create(spec, image, networkHolder, port, run, lending);
-      await placeLinks(container, spec.volumes);
+      await placeLinks(container, spec.volumes, grantedPaths(spec.container));
       await parts.hostAccess.enter(spec.dyno, container.id, networkHolder);
       if (guard?.idFile !== undefined) await parts.files.writeId(spec.dyno, container.id);
       const stdio = spec.attach === null ? null : await attachTo(container, spec.attach);

@@ -1,8 +1,10 @@
+import type { IncomingMessage } from 'node:http';
 import { pipeline, type Readable } from 'node:stream';
 import type { Container } from 'dockerode';
 import { extract, pack } from 'tar-stream';
 import { unkeptVolumes } from '../../../../src/dynos/containers/image-defaults.ts';
 import type { LeftFiles, VolumeMount } from '../../../../src/interfaces/runtime.ts';
+import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
 import {
   folderOfPath,
   isCachePath,
@@ -40,17 +42,48 @@ export function leftContainerFiles(container: Container): LeftFiles {
   return (path, kind) => archiveOf(container, kind === 'folder' ? `${path}/.` : path);
 }
 
-/** Replaces files of a container that has not started with links into its volumes. */
-export async function placeLinks(container: Container, volumes: readonly VolumeMount[]): Promise<void> {
+/**
+ * Replaces files of a container that has not started with links into its volumes. The Engine also writes into mounts,
+ * where a link would erase a real database, so those get none.
+ */
+export async function placeLinks(
+  container: Container,
+  volumes: readonly VolumeMount[],
+  hostFolders: readonly string[],
+): Promise<void> {
   if (volumes.every(({ links = [] }) => links.length === 0)) return;
+  const known = new Map([['/', '/']]);
+  const mounts: string[] = [];
+  for (const path of [...volumes.map((each) => each.path), ...hostFolders])
+    mounts.push(await realPathOf(container, path, known));
   const tar = pack();
   for (const { path, links = [] } of volumes) {
-    for (const link of links)
-      tar.entry({ type: 'symlink', name: link.slice(1), linkname: pathIn(path, nameOfPath(link)) });
+    for (const link of links) {
+      const place = pathIn(await realPathOf(container, folderOfPath(link), known), nameOfPath(link));
+      if (mounts.some((mount) => isWithin(mount, place))) continue;
+      tar.entry({ type: 'symlink', name: place.slice(1), linkname: pathIn(path, nameOfPath(link)) });
+    }
   }
   tar.finalize();
   const content = Buffer.concat((await Array.fromAsync(tar)) as Buffer[]);
   await within(ASK_MS_MAX, 'a request to copy files', container.putArchive(content, { path: '/' }));
+}
+
+/** The Engine resolves a link only at the end of a path. `known` has the results so far. */
+async function realPathOf(container: Container, path: string, known: Map<string, string>): Promise<string> {
+  const earlier = known.get(path);
+  if (earlier !== undefined) return earlier;
+  let real = pathIn(await realPathOf(container, folderOfPath(path), known), nameOfPath(path));
+  try {
+    const asked = container.infoArchive({ path: real }) as Promise<IncomingMessage>;
+    const { headers } = (await within(ASK_MS_MAX, 'a request about a file', asked)).resume();
+    const json = Buffer.from(String(headers['x-docker-container-path-stat']), 'base64').toString();
+    real = (JSON.parse(json) as { readonly linkTarget?: string }).linkTarget || real;
+  } catch (error) {
+    if (statusOf(error) !== 404) throw error;
+  }
+  known.set(path, real);
+  return real;
 }
 
 /** Null if the image lacks a shell or the script's programs. */

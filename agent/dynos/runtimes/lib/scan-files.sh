@@ -1,10 +1,11 @@
 # shellcheck shell=sh
-# Lists the SQLite databases below the working directory that were written after the file $1, as `data PATH`. After each,
-# `code PATH` names some files from the build in its folder. It follows no link, and opens only regular files.
+# Lists the SQLite databases below the working directory that were written after the file $1, as `data BYTES PATH`.
+# `code PATH` names some files from the build in their folders, and `more` ends a list that is too long. It follows no
+# link, and opens only regular files.
 #
 # With `coarse` as $2, a database from the same second as $1 counts too, because BusyBox compares whole seconds.
 # shellcheck disable=SC3013
-start=$1 grain=$2 reads=0 found=0
+start=$1 grain=$2 reads=0 found=0 folder='' inFolder=0
 for program in find stat head; do command -v "$program" >/dev/null || exit 127; done
 is_new() {
   if [ "$grain" = coarse ]; then ! [ "$start" -nt "$1" ]; else [ -n "$(find "$1" -newer "$start")" ]; fi
@@ -15,10 +16,13 @@ find . -xdev -maxdepth 10 \
   -o -path ./usr/local/bundle -o -path ./usr/local/go \) -prune -o \
   -type f \( -newer "$start" -o -name '*.db' -o -name '*.sqlite' -o -name '*.sqlite3' \) \
   -exec stat -c '%s %n' {} + 2>/dev/null |
-  while read -r size path; do
+  while IFS= read -r line; do
+    size=${line%% *} path=${line#* }
+    # This is more than a report can name in one folder, even if each database has two files.
+    if [ "${path%/*}" = "$folder" ] && [ $inFolder -gt 70 ]; then continue; fi
     case $size in 0 | '' | *[!0-9]*) continue ;; esac
     case $path in
-      ./*-wal | ./*-journal) path=${path%-*} ;;
+      ./*-wal | ./*-journal) if [ -f "${path%-*}" ]; then path=${path%-*}; fi ;;
       ./*.db | ./*.sqlite | ./*.sqlite3) is_new "$path" || continue ;;
       # A database consists of pages of at least 512 bytes.
       ./*) if [ $((size % 512)) != 0 ] || [ $((reads += 1)) -gt 200 ]; then continue; fi ;;
@@ -26,10 +30,13 @@ find . -xdev -maxdepth 10 \
     esac
     if [ ! -f "$path" ] || [ -L "$path" ]; then continue; fi
     [ "$(head -c 15 "$path")" = 'SQLite format 3' ] || continue
-    printf 'data %s\n' "$path"
-    find "${path%/*}" -xdev \( -type l -o -type f ! -newer "$start" \) \
+    [ $((found += 1)) -le 500 ] || { echo more; break; }
+    printf 'data %s %s\n' "$size" "$path"
+    inFolder=$((inFolder + 1))
+    [ "${path%/*}" != "$folder" ] || continue
+    folder=${path%/*} inFolder=1
+    find "$folder" -xdev \( -type l -o -type f ! -newer "$start" \) \
       ! -name .keep ! -name .gitkeep ! -name .gitignore | head -n 20 |
-      while read -r file; do printf 'code %s\n' "$file"; done
-    [ $((found += 1)) -lt 100 ] || break
+      while IFS= read -r file; do printf 'code %s\n' "$file"; done
   done 2>/dev/null
 exit 0

@@ -4,11 +4,18 @@ import { pathIn, type FileScan } from '../../../../src/lib/reports/unkept-data.t
 export const SCAN_SCRIPT: string = readScript(import.meta.dirname, 'scan-files.sh');
 export const SCAN_MS_MAX = 20_000;
 export const SCAN_BYTES_MAX = 2 ** 20;
+const CODE = 'code ./';
 
 /** @param root where the script ran, as the dyno sees it */
 export function parseScan(output: string, root: string): FileScan {
   const lines = output.split('\n');
-  const paths = (start: string): readonly string[] =>
-    lines.flatMap((line) => (line.startsWith(start) ? pathIn(root, line.slice(start.length)) : []));
-  return { databases: paths('data ./'), code: paths('code ./'), declared: [] };
+  const sizes = new Map<string, number>();
+  for (const line of lines) {
+    const [, bytes, name] = /^data (\d+) \.\/(.+)$/s.exec(line) ?? [];
+    if (name === undefined) continue;
+    const path = pathIn(root, name);
+    sizes.set(path, (sizes.get(path) ?? 0) + Number(bytes));
+  }
+  const code = lines.flatMap((line) => (line.startsWith(CODE) ? pathIn(root, line.slice(CODE.length)) : []));
+  return { databases: [...sizes.keys()], sizes, code, declared: [], isCut: lines.includes('more') };
 }

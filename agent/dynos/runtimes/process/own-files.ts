@@ -31,7 +31,9 @@ export function leftProcessFiles({ app }: DynoFiles): LeftFiles {
     if ((await unlessMissing(realpath(place))) !== place) return null;
     const found = await lstat(place);
     if (!(kind === 'folder' ? found.isDirectory() : found.isFile())) return null;
-    const tar = kind === 'folder' ? tarOutput(place) : tarOutput(dirname(place), [`./${basename(place)}`]);
+    const [dir, member] = kind === 'folder' ? [place, '.'] : [dirname(place), `./${basename(place)}`];
+    // Otherwise tar reads a backslash in a name as an escape.
+    const tar = tarOutput('/', ['--no-unquote', `--directory=${dir}`, member]);
     return Readable.from(tar, { objectMode: false });
   };
 }

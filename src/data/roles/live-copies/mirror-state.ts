@@ -14,7 +14,7 @@ export type MirrorWorld = VoterWorld &
     readonly place: VolumePlace;
     /** The hold of a move or a restore. */
     readonly heldBy: OpId | null;
-    /** This host shuts down, so the last writes of its dynos will not reach the mirror. */
+    /** The last writes of the dynos are out of the mirror's reach: this host shuts down, or they are not in the volume yet. */
     readonly isStopping: boolean;
     /** Whether the settings allow a failover to this peer. */
     readonly mayFailOverTo: (peer: PeerId) => boolean;

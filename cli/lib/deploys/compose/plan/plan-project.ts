@@ -1,5 +1,6 @@
 import { containerEndpoints } from '../../../../../src/api/endpoints/containers.ts';
 import { isWithin } from '../../../../../src/lib/limits/mount-paths.ts';
+import { DISPOSABLE_VAR, isCachePath } from '../../../../../src/lib/reports/unkept-data.ts';
 import { checkFields } from '../../../../../src/ledger/health-checks/check-fields.ts';
 import { UsageError } from '../../../line/cli-error.ts';
 import { Field } from '../file/field.ts';
@@ -163,7 +164,7 @@ function planService(
     mayEnd: http === null && !alwaysRestarts(field),
     source: planSource(field, planning),
     ...planPlatform(field, planning),
-    config: planConfig(field, planning),
+    config: { ...disposableVar(tmpfsPaths(field)), ...planConfig(field, planning) },
     ...planProcess(field, http, planning),
     ...planMounts(name, field, planning, privileges),
     ...planFormation(field, planning),
@@ -195,6 +196,12 @@ function tmpfsPaths(service: Field): readonly string[] {
   return [...copy.get('tmpfs').texts(), ...mounts.map((item) => item.get('target').mustText())].map((path) =>
     path.replace(/\/?(?::.*)?$/, ''),
   );
+}
+
+/** Otherwise `kith doctor` would call a `VOLUME` or a database at these paths unprotected. */
+function disposableVar(tmpfs: readonly string[]): Readonly<Record<string, string>> {
+  const paths = tmpfs.filter((path) => !isCachePath(path) && !/^(\/var)?\/run(\/|$)|^\/dev\//.test(path));
+  return paths.length === 0 ? {} : { [DISPOSABLE_VAR]: paths.join(',') };
 }
 
 function alwaysRestarts(service: Field): boolean {
