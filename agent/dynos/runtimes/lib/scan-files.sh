@@ -10,12 +10,20 @@ for program in find stat head; do command -v "$program" >/dev/null || exit 127; 
 is_new() {
   if [ "$grain" = coarse ]; then ! [ "$start" -nt "$1" ]; else [ -n "$(find "$1" -newer "$start")" ]; fi
 }
+# The shell reads byte by byte, which takes too long for a folder with many uploads.
+likely() {
+  if command -v awk >/dev/null; then
+    LC_ALL=C awk '$1 > 0 && ($1 % 512 == 0 || /(-wal|-journal|[.]db|[.]sqlite3?)$/)'
+  else
+    while IFS= read -r line; do printf '%s\n' "$line"; done
+  fi
+}
 find . -xdev -maxdepth 10 \
   \( -name node_modules -o -name .git -o -name .heroku -o -name site-packages -o -name cache -o -name .cache \
   -o -name tmp -o -path '*/vendor/bundle' -o -path ./usr/lib -o -path ./usr/include -o -path ./usr/share/doc \
   -o -path ./usr/local/bundle -o -path ./usr/local/go \) -prune -o \
   -type f \( -newer "$start" -o -name '*.db' -o -name '*.sqlite' -o -name '*.sqlite3' \) \
-  -exec stat -c '%s %n' {} + 2>/dev/null |
+  -exec stat -c '%s %n' {} + 2>/dev/null | likely |
   while IFS= read -r line; do
     size=${line%% *} path=${line#* }
     # This is more than a report can name in one folder, even if each database has two files.
