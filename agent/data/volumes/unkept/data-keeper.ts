@@ -9,7 +9,7 @@
  *
  * Steps 2 and 3 are repeated until they succeed, also after a restart. If the dyno exits early, step 3 comes first.
  */
-import { chmod, chown, readdir, stat } from 'node:fs/promises';
+import { chmod, chown, lstat, readdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { moveDurably } from '../../../../outside/replace.ts';
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
@@ -188,7 +188,7 @@ export class DataKeeper {
     }
     const live = folders.path(volume, copy);
     // Programs such as PostgreSQL check their folder, and SQLite creates files beside a database.
-    const { uid, gid, mode } = await stat(join(staged.path, data.isWhole ? '.' : (names[0] ?? '.')));
+    const { uid, gid, mode } = await lstat(join(staged.path, data.isWhole ? '.' : (names[0] ?? '.')));
     const trees = { staged: staged.path, live, trash: folders.replacedPath(volume) };
     await swapEntries(trees, names);
     if (data.isWhole) await chmod(live, mode);
