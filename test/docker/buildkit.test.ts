@@ -229,6 +229,29 @@ test.each(['buildkit', 'classic'] as const)(
   },
 );
 
+test("the host's builders refuse the image of another app, by any name", async () => {
+  const other = { builder: 'classic', request: { app: randomUUID() } as BuildRequest } as const;
+  await build(`FROM ${base}\nRUN echo sesame >/key\n`, other);
+  const name = `kith/build:${engine.owner}.${other.request.app}`;
+  const id = (await engine.docker.getImage(name).inspect()).Id.replace('sha256:', '');
+  const copy = (from: string) => `FROM ${base}\nCOPY --from=${from} /key /key`;
+  for (const [start, builder] of [
+    [`FROM ${name}`, 'classic'],
+    [`ARG A=docker.io/${name}\nFROM $A`, 'classic'],
+    [`FROM sha256:${id}`, 'classic'],
+    [copy(id.slice(0, 12)), 'classic'],
+    [copy(`${id.slice(0, 4)}\\\n${id.slice(4, 10)}`), 'classic'],
+    [`${copy(name)}\nCOPY --chmod=644 Dockerfile /`, 'as-needed'],
+  ] as const) {
+    const { output } = await build(`${start}\nRUN cat /key`, { builder });
+    expect.soft(output, start).toContain('may belong to another app');
+    expect.soft(output, start).not.toContain('sesame');
+  }
+  const { Id: baseId } = await engine.docker.getImage(base).inspect();
+  const own = `FROM ${baseId} AS db\nFROM ${name}\nCOPY --from=db /www /www\nRUN cat /key`;
+  expect((await build(own, other)).lines).toContain('sesame');
+});
+
 test('a host that cannot confine BuildKit says so, and uses only the classic builder', async () => {
   // This image lacks the links into /usr, so the host's programs cannot start.
   const broken = { engine: { ...engine, image: base } };

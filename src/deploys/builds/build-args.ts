@@ -8,6 +8,8 @@ import type { Dockerfile } from './dockerfile.ts';
 export const ARGS_SETTING = 'KITH_BUILD_ARGS';
 /** A shorter value is not a secret, and hiding it would garble the output. */
 const SECRET_CHARS_MIN = 4;
+/** The builder sets these for its own host and steps, where a dyno's value would be wrong. They must be listed. */
+const BUILDERS_OWN = /^(?:PATH|HOME|(?:TARGET|BUILD)(?:PLATFORM|OS|ARCH|VARIANT)|BUILDKIT_\w+)$/;
 
 type Args = Readonly<Record<string, string>>;
 
@@ -33,7 +35,8 @@ export function configArgs(
   const names = [...new Set(declared)].filter((name) => config.has(name));
   const overruled = names.filter((name) => Object.hasOwn(fixed, name));
   const open = names.filter((name) => !overruled.includes(name));
-  const listed = config.get(ARGS_SETTING)?.split(/[\s,]+/) ?? (isStrict ? open : []);
+  const unasked = isStrict ? open.filter((name) => !BUILDERS_OWN.test(name)) : [];
+  const listed = config.get(ARGS_SETTING)?.split(/[\s,]+/) ?? unasked;
   const passed = open.filter((name) => listed.includes(name));
   const withheld = open.filter((name) => !listed.includes(name));
   const lines: string[] = [];

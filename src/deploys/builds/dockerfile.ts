@@ -27,12 +27,18 @@ export type DockerfileNames = {
   readonly bases: readonly BaseImage[];
   /** The TCP ports in its own `EXPOSE` lines. */
   readonly ports: readonly number[];
+  /** Each image as the builder looks it up, which may be by its id. */
+  readonly references: readonly string[];
 };
 
 const DIRECTIVE = /^#\s*([a-z]+)\s*=\s*(\S+)\s*$/i;
 const HEREDOC = /^\d*<<(-?)(["']?)([A-Za-z_]\w*)\2$/;
 /** Longer than any image's name. Variables that repeat each other would grow without end. */
 const VALUE_CHARS_MAX = 1_000;
+/** Of defaults such as `${A:-${B:-b}}`. */
+const NESTING_MAX = 4;
+/** Stands for a part of a word that only the builder can work out. */
+export const UNKNOWN = '\0';
 
 export function parseDockerfile(text: string): Dockerfile {
   const lines = text.replace(/^\uFEFF/, '').split(/\r?\n/);
@@ -49,13 +55,15 @@ export function parseDockerfile(text: string): Dockerfile {
 function* instructionsIn(lines: readonly string[], escape: string): Generator<Instruction> {
   const untabbed = lines.map((line) => line.replace(/^\t+/, ''));
   const lastAt = new Map(untabbed.map((line, at) => [line, at]));
+  const lastLine = lines.findLastIndex((line) => /^\s*[^\s#]/.test(line));
   let whole = '';
   for (let at = 0; at < lines.length; at += 1) {
-    const line = lines[at]?.trim() ?? '';
-    if (line === '' || line.startsWith('#')) continue;
+    const line = lines[at]?.trimEnd() ?? '';
+    if (line === '' || line.trimStart().startsWith('#')) continue;
     const goesOn = line.endsWith(escape);
-    whole += goesOn ? `${line.slice(0, -1)} ` : line;
-    if (goesOn) continue;
+    // Docker adds no space, so a word may go on in the next line.
+    whole += goesOn ? line.slice(0, -1) : line;
+    if (goesOn && at < lastLine) continue;
     const [first = '', ...rest] = whole
       .trim()
       .replace(/^ONBUILD\s+/i, '')
@@ -90,25 +98,41 @@ export function namesIn(
   const stages = new Set(['scratch']);
   const bases = new Map<string, BaseImage>();
   const ports: number[] = [];
+  const references = new Set<string>();
   const use = (text: string, platform: string = ''): void => {
-    const name = stages.has(text.toLowerCase()) || /^\d*$/.test(text) ? null : imageNamed(text);
+    if (text === '' || stages.has(text.toLowerCase())) return;
+    references.add(text);
+    const name = imageNamed(text);
     const isOwn = platform === '' || platform.split('/').includes(arch);
     if (name !== null) bases.set(name.text, { name, platform: isOwn ? null : platform });
   };
   let values = globals;
+  let stage = '';
   for (const { name, flags, words } of instructions) {
     if (name === 'FROM') {
+      // Within a stage, its own name means an image.
+      stages.add(stage);
       use(fill(words[0], globals), fill(/--platform=(\S+)/.exec(flags.join(' '))?.[1], globals));
-      stages.add(words[2]?.toLowerCase() ?? '');
+      stage = words[2]?.toLowerCase() ?? '';
       if (values === globals) values = new Map(globals);
     }
-    for (const flag of flags) use(fill(/^--(?:mount=(?:.*,)?)?from=([^,]+)/.exec(flag)?.[1], values));
+    for (const flag of flags) {
+      const from = fill(
+        /^--(?:mount=(?:.*,)?)?from=([^,]+)/.exec(flag.replaceAll(/["'\\]/g, ''))?.[1],
+        values,
+      );
+      if (!/^\d+$/.test(from)) use(from);
+    }
     for (const [key, value] of assignments(name, words))
       values.set(key, (name === 'ARG' ? given.get(key) : undefined) ?? fill(value, values));
     for (const word of name === 'EXPOSE' ? words : [])
       ports.push(Number(fill(word, values).replace(/\/tcp$/i, '')));
   }
-  return { bases: [...bases.values()], ports: ports.filter((port) => port > 0) };
+  return {
+    bases: [...bases.values()],
+    ports: ports.filter((port) => port > 0),
+    references: [...references],
+  };
 }
 
 /** Null for an invalid name, which the builder reports. */
@@ -127,23 +151,27 @@ function assignments(name: string, words: readonly string[]): readonly (readonly
   const [first = '', second = ''] = words;
   if (name === 'ENV' && !first.includes('=')) return [[first, second]];
   return words.map((word) => {
-    const [key = '', value = `$${key}`] = word.split('=');
+    const [key = '', value = `$${key}`] = word.split(/=(.*)/s);
     return [key, value];
   });
 }
 
 function fill(word: string | undefined, values: ReadonlyMap<string, string>): string {
-  return (word ?? '')
+  let text = (word ?? '')
     .slice(0, VALUE_CHARS_MAX)
+    .replaceAll(/'[^']*\$[^']*'|[\\`]./g, UNKNOWN)
     .replaceAll(/["']/g, '')
     .replaceAll(
       /\$(\w+)|\$\{(\w+)\}/g,
       (_, bare?: string, braced?: string) => values.get(bare ?? braced ?? '') ?? '',
-    )
-    .slice(0, VALUE_CHARS_MAX)
-    .replaceAll(/\$\{(\w+):?([-+?])([^}]*)\}/g, (_, key: string, sign: string, other: string) => {
-      const value = values.get(key) ?? '';
-      return sign === '+' ? value && other : value || other;
-    })
-    .slice(0, VALUE_CHARS_MAX);
+    );
+  for (let depth = 0; depth < NESTING_MAX; depth += 1) {
+    text = text
+      .slice(0, VALUE_CHARS_MAX)
+      .replaceAll(/\$\{(\w+):?([-+?])([^${}]*)\}/g, (_, key: string, sign: string, other: string) => {
+        const value = values.get(key) ?? '';
+        return sign === '+' ? value && other : value || other;
+      });
+  }
+  return text.replace(/\$.*/s, UNKNOWN).slice(0, VALUE_CHARS_MAX);
 }

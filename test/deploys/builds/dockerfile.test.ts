@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { configArgs, hideArgs } from '../../../src/deploys/builds/build-args.ts';
-import { namesIn, parseDockerfile } from '../../../src/deploys/builds/dockerfile.ts';
+import { namesIn, parseDockerfile, UNKNOWN } from '../../../src/deploys/builds/dockerfile.ts';
 import { followsDocker } from '../../../src/deploys/builds/dockerfile-habits.ts';
 import { defaultPortOf, webPortOf } from '../../../src/dynos/containers/image-defaults.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -19,6 +19,23 @@ test.each([
   [`ARG A=aa\n${'ARG A=$A$A\n'.repeat(40)}FROM a:$A\nFROM`, []],
 ])('finds the base images of Dockerfile %#', (text, names) => {
   expect(read(text).bases.map(({ name }) => name.text)).toEqual(names);
+});
+
+test.each([
+  ['FROM no\\\nde', ['node']],
+  ['FROM ${A:-${B:-x.io}/node} \\\n', ['x.io/node']],
+  ['FROM 12 AS ab\nCOPY --from=ab a b\nFROM ab\nCOPY --from=0 a b', ['12', 'ab']],
+  ['FROM scratch\nCOPY --"from"=a\\b a b', ['ab']],
+  ['ARG V=3.1\nFROM ruby:${V%.*}\nFROM ${V#3}', [`ruby:${UNKNOWN}`, UNKNOWN]],
+])('finds what the builder looks up for %j', (text, references) => {
+  expect(read(text).references).toEqual(references);
+});
+
+test("the builder's own ARGs get their config vars only if they are listed", () => {
+  const file = parseDockerfile('FROM x\nARG TARGETARCH\nARG HOME=/home/node\nARG PORT');
+  const config = new Map(Object.entries({ TARGETARCH: 'amd64', HOME: '/app', PORT: '80' }));
+  expect(configArgs(file, {}, config, true).args).toEqual({ PORT: '80' });
+  expect(configArgs(file, {}, config.set('KITH_BUILD_ARGS', 'HOME'), true).args).toEqual({ HOME: '/app' });
 });
 
 test("names a base image's platform only if it is foreign", () => {

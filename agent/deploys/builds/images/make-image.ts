@@ -24,6 +24,7 @@ import { readAppFile } from '../app-tree.ts';
 import { buildContext } from './build-context.ts';
 import { buildImageName, type BuildEngine } from '../sandbox/build-engine.ts';
 import { buildImage, type BuiltImage } from './build-image.ts';
+import { checkReferences } from './check-references.ts';
 import { storeImage } from './image-blobs.ts';
 import type { ImagePlan } from './image-plan.ts';
 import type { ImageChoices } from './image-choices.ts';
@@ -85,11 +86,13 @@ async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<Sl
   const context = join(appDir, plan.contextDir);
   if (!(await realpath(join(context, plan.dockerfile))).startsWith(`${await realpath(appDir)}/`))
     throw new PlatformError('build_failed', "the Dockerfile's path has a link that leads out of the app");
-  const file = parseDockerfile((await readAppFile(context, plan.dockerfile)) ?? '');
+  const text = (await readAppFile(context, plan.dockerfile)) ?? '';
+  const file = parseDockerfile(text);
   const needs = readDockerfileNeeds(file);
   const passed = configArgs(file, plan.args, job.config, job.isStrict);
   const args = { ...plan.args, ...passed.args };
-  const { bases, ports } = namesIn(file, args, (await engine.docker.version()).Arch);
+  const { Arch: arch } = await engine.docker.version();
+  const { bases, ports } = namesIn(file, args, arch);
   const app = request.app;
   const hide = hideArgs(passed.args);
   const printHidden = (line: string): void => print(hide(line));
@@ -104,6 +107,7 @@ async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<Sl
   if (isPrivate) duties.defer(() => removeSteps(engine, app));
   duties.use(await prepareBases(common, builder, bases, file.syntax));
   if (builder.tag === 'confined') await dropMissingSyntax(builder, file.syntax, context, job);
+  else await checkReferences({ ...common, text, args, arch }, builder);
   const ownList = job.builder === 'buildkit' ? `${plan.dockerfile}.dockerignore` : null;
   const times = nextImageTimes(job.history, Date.now());
   const hasMounts = file.instructions.some(({ flags }) => /\btype=["']?cache\b/i.test(flags.join(' ')));

@@ -6,13 +6,12 @@ import { followAnswer } from '../../../lib/docker/docker.ts';
 import { engineError } from '../../../lib/docker/engine.ts';
 import { buildImageName, type BuildEngine } from '../sandbox/build-engine.ts';
 import { hideLentImages, idOf, PROGRESS_MS, provideBases, pullBase, type BaseJob } from './base-images.ts';
+import { isOfApps } from './check-references.ts';
 import { keepOnlySteps, removeUnlessUsed, stepName } from './cached-steps.ts';
 import type { ImageBuilder } from './open-builder.ts';
 
 /** Its tag is the image's id in the host's Engine. With the containerd store, the copy has another id. */
 const COPY = 'kith/copy';
-/** These names stand for the code of other apps. */
-const FOREIGN = /^(?:kith\/(?:build|slug|image|lent)|sha256):/;
 
 /** Gets a Dockerfile's base images ready for the builder. Dispose the result after the build. */
 export async function prepareBases(
@@ -51,7 +50,7 @@ export async function prepareBases(
 
 /** A copy loses its digest, and has only the host's platform. */
 function isCopyable({ name, platform }: BaseImage): boolean {
-  return !name.isDigest && platform === null && !FOREIGN.test(name.text);
+  return !name.isDigest && platform === null && !isOfApps(name.text) && !name.text.startsWith('sha256:');
 }
 
 /**
