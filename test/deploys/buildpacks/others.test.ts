@@ -214,6 +214,18 @@ test(
   },
 );
 
+test("a worker's language leaves web to `npm start`", { timeout: PACK_MS, tags: ['php'] }, async () => {
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('shop');
+  const { outcome, output } = await peer.build(app, {
+    'package.json': '{"scripts":{"start":"node app.js"}}',
+    'index.php': '',
+    Procfile: 'worker: php index.php\n',
+  });
+  expect(outcome.status, output).toBe('succeeded');
+  expect(peer.localPeer.current(app.id).slug?.processTypes).toMatchObject({ web: 'npm start' });
+});
+
 test('a build has /app as its HOME', { timeout: PACK_MS }, async () => {
   await using peer = await openBuildPeer();
   const app = peer.localPeer.createApp('shop');

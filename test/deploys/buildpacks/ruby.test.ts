@@ -92,15 +92,24 @@ test(
   },
 );
 
-test.each<[string, boolean, readonly string[], string]>([
+const BUNDLING = 'task("assets:precompile" => "javascript:build")';
+
+test.each<[string, boolean, readonly string[], string, string?]>([
   ['a new app', true, [], 'x'],
+  [
+    'a new app whose Rakefile leaves the script to Node.js',
+    true,
+    [],
+    'x',
+    'task("assets:precompile") { File.read("bundled") }',
+  ],
   ['a new app that lists Node.js last', true, ['heroku/ruby', 'heroku/nodejs'], 'x'],
   ['a new app that lists only Ruby', true, ['heroku/ruby'], 'x'],
   ['an older app, which also builds before it has its gems', false, ['nodejs', 'ruby'], 'xx'],
 ])(
   "keeps the build tools for Rails's assets, and then prunes them, in %s",
   { timeout: PACK_MS, tags: ['ruby'] },
-  async (_, isStrict, buildpacks, runs) => {
+  async (_, isStrict, buildpacks, runs, precompile = BUNDLING) => {
     const empty = { 'lib/empty.rb': '' };
     await using gems = await serveGems({ rake: await rake(), railties: empty, 'jsbundling-rails': empty });
     await using peer = await openBuildPeer();
@@ -111,7 +120,8 @@ test.each<[string, boolean, readonly string[], string]>([
       ...withAssetTool('bundle-up config.ru bundled'),
       'config.ru': '# the app',
       Procfile: 'web: rake serve\n',
-      Rakefile: `task("assets:precompile") { sh "npm install --no-audit && npm run build" }
+      Rakefile: `task("javascript:build") { sh "npm install --no-audit && npm run build" }
+${precompile}
 task("assets:clean") { File.write("cleaned", "") }`,
     });
     expect(outcome.status, output).toBe('succeeded');

@@ -42,8 +42,12 @@ export async function withNamedLanguages(
   // These two always have a default for web.
   const unnamed =
     byFiles.text === 'nodejs' && !isNodeUsed ? ['go', 'php'].find((name) => ask.includes(name)) : undefined;
-  const wanted =
-    procfile === null ? unnamed : named(procfile['web'] ?? Object.values(procfile).join(';')).at(-1);
+  // Another type's language would replace the default for web.
+  const hasDefaultWeb =
+    byFiles.text === 'go' ||
+    (byFiles.text === 'nodejs' && (/"start"\s*:/.test(manifest) || has('server.js')));
+  const deciding = procfile?.['web'] ?? (hasDefaultWeb ? '' : Object.values(procfile ?? {}).join(';'));
+  const wanted = procfile === null ? unnamed : named(deciding).at(-1);
   // A framework's file has decided already, and its app may start through npm.
   const isOpen =
     wanted !== undefined && wanted !== 'nodejs' && !isFramework(byFiles.text, await readdir(appDir));
