@@ -15,8 +15,8 @@ import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 const FIRST_MS = 5_000;
 /** Each later look waits as long as the dyno has run, within these bounds. */
 const [AGAIN_MS_MIN, AGAIN_MS_MAX] = [10 * 60_000, 6 * 3_600_000];
-/** For a diagnosis, a look stays valid for this share of the dyno's age. An open dashboard thus costs little. */
-const FRESH_SHARE = 0.25;
+/** For a diagnosis, a look stays valid for a share of the dyno's age, up to a limit. An open dashboard thus costs little. */
+const [FRESH_SHARE, FRESH_MS_MAX] = [0.25, 2 * 60_000];
 const LOOKS_AT_ONCE = 2;
 
 export type UnkeptWatchParts = {
@@ -55,7 +55,8 @@ export class UnkeptWatch {
 
   /** Looks again where the latest look is old. */
   async refresh(): Promise<void> {
-    await Promise.all(this.#watched().map((life) => this.#look(life, ageMs(life) * FRESH_SHARE)));
+    const validMs = (life: DynoLife): number => Math.min(ageMs(life) * FRESH_SHARE, FRESH_MS_MAX);
+    await Promise.all(this.#watched().map((life) => this.#look(life, validMs(life))));
   }
 
   async lookAt(app: AppId): Promise<readonly UnkeptDyno[]> {
