@@ -226,6 +226,8 @@ test.each(['buildkit', 'classic'] as const)(
       filters: { reference: [`kith/build:*${job.request.app}*`] },
     });
     expect(left).toEqual([]);
+    if (builder === 'buildkit')
+      await engine.docker.getVolume(cacheName(engine.owner, job.request.app)).remove();
   },
 );
 
@@ -250,6 +252,13 @@ test("the host's builders refuse the image of another app, by any name", async (
   const { Id: baseId } = await engine.docker.getImage(base).inspect();
   const own = `FROM ${baseId} AS db\nFROM ${name}\nCOPY --from=db /www /www\nRUN cat /key`;
   expect((await build(own, other)).lines).toContain('sesame');
+});
+
+test('only a strict build is refused for an image name that Kith cannot work out', async () => {
+  const text = `ARG A=${base}\nFROM \${A%x}`;
+  expect((await build(text, { builder: 'classic' })).output).toContain('may belong to another app');
+  const older = await build(text, { builder: 'classic', isStrict: false });
+  expect(older.output).not.toContain('may belong to another app');
 });
 
 test('a host that cannot confine BuildKit says so, and uses only the classic builder', async () => {

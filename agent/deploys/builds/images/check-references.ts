@@ -19,6 +19,7 @@ type ReferenceJob = {
   readonly text: string;
   readonly args: Readonly<Record<string, string>>;
   readonly arch: string;
+  readonly isStrict: boolean;
   readonly hide: (text: string) => string;
 };
 
@@ -56,7 +57,7 @@ export async function checkReferences(job: ReferenceJob, { tag, docker }: ImageB
 }
 
 async function mayBeForeign(
-  { engine: { docker, owner }, app }: ReferenceJob,
+  { engine: { docker, owner }, app, isStrict }: ReferenceJob,
   reference: string,
   findsIds: boolean,
 ): Promise<boolean> {
@@ -64,7 +65,8 @@ async function mayBeForeign(
   if (unknown !== undefined) {
     const names = HUB_PREFIXES.flatMap((hub) => APP_REPOSITORIES.map((each) => hub + each));
     const fits = (name: string): boolean => name.startsWith(start) || start.startsWith(name);
-    return [...names, 'sha256:'].some(fits) || ID.test(start);
+    // Other apps have been building with such names.
+    return isStrict && ([...names, 'sha256:'].some(fits) || ID.test(start));
   }
   const isForeign = (name: string): boolean => isOfApps(name) && !name.startsWith(buildImageName(owner, app));
   const id = ID.exec(reference)?.[1];
