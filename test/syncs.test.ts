@@ -41,6 +41,8 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/api/sign-in/saved-attempts.ts': 'replaceFileSync',
     'agent/data/backups/cluster/snapshot-cluster.ts': 'await this.#parts.resticWorkspace.note',
     'agent/lib/files/disk-copies.ts': 'await moveDurably',
+    'agent/data/volumes/unkept/data-keeper.ts': 'await moveDurably',
+    'cli/lib/heroku/preload-env.ts': 'replaceFileSync',
     'agent/data/backups/restic/restic.ts': 'workspace.note; await workspace.note',
     'agent/network/router/stops/order-files.ts': 'return replaceFile; await syncFolder',
     'agent/hosts/blobs/blob-download.ts': 'await blob.draft.commit',

@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import type { AgentPeer } from './agent-peer.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import { isCountedOn } from '../../src/peer/leases/farewell.ts';
-import { SHUTDOWN_STOP_MS } from '../../src/dynos/life/timeouts.ts';
+import { SHUTDOWN_STOP_MS } from '../../src/ledger/containers/slug-timeouts.ts';
 
 /** How long other peers have to take over before the remaining dynos are stopped. */
 const HAND_OVER_MS = 60_000;

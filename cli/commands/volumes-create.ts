@@ -14,6 +14,7 @@ export default defineCommand({
     },
     from: { value: 'DYNO', summary: "move this dyno's unprotected data into the volume, and mount it" },
     confirm: {
+      short: 'c',
       value: 'APP',
       summary: 'with --from: give up the separate files of the other dynos of its type',
     },

@@ -18,7 +18,7 @@ import { olderMembers } from '../upgraded.ts';
 import { SETTING_NAMES } from './dynos/container.ts';
 import type { ContainerChange } from './endpoints/containers.ts';
 import type { RULE_KEYS } from './routing/parse-rule.ts';
-import { SHUTDOWN_STOP_MS } from '../dynos/life/timeouts.ts';
+import { SHUTDOWN_STOP_MS } from '../ledger/containers/slug-timeouts.ts';
 import { containerRulesOf } from '../ledger/containers/container-of.ts';
 import { ownLimitsOf } from '../lib/limits/own-limits.ts';
 

@@ -11,8 +11,6 @@ export const DRAIN_TIMEOUT_MS = 30_000;
 export const DRAIN_MS_MIN = 1_000;
 // R12: 30 s from SIGTERM to SIGKILL. https://devcenter.heroku.com/articles/error-codes#r12-exit-timeout
 export const EXIT_TIMEOUT_MS = 30_000;
-/** How long a host that shuts down waits for its dynos. The service's `TimeoutStopSec` leaves no room for more. */
-export const SHUTDOWN_STOP_MS = 40_000;
 /** A second writer gets only the time to flush what it has acknowledged. */
 export const OVERRULED_EXIT_MS = 2_000;
 export const KILL_AGAIN_MS = 5_000;

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { tarOutput, unpackFolder } from '../../../agent/lib/archives/folder-tar.ts';
 import { finishSwaps, swapEntries } from '../../../agent/data/volumes/swap-entries.ts';
 import { recordSwap } from '../../../agent/data/volumes/swap-record.ts';
+import { KeepOrders, type OpenOrder } from '../../../agent/data/volumes/unkept/keep-orders.ts';
 import { VolumeFolders } from '../../../agent/data/volumes/volume-folders.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import { WatchedDisk } from '../../helpers/watched-disk.ts';
@@ -88,4 +89,13 @@ test('a failed swap is durably undone before its record goes', async () => {
     'rm staged.swap',
     'sync .',
   ]);
+});
+
+test("an order to keep a dyno's data is durable before it counts, and so is its end", async () => {
+  const disk = new WatchedDisk({ 'keeping/': '' });
+  const orders = await KeepOrders.open(disk.dir, () => disk.note('changed'));
+  const order = { dyno: 'web', isMounted: false, isSaved: false } as OpenOrder;
+  expect((await disk.steps(() => orders.set(order))).slice(-2)).toEqual(['replace keeping/web', 'changed']);
+  const finished = { ...order, isMounted: true, isSaved: true };
+  expect((await disk.steps(() => orders.set(finished))).slice(-2)).toEqual(['sync keeping', 'changed']);
 });

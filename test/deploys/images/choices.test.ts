@@ -132,7 +132,7 @@ test('keeps databases away from the router, and prefers the type that has the vo
 test('reports a missing command and data without a volume', () => {
   const config = { config: { Volumes: { '/data': {} } } } as unknown as ImageConfig;
   expect(() => processTypesOf({ web: null }, config)).toThrow(/neither CMD nor ENTRYPOINT/);
-  expect(imageWarnings(withVolumes('pi'), WEB, config).join()).toContain('web:/data');
+  expect(imageWarnings(withVolumes('pi'), WEB, config).join()).toMatch(/\/data .*--from web\.1/);
   expect(imageWarnings(withVolumes('pi'), 'db' as ProcessType, config)).toEqual([]);
   const above = { config: { Volumes: { '/': {} } } } as unknown as ImageConfig;
   expect(imageWarnings(withVolumes('pi'), 'db' as ProcessType, above)).toHaveLength(1);

@@ -47,6 +47,7 @@ function setUp() {
       removeOthers: async (isKept: (id: string) => boolean) => isKept('web') || removed.push('files'),
     },
     chores: testChores({ closing: closing.signal }),
+    dir: '/no/such/folder',
     peer: 'self',
     network: { name: 'kith', bridge: 'none' },
     portGate: rules,
