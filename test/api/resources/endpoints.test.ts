@@ -22,9 +22,9 @@ test('names the invalid parameter', () => {
   ).toThrow(/"updates\.0\.quantity"/);
 });
 
-test('accepts dyno sizes in any case and normalizes them', () => {
+test('accepts dyno sizes in any case, and leaves the name to the ledger', () => {
   expect(parseParams(bodyOf(formationEndpoints.update), { size: 'standard-2x' })).toEqual({
-    size: 'Standard-2X',
+    size: 'standard-2x',
   });
 });
 
