@@ -17,8 +17,8 @@ advise_on_django() {
       'Add "gunicorn" to requirements.txt, or to your project file and lockfile, and push again. Kith then starts it without a Procfile.'
   # django-heroku changes the settings through locals().
   if [[ $(in_code '^[^#]*(ALLOWED_HOSTS|settings\(locals\(\))' | tr -d ' \r') == 'ALLOWED_HOSTS=[]' ]]; then
-    warn 'ALLOWED_HOSTS is empty, so Django answers 400 to every hostname, except for localhost while DEBUG is on.' \
     # shellcheck disable=SC2016 # The backticks mark a command in the text.
+    warn 'ALLOWED_HOSTS is empty, so Django answers 400 to every hostname, except for localhost while DEBUG is on.' \
       'In the settings, list the hostnames that `kith domains -a APP` shows. Set DEBUG = False before others can visit.'
   fi
   if in_code -q '^[^#]*BASE_DIR.*db\.sqlite3' && ! in_code -q '^[^#]*django\..*backends\.(postg|mysql|oracle)'; then
