@@ -14,8 +14,7 @@ import { must, run } from '../../lib/kith.ts';
 import { askApi } from '../../lib/peer-api.ts';
 import { BenchCluster, waitFor } from '../cluster.ts';
 import type { Finding } from '../report.ts';
-import { inTurns } from '../router/turns.ts';
-import { digits, spread, summarize } from '../stats.ts';
+import { digits, summarize } from '../stats.ts';
 import { cpuOf, roleOf } from '../usage.ts';
 import { LINE_MS, NEEDLE, storeLog } from './stored-log.ts';
 
@@ -25,22 +24,20 @@ const PROBE_MS = 20;
 const AIM = { grepTimes: 2, minuteTimes: 1.5, growthMiB: 32, delayMs: 100 };
 
 type Log = { readonly app: AppId; readonly lines: number; hits: number };
-/** `grepTimes` has the ratio of each turn. */
-type Result = Readonly<Record<'lines' | 'searchMs' | 'cpuMs' | 'peakMiB' | 'delayMs', number>> & {
-  readonly grepTimes: readonly number[];
-};
+type Result = Readonly<
+  Record<'lines' | 'searchMs' | 'cpuMs' | 'grepMs' | 'minuteMs' | 'peakMiB' | 'delayMs', number>
+>;
 
 /** Searches stored logs of three sizes through the API of one of three agents. */
 export async function benchScaleSearch({ quick }: { readonly quick: boolean }): Promise<Finding> {
   await using cluster = await BenchCluster.start(HOSTS);
   const endMs = Date.now();
   const logs = await fill(cluster, quick ? [HOUR_LINES, 150_000, 300_000] : [HOUR_LINES, 1e6, 1e7], endMs);
+  // Otherwise the smallest log would pay for compiling the code.
+  for (const log of logs) await medianMs(5, () => fetchMinute(cluster, log, endMs));
   const results: Result[] = [];
-  for (const log of logs) results.push(await measure(cluster, log));
-  const minutesMs = await inTurns(logs, { first: 0, count: 21 }, (log) =>
-    elapsedMs(() => fetchMinute(cluster, log, endMs)),
-  );
-  return report(results, minutesMs);
+  for (const log of logs) results.push(await measure(cluster, log, endMs));
+  return report(results);
 }
 
 async function fill(cluster: BenchCluster, sizes: readonly number[], endMs: number): Promise<readonly Log[]> {
@@ -63,25 +60,25 @@ async function fill(cluster: BenchCluster, sizes: readonly number[], endMs: numb
   return logs;
 }
 
-async function measure(cluster: BenchCluster, log: Log): Promise<Result> {
-  const count = log.lines > 1e6 ? 3 : 7;
+async function measure(cluster: BenchCluster, log: Log, endMs: number): Promise<Result> {
+  const rounds = log.lines > 1e6 ? 1 : 7;
   const pids = cluster.agents.flatMap(({ dir }) =>
     hostProcesses(dir).filter((pid) => roleOf(pid) === 'agent'),
   );
   const usedMs = (): number => pids.reduce((sum, pid) => sum + cpuOf(pid), 0);
   const search = async (): Promise<void> =>
     assert.equal(await countLines(cluster, log, { grep: NEEDLE, from: 'newest' }), log.hits);
-  const grep = async (): Promise<void> => {
+  const strain = await strainOf(askerOf(cluster), pids, search());
+  const before = usedMs();
+  const searchMs = await medianMs(rounds, search);
+  const cpuMs = (usedMs() - before) / rounds;
+  const grepMs = await medianMs(rounds, async () => {
     const script = `zstdcat -f */logs/${log.app}/0* | grep -icF ${NEEDLE}`;
     const { stdout } = must(await run('sh', ['-c', script], { cwd: cluster.dir, env: { LC_ALL: 'C' } }));
     assert.equal(Number(stdout), log.hits);
-  };
-  const strain = await strainOf(askerOf(cluster), pids, search());
-  const before = usedMs();
-  const [ownMs = [], grepMs = []] = await inTurns([search, grep], { first: 0, count }, elapsedMs);
-  const cpuMs = (usedMs() - before) / count;
-  const searchMs = summarize(ownMs).median;
-  return { lines: log.lines, searchMs, cpuMs, grepTimes: ratios(ownMs, grepMs), ...strain };
+  });
+  const minuteMs = await medianMs(15, () => fetchMinute(cluster, log, endMs));
+  return { lines: log.lines, searchMs, cpuMs, grepMs, minuteMs, ...strain };
 }
 
 /** The largest agent's memory, and the slowest answer to a small request, until the work ends. */
@@ -96,7 +93,7 @@ async function strainOf(
   );
   let [peakMiB, delayMs] = [0, 0];
   do {
-    delayMs = Math.max(delayMs, await elapsedMs(() => askApi(agent, 'GET', '/account')));
+    delayMs = Math.max(delayMs, await medianMs(1, () => askApi(agent, 'GET', '/account')));
     peakMiB = Math.max(peakMiB, ...pids.map(residentMiB));
   } while (!(await Promise.race([ended, sleep(PROBE_MS, false)])));
   await work;
@@ -117,14 +114,14 @@ async function countLines(cluster: BenchCluster, { app }: Log, params: LogSearch
   return count;
 }
 
-async function elapsedMs(work: () => Promise<unknown>): Promise<number> {
-  const start = performance.now();
-  await work();
-  return performance.now() - start;
-}
-
-function ratios(values: readonly number[], bases: readonly number[]): readonly number[] {
-  return values.map((value, turn) => value / (bases[turn] ?? Number.NaN));
+async function medianMs(rounds: number, work: () => Promise<unknown>): Promise<number> {
+  const times: number[] = [];
+  while (times.length < rounds) {
+    const start = performance.now();
+    await work();
+    times.push(performance.now() - start);
+  }
+  return summarize(times).median;
 }
 
 function residentMiB(pid: number): number {
@@ -135,35 +132,26 @@ function askerOf({ agents: [first] }: BenchCluster): AgentProcess {
   return first ?? assert.fail('The cluster has no agent');
 }
 
-function report(results: readonly Result[], minutesMs: readonly (readonly number[])[]): Finding {
-  const [, medium, large] = results as readonly [Result, Result, Result];
-  const [smallestMs = [], , largestMs = []] = minutesMs;
-  const rows = results.map(({ lines, searchMs, grepTimes, cpuMs, peakMiB, delayMs }, index) => {
-    const minute = spread(minutesMs[index] ?? []);
-    const costs = [
-      digits(searchMs),
-      spread(grepTimes),
-      digits(cpuMs),
-      minute,
-      digits(peakMiB),
-      digits(delayMs),
-    ];
+function report(results: readonly Result[]): Finding {
+  const [small, medium, large] = results as readonly [Result, Result, Result];
+  const rows = results.map(({ lines, searchMs, grepMs, cpuMs, minuteMs, peakMiB, delayMs }) => {
+    const costs = [searchMs, grepMs, cpuMs, minuteMs, peakMiB, delayMs].map((value) => digits(value));
     return `| ${lines.toLocaleString('en')} | ${costs.join(' | ')} |`;
   });
   return {
     body: [
-      '| Lines | Search (ms) | Search ÷ `zstdcat` and `grep` | CPU of all agents (ms) | One minute (ms) | Largest agent (MiB) | Slowest other request (ms) |',
+      '| Lines | Search (ms) | `zstdcat` and `grep` (ms) | CPU of all agents (ms) | One minute (ms) | Largest agent (MiB) | Slowest other request (ms) |',
       '| --- | --- | --- | --- | --- | --- | --- |',
       ...rows,
     ].join('\n'),
     aims: [
       {
         aim: `Searching the middle log takes at most ${AIM.grepTimes} times as long as \`zstdcat\` and \`grep\``,
-        isMet: summarize(medium.grepTimes).median <= AIM.grepTimes,
+        isMet: medium.searchMs <= AIM.grepTimes * medium.grepMs,
       },
       {
         aim: `A minute of the largest log takes at most ${AIM.minuteTimes} times as long as one of the smallest`,
-        isMet: summarize(ratios(largestMs, smallestMs)).median <= AIM.minuteTimes,
+        isMet: large.minuteMs <= AIM.minuteTimes * small.minuteMs,
       },
       {
         aim: `The largest log needs at most ${AIM.growthMiB} MiB more than the middle one`,
