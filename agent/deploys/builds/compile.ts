@@ -176,7 +176,7 @@ async function mentionProjectToml({ appDir, buildpacks, print }: CompileJob): Pr
   print(' !     project.toml is not read, because Kith does not run Cloud Native Buildpacks.');
   if (buildpacks.length > 0) return;
   print(
-    ' !     Use `kith buildpacks:add` for its buildpacks, `kith config:set` for its variables, and an Aptfile for its packages.',
+    ' !     Use `kith buildpacks:add BUILDPACK -a APP` for its buildpacks, `kith config:set KEY=VALUE -a APP` for its variables, and an Aptfile for its packages.',
   );
 }
 

@@ -41,8 +41,12 @@ export function idleInHerokuYaml(text: string, isFirst: boolean): readonly strin
   const build = mapOf(document['build'] ?? {}, 'build');
   const hasImage = Object.keys(mapOf(build['docker'] ?? {}, 'build.docker')).length > 0;
   const sections = [
-    ['setup', isFirst ? document['setup'] : undefined, '. Use `kith addons:create` and `kith config:set`'],
-    ['build.languages', build['languages'], '. Use a Dockerfile or `kith buildpacks:add`'],
+    [
+      'setup',
+      isFirst ? document['setup'] : undefined,
+      '. Use `kith addons:create PLAN -a APP` and `kith config:set KEY=VALUE -a APP`',
+    ],
+    ['build.languages', build['languages'], '. Use a Dockerfile or `kith buildpacks:add BUILDPACK -a APP`'],
     ['build.packages', build['packages'], '. Use a Dockerfile or an Aptfile'],
     ['build.config', hasImage ? undefined : build['config'], ' without "build.docker"'],
     ['release', hasImage ? undefined : document['release'], ' without "build.docker"'],
