@@ -5,12 +5,13 @@ Usage: requirements.py BUILD_DIR OUT_DIR VERSION [offline]. Requirements of lock
 """
 
 import contextlib
+import glob
 import os
 import re
 import sys
 
 from sources import chosen as choose, has_own_sources, is_pypi, plain, private_pins, python_range, requirement_lines, unused_locks
-from texts import read_toml, refuse
+from texts import read, read_toml, refuse
 
 # `pip freeze` lists these on Windows, but they cannot be installed elsewhere.
 WINDOWS_ONLY = {"pywin32", "pywin32-ctypes", "pypiwin32", "pywinpty", "windows-curses", "wmi", "win32-setctime"}
@@ -25,7 +26,11 @@ def main():
     if chosen in ("pyproject.toml", "setup.py") and not offline and (tool := has_own_sources(".")):
         refuse(f"This project has its own package sources, which only {tool} can follow without a lockfile.",
                f"pip could install public packages in their place. Run `{tool} lock`, commit {tool}.lock, and push again.")
-    if chosen is None:
+    if chosen is None and os.environ.get("KITH_STRICT_BUILD") and not offline and (django := generating_django()):
+        say("title", f"Installing Django {django} and gunicorn, because this Django project lists no requirements")
+        say("info", "To choose the packages yourself, list them in requirements.txt")
+        say("pip", f"Django~={django}.0", "gunicorn")
+    elif chosen is None:
         say("info", "No requirements.txt and no lockfile: nothing to install")
     elif chosen == "requirements.txt":
         say("title", "Installing requirements with pip")
@@ -40,6 +45,14 @@ def main():
         say("pip", *([] if has_backend else ["--no-build-isolation"]), ".")
     else:
         install_plan(chosen, out, version, offline)
+
+
+def generating_django():
+    """The release series, such as 5.2, that `django-admin startproject` has noted in the settings."""
+    for path in sorted(glob.glob("*/settings.py")) if os.path.isfile("manage.py") else []:
+        if found := re.search(r"startproject' using Django (\d+\.\d+)", read(path) or ""):
+            return found[1]
+    return None
 
 
 def must_stay_private(public, file, remedy):
