@@ -1,5 +1,7 @@
 import { bestUrl } from '../../src/api/routing/best-url.ts';
+import { webUrl } from '../../src/api/routing/web-url.ts';
 import type { DynoId } from '../../src/ids.ts';
+import { localNameOf } from '../../src/lib/names/local-name.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { portsOfSlot } from '../../src/peer/routes/route-dyno-ports.ts';
 import type { FrontPage } from '../dynos/health/front-page.ts';
@@ -9,7 +11,7 @@ import type { HostServices } from './host-services.ts';
 
 /** How to ask a local web dyno for `/`. Null unless it is up. */
 export function frontPageOf(
-  { loop, view, keys, router, config }: AgentContext & HostServices,
+  { loop, view, keys, router, config, localNames }: AgentContext & HostServices,
   dyno: DynoId,
 ): FrontPage | null {
   const life = loop.state.dynos.get(dyno);
@@ -17,11 +19,15 @@ export function frontPageOf(
   if (life?.address == null || life.state.tag !== 'up' || app === undefined) return null;
   const { address, slot } = life;
   const protocol = portsOfSlot(slot, view())?.main ?? 'http';
-  const url = bestUrl(app, {
+  const best = bestUrl(app, {
     view: view(),
     peers: peerStatusesIn(loop.state),
     router,
     hostDomain: config.domain,
   });
+  const { hostname } = new URL(best);
+  // As in `urlToOpen`: users are not shown a local name that this host does not announce.
+  const isShown = hostname !== localNameOf(app.name) || localNames.answers(hostname);
+  const url = isShown ? best : webUrl(app, config.domain, view(), router);
   return { url, target: { ...address, isHttp2: isHttp2Slot(slot, view(), keys), protocol } };
 }

@@ -137,6 +137,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 class Login(BaseHTTPRequestHandler):
     def do_GET(self):
         print(self.headers['user-agent'], 'asks for', self.path)
+        print('Host:', self.headers['host'])
         status = 302 if self.path == '/' else int(os.environ.get('STATUS', 200))
         self.send_response(status if self.headers['host'].startswith('login.') else 400)
         self.send_header('location', '/login')

@@ -61,6 +61,8 @@ test('without a check or a visitor, commands warn of a release that answers with
   expect((await repo.push(ash, 'login')).stderr).toContain('is live');
   const { stdout: log } = await login('logs');
   expect(log.match(/(?<=kith-release-check asks for ).*/g)).toEqual(['/', '/login']);
+  // A host on loopback does not announce login.local.
+  expect(log).toContain('Host: login.localhost');
   expect(log).not.toContain('[router]');
 
   await repo.commit({ Procfile: 'web: env STATUS=500 python3 -u web.py\n' });
