@@ -18,7 +18,7 @@ import { olderMembers } from '../upgraded.ts';
 import { SETTING_NAMES } from './dynos/container.ts';
 import type { ContainerChange } from './endpoints/containers.ts';
 import type { RULE_KEYS } from './routing/parse-rule.ts';
-import { SHUTDOWN_STOP_MS } from '../ledger/containers/slug-timeouts.ts';
+import { SHUTDOWN_MS, SHUTDOWN_STOP_MS } from '../ledger/containers/slug-timeouts.ts';
 import { containerRulesOf } from '../ledger/containers/container-of.ts';
 import { ownLimitsOf } from '../lib/limits/own-limits.ts';
 
@@ -163,10 +163,10 @@ export function idleContainerSettings(
 }
 
 export function idleAtShutdown(stopSeconds: number): readonly string[] {
-  const secondsMax = SHUTDOWN_STOP_MS / 1_000;
-  if (stopSeconds <= secondsMax) return [];
+  const secondsMin = SHUTDOWN_STOP_MS / 1_000;
+  if (stopSeconds <= secondsMin) return [];
   return [
-    `A host that shuts down waits at most ${secondsMax} s for its dynos. To give them ${stopSeconds} s, run \`kith peers:drain HOST\` first`,
+    `A host that shuts down waits ${secondsMin} to ${SHUTDOWN_MS / 1_000} s for its dynos. To be sure of ${stopSeconds} s, run \`kith peers:drain HOST\` first`,
   ];
 }
 

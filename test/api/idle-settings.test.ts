@@ -97,7 +97,7 @@ test('a stop_timeout that is longer than a shutdown waits is accepted with a not
   await api.deployedApp();
   expect((await api.call('PATCH', `${CONTAINERS}/web`, { stop_timeout: 41 })).body).toMatchObject({
     stop_timeout: 41,
-    notes: [expect.stringContaining('waits at most 40 s')],
+    notes: [expect.stringContaining('waits 40 to 100 s')],
   });
 });
 

@@ -3,7 +3,9 @@ import type { App } from '../apps/app-types.ts';
 
 // R10: a web dyno gets 60 s to bind $PORT. https://devcenter.heroku.com/articles/error-codes#r10-boot-timeout
 export const BOOT_TIMEOUT_MS = 60_000;
-/** How long a host that shuts down waits for its dynos. The service's `TimeoutStopSec` leaves no room for more. */
+/** How long a host that shuts down has to move and stop its dynos. The service's `TimeoutStopSec` leaves no room for more. */
+export const SHUTDOWN_MS = 100_000;
+/** The part of that time that is kept for stopping. */
 export const SHUTDOWN_STOP_MS = 40_000;
 
 /** The only container settings that also apply to a slug. Undefined stands for the default. */
