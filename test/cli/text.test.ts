@@ -137,6 +137,18 @@ test('the words of a command are joined as the Heroku CLI joins them', () => {
   expect(joinCommand(['echo', '$HOME', 'a b', 'say "hi"'])).toBe('echo $HOME "a b" "say \\"hi\\""');
 });
 
+test.each([
+  [['echo', 'print(1)', "console.log('a');b()"], "print(1) console.log('a');b()"],
+  [['echo', "'print(1)'", '&&', 'echo', '$((1+1))'], 'print(1)\n2'],
+  [['f()', '{', 'echo', 'a;', '};', 'g()', '(f);', 'g'], 'a'],
+])('quotes code in %j, and leaves shell syntax alone', (words, output) => {
+  expect(
+    execFileSync('sh', ['-c', joinCommand(words)])
+      .toString()
+      .trim(),
+  ).toBe(output);
+});
+
 test('a quoted word comes through a shell unchanged', () => {
   const words = ['plain', 'two words', "it's", '$HOME `x`', 'line\nbreak', ''];
   const script = `printf '%s\\0' ${words.map(shellQuote).join(' ')}`;

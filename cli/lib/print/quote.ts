@@ -1,11 +1,20 @@
+const CALL = /^[A-Za-z_][\w.:]*\(/;
+/** After such a word, a shell may accept a parenthesis. */
+const SHELL_SYNTAX = /[^\w ./:=,@%+-]|^(?:case|coproc|for|function|if|time|until|while)$/;
+
 /**
  * Joins the arguments of `kith run` into a command line, quoting them as Heroku's CLI does. A single argument is
- * treated as a complete command line, and `$NAME` is left for the dyno's shell to expand.
+ * treated as a complete command line, and `$NAME` is left for the dyno's shell to expand. Code such as
+ * `print(1)` is quoted too, but only where the shell would reject it.
  */
 export function joinCommand(words: readonly string[]): string {
   const [only] = words;
   if (only !== undefined && words.length === 1) return only;
-  return words.map((word) => (/[ "]/.test(word) ? `"${word.replaceAll('"', '\\"')}"` : word)).join(' ');
+  const syntaxAt = words.findIndex((word, at) => SHELL_SYNTAX.test(word) && (at === 0 || !CALL.test(word)));
+  const isCode = (word: string, at: number): boolean => CALL.test(word) && (syntaxAt < 0 || at < syntaxAt);
+  return words
+    .map((word, at) => (/[ "]/.test(word) || isCode(word, at) ? `"${word.replaceAll('"', '\\"')}"` : word))
+    .join(' ');
 }
 
 /** Quotes any text as a single POSIX shell word. */
