@@ -239,7 +239,7 @@ export function flagWarnings(argv: readonly string[]): readonly string[] {
   );
 }
 
-/** The value is never used, so an invalid one is no error. */
+/** The value is never used, so an invalid one is accepted. */
 function dirIn(file: ConfigFile): string | null {
   try {
     const text = file['data']?.() ?? null;

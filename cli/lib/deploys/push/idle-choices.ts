@@ -1,4 +1,4 @@
-/* Warnings about build settings that another setting overrides. The setting is saved, so a failed lookup is no error. */
+/* Warnings about build settings that another setting overrides. The setting is saved, so a failed lookup is ignored. */
 import { orAbsent } from '../../api/or-absent.ts';
 import type { Context } from '../../line/context.ts';
 import { readLayout } from './layout.ts';
