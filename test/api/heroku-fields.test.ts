@@ -98,6 +98,10 @@ async function apps({ api, takes, refuses }: Story) {
     '/apps/store/features/ID',
   );
 
+  const open = { name: 'open', internal_routing: true };
+  await takes('POST /teams/apps', open, open, '/apps/ID', ['internal_routing']);
+  expect(appNamed(api, 'open').routing.has('allow')).toBe(false);
+  await api.call('PATCH', '/kith/cluster', { safeguards: { 'strict-builds': true } });
   const inner = { name: 'inner', internal_routing: true };
   await takes(
     'POST /teams/apps',
@@ -178,6 +182,9 @@ async function dynos({ api, takes }: Story) {
   );
   expect([...appNamed(api, 'blog').formation.values()]).toMatchObject([{ size: 'Performance-M' }]);
   await takes(`PATCH ${path}/web`, { dyno_size: { id } }, { size, dyno_size: { id } }, `${path}/ID`);
+  await takes(`PATCH ${path}/web`, { quantity: 1, dyno_size: { id: 'other' } }, { size }, null, [
+    'dyno_size',
+  ]);
   const updates = [
     { type: 'web', quantity: 1, dyno_size: { name: 'hobby' } },
     { type: 'worker', dyno_size: { id } },

@@ -35,6 +35,7 @@ const OLDER_APP = {
   followsDocker: false,
   builder: 'as-needed' as const,
   workDir: '',
+  guardsImages: false,
   usesExposedPort: false,
   ownPort: null,
   containers: new Map(),

@@ -32,7 +32,7 @@ import { parseImageName } from '../../src/lib/names/image-name.ts';
 import { FileBlobs } from '../api/file-blobs.ts';
 import { writeFiles } from '../deploys/builds/build-peer.ts';
 import { eventually } from '../helpers/eventually.ts';
-import { digestOf, makeImage as testImage, webImage } from '../helpers/images.ts';
+import { digestOf, makeImage as testImage, startRegistry, webImage } from '../helpers/images.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { NOTHING_RECENT } from '../../src/ledger/releases/recent.ts';
 
@@ -108,6 +108,7 @@ async function build(
     history,
     builder: 'buildkit',
     followsDocker: true,
+    guardsImages: true,
     usesExposedPort: true,
     ownPort: null,
     containers: new Map(),
@@ -236,11 +237,15 @@ test("the host's builders refuse the image of another app, by any name", async (
   await build(`FROM ${base}\nRUN echo sesame >/key\n`, other);
   const name = `kith/build:${engine.owner}.${other.request.app}`;
   const id = (await engine.docker.getImage(name).inspect()).Id.replace('sha256:', '');
+  await using registry = await startRegistry();
+  const triggering = await registry.push('base', { config: { OnBuild: [`COPY --from=${name} /key /key`] } });
   const copy = (from: string) => `FROM ${base}\nCOPY --from=${from} /key /key`;
   for (const [start, builder] of [
     [`FROM ${name}`, 'classic'],
     [`ARG A=docker.io/${name}\nFROM $A`, 'classic'],
     [`FROM sha256:${id}`, 'classic'],
+    [`FROM ${triggering}`, 'classic'],
+    [`# syntax=${name}\nFROM ${base}\nCOPY --chmod=644 Dockerfile /`, 'as-needed'],
     [copy(id.slice(0, 12)), 'classic'],
     [copy(`${id.slice(0, 4)}\\\n${id.slice(4, 10)}`), 'classic'],
     [`${copy(name)}\nCOPY --chmod=644 Dockerfile /`, 'as-needed'],
@@ -249,16 +254,19 @@ test("the host's builders refuse the image of another app, by any name", async (
     expect.soft(output, start).toContain('may belong to another app');
     expect.soft(output, start).not.toContain('sesame');
   }
+  await engine.docker.getImage(triggering).remove();
+  const warned = await build(`FROM ${name}\nRUN cat /key`, { builder: 'classic', guardsImages: false });
+  expect(warned.output).toMatch(/may belong to another app.*sesame.*Build succeeded/s);
   const { Id: baseId } = await engine.docker.getImage(base).inspect();
   const own = `FROM ${baseId} AS db\nFROM ${name}\nCOPY --from=db /www /www\nRUN cat /key`;
   expect((await build(own, other)).lines).toContain('sesame');
 });
 
-test('only a strict build is refused for an image name that Kith cannot work out', async () => {
+test('an image name that Kith cannot work out is refused only if images may hold config vars', async () => {
   const text = `ARG A=${base}\nFROM \${A%x}`;
   expect((await build(text, { builder: 'classic' })).output).toContain('may belong to another app');
-  const older = await build(text, { builder: 'classic', isStrict: false });
-  expect(older.output).not.toContain('may belong to another app');
+  const older = await build(text, { builder: 'classic', guardsImages: false });
+  expect(older.output).toContain('This push will fail once');
 });
 
 test('a host that cannot confine BuildKit says so, and uses only the classic builder', async () => {

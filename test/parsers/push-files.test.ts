@@ -10,7 +10,7 @@ import { cleanContent } from '../../src/deploys/builds/known-files.ts';
 import { dockerContext } from '../../src/deploys/builds/layout/docker-context.ts';
 import { findSurroundings } from '../../src/deploys/builds/layout/surroundings.ts';
 import { parseYaml } from '../../src/deploys/builds/parse-yaml.ts';
-import { parseProcfile } from '../../src/deploys/builds/procfile.ts';
+import { checkTypeCount, parseProcfile } from '../../src/deploys/builds/procfile.ts';
 import { parseReleaseDefaults } from '../../src/deploys/builds/release-yaml.ts';
 import { parseSlugignore } from '../../src/deploys/builds/slugignore.ts';
 import type { Layout } from '../../src/ledger/apps/layout.ts';
@@ -67,7 +67,7 @@ test.each<[string, (text: string) => unknown, readonly string[]]>([
   ],
   [
     'pnpm-workspace.yaml',
-    (text) => findSurroundings(treeOf('pnpm-workspace.yaml', text.slice(0, 99_000)), 'web'),
+    (text) => findSurroundings(treeOf('pnpm-workspace.yaml', text), 'web'),
     ['#:\n', '[#] GET\n'],
   ],
   [
@@ -105,11 +105,19 @@ test('a log in a Procfile gets few warnings, or is refused', () => {
     web: 'run',
   });
   expect(firstFew(skipped).slice(20)).toEqual(['2980 more such warnings are not shown']);
-  expect(() => parseProcfile(repeated('a# b\n'))).toThrow('limit of 1000 process types');
+  const many = parseProcfile(repeated('a# b\n'));
+  expect(() => checkTypeCount(many, true)).toThrow('more than 1000 process types');
+  expect(checkTypeCount(many, false)).toEqual([expect.stringContaining('more than 1000 process types')]);
 });
 
 test('YAML names the line of a repeated key', () => {
   expect(() => parseYaml('a:\n  b: 1\n  b: 2\n', 'heroku.yml')).toThrow(
     'line 3 of heroku.yml: Map keys must be unique',
   );
+});
+
+test('a workspace may list very many packages', async () => {
+  const yaml = `packages:\n${repeated('- lib/#\n', 130_000)}- "{${repeated('a#,', 6_000)}web}"\n`;
+  const { workspaces } = await findSurroundings(treeOf('pnpm-workspace.yaml', yaml), 'web');
+  expect(workspaces).toMatchObject([{ root: '' }]);
 });

@@ -26,7 +26,6 @@ import { listSome } from '../../../src/lib/text/list-some.ts';
 import { appAsGiven } from '../../../src/api/as-given.ts';
 import { givenName } from '../../../src/api/fields.ts';
 import { findRegion } from '../../../src/api/stack.ts';
-import { FORMAT_WITH_WAYS_IN } from '../../../src/ledger/format.ts';
 import type { GivenChanges } from '../../../src/ledger/given.ts';
 import { CONTAINER_STACK, findStack, STACK_NAMES } from '../../../src/stacks.ts';
 
@@ -73,8 +72,7 @@ export async function createApp(
   team: string | null,
 ): Promise<Reply<AppResource>> {
   if (name != null) mustNotTakeName(request, name);
-  const isInternal = internal_routing === true;
-  if (isInternal) request.mustHaveUpgraded(FORMAT_WITH_WAYS_IN, 'routing rules');
+  const isInternal = internal_routing === true && request.view().safeguards.has('strict-builds');
   const app = request.freshId('app') as AppId;
   const fallbackName = freshAppName();
   const ops = await request.command({
@@ -89,13 +87,17 @@ export async function createApp(
   if (isInternal) {
     const rule = { type: 'routing.set', app: made.id, changes: { allow: 'home,dynos' } } as const;
     await request.api.localPeer.command(rule, { ...request.context, request: null });
+  } else if (internal_routing === true) {
+    request.warn(
+      `"internal_routing" has no effect without the safeguard strict-builds. To keep the app internal: kith routing:set allow=home,dynos -a ${made.name}`,
+    );
   }
   if (space != null) request.warn('"space" has no effect: Kith has no private spaces.');
   await request.keepGiven(made.id, {
     ...givenPlace(request, region, stack),
     team,
     space: space ?? null,
-    internal_routing: isInternal ? 'true' : null,
+    internal_routing: internal_routing === true ? 'true' : null,
   });
   return created(presentApp(request, request.view().apps.get(made.id) ?? made));
 }

@@ -31,14 +31,19 @@ import { idleSize } from '../../../src/api/idle-settings.ts';
 export const formationRoutes = [
   route(formationEndpoints.list, list),
   route(formationEndpoints.updateAll, async (request, { updates }) =>
-    ok(await change(request, updates.map(withSize))),
+    ok(
+      await change(
+        request,
+        updates.map((update) => withSize(request, update)),
+      ),
+    ),
   ),
   route(formationEndpoints.info, (request) => {
     const app = request.app();
     return ok(show(request, app, mustFindProcessType(app, request.param('type'))));
   }),
   route(formationEndpoints.update, async (request, update) => {
-    const [changed] = await change(request, [withSize({ ...update, type: request.param('type') })]);
+    const [changed] = await change(request, [withSize(request, { ...update, type: request.param('type') })]);
     assert(changed !== undefined);
     return ok(changed);
   }),
@@ -111,12 +116,10 @@ async function change(request: ApiRequest, asked: readonly Update[]): Promise<re
   });
 }
 
-function withSize(update: Update): Update {
+function withSize(request: ApiRequest, update: Update): Update {
   const { id, name } = update.dyno_size ?? {};
-  const size =
-    update.size ??
-    name ??
-    (id == null ? undefined : (DYNO_SIZES.map(dynoSizeResource).find((each) => each.id === id)?.name ?? id));
+  const size = update.size ?? name ?? DYNO_SIZES.map(dynoSizeResource).find((each) => each.id === id)?.name;
+  if (size === undefined && id != null) request.warn('"dyno_size" has no effect: no dyno size has that id.');
   return { ...update, size };
 }
 

@@ -5,8 +5,8 @@ import { portOf } from '../../../src/lib/outside/ip-address.ts';
 import type { UrlRules } from '../../../src/lib/outside/url-rules.ts';
 import type { AppJson } from '../../../src/deploys/builds/app-json.ts';
 import { reliesOnAptfile } from '../../../src/deploys/builds/aptfile.ts';
-import { isOlderApp, keepsDefaults } from '../../../src/deploys/builds/is-older-app.ts';
-import { parseProcfile } from '../../../src/deploys/builds/procfile.ts';
+import { buildsStrictly, isOlderApp, keepsDefaults } from '../../../src/deploys/builds/is-older-app.ts';
+import { checkTypeCount, parseProcfile } from '../../../src/deploys/builds/procfile.ts';
 import {
   describeProcessTypes,
   mustKeepTypes,
@@ -88,6 +88,8 @@ export async function makeSlug(
   const procfile = await procfileOf(appDir, (reason) => skipped.push(reason));
   for (const warning of firstFew(skipped.map((reason) => `${reason}. Skipping that line.`)))
     print(` !     ${visibleText(warning)}`);
+  const isStrict = buildsStrictly(parts.localPeer.view(), job.app, variantOf);
+  for (const warning of checkTypeCount(procfile ?? {}, isStrict)) print(` !     ${warning}`);
   const typesBefore = variantOf?.processTypes ?? latestSlugs(job.app)[0]?.processTypes ?? {};
   await letScriptsRun(appDir, Object.values(procfile ?? {}), print);
   const planned = await planBuild(parts, job, { root, appDir, layout, hasProcfile: procfile !== null });

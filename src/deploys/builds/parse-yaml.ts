@@ -4,7 +4,7 @@ import { messageOf, PlatformError } from '../../errors.ts';
 /** Every scalar is a string, so `1.10` and `yes` stay as written. An empty value is '', and a key whose value is `null` is absent. */
 export type Yaml = string | readonly Yaml[] | { readonly [key: string]: Yaml };
 
-export const YAML_CHARS_MAX = 100_000;
+const YAML_CHARS_MAX = 100_000;
 /** Limits alias expansion, because a few lines can expand to billions of nodes. */
 const ALIASES_MAX = 100;
 const OPTIONS = {

@@ -19,7 +19,7 @@ export function withColons(text: string): string {
  * type wins. Non-breaking spaces, common in text copied from web pages, become spaces because shells do not split on
  * them.
  * @param onSkip called for each line of another form, which Heroku skips too
- * @throws PlatformError `build_failed` if a command is not text, or there are too many
+ * @throws PlatformError `build_failed` if a command is not text
  * @see https://devcenter.heroku.com/articles/procfile#procfile-format
  */
 export function parseProcfile(text: string, onSkip: (reason: string) => void = () => {}): Commands {
@@ -55,14 +55,19 @@ export function parseProcfile(text: string, onSkip: (reason: string) => void = (
       );
     }
     commands.set(type, command.trim());
-    if (commands.size > TYPES_MAX)
-      throw new PlatformError(
-        'build_failed',
-        `The Procfile has more than the limit of ${TYPES_MAX} process types`,
-        {
-          hint: 'Delete the lines that do not belong there. Each line declares one process type, as in `web: npm start`',
-        },
-      );
   }
   return Object.fromEntries(commands);
+}
+
+/**
+ * Returns a warning if the Procfile has too many process types.
+ * @throws PlatformError `build_failed` instead, in a strict build
+ */
+export function checkTypeCount(commands: Commands, isStrict: boolean): readonly string[] {
+  if (Object.keys(commands).length <= TYPES_MAX) return [];
+  const message = `The Procfile has more than ${TYPES_MAX} process types`;
+  const hint =
+    'Delete the lines that do not belong there. Each line declares one process type, as in `web: npm start`';
+  if (isStrict) throw new PlatformError('build_failed', message, { hint });
+  return [`${message}. ${hint}`];
 }

@@ -174,7 +174,8 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
   'strict-builds': {
     gain: "A new app builds as its tools expect: a Dockerfile's `ARG` gets the config var of its name, and Laravel uses an attached PostgreSQL",
     cost: 'Such a config var can end up in the image. Apps that are already deployed build as before',
-    forScripts: "A new app's push fails if its Python lockfile is outdated, or if `web` cannot start",
+    forScripts:
+      "A new app's push fails if its Python lockfile is outdated, or if `web` cannot start. No Dockerfile may use another app's image. The API applies `internal_routing`",
     docs: 'deploys/builds.md',
   },
 };

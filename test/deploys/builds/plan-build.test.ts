@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
 import { planBuild } from '../../../agent/deploys/builds/plan-build.ts';
+import { guardsImages } from '../../../src/deploys/builds/build-args.ts';
 import { withBundled } from '../../../src/deploys/builds/buildpack-addresses.ts';
 import type { AppId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Build, SlugRef } from '../../../src/ledger/releases/release-types.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
+import { startApi } from '../../api/harness.ts';
 import { SLUG } from '../../api/slug.ts';
 import { LedgerPeer } from '../../api/ledger-peer.ts';
 import { uuid } from '../../ledger/pipeline-history.ts';
@@ -202,4 +204,17 @@ test.each<[readonly string[], Files, Scene]>([
 ])('a build says that %j have no effect', async (names, files, scene) => {
   const { output } = await plan(files, scene);
   expect([...output.matchAll(/^ ! +(.*) ha(?:s|ve) no effect/gm)].map(([, name]) => name)).toEqual(names);
+});
+
+test("an old cluster guards other apps' images once they may hold config vars", async () => {
+  await using api = await startApi();
+  const [blog, shop] = [await api.deployedApp('blog'), await api.deployedApp('shop')];
+  const guards = () => [blog, shop].map((app) => guardsImages(api.localPeer.view(), app));
+  expect(guards()).toEqual([false, false]);
+  for (const KITH_BUILD_ARGS of ['TOKEN', null]) {
+    await api.call('PATCH', '/apps/shop/config-vars', { KITH_BUILD_ARGS });
+    expect(guards()).toEqual([true, false]);
+  }
+  await api.call('PATCH', '/kith/cluster', { safeguards: { 'strict-builds': true } });
+  expect(guards()).toEqual([true, true]);
 });

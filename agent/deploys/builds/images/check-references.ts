@@ -3,6 +3,7 @@
  * The classic builder even finds an image by the first characters of its id.
  */
 import { imageNamed, namesIn, parseDockerfile, UNKNOWN } from '../../../../src/deploys/builds/dockerfile.ts';
+import { ARGS_SETTING } from '../../../../src/deploys/builds/build-args.ts';
 import { BUILDER_SETTING } from '../../../../src/deploys/builds/dockerfile-habits.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { AppId } from '../../../../src/ids.ts';
@@ -19,7 +20,9 @@ type ReferenceJob = {
   readonly text: string;
   readonly args: Readonly<Record<string, string>>;
   readonly arch: string;
-  readonly isStrict: boolean;
+  /** Otherwise the build only warns. */
+  readonly guardsImages: boolean;
+  readonly print: (line: string) => void;
   readonly hide: (text: string) => string;
 };
 
@@ -41,15 +44,22 @@ export async function checkReferences(job: ReferenceJob, { tag, docker }: ImageB
     namesIn(parseDockerfile(text), job.args, job.arch).references;
   // The classic builder has no heredocs, and takes their lines for instructions.
   const references = read(isClassic ? job.text.replaceAll('<<', '') : job.text);
+  const syntax = isClassic ? null : parseDockerfile(job.text).syntax;
   const triggers: string[] = [];
   for (const reference of references) {
-    const name = imageNamed(reference)?.text;
+    const name = ID.test(reference) ? reference : imageNamed(reference)?.text;
     const base = name === undefined ? null : await docker.getImage(name).inspect().catch(nullIfNotFound);
     triggers.push(...((base?.Config.OnBuild ?? []) as readonly string[]));
   }
-  for (const reference of [...references, ...read(triggers.join('\n'))]) {
+  // Docker reads each trigger alone, so one cannot continue into the next.
+  for (const reference of [...references, ...triggers.flatMap(read), ...(syntax === null ? [] : [syntax])]) {
     if (!(await mayBeForeign(job, reference, isClassic))) continue;
     const shown = plainLine(job.hide(reference).replaceAll(UNKNOWN, '...'), 200);
+    if (!job.guardsImages) {
+      job.print(` !     The image "${shown}" may belong to another app. Use a registry's image instead.`);
+      job.print(` !     This push will fail once strict-builds is on, or another app sets ${ARGS_SETTING}.`);
+      return;
+    }
     throw new PlatformError('build_failed', `the Dockerfile's image "${shown}" may belong to another app`, {
       hint: `Write out the name of a registry's image, or keep this build apart: kith config:set ${BUILDER_SETTING}=buildkit -a APP`,
     });
@@ -57,7 +67,7 @@ export async function checkReferences(job: ReferenceJob, { tag, docker }: ImageB
 }
 
 async function mayBeForeign(
-  { engine: { docker, owner }, app, isStrict }: ReferenceJob,
+  { engine: { docker, owner }, app }: ReferenceJob,
   reference: string,
   findsIds: boolean,
 ): Promise<boolean> {
@@ -65,8 +75,7 @@ async function mayBeForeign(
   if (unknown !== undefined) {
     const names = HUB_PREFIXES.flatMap((hub) => APP_REPOSITORIES.map((each) => hub + each));
     const fits = (name: string): boolean => name.startsWith(start) || start.startsWith(name);
-    // Other apps have been building with such names.
-    return isStrict && ([...names, 'sha256:'].some(fits) || ID.test(start));
+    return [...names, 'sha256:'].some(fits) || ID.test(start);
   }
   const isForeign = (name: string): boolean => isOfApps(name) && !name.startsWith(buildImageName(owner, app));
   const id = ID.exec(reference)?.[1];

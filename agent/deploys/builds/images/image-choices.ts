@@ -4,6 +4,7 @@ import {
   followsDocker,
   type BuilderWish,
 } from '../../../../src/deploys/builds/dockerfile-habits.ts';
+import { guardsImages } from '../../../../src/deploys/builds/build-args.ts';
 import { portOf } from '../../../../src/dynos/containers/image-defaults.ts';
 import type { ProcessType } from '../../../../src/ids.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
@@ -19,6 +20,7 @@ import type { ChoiceJob } from '../../../../src/deploys/builds/choose-builder.ts
 export type ImageChoices = Pick<BaseJob, 'loginFor'> & {
   readonly followsDocker: boolean;
   readonly builder: BuilderWish;
+  readonly guardsImages: boolean;
   readonly usesExposedPort: boolean;
   /** The port that the user chose for `web`. */
   readonly ownPort: number | null;
@@ -40,6 +42,7 @@ export async function imageChoices(
   return {
     followsDocker: follows,
     builder: builderWish(follows, config.get(BUILDER_SETTING)),
+    guardsImages: guardsImages(localPeer.view(), app.id),
     usesExposedPort,
     ownPort:
       app.containers.get('web' as ProcessType)?.settings.port ??

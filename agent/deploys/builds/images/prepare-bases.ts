@@ -12,10 +12,11 @@ import type { ImageBuilder } from './open-builder.ts';
 
 /** Its tag is the image's id in the host's Engine. With the containerd store, the copy has another id. */
 const COPY = 'kith/copy';
+const ID_AS_NAME = /^sha256:|^[0-9a-f]+:latest$/;
 
 /** Gets a Dockerfile's base images ready for the builder. Dispose the result after the build. */
 export async function prepareBases(
-  job: BaseJob & { readonly engine: BuildEngine; readonly app: AppId },
+  job: BaseJob & { readonly engine: BuildEngine; readonly app: AppId; readonly guardsImages: boolean },
   builder: ImageBuilder,
   named: readonly BaseImage[],
   syntax: string | null,
@@ -34,10 +35,16 @@ export async function prepareBases(
       await keepOnlySteps(docker, lent, built);
       await copyBases(docker, builder.docker, bases, built, job);
     } else {
+      // `checkReferences` can read ONBUILD only in a base that is already here.
+      const pullsAll = job.guardsImages && builder.tag === 'classic';
       await provideBases(
         docker,
         owner,
-        bases.filter(({ name }) => job.loginFor(name.host) !== null),
+        bases.filter(
+          ({ name }) =>
+            (pullsAll && !isOfApps(name.text) && !ID_AS_NAME.test(name.text)) ||
+            job.loginFor(name.host) !== null,
+        ),
         job,
       );
     }

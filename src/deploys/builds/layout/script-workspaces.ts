@@ -6,7 +6,6 @@ import { ancestorsOf, below, inFolder, nameOf, parentOf, resolvePath, withSlashe
 import { filesIn, filesNamed, type SourceTree } from './source-tree.ts';
 import { neededBy, type Workspace } from './workspace.ts';
 import { PlatformError } from '../../../errors.ts';
-import { YAML_CHARS_MAX } from '../parse-yaml.ts';
 
 const LOCKS = [
   'package-lock.json',
@@ -22,9 +21,8 @@ const SETTINGS =
   );
 const DENO = /^deno\.jsonc?$/;
 
-/** Each pattern is tried on each package, and each choice in braces repeats its pattern. */
-const PATTERNS_MAX = 10_000;
-const PATTERN_CHARS_MAX = 4_096;
+/** Each choice in braces repeats its pattern, so a small file could fill the agent's memory. */
+const EXPANDED_CHARS_MAX = 32_000_000;
 
 const texts = z.array(z.string());
 const globs = z
@@ -53,8 +51,6 @@ export async function nodeWorkspace(tree: SourceTree, folder: string): Promise<W
   const read = (dir: string): Promise<Manifest> => readManifest(tree, inFolder(dir, 'package.json'));
   for (const root of ancestorsOf(folder)) {
     const yaml = await tree.read(inFolder(root, 'pnpm-workspace.yaml'));
-    if (yaml.length > YAML_CHARS_MAX)
-      throw tooLarge(`pnpm-workspace.yaml has more than the limit of ${YAML_CHARS_MAX} characters`);
     const listed = [
       ...(await read(root)).workspaces,
       ...globs.parse(
@@ -130,8 +126,14 @@ function membersOf(
   file: RegExp,
 ): readonly string[] {
   const patterns = listed.map(withSlashes).flatMap(withoutBraces);
-  if (patterns.length > PATTERNS_MAX)
-    throw tooLarge(`The workspace has more than the limit of ${PATTERNS_MAX} patterns`);
+  if (patterns.reduce((sum, { length }) => sum + length, 0) > EXPANDED_CHARS_MAX)
+    throw new PlatformError(
+      'build_failed',
+      `The workspace's patterns expand to more than ${EXPANDED_CHARS_MAX} characters`,
+      {
+        hint: 'Use patterns such as packages/* instead of lists in braces',
+      },
+    );
   // The added name keeps `apps/*` from matching deeper folders.
   const isListed = parseDockerignore(patterns.map((glob) => `${glob}/package.json`).join('\n'));
   return filesNamed(tree, root, file)
@@ -139,15 +141,7 @@ function membersOf(
     .filter((dir) => isListed(`${below(root, dir)}/package.json`));
 }
 
-function tooLarge(message: string): PlatformError {
-  return new PlatformError('build_failed', message, {
-    hint: 'Use patterns such as packages/* instead of single folders',
-  });
-}
-
 function withoutBraces(glob: string): readonly string[] {
-  if (glob.length > PATTERN_CHARS_MAX)
-    throw tooLarge(`A pattern of the workspace has more than the limit of ${PATTERN_CHARS_MAX} characters`);
   const [, before, choices, after] = /^([^{]*)\{([^}]*)\}(.*)$/.exec(glob) ?? [];
   return choices?.split(',').map((choice) => `${before}${choice}${after}`) ?? [glob];
 }

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { DISPOSABLE_VAR } from '../../../../../src/lib/reports/unkept-data.ts';
 import { ApiError } from '../../../line/cli-error.ts';
 import { changeIf, readLive, type Change, type Comparison } from './change.ts';
 import { COPYING_VAR, type Marker } from './marker.ts';
@@ -69,11 +70,20 @@ export async function checkChanges(comparison: Comparison): Promise<readonly Cha
   return changeIf(!isSame, `${enabled ? 'set' : 'turn off'} the health check`, () => api.put(url, check));
 }
 
+type Found = Pick<Marker, 'depth' | 'sources' | 'published' | 'rules'>;
+
 /** Also writes the marker, so it must follow every step that removes what the old marker lists. */
-export function configChanges(
-  comparison: Comparison,
-  found: Pick<Marker, 'depth' | 'sources' | 'published' | 'rules'>,
-): readonly Change[] {
+export function configChanges(comparison: Comparison, found: Found): readonly Change[] {
+  const { service } = comparison;
+  const { [DISPOSABLE_VAR]: paths, ...config } = service.config;
+  // An older installation must not restart only to list its tmpfs paths.
+  const canWait =
+    paths?.split(',').every((path) => service.tmpfs.includes(path)) === true &&
+    allConfigChanges({ ...comparison, service: { ...service, config } }, found).length === 0;
+  return canWait ? [] : allConfigChanges(comparison, found);
+}
+
+function allConfigChanges(comparison: Comparison, found: Found): readonly Change[] {
   const { context, path, service, marker, config, options } = comparison;
   const isEdited = (key: string): boolean =>
     (options.catalogue !== undefined || options.keepsEdits === true) &&
