@@ -5,9 +5,10 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { BackupScheduleResource } from '../../src/api/data/backup.ts';
-import { deploy, writeApp } from '../cluster/apps.ts';
+import { answers, deploy, writeApp } from '../cluster/apps.ts';
 import { NO_POLICY, QUICK_RELEASES, useCluster, WAIT_MS } from '../cluster/cluster.ts';
 import { useDashboard } from './dashboard.ts';
+import { deployDiary } from '../cluster/kept-data-story.ts';
 
 const SOON = { timeout: 2 * WAIT_MS, interval: 250 };
 const VOLUMES = '/kith/apps/notes/volumes';
@@ -49,4 +50,19 @@ test('removing the copy and ending the schedule opt out, until a reset', async (
   await kith('protection:reset -a notes');
   await until(SCHEDULES, [{ inherited: true }]);
   await until(VOLUMES, [{ live_copy: { inherited: true } }]);
+});
+
+test('"Keep the data" moves the databases of a running dyno into volumes', async () => {
+  await deployDiary(ui.cluster.dir, ui.ash);
+  await ui.go('apps/diary');
+  await ui.seesProblem('Keep the data');
+  await ui.page.locator('.problems .remedy').getByText('Keep the data').click();
+  await ui.sees('web.1 stops, its data moves into the new volume data', 'dialog');
+  await ui.audit('keep-data');
+  await ui.submit('Keep the data');
+  // The app adds a row whenever it stops.
+  await answers(ui.ash, 'diary', /^\[2, 2, True/);
+  await ui.page.locator('.notice', { hasText: 'outside a volume' }).waitFor({ state: 'detached' });
+  await kith('ps:restart -a diary');
+  await answers(ui.ash, 'diary', /^\[3, 3, True/);
 });

@@ -67,6 +67,15 @@ async function createApp(dir: string, peer: Peer): Promise<Repo> {
   return repo;
 }
 
+/** Deploys the app "diary", and adds a row to each of its databases. A page then begins with `[1, 1, True`. */
+export async function deployDiary(dir: string, peer: Peer): Promise<void> {
+  const repo = await createApp(join(dir, APP), peer);
+  await repo.commit({ Procfile: 'web: python3 server.py\n', 'server.py': SERVER });
+  expect(await repo.push(peer, APP)).toMatchObject({ status: 0 });
+  await answers(peer, APP, /^\[0, 0/);
+  await peer.request(APP, '/add');
+}
+
 /** An app has one database beside its migrations, and one in a folder with uploads. One command keeps them all. */
 export async function keepsDynoData(dir: string, first: Peer, second: Peer): Promise<void> {
   const repo = await createApp(join(dir, APP), first);

@@ -40,6 +40,8 @@ export class SimRuntime {
   readonly health: SimHealth;
   /** Runs just before a process starts. */
   onStart: (life: DynoLife) => void = () => {};
+  /** Holds a dyno back before its slug is ready. */
+  awaitsData: (life: DynoLife) => boolean = () => false;
   listens: (life: DynoLife) => boolean = () => true;
   /** What a request for `/` gets. */
   statusOf: (life: DynoLife) => number | null = () => 200;
@@ -196,6 +198,13 @@ export class SimRuntime {
   }
 
   #fetch(life: DynoLife, holders: readonly PeerId[]): void {
+    if (this.awaitsData(life)) {
+      const report = this.#report;
+      this.#clock.after(100, () => {
+        if (report === this.#report) this.#fetch(life, holders);
+      });
+      return;
+    }
     this.fetch(life.slot.slug, holders, (ok) =>
       this.#report(
         life.dyno,

@@ -1,6 +1,7 @@
 // @module-tag curl
 // @module-tag netlab
 // @module-tag postgresql
+// @module-tag python
 // @module-tag restic
 /* A feature that is off again must leave nothing behind. SEED chooses another order of the features. */
 import assert from 'node:assert/strict';

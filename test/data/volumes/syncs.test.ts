@@ -3,10 +3,11 @@ import { expect, test } from 'vitest';
 import { tarOutput, unpackFolder } from '../../../agent/lib/archives/folder-tar.ts';
 import { finishSwaps, swapEntries } from '../../../agent/data/volumes/swap-entries.ts';
 import { recordSwap } from '../../../agent/data/volumes/swap-record.ts';
-import { KeepOrders, type OpenOrder } from '../../../agent/data/volumes/unkept/keep-orders.ts';
+import { KeepOrders } from '../../../agent/data/volumes/unkept/keep-orders.ts';
 import { VolumeFolders } from '../../../agent/data/volumes/volume-folders.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import { WatchedDisk } from '../../helpers/watched-disk.ts';
+import type { OpenOrder } from '../../../src/data/volumes/open-orders.ts';
 
 const [VOLUME, COPY] = ['00000000-0000-4000-8000-000000000000' as VolumeId, '0'.repeat(16)];
 const treesOn = (disk: WatchedDisk) => ({

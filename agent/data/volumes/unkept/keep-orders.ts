@@ -3,10 +3,8 @@ import { join } from 'node:path';
 import { makeFolderDurably, replaceFile, syncFolder } from '../../../../outside/replace.ts';
 import type { WantedSlot } from '../../../../src/dynos/placement/types.ts';
 import type { DynoId, VolumeId } from '../../../../src/ids.ts';
-import type { KeepOrder } from '../../../../src/interfaces/unkept-files.ts';
 import { sparedDynos, sparedFolder } from '../../../lib/spared-dynos.ts';
-
-export type OpenOrder = KeepOrder & { readonly isMounted: boolean; readonly isSaved: boolean };
+import { holdsBack, type OpenOrder } from '../../../../src/data/volumes/open-orders.ts';
 
 /** This host's unfinished orders, one file for each dyno. The runtimes spare the files of those dynos. */
 export class KeepOrders {
@@ -39,12 +37,8 @@ export class KeepOrders {
     return this.#open.find(({ parts }) => parts.some((part) => part.volume === volume));
   }
 
-  /** A dyno that started now would miss its data, or write to a folder that is about to get a volume. */
-  holdsBack({ app, type, volumes }: WantedSlot): boolean {
-    return (
-      this.#open.some((order) => !order.isMounted && order.app === app && order.type === type) ||
-      volumes.some(({ volume }) => this.filling(volume) !== undefined)
-    );
+  holdsBack(slot: WantedSlot): boolean {
+    return this.#open.some((order) => holdsBack(order, slot));
   }
 
   /** A finished order is deleted. */

@@ -183,6 +183,26 @@ export const FEATURES: Readonly<Record<string, (owner: Owner) => Promise<void>>>
     await owner.runs(`backups:unschedule ${id}`, 'ps:scale worker=0 -a blog', 'volumes:unmount data -a blog');
     await owner.runs('volumes:destroy data -a blog --confirm data');
   },
+  async "a volume from a dyno's database"(owner) {
+    const sql = (query: string): Promise<string> =>
+      owner.lab.first.kith(
+        'ps:exec',
+        '-a',
+        'blog',
+        '-d',
+        'worker.1',
+        `python3 -c "import sqlite3; print(*sqlite3.connect('notes.db').execute('${query}'))"`,
+      );
+    await owner.runs('ps:scale worker=1 -a blog', 'ps:wait -a blog');
+    await sql('create table notes as select 42 as note');
+    await owner.runs('volumes:create notes --from worker.1 -a blog', 'ps:wait -a blog');
+    await owner.awaits('/kith/apps/blog/volumes', [
+      { links: ['/app/notes.db'], live_copy: { state: 'current' } },
+    ]);
+    await expect.poll(() => sql('select note from notes'), PATIENT).toContain('(42,)');
+    await owner.runs('ps:scale worker=0 -a blog', 'volumes:unmount notes -a blog');
+    await owner.runs('volumes:destroy notes -a blog --confirm notes');
+  },
   async 'an app from the trash'(owner) {
     await owner.runs('apps:create scrap --no-remote', 'volumes:create data -a scrap');
     const destroy = 'apps:destroy scrap --confirm scrap';
