@@ -18,6 +18,7 @@ import { answers, formationMet, writeApp } from './apps.ts';
 import { useCluster } from './cluster.ts';
 import type { Peer } from './peer.ts';
 import { Repo } from './repo.ts';
+import { deployDiary } from './kept-data-story.ts';
 
 const [oldCluster, newCluster] = [useCluster(1), useCluster(1)];
 const [from, to] = [oldCluster.peer('ash'), newCluster.peer('ash')];
@@ -208,6 +209,33 @@ test('import:finish names the data that was never copied', async () => {
   await there.run('volumes:create uploads -a files');
   await here.run(`import files --from ${from.api} --with-data`);
   expect((await here.try('import:finish -a files')).stderr).toContain('volume uploads was never copied');
+});
+
+test('an imported app finds the rows of a kept database', async () => {
+  here.env = { KITH_FROM_TOKEN: from.token };
+  await deployDiary(oldCluster.dir, from);
+  await there.run('volumes:create data --from web.1 -a diary');
+  await answers(from, 'diary', /^\[2, 2, True/);
+  await here.run(`import diary --from ${from.api} --cutover -c diary`);
+  // The app adds a row whenever it stops.
+  await answers(to, 'diary', /^\[3, 3, True/);
+});
+
+test('an import refuses a volume that lacks the link to a kept database', async () => {
+  const create = (link: string): Promise<unknown> =>
+    from.call('/kith/apps/linked/volumes', {
+      method: 'POST',
+      body: JSON.stringify({ name: 'data', links: [link] }),
+    });
+  await there.run('apps:create linked --no-remote');
+  await here.run(`import linked --from ${from.api}`);
+  await here.run('volumes:create data -a linked');
+  for (const link of ['a.db', '/app/../a.db', '/etc']) await expect(create(link)).rejects.toThrow('links');
+  await create('/app/a.db');
+  expect((await here.try(`import linked --from ${from.api}`)).stderr).toContain('lacks the link');
+  await here.run('volumes:destroy data -a linked --confirm data');
+  await here.run(`import linked --from ${from.api}`);
+  expect(await to.call('/kith/apps/linked/volumes')).toMatchObject([{ links: ['/app/a.db'] }]);
 });
 
 test('a member who may not transfer slugs gets a new build', async () => {

@@ -20,10 +20,10 @@ const TEST_MS = 480_000;
 const STACK = `kith-test/small-stack:${process.pid}`;
 const folders: string[] = [];
 
-/** Counts each request in PostgreSQL, in Redis and on the volume. A database that sorts by bytes counts 0. */
+/** Counts each request in PostgreSQL, in Redis and through a link on the volume. A database that sorts by bytes counts 0. */
 const VISIT = `#!/bin/bash
 printf 'Content-Type: text/plain\\r\\n\\r\\n'
-echo visit >>/app/data/visits
+: >/app/www/writable && echo visit >>/app/www/visits
 rows=$(/usr/lib/postgresql/*/bin/psql -qtA "$DATABASE_URL" -c 'CREATE TABLE IF NOT EXISTS visits (id serial)' \\
   -c 'INSERT INTO visits DEFAULT VALUES' -c "SELECT count(*) FROM visits WHERE 'anna' < 'Bob'")
 echo $FROM_PROFILE $rows $(redis-cli -u "$REDIS_URL" INCR visits) $(wc -l </app/data/visits)
@@ -80,16 +80,16 @@ function change(method: string, path: string, body: object): Promise<unknown> {
   return ash.call(path, { method, body: JSON.stringify(body) });
 }
 
-async function createApp(app: string, volumePath: string, check: object): Promise<void> {
+async function createApp(app: string, volumePath: string, link: string, check: object): Promise<void> {
   await change('POST', '/apps', { name: app });
   await change('PATCH', `/apps/${app}/config-vars`, ODD_VALUES);
-  await change('POST', `/kith/apps/${app}/volumes`, { name: 'data' });
+  await change('POST', `/kith/apps/${app}/volumes`, { name: 'data', links: [link] });
   await change('PATCH', `/kith/apps/${app}/volumes/data`, { mount: { type: 'web', path: volumePath } });
   await change('PUT', `/kith/apps/${app}/health-checks/web`, { ...check, interval: 1, retries: 30 });
 }
 
 test('Compose runs a buildpack app with its config, databases and volume', { timeout: TEST_MS }, async () => {
-  await createApp('shop', '/app/data', { path: '/', content: "it's $up" });
+  await createApp('shop', '/app/data', '/app/www/visits', { path: '/', content: "it's $up" });
   await Promise.all(['kith-postgresql', 'kith-redis'].map((server) => ash.kith(['providers:run', server])));
   await ash.kith(['addons:create', 'kith-postgresql', '--wait', '-a', 'shop']);
   await change('POST', '/apps', { name: 'owner' });
@@ -100,7 +100,8 @@ test('Compose runs a buildpack app with its config, databases and volume', { tim
   await writeFile(join(dir, 'busybox'), await readFile('/bin/busybox'), { mode: 0o755 });
   await writeFile(join(dir, 'www/cgi-bin/visit'), VISIT, { mode: 0o755 });
   const repo = await Repo.create(dir, {
-    Procfile: 'web: ./busybox httpd -f -p $PORT -h www\nworker: sleep 1000\nidle: sleep 1000\n',
+    Procfile:
+      'web: ./busybox httpd -f -p $PORT -h www\nworker: sleep 1000\nidle: sleep 1000\nrelease: cat www/visits || true\n',
     '.profile': 'export FROM_PROFILE=visits\n',
     'www/index.html': "it's $up",
     'data/hidden': '',
@@ -130,6 +131,8 @@ test('Compose runs a buildpack app with its config, databases and volume', { tim
   ])
     expect((await stat(join(folder, name))).mode & 0o077).toBe(0);
 
+  expect(await compose(folder, 'run', '--rm', '-T', 'release')).toBe('visit\nvisit');
+
   await compose(folder, 'down');
   await compose(folder, 'up', '-d', 'web');
   expect(await get(await healthyWeb(folder), '/cgi-bin/visit')).toBe('visits 3 3 3');
@@ -138,11 +141,11 @@ test('Compose runs a buildpack app with its config, databases and volume', { tim
 test('Compose runs an image with its container settings', { timeout: TEST_MS }, async () => {
   await using registry = await startRegistry();
   await registry.allow(ash);
-  const Cmd = ['sh', '-c', 'echo $(id -u) $(cat greeting) >>/data/index.html; exec httpd -f -p 81 -h /data'];
+  const Cmd = ['sh', '-c', 'echo $(id -u) $(cat greeting) >>pages/index.html; exec httpd -f -p 81 -h /data'];
   const image = await registry.push('wiki', {
     config: { Cmd, Entrypoint: ['false'], ExposedPorts: { '81/tcp': {} } },
   });
-  await createApp('wiki', '/data', { path: '/', headers: { 'X-Check': 'yes' } });
+  await createApp('wiki', '/data', '/etc/pages/index.html', { path: '/', headers: { 'X-Check': 'yes' } });
   const files = { '/etc/greeting': { content: btoa('hello'), mode: 0o400, uid: 999 } };
   await change('PATCH', '/kith/apps/wiki/containers/web', {
     user: 'app',

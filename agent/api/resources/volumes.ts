@@ -41,6 +41,7 @@ import { mirrorOf, writerOf } from '../../../src/ledger/volumes/holders.ts';
 import { reserveWarnings } from '../../../src/lib/limits/disk-reserve.ts';
 import { recordDeletion } from '../../lib/record-deletion.ts';
 import { unkeptRoutes } from './unkept-data.ts';
+import { FORMAT_WITH_DYNO_DATA } from '../../../src/ledger/format.ts';
 
 export const volumeRoutes = [
   ...unkeptRoutes,
@@ -70,16 +71,24 @@ function list(request: ApiRequest): Reply<readonly VolumeResource[]> {
 /** Creates a volume on the given peer, by default this one if it can run the app and has room to grow. */
 async function create(
   request: ApiRequest,
-  { name, peer }: BodyOf<typeof volumeEndpoints.create>,
+  { name, peer, links }: BodyOf<typeof volumeEndpoints.create>,
 ): Promise<Reply<PlacedVolumeResource>> {
   const { localPeer } = request.api;
+  if (links != null) request.mustHaveUpgraded(FORMAT_WITH_DYNO_DATA, "volumes from a dyno's files");
   const host =
     peer == null
       ? hostForVolume(request.view(), request.app(), localPeer.peers(), localPeer.self)
       : await mustBeAlive(request, peer);
   const place = { peer: host, copy: newCopy() };
   const volume = randomUUID() as VolumeId;
-  await request.command({ type: 'volume.create', app: request.app().id, volume, name, place });
+  await request.command({
+    type: 'volume.create',
+    app: request.app().id,
+    volume,
+    name,
+    place,
+    ...(links && { links }),
+  });
   await inView(request, READY_MS, () => request.app().volumes.get(volume)?.ready !== false);
   return created(placed(request, volume, partnerWarnings(request.app(), localPeer.peers(), host)));
 }

@@ -16,6 +16,8 @@ import { countHosts, type EligibleHost } from '../../../src/sites/apps/site-host
 import { volumeNamed } from '../../../src/sites/apps/write-settings.ts';
 import { provisionAddon } from '../../lib/provision-addon.ts';
 import { writeAll, type OrderParts } from './parts.ts';
+import { FORMAT_WITH_DYNO_DATA } from '../../../src/ledger/format.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 
 /** The app that owns a shared volume may still be downloading its slug. */
 const READY_MS = 10 * 60_000;
@@ -78,7 +80,14 @@ export async function provideVolumes(
     mustHaveMajority(parts, `the volume "${name}"`);
     const volume = derivedId<VolumeId>(`${app.id}/${name}`, (id) => app.destroyedVolumes.has(id));
     const place = { peer, copy: randomBytes(8).toString('hex') };
-    await writeAll(parts, [{ type: 'volume.create', app: app.id, volume, name, place }], signal);
+    const links = order.kept?.find((each) => each.name === name)?.links;
+    if (links !== undefined)
+      mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_DYNO_DATA, "volumes from a dyno's files");
+    await writeAll(
+      parts,
+      [{ type: 'volume.create', app: app.id, volume, name, place, ...(links && { links }) }],
+      signal,
+    );
   }
   for (const each of all) {
     const isReady = (volume = find(each)): boolean => volume?.ready === true && volume.hold === null;
@@ -86,6 +95,15 @@ export async function provideVolumes(
     throw find(each) === undefined
       ? notFound('volume', `The site lacks the app that shares the volume "${each.volume}"`)
       : new PlatformError('unavailable', `The volume "${each.volume}" is not ready yet`);
+  }
+  for (const { name, links } of order.kept ?? []) {
+    const here = find({ owner: order.app, volume: name })?.links ?? [];
+    const missing = links.find((link) => !here.includes(link));
+    if (missing === undefined) continue;
+    throw new PlatformError(
+      'conflict',
+      `The site's volume "${name}" lacks the link "${missing}", so the app would lose that database. At the site, save the volume's files and destroy it. Then retry the rollout`,
+    );
   }
 }
 

@@ -11,8 +11,17 @@ import type { VolumeBackupResource } from '../data/volume-backup.ts';
 import type { VolumeShareResource } from '../data/volume-share.ts';
 import type { EvidenceResource } from '../hosts/evidence.ts';
 import type { UnkeptResource } from '../data/unkept.ts';
+import { isPlainPath, isReservedPath } from '../../lib/limits/mount-paths.ts';
 
-const create = z.object({ name: label(100), peer: label(200).nullish() });
+const link = label(1_000).refine(
+  (path) => isPlainPath(path) && !isReservedPath(path, 'image'),
+  "Expected the absolute path of an app's file, such as /app/db.sqlite3",
+);
+const create = z.object({
+  name: label(100),
+  peer: label(200).nullish(),
+  links: z.array(link).max(100).nullish(),
+});
 const update = z.object({ mount: z.object({ type: label(128), path: label(1_000) }).nullable() });
 const share = z.object({
   app: label(100).nullish(),

@@ -5,11 +5,13 @@ import { digest } from '../../ledger/codec.ts';
 import type { View } from '../../ledger/view.ts';
 import { failsOver, writerOf } from '../../ledger/volumes/holders.ts';
 import { lostVolumeText, lostWith, mirrorHostName } from '../../ledger/volumes/lost-volume.ts';
-import { isWithin } from '../../lib/limits/mount-paths.ts';
+import { isReservedPath } from '../../lib/limits/mount-paths.ts';
 import { mountedBy, shareKey, sharesFrom, type Mounted } from '../../ledger/volumes/shares.ts';
 import type { Volume, VolumeShare } from '../../ledger/volumes/volume-types.ts';
 import type { SlotVolume } from './types.ts';
 import { isRestoring } from '../../ledger/images/image-trial.ts';
+import { activeLinks } from '../../lib/limits/volume-links.ts';
+import { currentSlug } from '../../ledger/releases/current-release.ts';
 
 type Apps = Pick<View, 'members' | 'apps'>;
 
@@ -30,7 +32,7 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
           ...place,
           host: view.members.get(place.peer)?.name,
           path,
-          ...(owner.id === app.id && volume.links && { links: activeLinks(volume, mounted) }),
+          ...(owner.id === app.id && volume.links && { links: linksIn(app, volume, mounted) }),
           ...(sharesFrom(view, owner.id, id).length > 0 && { isShared: true }),
           ...(share?.isReadOnly === true && { isReadOnly: true }),
           ...(owner.id !== app.id && { owner: owner.name }),
@@ -46,15 +48,11 @@ export function volumesOf(view: Apps, app: App, type: string): readonly SlotVolu
     .sort((a, b) => (`${a.volume}${a.path}` < `${b.volume}${b.path}` ? -1 : 1));
 }
 
-/**
- * A link inside a mount would replace that volume's own file. If an app has replaced a link with a new database, the
- * volume that was made later has the rows.
- */
-function activeLinks({ links = [], createdAt }: Volume, mounted: readonly Mounted[]): readonly string[] {
-  const isTaken = (link: string, { path, volume }: Mounted): boolean =>
-    isWithin(path, link) ||
-    (volume !== null && volume.createdAt > createdAt && volume.links?.includes(link) === true);
-  return links.filter((link) => !mounted.some((other) => isTaken(link, other)));
+/** As with mounts, a slug's system folders stay as they are. */
+function linksIn(app: App, volume: Volume, mounted: readonly Mounted[]): readonly string[] {
+  const slug = currentSlug(app);
+  const format = slug == null ? 'image' : (slug.format ?? 'slug');
+  return activeLinks(volume, mounted).filter((link) => !isReservedPath(link, format));
 }
 
 /** A command such as `kith volumes:info data -a notes`. */

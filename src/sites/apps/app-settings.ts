@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import type { AddonId, ReleaseId } from '../../ids.ts';
-import { addon, configKey, matching, name } from '../../ledger/body-fields.ts';
+import { addon, configKey, matching, name, text } from '../../ledger/body-fields.ts';
 import { setting, type Setting } from '../../ledger/ordered-apps/setting.ts';
+import { isPlainPath } from '../../lib/limits/mount-paths.ts';
 
 /** An attachment at the office. Apps that share the add-on `id` there also share one at each site. */
 export type OrderedAddon = {
@@ -19,6 +20,8 @@ export type AppSettings = {
   readonly settings: readonly Setting[];
   readonly addons: readonly OrderedAddon[];
   readonly volumes: readonly string[];
+  /** The volumes that were made from a dyno's files, if any. See `Volume.links`. */
+  readonly kept?: readonly { readonly name: string; readonly links: readonly string[] }[];
 };
 
 /** An office's app at one moment, as plain JSON. The release supplies the slug and the values of `vars`. */
@@ -30,6 +33,10 @@ export const appSettings = z.object({
     .array(z.object({ id: addon, plan: name, as: name, namespace: name.nullable(), options: z.string() }))
     .max(100),
   volumes: z.array(name).max(100),
+  kept: z
+    .array(z.object({ name, links: z.array(text(1_000).refine(isPlainPath)).max(100) }))
+    .max(100)
+    .exactOptional(),
 });
 
 export const frozenApp: z.ZodType<FrozenApp> = appSettings.extend({

@@ -10,6 +10,7 @@ import { domainOfRule } from '../../ledger/traffic/routing-rules.ts';
 import type { View } from '../../ledger/view.ts';
 import type { FrozenApp, OrderedAddon } from './app-settings.ts';
 import { readSettings } from './read-settings.ts';
+import { withActiveLinks } from '../../lib/limits/volume-links.ts';
 
 /** A frozen app must fit into one op of 256 KiB, together with the description of its slug. */
 const FROZEN_KIB_MAX = 180;
@@ -21,6 +22,9 @@ type Quantities = Readonly<Record<string, number>>;
  * @param quantities replace the office's numbers of dynos
  */
 export function freezeApp(view: View, app: App, release: Release, quantities: Quantities = {}): FrozenApp {
+  const kept = withActiveLinks([...app.volumes.values()])
+    .toSorted((a, b) => (`${a.name} ${a.id}` < `${b.name} ${b.id}` ? -1 : 1))
+    .flatMap(({ name, links }) => (links === undefined ? [] : { name, links }));
   return {
     release: release.id,
     vars: leavingVars(view, app, release),
@@ -30,6 +34,7 @@ export function freezeApp(view: View, app: App, release: Release, quantities: Qu
     ],
     addons: addonsOf(view, release),
     volumes: [...new Set(app.volumes.values().map(({ name }) => name))].sort(),
+    ...(kept.length > 0 && { kept }),
   };
 }
 

@@ -47,6 +47,7 @@ export function orderApp({ app, frozen, version, slug, vars, at, open }: OrderIn
       .filter(({ as }) => !Object.hasOwn(vars, `${as}_URL`))
       .map((each) => ({ ...each, options: unseal(each.id, ADDON_OPTIONS_KEY, each.options) })),
     volumes: frozen.volumes,
+    ...(frozen.kept && { kept: frozen.kept }),
   };
 }
 

@@ -95,5 +95,14 @@ function withApprovedSettings(wanted: FrozenApp, target: FrozenApp, latest: Froz
   const volumes = [...new Set([...wanted.volumes, ...(isKept ? [] : latest.volumes)])]
     .filter((name) => target.volumes.includes(name) || latest.volumes.includes(name))
     .sort();
-  return { ...wanted, settings, addons, volumes };
+  const approved = [...(latest.kept ?? []), ...(target.kept ?? [])];
+  const kept = volumes.flatMap((name) => approved.find((each) => each.name === name) ?? []);
+  return {
+    release: wanted.release,
+    vars: wanted.vars,
+    settings,
+    addons,
+    volumes,
+    ...(kept.length > 0 && { kept }),
+  };
 }

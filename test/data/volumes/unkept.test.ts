@@ -253,6 +253,10 @@ describe("the links to a volume's databases", () => {
     ]);
   });
 
+  test('never replace a folder above a mount', () => {
+    expect(withVolumes('/app/db/a.db/inner')).toMatchObject([{ links: [] }]);
+  });
+
   test('never replace a file inside a mount', () => {
     expect(withVolumes('/app/db')).toMatchObject([{ links: [] }]);
   });

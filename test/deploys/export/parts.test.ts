@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { readdir } from 'node:fs/promises';
+import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { zstdCompressSync } from 'node:zlib';
-import { pack } from 'tar-stream';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
+import { extract, pack } from 'tar-stream';
 import { expect, test } from 'vitest';
 import type { Project } from '../../../cli/lib/deploys/export/compose-files.ts';
 import { downloadCode } from '../../../cli/lib/deploys/export/download-code.ts';
@@ -16,6 +16,7 @@ import { leftBehind } from '../../../cli/lib/deploys/export/readme.ts';
 import { DEFAULT_STACK } from '../../../src/stacks.ts';
 import { servicePorts } from '../../../cli/lib/deploys/export/service-ports.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
+import { linkLayer } from '../../../cli/lib/deploys/export/link-layer.ts';
 
 test.each([
   { fault: 'a wrong hash', bytes: Infinity, message: /damaged/ },
@@ -123,4 +124,28 @@ test('combines the checks that outlast the start', () => {
 test("without a stack image, a Dockerfile installs the stack's packages", async () => {
   const text = await dockerfileOf(DEFAULT_STACK, [{ file: 'slug.tar.gz', diffId: '' }]);
   expect(text).toMatch(/^FROM debian:12\n.* python3 .*\nADD slug.tar.gz \/\n$/s);
+});
+
+test("the links to kept databases follow an image's symlinks, and leave its folders' owners alone", async () => {
+  await using dir = await tempDir();
+  const image = pack();
+  image.entry({ name: './srv/', type: 'directory', uid: 7, mode: 0o750 });
+  image.entry({ name: 'app', type: 'symlink', linkname: 'srv' });
+  image.entry({ name: 'loop', type: 'symlink', linkname: '/loop' });
+  image.finalize();
+  const file = join(dir.path, 'layer.tar.gz');
+  await writeFile(file, gzipSync(Buffer.concat(await Readable.from(image).toArray())));
+  const layer = (path: string) => Readable.from(linkLayer([{ path, target: '/data/a.db' }], [file]));
+  const [entries, headers] = [extract(), [] as object[]];
+  entries.end(Buffer.concat(await layer('/app/new/a.db').toArray()));
+  for await (const entry of entries) {
+    headers.push(entry.header);
+    entry.resume();
+  }
+  expect(headers).toMatchObject([
+    { name: 'srv', type: 'directory', uid: 7, mode: 0o750 },
+    { name: 'srv/new', type: 'directory', uid: 7 },
+    { name: 'srv/new/a.db', type: 'symlink', linkname: '/data/a.db' },
+  ]);
+  await expect(layer('/loop/a.db').toArray()).rejects.toThrow('loop of symlinks');
 });

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import type { AddonId, AttachmentId, JobId, VolumeId } from '../../../src/ids.ts';
 import type { Command } from '../../../src/ledger/command.ts';
-import { FORMAT_WITH_SITE_REPAIRS } from '../../../src/ledger/format.ts';
+import { FORMAT_WITH_DYNO_DATA, FORMAT_WITH_SITE_REPAIRS } from '../../../src/ledger/format.ts';
 import { isChecked } from '../../../src/ledger/releases/outcomes/must-answer.ts';
 import { currentRelease, currentSlug } from '../../../src/ledger/releases/current-release.ts';
 import { unitOf } from '../../../src/prng.ts';
@@ -27,6 +27,7 @@ import {
 import { peerFacts } from '../../dynos/placement/builders.ts';
 import { orderOf, TestSite, withCode } from './test-site.ts';
 import { mustFindRelease } from '../../../src/api/deploys/release.ts';
+import { volumesOf } from '../../../src/dynos/placement/slot-volumes.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -485,6 +486,45 @@ test("a site follows its office's check-releases", async () => {
     await site.send(orderOf(newOffice())).until('live');
     expect(isChecked(site.ledger.view, site.app)).toBe(checks);
   }
+});
+
+/** The app has replaced its first link, so the later volume "data" has the rows. */
+function officeWithKeptDatabase(): TestPeer {
+  const office = newOffice();
+  for (const [index, name] of ['old', 'data'].entries()) {
+    const ref = { app, volume: appId(50 + index) as string as VolumeId };
+    const copy = String(index).repeat(16);
+    office.wall += 1_000;
+    office.run({
+      type: 'volume.create',
+      ...ref,
+      name,
+      place: { peer: office.id, copy },
+      links: ['/app/a.db'],
+    });
+    office.run({ type: 'volume.ready', ...ref, by: office.id, copy });
+    office.run({ type: 'volume.mount', ...ref, mount: { process: WEB, path: `/app/.volumes/${name}` } });
+  }
+  return office;
+}
+
+test("a site's dynos and release commands get the link to a kept database", async () => {
+  const site = withFormat(new TestSite(), FORMAT_WITH_DYNO_DATA);
+  await site.send(orderOf(officeWithKeptDatabase())).until('live');
+  for (const type of [WEB, 'release']) {
+    const links = volumesOf(site.ledger.view, site.app, type).map((each) => [each.name, each.links]);
+    expect(Object.fromEntries(links)).toEqual({ data: ['/app/a.db'], old: [] });
+  }
+});
+
+test('a site says why it cannot link a kept database', async () => {
+  const older = withFormat(new TestSite(), FORMAT_WITH_DYNO_DATA - 1);
+  await older.send(orderOf(officeWithKeptDatabase())).until('failed');
+  expect(older.report?.reason).toContain('runs an older agent');
+  const site = withFormat(new TestSite(), FORMAT_WITH_DYNO_DATA);
+  await site.send({ ...orderOf(newOffice()), volumes: ['data'] }).until('live');
+  await site.send(orderOf(officeWithKeptDatabase())).until('failed');
+  expect(site.report?.reason).toContain('"data" lacks the link "/app/a.db"');
 });
 
 test('the office names the files that sites do not get', () => {

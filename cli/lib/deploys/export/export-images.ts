@@ -14,10 +14,13 @@ import { mustHave, ownStackOf, type Code } from './download-code.ts';
 import type { ExportFolder } from './export-folder.ts';
 import { ZLIB_CHUNKS, type ImageFolder, type Layer } from './image-folder.ts';
 import type { ExportedApp } from './read-app.ts';
+import { linkLayer, linksOf } from './link-layer.ts';
 
 /** The fields of a Compose service that choose its image, and the image's settings. A slug has none. */
 export type TypeImage = {
-  readonly fields: { readonly image: string } | { readonly build: string };
+  readonly fields:
+    | { readonly image: string }
+    | { readonly build: string | { readonly context: string; readonly dockerfile: string } };
   readonly defaults: ImageDefaults | null;
 };
 
@@ -40,7 +43,8 @@ export class ExportImages {
   readonly #parts: Parts;
   readonly #stack: StackSpec;
   readonly #stacks = new Map<StackSpec, Stack | null>();
-  #ofSlug: TypeImage | null = null;
+  /** By their links, so that most process types share one image. */
+  readonly #ofSlug = new Map<string, TypeImage>();
 
   constructor(parts: Parts) {
     const { slug, layers } = parts.code;
@@ -53,15 +57,19 @@ export class ExportImages {
 
   async ofType(type: string): Promise<TypeImage> {
     const { app, code, images } = this.#parts;
-    if (code.slug.format !== 'image')
-      return (this.#ofSlug ??= { fields: await this.#slugImage(), defaults: null });
+    if (code.slug.format !== 'image') {
+      const key = JSON.stringify(linksOf(app.volumes, type));
+      const image = this.#ofSlug.get(key) ?? { fields: await this.#slugImage(type), defaults: null };
+      this.#ofSlug.set(key, image);
+      return image;
+    }
     const { id, layers = [] } = slugFor(code.slug, type);
     const config = mustHave(code.configs, id);
-    const image = await images.addImage(
-      app.name,
-      config,
-      layers.map((layer) => mustHave(code.layers, layer.id)),
-    );
+    const own = layers.map((layer) => mustHave(code.layers, layer.id));
+    const top = await this.#linkLayer(type, own);
+    const image = await (top === null
+      ? images.addImage(app.name, config, own)
+      : images.addImage(app.name, withLayer(config, top), [...own, top]));
     return {
       fields: { image },
       defaults: (JSON.parse(String(config)) as { config?: ImageDefaults }).config ?? {},
@@ -80,19 +88,31 @@ export class ExportImages {
     return this.#stackOr(this.#stack, `debian:${this.#stack.debian}`);
   }
 
-  async #slugImage(): Promise<TypeImage['fields']> {
+  async #linkLayer(type: string, below: readonly Layer[]): Promise<Layer | null> {
+    const { app, images, folder } = this.#parts;
+    const links = linksOf(app.volumes, type);
+    const files = below.map(({ file }) => folder.path(`images/${file}`));
+    return links.length === 0
+      ? null
+      : await images.addLayer(`links-${encodeURIComponent(type)}`, linkLayer(links, files));
+  }
+
+  async #slugImage(type: string): Promise<TypeImage['fields']> {
     const { app, code, images, folder } = this.#parts;
     const layers = [...(code.slug.layers ?? []), code.slug]
       .filter(({ id }) => id !== ownStackOf(code.slug))
       .map(({ id }) => mustHave(code.layers, id));
+    const top = await this.#linkLayer(type, layers);
+    if (top !== null) layers.push(top);
     const stack = await this.#fetch(this.#stack);
     if (stack !== null)
       return { image: await images.addPlainImage(app.name, stack.arch, [stack.layer, ...layers]) };
-    await folder.write('images/Dockerfile', await dockerfileOf(this.#stack, layers));
+    const dockerfile = top === null ? 'Dockerfile' : `Dockerfile.${encodeURIComponent(type)}`;
+    await folder.write(`images/${dockerfile}`, await dockerfileOf(this.#stack, layers));
     this.notes.add(
-      `The cluster has no stack image, so the first start builds one from Debian ${this.#stack.debian}. If the app was built on another system, edit images/Dockerfile`,
+      `The cluster has no stack image, so the first start builds one from Debian ${this.#stack.debian}. If the app was built on another system, edit images/${dockerfile}`,
     );
-    return { build: 'images' };
+    return { build: top === null ? 'images' : { context: 'images', dockerfile } };
   }
 
   async #stackOr(spec: StackSpec | undefined, official: string): Promise<string> {
@@ -123,6 +143,13 @@ export class ExportImages {
     }
     return null;
   }
+}
+
+function withLayer(config: Buffer, { diffId }: Layer): Buffer {
+  const image = JSON.parse(String(config)) as { rootfs: { diff_ids: string[] }; history?: object[] };
+  image.rootfs.diff_ids.push(diffId);
+  image.history?.push({ comment: 'Links to kept databases' });
+  return Buffer.from(JSON.stringify(image));
 }
 
 /** Builds the equivalent of a stack, for clusters whose dynos run on the hosts' own systems. */

@@ -16,6 +16,7 @@ import { CliError, UsageError } from '../../line/cli-error.ts';
 import { readShares, volumesPath, type VolumePath } from '../../data/volumes.ts';
 import type { RoutingResource } from '../../../../src/api/routing/routing.ts';
 import { orAbsent } from '../../api/or-absent.ts';
+import { withActiveLinks } from '../../../../src/lib/limits/volume-links.ts';
 
 export type AppDatabase = {
   readonly kind: 'postgresql' | 'redis';
@@ -29,6 +30,8 @@ export type AppVolume = {
   readonly name: string;
   readonly apiPath: VolumePath;
   readonly mounts: readonly { readonly type: string; readonly path: string; readonly read_only?: boolean }[];
+  /** See `VolumeResource.links`. */
+  readonly links?: readonly string[] | undefined;
 };
 
 /** An app as it runs now. */
@@ -107,10 +110,12 @@ export async function readApp(api: Client, wanted: string, skip: readonly string
 async function readVolumes(api: Client, app: string): Promise<readonly AppVolume[]> {
   const own = await api.get(volumesPath(app));
   const volumes = new Map<string, AppVolume>(
-    own.map(({ id, name, mount }) => [
-      id,
-      { name, apiPath: volumesPath(app, id), mounts: mount === null ? [] : [mount] },
-    ]),
+    withActiveLinks(own.map((each) => ({ ...each, createdAt: Date.parse(each.created_at) }))).map(
+      ({ id, name, mount, links }) => [
+        id,
+        { name, apiPath: volumesPath(app, id), mounts: mount === null ? [] : [mount], links },
+      ],
+    ),
   );
   for (const share of await readShares(api, app)) {
     if (share.volume === null || share.app.id !== app) continue;
@@ -122,7 +127,18 @@ async function readVolumes(api: Client, app: string): Promise<readonly AppVolume
     };
     volumes.set(id, { ...volume, mounts: [...volume.mounts, share] });
   }
-  return [...volumes.values()];
+  return lendToRelease([...volumes.values()]);
+}
+
+/** Migrations must find the databases that were kept from a dyno, as `lentTo` arranges in the cluster. */
+function lendToRelease(volumes: readonly AppVolume[]): readonly AppVolume[] {
+  if (volumes.some(({ mounts }) => mounts.some(({ type }) => type === 'release'))) return volumes;
+  const types = volumes.flatMap(({ links, mounts }) => (links && mounts[0]?.type) ?? []).sort();
+  const lender = types.includes('web') ? 'web' : types[0];
+  return volumes.map((volume) => {
+    const mount = volume.links && volume.mounts.find(({ type }) => type === lender);
+    return mount ? { ...volume, mounts: [...volume.mounts, { ...mount, type: 'release' }] } : volume;
+  });
 }
 
 async function readData(

@@ -135,6 +135,8 @@ export type SourceData = {
 export type SourceVolume = {
   readonly name: string;
   readonly mount: { readonly type: string; readonly path: string } | null;
+  /** See `VolumeResource.links`. */
+  readonly links?: readonly string[] | undefined;
   /** Reading it interrupts the source, so only a cutover copies it. */
   readonly stopsApp?: boolean;
   /** A `.tar.zst` of its files. */

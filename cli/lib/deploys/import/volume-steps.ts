@@ -29,12 +29,27 @@ export function volumeSteps(move: Move): readonly Step[] {
     marks: { [`volume:${name}`]: null },
     run: () => orAbsent(context.api.patch(volumesPath(state.name, name), { mount: null })),
   }));
-  const setUps = app.volumes.flatMap(({ name, mount }) =>
-    ifChanged(move, `volume:${name}`, mount, {
+  const setUps = app.volumes.flatMap(({ name, mount, links }) =>
+    ifChanged(move, `volume:${name}`, links === undefined ? mount : { mount, links }, {
       title: `Set up volume ${name}`,
       async run() {
-        if ((await orAbsent(context.api.get(volumesPath(state.name, name)))) === null)
-          await context.api.post(volumesPath(state.name), { name, peer: await volumeHost(move) });
+        const here =
+          (await orAbsent(context.api.get(volumesPath(state.name, name)))) ??
+          (await context.api.post(volumesPath(state.name), {
+            name,
+            peer: await volumeHost(move),
+            ...(links && { links: [...links] }),
+          }));
+        // An older agent ignores the field.
+        const missing = links?.find((link) => here.links?.includes(link) !== true);
+        if (missing !== undefined) {
+          throw new CliError(
+            `The volume "${name}" here lacks the link "${missing}", so the app would not find its database`,
+            {
+              hint: `Upgrade this cluster if it is older than the source. Then run \`kith volumes:destroy ${name} -a ${state.name}\`, and import again`,
+            },
+          );
+        }
         await context.api.patch(volumesPath(state.name, name), { mount });
       },
     }),

@@ -18,11 +18,18 @@ import { PlatformApi } from './platform-api.ts';
 import { listApps, readPlatformApp } from './read-app.ts';
 import { configInUse, identified, named } from './resources.ts';
 import { orAbsent } from '../../../api/or-absent.ts';
+import { withActiveLinks } from '../../../../../src/lib/limits/volume-links.ts';
 
 /** The states of dynos that cannot write. */
 const ENDED = ['crashed', 'idle'];
 
-const volume = named.extend({ mount: z.object({ type: z.string(), path: z.string() }).nullable() });
+const volume = named
+  .extend({
+    mount: z.object({ type: z.string(), path: z.string() }).nullable(),
+    links: z.string().array().optional(),
+    created_at: z.string(),
+  })
+  .transform(({ created_at: at, ...rest }) => ({ ...rest, createdAt: Date.parse(at) }));
 const appRef = z.object({ id: z.string(), name: z.string() });
 const share = z.object({
   app: appRef,
@@ -117,7 +124,7 @@ async function readApp(context: Context, api: PlatformApi, name: string): Promis
       .filter(({ source }) => source === 'user')
       .map(({ source: _source, paused: _paused, ...fields }) => fields),
     hasPausedJobs: jobs.some(({ paused }) => paused === true),
-    volumes: (await api.get(volumesPath(app.id), volume.array())).map((each) => ({
+    volumes: withActiveLinks(await api.get(volumesPath(app.id), volume.array())).map((each) => ({
       ...each,
       stopsApp: true,
       open: () => api.stream(`${volumesPath(app.id, each.name)}/backup`, COPY_MS).then(failOnStall),
