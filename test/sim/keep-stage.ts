@@ -55,7 +55,7 @@ export class KeepStage extends Stage {
     const host = (this.host = this.peers.find(({ runtime }) => runtime.processes.size > 0)!);
     this.#source = [...host.runtime.processes.keys()][0]!;
     const parts = PLANS.map(({ name, path, data, links }, index) => {
-      const [volume, copy] = [uuidOf(name) as VolumeId, String(index).repeat(16)];
+      const [volume, copy] = [uuidOf('volume', name) as VolumeId, String(index).repeat(16)];
       this.do(host, { type: 'volume.create', app, volume, name, links, place: { peer: host.peer, copy } });
       this.do(host, { type: 'volume.ready', app, volume, copy, by: host.peer });
       return { volume, copy, path, data };
