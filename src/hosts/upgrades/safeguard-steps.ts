@@ -178,6 +178,11 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
       "A new app's push fails if its Python lockfile is outdated, or if `web` cannot start. No Dockerfile may use another app's image. The API applies `internal_routing`",
     docs: 'deploys/builds.md',
   },
+  'patch-stacks': {
+    gain: "Debian's security fixes reach apps and databases each week, without a deploy",
+    cost: "A host asks Debian's mirror each week. After a fix, dynos restart one at a time, and those with data at the hour of the backups",
+    docs: 'deploys/patches.md',
+  },
 };
 
 export const SAFEGUARD_STEPS = Object.fromEntries(

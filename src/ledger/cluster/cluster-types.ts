@@ -88,6 +88,8 @@ export type Stack = {
   readonly blob: BlobId;
   readonly bytes: number;
   readonly setAt: number;
+  /** When apt last had nothing newer for this image, in wall ms. */
+  readonly checkedAt?: number;
 };
 
 /** It stays when it is done, for hosts of other architectures. See `src/deploys/stack/stack-order.ts`. */

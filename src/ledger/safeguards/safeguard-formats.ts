@@ -15,6 +15,7 @@ const NEEDS: Readonly<Partial<Record<Safeguard, Need>>> = {
   'strict-takeovers': [formats.FORMAT_WITH_FALLBACKS, 'that safeguard'],
   'week-of-logs': [formats.FORMAT_WITH_FALLBACKS, 'that safeguard'],
   'strict-builds': [formats.FORMAT_WITH_FALLBACKS, 'that safeguard'],
+  'patch-stacks': [formats.FORMAT_WITH_PATCHES, 'that safeguard'],
 };
 
 /** The format that all members need before the safeguard is turned on, and what an older one would ignore. */

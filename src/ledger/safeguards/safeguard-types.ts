@@ -28,6 +28,7 @@ export const SAFEGUARDS = [
   'strict-takeovers',
   'week-of-logs',
   'strict-builds',
+  'patch-stacks',
 ] as const;
 export type Safeguard = (typeof SAFEGUARDS)[number];
 
