@@ -5,6 +5,7 @@ import { readScript } from '../../outside/read-script.ts';
 import { DEFAULT_STACK } from '../../src/stacks.ts';
 import { inNetwork } from '../lib/agent-process.ts';
 import { builtLauncher } from '../lib/built-kith.ts';
+import { setUpEngine, type EngineKind } from '../lib/current-engine.ts';
 import { hostProcesses, killHost } from '../lib/host-processes.ts';
 import { must, run } from '../lib/kith.ts';
 import { until } from './until.ts';
@@ -22,6 +23,8 @@ export class LabEngine {
   readonly #cgroup: string;
   /** A tar of a root file system, to use instead of the real host's stack. */
   stackFile: string | null = null;
+  /** Set this before the first boot. */
+  kind: EngineKind = 'installed';
   #mounts: string | null = null;
 
   constructor(dir: string, network: string) {
@@ -42,7 +45,9 @@ export class LabEngine {
     rmSync(join(this.#dir, 'run'), { recursive: true, force: true });
     mkdirSync(join(this.#dir, 'run'), { recursive: true });
     const [command, ...front] = inNetwork(this.#network, 'unshare');
-    const child = spawn(command, [...front, '--mount', 'sh', '-c', BOOT, this.#dir, this.#cgroup], {
+    const { prefix, dockerdFlags } = await setUpEngine(this.kind);
+    const boot = ['sh', '-c', BOOT, this.#dir, this.#cgroup, ...dockerdFlags];
+    const child = spawn(command, [...front, '--mount', ...prefix, ...boot], {
       stdio: 'ignore',
       // Linux shares the CPU by session, so an Engine needs one, as an agent has.
       detached: true,

@@ -4,6 +4,7 @@ import { createWriteStream } from 'node:fs';
 import { mkdir, readdir, readFile, readlink, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { setUpEngine, type EngineKind } from '../../scripts/lib/current-engine.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { TINY_STACK } from './tiny-stack.ts';
 
@@ -26,10 +27,12 @@ export class OwnEngine implements AsyncDisposable {
   readonly #dir: string;
   readonly #holder: ChildProcess;
   readonly #disk: OwnDisk | null;
+  readonly #flags: readonly string[];
   #containerd: ChildProcess | null = null;
   #daemon: ChildProcess | null = null;
 
-  private constructor(dir: string, holder: ChildProcess, disk: OwnDisk | null) {
+  private constructor(dir: string, holder: ChildProcess, disk: OwnDisk | null, flags: readonly string[]) {
+    this.#flags = flags;
     this.#dir = dir;
     this.#disk = disk;
     this.#holder = holder;
@@ -38,12 +41,17 @@ export class OwnEngine implements AsyncDisposable {
 
   /**
    * @param dir directory for all of the Engine's files
-   * @param disk null to use the host's disk
+   * @param disk null to use the host's disk, as a current Engine must
    */
-  static async start(dir: string, disk: OwnDisk | null = null): Promise<OwnEngine> {
+  static async start(
+    dir: string,
+    disk: OwnDisk | null = null,
+    kind: EngineKind = 'installed',
+  ): Promise<OwnEngine> {
     await mkdir(dir, { recursive: true });
-    const holder = await holdNamespaces();
-    const engine = new OwnEngine(dir, holder, disk);
+    const { prefix, dockerdFlags } = await setUpEngine(kind);
+    const holder = await holdNamespaces(prefix);
+    const engine = new OwnEngine(dir, holder, disk, dockerdFlags);
     try {
       await engine.#inside('ip', ['link', 'set', 'lo', 'up']);
       if (disk !== null) await engine.#mount(disk);
@@ -82,7 +90,7 @@ export class OwnEngine implements AsyncDisposable {
     const at = (name: string): string => join(this.#dir, name);
     const places = ['--data-root', this.#data, '--exec-root', at('exec'), '--pidfile', at('docker.pid')];
     const driver = this.#disk?.type === 'btrfs' ? 'btrfs' : 'overlay2';
-    const storage = this.#disk === null ? [] : ['--storage-driver', driver];
+    const storage = this.#disk === null ? this.#flags : ['--storage-driver', driver];
     const sockets = ['-H', this.host, '--containerd', at('containerd.sock')];
     this.#daemon = await this.#spawn('dockerd', [...places, ...storage, ...sockets, '--bridge', 'none']);
     await eventually(() => this.docker('version'), { withinMs: 90_000, everyMs: 100 });
@@ -197,8 +205,10 @@ export class OwnEngine implements AsyncDisposable {
 }
 
 /** Starts a process that holds new namespaces for others to enter. It ends with this one, when its input closes. */
-async function holdNamespaces(): Promise<ChildProcess> {
-  const holder = spawn('unshare', ['--net', '--mount', '--', 'cat'], { stdio: ['pipe', 'ignore', 'ignore'] });
+async function holdNamespaces(prefix: readonly string[]): Promise<ChildProcess> {
+  const holder = spawn('unshare', ['--net', '--mount', '--', ...prefix, 'cat'], {
+    stdio: ['pipe', 'ignore', 'inherit'],
+  });
   await once(holder, 'spawn');
   // Until `unshare` has exec'd `cat`, it may still be in the host's namespaces.
   const comm = (): Promise<string> => readFile(`/proc/${holder.pid}/comm`, 'utf8');
