@@ -181,6 +181,8 @@ export interface Runtime extends AsyncDisposable {
   readonly kind: 'process' | 'docker';
   /** One sentence for `kith peers` on how dynos are actually isolated. A change emits an `isolation` event. */
   readonly isolation: string;
+  /** Slugs of the default stack run on the cluster's image, and not on the host's system or a `--stack-image`. */
+  readonly takesDefaultStack?: boolean;
   /** Dynos can see the host's other processes. */
   readonly lacksNamespaces?: boolean;
   /** The address at which dynos reach this peer's router. It replaces `kith.internal` in their environment. */

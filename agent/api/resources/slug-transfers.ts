@@ -25,6 +25,7 @@ import { withUpload } from '../read-upload.ts';
 import { presentRelease } from './releases.ts';
 import { madeRelease } from './results.ts';
 import { others, replicate } from './slugs.ts';
+import { onTodaysStack } from '../../../src/ledger/releases/slug-stack.ts';
 
 export const slugTransferRoutes = [
   route(slugTransferEndpoints.send, send),
@@ -40,7 +41,7 @@ async function send(request: ApiRequest): Promise<null> {
     upload: _upload,
 
     ...slug
-  } = releasedAgain(app, mustFindSlug(app, request.param('slug')));
+  } = onTodaysStack(request.view(), app, releasedAgain(app, mustFindSlug(app, request.param('slug'))));
   using watch = api.openStreams.watch(request.grant('deploy'));
   for (const id of blobsOf(slug)) await api.blobs.fetch(id, others(api), watch.signal);
   const archive = (await import('tar-stream')).pack();

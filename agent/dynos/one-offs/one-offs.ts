@@ -36,6 +36,7 @@ import { clientVars, type ServerCode } from './server-code.ts';
 import { repeated, TookOneOffs } from './took-one-offs.ts';
 import { slugOn } from '../../../src/ledger/releases/variants.ts';
 import { startLine } from '../../../src/lib/text/shown-command.ts';
+import { stackImageOf } from '../../../src/ledger/cluster/stack-image.ts';
 
 /** A one-off dyno runs for at most a day. */
 const LIFE_MS = 24 * 3_600_000;
@@ -71,7 +72,7 @@ export type OneOffWatcher = {
 
 export type OneOffsParts = {
   readonly self: PeerId;
-  readonly view: () => Pick<View, 'apps'>;
+  readonly view: () => View;
   readonly runtime: Runtime;
   readonly blobs: Blobs;
   readonly container: (app: App, type: string, slug: SlugRef) => Pick<DynoSpec, 'container' | 'lender'>;
@@ -185,7 +186,8 @@ export class OneOffs implements Disposable {
     const { dyno, name } = request;
     const type = request.type ?? ONE_OFF_TYPE;
     const command = commandOf(request.command, slug.processTypes);
-    const files = await fetchSlug(this.#parts, slugBlobs(slug));
+    const image = stackImageOf(this.#parts.view(), server?.app ?? app, slug, process.arch)?.id;
+    const files = await fetchSlug(this.#parts, slugBlobs(slug, { image, runtime }));
     await runtime.prepare(files);
     if (type === RELEASE_TYPE) await this.#outwaitOrphans(app.id);
     const fact: OneOffFact = {

@@ -13,6 +13,7 @@ import type { Logs } from '../../../src/interfaces/logs.ts';
 import type { DynoRuntimeEvent, DynoSpec, Runtime } from '../../../src/interfaces/runtime.ts';
 import { testChores } from '../../helpers/chores.ts';
 import { OneOffLeases } from '../../../agent/dynos/one-offs/one-off-leases.ts';
+import type { View } from '../../../src/ledger/view.ts';
 
 export const release = { id: 'r1', slug: { id: 's1', arch: 'any', processTypes: {} } } as unknown as Release;
 
@@ -84,7 +85,7 @@ export function openStage(mayRemove = async () => true): Stage {
     changes.announce();
   };
   const oneOffs = new OneOffs({
-    view: () => ({ apps }),
+    view: () => ({ apps, stacks: new Map() }) as unknown as View,
     mayRemove,
     container: () => ({}),
     self: '12D3KooWa' as PeerId,

@@ -18,6 +18,7 @@ import { type Bench, openDatabase } from './open-database.ts';
 import { restoreFiles, type Room } from './restore-files.ts';
 import { surveyFolder } from './survey-folder.ts';
 import { keptMiBOf, overBudget, usableBytes, withinBudget } from './within-budget.ts';
+import { stackImageOf } from '../../../../src/ledger/cluster/stack-image.ts';
 
 /** Restores a backup into a scratch folder on this host, and opens its databases. Rejects if the restore fails. */
 export async function testRestore(
@@ -98,7 +99,7 @@ function benchFor(parts: BackupParts, task: ProofTask, folder: string, signal: A
           () =>
             fetchSlug(
               { blobs, holders, when: (...args) => localPeer.when(...args) },
-              slugBlobs(here),
+              slugBlobs(here, { image: stackImageOf(localPeer.view(), app, here, arch)?.id, runtime }),
               signal,
             ),
         ]

@@ -74,6 +74,7 @@ import { LogPositions } from './output/log-positions.ts';
 import type { FileScan } from '../../../../src/lib/reports/unkept-data.ts';
 import { sparedDynos } from '../../../lib/spared-dynos.ts';
 import { leftContainerFiles, scanContainerFiles } from './own-files.ts';
+import { DEFAULT_STACK } from '../../../../src/stacks.ts';
 
 const START_MS_MAX = 60_000;
 /** Allows for a disk with many terabytes and snapshots. */
@@ -90,6 +91,7 @@ export async function openDockerRuntime(options: DockerRuntimeOptions): Promise<
 
 class DockerRuntime implements Runtime {
   readonly kind = 'docker';
+  readonly takesDefaultStack: boolean;
   readonly freezer = new DynoFreezer();
   readonly #maps: MapsHelper;
   readonly #parts: DockerParts;
@@ -109,6 +111,7 @@ class DockerRuntime implements Runtime {
     const images = new SlugImages(parts);
     const networkHolders = new NetworkHolders(parts);
     this.#parts = parts;
+    this.takesDefaultStack = (parts.slugImage ?? parts.stackImage) === DEFAULT_STACK.image;
     this.#maps = new MapsHelper(parts);
     this.#images = images;
     this.#networkHolders = networkHolders;
