@@ -1,7 +1,7 @@
 // @module-tag docker
 import { execFile } from 'node:child_process';
 import { createHash, randomUUID } from 'node:crypto';
-import { rm, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -9,6 +9,7 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LeaseFiles } from '../../agent/peer/lease-files.ts';
 import { openDockerRuntime } from '../../agent/dynos/runtimes/docker/docker-runtime.ts';
+import { findStackEngine, rootName } from '../../agent/lib/docker/stack-engine.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import type { DynoSpec, Runtime } from '../../src/interfaces/runtime.ts';
@@ -51,6 +52,22 @@ async function imagesOf(slug: SlugFiles): Promise<string[]> {
   return stdout.split('\n').filter((id) => id !== '');
 }
 
+/** Ids of the images that were imported from this root. */
+async function importsOf(root: { id: string }): Promise<string[]> {
+  const { stdout } = await run('docker', ['images', '-q', '--filter', `reference=${rootName('*', root.id)}`]);
+  return [...new Set(stdout.split('\n').filter((id) => id !== ''))];
+}
+
+/** A small stack that has this text in /version. */
+async function makeRoot(version: string) {
+  const { stdout } = await run('docker', ['run', '--rm', STACK_IMAGE, 'sh', '-c', TINY_STACK], buffered);
+  const tar = join(dir.path, 'root.tar');
+  await writeFile(tar, stdout);
+  await writeFile(join(dir.path, 'version'), `${version}\n`);
+  await run('tar', ['-rf', tar, '-C', dir.path, 'version']);
+  return await keepBlob(dir.path, await readFile(tar));
+}
+
 /** Creates a minimal single-layer image with a shell. */
 async function makeImage(config: object): Promise<SlugFiles> {
   const { stdout } = await run('docker', ['run', '--rm', STACK_IMAGE, 'sh', '-c', TINY_STACK], buffered);
@@ -87,11 +104,45 @@ test('slugs that ship a stack run on it and share one image of it', async () => 
   for (const slug of slugs) {
     expect(await linesOf(dynoSpec({ ...slug, root }, command))).toEqual(['mine', 'no git']);
   }
-  expect(await imagesOf({ ...slugs[0]!, id: root.id })).toHaveLength(1);
-  await runtime.collect(new Set([slugs[1]!.id]));
-  expect(await imagesOf({ ...slugs[0]!, id: root.id })).toHaveLength(1);
+  expect(await importsOf(root)).toHaveLength(1);
+  await runtime.collect(new Set([slugs[1]!.id, root.id]));
+  expect(await importsOf(root)).toHaveLength(1);
   await runtime.collect(new Set());
-  expect(await imagesOf({ ...slugs[0]!, id: root.id })).toEqual([]);
+  expect(await importsOf(root)).toEqual([]);
+});
+
+test('a slug runs on two roots side by side, and its images go with their root', async () => {
+  const [old, next] = [await makeRoot('old'), await makeRoot('next')];
+  const layer = await makeLayer(dir.path, { shared: randomUUID() });
+  const slug = await makeSlug(dir.path, { own: randomUUID() }, [layer]);
+  await Promise.all([old, next].map((root) => runtime.prepare({ ...slug, root })));
+  const command = 'echo $(</version)';
+  expect(await linesOf(dynoSpec({ ...slug, root: old }, command))).toEqual(['old']);
+  expect(await linesOf(dynoSpec({ ...slug, root: next }, command))).toEqual(['next']);
+  await runtime.collect(new Set([slug.id, layer.id, next.id]));
+  expect(await importsOf(old)).toEqual([]);
+  expect(await imagesOf(slug)).toHaveLength(1);
+  expect(await imagesOf({ ...slug, id: layer.id })).toHaveLength(1);
+  for (const { path } of [slug, layer, next]) await rm(path);
+  await expect(runtime.prepare({ ...slug, root: next })).resolves.toBeUndefined();
+});
+
+test('apps and the stack keeper import a root once, and a replaced stack is collected', async () => {
+  const [root, next] = [await makeRoot('shared'), await makeRoot('newer')];
+  const slugs = await Promise.all([1, 2].map(() => makeSlug(dir.path, { own: randomUUID() })));
+  const stacks = (await findStackEngine())!;
+  const name = rootName('keeper', root.id);
+  const { signal } = new AbortController();
+  await Promise.all([
+    ...slugs.map((slug) => runtime.prepare({ ...slug, root })),
+    stacks.import(name, root.id, root.path, signal),
+  ]);
+  expect(await importsOf(root)).toHaveLength(1);
+  await runtime.collect(new Set());
+  await stacks.import(name, next.id, next.path, signal);
+  await stacks.untag(name);
+  await runtime.collect(new Set());
+  expect((await run('docker', ['images', '-qa', '--filter', `label=kith.stack=${root.id}`])).stdout).toBe('');
 });
 
 test("two slugs share a layer's image, which stays while either slug is kept", async () => {

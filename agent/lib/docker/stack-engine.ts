@@ -1,12 +1,17 @@
+import { hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type Docker from 'dockerode';
+import { STACKS } from '../../../src/stacks.ts';
+import { oneAtATime } from '../waiting/one-at-a-time.ts';
+import { unlessAborted } from '../waiting/unless-aborted.ts';
 import { LARGE_CHUNKS } from '../archives/zstd-files.ts';
 import { followAnswer } from './docker.ts';
 import { findEngine, inspectContainer, nullIfNotFound, within } from './engine.ts';
 import { helperName } from './helper-name.ts';
+import { sendArchive } from './send-archive.ts';
 
 /** A Docker image. `blob` is the value of its `STACK_LABEL`. */
 export type EngineImage = { readonly blob: string | null };
@@ -19,7 +24,17 @@ export const HELPER_REPOSITORY = 'kith/helpers';
 /** Marks an image that is not a whole stack. */
 export const HELPER_LABEL = 'kith.helpers';
 
+/** Owns the tag of a stack that lost its name to a newer one. Any peer's collection removes that tag. */
+export const FORMER = 'former';
+
 const ASK_MS_MAX = 60_000;
+/** Dynos, builds and the stack keeper all want a new stack at once. The first imports it, and the others find it. */
+const inTurn = oneAtATime();
+
+/** The name under which `owner` keeps a stack that slugs run on. */
+export function rootName(owner: string, blob: string): string {
+  return `kith/layer:${owner}.${hash('sha256', blob)}`;
+}
 
 /** Docker operations on stack images. */
 export class StackEngine {
@@ -52,8 +67,35 @@ export class StackEngine {
     await within(ASK_MS_MAX, 'a request to tag an image', this.#docker.getImage(image).tag(splitName(name)));
   }
 
-  /** Creates an image from a `.tar.zst` of a root file system. */
+  /** Gives this name to the image of a blob. False if the Engine has none. */
+  async reuse(name: string, blob: string): Promise<boolean> {
+    // The label alone proves nothing, since every image on top of a stack inherits it.
+    const reference = [rootName('*', blob), ...STACKS.map(({ image }) => image)];
+    const listing = this.#docker.listImages({ filters: { reference } });
+    const images = await within(ASK_MS_MAX, 'a request to list images', listing);
+    const found = images.find(({ Labels }) => Labels?.[STACK_LABEL] === blob);
+    if (found !== undefined) await this.tag(found.Id, name);
+    return found !== undefined;
+  }
+
+  /** Creates an image from a `.tar.zst` of a root file system, unless the Engine has it under another name. */
   async import(
+    name: string,
+    blob: string,
+    path: string,
+    signal: AbortSignal,
+    onProgress?: (percent: number) => void,
+  ): Promise<void> {
+    const importing = inTurn(async () => {
+      signal.throwIfAborted();
+      const former = (await this.image(name))?.blob ?? blob;
+      if (former !== blob) await this.tag(name, rootName(FORMER, former));
+      if (!(await this.reuse(name, blob))) await this.#unpack(name, blob, path, signal, onProgress);
+    });
+    await unlessAborted(importing, signal);
+  }
+
+  async #unpack(
     name: string,
     blob: string,
     path: string,
@@ -66,15 +108,16 @@ export class StackEngine {
     const tar = createZstdDecompress(LARGE_CHUNKS);
     file.on('error', (error) => tar.destroy(error));
     try {
-      const progress = await this.#docker.importImage(file.pipe(tar), {
-        ...splitName(name),
-        changes: [`LABEL ${STACK_LABEL}=${blob}`, 'CMD ["bash"]'],
-        abortSignal: signal,
+      await sendArchive(file.pipe(tar), async (body) => {
+        const progress = await this.#docker.importImage(body, {
+          ...splitName(name),
+          changes: [`LABEL ${STACK_LABEL}=${blob}`, 'CMD ["bash"]'],
+          abortSignal: signal,
+        });
+        await followAnswer(progress);
       });
-      await followAnswer(progress);
     } finally {
       file.destroy();
-      tar.destroy();
     }
   }
 

@@ -54,6 +54,8 @@ export const LABEL = {
   format: 'kith.format',
   /** Blob ids of the layers under a slug's image. */
   layers: 'kith.layers',
+  /** The blob of the stack under a slug's image. Empty if the host supplied the stack. */
+  root: 'kith.root',
   /** Hash of an image's inputs. Images with the same value have the same files. */
   made: 'kith.made',
 } as const;

@@ -7,7 +7,7 @@ import { createContainer, inspectContainer, statusOf, within } from '../../../..
 import { helperContainer } from '../labels.ts';
 import { removeContainer } from '../own-containers.ts';
 import type { DockerParts } from '../parts.ts';
-import { STALL_MS } from './send-archive.ts';
+import { STALL_MS } from '../../../../lib/docker/send-archive.ts';
 
 const TEXT_BYTES_MAX = 2 ** 20;
 const LINKS_MAX = 8;

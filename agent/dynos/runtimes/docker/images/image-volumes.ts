@@ -12,7 +12,7 @@ import { isEmptyFolder } from '../../../../lib/files/disk.ts';
 import { Turns } from '../../freezing/turns.ts';
 import { mayTakeOver } from '../../lib/volumes.ts';
 import type { ImageFiles } from './image-files.ts';
-import { sendArchive } from './send-archive.ts';
+import { sendArchive } from '../../../../lib/docker/send-archive.ts';
 
 /** Prepares volumes for images that manage the owners of their files themselves. */
 export class ImageVolumes {

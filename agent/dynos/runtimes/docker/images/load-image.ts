@@ -8,7 +8,7 @@ import { usesContainerdStore } from '../../../../lib/docker/image-folder.ts';
 import { factsOf } from '../engine-facts.ts';
 import { imageArchive, type ArchivedImage, type ArchiveLayer } from './image-archive.ts';
 import { measureLayer, mustFitEngine, type LayerSize } from './image-room.ts';
-import { sendArchive, STALL_MS } from './send-archive.ts';
+import { sendArchive, STALL_MS } from '../../../../lib/docker/send-archive.ts';
 
 const UNMEASURED: LayerSize = { tarBytes: 0, diskBytes: 0 };
 

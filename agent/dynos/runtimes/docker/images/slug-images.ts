@@ -1,12 +1,17 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { access } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
-import type { ImageInspectInfo } from 'dockerode';
+import type { ImageInfo, ImageInspectInfo } from 'dockerode';
 import { PlatformError } from '../../../../../src/errors.ts';
 import type { SlugFile, SlugFiles } from '../../../../../src/interfaces/slug-files.ts';
-import { STACKS } from '../../../../../src/stacks.ts';
-import { followAnswer } from '../../../../lib/docker/docker.ts';
-import { HELPER_LABEL, splitName, STACK_LABEL } from '../../../../lib/docker/stack-engine.ts';
+import {
+  FORMER,
+  HELPER_LABEL,
+  rootName,
+  splitName,
+  STACK_LABEL,
+  StackEngine,
+} from '../../../../lib/docker/stack-engine.ts';
 import { appTar, folderTar } from '../../../../../src/dynos/containers/app-tar.ts';
 import {
   createContainer,
@@ -22,10 +27,13 @@ import { unlessAborted } from '../../../../lib/waiting/unless-aborted.ts';
 import { LABEL, ownedBy } from '../labels.ts';
 import { readZstd } from '../../../../lib/archives/zstd-files.ts';
 import { loadImage } from './load-image.ts';
-import { sendArchive, STALL_MS } from './send-archive.ts';
+import { sendArchive, STALL_MS } from '../../../../lib/docker/send-archive.ts';
 import type { DockerParts } from '../parts.ts';
 
 type Kind = 'slug' | 'layer' | 'image';
+
+type Labels = Readonly<Record<string, string>>;
+type Prepared<Image> = { readonly slug: SlugFiles; readonly image: Image };
 
 type Options = Pick<DockerParts, 'engine' | 'peer' | 'stackImage' | 'slugImage' | 'closing'>;
 
@@ -40,9 +48,9 @@ export class SlugImages {
   readonly #peer: string;
   readonly #stackImage: string;
   readonly #slugImage: string;
-  readonly #making = new Map<string, Promise<string>>();
-  /** The latest image of each slug. */
-  readonly #latest = new Map<string, string>();
+  /** This and the next two are keyed by `keyOf`, since a slug can run on two roots side by side. */
+  readonly #making = new Map<string, Prepared<Promise<string>>>();
+  readonly #latest = new Map<string, Prepared<string>>();
   /** Slugs that this agent has unpacked, so no power cut came after. */
   readonly #fresh = new Set<string>();
   /** Gives up on images in progress, which can take many minutes. The next agent makes them again. */
@@ -63,16 +71,17 @@ export class SlugImages {
 
   /** Returns the id of a slug's image, building it if necessary. */
   async prepare(slug: SlugFiles, isDoubted: boolean = false): Promise<string> {
-    const running = this.#making.get(slug.id) ?? this.#make(slug, isDoubted);
-    this.#making.set(slug.id, running);
+    const key = keyOf(slug);
+    const running = this.#making.get(key)?.image ?? this.#make(slug, isDoubted);
+    this.#making.set(key, { slug, image: running });
     try {
       const image = await unlessAborted(running, this.#closing);
-      this.#latest.set(slug.id, image);
+      this.#latest.set(key, { slug, image });
       return image;
     } catch (cause) {
       throw slugError(slug, cause);
     } finally {
-      this.#making.delete(slug.id);
+      this.#making.delete(key);
     }
   }
 
@@ -81,7 +90,7 @@ export class SlugImages {
    * and another image can take minutes.
    */
   async prepared(slug: SlugFiles): Promise<string> {
-    const latest = this.#latest.get(slug.id);
+    const latest = this.#latest.get(keyOf(slug))?.image;
     // If the Engine fails, `prepare` reports why.
     const found = latest === undefined ? null : await this.#idOf(latest).catch(() => null);
     return found ?? (await this.prepare(slug));
@@ -91,54 +100,74 @@ export class SlugImages {
   async withFolders(image: string, slug: SlugFiles, paths: readonly string[]): Promise<string> {
     if (paths.length === 0) return image;
     const made = hashOf([image, ...paths.toSorted()]);
-    const below = layersOf(slug).join(',');
-    const labels = { [LABEL.slug]: slug.id, [LABEL.made]: made, [LABEL.layers]: below };
+    const labels = labelsOf(slug, slug, made);
     const tag = this.#tag('slug', made);
     return (await this.#idOf(tag)) ?? (await this.#commit(image, folderTar(paths), tag, labels));
   }
 
-  /** Removes this peer's tags from images that `keep` does not need. Removing the last tag deletes an image. */
+  /**
+   * Removes this peer's tags from images that are not needed. Removing the last tag deletes an image.
+   * @param keep the slugs and the roots in use
+   */
   async collect(keep: ReadonlySet<string>): Promise<void> {
     const kinds: readonly Kind[] = ['slug', 'image', 'layer'];
+    const prefixes = [...kinds.map((kind) => `kith/${kind}:${this.#peer}.`), `kith/layer:${FORMER}.`];
     const images = await this.#engine.listImages({
-      filters: { reference: kinds.map((kind) => `kith/${kind}:${this.#peer}.*`) },
+      filters: { reference: prefixes.map((prefix) => `${prefix}*`) },
     });
     const isKept = (id: string | undefined): boolean =>
-      id !== undefined && (keep.has(id) || this.#making.has(id));
-    for (const id of this.#fresh) if (!isKept(id)) this.#fresh.delete(id);
-    for (const id of this.#latest.keys()) if (!isKept(id)) this.#latest.delete(id);
-    const layers = new Set(
-      images
-        .filter(({ Labels }) => isKept(Labels?.[LABEL.slug]))
-        .flatMap(({ Labels }) => Labels[LABEL.layers]?.split(',') ?? []),
+      id !== undefined &&
+      (keep.has(id) || this.#making.values().some(({ slug }) => slug.id === id || slug.root?.id === id));
+    for (const keys of [this.#fresh, this.#latest])
+      for (const key of keys.keys()) if (!key.split(' ').every(isKept)) keys.delete(key);
+    const isUsed = (image: ImageInfo): boolean => {
+      const { [LABEL.slug]: slug, [LABEL.root]: root = '' } = image.Labels ?? {};
+      return isKept(slug) && (root === '' ? !this.#isReplaced(image) : isKept(root));
+    };
+    const isBelowUsed = ({ Labels }: ImageInfo, id: string): boolean =>
+      images.some(
+        (above) =>
+          above.Labels?.[STACK_LABEL] === Labels?.[STACK_LABEL] &&
+          above.Labels?.[LABEL.layers]?.split(',').includes(id) === true &&
+          isUsed(above),
+      );
+    const isNeeded = (image: ImageInfo, tag: string): boolean => {
+      const [, kind, owner = '', name] = /^kith\/(\w+):(\w+)\.(\w+)$/.exec(tag) ?? [];
+      if (kind !== 'layer') return kind === 'image' ? isKept(name) : isUsed(image);
+      const id = image.Labels?.[LABEL.slug] ?? image.Labels?.[STACK_LABEL] ?? '';
+      return this.isBusy || (tag === rootName(owner, id) && isKept(id)) || isBelowUsed(image, id);
+    };
+    for (const image of images)
+      for (const tag of image.RepoTags ?? [])
+        if (prefixes.some((prefix) => tag.startsWith(prefix)) && !isNeeded(image, tag))
+          await this.#untag(tag);
+  }
+
+  /** An image that names no root, as those of older agents, would otherwise keep its stack for as long as its slug. */
+  #isReplaced({ Id, Labels }: ImageInfo): boolean {
+    const latest = [...this.#latest.values()].filter(({ slug }) => slug.id === Labels[LABEL.slug]);
+    return (
+      !this.isBusy &&
+      latest.length > 0 &&
+      latest.every(({ slug, image }) => slug.root !== undefined && image !== Id)
     );
-    for (const { RepoTags, Labels } of images) {
-      for (const tag of RepoTags ?? []) {
-        const [, kind, name] = /^kith\/(\w+):\w+\.(\w+)$/.exec(tag) ?? [];
-        if (!tag.includes(`:${this.#peer}.`)) continue;
-        const id = kind === 'image' ? name : Labels?.[LABEL.slug];
-        const isNeeded = kind === 'layer' ? layers.has(id ?? '') || this.#making.size > 0 : isKept(id);
-        if (!isNeeded) await this.#untag(tag);
-      }
-    }
   }
 
   async #make(slug: SlugFiles, isDoubted: boolean): Promise<string> {
     if (slug.format === 'image') return await this.#load(slug);
     let base = await this.#baseOf(slug);
-    const below = layersOf(slug);
-    for (const layer of slug.layers) base = await this.#onTop(base, layer, 'layer', []);
-    const image = await this.#onTop(base, slug, 'slug', below);
-    return isDoubted && !this.#fresh.has(slug.id) ? await this.#remake(base, slug, image) : image;
+    for (const layer of slug.layers) base = await this.#onTop(base, slug, layer);
+    const image = await this.#onTop(base, slug, slug);
+    return isDoubted && !this.#fresh.has(keyOf(slug)) ? await this.#remake(base, slug, image) : image;
   }
 
   /** Unpacks the slug and its layers again, because the Engine never checks the files of an image that it has. */
   async #remake(base: string, slug: SlugFiles, old: string): Promise<string> {
-    this.#fresh.add(slug.id);
+    this.#fresh.add(keyOf(slug));
     const files = [...slug.layers, slug];
     for (const file of files) if (!(await matchesId(file))) return old;
     const made = hashOf([base, slug.id]);
-    const labels = { [LABEL.slug]: slug.id, [LABEL.made]: made, [LABEL.layers]: layersOf(slug).join(',') };
+    const labels = labelsOf(slug, slug, made);
     // Containers may still use the old image. Collection finds it by this tag.
     await this.#engine.getImage(old).tag(splitName(this.#tag('slug', hashOf([old]))));
     // The Engine would reuse the damaged layers, unless a new one lies below them.
@@ -180,28 +209,22 @@ export class SlugImages {
 
   /** Imports a root file system as an image, once for all slugs that use it. */
   async #import(root: SlugFile): Promise<string> {
-    const tag = this.#tag('layer', hashOf([root.id]));
+    const tag = rootName(this.#peer, root.id);
     const found = await this.#idOf(tag);
     if (found !== null) return found;
-    // A peer that has built on this stack already has the image.
-    for (const { image } of STACKS) {
-      const stack = await this.#inspect(image);
-      if (stack?.Config.Labels?.[STACK_LABEL] === root.id) return stack.Id;
+    const stacks = new StackEngine(this.#engine);
+    if (!(await stacks.reuse(tag, root.id))) {
+      await mustMatchId(root);
+      await stacks.import(tag, root.id, root.path, AbortSignal.any([this.#closing]));
     }
-    await mustMatchId(root);
-    const labels = { [LABEL.slug]: root.id, [LABEL.made]: hashOf([root.id]) };
-    const changes = Object.entries(labels).map(([name, value]) => `LABEL ${name}=${value}`);
-    const files = readZstd(root.path);
-    await sendArchive(files, async (body) =>
-      followAnswer(await this.#engine.importImage(body, { ...splitName(tag), changes })),
-    );
     const made = await this.#idOf(tag);
     if (made === null) throw new Error('the stack image is missing after the import');
     return made;
   }
 
-  /** @param below ids of the shared layers under `file` */
-  async #onTop(base: string, file: SlugFile, kind: Kind, below: readonly string[]): Promise<string> {
+  /** @param file the slug, or one of its layers */
+  async #onTop(base: string, slug: SlugFiles, file: SlugFile): Promise<string> {
+    const kind = file === slug ? 'slug' : 'layer';
     const made = hashOf([base, file.id]);
     const tag = this.#tag(kind, made);
     const found = await this.#idOf(tag);
@@ -212,18 +235,13 @@ export class SlugImages {
       return twin.Id;
     }
     await mustMatchId(file);
-    this.#fresh.add(file.id);
-    const labels = { [LABEL.slug]: file.id, [LABEL.made]: made, [LABEL.layers]: below.join(',') };
+    if (file === slug) this.#fresh.add(keyOf(slug));
+    const labels = labelsOf(slug, file, made);
     const files = readZstd(file.path);
     return await this.#commit(base, appTar(files), tag, labels);
   }
 
-  async #commit(
-    base: string,
-    content: Readable,
-    tag: string,
-    labels: Readonly<Record<string, string>>,
-  ): Promise<string> {
+  async #commit(base: string, content: Readable, tag: string, labels: Labels): Promise<string> {
     const request = {
       name: `kith-${this.#peer}-image-${randomUUID()}`,
       Image: base,
@@ -279,6 +297,19 @@ export class SlugImages {
       if (statusOf(error) !== 409) throw error;
     }
   }
+}
+
+function keyOf({ id, root }: SlugFiles): string {
+  return root === undefined ? id : `${id} ${root.id}`;
+}
+
+function labelsOf(slug: SlugFiles, file: SlugFile, made: string): Labels {
+  return {
+    [LABEL.slug]: file.id,
+    [LABEL.made]: made,
+    [LABEL.root]: slug.root?.id ?? '',
+    [LABEL.layers]: file === slug ? layersOf(slug).join(',') : '',
+  };
 }
 
 /** Blob ids of a slug's root file system and layers, lowest first. */
