@@ -181,6 +181,7 @@ const TEXTS: Readonly<Record<Safeguard, Texts>> = {
   'patch-stacks': {
     gain: "Debian's security fixes reach apps and databases each week, without a deploy",
     cost: "A host asks Debian's mirror each week. After a fix, dynos restart one at a time, and those with data at the hour of the backups",
+    forScripts: 'Dynos can restart without a new release',
     docs: 'deploys/patches.md',
   },
 };
