@@ -10,6 +10,7 @@ import { CertFeed } from '../network/certificates/cert-feed.ts';
 import { recordServed } from '../deploys/updates/record-served.ts';
 import { openKeyExchange } from '../hosts/keys/key-exchange.ts';
 import { followStack } from './stacks/follow-stack.ts';
+import { endApps } from '../peer/end-apps.ts';
 import { forgetDestroyed } from '../peer/forget-destroyed.ts';
 import { shareStack } from '../peer/share-stack.ts';
 import { noteStarted } from './poison.ts';
@@ -57,6 +58,7 @@ export async function startBackground(agent: AllServices): Promise<void> {
   feedCertificates(agent);
   feedPages(agent, join(agent.config.dir, 'pages.json'));
   forgetDestroyed(agent.localPeer, agent);
+  endApps(agent);
   agent.collector.include(agent.logs);
   agent.chores.keep({
     name: 'delete old log lines',

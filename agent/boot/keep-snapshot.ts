@@ -32,18 +32,25 @@ export function keepSnapshot(parts: AsyncDisposableStack, agent: Parts): void {
     // A closed loop drops the ops that it has not stored.
     closing.throwIfAborted();
   };
-  loop.perform('persist', async ({ ops, records }) => {
-    await store.append(ops, ops.length === 0 ? records : { ...records, forks: forksOf(loop.state) });
-    const isBehind = (): boolean =>
-      saving !== null && !isWaitingForStore && snapshot.lacks(loop.state, UNSAVED_OPS_MAX);
-    while (isBehind()) await sleep(10);
+  const saveIfDue = (): void => {
     if (closing.aborted || !snapshot.lacks(loop.state, SAVE_EVERY_OPS)) return;
     saving ??= snapshot
       .save(() => loop.state, stored)
       .catch((err: unknown) => {
         if (!closing.aborted) log.error({ err }, "failed to save the ledger's snapshot");
       })
-      .finally(() => (saving = null));
+      .finally(() => {
+        saving = null;
+        // The end of a burst would otherwise stay in memory until the next write.
+        saveIfDue();
+      });
+  };
+  loop.perform('persist', async ({ ops, records }) => {
+    await store.append(ops, ops.length === 0 ? records : { ...records, forks: forksOf(loop.state) });
+    const isBehind = (): boolean =>
+      saving !== null && !isWaitingForStore && snapshot.lacks(loop.state, UNSAVED_OPS_MAX);
+    while (isBehind()) await sleep(10);
+    saveIfDue();
   });
   parts.defer(async () => void (await saving));
   snapshot.records.onStuck = () => {

@@ -17,6 +17,8 @@ import { trashDates, trashTime } from '../../src/ledger/apps/trash/trash-time.ts
 import type { FolderAges } from '../data/lib/folder-ages.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
+import { comingEnds, dueEnds } from '../../src/ledger/apps/trash/due-ends.ts';
+import type { AppEnd } from '../../src/ledger/apps/trash/trash-types.ts';
 
 const COLLECT_EVERY_MS = 10 * 60_000;
 const OWN_WORK = { kind: 'collect', key: 'slugs and images' } as const;
@@ -45,6 +47,7 @@ export class Collector {
   readonly #others: Collectable[] = [];
   #readings: readonly Now[] = [];
   #trashTime = 0;
+  #dueEnds: readonly AppEnd[] = [];
   #running: Promise<Collected> | null = null;
 
   constructor(parts: CollectorParts) {
@@ -54,6 +57,11 @@ export class Collector {
   /** As of the latest collection. Nothing expires before the first. */
   get trashTime(): number {
     return this.#trashTime;
+  }
+
+  /** As of the latest collection. */
+  get dueEnds(): readonly AppEnd[] {
+    return this.#dueEnds;
   }
 
   /** Adds parts that keep files outside the blob store. */
@@ -95,7 +103,10 @@ export class Collector {
   async #collect(): Promise<Collected> {
     const { loop, blobs, runtime, holders, budgetBytes, log } = this.#parts;
     await this.#parts.mustBeComplete();
-    const trashed = [...trashDates(loop.state.fold.view).keys()];
+    const trashed = [
+      ...trashDates(loop.state.fold.view).keys(),
+      ...comingEnds(loop.state.fold).map(({ mark }) => mark),
+    ];
     const ages = await this.#parts.trashAges.advance(trashed, performance.now());
     const inUse = slugsInUse(loop.state);
     const held = await heldBlobs(blobs);
@@ -105,6 +116,7 @@ export class Collector {
     });
     this.#readings = readings;
     this.#trashTime = trashTime(trashDates(loop.state.fold.view), ages, now);
+    this.#dueEnds = dueEnds(loop.state.fold, ages, now);
     const inReach = blobsInReach(loop.state.fold.view, this.#trashTime);
     const gone = new Set(
       blobsToRemove({

@@ -16,6 +16,7 @@ import { markOf } from './request-stamp.ts';
 import { SnapshotDamage } from './snapshots/records.ts';
 import { ChunkedMap } from '../lib/collections/chunked-map.ts';
 import { nextDomainHolders } from './domains/domain-holders.ts';
+import { keptOf, wholeOf } from './apps/trash/ended-apps.ts';
 
 /** The key that detects a retried request: the kind of write, its app, and the request id. */
 export function requestKey(request: string, what: 'app.create' | `${AppId}/${string}`): string {
@@ -75,7 +76,7 @@ export class FoldBatch {
       writes: this.#writes.done(),
     };
     if (edits.length === 0) return unchanged;
-    const apps = ChunkedMap.from(base.apps).withAll(edits.map(([id, edit]) => [id, edit.done()]));
+    const apps = ChunkedMap.from(base.apps).withAll(edits.map(([id, edit]) => [id, keptOf(edit.done())]));
     const hasNewNames = edits.some(([, edit]) => edit.hasNewName);
     const names = hasNewNames ? assignNames(nameClaims(apps)) : base.names;
     const domains = nextDomainHolders(base.domains, base.apps, apps, [...this.#edits.keys()]);
@@ -91,7 +92,7 @@ export class FoldBatch {
     if (isAboutApp(body)) {
       const app = this.#edit(body);
       // An outcome changes no setting, and older agents must show the same time.
-      if (body.kind !== 'release.outcome' && !body.kind.startsWith('variant.'))
+      if (body.kind !== 'release.outcome' && body.kind !== 'app.end' && !body.kind.startsWith('variant.'))
         app.set({ updatedAt: Math.max(app.state.updatedAt, op.hlc.ms) });
       (OP_FOLDS[body.kind] as AppFold<BodyAboutApp>)(app, op, body);
       this.#noteRequest(op, body);
@@ -104,7 +105,7 @@ export class FoldBatch {
   #edit(body: BodyAboutApp): AppEdit {
     const known = this.#edits.get(body.app);
     if (known !== undefined) return known;
-    const edit = new AppEdit(this.#base.apps.get(body.app) ?? newApp(body.app));
+    const edit = new AppEdit(wholeOf(this.#base.apps.get(body.app) ?? newApp(body.app)));
     this.#edits.set(body.app, edit);
     return edit;
   }

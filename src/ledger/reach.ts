@@ -70,6 +70,7 @@ export function pointDumps(app: App): readonly BlobId[] {
 
 /** Destroyed add-ons whose data can still be restored, newest first. `now` is in wall ms. */
 export function dumpsInReach(app: App, now: number): readonly Addon[] {
+  if (app.hasEnded === true) return [];
   return [...app.addons.values()]
     .filter(({ dump }) => dump !== null && dump.stored !== null && now - dump.at < DUMP_KEPT_MS)
     .sort((a, b) => (b.dump?.at ?? 0) - (a.dump?.at ?? 0));

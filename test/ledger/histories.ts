@@ -27,6 +27,7 @@ import { PIPELINE_HAPPENINGS, pipelineCommand } from './pipeline-history.ts';
 import type { PipelineHappening } from './pipeline-history.ts';
 import { PORT_HAPPENINGS, isPort, portCommand } from './port-history.ts';
 import type { PortHappening } from './port-history.ts';
+import { comingEnds } from '../../src/ledger/apps/trash/due-ends.ts';
 
 /** An event on one peer of a small cluster with an unreliable network. */
 export type Happening =
@@ -36,6 +37,7 @@ export type Happening =
         | 'destroy'
         | 'restore'
         | 'purge'
+        | 'end'
         | 'merge'
         | 'domain'
         | 'undomain'
@@ -154,7 +156,10 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ do: fc.constantFrom(...ACM_HAPPENINGS) }) },
   { weight: 6, arbitrary: fc.record({ do: fc.constantFrom(...PORT_HAPPENINGS) }) },
   { weight: 8, arbitrary: fc.record({ do: fc.constantFrom(...IMAGE_HAPPENINGS) }) },
-  { weight: 4, arbitrary: fc.record({ do: fc.constantFrom('destroy', 'restore', 'restore', 'purge') }) },
+  {
+    weight: 4,
+    arbitrary: fc.record({ do: fc.constantFrom('destroy', 'restore', 'restore', 'purge', 'end', 'end') }),
+  },
 );
 
 const step: fc.Arbitrary<Step> = fc.record({
@@ -213,6 +218,10 @@ function happen(peers: readonly TestPeer[], peer: TestPeer, n: number, what: Hap
       return;
     case 'restore':
       if (peer.view.apps.has(app)) peer.try(restoreApp(peer.app(n)));
+      return;
+    case 'end':
+      peer.try({ type: 'app.destroy', app });
+      peer.try({ type: 'app.end', ends: comingEnds(peer.fold) });
       return;
     case 'purge':
       peer.try({ type: 'app.purge', apps: [app] });

@@ -26,6 +26,7 @@ import { TargetChecks } from './target-checks.ts';
 import { mustFitArchive, mustLeaveRoom } from './target-room.ts';
 import { mayBeMigrating } from '../../../src/peer/dynos/long-starts.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
+import { endsWithApp } from '../../../src/data/backups/review-backups.ts';
 
 /** After a power cut, other hosts and mounts get this long to come up before their absence counts as a failure. */
 const STARTING_MS = 3 * 60_000;
@@ -104,6 +105,7 @@ export class BackupRunner {
     const [last] = backupRunsOf(localPeer.view(), id);
     const step = isManual ? 'due' : nextBackup(schedule, last, at);
     if (step === 'wait' || this.#wouldInterruptStart(order)) return null;
+    const isTemporary = endsWithApp(localPeer.view(), schedule, isManual || point !== undefined);
     const noTarget = await this.#targets.whyNot(target, subject.type === 'cluster' ? null : repository);
     const noData = unreachableData(
       localPeer.view(),
@@ -135,6 +137,7 @@ export class BackupRunner {
       file,
       error,
       ...(point !== undefined && file !== null && { point }),
+      ...(isTemporary && { endsWithApp: true as const }),
       // Neither a retry nor a time that passed meanwhile may restart a cancelled backup.
       ...(job.signal.aborted && file === null && { attempts: ATTEMPTS_MAX, at: Date.now() }),
     };

@@ -6,7 +6,7 @@ import { createApp, setBuildpacks, setGiven, setLayout, updateApp } from './deci
 import { restartFormation, scaleFormation, setAutosleep } from './decide-formation.ts';
 import { appFolds } from './fold-app.ts';
 import { setPin, setSingleton } from './decide-placement.ts';
-import { destroyApp, destroyProject, purgeApps, restoreApps } from './trash/decide-trash.ts';
+import { destroyApp, destroyProject, purgeApps, recordEnds, restoreApps } from './trash/decide-trash.ts';
 
 export const appArea: Area<AppBody, AppCommand> = {
   bodies: appBodies,
@@ -28,6 +28,7 @@ export const appArea: Area<AppBody, AppCommand> = {
       home: ({ apps: [first] }, view) => (first && view.apps.get(first)?.name) ?? null,
       decide: purgeApps,
     },
+    'app.end': { home: anywhere, decide: recordEnds },
     'app.transfer': { home: atApp, decide: transferApp },
     'formation.scale': { home: atApp, decide: scaleFormation },
     'formation.autosleep': { home: atApp, decide: setAutosleep },

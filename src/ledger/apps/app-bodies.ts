@@ -41,6 +41,7 @@ export const appBodies: BodySchemas<AppBody> = {
     entry,
     losses: z.array(text(LOSS_LENGTH_MAX)).max(LOSSES_MAX),
   }),
+  'app.end': z.object({ app, mark: name }),
   'app.purge': z.object({ app }),
   'formation.scale': z.object({
     app,

@@ -49,6 +49,7 @@ import { fateOf, NEVER_DESTROYED, type TrashState } from './trash/trash-state.ts
 import { lastHeir } from './trash/heirs.ts';
 import { runInstead } from '../releases/outcomes/standing.ts';
 import { givenField } from '../given.ts';
+import { sharingEmpties } from '../sharing-empties.ts';
 
 /** An app's registers. The view's `App` is derived from them, and new ops take their parents from them. */
 export type AppState = {
@@ -57,6 +58,8 @@ export type AppState = {
   readonly created: OpOf<'app.create'> | null;
   readonly destroyed: boolean;
   readonly trash: TrashState;
+  /** Set if these are only the remains of the app: see `trash/ended-apps.ts`. */
+  readonly ended?: { readonly whole: LayeredMap<'state', AppState>; readonly config: App['config'] };
   /** Wall ms of the latest op of the app. */
   readonly updatedAt: number;
   readonly name: Register<AppName>;
@@ -192,7 +195,7 @@ export function toApp(
   const fate = fateOf(state.trash);
   const canary = toCanary(state);
   const snapshot = snapshotOfHeads(releases);
-  return {
+  const app: App = {
     id,
     wantedName: state.name[0]?.value ?? name,
     name,
@@ -262,6 +265,7 @@ export function toApp(
     imageUpdates: state.imageUpdates[0]?.value ?? null,
     repository: toRepository(state.repository),
   };
+  return state.ended ? sharingEmpties({ ...app, config: state.ended.config, hasEnded: true }) : app;
 }
 
 function toCurrent(graph: ReleaseGraph): Pick<App, 'current' | 'heldBack'> {

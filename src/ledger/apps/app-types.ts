@@ -184,6 +184,8 @@ export type App = Traffic & {
   readonly destroyed: boolean;
   /** Absent if the app was never destroyed. */
   readonly fate?: Fate;
+  /** Most other fields are then empty: see `trash/ended-apps.ts`. */
+  readonly hasEnded?: true;
   /** Old releases and builds are on disk. Instead of iterating, use `recent` or `releases/release-history.ts`. */
   readonly releases: ReadonlyMap<ReleaseId, Release>;
   readonly releaseIds: ReadonlyMap<OpId, ReleaseId>;

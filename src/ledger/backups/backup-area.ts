@@ -3,10 +3,10 @@ import { backupBodies } from './backup-bodies.ts';
 import { backupDuties } from './backup-duties.ts';
 import type { BackupBody, BackupCommand } from './backup-types.ts';
 import { scheduleBackup, recordBackup, recordCheck, recordProof, forgetBackup } from './decide-backup.ts';
-import { applyBackup } from './fold-backups.ts';
+import { applyWithRetired } from './retired-schedules.ts';
 
 const fold: ClusterFold<BackupBody> = (state, op, body) => ({
-  backups: applyBackup(state.backups, op, body),
+  backups: applyWithRetired(state.backups, op, body),
 });
 
 export const backupArea: Area<BackupBody, BackupCommand> = {

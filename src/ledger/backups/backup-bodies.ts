@@ -79,6 +79,7 @@ const schedule = z.object({
   without: z.array(z.object({ app, name })).optional(),
   isEnded: z.boolean(),
   isInherited: z.literal(true).exactOptional(),
+  isRetired: z.literal(true).exactOptional(),
   firstAt: count.exactOptional(),
 });
 const outcome = z.object({
@@ -86,6 +87,7 @@ const outcome = z.object({
   serial: count,
   attempts: count,
   point: count.optional(),
+  endsWithApp: z.literal(true).exactOptional(),
   peer,
   at: count,
   file: file.nullable(),

@@ -37,6 +37,8 @@ export type BackupSchedule = {
   readonly isEnded: boolean;
   /** The cluster's policy may change it. Absent once a user has made or ended it. */
   readonly isInherited?: true;
+  /** Its app has ended, so it is in the view only while it has runs. */
+  readonly isRetired?: true;
   /** The first backup waits until then, in wall ms. */
   readonly firstAt?: number;
 };
@@ -101,6 +103,8 @@ export type BackupOutcome = {
   readonly at: number;
   /** The number of the restore point that it was made for. Such a run does not count towards `keep`. */
   readonly point?: number | undefined;
+  /** The policy made it of a review app. Any other backup outlasts its app. */
+  readonly endsWithApp?: true;
   readonly file: BackupFile | null;
   readonly error: string | null;
 };

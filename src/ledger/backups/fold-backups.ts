@@ -1,4 +1,5 @@
 import type { FoldOp } from '../fold-op.ts';
+import type { LayeredMap } from '../layered-map.ts';
 import { type Register, writtenBy } from '../register.ts';
 import type { BackupBody, BackupCheck, BackupRun, BackupSchedule, BackupsView } from './backup-types.ts';
 import { applyProof, type ProofsState, toProofs } from './fold-proofs.ts';
@@ -7,6 +8,8 @@ export type BackupsState = {
   readonly schedules: ReadonlyMap<string, Register<BackupSchedule>>;
   readonly checks: ReadonlyMap<string, Register<BackupCheck>>;
   readonly proofs?: ProofsState;
+  /** Counts only for those that `schedules` lacks. */
+  readonly retiredSchedules?: LayeredMap<string, Pick<BackupsState, 'schedules' | 'checks' | 'proofs'>>;
   /** Needs no tombstones: a run is a parent of the op that removes it, so it is always applied first. */
   readonly runs: readonly BackupRun[];
 };

@@ -23,6 +23,7 @@ export const APP_TELLERS = {
     // The sentences may name other apps, which this app's viewers must not learn of.
     ...(losses.length === 0 ? [] : [tell('change', 'warning')`Some of its settings or data did not return`]),
   ],
+  'app.end': null,
   'app.purge': () => did('purge', change`Deleted the app from the trash`),
   'app.ordered': null,
   'collaborator.set': ({ user, permissions }) =>

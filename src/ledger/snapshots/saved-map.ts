@@ -28,8 +28,8 @@ export type Values = {
 export class SavedMap extends MapView<Key, unknown> {
   readonly head: MapHead;
   readonly #values: Values;
-  /** Least recently used first. */
-  readonly #cached = new Map<Key, unknown>();
+  /** Least recently used first. Most maps are never read. */
+  #cached: Map<Key, unknown> | undefined;
 
   constructor(values: Values, head: MapHead) {
     super();
@@ -42,8 +42,9 @@ export class SavedMap extends MapView<Key, unknown> {
   }
 
   get(key: Key): unknown {
-    const value = this.#cached.get(key) ?? this.#find(key)?.[0];
+    const value = this.#cached?.get(key) ?? this.#find(key)?.[0];
     if (value === undefined) return undefined;
+    this.#cached ??= new Map();
     this.#cached.delete(key);
     this.#cached.set(key, value);
     if (this.#cached.size > CACHED_MAX) this.#cached.delete(this.#cached.keys().next().value as Key);

@@ -12,7 +12,7 @@ import { fromTaggedJson, toTaggedJson, type Tagged } from './tagged-json.ts';
 export class Section implements Values {
   readonly #records: Records;
   readonly #name: string;
-  readonly #configKeys = new WeakMap<SharedConfig, string>();
+  #configKeys: WeakMap<SharedConfig, string> | undefined;
 
   constructor(records: Records, name: string) {
     this.#records = records;
@@ -42,7 +42,7 @@ export class Section implements Values {
 
   #tag(value: object, field: string): Tagged {
     if (value instanceof SharedConfig)
-      return { $: 'config', v: this.#configKeys.get(value) ?? this.#saveConfig(value) };
+      return { $: 'config', v: this.#configKeys?.get(value) ?? this.#saveConfig(value) };
     if (value instanceof LayeredMap) return { $: 'layered', v: this.#saveMap(value, field) };
     throw new Error(`A snapshot cannot hold the ${value.constructor.name} in "${field}"`);
   }
@@ -50,7 +50,7 @@ export class Section implements Values {
   #untag({ $: tag, v: content }: Tagged): unknown {
     if (tag === 'layered') return LayeredMap.over(new SavedMap(this, content as MapHead));
     const config = new SharedConfig(() => this.read(content as string) as ConfigParts);
-    this.#configKeys.set(config, content as string);
+    (this.#configKeys ??= new WeakMap()).set(config, content as string);
     return config;
   }
 
@@ -66,7 +66,7 @@ export class Section implements Values {
     const text = this.encode(config.parts);
     const key = `${hash('sha256', text, 'base64url').slice(0, 22)}/config`;
     this.#records.set(`${this.#name}/${key}`, text);
-    this.#configKeys.set(config, key);
+    (this.#configKeys ??= new WeakMap()).set(config, key);
     return key;
   }
 }

@@ -19,6 +19,7 @@ import type { Ledger } from '../ledger.ts';
 import { mustRead, type Records } from './records.ts';
 import { Section } from './section.ts';
 import { ChunkedMap } from '../../lib/collections/chunked-map.ts';
+import { keptOf } from '../apps/trash/ended-apps.ts';
 
 const ROOT = 'root';
 
@@ -108,8 +109,9 @@ export class LedgerSnapshot {
   #loadPart(kind: Kind, name: string): unknown {
     const key = `part/${kind}/${name}`;
     const fields = this.#section(kind, name).decode(mustRead(this.#records, key)) as Record<string, unknown>;
-    this.#saved.set(key, fields[name]);
-    return fields[name];
+    const value = kind === 'app' ? keptOf(fields[name] as AppState) : fields[name];
+    this.#saved.set(key, value);
+    return value;
   }
 
   #section(kind: Kind, part: string): Section {

@@ -30,6 +30,7 @@ import { mustShareNothing } from '../../volumes/mount-rules.ts';
 import type { App } from '../app-types.ts';
 import { mustApp, mustFreeName } from '../decide-app.ts';
 import { scaleDraft } from '../decide-formation.ts';
+import { endMark } from './ended-apps.ts';
 import { lapsedClaims } from './lapsed-claims.ts';
 import type { Restore, RestoreStep } from './restore-step.ts';
 import { returningData } from './returning-data.ts';
@@ -56,7 +57,8 @@ export function restoreApps(
   const drafts: OpDraft[] = [];
   const restores = returning.map((wish) => {
     const { state, app } = mustApp(fold, wish.app);
-    if (app.fate?.tag !== 'destroyed') throw notFound('app', `"${app.name}" was deleted from the trash.`);
+    if (app.fate?.tag !== 'destroyed' || app.hasEnded === true)
+      throw notFound('app', `"${app.name}" was deleted from the trash.`);
     mustNotBeLocked(fold.view, actorOf(fold.view, by.user), app);
     if (before.view.names.has(wish.name))
       throw new PlatformError(
@@ -89,7 +91,7 @@ export function purgeApps(fold: Fold, { apps }: CommandOf<'app.purge'>): readonl
   return apps.flatMap((id): readonly OpDraft[] => {
     const app = fold.view.apps.get(id);
     if (app?.destroyed !== true) throw notFound('app', "Couldn't find that app in the trash.");
-    if (app.fate?.tag === 'purged') return [];
+    if (app.fate?.tag === 'purged' || app.hasEnded === true) return [];
     const awaited = new Set(
       fold.view.apps
         .values()
@@ -102,6 +104,14 @@ export function purgeApps(fold: Fold, { apps }: CommandOf<'app.purge'>): readonl
         .filter((addon) => !awaited.has(addon))
         .flatMap((addon) => discardDump(fold, { type: 'addon.discard', app: id, addon })),
     ];
+  });
+}
+
+export function recordEnds({ state }: Fold, { ends }: CommandOf<'app.end'>): readonly OpDraft[] {
+  return ends.flatMap(({ app, mark }): readonly OpDraft[] => {
+    const found = state.apps.get(app);
+    if (found === undefined || found.ended !== undefined || endMark(found) !== mark) return [];
+    return [{ parents: headsOf(found.trash.fates), body: { kind: 'app.end', app, mark } }];
   });
 }
 

@@ -14,6 +14,10 @@ export const trashFolds: Folds<TrashBody> = {
     app.set({ name: writtenBy(op, app.state.name, name) });
     record(app, op, { tag: 'restored', at: op.hlc.ms, entry, losses, after: op.parents });
   },
+  'app.end': (app, _op, { mark }) => {
+    const { trash } = app.state;
+    app.set({ trash: { ...trash, endMarks: [...new Set(trash.endMarks).add(mark)].sort() } });
+  },
   'app.purge': (app, op) => record(app, op, { tag: 'purged', at: op.hlc.ms }),
 };
 

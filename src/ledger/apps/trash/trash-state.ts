@@ -7,6 +7,8 @@ export type TrashState = {
   /** The times of all destroy ops, earliest first. */
   readonly ends: readonly Hlc[];
   readonly wasRestored: boolean;
+  /** The marks that `app.end` ops name. */
+  readonly endMarks?: readonly string[];
   /** The copies of volumes that the destroy ops name. */
   readonly givenUp?: ReadonlySet<string>;
 };

@@ -7,6 +7,9 @@ export const LOSS_LENGTH_MAX = 600;
 /** Identifies apps that were destroyed together. `id` is that of one of them. */
 export type EntryRef = { readonly id: AppId; readonly name: string };
 
+/** See `endMark`. */
+export type AppEnd = { readonly app: AppId; readonly mark: string };
+
 export type TrashBody =
   /** `project` is set if the app was stopped and destroyed as a service of a project. */
   | {
@@ -24,6 +27,7 @@ export type TrashBody =
       /** Sentences about what did not return. */
       readonly losses: readonly string[];
     }
+  | ({ readonly kind: 'app.end' } & AppEnd)
   | { readonly kind: 'app.purge'; readonly app: AppId };
 
 export type TrashCommand =
@@ -38,6 +42,7 @@ export type TrashCommand =
       /** The options of each database, sealed for its heir and keyed by the heir's id. */
       readonly options: Readonly<Record<AddonId, Sealed>>;
     }
+  | { readonly type: 'app.end'; readonly ends: readonly AppEnd[] }
   | { readonly type: 'app.purge'; readonly apps: readonly AppId[] };
 
 export type ReturningApp = {

@@ -16,6 +16,7 @@ export type TrashEntry = EntryRef & {
 
 /** Whether the app can still be restored. `now` is in wall ms. */
 export function isInTrash(app: App, now: number): boolean {
+  if (app.hasEnded === true) return false;
   return app.fate?.tag === 'destroyed' && now < app.fate.at + DUMP_KEPT_MS && !isManaged(app);
 }
 
