@@ -1,11 +1,13 @@
 // Preloaded into the processes that follow a `ShiftedClock`.
 const { readFileSync } = require('node:fs');
+const files = require('node:fs/promises');
+const { syncBuiltinESMExports } = require('node:module');
 
 const READ_EVERY_MS = 20;
 const file = process.env.LAB_CLOCK_FILE;
 const trueWall = Date.now;
 const trueMono = performance.now.bind(performance);
-let shifts = { wallMs: 0, monoMs: 0 };
+let shifts = { wallMs: 0, monoMs: 0, moves: [] };
 let readAt = -Infinity;
 
 function current() {
@@ -27,3 +29,13 @@ globalThis.Date = new Proxy(Date, {
 });
 // Libraries recognize a date by its constructor.
 Object.assign(Date.prototype, { constructor: Date });
+
+// A new blob would otherwise look old enough to collect, before the op that names it is written.
+const trueStat = files.stat;
+files.stat = async (path, options) => {
+  const found = await trueStat(path, options);
+  if (String(path).includes('/blobs/') && options?.bigint !== true && found.mtimeMs <= trueWall() + 1)
+    found.mtimeMs += current().moves.findLast(({ at }) => at <= found.mtimeMs)?.wallMs ?? 0;
+  return found;
+};
+syncBuiltinESMExports();

@@ -6,14 +6,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const NOTICED_MS = 50;
 
 /**
- * Moves the clocks of running agents. Only JavaScript is affected: timers, file times, the uptime, OpenSSL and other
- * programs keep the true time.
+ * Moves the clocks of running agents. Only JavaScript is affected: timers, the uptime, OpenSSL, other programs and
+ * all files but blobs keep the true time.
  */
 export class ShiftedClock {
   /** The environment of each agent or command that follows this clock. */
   readonly env: Readonly<Record<string, string>>;
   readonly #file: string;
-  readonly #shifts = { wallMs: 0, monoMs: 0 };
+  readonly #shifts = { wallMs: 0, monoMs: 0, moves: [] as { at: number; wallMs: number }[] };
 
   /** @param file a new file in a folder that exists by the first move */
   constructor(file: string) {
@@ -31,6 +31,7 @@ export class ShiftedClock {
   /** Changes only the date, as if someone had set the clock. */
   async moveDate(ms: number): Promise<void> {
     this.#shifts.wallMs += ms;
+    this.#shifts.moves.push({ at: Date.now(), wallMs: this.#shifts.wallMs });
     writeFileSync(`${this.#file}.new`, JSON.stringify(this.#shifts));
     renameSync(`${this.#file}.new`, this.#file);
     await sleep(NOTICED_MS);
