@@ -5,7 +5,7 @@ import type { AppState } from './app-state.ts';
 /** The fields of `AppState` that are maps, except the histories, which only grow. */
 type Shelf = {
   [Field in keyof AppState]: AppState[Field] extends ReadonlyMap<string, unknown> ? Field : never;
-}[Exclude<keyof AppState, 'builds' | 'uploads' | 'removedTags' | 'importedReleases'>];
+}[Exclude<keyof AppState, 'ended' | 'builds' | 'uploads' | 'removedTags' | 'importedReleases'>];
 type KeyOn<Field extends Shelf> = AppState[Field] extends ReadonlyMap<infer Key, unknown> ? Key : never;
 type ValueOn<Field extends Shelf> = AppState[Field] extends ReadonlyMap<infer _, infer Value> ? Value : never;
 

@@ -70,9 +70,10 @@ function remainsOf(app: AppState, ended: NonNullable<AppState['ended']>): AppSta
     destroyed: true,
     updatedAt,
     trash: {
+      ...trash,
       fates: withoutIds(trash.fates),
       ends: ports.size > 0 ? trash.ends : [],
-      wasRestored: trash.wasRestored,
+      endMarks: [],
     },
     name: withoutIds(name),
     owner,
