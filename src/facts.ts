@@ -233,6 +233,8 @@ export type DockerFact = {
   readonly lacksStack?: boolean;
   /** The id of a `StackOrder` for which it could not make that image. */
   readonly helpersFailedFor?: string;
+  /** How far the host is with renewing a stack. Nothing waits for that, so `state` does not show it. */
+  readonly renewing?: string;
 };
 
 /** A peer's advertised addresses: the facts that change when its host gets a new address. */

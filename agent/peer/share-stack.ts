@@ -71,12 +71,20 @@ export async function shareNow(parts: ShareStackParts, signal?: AbortSignal): Pr
 
 /** Records a local blob as a stack image, and copies it to other peers. */
 export async function publishStack(
-  { localPeer, blobs, others }: ShareStackParts,
+  parts: ShareStackParts,
   image: Omit<Stack, 'setAt'>,
   closing?: AbortSignal,
 ): Promise<void> {
-  await localPeer.command({ type: 'stack.set', ...image }, BY_KITH);
+  await parts.localPeer.command({ type: 'stack.set', ...image }, BY_KITH);
+  await spreadStack(parts, image.blob, closing);
+}
+
+export async function spreadStack(
+  { blobs, others }: ShareStackParts,
+  blob: BlobId,
+  closing?: AbortSignal,
+): Promise<void> {
   const to = others();
   const signal = AbortSignal.any([AbortSignal.timeout(COPY_MS), closing ?? []].flat());
-  if (to.length > 0) await blobs.replicate(image.blob, to, COPIES, signal);
+  if (to.length > 0) await blobs.replicate(blob, to, COPIES, signal);
 }

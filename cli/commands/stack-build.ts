@@ -4,7 +4,7 @@ import { confirm } from '../lib/line/confirm.ts';
 
 export default defineCommand({
   args: {
-    stack: { is: 'optional', summary: 'stack to build even if the cluster has it, for security updates' },
+    stack: { is: 'optional', summary: 'stack to build even if the cluster has it' },
   },
   flags: {
     base: {

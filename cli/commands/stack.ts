@@ -3,6 +3,7 @@ import { DEFAULT_STACK, NEWEST_STACK } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatAgo } from '../lib/print/time.ts';
 import { awaitStacks, printRuntimes } from '../lib/deploys/host-runtimes.ts';
+import { describeUpdate } from '../lib/deploys/stack-updates.ts';
 import type { Screen } from '../lib/print/screen.ts';
 
 export default defineCommand({
@@ -31,18 +32,20 @@ function printStacks(screen: Screen, found: StacksResource): void {
   if (found.stacks.length === 0) screen.line('The cluster has no stack image.');
   else {
     screen.table(
-      ['STACK', 'ARCH', 'SIZE', 'IMPORTED', 'PEERS', 'SHA-256'],
-      found.stacks.map(({ name, arch, bytes, updated_at, peers, blob }) => [
+      ['STACK', 'ARCH', 'SIZE', 'CHANGED', 'CHECKED', 'PEERS', 'SHA-256'],
+      found.stacks.map(({ name, arch, bytes, updated_at, checked_at, peers, blob }) => [
         name,
         arch,
         `${Math.ceil(bytes / 1024 ** 2)} MB`,
         formatAgo(Date.now() - Date.parse(updated_at)),
+        checked_at == null ? 'never' : formatAgo(Date.now() - Date.parse(checked_at)),
         peers.join(', '),
         blob.slice(0, 12),
       ]),
     );
   }
   screen.line();
+  for (const line of found.stacks.flatMap(describeUpdate)) screen.line(line);
   const isPending = found.hosts?.some(({ state }) => state === 'pending') ?? false;
   if (isPending) return printRuntimes(screen, found.hosts);
   const { image, present } = found.engine;

@@ -84,11 +84,11 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'cluster/{deploy,import-*,many-blobs,pipelines,release-phase,test-apps}',
     'deploys/compose/limits',
     'docker/{build-image,builder,buildkit,compose,container-push,deploy-image,export,images,import,projects,updates}',
-    'docker/{bad-releases,slow-stack,stack-build,stack-engine}',
+    'docker/{bad-releases,slow-stack,stack-build,stack-engine,stack-update}',
     'deploys/dokku/source',
     'deploys/git/{broken-chain,large-history}',
     'heroku-cli/{apps,pipelines}',
-    'sim/{first-stack,outcomes,point-jobs,rollouts,updates,variants}',
+    'sim/{first-stack,outcomes,point-jobs,rollouts,stack-renewal,updates,variants}',
   ],
   dynos: [
     'browser/running',

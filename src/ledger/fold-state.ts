@@ -9,7 +9,12 @@ import type { App } from './apps/app-types.ts';
 import { toCa, type CaState } from './authorities/fold-ca.ts';
 import type { Membership } from './cluster/fold-members.ts';
 import { toNetworks, type NetworksState } from './cluster/fold-networks.ts';
-import { toStacks, type StackOrderState, type StacksState } from './cluster/fold-stacks.ts';
+import {
+  toStacks,
+  type StackChecksState,
+  type StackOrderState,
+  type StacksState,
+} from './cluster/fold-stacks.ts';
 import { toRegistries, type RegistriesState } from './images/registries.ts';
 import { toCredentials, type CredentialsState } from './credentials/fold-credentials.ts';
 import { toAcme, type AcmeState } from './domains/fold-acm.ts';
@@ -96,6 +101,7 @@ export type ClusterState = {
   readonly rollouts: RolloutsState;
   readonly projects: KeptProjects;
   readonly stacks: StacksState;
+  readonly stackChecks: StackChecksState;
   readonly stackOrder: StackOrderState;
   readonly networks: NetworksState;
   readonly addresses: AddressesState;
@@ -137,6 +143,7 @@ export function emptyState(): FoldState {
     rollouts: noRollouts(),
     projects: new Map(),
     stacks: new Map(),
+    stackChecks: new Map(),
     stackOrder: [],
     networks: new Map(),
     addresses: new Map(),
@@ -228,7 +235,10 @@ export function toView(
     ...(state.projects.size > 0 && { projects: state.projects }),
     ...toSteps(state.steps),
     upgradeKey: state.upgrade.key[0]?.value ?? null,
-    stacks: previous?.state.stacks === state.stacks ? previous.view.stacks : toStacks(state.stacks),
+    stacks:
+      previous?.state.stacks === state.stacks && previous.state.stackChecks === state.stackChecks
+        ? previous.view.stacks
+        : toStacks(state.stacks, state.stackChecks),
     stackOrder: state.stackOrder[0]?.value ?? null,
     channels:
       previous?.state.channels === state.channels ? previous.view.channels : toChannels(state.channels),

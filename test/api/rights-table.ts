@@ -398,6 +398,7 @@ nothing        -               POST   /kith/sign-ins/:secret
 user           read            GET    /kith/stacks
 admin          global          PUT    /kith/stacks/:arch
 admin          global          POST   /kith/stacks/order
+admin          global          POST   /kith/stacks/update
 admin          global          DELETE /kith/stacks/order
 deploy         read            GET    /kith/apps/:app/stacks/:stack/:arch
 admin          global          DELETE /kith/upgrade

@@ -313,6 +313,7 @@ export const WITHOUT_JSON: Readonly<Record<string, readonly string[]>> = {
     'stack:build',
     'stack:cancel',
     'stack:import',
+    'stack:update',
   ],
   'downloads a stack image': ['export'],
   'needs a running build': ['builds:cancel'],

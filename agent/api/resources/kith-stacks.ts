@@ -12,6 +12,7 @@ import {
   STACK_NAMES,
   stackKey,
   STACKS,
+  type StackSpec,
 } from '../../../src/stacks.ts';
 import type { LocalStack, StackFile } from '../../../src/interfaces/stack.ts';
 import { stackEndpoints } from '../../../src/api/endpoints/kith-stacks.ts';
@@ -30,6 +31,10 @@ import {
   hasGivenUp,
   neededStack,
 } from '../../../src/deploys/stack/stack-order.ts';
+import { isRenewalDue, renewerOf } from '../../../src/deploys/stack/plan-renewal.ts';
+import { FORMAT_WITH_PATCHES } from '../../../src/ledger/format.ts';
+import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
+import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { replicate } from './slugs.ts';
 
 export const stackRoutes = [
@@ -39,8 +44,10 @@ export const stackRoutes = [
     await request.command({ type: 'stack.order', order: newOrder(request, body) });
     return accepted(await resource(request));
   }),
+  route(stackEndpoints.update, update),
   route(stackEndpoints.cancel, async (request) => {
     await request.command({ type: 'stack.order', order: null });
+    await cancelUpdates(request);
     return ok(await resource(request));
   }),
 ];
@@ -66,16 +73,49 @@ async function put(request: ApiRequest): Promise<Reply<StacksResource>> {
   return created(await resource(request));
 }
 
+async function update(
+  request: ApiRequest,
+  asked: BodyOf<typeof stackEndpoints.update>,
+): Promise<Reply<StacksResource>> {
+  const { localPeer } = request.api;
+  const named = namedStack(asked.stack);
+  mustBeReal(localPeer.view(), 'update the stack');
+  mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_PATCHES, 'updates of the stack');
+  const images = [...localPeer.view().stacks.values()].filter(({ name }) => name === (named?.image ?? name));
+  if (images.length === 0)
+    throw new PlatformError('conflict', 'Cannot update the stack: the cluster has no image of it', {
+      hint: `Dynos that run as processes use their host's packages. To build an image, run \`kith stack:build${named === undefined ? '' : ` ${named.name}`}\``,
+    });
+  for (const { arch, blob } of images)
+    await request.command({ type: 'stack.check', arch, blob, event: { tag: 'asked' } });
+  return accepted(await resource(request));
+}
+
+async function cancelUpdates(request: ApiRequest): Promise<void> {
+  const { localPeer } = request.api;
+  const [view, at] = [localPeer.view(), Date.now()];
+  for (const stack of view.stacks.values().filter((each) => isRenewalDue(view, each, at))) {
+    const peer = renewerOf(localPeer.peers(), stack)?.peer ?? localPeer.self;
+    const event = { tag: 'failed', cause: 'it was cancelled', isFinal: true, peer, at } as const;
+    await request.command({ type: 'stack.check', arch: stack.arch, blob: stack.blob, event });
+  }
+}
+
+function namedStack(name: string | undefined): StackSpec | undefined {
+  const named = findStack(name ?? null);
+  if (name !== undefined && named === undefined)
+    throw new PlatformError('invalid_params', `Unknown stack "${name}"`, {
+      hint: `Available stacks: ${STACK_NAMES}`,
+    });
+  return named;
+}
+
 function newOrder(
   { api: { localPeer } }: ApiRequest,
   asked: BodyOf<typeof stackEndpoints.order>,
 ): StackOrder {
   const [view, peers] = [localPeer.view(), localPeer.peers()];
-  const named = findStack(asked.stack ?? null);
-  if (asked.stack !== undefined && named === undefined)
-    throw new PlatformError('invalid_params', `Unknown stack "${asked.stack}"`, {
-      hint: `Available stacks: ${STACK_NAMES}`,
-    });
+  const named = namedStack(asked.stack);
   if (!peers.some(({ facts }) => facts !== null && canUseDocker(facts)))
     throw new PlatformError('conflict', 'Cannot build the stack: no host can use Docker', {
       hint: 'See why with `kith stack`',
@@ -108,7 +148,7 @@ async function resource({ api: { localPeer, stack } }: ApiRequest): Promise<Stac
   const hosts = hostRuntimes(view, peers);
   const movesApps = needsDefault(view) && hosts.some(({ state }) => state === 'unused');
   return {
-    ...stacksResource(view, peers, await stack.status()),
+    ...stacksResource(view, peers, await stack.status(), Date.now()),
     hosts,
     awaited: awaitedStack(view, peers)?.message ?? null,
     is_new: view.stacks.size === 0 && neededStack(view) === NEWEST_STACK,

@@ -1,6 +1,6 @@
 /* This host's part in an order for a stack. `src/deploys/stack/stack-order.ts` explains the whole. */
 import type { Readable } from 'node:stream';
-import type { StackOrder } from '../../../src/ledger/cluster/cluster-types.ts';
+import type { Stack, StackOrder } from '../../../src/ledger/cluster/cluster-types.ts';
 import {
   builderOf,
   canUseDocker,
@@ -15,6 +15,7 @@ import { publishStack } from '../../peer/share-stack.ts';
 import type { AllServices } from '../user-services.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 import { restartsSoon } from '../../../src/deploys/stack/plan-helpers.ts';
+import { attemptOf, isRenewalDue, planRenewals } from '../../../src/deploys/stack/plan-renewal.ts';
 
 const LOOK_MS = 1_000;
 const AFTER_ERROR_MS = 60_000;
@@ -44,6 +45,25 @@ export function followOrder(agent: AllServices): void {
       hostDocker.publish();
       isRestarting = maySwitch() && (await switchIfReady(agent));
     },
+  });
+  if (isUsable) followRenewals(agent);
+}
+
+function followRenewals(agent: AllServices): void {
+  const { hostDocker, localPeer, view, chores } = agent;
+  const due = (): readonly Stack[] =>
+    view()
+      .stacks.values()
+      .some((stack) => isRenewalDue(view(), stack, Date.now()))
+      ? planRenewals(view(), localPeer.peers(), localPeer.self, Date.now())
+      : [];
+  chores.keep({
+    name: 'renew the stack',
+    watch: () => [due().map(attemptOf).join()],
+    isDue: () => hostDocker.renewer.fact !== null || due().length > 0,
+    everyMs: LOOK_MS,
+    withinMs: UNTIL_STUCK,
+    run: async () => (await import('./renew-stack.ts')).renewStack(agent, due),
   });
 }
 

@@ -18,6 +18,7 @@ type HelperState = Pick<DockerFact, 'lacksStack' | 'helpersFailedFor'>;
 
 export type HostDocker = {
   readonly builder: StackBuilder;
+  readonly renewer: StackBuilder;
   readonly fact: () => DockerFact;
   /** Tells the other peers if the fact has changed. */
   readonly publish: () => void;
@@ -43,6 +44,7 @@ export async function openHostDocker(
     return {
       ...(builder.fact ?? atStart),
       ...(step !== null && { installing: step }),
+      ...(renewer.fact?.state === 'building' && { renewing: renewer.fact.detail }),
       ...helpers,
     };
   };
@@ -55,11 +57,20 @@ export async function openHostDocker(
     onChange: publish,
     log: log.child({ component: 'stack' }),
   });
+  const renewer: StackBuilder = new StackBuilder({
+    path: join(dir.path, 'stack-renewal.json'),
+    container: async () =>
+      new BuildContainer(await connectEngine(), `${peerHash(await realpath(dir.path))}-renewal`),
+    onChange: publish,
+    log: log.child({ component: 'stack' }),
+    // The ledger counts the attempts of all hosts.
+    attemptsMax: 1,
+  });
   const noteHelpers: HostDocker['noteHelpers'] = (state) => {
     helpers = state;
     publish();
   };
-  return { builder, fact, publish, noteHelpers };
+  return { builder, renewer, fact, publish, noteHelpers };
 }
 
 async function examine(

@@ -4,10 +4,16 @@ import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createZstdCompress } from 'node:zlib';
 import type { Container, ContainerInspectInfo } from 'dockerode';
-import { buildFailure, buildProgress, packProgress } from '../../../src/deploys/stack/build-output.ts';
+import {
+  buildFailure,
+  buildProgress,
+  listedPackages,
+  packProgress,
+} from '../../../src/deploys/stack/build-output.ts';
+import type { PackageList, Stack } from '../../../src/ledger/cluster/cluster-types.ts';
 import { nullIfNotFound, reasonOf, unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
 import { imageFolderOf, storeFactsOf } from '../../lib/docker/image-folder.ts';
-import { HELPER_LABEL, HELPER_REPOSITORY, StackEngine } from '../../lib/docker/stack-engine.ts';
+import { HELPER_LABEL, HELPER_REPOSITORY, STACK_LABEL, StackEngine } from '../../lib/docker/stack-engine.ts';
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
 import { LARGE_CHUNKS } from '../../lib/archives/zstd-files.ts';
 
@@ -20,6 +26,8 @@ const HELPERS_LOOK_MS = 250;
 const ASK_MS = 5 * 60_000;
 /** The files (1.5 GB), the tar that the Engine keeps while it imports them, and the blob. */
 const ROOM_GB = 4;
+/** The same, as a multiple of the blob's size. */
+const ROOM_PER_BYTE = 9;
 /** A quarter of the default, so that apps come first. */
 const CPU_SHARES = 256;
 const PROXY_KEY = /^(?:https?|no)_proxy$/i;
@@ -58,6 +66,30 @@ export class BuildContainer {
     }
     report('reading package lists');
     await this.#finish(report, LOOK_MS, signal);
+    return await this.pack(report, signal);
+  }
+
+  /** Updates the packages of a stack that the Engine has. A container of the same attempt is continued. */
+  async renew(
+    attempt: string,
+    { name, blob, bytes }: Stack,
+    report: (step: string) => void,
+    signal: AbortSignal,
+  ): Promise<{ readonly changes: PackageList; readonly held: PackageList }> {
+    if ((await this.#inspect())?.Config.Labels[LABEL] !== attempt) {
+      await this.remove();
+      await this.#mustHaveRoom(Math.min(ROOM_GB, Math.ceil((ROOM_PER_BYTE * bytes) / 1e8) / 10));
+      await this.#createFrom(name, attempt, ['--renew']);
+    }
+    if ((await this.#inspect())?.Config.Labels[STACK_LABEL] !== blob)
+      throw new Error(`Docker's image "${name}" is not the cluster's stack`);
+    report('reading package lists');
+    const output = await this.#finish(report, LOOK_MS, signal);
+    return { changes: listedPackages(output, 'Changed'), held: listedPackages(output, 'Held') };
+  }
+
+  /** The files of the finished container, as a `.tar.zst`. */
+  async pack(report: (step: string) => void, signal: AbortSignal): Promise<Readable> {
     report(packProgress(0));
     const files = (await this.#container.export({ abortSignal: signal })) as Readable;
     async function* counted(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
@@ -88,12 +120,12 @@ export class BuildContainer {
     await ask(unlessGone(this.#container.remove({ force: true, v: true })));
   }
 
-  async #mustHaveRoom(): Promise<void> {
+  async #mustHaveRoom(roomGB = ROOM_GB): Promise<void> {
     const dir = await imageFolderOf(await storeFactsOf(this.#engine));
     // The folder may be hidden from this user.
     const freeGB = (await freeBytesOf(dir).catch(() => Infinity)) / 1e9;
-    if (freeGB < ROOM_GB)
-      throw new Error(`it needs ${ROOM_GB} GB in "${dir}", which has ${freeGB.toFixed(1)} GB free`);
+    if (freeGB < roomGB)
+      throw new Error(`it needs ${roomGB} GB in "${dir}", which has ${freeGB.toFixed(1)} GB free`);
   }
 
   async #create(job: BuildJob, mode: '--in-container' | '--helpers', signal: AbortSignal): Promise<void> {
@@ -105,31 +137,36 @@ export class BuildContainer {
         throw new Error(`Docker cannot fetch "${image}" (${reasonOf(cause).trim()})`, { cause });
       });
     }
+    await this.#createFrom(image, labelOf(job), [mode, '--suite', job.suite]);
+  }
+
+  async #createFrom(image: string, label: string, args: readonly string[]): Promise<void> {
     const script = await readFile(SCRIPT, 'utf8');
     await ask(
       this.#engine.createContainer({
         name: this.#name,
         Image: image,
-        Cmd: ['nice', 'sh', '-c', script, 'stack', mode, '--suite', job.suite],
+        Cmd: ['nice', 'sh', '-c', script, 'stack', ...args],
         // apt reads only the lower-case names.
         Env: Object.entries(process.env).flatMap(([key, value = '']) =>
           PROXY_KEY.test(key) ? `${key.toLowerCase()}=${value}` : [],
         ),
         // The log is then plain text instead of frames.
         Tty: true,
-        Labels: { [LABEL]: labelOf(job) },
+        Labels: { [LABEL]: label },
         HostConfig: { Init: false, CpuShares: CPU_SHARES, LogConfig: { Type: 'json-file', Config: {} } },
       }),
     );
   }
 
-  async #finish(report: (step: string) => void, everyMs: number, signal: AbortSignal): Promise<void> {
+  /** @returns the last lines of the output */
+  async #finish(report: (step: string) => void, everyMs: number, signal: AbortSignal): Promise<string> {
     for (;;) {
       const state = (await this.#inspect())?.State;
       if (state === undefined) throw new Error('its container was removed');
       const output = String(await ask(this.#container.logs({ stdout: true, stderr: true, tail: 30 })));
       if (state.Status === 'created') await ask(this.#container.start());
-      else if (!state.Running && state.ExitCode === 0) return;
+      else if (!state.Running && state.ExitCode === 0) return output;
       else if (!state.Running)
         throw new Error(
           state.OOMKilled ? 'the host ran out of memory' : buildFailure(output, state.ExitCode),

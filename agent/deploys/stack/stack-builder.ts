@@ -29,9 +29,16 @@ export type StackBuilderParts = {
   readonly onChange: () => void;
   readonly log: Logger;
   readonly retry?: BackOff;
+  readonly attemptsMax?: number;
 };
 
-/** This host's attempts to build an ordered stack. */
+type Attempt = (
+  container: BuildContainer,
+  report: (step: string) => void,
+  signal: AbortSignal,
+) => Promise<void>;
+
+/** This host's attempts to build an ordered stack, or to renew one. */
 export class StackBuilder {
   readonly #parts: StackBuilderParts;
   #attempts: Attempts | null = null;
@@ -50,23 +57,29 @@ export class StackBuilder {
   get fact(): DockerFact | null {
     if (this.#attempts === null) return null;
     const { order, since, failures, cause } = this.#attempts;
-    return failures >= ATTEMPTS
+    return failures >= (this.#parts.attemptsMax ?? ATTEMPTS)
       ? { state: 'failed', detail: cause, order }
       : { state: 'building', detail: this.#step, order, since };
   }
 
-  /** Ends when `store` has succeeded, no attempt is left, or `signal` aborts. An abort leaves the container running. */
   async build(job: BuildJob, store: (packed: Readable) => Promise<void>, signal: AbortSignal): Promise<void> {
-    const { container, log, retry = RETRY } = this.#parts;
+    await this.attempt(
+      job.order,
+      async (container, report, ended) => store(await container.run(job, report, ended)),
+      signal,
+    );
+  }
+
+  /** Ends when `work` has succeeded, no attempt is left, or `signal` aborts. An abort leaves the container running. */
+  async attempt(order: string, work: Attempt, signal: AbortSignal): Promise<void> {
+    const { container, log, retry = RETRY, attemptsMax = ATTEMPTS } = this.#parts;
     let made =
-      this.#attempts?.order === job.order
-        ? this.#attempts
-        : { order: job.order, since: Date.now(), failures: 0, cause: '' };
+      this.#attempts?.order === order ? this.#attempts : { order, since: Date.now(), failures: 0, cause: '' };
     this.#save(made);
-    while (made.failures < ATTEMPTS && !signal.aborted) {
+    while (made.failures < attemptsMax && !signal.aborted) {
       const late = AbortSignal.timeout(ATTEMPT_HOURS * 3_600_000);
       try {
-        await store(await (await container()).run(job, this.#report, AbortSignal.any([signal, late])));
+        await work(await container(), this.#report, AbortSignal.any([signal, late]));
         return;
       } catch (err) {
         if (signal.aborted) return;
@@ -82,8 +95,8 @@ export class StackBuilder {
         };
         this.#save(made);
       }
-      this.#report(`attempt ${made.failures} of ${ATTEMPTS} failed: ${made.cause}`);
-      if (made.failures < ATTEMPTS) await pause(backOffMs(retry, made.failures, Math.random()), signal);
+      this.#report(`attempt ${made.failures} of ${attemptsMax} failed: ${made.cause}`);
+      if (made.failures < attemptsMax) await pause(backOffMs(retry, made.failures, Math.random()), signal);
     }
   }
 

@@ -9,9 +9,9 @@ import type { Screen } from '../print/screen.ts';
 
 const LOOK_MS = 1_000;
 const RESTART_LOOK_MS = 250;
-const WAIT_HOURS = 6;
+export const WAIT_HOURS = 6;
 /** An agent restarts when it switches to containers. */
-const SILENCE_MS = 5 * 60_000;
+export const SILENCE_MS = 5 * 60_000;
 
 export function printRuntimes(screen: Screen, hosts: readonly HostRuntime[] = []): void {
   for (const { message } of mergeRuntimes(hosts)) screen.line(message);

@@ -24,6 +24,13 @@ export const stackEndpoints = {
     }),
     result: json<StacksResource>(),
   }),
+  update: post('/kith/stacks/update', {
+    title: "Update the stack's packages",
+    needs: 'admin',
+    status: 202,
+    body: z.object({ stack: z.string().max(64).optional() }),
+    result: json<StacksResource>(),
+  }),
   cancel: del('/kith/stacks/order', {
     title: 'Stop building the stack',
     needs: 'admin',

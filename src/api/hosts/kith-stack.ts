@@ -5,6 +5,19 @@ import { archOfKey } from '../../stacks.ts';
 import { peerRef } from '../peer-names.ts';
 import { isoTime } from '../time.ts';
 import type { HostRuntime } from '../../deploys/stack/runtime-types.ts';
+import { isRenewalDue, renewerOf } from '../../deploys/stack/plan-renewal.ts';
+import type { PackageList, Stack } from '../../ledger/cluster/cluster-types.ts';
+import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+
+/** The latest search for newer packages. */
+export type StackUpdate = {
+  readonly state: 'pending' | 'current' | 'changed' | 'failed';
+  readonly host: string | null;
+  /** The step while it is pending, or the cause of a failure. */
+  readonly detail: string | null;
+  /** Newer packages that are on hold, or would remove others. */
+  readonly held: PackageList | null;
+};
 
 /** The stack images in the ledger, and the state of the responding peer's Docker Engine. */
 export type StacksResource = {
@@ -15,6 +28,11 @@ export type StacksResource = {
     readonly blob: string;
     readonly bytes: number;
     readonly updated_at: string;
+    /** When apt last had nothing more to install. Older agents omit these three. */
+    readonly checked_at?: string | null;
+    /** What the update that made this image installed. */
+    readonly changes?: PackageList | null;
+    readonly update?: StackUpdate | null;
     /** Names of the live peers that have a copy. */
     readonly peers: readonly string[];
   }[];
@@ -38,7 +56,12 @@ export type StacksResource = {
   };
 };
 
-export function stacksResource(view: View, peers: readonly PeerStatus[], local: EngineStack): StacksResource {
+export function stacksResource(
+  view: View,
+  peers: readonly PeerStatus[],
+  local: EngineStack,
+  now: number,
+): StacksResource {
   const { engine: answers, image, present, blob } = local;
   return {
     stacks: [...view.stacks.values()]
@@ -49,6 +72,9 @@ export function stacksResource(view: View, peers: readonly PeerStatus[], local: 
         blob: stack.blob,
         bytes: stack.bytes,
         updated_at: isoTime(stack.setAt),
+        checked_at: stack.checkedAt === undefined ? null : isoTime(stack.checkedAt),
+        changes: stack.changes ?? null,
+        update: updateOf(view, peers, stack, now),
         peers: peers
           .filter(({ verdict, facts }) => verdict === 'alive' && facts?.blobs.includes(stack.blob) === true)
           .map(({ peer }) => peerRef(view, peer).name)
@@ -56,4 +82,23 @@ export function stacksResource(view: View, peers: readonly PeerStatus[], local: 
       })),
     engine: { answers, image, present, blob },
   };
+}
+
+function updateOf(view: View, peers: readonly PeerStatus[], stack: Stack, now: number): StackUpdate | null {
+  const { check } = stack;
+  const renewer = isRehearsal(view) ? undefined : renewerOf(peers, stack);
+  const step = renewer?.docker?.renewing;
+  // Only the renewer's clock starts a weekly check.
+  if (
+    renewer !== undefined &&
+    (check?.state === 'due' || (step !== undefined && isRenewalDue(view, stack, now)))
+  )
+    return { state: 'pending', host: renewer.name, detail: step ?? 'waiting to start', held: null };
+  if (check === undefined) return null;
+  const { state, last, cause, held } = check;
+  if (state !== 'due') return { state, host: last && peerRef(view, last.peer).name, detail: cause, held };
+  const detail = isRehearsal(view)
+    ? 'this cluster is a rehearsal'
+    : `no ${archOfKey(stack.arch)} host that runs containers is up`;
+  return { state: 'failed', host: null, detail, held: null };
 }

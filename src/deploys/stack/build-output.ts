@@ -1,10 +1,14 @@
-/* Reads the last lines that `scripts/stack --in-container` has printed. */
+/* Reads the last lines that `scripts/stack` has printed in a container. */
+import type { PackageList } from '../../ledger/cluster/cluster-types.ts';
 import { plainLine } from '../../lib/text/plain-text.ts';
 
 /** Each change of progress is sent to all peers. */
 const PERCENT_STEP = 5;
 const PACKED_STEP_MB = 100;
 const USUAL_MB = 1_500;
+/** The list stays in the ledger. */
+const PACKAGES_MAX = 60;
+const PACKAGE_CHARS_MAX = 120;
 const CAUSE_CHARS_MAX = 160;
 
 export function buildProgress(output: string): string | null {
@@ -26,4 +30,14 @@ export function buildFailure(output: string, status: number): string {
   const step = /Cannot build the stack: (.+)/.exec(output)?.[1] ?? `the build ended with status ${status}`;
   const cause = /^E: (.+)/m.exec(output)?.[1];
   return cause === undefined ? step : `${step} (${plainLine(cause, CAUSE_CHARS_MAX)})`;
+}
+
+export function listedPackages(output: string, which: 'Changed' | 'Held'): PackageList {
+  const line = new RegExp(`^${which} packages:(.*)`, 'm').exec(output)?.[1];
+  if (line === undefined) throw new Error('the update did not report its result');
+  const all = (line.match(/\S+/g) ?? []).toSorted();
+  return {
+    count: all.length,
+    first: all.slice(0, PACKAGES_MAX).map((each) => plainLine(each, PACKAGE_CHARS_MAX)),
+  };
 }

@@ -76,11 +76,15 @@ export function hasGivenUp({ stackOrder }: View, { docker }: OrderHost): boolean
 export function builderOf(view: View, peers: readonly OrderPeer[], arch: string): OrderHost | undefined {
   const began = ({ docker }: OrderHost): number =>
     (docker?.order === view.stackOrder?.id ? docker?.since : undefined) ?? Number.MAX_SAFE_INTEGER;
+  return ableHosts(peers, arch)
+    .filter((host) => !hasGivenUp(view, host))
+    .sort((a, b) => began(a) - began(b))[0];
+}
+
+/** The hosts that can build for an architecture, with the most memory first. */
+export function ableHosts(peers: readonly OrderPeer[], arch: string): readonly OrderHost[] {
   return peers
     .flatMap(({ verdict, facts }) => (verdict === 'down' || verdict === 'gone' ? [] : (facts ?? [])))
-    .filter((host) => host.arch === arch && canUseDocker(host) && !hasGivenUp(view, host))
-    .sort(
-      (a, b) =>
-        began(a) - began(b) || b.capacity.memoryMiB - a.capacity.memoryMiB || (a.peer < b.peer ? -1 : 1),
-    )[0];
+    .filter((host) => host.arch === arch && canUseDocker(host))
+    .sort((a, b) => b.capacity.memoryMiB - a.capacity.memoryMiB || (a.peer < b.peer ? -1 : 1));
 }

@@ -3,9 +3,9 @@ import { clusterBodies } from './cluster-bodies.ts';
 import type { ClusterBody, ClusterCommand } from './cluster-types.ts';
 import { admitMember, foundCluster, removeMember } from './decide-cluster.ts';
 import { allowNetwork } from './decide-network.ts';
-import { orderStack, setStack } from './decide-stack.ts';
+import { checkStack, orderStack, setStack } from './decide-stack.ts';
 import { applyNetwork } from './fold-networks.ts';
-import { applyStack } from './fold-stacks.ts';
+import { applyCheck, applyStack } from './fold-stacks.ts';
 import { writtenBy } from '../register.ts';
 
 /** A no-op: `judgeMembers` handles membership ops before other ops are folded. */
@@ -18,6 +18,7 @@ export const clusterArea: Area<ClusterBody, ClusterCommand> = {
     'member.admit': judgedBefore,
     'member.remove': judgedBefore,
     'stack.set': (state, op, body) => ({ stacks: applyStack(state.stacks, op, body) }),
+    'stack.check': (state, op, body) => ({ stackChecks: applyCheck(state.stackChecks, op, body) }),
     'stack.order': (state, op, { order }) => ({ stackOrder: writtenBy(op, state.stackOrder, order) }),
     'network.allow': (state, op, body) => ({ networks: applyNetwork(state.networks, op, body) }),
   },
@@ -27,6 +28,7 @@ export const clusterArea: Area<ClusterBody, ClusterCommand> = {
     'member.admit': { home: ({ invite }) => invite, decide: admitMember },
     'member.remove': { home: anywhere, decide: removeMember },
     'stack.set': { home: anywhere, decide: setStack },
+    'stack.check': { home: anywhere, decide: checkStack },
     'stack.order': { home: anywhere, decide: orderStack },
     'network.allow': { home: anywhere, decide: allowNetwork },
   },

@@ -31,7 +31,9 @@ export type ClusterBody =
       readonly arch: string;
       readonly blob: BlobId;
       readonly bytes: number;
+      readonly changes?: PackageList | undefined;
     }
+  | { readonly kind: 'stack.check'; readonly arch: string; readonly check: StackCheck }
   /** Asks the hosts to build stack images. Null withdraws the order. */
   | { readonly kind: 'stack.order'; readonly order: StackOrder | null }
   /** Sets whether user-supplied URLs may point to `network`, an IP address or CIDR range. */
@@ -68,6 +70,8 @@ export type ClusterCommand =
       readonly blob: BlobId;
       readonly bytes: number;
     }
+  /** Does nothing unless the image is still `blob`. */
+  | { readonly type: 'stack.check'; readonly arch: string; readonly blob: BlobId; readonly event: CheckEvent }
   | { readonly type: 'stack.order'; readonly order: StackOrder | null }
   | { readonly type: 'network.allow'; readonly network: string; readonly isAllowed: boolean };
 
@@ -90,7 +94,47 @@ export type Stack = {
   readonly setAt: number;
   /** When apt last had nothing newer for this image, in wall ms. */
   readonly checkedAt?: number;
+  /** What the renewal that made this image installed. */
+  readonly changes?: PackageList;
+  readonly check?: StackCheck;
 };
+
+/** `first` holds `NAME=VERSION`, and omits the end of a long list. */
+export type PackageList = { readonly count: number; readonly first: readonly string[] };
+
+/** The latest search for an image's updates. See `src/deploys/stack/plan-renewal.ts`. */
+export type StackCheck = {
+  readonly blob: BlobId;
+  readonly state: 'due' | 'current' | 'changed' | 'failed';
+  /** A user started it. */
+  readonly isAsked: boolean;
+  /** Counts the attempts that have ended. */
+  readonly attempts: number;
+  /** The host that made the last attempt, and the date on its clock. */
+  readonly last: { readonly peer: PeerId; readonly at: number } | null;
+  readonly succeededAt: number | null;
+  /** Newer packages that apt did not install. */
+  readonly held: PackageList;
+  /** The hosts that have failed at the check that is due. */
+  readonly tried: readonly PeerId[];
+  /** Counts the checks that have failed in a row. */
+  readonly failures: number;
+  readonly cause: string | null;
+};
+
+export type CheckOutcome =
+  | { readonly tag: 'current'; readonly held: PackageList }
+  | {
+      readonly tag: 'changed';
+      readonly held: PackageList;
+      readonly changes: PackageList;
+      readonly blob: BlobId;
+      readonly bytes: number;
+    }
+  | { readonly tag: 'failed'; readonly cause: string; readonly isFinal: boolean };
+export type CheckEvent =
+  | { readonly tag: 'asked' }
+  | (CheckOutcome & { readonly peer: PeerId; readonly at: number });
 
 /** It stays when it is done, for hosts of other architectures. See `src/deploys/stack/stack-order.ts`. */
 export type StackOrder = {

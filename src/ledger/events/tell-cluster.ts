@@ -42,6 +42,7 @@ export const CLUSTER_TELLERS = {
   'upgrade.key': ({ key }) => change`${setOrRemoved(key)} the key that must sign upgrades`,
   'stack.set': ({ name, arch }) => forViewers(tell('update')`Stored the stack ${name} for ${arch}`),
   'stack.order': null,
+  'stack.check': null,
 
   'user.set': ({ user, role }) =>
     forViewers(role === null ? change`Removed the user ${user}` : change`Gave ${user} the role ${role}`),

@@ -148,6 +148,7 @@ const facts = z.looseObject({
       detail: z.string().max(1_000),
       lacksStack: z.boolean().exactOptional(),
       helpersFailedFor: z.string().max(64).exactOptional(),
+      renewing: z.string().max(1_000).exactOptional(),
       installing: z.string().max(200).exactOptional(),
       order: z.string().max(64).exactOptional(),
       since: z.number().exactOptional(),
