@@ -31,6 +31,8 @@ async function importStack(change: string): Promise<string> {
   const pack = readScript(import.meta.dirname, 'apt-stack.sh');
   must(await run('bash', ['-o', 'pipefail', '-c', script, pack, change, join(dir, 'stack')]));
   await ash.kith(['stack:import', join(dir, 'stack')]);
+  // Without an order, the import does not wait for the switch to containers.
+  await eventually(async () => (await ash.peers())[0]?.runtime === 'docker', SOON);
   return (await stack()).blob;
 }
 

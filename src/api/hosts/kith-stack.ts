@@ -99,6 +99,6 @@ function updateOf(view: View, peers: readonly PeerStatus[], stack: Stack, now: n
   if (state !== 'due') return { state, host: last && peerRef(view, last.peer).name, detail: cause, held };
   const detail = isRehearsal(view)
     ? 'this cluster is a rehearsal'
-    : `no ${archOfKey(stack.arch)} host that runs containers is up`;
+    : `no ${archOfKey(stack.arch)} host that runs containers is up. The update starts when one is`;
   return { state: 'failed', host: null, detail, held: null };
 }
