@@ -32,8 +32,12 @@ export type DynoFact = {
   readonly port: number | null;
   /** Consecutive crashes of this slot on this peer. */
   readonly crashes: number;
-  /** The dyno has been up for a day and is being replaced by a new one of the same generation. */
+  /** The dyno is a day old or on an old stack image, and is being replaced by a new one of the same generation. */
   readonly cycling?: true;
+  /** The stack image that it runs on. Absent if the host supplies the system, or the image is unknown. */
+  readonly root?: BlobId;
+  /** The stage of its `StackTrial`. Newer peers may report other values. */
+  readonly trial?: string;
   /** How a web dyno of an unproven release has answered its host's request for `/`. */
   readonly answer?: 'good' | 'bad';
   /** An unsized dyno has these two, and a test dyno reserves nothing; see `src/lib/limits/memory-use.ts`. */

@@ -39,6 +39,7 @@ export async function startLoop(parts: AsyncDisposableStack, agent: AllServices)
     docker: agent.hostDocker.fact(),
     ...own.reach(ports),
     webPorts: openWebPorts(agent.view(), router),
+    takesDefaultStack: runtime.takesDefaultStack === true,
     hasOldRouter: router.isOtherVersion,
   };
   parts.defer(() =>

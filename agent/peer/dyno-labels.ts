@@ -6,7 +6,7 @@ import type { FoundDyno } from '../../src/interfaces/runtime.ts';
 type Later = 'layers' | 'format' | 'volumes' | 'listens';
 
 /** The stored form. `launchedAt` is in wall-clock ms. Labels written by older agents lack the optional fields. */
-type Kept = Pick<DynoLife, 'claimedAt' | 'crashes' | 'token'> & {
+type Kept = Pick<DynoLife, 'claimedAt' | 'crashes' | 'token' | 'trial'> & {
   readonly slot: Omit<WantedSlot, Later> & Partial<Pick<WantedSlot, Later>>;
   readonly launchedAt?: number;
 };
@@ -14,7 +14,7 @@ type Kept = Pick<DynoLife, 'claimedAt' | 'crashes' | 'token'> & {
 /** Labels that the runtime stores with a formation dyno so that the next agent can adopt it. */
 export function labelsOf(life: DynoLife): Record<string, string> {
   const { slot, claimedAt, crashes, launchedAt } = life;
-  const kept: Kept = { slot, claimedAt, crashes, launchedAt: launchedAt.wall, ...tokenOf(life) };
+  const kept: Kept = { slot, claimedAt, crashes, launchedAt: launchedAt.wall, trial: life.trial, ...tokenOf(life) };
   return { kind: 'formation', life: JSON.stringify(kept) };
 }
 
@@ -32,7 +32,7 @@ export function adoptedFrom(found: FoundDyno): AdoptedDyno | null {
     listens: kept.slot.listens ?? kept.slot.type === 'web',
   };
   const { dyno, address, listening, exited } = found;
-  return { dyno, slot, claimedAt, crashes, launchedAt, address, listening, exited, ...tokenOf(kept) };
+  return { dyno, slot, claimedAt, crashes, launchedAt, address, listening, exited, trial: kept.trial, ...tokenOf(kept) };
 }
 
 function tokenOf({ token }: Pick<DynoLife, 'token'>): Pick<DynoLife, 'token'> {

@@ -28,6 +28,7 @@ import { ChunkedMap } from '../lib/collections/chunked-map.ts';
 import { adoptGuard } from './leases/guards-part.ts';
 import { NO_NEARNESS } from '../hosts/nearness/nearness-state.ts';
 import type { StopOrder } from '../network/routing/stop-request.ts';
+import { withRoot } from './patches/choose-root.ts';
 
 /** A local dyno that outlived the previous agent. */
 export type AdoptedDyno = Parameters<typeof adoptLife>[0] & {
@@ -129,6 +130,7 @@ export function restorePeer(
     runtimeDown: null,
     relayed: {},
     cycleAt: Infinity,
+    replacing: new Set(),
     storage: null,
     resources: null,
     mirrors: undefined,
@@ -189,7 +191,7 @@ export function startPeer(
   found: Pick<PeerBoot, 'adopted' | 'blobs' | 'held' | 'stopOrders'>,
   now: Now,
 ): Step<PeerState, PeerEffect> {
-  const adopted = found.adopted.map((dyno) => adoptLife(dyno, now));
+  const adopted = found.adopted.map((dyno) => adoptLife(withRoot({ fold: restored.fold, identity }, dyno, found.adopted, now.wall), now));
   const series = digest(`${identity.run}/${identity.incarnation}/${restored.prng}`).slice(0, 16);
   const state: PeerState = {
     ...restored,

@@ -5,7 +5,7 @@ import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts
 import { volumesById } from '../data/live-copies/held-mirrors.ts';
 import { drainTarget, mirrorHosts, tiedUsers } from '../data/live-copies/mirror-hosts.ts';
 import { mirroredIn } from '../data/live-copies/plan-feeds.ts';
-import { slotOn } from '../dynos/placement/slot-on.ts';
+import { blobsOfSlot, slotOn } from '../dynos/placement/slot-on.ts';
 import { knownSlots } from '../dynos/placement/wanted.ts';
 import type { HolderChoices } from '../data/roles/live-copies/holder-choices.ts';
 import { livePeersIn, peerStatusesIn } from './peer-statuses.ts';
@@ -93,8 +93,7 @@ export function blobsToRun(view: View, owned: OwnedVolume, arch?: string): reado
   return tiedUsers(view, owned).flatMap(({ app, type }) => {
     const slot = knownSlots(view, app).find((each) => each.type === type);
     if (slot === undefined) return [];
-    const { slug, layers } = slotOn(slot, arch);
-    return [slug, ...layers];
+    return blobsOfSlot(slotOn(slot, arch));
   });
 }
 

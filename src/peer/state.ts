@@ -40,6 +40,8 @@ export type PeerIdentity = {
   readonly run?: string;
   /** A router of another version is still serving, and may not report activity. */
   readonly hasOldRouter?: boolean;
+  /** See `Runtime.takesDefaultStack`. */
+  readonly takesDefaultStack?: boolean;
 } & Reach &
   Pick<
     PeerFacts,
@@ -236,6 +238,8 @@ export type PeerState = {
   } | null;
   /** When to check next for dynos that are due to cycle, in mono ms. */
   readonly cycleAt: number;
+  /** The slots whose dyno was stopped for a replacement that has yet to start. */
+  readonly replacing: ReadonlySet<string>;
   /** Why nothing more can be stored here; null while the disk has room. */
   readonly storage: ErrorRecord | null;
   /** The agent is shutting down: all local dynos stop, and no new ones start. */

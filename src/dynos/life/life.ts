@@ -33,10 +33,11 @@ import { awaitNext, nextAttemptAt, onNextPrepared, withAttemptDue, withoutNext }
 import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
 import { startLine } from '../../lib/text/shown-command.ts';
 import { onAnswered, onAsk } from './first-answer.ts';
+import { onTrialEvent } from './stack-trial.ts';
 
 /** Creates a dyno for a slot and fetches its slug. `crashes` counts the consecutive crashes before this start. */
 export function beginLife(
-  start: Pick<DynoLife, 'dyno' | 'slot' | 'claimedAt' | 'crashes' | 'lastEnd' | 'usedMiB' | 'next'>,
+  start: Pick<DynoLife, 'dyno' | 'slot' | 'claimedAt' | 'crashes' | 'lastEnd' | 'usedMiB' | 'next' | 'trial'>,
   now: Now,
 ): LifeStep {
   const state: DynoState = { tag: 'fetching', deadline: now.mono + FETCH_TIMEOUT_MS };
@@ -49,7 +50,7 @@ export function beginLife(
  * does not listen or is not healthy yet, and `crashed` if it has exited.
  */
 export function adoptLife(
-  found: Pick<DynoLife, 'dyno' | 'slot' | 'claimedAt' | 'crashes' | 'address' | 'token'> & {
+  found: Pick<DynoLife, 'dyno' | 'slot' | 'claimedAt' | 'crashes' | 'address' | 'token' | 'trial'> & {
     readonly listening: boolean;
     /** The dyno has not passed its health checks. */
     readonly isUnproven?: boolean;
@@ -71,6 +72,7 @@ export function adoptLife(
   const lease = found.token === undefined ? {} : { token: found.token };
   const life = {
     ...lease,
+    ...(found.trial && { trial: found.trial }),
     dyno,
     slot,
     claimedAt,
@@ -140,7 +142,11 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
     case 'unkept':
       return stay({ ...life, unkept: event.unkept });
     case 'cycle':
-      return onCycle(life);
+      return onCycle(life, event.why);
+    case 'trial':
+    case 'unfit':
+    case 'uncycle':
+      return onTrialEvent(life, event, now);
     case 'drained':
       return onDrained(life, now);
     case 'tick':
@@ -180,6 +186,7 @@ export function wantsRestart(life: DynoLife, now: Now): boolean {
 export function phaseOf(life: DynoLife): DynoPhase {
   // Older agents reject facts with a phase that they do not know.
   if (life.state.tag === 'leasing') return 'fetching';
+  if (life.state.tag === 'up' && life.trial?.isHidden === true) return 'starting';
   // A crashed dyno keeps its claim, so placement does not bypass the back-off.
   if (life.state.tag === 'stopping' && life.state.isUnhealthy === true) return 'crashed';
   return life.state.tag === 'gone' ? 'stopping' : life.state.tag;
@@ -264,8 +271,11 @@ function onFailed(life: DynoLife, reason: string, now: Now): LifeStep {
   switch (life.state.tag) {
     case 'fetching':
     case 'leasing':
-    case 'starting':
-      return crash(life, now, { kind: 'start', text: 'could not start', detail: reason }, [log(R99(reason))]);
+    case 'starting': {
+      // A failed download says nothing about a stack image.
+      const failed = life.state.tag === 'starting' ? life : { ...life, trial: undefined };
+      return crash(failed, now, { kind: 'start', text: 'could not start', detail: reason }, [log(R99(reason))]);
+    }
     case 'draining':
     case 'stopping':
       return enter(life, { tag: 'gone' }, now);
@@ -315,9 +325,9 @@ function onOverruled(life: DynoLife, now: Now): LifeStep {
 }
 
 /** Marks a dyno that is up for its daily replacement. Placement later stops it in the usual way. */
-function onCycle(life: DynoLife): LifeStep {
+function onCycle(life: DynoLife, why: string | undefined): LifeStep {
   if (life.state.tag !== 'up' || life.isCycling) return stay(life);
-  return stay({ ...life, isCycling: true }, [log('Cycling')]);
+  return stay({ ...life, isCycling: true }, [log(why === undefined ? 'Cycling' : `Cycling ${why}`)]);
 }
 
 function onPreparing(life: DynoLife, now: Now): LifeStep {

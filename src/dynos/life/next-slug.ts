@@ -7,12 +7,14 @@ import { unitOf } from '../../prng.ts';
 import type { Now } from '../../step.ts';
 import { log, stay, type LifeStep } from './life-step.ts';
 import type { DynoEvent, DynoLife, NextSlug, Replacement } from './types.ts';
+import { filesKey } from '../placement/slot-on.ts';
 
 const RETRY: BackOff = { firstMs: 1_000, maxMs: 60_000 };
 
 /** Null if the dyno may stop now. A dyno that crashes during the wait starts again with its old slug. */
 export function awaitNext(life: DynoLife, { slot, isHere }: Replacement): LifeStep | null {
-  if (!isHere || slot.slug === life.slot.slug) return null;
+  const slug = filesKey(slot);
+  if (!isHere || slug === filesKey(life.slot)) return null;
   // Writes to a copy that was unmounted or replaced would be lost.
   if (
     life.slot.volumes.some(
@@ -22,7 +24,7 @@ export function awaitNext(life: DynoLife, { slot, isHere }: Replacement): LifeSt
     return null;
   if (life.state.tag !== 'up' && life.next === undefined) return null;
   const next: NextSlug =
-    life.next?.slug === slot.slug ? life.next : { slug: slot.slug, stage: 'due', failures: 0 };
+    life.next?.slug === slug ? life.next : { slug, stage: 'due', failures: 0 };
   if (next.stage === 'prepared') return null;
   if (next.stage !== 'due') return stay(life);
   return stay({ ...life, next: { ...next, stage: 'preparing' } }, [{ tag: 'prepareNext', slot }]);

@@ -1,5 +1,5 @@
 import type { Hlc } from '../../ledger/hlc.ts';
-import type { BlobId, DynoId } from '../../ids.ts';
+import type { DynoId } from '../../ids.ts';
 import type { DynoAddress } from '../../interfaces/runtime.ts';
 import type { HealthCheck, Outcome } from '../../ledger/health-checks/check-types.ts';
 import type { Now } from '../../step.ts';
@@ -8,6 +8,7 @@ import type { ReplicaFact, ServerTrouble } from '../../lib/reports/replica.ts';
 import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
 import type { CrashKind } from '../../interfaces/endings.ts';
 import type { UnkeptData } from '../../lib/reports/unkept-data.ts';
+import type { StackTrial, TrialEvent } from './stack-trial.ts';
 
 /** The lifecycle state of one dyno on this peer, from claim to `gone`. Times are in mono ms. */
 export type DynoLife = {
@@ -34,6 +35,7 @@ export type DynoLife = {
   readonly usedMiB?: number;
   readonly replica?: ReplicaFact;
   readonly next?: NextSlug;
+  readonly trial?: StackTrial | undefined;
   /** See `first-answer.ts`. */
   readonly asks?: { readonly count: number; readonly isOut: boolean; readonly answer?: 'good' | 'bad' };
   readonly trouble?: ServerTrouble | null;
@@ -41,8 +43,8 @@ export type DynoLife = {
   readonly state: DynoState;
 };
 
-/** The slug of a replacement that waits for this dyno to exit. `problem` is why the latest attempt failed. */
-export type NextSlug = { readonly slug: BlobId; readonly failures: number; readonly problem?: string } & (
+/** The `filesKey` of a replacement that waits for this dyno to exit. `problem` is why the latest attempt failed. */
+export type NextSlug = { readonly slug: string; readonly failures: number; readonly problem?: string } & (
   | { readonly stage: 'due' | 'preparing' | 'prepared' }
   | { readonly stage: 'failed'; readonly retryAt: number }
 );
@@ -90,6 +92,7 @@ export type DynoEvent =
   /** The dyno could not start, for example because of a missing slug, lack of memory or a runtime error. */
   | { readonly tag: 'failed'; readonly reason: string }
   | LeaseEvent
+  | TrialEvent
   | { readonly tag: 'leaseDenied'; readonly why: LeaseWait }
   /** The answer to a `probe` effect. `src/peer/dynos/health-part.ts` turns such answers into the next three events. */
   | { readonly tag: 'probed'; readonly index: number; readonly outcome: Outcome }
@@ -107,11 +110,11 @@ export type DynoEvent =
   | { readonly tag: 'stop'; readonly next?: Replacement }
   /** Another host has taken over the dyno's data, or is about to. */
   | { readonly tag: 'overruled' }
-  | { readonly tag: 'nextPrepared'; readonly slug: BlobId; readonly problem?: string }
+  | { readonly tag: 'nextPrepared'; readonly slug: string; readonly problem?: string }
   /** Placement no longer stops the dyno, for example after a rollback. */
   | { readonly tag: 'spared' }
-  /** The dyno is due for its daily replacement. */
-  | { readonly tag: 'cycle' }
+  /** The dyno is due for its daily replacement, or for another stack image. */
+  | { readonly tag: 'cycle'; readonly why?: string }
   /** The router has no more open requests for the dyno. */
   | { readonly tag: 'drained' }
   | { readonly tag: 'tick' };

@@ -7,7 +7,7 @@ import { meritsFor, outranks } from './rank.ts';
 import { hasStandbys, slotsNearby, standbysOf } from './standbys.ts';
 import type { PlacementAction, PlacementInput, PlacementPeer, WantedSlot } from './types.ts';
 import { remembered } from '../../lib/collections/remembered.ts';
-import { slotOn } from './slot-on.ts';
+import { blobsOfSlot, filesKey, slotOn } from './slot-on.ts';
 
 /** This many of the best-ranked peers keep the slug ready, so that a takeover needs no download. */
 const WARM_RANKS = 2;
@@ -22,7 +22,7 @@ const setOf = remembered((blobs: readonly BlobId[]) => new Set(blobs));
 /** Times are mono ms. */
 export type Warmth = {
   /** When each slug's prefetch was last requested. */
-  readonly warmedAt: ReadonlyMap<BlobId, number>;
+  readonly warmedAt: ReadonlyMap<string, number>;
   /** The slots whose slugs may not be ready here, and the inputs to that list. */
   readonly cold: readonly WantedSlot[];
   readonly wanted: readonly WantedSlot[];
@@ -41,7 +41,7 @@ export const NO_WARMTH: Warmth = {
 /** Prefetches the slugs of the slots that this peer is next in line to take over. */
 export function planWarm(
   context: Context,
-  { wanted, asleep }: PlacementInput,
+  { wanted, asleep, onEachRoot = (slot) => [slot] }: PlacementInput,
   warmth: Warmth,
 ): { readonly warmth: Warmth; readonly actions: readonly PlacementAction[]; readonly wakeAt: number } {
   const { snapshot, now } = context;
@@ -56,20 +56,21 @@ export function planWarm(
     ? stillCold(context, warmth, wanted, blobs)
     : coldSlots(context, [wanted, asleep ?? []], setOf(blobs));
   const isOurs = nextInLine(context);
-  const warmedAt = new Map<BlobId, number>();
+  const warmedAt = new Map<string, number>();
   const actions: PlacementAction[] = [];
   let wakeAt = Infinity;
   for (const each of cold) {
-    const slot = slotOn(each, own?.arch);
+    for (const slot of onEachRoot(slotOn(each, own?.arch))) {
+const key = filesKey(slot);
     const isHere = isHeld(slot, setOf(held));
-    if (warmedAt.has(slot.slug) || (isHere && !isClaimed(context, slot)) || !isOurs(each)) continue;
-    const before = warmth.warmedAt.get(slot.slug);
+    if (warmedAt.has(key) || (isHere && !isClaimed(context, slot)) || !isOurs(each)) continue;
+    const before = warmth.warmedAt.get(key);
     const againMs = isHere ? Infinity : WARM_AGAIN_MS;
     const isDue = before === undefined || now >= before + againMs;
     if (isDue) actions.push({ tag: 'warm', slot });
-    warmedAt.set(slot.slug, isDue ? now : before);
+    warmedAt.set(key, isDue ? now : before);
     wakeAt = Math.min(wakeAt, (isDue ? now : before) + againMs);
-  }
+  }}
   const pauseMs = Math.min(WARM_AGAIN_MS, (cold.length - COLD_SLOTS_FEW) * PAUSE_MS_PER_SLOT);
   const pausedUntil = pauseMs > 0 ? now + pauseMs : -Infinity;
   return { warmth: { warmedAt, cold, wanted, coldFrom, pausedUntil }, actions, wakeAt };
@@ -104,8 +105,8 @@ function isClaimed({ snapshot }: Context, { slot, generation }: WantedSlot): boo
   return snapshot.claims.get(slot)?.some(({ fact }) => fact.generation === generation) === true;
 }
 
-function isHeld({ slug, layers }: WantedSlot, held: ReadonlySet<BlobId>): boolean {
-  return held.has(slug) && layers.every((layer) => held.has(layer));
+function isHeld(slot: WantedSlot, held: ReadonlySet<BlobId>): boolean {
+  return blobsOfSlot(slot).every((blob) => held.has(blob));
 }
 
 function roomiestFirst({ snapshot }: Context): readonly PlacementPeer[] {

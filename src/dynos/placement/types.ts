@@ -29,7 +29,7 @@ export type WantedSlot = {
   readonly command: string;
   readonly arch: string;
   readonly slug: BlobId;
-  /** The layers below the slug, which the dyno also needs. */
+  /** The layers below the slug, as stored. Read them with `blobsOfSlot`. */
   readonly layers: readonly BlobId[];
   /** What differs on other architectures. Read it with `slotOn`. */
   readonly variants?: readonly Pick<WantedSlot, 'arch' | 'slug' | 'layers' | 'diskMiB' | 'command'>[];
@@ -38,6 +38,8 @@ export type WantedSlot = {
   readonly isInGroup?: true;
   /** Absent for the default stack, and for container images, which have none. */
   readonly stack?: string;
+  /** The stack image, once a host has chosen it; see `src/peer/patches/choose-root.ts`. */
+  readonly root?: BlobId;
   readonly container?: ContainerRules;
   /** Only for a slug. An image has them in `container`. */
   readonly timeouts?: SlugTimeouts;
@@ -118,6 +120,8 @@ export type PlacementInput = {
   readonly isAsked?: (slot: WantedSlot) => boolean;
   /** The local dynos of unproven releases whose start takes long. */
   readonly late?: ReadonlySet<DynoId>;
+  /** The slot on each stack image that a start here may get. */
+  readonly onEachRoot?: (slot: WantedSlot) => readonly WantedSlot[];
   /** See `near-database.ts`. */
   readonly databaseHosts?: (slot: WantedSlot) => readonly PeerId[];
 };

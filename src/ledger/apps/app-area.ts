@@ -7,6 +7,7 @@ import { restartFormation, scaleFormation, setAutosleep } from './decide-formati
 import { appFolds } from './fold-app.ts';
 import { setPin, setSingleton } from './decide-placement.ts';
 import { destroyApp, destroyProject, purgeApps, recordEnds, restoreApps } from './trash/decide-trash.ts';
+import { setFooting } from './footing.ts';
 
 export const appArea: Area<AppBody, AppCommand> = {
   bodies: appBodies,
@@ -35,6 +36,7 @@ export const appArea: Area<AppBody, AppCommand> = {
     'formation.restart': { home: atApp, decide: restartFormation },
     'formation.singleton': { home: atApp, decide: setSingleton },
     'formation.pin': { home: atApp, decide: setPin },
+    'stack.footing': { home: atApp, decide: setFooting },
     'layout.set': { home: atApp, decide: setLayout },
     'buildpacks.set': { home: atApp, decide: setBuildpacks },
   },

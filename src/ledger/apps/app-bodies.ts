@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { APP_NAME_PATTERN, type AppName } from '../../ids.ts';
-import { app, count, matching, name, peer, processType, request, text, user } from '../body-fields.ts';
+import { app, blob, count, matching, name, peer, processType, request, text, user } from '../body-fields.ts';
 import type { BodySchemas } from '../body-fields.ts';
 import type { AppBody } from './app-types.ts';
 import { DEVICE_PATTERN, DEVICES_MAX } from './placement-rules.ts';
@@ -61,6 +61,9 @@ export const appBodies: BodySchemas<AppBody> = {
     user,
   }),
   'formation.singleton': z.object({ app, type: processType, on: z.boolean() }),
+  'stack.footing': z.object({ app, key: text(32), footing: z.object({
+ proven: z.object({ id: blob, bytes: count }).exactOptional(), earlier: blob.exactOptional(),
+ held: z.object({ image: blob, mark: text(64), reason: text(1_000) }).exactOptional(), waitsSince: z.number().exactOptional(), missed: blob.exactOptional() }) }),
   'formation.pin': z.object({
     app,
     type: processType,

@@ -50,6 +50,7 @@ import { lastHeir } from './trash/heirs.ts';
 import { runInstead } from '../releases/outcomes/standing.ts';
 import { givenField } from '../given.ts';
 import { sharingEmpties } from '../sharing-empties.ts';
+import type { Footing } from './footing.ts';
 
 /** An app's registers. The view's `App` is derived from them, and new ops take their parents from them. */
 export type AppState = {
@@ -74,6 +75,7 @@ export type AppState = {
   readonly buildpacks: Register<readonly string[]>;
   readonly stack: Register<string>;
   readonly hasNamedStack: boolean;
+  readonly footings: ReadonlyMap<string, Register<Footing>>;
   readonly formation: ReadonlyMap<ProcessType, Register<Omit<FormationEntry, 'type' | 'updatedAt'>>>;
   readonly formationChanges: number;
   readonly autosleep: Register<Autosleep>;
@@ -140,6 +142,7 @@ export function newApp(id: AppId): AppState {
     layout: [],
     stack: [],
     hasNamedStack: false,
+    footings: new Map(),
     formation: new Map(),
     formationChanges: 0,
     autosleep: [],
@@ -233,6 +236,7 @@ export function toApp(
     layout: state.layout[0]?.value ?? null,
     stack: state.stack[0]?.value ?? null,
     ...((state.hasNamedStack || created.body.namesStack) && { hasNamedStack: true }),
+    ...(state.footings.size > 0 && { footings: latest(state.footings, ({ value }) => value) }),
     domains: toDomains(state.domains, state.certs),
     certs: toCerts(state.certs),
     acm: toAcm(state.acm),

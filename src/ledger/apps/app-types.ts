@@ -41,6 +41,7 @@ import type { Recent } from '../releases/recent.ts';
 import type { Layout } from './layout.ts';
 import type { Fate, TrashBody, TrashCommand } from './trash/trash-types.ts';
 import type { Given, GivenChanges } from '../given.ts';
+import type { Footing, FootingBody, FootingCommand } from './footing.ts';
 
 /** Ops for an app's own settings and its formation. */
 export type AppBody =
@@ -69,6 +70,7 @@ export type AppBody =
       readonly given?: GivenChanges;
     }
   | TrashBody
+  | FootingBody
   | {
       readonly kind: 'formation.scale';
       readonly app: AppId;
@@ -130,6 +132,7 @@ export type AppCommand =
     }
   | { readonly type: 'app.given'; readonly app: AppId; readonly given: GivenChanges }
   | TrashCommand
+  | FootingCommand
   /** Changes the app's owner. The previous owner becomes a collaborator. */
   | { readonly type: 'app.transfer'; readonly app: AppId; readonly to: UserEmail }
   | {
@@ -221,6 +224,8 @@ export type App = Traffic & {
   readonly stack: string | null;
   /** A user has asked for a stack for buildpacks. `stack` does not tell, because Kith presets and replaces it. */
   readonly hasNamedStack?: true;
+  /** By `stackKey`. Absent if there are none. */
+  readonly footings?: ReadonlyMap<string, Footing>;
   readonly domains: ReadonlyMap<string, Domain>;
   readonly certs: ReadonlyMap<CertId, Cert>;
   /** Settings and status of automatic certificates. */

@@ -110,6 +110,11 @@ export const APP_TELLERS = {
     change`Restarted ${type ?? 'all dynos'}${index === null ? '' : `.${index}`}`,
   'formation.autosleep': () => change`Changed when the app sleeps`,
   'formation.singleton': ({ type, on }) => change`${turned(on)} the singleton rule for ${type}`,
+  'stack.footing': ({ footing: { held, earlier, waitsSince, missed } }) => {
+    if (waitsSince !== undefined || missed !== undefined) return null;
+    if (held !== undefined) return tell('update', 'warning')`Held the new stack back`;
+    return earlier === undefined ? null : tell('update')`Took the new stack`;
+  },
   'formation.pin': ({ type, pin }) => change`${pin === null ? 'Unpinned' : 'Pinned'} ${type}`,
   'container.set': ({ type }) => change`Changed the container settings of ${type}`,
   'container.root': ({ type, on }) => change`${on ? 'Allowed' : 'No longer allowed'} ${type} to run as root`,

@@ -6,6 +6,7 @@ import { verdictOf } from '../../hosts/membership/membership.ts';
 import { onDyno } from './dynos-part.ts';
 import type { Work } from '../work.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
+import type { PeerState } from '../state.ts';
 
 /**
  * Marks dynos that have been up for a day. Placement then replaces them start-first, like an old generation. Only one
@@ -28,7 +29,7 @@ export function cycleOld(work: Work): void {
 }
 
 /** No cycling while this peer is stopping, draining, without a runtime or still booting. */
-function mayCycle({ state }: Work): boolean {
+export function mayCycle({ state }: { readonly state: PeerState }): boolean {
   return !state.stopping && !state.draining && state.runtimeDown === null && state.placeFrom === null;
 }
 

@@ -17,6 +17,7 @@ import { lastLiveStart } from './last-live.ts';
 import { slotOn } from '../../dynos/placement/slot-on.ts';
 import { isOverruled, whyBound } from '../leases/stop-orders.ts';
 import { followTimeouts } from './follow-timeouts.ts';
+import { restartOf, servingBeside, startOf } from '../patches/choose-root.ts';
 
 const FRESH_DEADLINE_MS = 0.75 * FETCH_TIMEOUT_MS;
 
@@ -106,13 +107,22 @@ export function restartCrashed(work: Work): void {
       asks: _asks,
       ...start
     } = withAttemptDue(life);
-    begin(work, { ...start, ...lastLiveStart(work.state, life.slot) });
+    const restart = restartOf(work.state, life, work.now.mono);
+    const old = life.trial && servingBeside(work.state, life.slot);
+    // No image works for a new dyno, so the old one stays.
+    if (old?.isCycling === true && restart.trial?.stage !== 'comparing') {
+      live(work, old, { tag: 'uncycle' });
+      continue;
+    }
+    const lastLive = lastLiveStart(work.state, life.slot);
+    const next = begin(work, { ...start, ...(lastLive === null ? restart : { ...lastLive, ...startOf(work.state, lastLive.slot, false) }) });
+    if (next.trial?.stage === 'comparing') say(work, next, ['Going back to the former stack']);
   }
 }
 
 function begin(
   work: Work,
-  start: Pick<DynoLife, 'slot' | 'claimedAt' | 'crashes' | 'lastEnd' | 'usedMiB' | 'next'>,
+  start: Pick<DynoLife, 'slot' | 'claimedAt' | 'crashes' | 'lastEnd' | 'usedMiB' | 'next' | 'trial'>,
 ): DynoLife {
   const { state, now } = work;
   const dyno = freshDynoId(work);
@@ -144,8 +154,10 @@ export function act(work: Work, action: PlacementAction): void {
       if (replaced === undefined) state.hlc = nextHlc(state.hlc, now.wall);
       const usedMiB = action.usedMiB ?? replaced?.usedMiB;
       const { fallback: _fallback, ...slot } = action.slot;
+      const isPlanned = replaced !== undefined || state.replacing.has(slot.slot);
+      if (state.replacing.has(slot.slot)) state.replacing = state.replacing.difference(new Set([slot.slot]));
       const life = begin(work, {
-        slot: slotOn(slot, state.identity.arch),
+        ...startOf(state, slotOn(slot, state.identity.arch), isPlanned),
         claimedAt: replaced?.claimedAt ?? state.hlc,
         crashes: 0,
         ...(usedMiB !== undefined && { usedMiB }),
@@ -175,7 +187,9 @@ function stopOf({ state }: Work, { slot }: DynoLife, isReplacedHere: boolean): D
   const app = view.apps.get(slot.app);
   const next = app && knownSlots(view, app).find((each) => each.slot === slot.slot);
   if (next === undefined || !stopsFirst(next)) return { tag: 'stop' };
-  return { tag: 'stop', next: { slot: slotOn(next, state.identity.arch), isHere: isReplacedHere } };
+  if (isReplacedHere) state.replacing = new Set(state.replacing).add(slot.slot);
+  const start = startOf(state, slotOn(next, state.identity.arch), true);
+  return { tag: 'stop', next: { slot: start.slot, isHere: isReplacedHere } };
 }
 
 function say(work: Work, life: DynoLife, lines: readonly string[]): void {

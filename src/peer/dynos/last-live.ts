@@ -3,7 +3,7 @@ import type { Release } from '../../ledger/releases/release-types.ts';
 import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { boundTo, knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import type { PeerState } from '../state.ts';
-import { slotOn } from '../../dynos/placement/slot-on.ts';
+import { blobsOfSlot, filesKey, slotOn } from '../../dynos/placement/slot-on.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import {
   endangersData,
@@ -12,7 +12,7 @@ import {
   withFallbackCurrent,
 } from '../../ledger/releases/outcomes/fallback.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
-import { blobsOfSlug } from '../../ledger/releases/blobs-of-slug.ts';
+import { neededBlobsOf } from '../../ledger/releases/slug-stack.ts';
 
 const WITHOUT_START = ['unplaced', 'timeout'];
 
@@ -24,8 +24,8 @@ export function lastLiveStart(
   state: PeerState,
   wanted: WantedSlot,
 ): Pick<DynoLife, 'slot' | 'next' | 'crashes'> | null {
-  const isHeld = ({ slug, layers }: WantedSlot): boolean =>
-    [slug, ...layers].every((id) => state.blobs.includes(id));
+  const isHeld = (slot: WantedSlot): boolean =>
+    blobsOfSlot(slot).every((id) => id === slot.root || state.blobs.includes(id));
   if (boundTo(wanted) !== state.self || !stopsFirst(wanted) || wanted.isSeat === true || isHeld(wanted))
     return null;
   const { view } = state.fold;
@@ -38,12 +38,12 @@ export function lastLiveStart(
   const { arch } = state.identity;
   const slot = found && slotOn(found, arch);
   if (slot === undefined || (slot.arch !== 'any' && slot.arch !== arch) || !isHeld(slot)) return null;
-  return { slot, crashes: 0, next: { slug: wanted.slug, stage: 'due', failures: 0 } };
+  return { slot, crashes: 0, next: { slug: filesKey(wanted), stage: 'due', failures: 0 } };
 }
 
 /** Its slug is here, or its dynos were seen to fail, perhaps on the volume's former host. */
-function mayHaveRun({ blobs, identity }: PeerState, app: App, release: Release): boolean {
+function mayHaveRun({ fold, blobs, identity }: PeerState, app: App, release: Release): boolean {
   const slug = release.slug && slugOn(app, release.slug, identity.arch);
-  if (slug !== null && blobsOfSlug(slug).every((id) => blobs.includes(id))) return true;
+  if (slug !== null && neededBlobsOf(fold.view, slug).every((id) => blobs.includes(id))) return true;
   return (release.launches ?? []).some(({ failure }) => !WITHOUT_START.includes(failure?.cause ?? ''));
 }

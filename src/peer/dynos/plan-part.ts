@@ -19,6 +19,7 @@ import type { View } from '../../ledger/view.ts';
 import type { DynoId } from '../../ids.ts';
 import { readyFallback } from '../../ledger/releases/outcomes/fallback.ts';
 import { underOrders } from '../leases/stop-orders.ts';
+import { onEachRoot } from '../patches/choose-root.ts';
 
 /** The pause between plans grows with the cluster. A small cluster has none. */
 const SLOTS_WITHOUT_PAUSE = 100;
@@ -97,6 +98,7 @@ function place(work: Work): void {
       peers,
       members,
       lacksLease,
+      onEachRoot: (slot) => onEachRoot(state, slot),
       isAsked: (slot) => isAsked(state.fold.view, slot),
       late: new Set(unprovenStarts(state).flatMap(({ dyno, lateAt }) => (lateAt <= now.mono ? dyno : []))),
       databaseHosts: (slot) => databaseHosts(state.fold.view, slot),

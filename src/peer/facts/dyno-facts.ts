@@ -87,6 +87,8 @@ function dynoFact(life: DynoLife): DynoFact {
     port: life.address?.port ?? null,
     crashes: life.crashes,
     ...(life.isCycling ? { cycling: true as const } : {}),
+    ...(life.slot.root && { root: life.slot.root }),
+    ...(life.trial && { trial: life.trial.stage }),
     ...(life.asks?.answer && { answer: life.asks.answer }),
     ...(isTestDyno(life.slot) && { reservedMiB: 0 }),
     ...(life.slot.isUnsized && {

@@ -33,7 +33,7 @@ import { withoutStandbys } from '../routes/serving-dynos.ts';
 import { standingOf } from '../../ledger/releases/outcomes/standing.ts';
 
 /** Programs say this while they warm up or migrate, and so does a proxy in front of them. */
-const NOT_READY = [SILENCE, 502, 503, 504];
+export const NOT_READY: readonly number[] = [SILENCE, 502, 503, 504];
 const NOT_READY_MS_MAX = 10 * 60_000;
 const ERRORS_MIN = 5;
 /** In multiples of the steady time. A project's database may start after its web service. */

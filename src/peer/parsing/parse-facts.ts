@@ -54,6 +54,8 @@ const dyno = z.object({
   port: z.number().int().min(1).max(65_535).nullable(),
   crashes: z.number().int().min(0),
   cycling: z.literal(true).exactOptional(),
+  root: z.string().max(64).exactOptional(),
+  trial: z.string().max(20).exactOptional(),
   answer: z.enum(['good', 'bad']).exactOptional(),
   reservedMiB: z.int().min(0).exactOptional(),
   usedMiB: z.int().min(0).exactOptional(),

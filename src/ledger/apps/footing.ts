@@ -1,0 +1,41 @@
+/* An app's *footing* says which image of a stack it is known to work on. `src/ledger/cluster/stack-image.ts` reads it. */
+import { dequal } from 'dequal';
+import type { AppId, BlobId } from '../../ids.ts';
+import type { Fold } from '../fold-state.ts';
+import type { OpDraft } from '../op.ts';
+import { headsOf } from '../register.ts';
+import { mustApp } from './decide-app.ts';
+
+export const HOLD_REASON_LENGTH_MAX = 300;
+
+/** `mark` is the app's `retryMark` at the failure. */
+export type StackHold = { readonly image: BlobId; readonly mark: string; readonly reason: string };
+
+export type Footing = {
+  /** Absent until an image is proven. Until then, the one that built the slug counts. */
+  readonly proven?: { readonly id: BlobId; readonly bytes: number };
+  /** The image before `proven`, for a host that has nothing newer yet. */
+  readonly earlier?: BlobId;
+  readonly held?: StackHold;
+  /** Since when a dyno that has to stop is outdated, in wall ms. */
+  readonly waitsSince?: number;
+  /** An image that the app could not try, because it did not run. */
+  readonly missed?: BlobId;
+};
+
+/** `key` is a `stackKey`. */
+export type FootingBody = {
+  readonly kind: 'stack.footing';
+  readonly app: AppId;
+  readonly key: string;
+  readonly footing: Footing;
+};
+
+/** Writes nothing unless the footing is still `from`, so that no host overwrites a hold that it has not seen. */
+export type FootingCommand = Omit<FootingBody, 'kind'> & { readonly type: 'stack.footing'; readonly from: Footing };
+
+export function setFooting(fold: Fold, { app: id, key, from, footing }: FootingCommand): readonly OpDraft[] {
+  const { state, app } = mustApp(fold, id);
+  if (!dequal(app.footings?.get(key) ?? {}, from) || dequal(from, footing)) return [];
+  return [{ parents: headsOf(state.footings.get(key)), body: { kind: 'stack.footing', app: id, key, footing } }];
+}

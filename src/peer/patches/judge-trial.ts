@@ -1,0 +1,90 @@
+import type { StackTrial } from '../../dynos/life/stack-trial.ts';
+import type { DynoLife } from '../../dynos/life/types.ts';
+import { knownSlots } from '../../dynos/placement/wanted.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { HOLD_REASON_LENGTH_MAX } from '../../ledger/apps/footing.ts';
+import { isPatching, retryMark, type StackChoice } from '../../ledger/cluster/stack-image.ts';
+import { hasAnswered, isChecked, mustAnswer } from '../../ledger/releases/outcomes/must-answer.ts';
+import { describeAnswer, isGoodAnswer } from '../../lib/reports/answer-status.ts';
+import { NOT_READY } from '../outcomes/step-answers.ts';
+import { choiceHere, servingBeside } from './choose-root.ts';
+import { lastedMs, record, replyTo, tell, type PatchWork } from './patch-work.ts';
+
+/** In multiples of the steady time: until a dyno passes, until a crash no longer counts, and for a slow start. */
+const STEADY = { passed: 2, proven: 6, slow: 30 } as const;
+const ASK_MS = 1_000;
+
+type Health = { readonly tag: 'good' | 'open' } | { readonly tag: 'bad' | 'slow'; readonly why: string };
+
+/** Judges a dyno that runs. A crash needs no judge: see `restartOf`. */
+export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): void {
+  const { state, steadyMs } = work;
+  const app = state.fold.view.apps.get(life.slot.app);
+  const choice = choiceHere(state, life.slot);
+  if (life.state.tag !== 'up') return;
+  if (app === undefined || choice === undefined) return tell(work, life, { tag: 'trial', trial: null });
+  work.next.isBusy = true;
+  const old = trial.isHidden === true ? servingBeside(state, life.slot) : undefined;
+  if (trial.isHidden === true && old === undefined) tell(work, life, { tag: 'trial', trial: { ...trial, isHidden: false } });
+  const health = healthOf(work, app, choice, life, old);
+  const forMs = lastedMs(work, `${life.dyno} ${health.tag}`);
+  if ('why' in health) {
+    // Errors that come and go must end the trial too.
+    const isLate = work.now.mono - life.state.at >= STEADY.slow * steadyMs;
+    if (!isLate && (health.tag === 'slow' || forMs < steadyMs)) return;
+    if (trial.stage !== 'comparing') return tell(work, life, { tag: 'unfit', why: health.why });
+    return old?.isCycling === true ? tell(work, old, { tag: 'uncycle' }) : tell(work, life, { tag: 'trial', trial: null });
+  }
+  if (health.tag !== 'good' || forMs < STEADY.passed * steadyMs) return;
+  if (trial.stage === 'comparing') blame(work, app, choice, life, trial);
+  else if (trial.stage === 'trying') tell(work, life, { tag: 'trial', trial: { image: trial.image, stage: 'watched' } });
+  else if (forMs >= STEADY.proven * steadyMs) tell(work, life, { tag: 'trial', trial: null });
+}
+
+/** The dyno works on the former image. Its trial ends once the ledger says so. */
+function blame(work: PatchWork, app: App, choice: StackChoice, life: DynoLife, trial: StackTrial): void {
+  const { image, failure, failedAfterMs = 0 } = trial;
+  const { former, wanted } = choice;
+  const isWanted = knownSlots(work.state.fold.view, app).some(({ generation }) => generation === life.slot.generation);
+  if (failure === undefined || former === undefined || wanted.id !== image || !isWanted || !work.hasUpgraded)
+    return tell(work, life, { tag: 'trial', trial: null });
+  // An app that always exits after half a minute must get the time to do so again.
+  if (work.now.mono - life.launchedAt.mono < Math.min(2 * failedAfterMs, 2 * STEADY.proven * work.steadyMs)) return;
+  const reason = failure.slice(0, HOLD_REASON_LENGTH_MAX).toWellFormed();
+  record(work, app.id, choice, { proven: former, held: { image, mark: retryMark(app), reason } });
+}
+
+function healthOf(work: PatchWork, app: App, choice: StackChoice, life: DynoLife, old: DynoLife | undefined): Health {
+  const { slot, replica, trouble, checkProblem } = life;
+  const { view } = work.state.fold;
+  const problem = trouble?.problem ?? replica?.problem;
+  if (problem !== undefined) return { tag: 'bad', why: problem };
+  if (checkProblem != null) return { tag: 'slow', why: checkProblem };
+  if (slot.isSeat === true && replica?.state !== 'streaming' && replica?.state !== 'leading')
+    return { tag: 'slow', why: 'the server neither leads nor follows' };
+  if (slot.type !== 'web' || !(isChecked(view, app) || isPatching(view, choice.key))) return { tag: 'good' };
+  const status = statusOf(work, life);
+  if (status === undefined) return { tag: 'open' };
+  if (status === null || isGoodAnswer(status)) return { tag: 'good' };
+  const isOwed = owesAnswer(work, app, life, old);
+  if (isOwed !== true) return { tag: isOwed === false ? 'good' : 'open' };
+  return { tag: NOT_READY.includes(status) ? 'slow' : 'bad', why: describeAnswer(status) };
+}
+
+/** Whether the slot has answered well on the former image. Undefined until that is known. */
+function owesAnswer(work: PatchWork, app: App, { slot, trial }: DynoLife, old: DynoLife | undefined): boolean | undefined {
+  const attempt = work.before.attempts.get(slot.slot);
+  if (attempt !== undefined && attempt.image === trial?.image) return attempt.hadAnswered;
+  if (old !== undefined) {
+    const status = statusOf(work, old, Infinity);
+    return status === undefined ? undefined : status !== null && isGoodAnswer(status);
+  }
+  const release = app.releases.get(slot.release);
+  return release !== undefined && (hasAnswered(release) || mustAnswer(app, release));
+}
+
+/** What `/` gets. Undefined before the first reply, and null if the host could not ask. */
+export function statusOf(work: PatchWork, { dyno }: DynoLife, againMs: number = ASK_MS): number | null | undefined {
+  const reply = replyTo(work, { type: 'ask', id: dyno, dyno }, againMs);
+  return reply && (reply.status ?? null);
+}

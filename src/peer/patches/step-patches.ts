@@ -1,0 +1,201 @@
+/*
+ * Brings this host's dynos onto the cluster's current stack image. The image is not part of a generation, so placement
+ * and older agents see only dynos that cycle.
+ *
+ * 1. The host prepares the image, and cycles one outdated dyno at a time. A dyno that has to stop first waits for its
+ *    hour (`when-to-stop.ts`), and a primary for its follower.
+ * 2. Each start on an image that the app has not proven is a trial, whatever caused it (`choose-root.ts`). While the old
+ *    dyno serves, the new one counts as starting until it has passed (`judge-trial.ts`).
+ * 3. After a failure, the slot starts on the former image. If it works there, the app's footing holds the new image back.
+ *    Otherwise nothing is blamed.
+ * 4. Once all dynos have passed, the footing names the new image, and the former one may be removed.
+ *
+ * The way back in step 3 needs no op and no other host.
+ */
+import type { DynoLife } from '../../dynos/life/types.ts';
+import { isClaim } from '../../dynos/placement/cluster-snapshot.ts';
+import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
+import { isClockSet } from '../../dynos/schedule/schedule.ts';
+import type { DynoFact } from '../../facts.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { choicesOf, isPatching, type StackChoice } from '../../ledger/cluster/stack-image.ts';
+import { FORMAT_WITH_PATCHES } from '../../ledger/format.ts';
+import { replicatedFor } from '../../ledger/volumes/roles.ts';
+import { isTestDyno } from '../../lib/names/test-dyno.ts';
+import { isGoodAnswer } from '../../lib/reports/answer-status.ts';
+import type { Now, Step } from '../../step.ts';
+import { haveUpgraded } from '../../upgraded.ts';
+import { mayCycle } from '../dynos/cycling-part.ts';
+import { whyOutdated } from '../dynos/outdated-part.ts';
+import { dynoFacts } from '../facts/dyno-facts.ts';
+import { liveDynos, type LiveDyno } from '../outcomes/live-dynos.ts';
+import { peerStatusesIn } from '../peer-statuses.ts';
+import type { PeerState } from '../state.ts';
+import { awaitsFollower, choiceAt, choiceHere, isAvailable, onEachRoot } from './choose-root.ts';
+import { judgeTrial, statusOf } from './judge-trial.ts';
+import { lastedMs, record, replyTo, tell } from './patch-work.ts';
+import type { PatchEffect, PatchMemory, PatchReply, PatchWork } from './patch-work.ts';
+import { isInJob, isOverdue, isStopHour } from './when-to-stop.ts';
+
+const STEADY_MS_MIN = 1_000;
+/** How long one dyno may hold up the others. */
+const TURN_MS = 15 * 60_000;
+/** The pause after a replacement that has not brought the image. It doubles for a dyno that need not stop. */
+const AGAIN_MS = { min: 5 * 60_000, max: 20 * 3_600_000 } as const;
+const PREPARE_AGAIN_MS = 30_000;
+const JOBS_AGAIN_MS = 2_000;
+/** An app that has not run for this long has missed the image. */
+const IDLE_MS = 10 * 60_000;
+const BROKEN_CRASHES = 3;
+
+type Outdated = { readonly life: DynoLife; readonly app: App; readonly choice: StackChoice };
+
+export function stepPatches(
+  before: PatchMemory,
+  replies: readonly PatchReply[],
+  { state, steadyMs }: { readonly state: PeerState; readonly steadyMs: number },
+  now: Now,
+): Step<PatchMemory, PatchEffect> {
+  const peers = peerStatusesIn(state);
+  const attempts = new Map([...before.attempts].filter(([, { at }]) => now.mono - at < 2 * AGAIN_MS.max));
+  const work: PatchWork = {
+    state,
+    peers,
+    now,
+    before,
+    replies,
+    steadyMs: Math.max(steadyMs, STEADY_MS_MIN),
+    hasUpgraded: haveUpgraded(peers, FORMAT_WITH_PATCHES),
+    next: { spans: new Map(), asked: new Map(), attempts, isBusy: false },
+    effects: [],
+  };
+  for (const life of state.dynos.values()) if (life.trial !== undefined) judgeTrial(work, life, life.trial);
+  if (work.hasUpgraded && mayCycle(work) && whyOutdated(state) === null) {
+    const { view } = state.fold;
+    for (const app of view.apps.values()) for (const choice of choicesOf(view, app)) if (!choice.isSettled) settle(work, app, choice);
+    cycleNext(work);
+  }
+  return { state: work.next, effects: work.effects };
+}
+
+/** Records that the app has proven the image. An app that misses two images in a row gives up its former one too. */
+function settle(work: PatchWork, app: App, choice: StackChoice): void {
+  const { state, peers } = work;
+  const { key, current, wanted, former, hold, footing } = choice;
+  const all = dynosOf(work, app);
+  const rooted = all.filter((dyno) => choiceAt(state, dyno)?.key === key).filter(({ crashes, trial }) => crashes < BROKEN_CRASHES || trial !== undefined);
+  const isDone = ({ root, phase, trial }: DynoFact): boolean => root === wanted.id && phase === 'up' && trial === undefined;
+  const isComplete = knownSlots(state.fold.view, app).every((slot) => isTestDyno(slot) || all.some((dyno) => dyno.slot === slot.slot));
+  const proven = hold === undefined ? { proven: current, ...(former && { earlier: former.id }) } : { proven: wanted, held: hold };
+  // A dyno from an older agent may wait for its hour without naming an image.
+  if (footing.waitsSince !== undefined && former === undefined && all.some(({ root }) => root === undefined)) return;
+  if (isComplete && rooted.length > 0 && rooted.every(isDone)) {
+    if (rooted.some(({ peer }) => peer === state.self)) record(work, app.id, choice, proven);
+    return;
+  }
+  if (former === undefined || hold !== undefined || footing.missed === current.id) return;
+  if (rooted.some((dyno) => dyno.crashes < BROKEN_CRASHES && !isDone(dyno))) return;
+  // Its dynos may be on a host that is away.
+  if (!isComplete && app.volumes.size > 0 && peers.some(({ verdict }) => verdict !== 'alive')) return;
+  if (lastedMs(work, `${app.id} misses ${current.id}`) < IDLE_MS) return;
+  record(work, app.id, choice, footing.missed === undefined ? { ...footing, missed: current.id } : proven);
+}
+
+function cycleNext(work: PatchWork): void {
+  const { state, now } = work;
+  const due = outdatedHere(work).filter((each) => isDue(work, each) && hasTurn(work, each));
+  if (due.length === 0 || holdsUp(work, dynoFacts(state.dynos).dynos)) return;
+  for (const outdated of due) {
+    const { life, choice } = outdated;
+    const image = choice.wanted.id;
+    // The way back must be ready too.
+    const slots = onEachRoot(state, life.slot).filter(({ root = image }) => root === image || isAvailable(state, root));
+    const prepared = replyTo(work, { type: 'prepare', id: `${life.dyno} ${image}`, slots }, PREPARE_AGAIN_MS);
+    if (prepared === undefined) return;
+    if (prepared.isPrepared !== true) continue;
+    const status = life.slot.type === 'web' ? statusOf(work, life, AGAIN_MS.min) : null;
+    if (status === undefined) return;
+    if (stopsFirst(life.slot) && !isFree(work, outdated)) continue;
+    const last = work.before.attempts.get(life.slot.slot);
+    const count = last?.image === image ? last.count + 1 : 1;
+    work.next.attempts.set(life.slot.slot, { image, at: now.mono, count, hadAnswered: status !== null && isGoodAnswer(status) });
+    return tell(work, life, { tag: 'cycle', why: choice.hold === undefined ? 'to take the new stack' : 'to return to the former stack' });
+  }
+}
+
+function outdatedHere({ state }: PatchWork): readonly Outdated[] {
+  const { view } = state.fold;
+  return [...state.dynos.values()].flatMap((life) => {
+    const { slot } = life;
+    const [app, choice] = [view.apps.get(slot.app), choiceHere(state, slot)];
+    if (app === undefined || choice === undefined || slot.root === choice.wanted.id || !isPatching(view, choice.key)) return [];
+    if (life.state.tag !== 'up' || life.isCycling || life.trial !== undefined || isTestDyno(slot)) return [];
+    const wanted = knownSlots(view, app).find((each) => each.slot === slot.slot);
+    if (wanted?.generation !== slot.generation || wanted.fallback !== undefined) return [];
+    // A seat's index follows its role.
+    return { life: { ...life, slot: { ...slot, index: wanted.index, ...(wanted.isSeat && { isSeat: true }) } }, app, choice };
+  });
+}
+
+function isDue(work: PatchWork, { life, app, choice }: Outdated): boolean {
+  const { state, now } = work;
+  const { view } = state.fold;
+  const attempt = work.before.attempts.get(life.slot.slot);
+  const last = attempt?.image === choice.wanted.id ? attempt : undefined;
+  // A dyno that keeps crashing would do so on the new image too.
+  if (life.crashes > 1 && now.mono - life.launchedAt.mono < AGAIN_MS.min) return false;
+  if (!stopsFirst(life.slot))
+    return last === undefined || now.mono - last.at >= Math.min(AGAIN_MS.min * 2 ** (last.count - 1), AGAIN_MS.max);
+  const { waitsSince = 0 } = choice.footing;
+  // The record only moves back, so that two clocks cannot fight over it.
+  if (isClockSet(now.wall) && (!isClockSet(waitsSince) || waitsSince > now.wall + AGAIN_MS.max))
+    record(work, app.id, choice, { ...choice.footing, waitsSince: now.wall });
+  const since = isClockSet(waitsSince) ? waitsSince : now.wall;
+  if (last !== undefined && now.mono - last.at < AGAIN_MS.max) return false;
+  const isLate = isOverdue(view, since, now.wall);
+  if (!isStopHour(view, Math.min(since, choice.setAt), now.wall) && !(isLate && last === undefined)) return false;
+  const roles = replicatedFor(app, life.slot.type)?.roles;
+  if (roles?.follower == null) return true;
+  work.next.isBusy = !isLate || work.next.isBusy;
+  if (roles.primary.peer !== state.self) return life.replica?.state === 'streaming';
+  if (choice.hold === undefined && awaitsFollower(state, app, life.slot)) return false;
+  const follower = dynosOf(work, app).find(({ peer }) => peer === roles.follower?.peer);
+  return follower === undefined ? isLate : roles.isInSync && follower.trial === undefined;
+}
+
+/** The hosts of an app go in the order of its slots. */
+function hasTurn(work: PatchWork, { life, app }: Outdated): boolean {
+  const others = dynosOf(work, app).filter(({ peer }) => peer !== work.state.self);
+  const slots = knownSlots(work.state.fold.view, app);
+  const comesFirst = (dyno: LiveDyno): boolean =>
+    dyno.slot < life.slot.slot &&
+    dyno.phase === 'up' &&
+    dyno.root !== (choiceAt(work.state, dyno)?.wanted.id ?? dyno.root) &&
+    slots.some((slot) => slot.slot === dyno.slot && slot.isSeat !== true && stopsFirst(slot) === stopsFirst(life.slot));
+  const first = others.filter(comesFirst).map(({ dyno }) => dyno).join();
+  const waits = holdsUp(work, others) || (first !== '' && lastedMs(work, `${life.dyno} after ${first}`) < TURN_MS);
+  if (waits) work.next.isBusy = true;
+  return !waits;
+}
+
+function holdsUp(work: PatchWork, dynos: readonly DynoFact[]): boolean {
+  const changing = dynos.filter(
+    ({ cycling, trial, phase, crashes, index }) =>
+      !isTestDyno({ index }) && (cycling === true || (crashes <= 1 && (phase !== 'up' || (trial !== undefined && trial !== 'watched')))),
+  );
+  return changing.map(({ dyno }) => lastedMs(work, `${dyno} changes`)).some((ms) => ms < TURN_MS);
+}
+
+/** Only a reply that has just arrived counts. */
+function isFree(work: PatchWork, { app }: Outdated): boolean {
+  work.next.isBusy = true;
+  const reply = replyTo(work, { type: 'jobs', id: 'jobs' }, JOBS_AGAIN_MS);
+  if (reply?.jobs === undefined || !work.replies.includes(reply)) return false;
+  return !isInJob(work.state.fold.view, work.peers, app, reply.jobs, work.now.wall);
+}
+
+/** This host's published facts may lag. */
+function dynosOf({ state, peers }: PatchWork, app: App): readonly LiveDyno[] {
+  const own = dynoFacts(state.dynos).dynos.flatMap((dyno) => (dyno.app === app.id ? { ...dyno, peer: state.self } : []));
+  return [...own, ...liveDynos(app, peers).filter(({ peer }) => peer !== state.self)].filter((dyno) => (isClaim(dyno) || dyno.cycling === true) && !isTestDyno(dyno));
+}
