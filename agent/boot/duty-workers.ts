@@ -28,6 +28,7 @@ import { shareFrontPages } from '../dynos/health/front-page.ts';
 import { VisitorWatch } from '../deploys/release-phase/visitor-watch.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
 import { frontPageOf } from './front-page-of.ts';
+import { keepPatched } from './keep-patched.ts';
 
 /** Gives each kind of duty its worker. A kind without one is a compile error. */
 export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServices): void {
@@ -36,6 +37,7 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
   const certificates = new AutoCertificates(loggingAs('certificates'));
   const logDrains = parts.use(createLogDrains(loggingAs('drains')));
   const askFrontPage = shareFrontPages(agent.mesh, (dyno) => frontPageOf(agent, dyno), agent.closing);
+  keepPatched(loggingAs('stacks'), askFrontPage);
   const visitors = new VisitorWatch(agent);
   const workers: DutyWorkers = {
     promotion: (duty, signal) => carryPromotion(loggingAs('pipelines'), duty, signal),

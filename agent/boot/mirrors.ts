@@ -16,6 +16,7 @@ import { abstainsForMs } from '../../src/peer/leases/leased-writers.ts';
 import { now } from '../peer/clock.ts';
 import { LeaseFiles } from '../peer/lease-files.ts';
 import { uptimeOf } from '../../src/step.ts';
+import { onEachRoot, startOf } from '../../src/peer/patches/choose-root.ts';
 
 export type MirrorServices = {
   readonly mirrors: AgentMirrors;
@@ -75,7 +76,11 @@ export async function openMirrors(parts: AsyncDisposableStack, agent: Earlier): 
     folderOf,
     lostFolders: parts.use(lostFolders),
     report: (facts) => loop.dispatch({ tag: 'mirrors', facts }),
-    prepare: (slot) => dynos.prefetch(slot),
+    prepare: async (slot) => {
+      const first = startOf(loop.state, slot, false).slot;
+      await dynos.prefetch(first);
+      for (const each of onEachRoot(loop.state, slot)) if (each.root !== first.root) dynos.warm(each);
+    },
     log,
   });
   return { mirrors, mirrorEngine: engine };

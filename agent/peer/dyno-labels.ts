@@ -14,7 +14,14 @@ type Kept = Pick<DynoLife, 'claimedAt' | 'crashes' | 'token' | 'trial'> & {
 /** Labels that the runtime stores with a formation dyno so that the next agent can adopt it. */
 export function labelsOf(life: DynoLife): Record<string, string> {
   const { slot, claimedAt, crashes, launchedAt } = life;
-  const kept: Kept = { slot, claimedAt, crashes, launchedAt: launchedAt.wall, trial: life.trial, ...tokenOf(life) };
+  const kept: Kept = {
+    slot,
+    claimedAt,
+    crashes,
+    launchedAt: launchedAt.wall,
+    trial: life.trial,
+    ...tokenOf(life),
+  };
   return { kind: 'formation', life: JSON.stringify(kept) };
 }
 
@@ -32,7 +39,18 @@ export function adoptedFrom(found: FoundDyno): AdoptedDyno | null {
     listens: kept.slot.listens ?? kept.slot.type === 'web',
   };
   const { dyno, address, listening, exited } = found;
-  return { dyno, slot, claimedAt, crashes, launchedAt, address, listening, exited, trial: kept.trial, ...tokenOf(kept) };
+  return {
+    dyno,
+    slot,
+    claimedAt,
+    crashes,
+    launchedAt,
+    address,
+    listening,
+    exited,
+    trial: kept.trial,
+    ...tokenOf(kept),
+  };
 }
 
 function tokenOf({ token }: Pick<DynoLife, 'token'>): Pick<DynoLife, 'token'> {

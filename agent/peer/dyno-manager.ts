@@ -35,6 +35,7 @@ import { nameApp } from '../../src/lib/text/name-app.ts';
 import { needsGuard, needsLease } from '../../src/lib/limits/needs-lease.ts';
 import type { DynoTails } from './dyno-tails.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
+import { filesKey } from '../../src/dynos/placement/slot-on.ts';
 
 /** Other routers may still send requests until they learn that a dyno is stopping. */
 const ROUTES_SPREAD_MS = 250;
@@ -99,7 +100,7 @@ export class DynoManager {
   readonly #starts = new StartQueue();
   readonly #prefetches = new StartQueue(PREFETCHES_AT_ONCE);
   readonly #lastSlugs = new Map<SlotKey, BlobId>();
-  readonly #warming = new Set<BlobId>();
+  readonly #warming = new Set<string>();
   /** Volumes of dynos that were started, until the runtime has removed them. */
   readonly #mounted = new Map<DynoId, ReadonlySet<VolumeId>>();
   /** Finished dynos whose removal the runtime has not confirmed. */
@@ -193,8 +194,8 @@ export class DynoManager {
   /** Fetches and unpacks a slug in advance. */
   warm(slot: WantedSlot): void {
     const slug = slugOf(slot);
-    if (this.#warming.has(slug.id)) return;
-    this.#warming.add(slug.id);
+    if (this.#warming.has(filesKey(slot))) return;
+    this.#warming.add(filesKey(slot));
     this.#parts.tasks.run('warm slug', async () => {
       try {
         await this.prefetch(slot);
@@ -202,7 +203,7 @@ export class DynoManager {
         if (!this.#parts.closing.aborted)
           this.#parts.log.info({ slug: slug.id, err }, 'failed to prefetch slug');
       } finally {
-        this.#warming.delete(slug.id);
+        this.#warming.delete(filesKey(slot));
       }
     });
   }
@@ -252,7 +253,7 @@ export class DynoManager {
         () => ({}),
         (error: unknown) => ({ problem: messageOf(error) }),
       );
-    if (!closing.aborted) report(dyno, { tag: 'nextPrepared', slug: next.slug, ...failure });
+    if (!closing.aborted) report(dyno, { tag: 'nextPrepared', slug: filesKey(next), ...failure });
   }
 
   /** A wake or a failover has no time to read all files, so only a restart in place does. */
@@ -459,9 +460,11 @@ export class DynoManager {
   }
 }
 
-function slugOf({ slug, layers, format, stack }: WantedSlot): SlugBlobs {
+function slugOf({ slug, layers, format, stack, root }: WantedSlot): SlugBlobs {
   const below = layers.map((id) => ({ id }));
-  return slugBlobs({ id: slug, layers: below, format, ...(stack === undefined ? {} : { stack }) });
+  // A slot has a root only on a host that takes one.
+  const ground = { image: root, runtime: { takesDefaultStack: true } };
+  return slugBlobs({ id: slug, layers: below, format, ...(stack === undefined ? {} : { stack }) }, ground);
 }
 
 function nameOf({ slot }: Pick<DynoLife, 'slot'>): string {

@@ -8,6 +8,7 @@ import { BY_KITH } from '../lib/by-kith.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import type { Logger } from 'pino';
+import { now } from './clock.ts';
 
 /** Timers ignore suspends and clock changes, so the hour is checked instead of awaited. */
 const LOOKS = { minMs: 200, busyMs: 500, restMs: 30_000 } as const;
@@ -31,11 +32,12 @@ export async function patchDynos(parts: Parts, signal: AbortSignal): Promise<voi
   let memory = NO_PATCHES;
   while (!signal.aborted && (memory.attempts.size > 0 || hasPatchWork(loop.state))) {
     const { state } = loop;
-    const step = stepPatches(memory, replies.splice(0), { state, steadyMs: config.steadyMs }, readNow());
+    const step = stepPatches(memory, replies.splice(0), { state, steadyMs: config.steadyMs }, now());
     memory = step.state;
     for (const effect of step.effects) {
       if (effect.type === 'dyno') loop.dispatch({ tag: 'dyno', dyno: effect.dyno, event: effect.event });
-      else if (effect.type !== 'stack.footing') void replyTo(parts, effect).then((reply) => replies.push(reply));
+      else if (effect.type !== 'stack.footing')
+        void replyTo(parts, effect).then((reply) => replies.push(reply));
       else if (!writing.has(effect.app)) {
         // Trials must go on while the ledger takes no writes.
         writing.add(effect.app);
@@ -50,7 +52,8 @@ export async function patchDynos(parts: Parts, signal: AbortSignal): Promise<voi
     }
     await pause(LOOKS.minMs, signal);
     const isBusy = memory.isBusy || memory.asked.values().some(({ isOut }) => isOut);
-    const hasNews = (): boolean => replies.length > 0 || loop.state.dynos !== state.dynos || loop.state.fold.view !== state.fold.view;
+    const hasNews = (): boolean =>
+      replies.length > 0 || loop.state.dynos !== state.dynos || loop.state.fold.view !== state.fold.view;
     await localPeer.when(hasNews, { withinMs: isBusy ? LOOKS.busyMs : LOOKS.restMs, signal });
   }
 }

@@ -191,7 +191,9 @@ export function startPeer(
   found: Pick<PeerBoot, 'adopted' | 'blobs' | 'held' | 'stopOrders'>,
   now: Now,
 ): Step<PeerState, PeerEffect> {
-  const adopted = found.adopted.map((dyno) => adoptLife(withRoot({ fold: restored.fold, identity }, dyno, found.adopted, now.wall), now));
+  const adopted = found.adopted.map((dyno) =>
+    adoptLife(withRoot({ fold: restored.fold, identity }, dyno, found.adopted, now.wall), now),
+  );
   const series = digest(`${identity.run}/${identity.incarnation}/${restored.prng}`).slice(0, 16);
   const state: PeerState = {
     ...restored,

@@ -100,7 +100,8 @@ function dynoOf(state: PeerState, { app, volume }: Replicated, seat: Seat): Seat
   if (fact === undefined) return null;
   const wanted = knownSlots(state.fold.view, app).find(({ slot }) => slot === key);
   // A follower gets no planned switch while its stack image is in doubt.
-  if (wanted?.index === 2 && fact.replica?.role === 'follower' && fact.trial === 'trying') return { ...fact, outdated: 'yes' };
+  if (wanted?.index === 2 && fact.replica?.role === 'follower' && fact.trial === 'trying')
+    return { ...fact, outdated: 'yes' };
   if (wanted === undefined || runsAsWanted(fact, wanted)) return { ...fact, outdated: 'no' };
   const [before, after] = [fact, wanted].map(({ release }) => app.releases.get(release)?.slug?.stack);
   return { ...fact, outdated: before === after ? 'yes' : 'stack' };

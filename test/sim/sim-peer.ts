@@ -38,6 +38,7 @@ import { needsNoDisk, tellsGuard } from '../../agent/peer/peer-loop.ts';
 import { WakeTimer } from '../../agent/peer/wake-timer.ts';
 import { mayRenewVolume } from '../../src/dynos/leases/volume-lease.ts';
 import type { DiskTrouble } from '../../src/lib/limits/disk-health.ts';
+import type { WantedSlot } from '../../src/dynos/placement/types.ts';
 
 /** The peer's membership status. The final checks cover only members. */
 export type Standing = 'stranger' | 'member' | 'removed';
@@ -213,6 +214,7 @@ export class SimPeer implements Endpoint {
       ...(this.format !== undefined && { format: this.format }),
       arch: this.arch,
       runtime: this.runtimeKind,
+      takesDefaultStack: this.runtimeKind === 'docker',
       isolation: 'none',
       labels: {},
       ...reachAt(this.address),
@@ -556,8 +558,15 @@ export class SimPeer implements Endpoint {
     clock.after(random.between(0.1, this.diskDelayMs), write);
   }
 
-  #holders(blob: string): readonly PeerId[] {
-    return holdersIn(this.state, blob);
+  warm(slot: WantedSlot, done?: (ok: boolean) => void): void {
+    this.runtime.fetch(slot, this.#holders(slot), (ok) => {
+      this.dispatch({ tag: 'blobs', held: [...this.disk.blobs].sort() });
+      done?.(ok);
+    });
+  }
+
+  #holders({ slug, root }: WantedSlot): readonly PeerId[] {
+    return [slug, root ?? []].flat().flatMap((blob) => holdersIn(this.state, blob));
   }
 
   /** The volumes mounted by each running release command. */
@@ -694,16 +703,14 @@ export class SimPeer implements Endpoint {
         this.runtime.perform(
           effect.life,
           effect.effect,
-          this.#holders((effect.effect.tag === 'prepareNext' ? effect.effect : effect.life).slot.slug),
+          this.#holders((effect.effect.tag === 'prepareNext' ? effect.effect : effect.life).slot),
         );
         break;
       case 'removeDyno':
         this.runtime.remove(effect.dyno);
         break;
       case 'warm':
-        this.runtime.fetch(effect.slot.slug, this.#holders(effect.slot.slug), () =>
-          this.dispatch({ tag: 'blobs', held: [...this.disk.blobs].sort() }),
-        );
+        this.warm(effect.slot);
         break;
       case 'release':
         this.#runRelease(effect);

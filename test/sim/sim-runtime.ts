@@ -6,6 +6,8 @@ import { SimHealth } from './sim-health.ts';
 import type { Disk } from './disk.ts';
 import type { Random } from './random.ts';
 import { SimGuards } from './sim-guards.ts';
+import type { WantedSlot } from '../../src/dynos/placement/types.ts';
+import { filesKey } from '../../src/dynos/placement/slot-on.ts';
 
 export type RuntimeFaults = {
   crashChance: number;
@@ -84,6 +86,7 @@ export class SimRuntime {
       slot: life.slot,
       claimedAt: life.claimedAt,
       crashes: life.crashes,
+      trial: life.trial,
       ...(life.token === undefined ? {} : { token: life.token }),
       leasedUntil: this.guards.endOf(life.dyno),
       launchedAt: life.launchedAt.wall,
@@ -117,7 +120,7 @@ export class SimRuntime {
         this.guards.extend(life.dyno, effect.until);
         break;
       case 'prepareNext':
-        this.#prepareNext(life.dyno, effect.slot.slug, holders);
+        this.#prepareNext(life.dyno, effect.slot, holders);
         break;
       case 'drain':
         this.#clock.after(this.#random.between(5, 400), () => this.#report(life.dyno, { tag: 'drained' }));
@@ -172,9 +175,13 @@ export class SimRuntime {
     if (process !== undefined) this.#exit(process, 1);
   }
 
-  fetch(slug: string, holders: readonly PeerId[], done: (ok: boolean) => void): void {
+  fetch(slot: WantedSlot, holders: readonly PeerId[], done: (ok: boolean) => void): void {
     const delay = this.#random.between(1, 150) + this.faults.slowFetchMs;
-    this.#clock.after(delay, () => done(this.#download(slug as BlobId, holders)));
+    this.#clock.after(delay, () => done(this.#downloadAll(slot, holders)));
+  }
+
+  #downloadAll({ slug, root = slug }: WantedSlot, holders: readonly PeerId[]): boolean {
+    return this.#download(slug, holders) && this.#download(root, holders);
   }
 
   #download(slug: BlobId, holders: readonly PeerId[]): boolean {
@@ -187,12 +194,12 @@ export class SimRuntime {
     return this.#disk.blobs.has(slug);
   }
 
-  #prepareNext(dyno: DynoId, slug: BlobId, holders: readonly PeerId[]): void {
+  #prepareNext(dyno: DynoId, slot: WantedSlot, holders: readonly PeerId[]): void {
     this.#clock.after(50, () =>
       this.#report(dyno, {
         tag: 'nextPrepared',
-        slug,
-        ...(!this.#download(slug, holders) && { problem: 'no peer that holds it answered' }),
+        slug: filesKey(slot),
+        ...(!this.#downloadAll(slot, holders) && { problem: 'no peer that holds it answered' }),
       }),
     );
   }
@@ -205,7 +212,7 @@ export class SimRuntime {
       });
       return;
     }
-    this.fetch(life.slot.slug, holders, (ok) =>
+    this.fetch(life.slot, holders, (ok) =>
       this.#report(
         life.dyno,
         ok ? { tag: 'slug', ok } : { tag: 'slug', ok, reason: 'no peer that holds it answered' },

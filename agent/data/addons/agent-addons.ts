@@ -34,6 +34,7 @@ export class AgentAddons implements Addons {
   readonly tokens: ProviderTokens;
   readonly #localPeer: LocalPeer;
   readonly #builtIns: ReadonlyMap<string, BuiltInProvider>;
+  readonly #jobs = new Set<{ readonly addon: AddonId }>();
   readonly #failedLogins = new FailedLogins();
 
   constructor(localPeer: LocalPeer, databases: (settings: ProviderSettings) => readonly BuiltInProvider[]) {
@@ -123,7 +124,23 @@ export class AgentAddons implements Addons {
 
   async dump(addon: Addon, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
     const dumped = await this.providerOf(addon.service).dump?.(this.configOf(addon), signal);
-    return dumped ?? refuseDump(addon);
+    return this.#asJob(addon, dumped ?? refuseDump(addon));
+  }
+
+  /** The add-ons that this host is dumping or restoring. */
+  busy(): readonly AddonId[] {
+    return [...this.#jobs].map(({ addon }) => addon);
+  }
+
+  #beginJob({ id }: Addon): Disposable {
+    const job = { addon: id };
+    this.#jobs.add(job);
+    return { [Symbol.dispose]: () => void this.#jobs.delete(job) };
+  }
+
+  async *#asJob(addon: Addon, chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    using _job = this.#beginJob(addon);
+    yield* chunks;
   }
 
   async count(addon: Addon, signal: AbortSignal): Promise<Counts> {
@@ -166,6 +183,7 @@ export class AgentAddons implements Addons {
   ): Promise<void> {
     const provider = this.providerOf(addon.service);
     if (provider.restore === undefined) return refuseDump(addon);
+    using _job = this.#beginJob(addon);
     await provider.restore(this.configOf(addon), dump, signal, resets, isOwnDump);
   }
 

@@ -22,6 +22,7 @@ import type { Feeds, FeedsParts } from './feeds.ts';
 import type { HeldCopy } from '../../../src/data/volumes/plan-volumes.ts';
 import { slotOn } from '../../../src/dynos/placement/slot-on.ts';
 import { isAway } from '../../../src/ledger/volumes/home-of.ts';
+import { stackImagesOf } from '../../../src/ledger/cluster/stack-image.ts';
 
 /** An interrupted move can resume for this long. */
 const SPARE_MS = 3_600_000;
@@ -111,7 +112,7 @@ export class MirrorUpkeep {
           .flatMap((owned) => this.slotsOf(owned)),
       workOf: ({ app, type }) =>
         `prepare ${type} of "${localPeer.view().apps.get(app)?.name}" for a failover`,
-      inputsOf: ({ slug }) => [slug],
+      inputsOf: ({ slug, app }) => [slug, stackImagesOf(localPeer.view(), app)],
       run: (slot) => this.#prepare(slot),
       everyMs: ({ slug }) => (this.#awaited.has(slug) ? AGAIN_MS : Infinity),
       retry: AGAIN,

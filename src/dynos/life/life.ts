@@ -274,7 +274,9 @@ function onFailed(life: DynoLife, reason: string, now: Now): LifeStep {
     case 'starting': {
       // A failed download says nothing about a stack image.
       const failed = life.state.tag === 'starting' ? life : { ...life, trial: undefined };
-      return crash(failed, now, { kind: 'start', text: 'could not start', detail: reason }, [log(R99(reason))]);
+      return crash(failed, now, { kind: 'start', text: 'could not start', detail: reason }, [
+        log(R99(reason)),
+      ]);
     }
     case 'draining':
     case 'stopping':

@@ -23,8 +23,7 @@ export function awaitNext(life: DynoLife, { slot, isHere }: Replacement): LifeSt
   )
     return null;
   if (life.state.tag !== 'up' && life.next === undefined) return null;
-  const next: NextSlug =
-    life.next?.slug === slug ? life.next : { slug, stage: 'due', failures: 0 };
+  const next: NextSlug = life.next?.slug === slug ? life.next : { slug, stage: 'due', failures: 0 };
   if (next.stage === 'prepared') return null;
   if (next.stage !== 'due') return stay(life);
   return stay({ ...life, next: { ...next, stage: 'preparing' } }, [{ tag: 'prepareNext', slot }]);

@@ -61,16 +61,17 @@ export function planWarm(
   let wakeAt = Infinity;
   for (const each of cold) {
     for (const slot of onEachRoot(slotOn(each, own?.arch))) {
-const key = filesKey(slot);
-    const isHere = isHeld(slot, setOf(held));
-    if (warmedAt.has(key) || (isHere && !isClaimed(context, slot)) || !isOurs(each)) continue;
-    const before = warmth.warmedAt.get(key);
-    const againMs = isHere ? Infinity : WARM_AGAIN_MS;
-    const isDue = before === undefined || now >= before + againMs;
-    if (isDue) actions.push({ tag: 'warm', slot });
-    warmedAt.set(key, isDue ? now : before);
-    wakeAt = Math.min(wakeAt, (isDue ? now : before) + againMs);
-  }}
+      const key = filesKey(slot);
+      const isHere = isHeld(slot, setOf(held));
+      if (warmedAt.has(key) || (isHere && !isClaimed(context, slot)) || !isOurs(each)) continue;
+      const before = warmth.warmedAt.get(key);
+      const againMs = isHere ? Infinity : WARM_AGAIN_MS;
+      const isDue = before === undefined || now >= before + againMs;
+      if (isDue) actions.push({ tag: 'warm', slot });
+      warmedAt.set(key, isDue ? now : before);
+      wakeAt = Math.min(wakeAt, (isDue ? now : before) + againMs);
+    }
+  }
   const pauseMs = Math.min(WARM_AGAIN_MS, (cold.length - COLD_SLOTS_FEW) * PAUSE_MS_PER_SLOT);
   const pausedUntil = pauseMs > 0 ? now + pauseMs : -Infinity;
   return { warmth: { warmedAt, cold, wanted, coldFrom, pausedUntil }, actions, wakeAt };

@@ -61,9 +61,17 @@ export const appBodies: BodySchemas<AppBody> = {
     user,
   }),
   'formation.singleton': z.object({ app, type: processType, on: z.boolean() }),
-  'stack.footing': z.object({ app, key: text(32), footing: z.object({
- proven: z.object({ id: blob, bytes: count }).exactOptional(), earlier: blob.exactOptional(),
- held: z.object({ image: blob, mark: text(64), reason: text(1_000) }).exactOptional(), waitsSince: z.number().exactOptional(), missed: blob.exactOptional() }) }),
+  'stack.footing': z.object({
+    app,
+    key: text(32),
+    footing: z.object({
+      proven: z.object({ id: blob, bytes: count }).exactOptional(),
+      earlier: blob.exactOptional(),
+      held: z.object({ image: blob, mark: text(64), reason: text(1_000) }).exactOptional(),
+      waitsSince: z.number().exactOptional(),
+      missed: blob.exactOptional(),
+    }),
+  }),
   'formation.pin': z.object({
     app,
     type: processType,

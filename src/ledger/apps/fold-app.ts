@@ -51,7 +51,8 @@ export const appFolds: Folds<AppBody> = {
   },
   'formation.singleton': (app, op, { type, on }) =>
     app.change('singletons', type, (before) => writtenBy(op, before, on)),
-  'stack.footing': (app, op, { key, footing }) => app.change('footings', key, (before) => writtenBy(op, before, footing)),
+  'stack.footing': (app, op, { key, footing }) =>
+    app.change('footings', key, (before) => writtenBy(op, before, footing)),
   'formation.pin': (app, op, { type, pin }) =>
     app.change('pins', type, (before) => writtenBy(op, before, pin)),
   'buildpacks.set': (app, op, { buildpacks }) =>

@@ -32,10 +32,15 @@ export type FootingBody = {
 };
 
 /** Writes nothing unless the footing is still `from`, so that no host overwrites a hold that it has not seen. */
-export type FootingCommand = Omit<FootingBody, 'kind'> & { readonly type: 'stack.footing'; readonly from: Footing };
+export type FootingCommand = Omit<FootingBody, 'kind'> & {
+  readonly type: 'stack.footing';
+  readonly from: Footing;
+};
 
 export function setFooting(fold: Fold, { app: id, key, from, footing }: FootingCommand): readonly OpDraft[] {
   const { state, app } = mustApp(fold, id);
   if (!dequal(app.footings?.get(key) ?? {}, from) || dequal(from, footing)) return [];
-  return [{ parents: headsOf(state.footings.get(key)), body: { kind: 'stack.footing', app: id, key, footing } }];
+  return [
+    { parents: headsOf(state.footings.get(key)), body: { kind: 'stack.footing', app: id, key, footing } },
+  ];
 }

@@ -1,5 +1,5 @@
 /* A slug names its stack. This file says which image of that name it runs on. */
-import type { BlobId } from '../../ids.ts';
+import type { AppId, BlobId } from '../../ids.ts';
 import { archOfKey, DEFAULT_STACK, findStack, isOwnStack, stackKey } from '../../stacks.ts';
 import type { App } from '../apps/app-types.ts';
 import type { Release, SlugRef } from '../releases/release-types.ts';
@@ -45,7 +45,8 @@ export function choiceOf(view: View, app: App, slug: StackedSlug, arch: string):
   const current = { id: stack.blob, bytes: stack.bytes };
   const footing = app.footings?.get(key) ?? {};
   const { held, proven = builtOn(slug) } = footing;
-  const former = proven === undefined || proven.id === current.id ? undefined : { id: proven.id, bytes: proven.bytes };
+  const former =
+    proven === undefined || proven.id === current.id ? undefined : { id: proven.id, bytes: proven.bytes };
   const hold = former && held?.image === current.id && held.mark === retryMark(app) ? held : undefined;
   const wanted = (hold && former) ?? current;
   const isSettled = proven?.id === wanted.id && footing.waitsSince === undefined;
@@ -53,13 +54,23 @@ export function choiceOf(view: View, app: App, slug: StackedSlug, arch: string):
 }
 
 /** The choice on each architecture that can run the release. */
-export function choicesOf(view: View, app: App, release: Release | undefined = currentRelease(app)): readonly StackChoice[] {
+export function choicesOf(
+  view: View,
+  app: App,
+  release: Release | undefined = currentRelease(app),
+): readonly StackChoice[] {
   const slug = release?.slug;
   if (app.destroyed || slug == null) return [];
   return [...new Set(view.stacks.keys().map(archOfKey))].flatMap((arch) => {
     const variant = slugOn(app, slug, arch);
     return (variant && choiceOf(view, app, variant, arch)) ?? [];
   });
+}
+
+/** Changes whenever a start of the app may get another image. */
+export function stackImagesOf(view: View, id: AppId): string {
+  const app = view.apps.get(id);
+  return (app ? choicesOf(view, app) : []).flatMap(({ wanted, former }) => [wanted.id, former?.id]).join();
 }
 
 /** Changes with new code and with a restart of the whole app. Both try an image again that is held back. */

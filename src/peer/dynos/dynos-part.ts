@@ -115,7 +115,10 @@ export function restartCrashed(work: Work): void {
       continue;
     }
     const lastLive = lastLiveStart(work.state, life.slot);
-    const next = begin(work, { ...start, ...(lastLive === null ? restart : { ...lastLive, ...startOf(work.state, lastLive.slot, false) }) });
+    const next = begin(work, {
+      ...start,
+      ...(lastLive === null ? restart : { ...lastLive, ...startOf(work.state, lastLive.slot, false) }),
+    });
     if (next.trial?.stage === 'comparing') say(work, next, ['Going back to the former stack']);
   }
 }

@@ -14,11 +14,17 @@ export function slugsInUse({ fold, dynos }: Pick<PeerState, 'fold' | 'dynos'>): 
     if (app === undefined) return [];
     // A pending release needs its slug for the release command, and then for all dynos.
     return [...releasesInUse(app), ...dueReleases(app)].flatMap((release) =>
-      release.slug ? [release.slug, ...variantsOf(app, release.slug)].flatMap((slug) => neededBlobsOf(fold.view, { ...release.slug, ...slug } as SlugRef)) : [],
+      release.slug
+        ? [release.slug, ...variantsOf(app, release.slug)].flatMap((slug) =>
+            neededBlobsOf(fold.view, { ...release.slug, ...slug } as SlugRef),
+          )
+        : [],
     );
   });
   const running = [...dynos.values()].flatMap(({ slot }) => blobsOfSlot(slot));
   const stacks = [...fold.view.stacks.values()].map(({ blob }) => blob);
-  const former = [...fold.view.apps.values()].flatMap((app) => formerStackImages(fold.view, app).map(({ id }) => id));
+  const former = [...fold.view.apps.values()].flatMap((app) =>
+    formerStackImages(fold.view, app).map(({ id }) => id),
+  );
   return new Set([...current, ...stacks, ...former, ...running]);
 }

@@ -22,15 +22,22 @@ type Start = Pick<DynoLife, 'slot' | 'trial'>;
 
 /** Undefined if the slot's dynos on this host do not run on an image of the cluster. */
 export function choiceHere({ fold, identity }: Host, slot: WantedSlot): StackChoice | undefined {
-  if (slot.format === 'image' || (slot.stack === undefined && identity.takesDefaultStack !== true)) return undefined;
+  if (slot.format === 'image' || (slot.stack === undefined && identity.takesDefaultStack !== true))
+    return undefined;
   return choiceOn(fold.view, slot, identity.arch);
 }
 
 export function choiceAt(state: PeerState, dyno: LiveDyno): StackChoice | undefined {
-  return dyno.root === undefined ? undefined : choiceOn(state.fold.view, dyno, factsOf(state, dyno.peer)?.arch ?? '');
+  return dyno.root === undefined
+    ? undefined
+    : choiceOn(state.fold.view, dyno, factsOf(state, dyno.peer)?.arch ?? '');
 }
 
-function choiceOn(view: View, of: Pick<WantedSlot, 'app' | 'release'>, arch: string): StackChoice | undefined {
+function choiceOn(
+  view: View,
+  of: Pick<WantedSlot, 'app' | 'release'>,
+  arch: string,
+): StackChoice | undefined {
   const app = view.apps.get(of.app);
   const slug = app?.releases.get(of.release)?.slug;
   const variant = app && slug && slugOn(app, slug, arch);
@@ -57,7 +64,10 @@ export function startOf(state: PeerState, slot: WantedSlot, isPlanned: boolean):
   // An older agent did not record its dynos' image, so the old dyno may be the only way back.
   if (choice.former === undefined && (old === undefined || old.slot.root !== undefined))
     return { slot: rooted, trial: undefined };
-  return { slot: rooted, trial: { image: root, stage: 'trying', isHidden: old !== undefined && slot.listens } };
+  return {
+    slot: rooted,
+    trial: { image: root, stage: 'trying', isHidden: old !== undefined && slot.listens },
+  };
 }
 
 /** A failure on a new image is followed by a start on the former one, which shows whether the image was the cause. */
@@ -77,7 +87,10 @@ export function restartOf(state: PeerState, life: DynoLife, now: number): Start 
       image: trial.image,
       stage: 'comparing',
       isHidden: isCovered && slot.listens,
-      ...(isFirst && { failure: `${slot.type}.${slot.index} ${lastEnd}`, failedAfterMs: now - life.launchedAt.mono }),
+      ...(isFirst && {
+        failure: `${slot.type}.${slot.index} ${lastEnd}`,
+        failedAfterMs: now - life.launchedAt.mono,
+      }),
     },
   };
 }
@@ -85,7 +98,9 @@ export function restartOf(state: PeerState, life: DynoLife, now: number): Start 
 /** The local dyno that serves the slot while a new one starts. */
 export function servingBeside({ dynos }: PeerState, slot: WantedSlot): DynoLife | undefined {
   if (stopsFirst(slot)) return undefined;
-  return dynos.values().find((life) => life.slot.slot === slot.slot && life.state.tag === 'up' && life.trial?.isHidden !== true);
+  return dynos
+    .values()
+    .find((life) => life.slot.slot === slot.slot && life.state.tag === 'up' && life.trial?.isHidden !== true);
 }
 
 /** Whether a database's follower has yet to show that the wanted image works. */
@@ -94,12 +109,20 @@ export function awaitsFollower(state: PeerState, app: App, slot: WantedSlot): bo
   return liveDynos(app, peerStatusesIn(state)).some((dyno) => {
     if (dyno.peer === state.self || dyno.type !== slot.type) return false;
     const choice = choiceAt(state, dyno);
-    return choice !== undefined && (dyno.root !== choice.current.id || dyno.phase !== 'up' || dyno.trial === 'trying');
+    return (
+      choice !== undefined &&
+      (dyno.root !== choice.current.id || dyno.phase !== 'up' || dyno.trial === 'trying')
+    );
   });
 }
 
 /** Fills in the image of a dyno that an older agent started, and ends a trial that is over. */
-export function withRoot(host: Host, found: AdoptedDyno, all: readonly AdoptedDyno[], wall: number): AdoptedDyno {
+export function withRoot(
+  host: Host,
+  found: AdoptedDyno,
+  all: readonly AdoptedDyno[],
+  wall: number,
+): AdoptedDyno {
   const { slot, trial, exited } = found;
   const launchedAt = found.launchedAt ?? 0;
   if (slot.root === undefined) {
@@ -109,7 +132,9 @@ export function withRoot(host: Host, found: AdoptedDyno, all: readonly AdoptedDy
     return root === undefined ? found : { ...found, slot: { ...slot, root } };
   }
   if (trial === undefined) return found;
-  const isHidden = trial.isHidden === true && all.some((each) => each !== found && each.slot.slot === slot.slot && each.exited === null);
+  const isHidden =
+    trial.isHidden === true &&
+    all.some((each) => each !== found && each.slot.slot === slot.slot && each.exited === null);
   // A reboot looks like an exit.
   const isOver = exited !== null || (!isHidden && wall - launchedAt > RESUMED_MS_MAX);
   return { ...found, trial: isOver ? undefined : { ...trial, isHidden } };
@@ -121,17 +146,28 @@ function rootOf(state: PeerState, slot: WantedSlot, choice: StackChoice, isPlann
   const app = view.apps.get(slot.app);
   const built = slot.stack === undefined ? undefined : slot.layers[0];
   const mustStay =
-    former !== undefined && app !== undefined && (readyFallback(app)?.id === slot.release || awaitsFollower(state, app, slot));
+    former !== undefined &&
+    app !== undefined &&
+    (readyFallback(app)?.id === slot.release || awaitsFollower(state, app, slot));
   if (mustStay && isAvailable(state, former.id)) return former.id;
   if (isPlanned && isAvailable(state, wanted.id)) return wanted.id;
   // Nothing would serve during a trial now, and a planned one will follow.
   const prefersFormer = isPatching(view, key) && built !== wanted.id;
-  const order = [prefersFormer ? former?.id : wanted.id, wanted.id, former?.id, footing.earlier, built].flatMap(
-    (id) => (id === undefined || (id === footing.held?.image && id !== wanted.id) ? [] : id),
+  const order = [
+    prefersFormer ? former?.id : wanted.id,
+    wanted.id,
+    former?.id,
+    footing.earlier,
+    built,
+  ].flatMap((id) => (id === undefined || (id === footing.held?.image && id !== wanted.id) ? [] : id));
+  return (
+    order.find((id) => state.blobs.includes(id)) ?? order.find((id) => isAvailable(state, id)) ?? wanted.id
   );
-  return order.find((id) => state.blobs.includes(id)) ?? order.find((id) => isAvailable(state, id)) ?? wanted.id;
 }
 
 export function isAvailable(state: PeerState, image: BlobId): boolean {
-  return state.blobs.includes(image) || peerStatusesIn(state).some(({ verdict, facts }) => verdict === 'alive' && facts?.blobs.includes(image));
+  return (
+    state.blobs.includes(image) ||
+    peerStatusesIn(state).some(({ verdict, facts }) => verdict === 'alive' && facts?.blobs.includes(image))
+  );
 }

@@ -5,9 +5,14 @@ import type { PeerState } from '../state.ts';
 import { choiceHere } from './choose-root.ts';
 
 const hasAppsBehind = remembered((view: View): boolean =>
-  view.apps.values().some((app) =>
-    choicesOf(view, app).some(({ former, hold, footing, current }) => former !== undefined && hold === undefined && footing.missed !== current.id),
-  ),
+  view.apps
+    .values()
+    .some((app) =>
+      choicesOf(view, app).some(
+        ({ former, hold, footing, current }) =>
+          former !== undefined && hold === undefined && footing.missed !== current.id,
+      ),
+    ),
 );
 
 /** Whether `stepPatches` may have anything to do. While this is false, the agent neither loads nor calls it. */

@@ -25,7 +25,8 @@ export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): 
   if (app === undefined || choice === undefined) return tell(work, life, { tag: 'trial', trial: null });
   work.next.isBusy = true;
   const old = trial.isHidden === true ? servingBeside(state, life.slot) : undefined;
-  if (trial.isHidden === true && old === undefined) tell(work, life, { tag: 'trial', trial: { ...trial, isHidden: false } });
+  if (trial.isHidden === true && old === undefined)
+    tell(work, life, { tag: 'trial', trial: { ...trial, isHidden: false } });
   const health = healthOf(work, app, choice, life, old);
   const forMs = lastedMs(work, `${life.dyno} ${health.tag}`);
   if ('why' in health) {
@@ -33,11 +34,14 @@ export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): 
     const isLate = work.now.mono - life.state.at >= STEADY.slow * steadyMs;
     if (!isLate && (health.tag === 'slow' || forMs < steadyMs)) return;
     if (trial.stage !== 'comparing') return tell(work, life, { tag: 'unfit', why: health.why });
-    return old?.isCycling === true ? tell(work, old, { tag: 'uncycle' }) : tell(work, life, { tag: 'trial', trial: null });
+    return old?.isCycling === true
+      ? tell(work, old, { tag: 'uncycle' })
+      : tell(work, life, { tag: 'trial', trial: null });
   }
   if (health.tag !== 'good' || forMs < STEADY.passed * steadyMs) return;
   if (trial.stage === 'comparing') blame(work, app, choice, life, trial);
-  else if (trial.stage === 'trying') tell(work, life, { tag: 'trial', trial: { image: trial.image, stage: 'watched' } });
+  else if (trial.stage === 'trying')
+    tell(work, life, { tag: 'trial', trial: { image: trial.image, stage: 'watched' } });
   else if (forMs >= STEADY.proven * steadyMs) tell(work, life, { tag: 'trial', trial: null });
 }
 
@@ -45,16 +49,25 @@ export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): 
 function blame(work: PatchWork, app: App, choice: StackChoice, life: DynoLife, trial: StackTrial): void {
   const { image, failure, failedAfterMs = 0 } = trial;
   const { former, wanted } = choice;
-  const isWanted = knownSlots(work.state.fold.view, app).some(({ generation }) => generation === life.slot.generation);
+  const isWanted = knownSlots(work.state.fold.view, app).some(
+    ({ generation }) => generation === life.slot.generation,
+  );
   if (failure === undefined || former === undefined || wanted.id !== image || !isWanted || !work.hasUpgraded)
     return tell(work, life, { tag: 'trial', trial: null });
   // An app that always exits after half a minute must get the time to do so again.
-  if (work.now.mono - life.launchedAt.mono < Math.min(2 * failedAfterMs, 2 * STEADY.proven * work.steadyMs)) return;
+  if (work.now.mono - life.launchedAt.mono < Math.min(2 * failedAfterMs, 2 * STEADY.proven * work.steadyMs))
+    return;
   const reason = failure.slice(0, HOLD_REASON_LENGTH_MAX).toWellFormed();
   record(work, app.id, choice, { proven: former, held: { image, mark: retryMark(app), reason } });
 }
 
-function healthOf(work: PatchWork, app: App, choice: StackChoice, life: DynoLife, old: DynoLife | undefined): Health {
+function healthOf(
+  work: PatchWork,
+  app: App,
+  choice: StackChoice,
+  life: DynoLife,
+  old: DynoLife | undefined,
+): Health {
   const { slot, replica, trouble, checkProblem } = life;
   const { view } = work.state.fold;
   const problem = trouble?.problem ?? replica?.problem;
@@ -72,7 +85,12 @@ function healthOf(work: PatchWork, app: App, choice: StackChoice, life: DynoLife
 }
 
 /** Whether the slot has answered well on the former image. Undefined until that is known. */
-function owesAnswer(work: PatchWork, app: App, { slot, trial }: DynoLife, old: DynoLife | undefined): boolean | undefined {
+function owesAnswer(
+  work: PatchWork,
+  app: App,
+  { slot, trial }: DynoLife,
+  old: DynoLife | undefined,
+): boolean | undefined {
   const attempt = work.before.attempts.get(slot.slot);
   if (attempt !== undefined && attempt.image === trial?.image) return attempt.hadAnswered;
   if (old !== undefined) {
@@ -84,7 +102,11 @@ function owesAnswer(work: PatchWork, app: App, { slot, trial }: DynoLife, old: D
 }
 
 /** What `/` gets. Undefined before the first reply, and null if the host could not ask. */
-export function statusOf(work: PatchWork, { dyno }: DynoLife, againMs: number = ASK_MS): number | null | undefined {
+export function statusOf(
+  work: PatchWork,
+  { dyno }: DynoLife,
+  againMs: number = ASK_MS,
+): number | null | undefined {
   const reply = replyTo(work, { type: 'ask', id: dyno, dyno }, againMs);
   return reply && (reply.status ?? null);
 }

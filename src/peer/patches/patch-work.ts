@@ -33,14 +33,25 @@ export type PatchMemory = {
   /** Since when each condition has held. A step forgets those that it does not ask about. */
   readonly spans: ReadonlyMap<string, number>;
   /** The same for questions. */
-  readonly asked: ReadonlyMap<string, { readonly at: number; readonly isOut: boolean; readonly reply?: PatchReply }>;
+  readonly asked: ReadonlyMap<
+    string,
+    { readonly at: number; readonly isOut: boolean; readonly reply?: PatchReply }
+  >;
   /** The latest replacement in each slot, and whether the old dyno answered well. */
-  readonly attempts: ReadonlyMap<string, { readonly image: string; readonly at: number; readonly count: number; readonly hadAnswered: boolean }>;
+  readonly attempts: ReadonlyMap<
+    string,
+    { readonly image: string; readonly at: number; readonly count: number; readonly hadAnswered: boolean }
+  >;
   /** The next step should come within a second. */
   readonly isBusy: boolean;
 };
 
-export const NO_PATCHES: PatchMemory = { spans: new Map(), asked: new Map(), attempts: new Map(), isBusy: false };
+export const NO_PATCHES: PatchMemory = {
+  spans: new Map(),
+  asked: new Map(),
+  attempts: new Map(),
+  isBusy: false,
+};
 
 type Writable<Of> = Of extends ReadonlyMap<infer Key, infer Value> ? Map<Key, Value> : Of;
 
@@ -69,7 +80,9 @@ export function lastedMs({ before, next, now }: PatchWork, name: string): number
 export function replyTo(work: PatchWork, question: PatchQuestion, againMs: number): PatchReply | undefined {
   const { before, next, now } = work;
   const reply = work.replies.find(({ id }) => id === question.id);
-  const known = next.asked.get(question.id) ?? (reply ? { at: now.mono, isOut: false, reply } : before.asked.get(question.id));
+  const known =
+    next.asked.get(question.id) ??
+    (reply ? { at: now.mono, isOut: false, reply } : before.asked.get(question.id));
   const isDue = known === undefined || (!known.isOut && now.mono - known.at >= againMs);
   if (isDue) work.effects.push(question);
   next.asked.set(question.id, isDue ? { ...known, at: now.mono, isOut: true } : known);
@@ -80,6 +93,11 @@ export function tell({ effects }: PatchWork, { dyno }: DynoLife, event: DynoEven
   effects.push({ type: 'dyno', dyno, event });
 }
 
-export function record(work: PatchWork, app: AppId, { key, footing: from }: StackChoice, footing: Footing): void {
+export function record(
+  work: PatchWork,
+  app: AppId,
+  { key, footing: from }: StackChoice,
+  footing: Footing,
+): void {
   if (work.hasUpgraded) work.effects.push({ type: 'stack.footing', app, key, from, footing });
 }

@@ -57,7 +57,18 @@ export function stepPatches(
   now: Now,
 ): Step<PatchMemory, PatchEffect> {
   const peers = peerStatusesIn(state);
-  const attempts = new Map([...before.attempts].filter(([, { at }]) => now.mono - at < 2 * AGAIN_MS.max));
+  const reached = new Set(
+    state.dynos
+      .values()
+      .flatMap(({ slot, trial, state: { tag } }) =>
+        tag === 'up' && !trial ? [`${slot.slot} ${slot.root}`] : [],
+      ),
+  );
+  const attempts = new Map(
+    [...before.attempts].filter(
+      ([slot, { at, image }]) => !reached.has(`${slot} ${image}`) && now.mono - at < 2 * AGAIN_MS.max,
+    ),
+  );
   const work: PatchWork = {
     state,
     peers,
@@ -72,7 +83,8 @@ export function stepPatches(
   for (const life of state.dynos.values()) if (life.trial !== undefined) judgeTrial(work, life, life.trial);
   if (work.hasUpgraded && mayCycle(work) && whyOutdated(state) === null) {
     const { view } = state.fold;
-    for (const app of view.apps.values()) for (const choice of choicesOf(view, app)) if (!choice.isSettled) settle(work, app, choice);
+    for (const app of view.apps.values())
+      for (const choice of choicesOf(view, app)) if (!choice.isSettled) settle(work, app, choice);
     cycleNext(work);
   }
   return { state: work.next, effects: work.effects };
@@ -83,12 +95,21 @@ function settle(work: PatchWork, app: App, choice: StackChoice): void {
   const { state, peers } = work;
   const { key, current, wanted, former, hold, footing } = choice;
   const all = dynosOf(work, app);
-  const rooted = all.filter((dyno) => choiceAt(state, dyno)?.key === key).filter(({ crashes, trial }) => crashes < BROKEN_CRASHES || trial !== undefined);
-  const isDone = ({ root, phase, trial }: DynoFact): boolean => root === wanted.id && phase === 'up' && trial === undefined;
-  const isComplete = knownSlots(state.fold.view, app).every((slot) => isTestDyno(slot) || all.some((dyno) => dyno.slot === slot.slot));
-  const proven = hold === undefined ? { proven: current, ...(former && { earlier: former.id }) } : { proven: wanted, held: hold };
+  const rooted = all
+    .filter((dyno) => choiceAt(state, dyno)?.key === key)
+    .filter(({ crashes, trial }) => crashes < BROKEN_CRASHES || trial !== undefined);
+  const isDone = ({ root, phase, trial }: DynoFact): boolean =>
+    root === wanted.id && phase === 'up' && trial === undefined;
+  const isComplete = knownSlots(state.fold.view, app).every(
+    (slot) => isTestDyno(slot) || all.some((dyno) => dyno.slot === slot.slot),
+  );
+  const proven =
+    hold === undefined
+      ? { proven: current, ...(former && { earlier: former.id }) }
+      : { proven: wanted, held: hold };
   // A dyno from an older agent may wait for its hour without naming an image.
-  if (footing.waitsSince !== undefined && former === undefined && all.some(({ root }) => root === undefined)) return;
+  if (footing.waitsSince !== undefined && former === undefined && all.some(({ root }) => root === undefined))
+    return;
   if (isComplete && rooted.length > 0 && rooted.every(isDone)) {
     if (rooted.some(({ peer }) => peer === state.self)) record(work, app.id, choice, proven);
     return;
@@ -109,7 +130,9 @@ function cycleNext(work: PatchWork): void {
     const { life, choice } = outdated;
     const image = choice.wanted.id;
     // The way back must be ready too.
-    const slots = onEachRoot(state, life.slot).filter(({ root = image }) => root === image || isAvailable(state, root));
+    const slots = onEachRoot(state, life.slot).filter(
+      ({ root = image }) => root === image || isAvailable(state, root),
+    );
     const prepared = replyTo(work, { type: 'prepare', id: `${life.dyno} ${image}`, slots }, PREPARE_AGAIN_MS);
     if (prepared === undefined) return;
     if (prepared.isPrepared !== true) continue;
@@ -118,8 +141,16 @@ function cycleNext(work: PatchWork): void {
     if (stopsFirst(life.slot) && !isFree(work, outdated)) continue;
     const last = work.before.attempts.get(life.slot.slot);
     const count = last?.image === image ? last.count + 1 : 1;
-    work.next.attempts.set(life.slot.slot, { image, at: now.mono, count, hadAnswered: status !== null && isGoodAnswer(status) });
-    return tell(work, life, { tag: 'cycle', why: choice.hold === undefined ? 'to take the new stack' : 'to return to the former stack' });
+    work.next.attempts.set(life.slot.slot, {
+      image,
+      at: now.mono,
+      count,
+      hadAnswered: status !== null && isGoodAnswer(status),
+    });
+    return tell(work, life, {
+      tag: 'cycle',
+      why: choice.hold === undefined ? 'to take the new stack' : 'to return to the former stack',
+    });
   }
 }
 
@@ -128,12 +159,22 @@ function outdatedHere({ state }: PatchWork): readonly Outdated[] {
   return [...state.dynos.values()].flatMap((life) => {
     const { slot } = life;
     const [app, choice] = [view.apps.get(slot.app), choiceHere(state, slot)];
-    if (app === undefined || choice === undefined || slot.root === choice.wanted.id || !isPatching(view, choice.key)) return [];
+    if (
+      app === undefined ||
+      choice === undefined ||
+      slot.root === choice.wanted.id ||
+      !isPatching(view, choice.key)
+    )
+      return [];
     if (life.state.tag !== 'up' || life.isCycling || life.trial !== undefined || isTestDyno(slot)) return [];
     const wanted = knownSlots(view, app).find((each) => each.slot === slot.slot);
     if (wanted?.generation !== slot.generation || wanted.fallback !== undefined) return [];
     // A seat's index follows its role.
-    return { life: { ...life, slot: { ...slot, index: wanted.index, ...(wanted.isSeat && { isSeat: true }) } }, app, choice };
+    return {
+      life: { ...life, slot: { ...slot, index: wanted.index, ...(wanted.isSeat && { isSeat: true }) } },
+      app,
+      choice,
+    };
   });
 }
 
@@ -145,7 +186,9 @@ function isDue(work: PatchWork, { life, app, choice }: Outdated): boolean {
   // A dyno that keeps crashing would do so on the new image too.
   if (life.crashes > 1 && now.mono - life.launchedAt.mono < AGAIN_MS.min) return false;
   if (!stopsFirst(life.slot))
-    return last === undefined || now.mono - last.at >= Math.min(AGAIN_MS.min * 2 ** (last.count - 1), AGAIN_MS.max);
+    return (
+      last === undefined || now.mono - last.at >= Math.min(AGAIN_MS.min * 2 ** (last.count - 1), AGAIN_MS.max)
+    );
   const { waitsSince = 0 } = choice.footing;
   // The record only moves back, so that two clocks cannot fight over it.
   if (isClockSet(now.wall) && (!isClockSet(waitsSince) || waitsSince > now.wall + AGAIN_MS.max))
@@ -153,7 +196,8 @@ function isDue(work: PatchWork, { life, app, choice }: Outdated): boolean {
   const since = isClockSet(waitsSince) ? waitsSince : now.wall;
   if (last !== undefined && now.mono - last.at < AGAIN_MS.max) return false;
   const isLate = isOverdue(view, since, now.wall);
-  if (!isStopHour(view, Math.min(since, choice.setAt), now.wall) && !(isLate && last === undefined)) return false;
+  if (!isStopHour(view, Math.min(since, choice.setAt), now.wall) && !(isLate && last === undefined))
+    return false;
   const roles = replicatedFor(app, life.slot.type)?.roles;
   if (roles?.follower == null) return true;
   work.next.isBusy = !isLate || work.next.isBusy;
@@ -171,9 +215,15 @@ function hasTurn(work: PatchWork, { life, app }: Outdated): boolean {
     dyno.slot < life.slot.slot &&
     dyno.phase === 'up' &&
     dyno.root !== (choiceAt(work.state, dyno)?.wanted.id ?? dyno.root) &&
-    slots.some((slot) => slot.slot === dyno.slot && slot.isSeat !== true && stopsFirst(slot) === stopsFirst(life.slot));
-  const first = others.filter(comesFirst).map(({ dyno }) => dyno).join();
-  const waits = holdsUp(work, others) || (first !== '' && lastedMs(work, `${life.dyno} after ${first}`) < TURN_MS);
+    slots.some(
+      (slot) => slot.slot === dyno.slot && slot.isSeat !== true && stopsFirst(slot) === stopsFirst(life.slot),
+    );
+  const first = others
+    .filter(comesFirst)
+    .map(({ dyno }) => dyno)
+    .join();
+  const waits =
+    holdsUp(work, others) || (first !== '' && lastedMs(work, `${life.dyno} after ${first}`) < TURN_MS);
   if (waits) work.next.isBusy = true;
   return !waits;
 }
@@ -181,7 +231,9 @@ function hasTurn(work: PatchWork, { life, app }: Outdated): boolean {
 function holdsUp(work: PatchWork, dynos: readonly DynoFact[]): boolean {
   const changing = dynos.filter(
     ({ cycling, trial, phase, crashes, index }) =>
-      !isTestDyno({ index }) && (cycling === true || (crashes <= 1 && (phase !== 'up' || (trial !== undefined && trial !== 'watched')))),
+      !isTestDyno({ index }) &&
+      (cycling === true ||
+        (crashes <= 1 && (phase !== 'up' || (trial !== undefined && trial !== 'watched')))),
   );
   return changing.map(({ dyno }) => lastedMs(work, `${dyno} changes`)).some((ms) => ms < TURN_MS);
 }
@@ -196,6 +248,10 @@ function isFree(work: PatchWork, { app }: Outdated): boolean {
 
 /** This host's published facts may lag. */
 function dynosOf({ state, peers }: PatchWork, app: App): readonly LiveDyno[] {
-  const own = dynoFacts(state.dynos).dynos.flatMap((dyno) => (dyno.app === app.id ? { ...dyno, peer: state.self } : []));
-  return [...own, ...liveDynos(app, peers).filter(({ peer }) => peer !== state.self)].filter((dyno) => (isClaim(dyno) || dyno.cycling === true) && !isTestDyno(dyno));
+  const own = dynoFacts(state.dynos).dynos.flatMap((dyno) =>
+    dyno.app === app.id ? { ...dyno, peer: state.self } : [],
+  );
+  return [...own, ...liveDynos(app, peers).filter(({ peer }) => peer !== state.self)].filter(
+    (dyno) => (isClaim(dyno) || dyno.cycling === true) && !isTestDyno(dyno),
+  );
 }

@@ -29,26 +29,43 @@ export function isOverdue(view: View, since: number, now: number): boolean {
 
 /**
  * Whether a job uses the app, its volumes or the databases that it serves.
- * @param backups the ids of the schedules whose backups are running
+ * @param jobs the ids of the backup schedules and the add-ons that any host is working on
  */
-export function isInJob(view: View, peers: readonly PeerStatus[], app: App, backups: readonly string[], now: number): boolean {
+export function isInJob(
+  view: View,
+  peers: readonly PeerStatus[],
+  app: App,
+  jobs: readonly string[],
+  now: number,
+): boolean {
   const users = [...view.apps.values()].filter((each) => !each.destroyed && uses(each, app));
   const ids = new Set(users.map(({ id }) => id));
   const isAffected = (subject: BackupSubject): boolean => subject.type === 'cluster' || ids.has(subject.app);
   return (
-    users.some(hasJob) ||
-    app.volumes.values().some(({ hold, ready, recovery }) => hold !== null || !ready || recovery !== undefined) ||
-    peers.some(({ verdict, facts }) => verdict !== 'down' && verdict !== 'gone' && facts?.oneOffs.some((dyno) => ids.has(dyno.app))) ||
+    users.some((user) => hasJob(user) || user.addons.keys().some((id) => jobs.includes(id))) ||
+    app.volumes
+      .values()
+      .some(({ hold, ready, recovery }) => hold !== null || !ready || recovery !== undefined) ||
+    peers.some(
+      ({ verdict, facts }) =>
+        verdict !== 'down' && verdict !== 'gone' && facts?.oneOffs.some((dyno) => ids.has(dyno.app)),
+    ) ||
     activeBackupSchedules(view).some(
       (schedule) =>
         isAffected(schedule.subject) &&
-        (backups.includes(schedule.id) || nextBackup(schedule, backupRunsOf(view, schedule.id)[0], now) === 'due'),
+        (jobs.includes(schedule.id) ||
+          nextBackup(schedule, backupRunsOf(view, schedule.id)[0], now) === 'due'),
     )
   );
 }
 
 function hasJob(app: App): boolean {
-  return runningJob(app) !== null || isRestoring(app) || dueReleases(app).length > 0 || app.addons.values().some(({ state }) => state === 'provisioning');
+  return (
+    runningJob(app) !== null ||
+    isRestoring(app) ||
+    dueReleases(app).length > 0 ||
+    app.addons.values().some(({ state }) => state === 'provisioning')
+  );
 }
 
 /** An add-on's URL is sealed, so it counts for every server that may be of its kind. */
@@ -58,5 +75,7 @@ function uses(user: App, app: App): boolean {
   if (!isKithServer(app)) return false;
   const engine = serverVolume(app)?.replication?.engine;
   const kinds = SERVER_KINDS.filter((kind) => kind.engine === (engine ?? kind.engine));
-  return [...user.attachments.values(), ...user.addons.values()].some(({ plan }) => kinds.some(({ provider }) => plan.startsWith(`${provider}:`)));
+  return [...user.attachments.values(), ...user.addons.values()].some(({ plan }) =>
+    kinds.some(({ provider }) => plan.startsWith(`${provider}:`)),
+  );
 }

@@ -1,0 +1,239 @@
+import { expect, test } from 'vitest';
+import type { AppId, ProcessType } from '../../src/ids.ts';
+import { formerStackImages } from '../../src/ledger/cluster/stack-image.ts';
+import { FORMAT_WITH_PATCHES } from '../../src/ledger/format.ts';
+import { isOverdue, isStopHour } from '../../src/peer/patches/when-to-stop.ts';
+import { emptyFold } from '../../src/ledger/fold.ts';
+import { FailoverStage, KINDS } from './failover-stage.ts';
+import { FallbackStage } from './fallback-stage.ts';
+import { Random } from './random.ts';
+import { IMAGE_FLAWS, SimPatches } from './sim-patches.ts';
+
+const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 3) }, (_, at) => at + 1);
+const MINUTE = 60_000;
+const HOUR = 60 * MINUTE;
+
+type Shop = { stage: FallbackStage; patches: SimPatches; id: AppId };
+
+function shop(peers: number, web = 1, isOn = true): Shop {
+  const stage = new FallbackStage(peers, { web });
+  const patches = new SimPatches(stage, isOn);
+  stage.gapMsMax = 0;
+  return { stage, patches, id: stage.id };
+}
+
+function restart(stage: FallbackStage): void {
+  stage.do(stage.at, { type: 'formation.restart', app: stage.id, process: null, index: null });
+}
+
+function reboot(stage: FallbackStage, how: 'power-off' | 'agent-down'): void {
+  for (const peer of stage.peers) peer.crash(how);
+  for (const peer of stage.peers) peer.start();
+  stage.run(MINUTE);
+}
+
+const pinned = ({ at, shop: app }: FallbackStage): number =>
+  formerStackImages(at.state.fold.view, app).length;
+
+test('dynos take a new image one at a time, and then release the former one', () => {
+  const { stage, patches, id } = shop(2, 3);
+  patches.publish('second');
+  expect(pinned(stage)).toBe(1);
+  patches.reach(id, 'current');
+  expect(patches.starts).toEqual(['web.1 second', 'web.2 second', 'web.3 second', 'worker.1 second']);
+  expect([stage.gapMsMax, patches.cyclingMax, pinned(stage)]).toEqual([0, 1, 0]);
+  reboot(stage, 'agent-down');
+  expect(patches.starts).toHaveLength(4);
+});
+
+test('the apps of one host take turns', () => {
+  const { stage, patches, id } = shop(1);
+  const blog = stage.deployed('blog', 1);
+  patches.publish('second');
+  for (const app of [id, blog]) patches.reach(app, 'current');
+  expect([patches.cyclingMax, ...patches.images()]).toEqual([1, 'second', 'second', 'second']);
+});
+
+test.each(IMAGE_FLAWS)('an image with the flaw %s is held back until the next one', (flaw) => {
+  const { stage, patches, id } = shop(2);
+  patches.publish(flaw);
+  patches.reach(id, 'held');
+  expect([stage.gapMsMax, patches.visited.has(flaw)]).toEqual([0, flaw === 'worker']);
+  expect(patches.images()).toEqual(['first', 'first']);
+  reboot(stage, 'power-off');
+  expect(patches.images()).toEqual(['first', 'first']);
+  patches.publish('third');
+  patches.reach(id, 'current');
+  expect(patches.images()).toEqual(['third', 'third']);
+});
+
+test('an agent that restarts during a trial keeps visitors away from the new dyno', () => {
+  const { stage, patches, id } = shop(1);
+  patches.publish('errors');
+  stage.run(5_000);
+  expect(patches.images()).toContain('errors');
+  reboot(stage, 'agent-down');
+  patches.reach(id, 'held');
+  expect([...patches.visited]).toEqual(['first']);
+});
+
+test('without the safeguard only a restart brings an image, with the same protection', () => {
+  const { stage, patches, id } = shop(1, 1, false);
+  patches.publish('errors');
+  stage.run(5 * MINUTE);
+  expect(patches.starts).toEqual([]);
+  restart(stage);
+  patches.reach(id, 'held');
+  expect([stage.gapMsMax, ...patches.visited]).toEqual([0, 'first']);
+  patches.flaw = 'none';
+  restart(stage);
+  patches.reach(id, 'current');
+  expect(patches.images()).toEqual(['errors', 'errors']);
+});
+
+test.each(['crash', 'errors'])(
+  'a deploy tries a held image again, and goes live on the former one (%s)',
+  (flaw) => {
+    const { stage, patches, id } = shop(1);
+    patches.publish(flaw);
+    patches.reach(id, 'held');
+    stage.ship('good');
+    expect(patches.standing(id)).toBe('waiting');
+    stage.reach('live');
+    patches.reach(id, 'held');
+    expect([stage.gapMsMax, ...stage.running()]).toEqual([0, 'web.1 good 2', 'worker.1 good 2']);
+  },
+);
+
+test('an app that can no longer start keeps its dynos, and the image is not blamed', () => {
+  const { stage, patches, id } = shop(2);
+  const before = stage.lives().map(({ dyno }) => dyno);
+  patches.flaw = 'crash';
+  patches.publish('second');
+  stage.run(3 * MINUTE);
+  expect([patches.standing(id), ...stage.lives().map(({ dyno }) => dyno)]).toEqual(['waiting', ...before]);
+  patches.flaw = undefined;
+  patches.reach(id, 'current');
+});
+
+test('an app that answered 500 before takes the image', () => {
+  const { patches, id } = shop(1);
+  patches.flaw = 'errors';
+  patches.publish('second');
+  patches.reach(id, 'current');
+  expect(patches.starts).toEqual(['web.1 second', 'worker.1 second']);
+});
+
+test('an app that keeps crashing gives up its former image after two new ones', () => {
+  const { stage, patches } = shop(1);
+  patches.flaw = 'crash';
+  reboot(stage, 'power-off');
+  const counts = ['second', 'third'].map((image) => {
+    patches.publish(image);
+    stage.run(11 * MINUTE);
+    return pinned(stage);
+  });
+  expect(counts).toEqual([1, 0]);
+});
+
+test('a takeover does not wait for an image that its host lacks', () => {
+  const { stage, patches } = shop(3, 1, false);
+  const host = stage.hostOfWeb();
+  for (const peer of stage.peers) peer.runtime.faults.failsFetches = true;
+  patches.publish('second', [host]);
+  host.crash('power-off');
+  stage.run(MINUTE);
+  expect(patches.starts).toContain('web.1 first');
+});
+
+test('no dyno cycles while a host runs an older agent', () => {
+  const { stage, patches } = shop(2);
+  stage.peer(1).format = FORMAT_WITH_PATCHES - 1;
+  reboot(stage, 'agent-down');
+  patches.publish('second');
+  stage.run(3 * MINUTE);
+  expect(patches.starts).toEqual([]);
+});
+
+test("a dyno that has to stop waits for the policy's hour, and for a one-off dyno", () => {
+  const { stage, patches, id } = shop(1);
+  stage.do(stage.at, { type: 'formation.singleton', app: id, process: 'worker' as ProcessType, on: true });
+  stage.run(MINUTE);
+  patches.setHour(5 * MINUTE);
+  patches.publish('second');
+  stage.run(3 * MINUTE);
+  expect(patches.images()).toEqual(['first', 'second']);
+  const list = stage.at.state.own.dynos
+    .slice(0, 1)
+    .map((dyno) => ({ ...dyno, name: 'run.1', phase: 'up' as const }));
+  stage.at.dispatch({ tag: 'oneOffs', list, took: [] });
+  stage.run(5 * MINUTE);
+  expect(patches.images()).toEqual(['first', 'second']);
+  stage.at.dispatch({ tag: 'oneOffs', list: [], took: [] });
+  patches.reach(id, 'current');
+  expect(patches.images()).toEqual(['second', 'second']);
+});
+
+test('the hour lasts three hours, and a host that always misses it goes after three days', () => {
+  const { view } = emptyFold();
+  const noon = Date.UTC(2030, 0, 1, 12);
+  expect(
+    [1, 14.9, 15, 17.9, 19, 24 * 400 + 15].map((hours) => isStopHour(view, noon, noon + hours * HOUR)),
+  ).toEqual([false, false, true, true, false, true]);
+  expect([72, 96].map((hours) => isOverdue(view, noon, noon + hours * HOUR))).toEqual([false, true]);
+});
+
+function database(): { stage: FailoverStage; patches: SimPatches } {
+  const stage = new FailoverStage(3);
+  const patches = new SimPatches(stage);
+  stage.untilSafe();
+  patches.setHour(2 * MINUTE);
+  return { stage, patches };
+}
+
+test('a database goes follower first, and then switches', () => {
+  const { stage, patches } = database();
+  const { follower } = stage.cast();
+  patches.publish('second');
+  patches.reach(stage.id, 'current');
+  expect(patches.starts).toEqual(['server.2 second', 'server.2 second']);
+  expect([stage.cast().primary.name, stage.roles.cause]).toEqual([follower.name, 'switch']);
+});
+
+test.each(['crash', 'late', 'deaf'])(
+  'a primary never starts on an image that its follower failed on (%s)',
+  (flaw) => {
+    const { stage, patches } = database();
+    patches.publish(flaw);
+    patches.reach(stage.id, 'held');
+    expect(patches.starts).toEqual([`server.2 ${flaw}`, 'server.2 first']);
+    stage.restart(stage.peer(0));
+    stage.run(5 * MINUTE);
+    stage.untilSafe();
+    expect(patches.starts).not.toContain(`server.1 ${flaw}`);
+    expect([patches.standing(stage.id), ...patches.images()]).toEqual(['held', 'first', 'first']);
+  },
+);
+
+test.each(SEEDS)('an app ends on a good image after any bad images and faults (seed %i)', (seed) => {
+  const random = new Random(seed);
+  const stage = new FallbackStage(random.int(1, 3), {
+    seed,
+    web: 2,
+    kinds: KINDS.filter(() => random.chance(0.2)),
+  });
+  const patches = new SimPatches(stage);
+  stage.sim.faults.run(15_000);
+  for (let count = 0; count < 4; count += 1) {
+    if (stage.at.isRunning()) patches.publish(`${random.pick([...IMAGE_FLAWS, 'good'])} ${count}`);
+    stage.run(random.between(5_000, 2 * MINUTE));
+  }
+  stage.sim.faults.end();
+  const isOn = (good: RegExp): boolean =>
+    stage.running().length === 3 && patches.images().every((each) => good.test(each));
+  stage.until('only good images run', () => isOn(/first|good/), 30 * MINUTE);
+  stage.run(MINUTE);
+  patches.publish('last');
+  stage.until('only the last image runs', () => isOn(/last/), 30 * MINUTE);
+  expect(patches.images()).toEqual(['last', 'last', 'last']);
+});
