@@ -51,6 +51,7 @@ import { withoutTakeovers } from './silent-hosts.ts';
 import { markHarm } from './harm.ts';
 import { withClues } from './clues.ts';
 import { unkeptProblems } from './checks/unkept-data.ts';
+import { heldStacks } from './checks/held-stacks.ts';
 
 /** The cluster's problems as this peer sees them, each cause before its effects. */
 export function diagnose(sight: OwnSight, examinations: readonly Examination[]): readonly Problem[] {
@@ -113,7 +114,7 @@ export function vitalProblems(sight: OwnSight): readonly Problem[] {
     ...liveCopyProblems(view, statuses),
     ...backupProblems(view, statuses, servers),
     ...liveApps(view).flatMap((app) => [...appOutages(sight, app), ...releaseProblems(app)]),
-    ...liveApps(view).flatMap((app) => unfinishedUpdates(sight, app)),
+    ...liveApps(view).flatMap((app) => [...unfinishedUpdates(sight, app), ...heldStacks(view, app)]),
     ...recordedEvents(view, statuses),
   ]);
   return markHarm(all);

@@ -119,6 +119,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   recovery_unfinished: 'docs/trouble/dead-host.md#an-unfinished-recovery',
   redis_shared: 'docs/hosts/upgrades.md#separate-shared-redis-add-ons',
   rehearsal: 'docs/data/test-restores.md#rehearse-a-clusters-restore',
+  stack_held_back: 'docs/deploys/patches.md#if-a-new-stack-breaks-an-app',
   release_failed: 'docs/deploys/releases.md#when-a-release-fails',
   release_lacks_architecture: 'docs/hosts/architectures.md#if-a-variant-is-missing',
   release_not_fetched: 'docs/trouble/symptoms.md#a-release-that-has-not-arrived',

@@ -9,9 +9,13 @@ import { describeAnswer, isGoodAnswer } from '../../lib/reports/answer-status.ts
 import { NOT_READY } from '../outcomes/step-answers.ts';
 import { choiceHere, servingBeside } from './choose-root.ts';
 import { lastedMs, record, replyTo, tell, type PatchWork } from './patch-work.ts';
+import { bootMs } from '../../dynos/life/boot-limit.ts';
+import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
 
-/** In multiples of the steady time: until a dyno passes, until a crash no longer counts, and for a slow start. */
-const STEADY = { passed: 2, proven: 6, slow: 30 } as const;
+/** In multiples of the steady time: until a dyno passes, and until a crash no longer counts. */
+const STEADY = { passed: 2, proven: 6 } as const;
+/** How long a dyno may warm up. */
+const SLOW_MS = 5 * 60_000;
 const ASK_MS = 1_000;
 
 type Health = { readonly tag: 'good' | 'open' } | { readonly tag: 'bad' | 'slow'; readonly why: string };
@@ -21,6 +25,8 @@ export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): 
   const { state, steadyMs } = work;
   const app = state.fold.view.apps.get(life.slot.app);
   const choice = choiceHere(state, life.slot);
+  if (life.state.tag === 'starting' && trial.stage === 'trying' && app !== undefined)
+    limitStart(work, app, life);
   if (life.state.tag !== 'up') return;
   if (app === undefined || choice === undefined) return tell(work, life, { tag: 'trial', trial: null });
   work.next.isBusy = true;
@@ -31,7 +37,7 @@ export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): 
   const forMs = lastedMs(work, `${life.dyno} ${health.tag}`);
   if ('why' in health) {
     // Errors that come and go must end the trial too.
-    const isLate = work.now.mono - life.state.at >= STEADY.slow * steadyMs;
+    const isLate = work.now.mono - life.state.at >= SLOW_MS;
     if (!isLate && (health.tag === 'slow' || forMs < steadyMs)) return;
     if (trial.stage !== 'comparing') return tell(work, life, { tag: 'unfit', why: health.why });
     return old?.isCycling === true
@@ -45,6 +51,32 @@ export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): 
   else if (forMs >= STEADY.proven * steadyMs) tell(work, life, { tag: 'trial', trial: null });
 }
 
+/** A database has no boot timeout. It gets one here, unless it may be copying or migrating data. */
+function limitStart(work: PatchWork, app: App, life: DynoLife): void {
+  const { slot, replica } = life;
+  const release = app.releases.get(slot.release);
+  const attempt = work.before.attempts.get(slot.slot);
+  const isNew =
+    attempt === undefined &&
+    slot.isSeat !== true &&
+    release !== undefined &&
+    outcomeOf(app, release)?.state === 'pending';
+  if (bootMs(slot) !== Infinity || isNew) return;
+  work.next.isBusy = true;
+  const why = replica?.problem;
+  if (why !== undefined && lastedMs(work, `${life.dyno} bad`) >= STEADY.passed * work.steadyMs)
+    tell(work, life, { tag: 'unfit', why });
+  else if (
+    replica?.state !== 'empty' &&
+    lastedMs(work, `${life.dyno} starts`) >= Math.max(SLOW_MS, 3 * (attempt?.bootMs ?? 0))
+  )
+    tell(work, life, { tag: 'unfit', why: 'it never became ready' });
+}
+
+export function bootTimeMs({ state, launchedAt }: DynoLife): number {
+  return state.tag === 'up' ? state.at - launchedAt.mono : 0;
+}
+
 /** The dyno works on the former image. Its trial ends once the ledger says so. */
 function blame(work: PatchWork, app: App, choice: StackChoice, life: DynoLife, trial: StackTrial): void {
   const { image, failure, failedAfterMs = 0 } = trial;
@@ -53,6 +85,9 @@ function blame(work: PatchWork, app: App, choice: StackChoice, life: DynoLife, t
     ({ generation }) => generation === life.slot.generation,
   );
   if (failure === undefined || former === undefined || wanted.id !== image || !isWanted || !work.hasUpgraded)
+    return tell(work, life, { tag: 'trial', trial: null });
+  // It starts slowly on both images. The next attempt allows for that.
+  if (failedAfterMs >= SLOW_MS && 2 * bootTimeMs(life) >= failedAfterMs)
     return tell(work, life, { tag: 'trial', trial: null });
   // An app that always exits after half a minute must get the time to do so again.
   if (work.now.mono - life.launchedAt.mono < Math.min(2 * failedAfterMs, 2 * STEADY.proven * work.steadyMs))

@@ -37,10 +37,16 @@ export type PatchMemory = {
     string,
     { readonly at: number; readonly isOut: boolean; readonly reply?: PatchReply }
   >;
-  /** The latest replacement in each slot, and whether the old dyno answered well. */
+  /** The latest replacement in each slot, and how the old dyno started and answered. */
   readonly attempts: ReadonlyMap<
     string,
-    { readonly image: string; readonly at: number; readonly count: number; readonly hadAnswered: boolean }
+    {
+      readonly image: string;
+      readonly at: number;
+      readonly count: number;
+      readonly bootMs: number;
+      readonly hadAnswered: boolean;
+    }
   >;
   /** The next step should come within a second. */
   readonly isBusy: boolean;

@@ -32,7 +32,7 @@ import { liveDynos, type LiveDyno } from '../outcomes/live-dynos.ts';
 import { peerStatusesIn } from '../peer-statuses.ts';
 import type { PeerState } from '../state.ts';
 import { awaitsFollower, choiceAt, choiceHere, isAvailable, onEachRoot } from './choose-root.ts';
-import { judgeTrial, statusOf } from './judge-trial.ts';
+import { bootTimeMs, judgeTrial, statusOf } from './judge-trial.ts';
 import { lastedMs, record, replyTo, tell } from './patch-work.ts';
 import type { PatchEffect, PatchMemory, PatchReply, PatchWork } from './patch-work.ts';
 import { isInJob, isOverdue, isStopHour } from './when-to-stop.ts';
@@ -145,6 +145,7 @@ function cycleNext(work: PatchWork): void {
       image,
       at: now.mono,
       count,
+      bootMs: bootTimeMs(life),
       hadAnswered: status !== null && isGoodAnswer(status),
     });
     return tell(work, life, {

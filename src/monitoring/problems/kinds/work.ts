@@ -72,6 +72,17 @@ export const WORK_KINDS = {
           : { type: 'choose', app, what: 'release' },
     }),
   },
+  stack_held_back: {
+    subject: 'app',
+    severity: 'warning',
+    alarm: { event: 'update.failed', topic: 'held-stack', holdMs: 0 },
+    describe: ({ app, id, why }: Given<'app' | 'id' | 'why'>) => ({
+      about: id,
+      what: `"${app}" failed on the new stack, and stays on the former one`,
+      why,
+      hint: `It lacks the newest security fixes. See \`kith logs -a ${app}\`. The next stack or deploy tries again, and so does \`kith ps:restart -a ${app}\``,
+    }),
+  },
   repository_failing: {
     subject: 'app',
     severity: 'warning',
