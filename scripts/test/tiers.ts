@@ -95,7 +95,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'cluster/{formation,health,inside,jobs,lifecycle,policies,run,sleep}',
     'docker/{cluster,containers,disk-*,docker-runtime,engine-death*,health,isolation,run-in-container}',
     'dynos/runtimes/{keeper,process-runtime}',
-    'sim/{jobs,memory,near-database,sleep}',
+    'sim/{jobs,memory,near-database,patches,sleep}',
   ],
   network: [
     'browser/network',
