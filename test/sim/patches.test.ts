@@ -208,7 +208,8 @@ test.each(['crash', 'late', 'deaf'])(
     patches.reach(stage.id, 'held');
     expect(patches.starts).toEqual([`server.2 ${flaw}`, 'server.2 first']);
     stage.restart(stage.peer(0));
-    stage.run(5 * MINUTE);
+    stage.run(MINUTE);
+    patches.reach(stage.id, 'held');
     stage.untilSafe();
     expect(patches.starts).not.toContain(`server.1 ${flaw}`);
     expect([patches.standing(stage.id), ...patches.images()]).toEqual(['held', 'first', 'first']);

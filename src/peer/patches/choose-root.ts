@@ -60,7 +60,7 @@ export function startOf(state: PeerState, slot: WantedSlot, isPlanned: boolean):
   const rooted = { ...slot, root };
   if (root !== choice.current.id || (choice.former === undefined && choice.footing.proven !== undefined))
     return { slot: rooted, trial: undefined };
-  const old = isPlanned ? servingBeside(state, slot) : undefined;
+  const old = servingBeside(state, slot);
   // An older agent did not record its dynos' image, so the old dyno may be the only way back.
   if (choice.former === undefined && (old === undefined || old.slot.root !== undefined))
     return { slot: rooted, trial: undefined };
