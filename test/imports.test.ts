@@ -122,6 +122,7 @@ const OWN_LOOPS = {
     'monitoring/log-drains/{log-drains,http-sender,syslog-sender}.ts',
     'deploys/{images/follow-tag,repositories/follow-{repository,requests}}.ts',
     'deploys/{release-phase/judge-launch,updates/watch-update}.ts',
+    'peer/dyno-patches.ts',
     'sites/{apps/follow-orders,rollouts/{lead-rollout,take-upgrades}}.ts',
   ],
 };

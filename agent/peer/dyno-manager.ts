@@ -35,7 +35,7 @@ import { nameApp } from '../../src/lib/text/name-app.ts';
 import { needsGuard, needsLease } from '../../src/lib/limits/needs-lease.ts';
 import type { DynoTails } from './dyno-tails.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
-import { filesKey } from '../../src/dynos/placement/slot-on.ts';
+import { filesKey } from '../../src/lib/names/files-key.ts';
 
 /** Other routers may still send requests until they learn that a dyno is stopping. */
 const ROUTES_SPREAD_MS = 250;

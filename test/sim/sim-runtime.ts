@@ -7,7 +7,7 @@ import type { Disk } from './disk.ts';
 import type { Random } from './random.ts';
 import { SimGuards } from './sim-guards.ts';
 import type { WantedSlot } from '../../src/dynos/placement/types.ts';
-import { filesKey } from '../../src/dynos/placement/slot-on.ts';
+import { filesKey } from '../../src/lib/names/files-key.ts';
 
 export type RuntimeFaults = {
   crashChance: number;

@@ -7,7 +7,7 @@ import { unitOf } from '../../prng.ts';
 import type { Now } from '../../step.ts';
 import { log, stay, type LifeStep } from './life-step.ts';
 import type { DynoEvent, DynoLife, NextSlug, Replacement } from './types.ts';
-import { filesKey } from '../placement/slot-on.ts';
+import { filesKey } from '../../lib/names/files-key.ts';
 
 const RETRY: BackOff = { firstMs: 1_000, maxMs: 60_000 };
 

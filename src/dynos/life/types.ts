@@ -1,5 +1,5 @@
 import type { Hlc } from '../../ledger/hlc.ts';
-import type { DynoId } from '../../ids.ts';
+import type { BlobId, DynoId } from '../../ids.ts';
 import type { DynoAddress } from '../../interfaces/runtime.ts';
 import type { HealthCheck, Outcome } from '../../ledger/health-checks/check-types.ts';
 import type { Now } from '../../step.ts';
@@ -8,7 +8,6 @@ import type { ReplicaFact, ServerTrouble } from '../../lib/reports/replica.ts';
 import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
 import type { CrashKind } from '../../interfaces/endings.ts';
 import type { UnkeptData } from '../../lib/reports/unkept-data.ts';
-import type { StackTrial, TrialEvent } from './stack-trial.ts';
 
 /** The lifecycle state of one dyno on this peer, from claim to `gone`. Times are in mono ms. */
 export type DynoLife = {
@@ -48,6 +47,29 @@ export type NextSlug = { readonly slug: string; readonly failures: number; reado
   | { readonly stage: 'due' | 'preparing' | 'prepared' }
   | { readonly stage: 'failed'; readonly retryAt: number }
 );
+
+export type StackTrial = {
+  readonly image: BlobId;
+  /**
+   * - `trying`: the dyno runs on the image
+   * - `watched`: it has passed, but a crash still counts against the image
+   * - `comparing`: its predecessor failed on the image, and it runs on the former one
+   */
+  readonly stage: 'trying' | 'watched' | 'comparing';
+  /** Another dyno serves the slot, so this one counts as starting. */
+  readonly isHidden?: boolean;
+  /** How the predecessor failed. Absent if the slot was failing already. */
+  readonly failure?: string;
+  readonly failedAfterMs?: number;
+};
+
+export type TrialEvent =
+  /** Null ends the trial. */
+  | { readonly tag: 'trial'; readonly trial: StackTrial | null }
+  /** The dyno runs, but does not work. */
+  | { readonly tag: 'unfit'; readonly why: string }
+  /** The dyno stays after all, because no replacement works. */
+  | { readonly tag: 'uncycle' };
 
 export type DynoState =
   | { readonly tag: 'fetching'; readonly deadline: number }

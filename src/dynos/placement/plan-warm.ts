@@ -7,7 +7,8 @@ import { meritsFor, outranks } from './rank.ts';
 import { hasStandbys, slotsNearby, standbysOf } from './standbys.ts';
 import type { PlacementAction, PlacementInput, PlacementPeer, WantedSlot } from './types.ts';
 import { remembered } from '../../lib/collections/remembered.ts';
-import { blobsOfSlot, filesKey, slotOn } from './slot-on.ts';
+import { blobsOfSlot, slotOn } from './slot-on.ts';
+import { filesKey } from '../../lib/names/files-key.ts';
 
 /** This many of the best-ranked peers keep the slug ready, so that a takeover needs no download. */
 const WARM_RANKS = 2;

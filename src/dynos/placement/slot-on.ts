@@ -17,8 +17,3 @@ export function needsVariant({ facts }: PlacementPeer, slot: WantedSlot): boolea
 export function blobsOfSlot({ slug, layers, stack, root }: WantedSlot): readonly BlobId[] {
   return [slug, ...layers.slice(stack === undefined ? 0 : 1), ...(root === undefined ? [] : [root])];
 }
-
-/** Slots with the same key need the same files unpacked. */
-export function filesKey({ slug, root }: WantedSlot): string {
-  return root === undefined ? slug : `${slug} ${root}`;
-}

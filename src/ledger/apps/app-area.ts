@@ -5,9 +5,8 @@ import type { AppBody, AppCommand } from './app-types.ts';
 import { createApp, setBuildpacks, setGiven, setLayout, updateApp } from './decide-app.ts';
 import { restartFormation, scaleFormation, setAutosleep } from './decide-formation.ts';
 import { appFolds } from './fold-app.ts';
-import { setPin, setSingleton } from './decide-placement.ts';
+import { setFooting, setPin, setSingleton } from './decide-placement.ts';
 import { destroyApp, destroyProject, purgeApps, recordEnds, restoreApps } from './trash/decide-trash.ts';
-import { setFooting } from './footing.ts';
 
 export const appArea: Area<AppBody, AppCommand> = {
   bodies: appBodies,

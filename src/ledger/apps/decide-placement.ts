@@ -1,3 +1,4 @@
+import { dequal } from 'dequal';
 import { PlatformError } from '../../errors.ts';
 import type { CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
@@ -56,4 +57,15 @@ export function setPin(
 export function mustHaveDynos(type: string, what: string): void {
   if (type === RELEASE_TYPE)
     throw new PlatformError('invalid_params', `${what}: it runs once, before each release`);
+}
+
+export function setFooting(
+  fold: Fold,
+  { app: id, key, from, footing }: CommandOf<'stack.footing'>,
+): readonly OpDraft[] {
+  const { state, app } = mustApp(fold, id);
+  if (!dequal(app.footings?.get(key) ?? {}, from) || dequal(from, footing)) return [];
+  return [
+    { parents: headsOf(state.footings.get(key)), body: { kind: 'stack.footing', app: id, key, footing } },
+  ];
 }

@@ -1,10 +1,5 @@
 /* An app's *footing* says which image of a stack it is known to work on. `src/ledger/cluster/stack-image.ts` reads it. */
-import { dequal } from 'dequal';
 import type { AppId, BlobId } from '../../ids.ts';
-import type { Fold } from '../fold-state.ts';
-import type { OpDraft } from '../op.ts';
-import { headsOf } from '../register.ts';
-import { mustApp } from './decide-app.ts';
 
 export const HOLD_REASON_LENGTH_MAX = 300;
 
@@ -36,11 +31,3 @@ export type FootingCommand = Omit<FootingBody, 'kind'> & {
   readonly type: 'stack.footing';
   readonly from: Footing;
 };
-
-export function setFooting(fold: Fold, { app: id, key, from, footing }: FootingCommand): readonly OpDraft[] {
-  const { state, app } = mustApp(fold, id);
-  if (!dequal(app.footings?.get(key) ?? {}, from) || dequal(from, footing)) return [];
-  return [
-    { parents: headsOf(state.footings.get(key)), body: { kind: 'stack.footing', app: id, key, footing } },
-  ];
-}

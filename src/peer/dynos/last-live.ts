@@ -3,7 +3,7 @@ import type { Release } from '../../ledger/releases/release-types.ts';
 import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { boundTo, knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import type { PeerState } from '../state.ts';
-import { blobsOfSlot, filesKey, slotOn } from '../../dynos/placement/slot-on.ts';
+import { blobsOfSlot, slotOn } from '../../dynos/placement/slot-on.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import {
   endangersData,
@@ -13,6 +13,7 @@ import {
 } from '../../ledger/releases/outcomes/fallback.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
 import { neededBlobsOf } from '../../ledger/releases/slug-stack.ts';
+import { filesKey } from '../../lib/names/files-key.ts';
 
 const WITHOUT_START = ['unplaced', 'timeout'];
 

@@ -8,7 +8,7 @@ import { choiceOf, isPatching, type StackChoice } from '../../ledger/cluster/sta
 import { readyFallback } from '../../ledger/releases/outcomes/fallback.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
 import type { View } from '../../ledger/view.ts';
-import type { AdoptedDyno } from '../create.ts';
+import type { adoptLife } from '../../dynos/life/life.ts';
 import { factsOf } from '../facts/ask-facts.ts';
 import { liveDynos, type LiveDyno } from '../outcomes/live-dynos.ts';
 import { peerStatusesIn } from '../peer-statuses.ts';
@@ -17,6 +17,7 @@ import type { PeerState } from '../state.ts';
 /** A label never changes, so it tells of a trial long after that has ended. */
 const RESUMED_MS_MAX = 10 * 60_000;
 
+type AdoptedDyno = Parameters<typeof adoptLife>[0];
 type Host = Pick<PeerState, 'fold' | 'identity'>;
 type Start = Pick<DynoLife, 'slot' | 'trial'>;
 

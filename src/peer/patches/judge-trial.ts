@@ -1,5 +1,4 @@
-import type { StackTrial } from '../../dynos/life/stack-trial.ts';
-import type { DynoLife } from '../../dynos/life/types.ts';
+import type { DynoLife, StackTrial } from '../../dynos/life/types.ts';
 import { knownSlots } from '../../dynos/placement/wanted.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { HOLD_REASON_LENGTH_MAX } from '../../ledger/apps/footing.ts';
