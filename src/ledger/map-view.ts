@@ -49,3 +49,25 @@ export class ConvertedMap<K, From, To> extends MapView<K, To> {
     for (const [key, value] of this.#source) yield [key, this.#convert(value)];
   }
 }
+
+/** Loads another map for each use, and never holds it. */
+export class LazyMap<K, V> extends MapView<K, V> {
+  readonly #load: () => ReadonlyMap<K, V> | undefined;
+
+  constructor(load: () => ReadonlyMap<K, V> | undefined) {
+    super();
+    this.#load = load;
+  }
+
+  get size(): number {
+    return this.#load()?.size ?? 0;
+  }
+
+  get(key: K): V | undefined {
+    return this.#load()?.get(key);
+  }
+
+  *entries(): Generator<[K, V], undefined> {
+    yield* this.#load() ?? [];
+  }
+}

@@ -97,6 +97,7 @@ test('an ended app is in no trash, and a start does not load its settings', () =
   expect(loaded()).toContain(blobId('one'));
   end(a);
   for (const text of [blobId('one'), 'www.example.com']) expect(loaded()).not.toContain(text);
+  expect([...a.app().releases.values()].at(-1)?.slug?.id).toBe(blobId('one'));
   expect(trashedApps(a.view, 0)).toEqual([]);
   expect(refusal(a.decide(restoreApp(a.app()))).message).toContain('deleted from the trash');
   expect(a.decide(createApp()).ok).toBe(false);

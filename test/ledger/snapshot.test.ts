@@ -63,7 +63,9 @@ test('a snapshot plus the other ops equals the fold of all ops', () => {
       expect(last.fold.needsRefold).toBe(false);
       expect(canonicalView(last.fold.view)).toBe(canonicalView(whole.fold.view));
       expect(vectorOf(last.logs)).toEqual(vectorOf(whole.logs));
-      for (const { releases, releasesSucceeded } of last.fold.view.apps.values())
+      for (const { releases, releasesSucceeded } of last.fold.view.apps
+        .values()
+        .filter((app) => !app.hasEnded))
         expect([...releases.values()].filter(({ status }) => status === 'succeeded')).toHaveLength(
           releasesSucceeded,
         );

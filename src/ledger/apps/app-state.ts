@@ -41,7 +41,7 @@ import { toCanary } from '../traffic/fold-traffic.ts';
 import type { CanaryOrder, Hsts, HttpsRedirect } from '../traffic/traffic-types.ts';
 import type { App, Autosleep, Pin, FormationEntry } from './app-types.ts';
 import { NOTHING_RECENT, type Recent } from '../releases/recent.ts';
-import { ConvertedMap } from '../map-view.ts';
+import { ConvertedMap, LazyMap } from '../map-view.ts';
 import { noDomains, toDomains, type DomainsState } from '../domains/fold-domain.ts';
 import { NO_GROUP, toGroup, type GroupState } from '../groups/fold-group.ts';
 import type { Layout } from './layout.ts';
@@ -269,7 +269,18 @@ export function toApp(
     imageUpdates: state.imageUpdates[0]?.value ?? null,
     repository: toRepository(state.repository),
   };
-  return state.ended ? sharingEmpties({ ...app, config: state.ended.config, hasEnded: true }) : app;
+  return state.ended === undefined ? app : toEnded(app, state.ended);
+}
+
+/** Events and promotions still refer to its releases. */
+function toEnded(app: App, { whole, config }: NonNullable<AppState['ended']>): App {
+  return {
+    ...sharingEmpties(app),
+    config,
+    releases: new LazyMap(() => whole.get('state')?.releases.releases),
+    releaseIds: new LazyMap(() => whole.get('state')?.releases.byOp),
+    hasEnded: true,
+  };
 }
 
 function toCurrent(graph: ReleaseGraph): Pick<App, 'current' | 'heldBack'> {

@@ -1,7 +1,7 @@
 import type { OpId } from '../../ids.ts';
 import type { App } from '../apps/app-types.ts';
 import { compareStamps } from '../hlc.ts';
-import { LayeredMap } from '../layered-map.ts';
+import { MapView } from '../map-view.ts';
 import type { Release } from './release-types.ts';
 
 /** Oldest first. Every peer breaks ties between equal numbers in the same way. */
@@ -15,7 +15,7 @@ export function* newestReleases({
   releases,
 }: Pick<App, 'heads' | 'releases'>): Generator<Release, undefined> {
   const next =
-    releases instanceof LayeredMap
+    releases instanceof MapView
       ? heads.flatMap((id): Release | [] => releases.get(id) ?? [])
       : [...releases.values()];
   for (;;) {

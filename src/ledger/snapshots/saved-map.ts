@@ -43,7 +43,8 @@ export class SavedMap extends MapView<Key, unknown> {
 
   get(key: Key): unknown {
     const value = this.#cached?.get(key) ?? this.#find(key)?.[0];
-    if (value === undefined) return undefined;
+    // The whole state of an ended app must not stay in memory.
+    if (value === undefined || this.head.field === 'whole') return value;
     this.#cached ??= new Map();
     this.#cached.delete(key);
     this.#cached.set(key, value);

@@ -102,7 +102,9 @@ export class LedgerSnapshot {
   #savePart(kind: Kind, name: string, value: unknown): void {
     const key = `part/${kind}/${name}`;
     if (this.#saved.has(key) && this.#saved.get(key) === value) return;
-    this.#records.set(key, this.#section(kind, name).encode({ [name]: value }));
+    // This leaves out the blank fields that the remains of an app inherit.
+    const own = kind === 'app' ? { ...(value as AppState) } : value;
+    this.#records.set(key, this.#section(kind, name).encode({ [name]: own }));
     this.#saved.set(key, value);
   }
 

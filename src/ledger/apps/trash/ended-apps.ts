@@ -5,7 +5,7 @@
  * Nothing is lost. The whole state goes to disk with the next snapshot, and a late op is applied to that. Whether an app
  * has ended follows from the whole state alone, so the order of ops does not matter.
  */
-import type { ClusterId, Epoch, OpId, PeerId } from '../../../ids.ts';
+import type { AppId, ClusterId, Epoch, OpId, PeerId } from '../../../ids.ts';
 import { PROVIDER_VAR } from '../../../lib/databases/servers.ts';
 import { isGone, type AddonRegisters } from '../../addons/fold-addon.ts';
 import { digest } from '../../codec.ts';
@@ -47,7 +47,7 @@ export function wholeOf(app: AppState): AppState {
 
 /** The state to keep in memory, given a whole state or loaded remains. */
 export function keptOf(app: AppState): AppState {
-  if (app.ended !== undefined) return remainsOf(app, app.ended);
+  if (app.ended !== undefined) return remainsOf({ ...blankState(), ...app }, app.ended);
   if (app.trash.endMarks?.includes(endMark(app) ?? '') !== true) return app;
   const { config } = snapshotOfHeads(app.releases);
   return remainsOf(app, {
@@ -60,10 +60,8 @@ export function keptOf(app: AppState): AppState {
 function remainsOf(app: AppState, ended: NonNullable<AppState['ended']>): AppState {
   const { id, updatedAt, trash, name, owner, collaborators, group, ordered, ports, builds, setup } = app;
   const { created } = app;
-  const { releases, byOp, succeeded } = app.releases;
-  blank ??= sharingEmpties(newApp(id));
-  return sharingEmpties({
-    ...blank,
+  const empty = blankState();
+  const kept = sharingEmpties({
     id,
     ended,
     created: created && { ...NO_OP, hlc: created.hlc, body: { ...created.body, app: id, request: null } },
@@ -84,16 +82,25 @@ function remainsOf(app: AppState, ended: NonNullable<AppState['ended']>): AppSta
     ports,
     addons: new Map([...app.addons].map(([addon, state]) => [addon, remainsOfAddon(state)])),
     volumes: new Map([...app.volumes].map(([volume, state]) => [volume, { ...state, backups: new Map() }])),
-    // Events and promotions refer to these, which are on disk already.
+    // The output of a failed setup outlasts its app.
     builds,
-    releases: { ...blank.releases, releases, byOp, succeeded },
     // These decide whether a pull request gets another review app.
-    setup: {
-      ...setup,
-      created: setup.created && { ...setup.created, body: { ...setup.created.body, env: {} } },
-    },
-    repository: toRepository(app.repository) === null ? blank.repository : app.repository,
+    setup:
+      setup.created === null
+        ? empty.setup
+        : {
+            ...setup,
+            created: { ...setup.created, body: { ...setup.created.body, env: {} } },
+          },
+    repository: toRepository(app.repository) === null ? empty.repository : app.repository,
   });
+  // Inherited fields take no memory.
+  const own = Object.entries(kept).filter(([field, value]) => value !== empty[field as keyof AppState]);
+  return Object.assign(Object.create(empty) as AppState, Object.fromEntries(own));
+}
+
+function blankState(): AppState {
+  return (blank ??= sharingEmpties(newApp('' as AppId)));
 }
 
 function remainsOfAddon(state: AddonRegisters): AddonRegisters {
