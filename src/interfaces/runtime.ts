@@ -200,8 +200,11 @@ export interface Runtime extends AsyncDisposable {
    * follows the last line, even if the dyno is already listed as exited.
    */
   list(lastSeq: (dyno: DynoId) => number): Promise<readonly FoundDyno[]>;
-  /** Unpacks a slug in advance, so that starting a dyno only has to spawn it. Idempotent. */
-  prepare(slug: SlugFiles, doubt?: SlugDoubt): Promise<void>;
+  /**
+   * Unpacks a slug in advance, so that starting a dyno only has to spawn it. Idempotent.
+   * @param mountPaths the volumes' paths, for a dyno without container settings
+   */
+  prepare(slug: SlugFiles, doubt?: SlugDoubt, mountPaths?: readonly string[]): Promise<void>;
   /** Resolves once the process runs; rejects with PlatformError when it cannot. */
   start(spec: DynoSpec): Promise<void>;
   /**

@@ -1,7 +1,7 @@
 // @module-tag docker
 import { execFile } from 'node:child_process';
 import { createHash, randomUUID } from 'node:crypto';
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -14,6 +14,7 @@ import type { BlobId } from '../../src/ids.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import type { DynoSpec, Runtime } from '../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
+import { tarOf } from '../helpers/images.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { Recorder } from '../dynos/runtimes/recorder.ts';
 import { keepBlob, makeLayer, makeSlug } from '../dynos/runtimes/slug.ts';
@@ -160,6 +161,29 @@ test("two slugs share a layer's image, which stays while either slug is kept", a
   const failed = await runtime.prepare(one).catch((error: unknown) => error);
   expect(failed).toMatchObject({ code: 'not_found' });
   expect(String(failed)).toContain(layer.path);
+});
+
+test('a volume replaces a file or link, and the folders above it stay as they are', async () => {
+  const tar = await tarOf({
+    'real/': { type: 'directory', mode: 0o750 },
+    'real/file': 'x',
+    via: { type: 'symlink', linkname: 'real' },
+    link: { type: 'symlink', linkname: '/etc' },
+  });
+  const slug: SlugFiles = { ...(await keepBlob(dir.path, tar)), layers: [], format: 'slug' };
+  const paths = ['/app/via/file', '/app/link', '/app/new'];
+  const volumes = paths.map((path) => ({ path, source: join(dir.path, randomUUID()) }));
+  for (const { source } of volumes) await mkdir(source);
+  await runtime.prepare(slug, undefined, paths);
+  const prepared = await imagesOf(slug);
+  const command = 'touch real/file/a link/a new/a && stat -c "%U %a %F" . real via';
+  expect(await linesOf({ ...dynoSpec(slug, command), volumes })).toEqual([
+    'dyno 755 directory',
+    'dyno 750 directory',
+    'dyno 777 symbolic link',
+  ]);
+  for (const { source } of volumes) expect(await readFile(join(source, 'a'), 'utf8')).toBe('');
+  expect(await imagesOf(slug)).toEqual(prepared);
 });
 
 test('rebuilds a slug image that was removed from the Engine', async () => {

@@ -18,7 +18,7 @@
  *
  * Buildpacks also run on the stack (agent/deploys/builds/sandbox/run-in-container.ts). Dockerfile apps are built by the Engine instead
  * (agent/deploys/builds/images/build-image.ts), stored as blobs (agent/deploys/builds/images/image-blobs.ts) and reassembled on each peer
- * (agent/dynos/runtimes/docker/images/image-archive.ts).
+ * (agent/lib/docker/image-archive.ts).
  */
 import type { Readable } from 'node:stream';
 import type { Logger } from 'pino';

@@ -203,8 +203,9 @@ class DockerRuntime implements Runtime {
     }));
   }
 
-  async prepare(slug: SlugFiles, doubt?: SlugDoubt): Promise<void> {
-    await this.#images.prepare(slug, doubt === 'crashing');
+  async prepare(slug: SlugFiles, doubt?: SlugDoubt, mountPaths: readonly string[] = []): Promise<void> {
+    const image = await this.#images.prepare(slug, doubt === 'crashing');
+    await this.#images.withFolders(image, slug, mountPaths);
   }
 
   async start(spec: DynoSpec): Promise<void> {

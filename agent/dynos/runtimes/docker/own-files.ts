@@ -70,7 +70,11 @@ export async function placeLinks(
 }
 
 /** The Engine resolves a link only at the end of a path. `known` has the results so far. */
-async function realPathOf(container: Container, path: string, known: Map<string, string>): Promise<string> {
+export async function realPathOf(
+  container: Container,
+  path: string,
+  known: Map<string, string>,
+): Promise<string> {
   const earlier = known.get(path);
   if (earlier !== undefined) return earlier;
   let real = pathIn(await realPathOf(container, folderOfPath(path), known), nameOfPath(path));

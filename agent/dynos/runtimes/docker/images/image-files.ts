@@ -2,10 +2,11 @@ import { posix } from 'node:path';
 import { pipeline, type Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { Container } from 'dockerode';
-import { extract } from 'tar-stream';
+import { extract, type Header } from 'tar-stream';
 import { createContainer, inspectContainer, statusOf, within } from '../../../../lib/docker/engine.ts';
 import { helperContainer } from '../labels.ts';
 import { removeContainer } from '../own-containers.ts';
+import { realPathOf } from '../own-files.ts';
 import type { DockerParts } from '../parts.ts';
 import { STALL_MS } from '../../../../lib/docker/send-archive.ts';
 
@@ -28,6 +29,22 @@ export class ImageFiles implements AsyncDisposable {
   /** A tar of the folder as `.`, or null if the image lacks it. */
   folder(path: string): Promise<Readable | null> {
     return this.#archive(`${path}/.`);
+  }
+
+  /** Describes a file, folder or link. Null if the image lacks it. */
+  async header(path: string): Promise<Header | null> {
+    const archive = await this.#archive(path);
+    if (archive === null) return null;
+    try {
+      for await (const { header } of pipeline(archive, extract(), () => {})) return header;
+      return null;
+    } finally {
+      archive.destroy();
+    }
+  }
+
+  async realPath(path: string): Promise<string> {
+    return await realPathOf(await this.#open(), path, new Map([['/', '/']]));
   }
 
   /** A small file's content. Empty if the image lacks it. */
@@ -55,7 +72,7 @@ export class ImageFiles implements AsyncDisposable {
     );
   }
 
-  async #archive(path: string): Promise<Readable | null> {
+  async #open(): Promise<Container> {
     const { engine, peer } = this.#parts;
     const options = {
       ...helperContainer('image-reader', { image: this.#image, peer }),
@@ -63,16 +80,17 @@ export class ImageFiles implements AsyncDisposable {
       NetworkDisabled: true,
     };
     this.#container ??= await createContainer(engine, options, STALL_MS);
+    return this.#container;
+  }
+
+  async #archive(path: string): Promise<Readable | null> {
+    const container = await this.#open();
     try {
-      return (await within(
-        STALL_MS,
-        'a request to copy files',
-        this.#container.getArchive({ path }),
-      )) as Readable;
+      return (await within(STALL_MS, 'a request to copy files', container.getArchive({ path }))) as Readable;
     } catch (error) {
       if (statusOf(error) !== 404) throw error;
       // The status is the same if the container was removed, which must not pass for a missing file.
-      await inspectContainer(this.#container, STALL_MS);
+      await inspectContainer(container, STALL_MS);
       return null;
     }
   }

@@ -14,7 +14,6 @@ import {
 } from '../../../../lib/docker/stack-engine.ts';
 import { appTar, folderTar } from '../../../../../src/dynos/containers/app-tar.ts';
 import {
-  createContainer,
   engineError,
   nullIfNotFound,
   statusOf,
@@ -26,8 +25,11 @@ import { matchesId, mustMatchId } from '../../../../lib/files/blob-hash.ts';
 import { unlessAborted } from '../../../../lib/waiting/unless-aborted.ts';
 import { LABEL, ownedBy } from '../labels.ts';
 import { readZstd } from '../../../../lib/archives/zstd-files.ts';
+import { addLayers, type Addition } from './add-layers.ts';
+import { ImageFiles } from './image-files.ts';
+import { mountFolders } from './mount-folders.ts';
 import { loadImage } from './load-image.ts';
-import { sendArchive, STALL_MS } from '../../../../lib/docker/send-archive.ts';
+import { STALL_MS } from '../../../../lib/docker/send-archive.ts';
 import type { DockerParts } from '../parts.ts';
 
 type Kind = 'slug' | 'layer' | 'image';
@@ -53,6 +55,10 @@ export class SlugImages {
   readonly #latest = new Map<string, Prepared<string>>();
   /** Slugs that this agent has unpacked, so no power cut came after. */
   readonly #fresh = new Set<string>();
+  /** Images in progress, by tag. Several slugs may want the same layer at once. */
+  readonly #adding = new Map<string, Promise<string>>();
+  /** Hashes of an image and mount paths that need no further layer, each with the slug's key. */
+  readonly #mountable = new Map<string, string>();
   /** Gives up on images in progress, which can take many minutes. The next agent makes them again. */
   readonly #closing: AbortSignal;
 
@@ -66,7 +72,7 @@ export class SlugImages {
 
   /** Whether the Engine may contain temporary containers for an image being built. */
   get isBusy(): boolean {
-    return this.#making.size > 0;
+    return this.#making.size > 0 || this.#adding.size > 0;
   }
 
   /** Returns the id of a slug's image, building it if necessary. */
@@ -96,13 +102,23 @@ export class SlugImages {
     return found ?? (await this.prepare(slug));
   }
 
-  /** Derives an image with a mount point for a volume at each path, regardless of what the slug has there. */
+  /** Returns an image in which a volume can be mounted at each path, regardless of what the slug has there. */
   async withFolders(image: string, slug: SlugFiles, paths: readonly string[]): Promise<string> {
     if (paths.length === 0) return image;
     const made = hashOf([image, ...paths.toSorted()]);
-    const labels = labelsOf(slug, slug, made);
+    if (this.#mountable.has(made)) return image;
     const tag = this.#tag('slug', made);
-    return (await this.#idOf(tag)) ?? (await this.#commit(image, folderTar(paths), tag, labels));
+    return await this.#once(tag, async () => {
+      await using files = new ImageFiles({ engine: this.#engine, peer: this.#peer }, image);
+      const folders = await mountFolders(files, paths);
+      const labels = labelsOf(slug, slug, made);
+      if (folders.length > 0)
+        return await this.#add({ base: image, tars: [() => folderTar(folders)], labels, tag });
+      this.#mountable.set(made, keyOf(slug));
+      return image;
+    }).catch((cause: unknown) => {
+      throw slugError(slug, cause);
+    });
   }
 
   /**
@@ -120,6 +136,7 @@ export class SlugImages {
       (keep.has(id) || this.#making.values().some(({ slug }) => slug.id === id || slug.root?.id === id));
     for (const keys of [this.#fresh, this.#latest])
       for (const key of keys.keys()) if (!key.split(' ').every(isKept)) keys.delete(key);
+    for (const [made, key] of this.#mountable) if (!this.#latest.has(key)) this.#mountable.delete(made);
     const isUsed = (image: ImageInfo): boolean => {
       const { [LABEL.slug]: slug, [LABEL.root]: root = '' } = image.Labels ?? {};
       return isKept(slug) && (root === '' ? !this.#isReplaced(image) : isKept(root));
@@ -171,17 +188,12 @@ export class SlugImages {
     // Containers may still use the old image. Collection finds it by this tag.
     await this.#engine.getImage(old).tag(splitName(this.#tag('slug', hashOf([old]))));
     // The Engine would reuse the damaged layers, unless a new one lies below them.
+    const name = `/.kith-${randomUUID()}`;
+    const tars = [(): Readable => folderTar([{ name }]), ...files.map(tarOf)];
+    // A load that fails removes its tag.
     const draft = this.#tag('slug', hashOf([old, 'draft']));
-    let image = await this.#commit(base, folderTar([`/.kith-${randomUUID()}`]), draft, labels);
-    for (const file of files) {
-      const content = readZstd(file.path);
-      image = await this.#commit(
-        image,
-        appTar(content),
-        file === slug ? this.#tag('slug', made) : draft,
-        labels,
-      );
-    }
+    const image = await this.#add({ base, tars, labels, tag: draft });
+    await this.#engine.getImage(image).tag(splitName(this.#tag('slug', made)));
     await this.#untag(draft);
     return image;
   }
@@ -217,9 +229,7 @@ export class SlugImages {
       await mustMatchId(root);
       await stacks.import(tag, root.id, root.path, AbortSignal.any([this.#closing]));
     }
-    const made = await this.#idOf(tag);
-    if (made === null) throw new Error('the stack image is missing after the import');
-    return made;
+    return await this.#loaded(tag);
   }
 
   /** @param file the slug, or one of its layers */
@@ -227,41 +237,34 @@ export class SlugImages {
     const kind = file === slug ? 'slug' : 'layer';
     const made = hashOf([base, file.id]);
     const tag = this.#tag(kind, made);
-    const found = await this.#idOf(tag);
-    if (found !== null) return found;
-    const [twin] = await this.#engine.listImages({ filters: { reference: [`kith/${kind}:*.${made}`] } });
-    if (twin !== undefined) {
-      await this.#engine.getImage(twin.Id).tag(splitName(tag));
-      return twin.Id;
-    }
-    await mustMatchId(file);
-    if (file === slug) this.#fresh.add(keyOf(slug));
-    const labels = labelsOf(slug, file, made);
-    const files = readZstd(file.path);
-    return await this.#commit(base, appTar(files), tag, labels);
+    return await this.#once(tag, async () => {
+      const [twin] = await this.#engine.listImages({ filters: { reference: [`kith/${kind}:*.${made}`] } });
+      if (twin !== undefined) {
+        await this.#engine.getImage(twin.Id).tag(splitName(tag));
+        return twin.Id;
+      }
+      await mustMatchId(file);
+      if (file === slug) this.#fresh.add(keyOf(slug));
+      const labels = labelsOf(slug, file, made);
+      return await this.#add({ base, tars: [tarOf(file)], labels, tag });
+    });
   }
 
-  async #commit(base: string, content: Readable, tag: string, labels: Labels): Promise<string> {
-    const request = {
-      name: `kith-${this.#peer}-image-${randomUUID()}`,
-      Image: base,
-      Cmd: ['true'],
-      Labels: { ...ownedBy(this.#peer, 'image'), ...labels },
-      NetworkDisabled: true,
-    };
-    const container = await createContainer(this.#engine, request, STALL_MS);
-    try {
-      return await sendArchive(content, async (body) => {
-        await container.putArchive(body, { path: '/' });
-        return ((await container.commit({ ...splitName(tag), pause: false })) as { Id: string }).Id;
-      });
-    } finally {
-      await within(
-        STALL_MS,
-        'a request to remove a container',
-        unlessGone(container.remove({ force: true, v: true })),
-      );
-    }
+  /** Returns the image with this tag, or else the result of `make`. */
+  #once(tag: string, make: () => Promise<string>): Promise<string> {
+    const running =
+      this.#adding.get(tag) ??
+      this.#idOf(tag)
+        .then((found) => found ?? make())
+        .finally(() => this.#adding.delete(tag));
+    this.#adding.set(tag, running);
+    return running;
+  }
+
+  async #add(addition: Addition): Promise<string> {
+    const labels = { ...ownedBy(this.#peer, 'image'), ...addition.labels };
+    await addLayers(this.#engine, { ...addition, labels }, AbortSignal.any([this.#closing]));
+    return await this.#loaded(addition.tag);
   }
 
   async #load(slug: SlugFiles): Promise<string> {
@@ -271,6 +274,10 @@ export class SlugImages {
     await Promise.all([slug, ...slug.layers].map(({ path }) => access(path)));
 
     await loadImage({ engine: this.#engine, slug, tag, signal: AbortSignal.any([this.#closing]) });
+    return await this.#loaded(tag);
+  }
+
+  async #loaded(tag: string): Promise<string> {
     const loaded = await this.#idOf(tag);
     if (loaded === null) throw new Error('the image is missing after it was loaded');
     return loaded;
@@ -297,6 +304,11 @@ export class SlugImages {
       if (statusOf(error) !== 409) throw error;
     }
   }
+}
+
+function tarOf({ path }: SlugFile): () => Readable {
+  const now = new Date();
+  return () => appTar(readZstd(path), now);
 }
 
 function keyOf({ id, root }: SlugFiles): string {
