@@ -42,6 +42,7 @@ const OLDER_APP = {
   config: new Map(),
   isStrict: false,
   loginFor: () => null,
+  openRemote: () => expect.unreachable('These builds need no registry'),
 };
 const APP = randomUUID() as AppId;
 const history = { recent: NOTHING_RECENT, createdAt: 0 };

@@ -6,6 +6,8 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, assert, beforeAll, expect, test } from 'vitest';
 import { pullBase } from '../../agent/deploys/builds/images/base-images.ts';
 import {
@@ -22,6 +24,10 @@ import {
   removeOldImages,
   type BuildEngine,
 } from '../../agent/deploys/builds/sandbox/build-engine.ts';
+import { RegistrySession } from '../../agent/deploys/lib/registry-session.ts';
+import { RemoteImage } from '../../agent/deploys/lib/remote-image.ts';
+import { connectEngine } from '../../agent/lib/docker/engine.ts';
+import { loadArchive } from '../../agent/lib/docker/image-archive.ts';
 import { guardBridge } from '../../agent/dynos/runtimes/docker/networks/firewall.ts';
 import { ensureNetwork } from '../../agent/dynos/runtimes/docker/networks/network.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
@@ -34,6 +40,7 @@ import { writeFiles } from '../deploys/builds/build-peer.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { digestOf, makeImage as testImage, startRegistry, webImage } from '../helpers/images.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
+import { OwnEngine } from './own-engine.ts';
 import { NOTHING_RECENT } from '../../src/ledger/releases/recent.ts';
 
 const dir = await tempDir('kith-buildkit-');
@@ -115,6 +122,10 @@ async function build(
     config: new Map(),
     isStrict: true,
     loginFor: () => null,
+    openRemote: (name) => {
+      const way = { host: name.host, ca: null, isPlainHttp: true, login: LOGIN };
+      return new RemoteImage(new RegistrySession({ way, rules: { allowed: ['127.0.0.1/32'] } }), name);
+    },
     print: (line) => lines.push(line.trim()),
     signal: AbortSignal.timeout(240_000),
     ...changes,
@@ -127,6 +138,36 @@ async function build(
 
 const containers = () =>
   engine.docker.listContainers({ all: true, filters: { label: [`${BUILD_LABEL}=${engine.owner}`] } });
+
+test.each(['buildkit', 'classic'] as const)(
+  'on the containerd store, %s builds on a base that shares a layer with a program',
+  async (builder) => {
+    await using own = await OwnEngine.start(join(dir.path, builder), null, 'current');
+    const docker = await connectEngine(own.host);
+    await ensureNetwork(docker, engine.network);
+    const program = await testImage(webImage('program'));
+    const layers = program.layers
+      .map((layer) => gunzipSync(layer))
+      .map((tar) => ({ digest: digestOf(tar), size: tar.length, open: () => Readable.from([tar]) }));
+    await loadArchive(
+      docker,
+      { ...program, layers, tag: 'kith/image:program' },
+      new AbortController().signal,
+    );
+    using registry = await privateRegistry();
+    using _ = await own.forward(Number(registry.host.split(':')[1]));
+    const job = {
+      builder,
+      engine: { ...engine, docker, image: own.image },
+      loginFor: () => ({ ...LOGIN, isShared: true }),
+    };
+    const { slug, output } = await build(`FROM ${registry.image}\nCOPY Dockerfile /`, job);
+    expect(slug?.layers, output).toHaveLength(3);
+    expect(output).toContain(`with Docker's ${builder === 'classic' ? 'classic builder' : 'BuildKit'}`);
+    expect(registry.authorized.filter((url) => url.endsWith(digestOf(program.layers[0]!)))).toHaveLength(1);
+  },
+  600_000,
+);
 
 test('builds on a local image, and keeps a cache for that app only', async () => {
   const text = `FROM ${base}

@@ -1,6 +1,6 @@
 // @module-tag docker
 import { execFile } from 'node:child_process';
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +9,8 @@ import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { LeaseFiles } from '../../agent/peer/lease-files.ts';
 import { openDockerRuntime } from '../../agent/dynos/runtimes/docker/docker-runtime.ts';
+import { SlugImages } from '../../agent/dynos/runtimes/docker/images/slug-images.ts';
+import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { findStackEngine, rootName } from '../../agent/lib/docker/stack-engine.ts';
 import type { BlobId } from '../../src/ids.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
@@ -18,6 +20,7 @@ import { tarOf } from '../helpers/images.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { Recorder } from '../dynos/runtimes/recorder.ts';
 import { keepBlob, makeLayer, makeSlug } from '../dynos/runtimes/slug.ts';
+import { OwnEngine } from './own-engine.ts';
 import { TINY_STACK } from './tiny-stack.ts';
 import { dynoSpec } from '../dynos/runtimes/dyno-spec.ts';
 
@@ -185,6 +188,25 @@ test('a volume replaces a file or link, and the folders above it stay as they ar
   for (const { source } of volumes) expect(await readFile(join(source, 'a'), 'utf8')).toBe('');
   expect(await imagesOf(slug)).toEqual(prepared);
 });
+
+test('on the containerd store, a slug, its layer and its mount points do not read the stack', async () => {
+  await using own = await OwnEngine.start(join(dir.path, 'engine'), null, 'current');
+  const engine = await connectEngine(own.host);
+  const closing = new AbortController().signal;
+  const images = new SlugImages({ engine, peer: 'self', stackImage: own.image, closing });
+  const stackBytes = 20_000_000;
+  const root = await makeRoot(randomBytes(stackBytes / 2).toString('hex'));
+  await images.prepare({ ...(await makeSlug(dir.path, { line: 'one' })), root });
+  const layer = await makeLayer(dir.path, { shared: 'layer ' });
+  const slug = { ...(await makeSlug(dir.path, { line: 'two', data: '' }, [layer])), root };
+  const before = await own.bytesRead();
+  const image = await images.withFolders(await images.prepare(slug), slug, ['/app/data']);
+  expect((await own.bytesRead()) - before).toBeLessThan(stackBytes / 4);
+  const command = ['sh', '-c', 'cd /app/data && cat ../shared ../line'];
+  expect(await own.docker('run', '--rm', '--network=none', image, ...command)).toBe('layer two');
+  await images.collect(new Set());
+  expect(await engine.listImages({ all: true })).toHaveLength(1);
+}, 300_000);
 
 test('rebuilds a slug image that was removed from the Engine', async () => {
   const slug = await makeSlug(dir.path, { file: randomUUID() });

@@ -2,7 +2,9 @@ import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { mkdir, readdir, readFile, readlink, stat, truncate, writeFile } from 'node:fs/promises';
+import { connect, type Server } from 'node:net';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { promisify } from 'node:util';
 import { setUpEngine, type EngineKind } from '../../scripts/lib/current-engine.ts';
 import { eventually } from '../helpers/eventually.ts';
@@ -74,6 +76,25 @@ export class OwnEngine implements AsyncDisposable {
   async freeMiB(): Promise<number> {
     const shown = await this.#inside('df', ['--output=avail', '--block-size=1M', this.#data]);
     return Number(shown.split('\n')[1]);
+  }
+
+  /** What the Engine and its containerd have read so far, from files and sockets. */
+  async bytesRead(): Promise<number> {
+    let bytes = 0;
+    for (const pid of [await this.#pid(), this.#containerd?.pid])
+      bytes += Number(/rchar: (\d+)/.exec(await readFile(`/proc/${pid}/io`, 'utf8'))?.[1]);
+    return bytes;
+  }
+
+  /** Lets the Engine reach this port of the test's loopback address. */
+  async forward(port: number): Promise<Disposable> {
+    const listen = `const s = net.createServer().listen(${port}, '127.0.0.1', () => process.send('', s, () => s.close()))`;
+    const child = spawn('nsenter', [...this.namespace(), process.execPath, '-e', listen], {
+      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+    });
+    const [, server] = (await once(child, 'message')) as [string, Server];
+    server.on('connection', (socket) => pipeline(socket, connect(port, '127.0.0.1'), socket, () => {}));
+    return { [Symbol.dispose]: () => void server.close() };
   }
 
   /** Runs `btrfs` with the disk's mount point as the last argument. */

@@ -3,7 +3,7 @@ import { Socket } from 'node:net';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readXmlField } from '../../agent/data/backups/s3-request.ts';
-import { tokenUrl } from '../../agent/deploys/images/registry-session.ts';
+import { tokenUrl } from '../../agent/deploys/lib/registry-session.ts';
 import { chunksOf, cuts, damaged, SEEDED, textOf } from './inputs.ts';
 
 const REGISTRY = new URL('https://registry.test/v2/');

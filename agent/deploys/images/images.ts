@@ -2,7 +2,7 @@
  * How an image in a registry becomes a release. The agent speaks the distribution API itself, so it needs no Docker.
  *
  * 1. `src/deploys/images/image-hosts.ts` ranks the architectures in which the cluster can run the app.
- * 2. `agent/deploys/images/remote-image.ts` resolves the name to a manifest and streams its blobs.
+ * 2. `agent/deploys/lib/remote-image.ts` resolves the name to a manifest and streams its blobs.
  * 3. `agent/deploys/images/store-image.ts` stores the missing layers as blobs, in the format of Dockerfile builds.
  * 4. `agent/deploys/builds/builder.ts` runs this as a build, and copies the slug to other peers.
  * 5. `agent/deploys/images/save-first.ts` backs up, `agent/deploys/images/apply-settings.ts` follows, and the builder releases the slug.
@@ -30,9 +30,9 @@ import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { applySettings } from './apply-settings.ts';
 import { saveFirst, type SaveParts } from './save-first.ts';
 import { pullImage, type Pulled } from './pull-image.ts';
-import { refusal } from './registry-errors.ts';
-import { RegistrySession } from './registry-session.ts';
-import { RemoteImage } from './remote-image.ts';
+import { refusal } from '../lib/registry-errors.ts';
+import { RegistrySession } from '../lib/registry-session.ts';
+import { RemoteImage } from '../lib/remote-image.ts';
 import { storeImageSlug, type ImageStore } from './store-image.ts';
 import type { VariantJob, VariantPuller } from '../../../src/interfaces/variants.ts';
 import { pullVariant } from './pull-variant.ts';

@@ -16,7 +16,7 @@ import {
 import { readVersion } from '../../../src/deploys/images/read-version.ts';
 import type { PullRequest } from '../../../src/interfaces/images.ts';
 import type { PulledSlug } from '../../../src/ledger/images/running-image.ts';
-import type { RemoteImage } from './remote-image.ts';
+import type { RemoteImage } from '../lib/remote-image.ts';
 import { storeImageSlug, type ImageStore } from './store-image.ts';
 
 /** Bounds what an image can put into the ledger. */

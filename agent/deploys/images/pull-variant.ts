@@ -9,7 +9,7 @@ import {
 } from '../../../src/lib/images/manifest.ts';
 import type { VariantJob } from '../../../src/interfaces/variants.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
-import type { RemoteImage } from './remote-image.ts';
+import type { RemoteImage } from '../lib/remote-image.ts';
 import { storeImageSlug, type ImageStore } from './store-image.ts';
 
 /** @param remote the image by the digest that was deployed, because its tag may have moved */

@@ -51,6 +51,12 @@ export async function agreeOnApi(engine: Engine): Promise<void> {
   modem.version = `v1.${Math.max(minorOf(MinAPIVersion) ?? 0, Math.min(API_MINOR, newest))}`;
 }
 
+/** A client without a version gets the Engine's newest API, with fields that the agreed one leaves out. */
+export async function withNewestApi(engine: Engine): Promise<Engine> {
+  const { default: Client } = await import('dockerode');
+  return new Client({ socketPath: socketPathOf(engine) });
+}
+
 /** `1.41` is 41. */
 function minorOf(version: string | undefined): number | null {
   const minor = /^1\.(\d+)$/.exec(version ?? '')?.[1];

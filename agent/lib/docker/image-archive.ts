@@ -52,10 +52,11 @@ export async function loadArchive(engine: Engine, image: ArchivedImage, signal: 
   }
 }
 
-/** How many layers from the bottom the Engine has already unpacked. */
-export async function heldLayers(engine: Engine, diffs: readonly string[]): Promise<number> {
+/** How many layers from the bottom the Engine has already unpacked, for images other than `except`. */
+export async function heldLayers(engine: Engine, diffs: readonly string[], except?: string): Promise<number> {
   let held = 0;
   for (const { Id } of await within(STALL_MS, 'a request to list images', engine.listImages())) {
+    if (Id === except) continue;
     // An image that is gone or damaged may belong to someone else, and must not block a load.
     const asking = engine
       .getImage(Id)

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { socketPathOf, within, type Engine } from './engine.ts';
+import { within, withNewestApi, type Engine } from './engine.ts';
 
 const ASK_MS_MAX = 30_000;
 
@@ -22,9 +22,8 @@ export async function storeFactsOf(engine: Engine): Promise<StoreFacts> {
     within(ASK_MS_MAX, 'a request for system information', client.info() as Promise<StoreFacts>);
   const facts = await ask(engine);
   if (!usesContainerdStore(facts) || facts.Containerd != null) return facts;
-  // The pinned API version leaves out `Containerd`. A client without a version gets the Engine's newest.
-  const { default: Client } = await import('dockerode');
-  return await ask(new Client({ socketPath: socketPathOf(engine) }));
+  // The pinned API version leaves out `Containerd`.
+  return await ask(await withNewestApi(engine));
 }
 
 /**

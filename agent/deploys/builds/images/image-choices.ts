@@ -12,21 +12,25 @@ import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import { FORMAT_WITH_EXPOSED_PORTS } from '../../../../src/ledger/format.ts';
 import { haveUpgraded } from '../../../../src/upgraded.ts';
 import { registryWay } from '../../lib/registry-way.ts';
+import { RegistrySession } from '../../lib/registry-session.ts';
+import { RemoteImage } from '../../lib/remote-image.ts';
+import type { CompleteJob } from './complete-base.ts';
 import { readAppFile } from '../app-tree.ts';
 import type { BaseJob } from './base-images.ts';
 import type { ChoiceJob } from '../../../../src/deploys/builds/choose-builder.ts';
 
 /** What the ledger decides about a Dockerfile build. */
-export type ImageChoices = Pick<BaseJob, 'loginFor'> & {
-  readonly followsDocker: boolean;
-  readonly builder: BuilderWish;
-  readonly guardsImages: boolean;
-  readonly usesExposedPort: boolean;
-  /** The port that the user chose for `web`. */
-  readonly ownPort: number | null;
-  readonly containers: App['containers'];
-  readonly config: ReadonlyMap<string, string>;
-};
+export type ImageChoices = Pick<BaseJob, 'loginFor'> &
+  Pick<CompleteJob, 'openRemote'> & {
+    readonly followsDocker: boolean;
+    readonly builder: BuilderWish;
+    readonly guardsImages: boolean;
+    readonly usesExposedPort: boolean;
+    /** The port that the user chose for `web`. */
+    readonly ownPort: number | null;
+    readonly containers: App['containers'];
+    readonly config: ReadonlyMap<string, string>;
+  };
 
 export async function imageChoices(
   localPeer: Pick<LocalPeer, 'view' | 'open' | 'peers'>,
@@ -49,6 +53,13 @@ export async function imageChoices(
       (usesExposedPort ? portOf(config.get('PORT')) : null),
     containers: app.containers,
     config,
+    openRemote: (name) => {
+      const way = registryWay(localPeer, request.user, name.host);
+      return new RemoteImage(
+        new RegistrySession({ way, rules: { allowed: localPeer.view().allowedNetworks } }),
+        name,
+      );
+    },
     loginFor: (host) => {
       const { login, owner } = registryWay(localPeer, request.user, host);
       return login && { ...login, isShared: owner === null };

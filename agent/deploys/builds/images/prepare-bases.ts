@@ -4,9 +4,11 @@ import { imageNamed, type BaseImage } from '../../../../src/deploys/builds/docke
 import type { AppId } from '../../../../src/ids.ts';
 import { followAnswer } from '../../../lib/docker/docker.ts';
 import { engineError } from '../../../lib/docker/engine.ts';
-import { buildImageName, type BuildEngine } from '../sandbox/build-engine.ts';
+import { storeFactsOf, usesContainerdStore } from '../../../lib/docker/image-folder.ts';
+import { buildImageName } from '../sandbox/build-engine.ts';
 import { hideLentImages, idOf, PROGRESS_MS, provideBases, pullBase, type BaseJob } from './base-images.ts';
 import { isOfApps } from './check-references.ts';
+import { completeBase, type CompleteJob } from './complete-base.ts';
 import { keepOnlySteps, removeUnlessUsed, stepName } from './cached-steps.ts';
 import type { ImageBuilder } from './open-builder.ts';
 
@@ -16,7 +18,7 @@ const ID_AS_NAME = /^sha256:|^[0-9a-f]+:latest$/;
 
 /** Gets a Dockerfile's base images ready for the builder. Dispose the result after the build. */
 export async function prepareBases(
-  job: BaseJob & { readonly engine: BuildEngine; readonly app: AppId; readonly guardsImages: boolean },
+  job: BaseJob & CompleteJob & { readonly app: AppId; readonly guardsImages: boolean },
   builder: ImageBuilder,
   named: readonly BaseImage[],
   syntax: string | null,
@@ -28,31 +30,32 @@ export async function prepareBases(
   await using duties = new AsyncDisposableStack();
   duties.defer(() => hideLentImages(docker, owner).catch(() => undefined));
   try {
+    const skipsLayers = usesContainerdStore(await storeFactsOf(docker));
     if (builder.tag === 'confined') {
       const lent = await provideBases(docker, owner, bases.filter(isCopyable), job);
       // Without a tag, the next build would download a hidden image again.
       for (const id of lent) await docker.getImage(id).tag({ repo: stepName(built, id) });
       await keepOnlySteps(docker, lent, built);
+      if (skipsLayers) for (const base of bases.filter(isCopyable)) await completeBase(job, base);
       await copyBases(docker, builder.docker, bases, built, job);
     } else {
-      // `checkReferences` can read ONBUILD only in a base that is already here.
-      const pullsAll = job.guardsImages && builder.tag === 'classic';
-      await provideBases(
-        docker,
-        owner,
-        bases.filter(
-          ({ name }) =>
-            (pullsAll && !isOfApps(name.text) && !ID_AS_NAME.test(name.text)) ||
-            job.loginFor(name.host) !== null,
-        ),
-        job,
+      // `checkReferences` and `completeBase` work only on a base that is already here.
+      const pullsAll = (job.guardsImages || skipsLayers) && builder.tag === 'classic';
+      const pulled = bases.filter(
+        (base) => (pullsAll && isPullable(base)) || job.loginFor(base.name.host) !== null,
       );
+      await provideBases(docker, owner, pulled, job);
+      if (skipsLayers) for (const base of bases.filter(isPullable)) await completeBase(job, base);
     }
   } catch (cause) {
     job.signal.throwIfAborted();
     throw engineError('the base images are not ready', cause);
   }
   return duties.move();
+}
+
+function isPullable({ name }: BaseImage): boolean {
+  return !isOfApps(name.text) && !ID_AS_NAME.test(name.text);
 }
 
 /** A copy loses its digest, and has only the host's platform. */
