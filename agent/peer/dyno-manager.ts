@@ -211,7 +211,7 @@ export class DynoManager {
   /** Like `warm`, for a caller that waits. */
   prefetch(slot: WantedSlot): Promise<void> {
     // A derived signal, because Node warns about many listeners on one.
-    return this.#prefetches.prepare(this.#preparation(slugOf(slot)), AbortSignal.any([this.#parts.closing]));
+    return this.#prefetches.prepare(this.#preparation(slot), AbortSignal.any([this.#parts.closing]));
   }
 
   async #fetch(life: DynoLife, queue: StartQueue): Promise<void> {
@@ -223,7 +223,7 @@ export class DynoManager {
     const signal = AbortSignal.any([abort.signal, closing]);
     try {
       const doubt = this.#doubtOf(life, queue === this.#wakes);
-      await queue.prepare(this.#preparation(slugOf(life.slot), doubt), signal);
+      await queue.prepare(this.#preparation(life.slot, doubt), signal);
       signal.throwIfAborted();
       const { awaitsData, when } = this.#parts;
       if (awaitsData?.(life.slot) === true)
@@ -247,12 +247,10 @@ export class DynoManager {
 
   async #prepareNext(dyno: DynoId, next: WantedSlot): Promise<void> {
     const { closing, report } = this.#parts;
-    const failure = await this.#starts
-      .prepare(this.#preparation(slugOf(next)), AbortSignal.any([closing]))
-      .then(
-        () => ({}),
-        (error: unknown) => ({ problem: messageOf(error) }),
-      );
+    const failure = await this.#starts.prepare(this.#preparation(next), AbortSignal.any([closing])).then(
+      () => ({}),
+      (error: unknown) => ({ problem: messageOf(error) }),
+    );
     if (!closing.aborted) report(dyno, { tag: 'nextPrepared', slug: filesKey(next), ...failure });
   }
 
@@ -265,14 +263,16 @@ export class DynoManager {
     return crashes > 0 || (isRestart && !isWake) ? 'restart' : undefined;
   }
 
-  #preparation(slug: SlugBlobs, doubt?: SlugDoubt): Preparation {
+  #preparation(slot: WantedSlot, doubt?: SlugDoubt): Preparation {
     const { blobs, runtime } = this.#parts;
+    const slug = slugOf(slot);
+    const mountPaths = slot.container === undefined ? slot.volumes.map(({ path }) => path) : [];
     const parts = new Set([slug.id, slug.root ?? slug.id, ...slug.layers]);
     const isHere = parts.values().every((blob) => blobs.has(blob));
     return {
       download: isHere ? null : (signal) => fetchSlug(this.#parts, slug, signal),
       unpack: () =>
-        runtime.prepare(slugFiles(blobs, slug), doubt).catch(async (error: unknown) => {
+        runtime.prepare(slugFiles(blobs, slug), doubt, mountPaths).catch(async (error: unknown) => {
           this.#parts.closing.throwIfAborted();
           // The next attempt then fetches a good copy.
           for (const blob of parts) await removeIfDamaged(blobs, blob);
