@@ -55,6 +55,8 @@ export function registerDutyWorkers(parts: AsyncDisposableStack, agent: AllServi
     passwords: (duty, signal) =>
       replacePasswords({ ...agent, here: addressHere(agent.runtime.internalHost) }, duty, signal),
     rollout: (duty, signal) => leadRollout(loggingAs('rollouts'), duty, signal),
+    'site-stack': async (duty, signal) =>
+      (await import('../sites/rollouts/take-stacks.ts')).takeStacks(agent, duty, signal),
     'site-upgrade': (duty, signal) => takeUpgrades(agent, duty, signal),
     'upgrade-steps': async ({ key }, signal) =>
       key === FAILED_STEPS

@@ -34,6 +34,7 @@ import { AgentOldHosts } from '../peer/old-hosts.ts';
 import { lastRouterPlaces } from '../../src/peer/routes/reach.ts';
 import type { UnkeptWatch } from '../data/volumes/unkept/unkept-watch.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 
 const LOOKS_MS = 1_000;
 
@@ -70,6 +71,7 @@ export function createLocalPeer(
   const disk = new DiskWatch(dir.path, name);
   const collector = new Collector({
     ...agent,
+    peers: () => peerStatusesIn(loop.state),
     trashAges: new FolderAges(join(dir.path, 'trash-ages.json')),
     budgetBytes: config.diskBudgetMiB * 1024 ** 2,
     mustBeComplete: () => mustBeComplete(dir.store),

@@ -6,7 +6,7 @@ import { blobsInReach, successorsOf } from '../../src/hosts/blobs/reach.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import { slugsInUse } from '../../src/peer/dynos/slugs-in-use.ts';
 import type { Blobs } from '../../src/interfaces/blobs.ts';
-import type { Collected } from '../../src/interfaces/local-peer.ts';
+import type { PeerStatus, Collected } from '../../src/interfaces/local-peer.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import type { Setbacks } from '../../src/interfaces/setbacks.ts';
@@ -19,6 +19,8 @@ import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import type { Chores } from '../lib/chores/chores.ts';
 import { comingEnds, dueEnds } from '../../src/ledger/apps/trash/due-ends.ts';
 import type { AppEnd } from '../../src/ledger/apps/trash/trash-types.ts';
+import { haveUpgraded } from '../../src/upgraded.ts';
+import { FORMAT_WITH_PATCHES } from '../../src/ledger/format.ts';
 
 const COLLECT_EVERY_MS = 10 * 60_000;
 const OWN_WORK = { kind: 'collect', key: 'slugs and images' } as const;
@@ -30,6 +32,7 @@ export type CollectorParts = {
   readonly runtime: Runtime;
   /** Live peers that report holding a blob. */
   readonly holders: (blob: BlobId) => readonly PeerId[];
+  readonly peers: () => readonly PeerStatus[];
   readonly trashAges: FolderAges;
   readonly budgetBytes: number;
   /** Rejects if the ledger may lack the ops that name some blobs. */
@@ -117,7 +120,8 @@ export class Collector {
     this.#readings = readings;
     this.#trashTime = trashTime(trashDates(loop.state.fold.view), ages, now);
     this.#dueEnds = dueEnds(loop.state.fold, ages, now);
-    const inReach = blobsInReach(loop.state.fold.view, this.#trashTime);
+    const hasOlderAgents = !haveUpgraded(this.#parts.peers(), FORMAT_WITH_PATCHES);
+    const inReach = blobsInReach(loop.state.fold.view, this.#trashTime, undefined, hasOlderAgents);
     const gone = new Set(
       blobsToRemove({
         me: loop.state.self,

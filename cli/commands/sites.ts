@@ -85,6 +85,7 @@ function remarksOn({
   old_key: hasOldKey,
   problems,
   releases,
+  stack,
   backups,
   office_backup: own,
 }: SiteResource): readonly string[] {
@@ -93,6 +94,7 @@ function remarksOn({
     ...(ahead ? ['It gets no orders, because it has a newer one than this cluster. See `kith doctor`'] : []),
     ...(hasOldKey ? ['The other end still trusts a key that a removed host has'] : []),
     ...releases.flatMap(({ name, reason }) => (reason === null ? [] : `${name}: ${reason}`)),
+    ...(stack?.reason == null ? [] : [stack.reason]),
     ...(backups?.usage == null ? [] : [usageText(backups.usage)]),
     ...(backups?.failure == null ? [] : [`Cannot store backups. ${backups.failure}`]),
     ...(own?.failure == null ? [] : [`Its ${own.restoring ? 'restore' : 'backup'} failed. ${own.failure}`]),

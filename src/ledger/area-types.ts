@@ -112,6 +112,7 @@ export type DutyKind =
   | 'promotion'
   | 'protection'
   | 'rollout'
+  | 'site-stack'
   | 'site-upgrade'
   | 'upgrade-steps'
   | 'setup'

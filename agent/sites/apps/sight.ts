@@ -38,7 +38,7 @@ export function sightOf(parts: Parts, site: SiteId, source: AppId): AppSight | n
     hosts: countHosts(view, peers),
     hasUpgraded: haveUpgraded(peers, FORMAT_WITH_SITE_REPAIRS),
     whyCrashing: (app) => whyNoDatabase(parts, app) ?? whyUnsteady(parts, app),
-    lacksFiles: (app, shipment) => lacksFiles(peers, app, shipment),
+    lacksFiles: (app, shipment) => lacksFiles(view, peers, app, shipment),
     isTrialOver: false,
   };
 }

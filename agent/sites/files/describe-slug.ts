@@ -2,7 +2,7 @@ import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { blobsOfSlug } from '../../../src/ledger/releases/blobs-of-slug.ts';
 import type { SlugRef, Variant } from '../../../src/ledger/releases/release-types.ts';
 import { slugOn, variantKey, variantsOf } from '../../../src/ledger/releases/variants.ts';
-import { planOf, targetsOf } from '../../../src/ledger/rollouts/rollouts.ts';
+import { editionsKept, rolloutOf, planOf, targetsOf } from '../../../src/ledger/rollouts/rollouts.ts';
 import { blobsToShip, runsOn } from '../../../src/sites/files/plan-delivery.ts';
 import type { Shipment, SiteFile } from '../../../src/sites/files/shipment.ts';
 import { hostsPart } from '../../../src/sites/files/site-hosts.ts';
@@ -14,6 +14,10 @@ import { BY_KITH } from '../../lib/by-kith.ts';
 import { describeBlob } from './blob-content.ts';
 import type { FileCache } from './file-cache.ts';
 import type { FileParts } from './parts.ts';
+import { dateOf, keyBelow } from '../../../src/sites/stacks/site-stacks.ts';
+import { onImage, onTodaysStack } from '../../../src/ledger/releases/slug-stack.ts';
+import { builtOn } from '../../../src/ledger/cluster/stack-image.ts';
+import type { View } from '../../../src/ledger/view.ts';
 
 const VARIANT_WAIT_MS = 60 * 60_000;
 const COPIES_ELSEWHERE = 2;
@@ -22,19 +26,52 @@ export async function describeSlug(
   parts: FileParts,
   cache: FileCache,
   app: App,
-  slug: SlugRef,
+  built: SlugRef,
   signal: AbortSignal,
 ): Promise<Shipment> {
-  const variants = await gatherVariants(parts, app, slug, signal);
+  const gathered = await gatherVariants(parts, app, built, signal);
+  const view = parts.localPeer.view();
+  const sent = editionsKept(rolloutOf(view, app.id)).flatMap(({ content }) =>
+    content.tag === 'app' ? content.shipment : [],
+  );
+  const slug = asShipped(view, app, built, sent);
+  const variants = gathered.map((each) => ({
+    ...each,
+    layers: asShipped(view, app, { ...built, ...each }, sent).layers ?? [],
+  }));
   const files: SiteFile[] = [];
   for (const [blob, isPacked] of blobsToShip({ slug, variants }))
     files.push(await describeBlob(cache, { blob, isPacked }, signal));
-  const stacks = stacksFor(parts, slug, variants);
+  const stacks = stacksFor(parts, slug, variants).map((each) => ({
+    ...each,
+    madeAt: dateOfImage(view, each, sent),
+  }));
   for (const { blob } of stacks)
     if (!files.some((file) => file.blob === blob))
       files.push(await describeBlob(cache, { blob, isPacked: true }, signal));
   const { sourceBases: _bases, recipe: _recipe, upload: _upload, subject: _subject, ...shipped } = slug;
   return { slug: { ...shipped, source: null }, variants, stacks, files };
+}
+
+/** A slug that sites already have keeps its lowest layer, or they would take a change of settings for new code. */
+function asShipped(view: View, app: App, slug: SlugRef, sent: readonly Shipment[]): SlugRef {
+  const same = sent
+    .flatMap((each) => [each.slug, ...each.variants.map((variant) => ({ ...each.slug, ...variant }))])
+    .find((each) => each.id === slug.id && each.deploy === slug.deploy && keyBelow(each) === keyBelow(slug));
+  return same === undefined
+    ? onTodaysStack(view, view.apps.get(app.id) ?? app, slug)
+    : onImage(slug, builtOn(same));
+}
+
+/** Zero for a former image whose date is forgotten, so that it replaces no other. */
+function dateOfImage(
+  view: View,
+  { key, blob }: Shipment['stacks'][number],
+  sent: readonly Shipment[],
+): number {
+  const current = view.stacks.get(key);
+  if (current?.blob === blob) return dateOf(current);
+  return sent.flatMap(({ stacks }) => stacks).find((each) => each.blob === blob)?.madeAt ?? 0;
 }
 
 async function gatherVariants(

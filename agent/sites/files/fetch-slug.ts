@@ -23,6 +23,7 @@ import { isOwnStack } from '../../../src/stacks.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import type { FileFetcher } from './file-fetcher.ts';
 import type { FileParts } from './parts.ts';
+import { takesStackOfSlug } from '../../../src/sites/stacks/site-stacks.ts';
 
 /** The latest release may be a local admin's, or one that failed. */
 const SIMILAR_RELEASES = 2;
@@ -58,11 +59,16 @@ export async function fetchSlug(
   };
   if (isBuildNeedless(localPeer.view(), localPeer.peers(), plan.stacks))
     await localPeer.command({ type: 'stack.order', order: null }, BY_KITH);
-  for (const { key, name, blob } of plan.stacks) {
+  for (const offer of shipment.stacks.filter(({ blob }) => needed.has(blob))) {
+    const { key, name, blob, madeAt } = offer;
     const { id, bytes } = localOf(blob);
     // The site may have got a stack during the download.
-    if (!localPeer.view().stacks.has(key))
-      await localPeer.command({ type: 'stack.set', name, arch: key, blob: id, bytes }, BY_KITH);
+    const isFirst = plan.stacks.includes(offer) && !localPeer.view().stacks.has(key);
+    if (isFirst || takesStackOfSlug(localPeer.view(), app, { ...offer, blob: id }))
+      await localPeer.command(
+        { type: 'stack.set', name, arch: key, blob: id, bytes, ...(madeAt !== undefined && { madeAt }) },
+        BY_KITH,
+      );
   }
   await awaitContainers(parts, plan, signal);
   return withLocalBlobs(plan, localOf);

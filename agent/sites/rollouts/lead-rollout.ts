@@ -21,6 +21,7 @@ import type { Setbacks } from '../../../src/interfaces/setbacks.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { untilNews } from './until-news.ts';
+import { dateOf } from '../../../src/sites/stacks/site-stacks.ts';
 
 type Parts = {
   readonly localPeer: LocalPeer;
@@ -98,6 +99,15 @@ async function describe(files: SiteFiles, source: Source, signal: AbortSignal): 
       frozen: source.frozen,
       shipment: await files.describeSlug(source.app, source.slug, signal),
     };
+  if (source.tag === 'stack') {
+    const images = await Array.fromAsync(source.images, async (image) => ({
+      key: image.arch,
+      name: image.name,
+      madeAt: dateOf(image),
+      file: await files.describeBlob(image.blob, true, signal),
+    }));
+    return { tag: 'stack', images };
+  }
   const { version, signed } = source.target;
   const bundles = await mapValues(source.target.bundles, (blob) => files.describeBlob(blob, true, signal));
   const debs = await mapValues(signed?.files ?? {}, async ({ blob, signature }) => ({

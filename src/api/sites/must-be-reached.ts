@@ -1,5 +1,6 @@
 import { PlatformError } from '../../errors.ts';
 import {
+  isApp,
   deployCommand,
   hasReached,
   isTarget,
@@ -18,7 +19,7 @@ export function mustBeReached(
   isPreparing: (subject: Subject) => boolean,
 ): void {
   for (const { subject, current } of liveRollouts(view)) {
-    if (subject === 'kith' || !isTarget(planOf(view, subject), id)) continue;
+    if (!isApp(subject) || !isTarget(planOf(view, subject), id)) continue;
     if (!isPreparing(subject) && (current === null || hasReached(current, id))) continue;
     throw new PlatformError(
       'conflict',

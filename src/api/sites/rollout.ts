@@ -7,6 +7,7 @@ import {
   type Subject,
 } from '../../ledger/rollouts/rollout-types.ts';
 import {
+  appOfSubject,
   appSites,
   editionFor,
   firstSitesOf,
@@ -89,7 +90,7 @@ export function rolloutResource(
   const { current, approved } = rollout;
   const plan = planOf(view, subject);
   const sites = sightsOf(view, links, rollout);
-  const app = subject === 'kith' ? undefined : view.apps.get(subject);
+  const app = appOfSubject(view, subject);
   const release = app && intendedRelease(app);
   const names = (ids: readonly SiteId[]): readonly string[] =>
     appSites(view).flatMap(({ id, name }) => (ids.includes(id) ? name : []));

@@ -8,6 +8,7 @@ import { siteBackups, type SiteBackups } from './site-backups.ts';
 import { USAGE_PART } from './usage-part.ts';
 import { officeBackup, type OfficeBackup } from './office-backup.ts';
 import { twinText } from '../../sites/link/speakers.ts';
+import { siteStack, type SiteStack } from './site-stack.ts';
 
 export type SiteResource = {
   readonly id: string;
@@ -35,6 +36,8 @@ export type SiteResource = {
   readonly problems: readonly SiteProblem[];
   /** At the office: the apps that are deployed to the site, and Kith itself after an upgrade. */
   readonly releases: readonly SiteRelease[];
+  /** Whether the site has this cluster's stack. Older agents omit it. */
+  readonly stack?: SiteStack | null;
   /** At the office of a backup site, from its last report. */
   readonly backups: SiteBackups | null;
   /** At an office that backs up its sites for apps. */
@@ -86,6 +89,7 @@ export function siteResource(
     hosts: report?.hosts ?? [],
     problems: [...twinProblems(link, contact), ...(report?.problems ?? [])],
     releases: siteReleases(view, links, link),
+    stack: siteStack(view, links, link),
     backups: siteBackups(links.reportOf(id, USAGE_PART)),
     ...(backup !== null && { office_backup: backup }),
   };

@@ -7,6 +7,7 @@ import type { View } from '../../ledger/view.ts';
 import type { Volume } from '../../ledger/volumes/volume-types.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
+import { onTodaysStack } from '../../ledger/releases/slug-stack.ts';
 
 export type AppVolume = { readonly app: App; readonly volume: Volume };
 
@@ -69,7 +70,11 @@ export function missingBlobs(
 ): readonly string[] {
   const apps = [...view.apps.values()].filter(({ destroyed }) => !destroyed);
   const slugs = apps
-    .filter((app) => essentialSlugs(app).flatMap(blobsOfSlug).some(isAway))
+    .filter((app) =>
+      essentialSlugs(app)
+        .flatMap((slug) => blobsOfSlug(onTodaysStack(view, app, slug)))
+        .some(isAway),
+    )
     .map(({ name }) => `the slug of "${name}"`);
   const histories = apps
     .filter((app) =>
@@ -80,7 +85,9 @@ export function missingBlobs(
     )
     .map(({ name }) => `the git history of "${name}"`);
   const variants = apps.flatMap((app) =>
-    variantsOf(app, latestSlugs(app)[0] ?? null)
+    latestSlugs(app)
+      .slice(0, 1)
+      .flatMap((slug) => variantsOf(app, slug).map((each) => onTodaysStack(view, app, { ...slug, ...each })))
       .filter((variant) => blobsOfSlug(variant).some(isAway))
       .map(({ arch }) => `the slug of "${app.name}" for ${arch}`),
   );

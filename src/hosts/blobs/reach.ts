@@ -19,14 +19,26 @@ import { OUTPUTS_IN_REACH } from '../../ledger/releases/recent.ts';
 import { newestReleases } from '../../ledger/releases/release-history.ts';
 import { isInTrash } from '../../ledger/apps/trash/trashed-apps.ts';
 import { wasReady } from '../../ledger/apps/trash/heirs.ts';
+import { neededBlobsOf } from '../../ledger/releases/slug-stack.ts';
+import { formerStackImages } from '../../ledger/cluster/stack-image.ts';
+import { variantKey } from '../../ledger/releases/variants.ts';
+import type { SlugRef } from '../../ledger/releases/release-types.ts';
 
 /**
  * Blobs that the ledger still needs ("in reach"): stack images, slugs available for rollback, git bundles, build
  * output, backups, dumps of destroyed add-ons, and the inputs of unfinished promotions and app setups.
  * @param now wall ms; if omitted, nothing expires by age
  * @param isKept whether a destroyed app's blobs count
+ * @param hasOlderAgents such agents run each slug on the image that built it
  */
-export function blobsInReach(view: View, now = 0, isKept: typeof isInTrash = isInTrash): ReadonlySet<BlobId> {
+export function blobsInReach(
+  view: View,
+  now = 0,
+  isKept: typeof isInTrash = isInTrash,
+  hasOlderAgents = false,
+): ReadonlySet<BlobId> {
+  const blobsOf = (slug: SlugRef): readonly BlobId[] =>
+    hasOlderAgents ? blobsOfSlug(slug) : neededBlobsOf(view, slug);
   const inReach = new Set<BlobId>([...view.stacks.values()].map(({ blob }) => blob));
   for (const blob of Object.values(view.upgrade?.bundles ?? {})) inReach.add(blob);
   for (const { blob } of Object.values(view.upgrade?.signed?.files ?? {})) inReach.add(blob);
@@ -34,16 +46,20 @@ export function blobsInReach(view: View, now = 0, isKept: typeof isInTrash = isI
   for (const app of view.apps.values()) {
     for (const blob of dumps(view, app, now)) inReach.add(blob);
     if (app.destroyed && !isKept(app, now)) continue;
-    const slugs = slugsInReach(app).flatMap(blobsOfSlug);
+    for (const { id } of formerStackImages(view, app)) inReach.add(id);
+    const slugs = slugsInReach(app).flatMap(blobsOf);
     const backups = backupsInReach(app)
       .map(({ archive }) => archive)
       .concat(pointDumps(app));
     const sources = app.setup?.settled === null ? [app.setup.source] : [];
     const uploads = uploadsInReach(app)
       .concat(app.ordered?.staged?.slug ?? [])
-      .flatMap(blobsOfSlug);
+      .flatMap(blobsOf);
     const pushed = blobsOfTags(app.imageTags).map(({ id }) => id);
-    const variants = app.recent.variants.flatMap(({ variant }) => blobsOfSlug(variant));
+    const variants = app.recent.variants.flatMap(({ key, variant }) => {
+      const slug = slugsInReach(app).find((each) => variantKey(each) === key);
+      return slug === undefined ? blobsOfSlug(variant) : blobsOf({ ...slug, ...variant });
+    });
     const archives = latestSlugs(app)
       .slice(0, 1)
       .flatMap(({ recipe }) => recipe?.archive ?? []);

@@ -5,7 +5,7 @@ import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
 import { isSameSealed } from '../same-sealed.ts';
-import { deployCommand, firstSitesOf, planOf, rolloutOf } from './rollouts.ts';
+import { appOfSubject, deployCommand, firstSitesOf, planOf, rolloutOf } from './rollouts.ts';
 
 export function changePlan(
   { state, view }: Fold,
@@ -47,7 +47,7 @@ export function beginEdition({ state, view }: Fold, command: CommandOf<'rollout.
   const { subject, after, edition, progress } = command;
   if ((rolloutOf(view, subject).current?.op ?? null) !== after) return [];
   const { content } = edition;
-  const app = subject === 'kith' ? undefined : view.apps.get(subject);
+  const app = appOfSubject(view, subject);
   const release = content.tag === 'app' ? app?.releases.get(content.frozen.release)?.op : undefined;
   const parents = [after ?? [], release ?? [], headsOf(state.rollouts.subjects.get(subject)?.plan)].flat();
   return [{ parents, body: { kind: 'rollout.begin', subject, edition, progress } }];

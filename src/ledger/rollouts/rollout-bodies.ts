@@ -14,8 +14,9 @@ import {
   type BodySchemas,
 } from '../body-fields.ts';
 import { REASON_LENGTH_MAX, type RolloutBody } from './rollout-types.ts';
+import { offeredStacks } from '../../sites/stacks/stack-part.ts';
 
-const subject = z.union([app, z.literal('kith')]);
+const subject = z.union([app, z.enum(['kith', 'stack'])]);
 const sites = z.array(name);
 
 const progress = z.discriminatedUnion('tag', [
@@ -49,6 +50,7 @@ export const rolloutBodies: BodySchemas<RolloutBody> = {
       content: z.discriminatedUnion('tag', [
         z.object({ tag: z.literal('app'), frozen: frozenApp, shipment }),
         z.object({ tag: z.literal('kith'), packages: kithPackages }),
+        z.object({ tag: z.literal('stack'), images: offeredStacks }),
       ]),
       first: sites,
       held: z.array(z.object({ edition: opId, sites })),

@@ -1,24 +1,27 @@
 import type { Duty } from '../duty.ts';
-import { FORMAT_WITH_SITES } from '../format.ts';
+import { FORMAT_WITH_PATCHES, FORMAT_WITH_SITES } from '../format.ts';
 import { linksOf } from '../sites/links.ts';
 import type { View } from '../view.ts';
-import { appSites, liveRollouts, planOf } from './rollouts.ts';
+import { allRollouts, appSites, planOf } from './rollouts.ts';
 
-/** At an office, one peer leads the waves of each subject. At a site, one peer starts the upgrades that are ordered. */
+/** At an office, one peer leads the waves of each subject. At a site, one peer fetches the upgrades and stacks that are ordered. */
 export function rolloutDuties(view: View): readonly Duty[] {
   const duty = (kind: Duty['kind'], subject: string): Duty => ({
     kind,
     key: `${kind}/${subject}`,
-    format: FORMAT_WITH_SITES,
+    format: kind === 'site-stack' || subject === 'stack' ? FORMAT_WITH_PATCHES : FORMAT_WITH_SITES,
     needsDisk: true,
   });
   return [
-    ...liveRollouts(view)
+    ...allRollouts(view)
       .filter(({ subject }) => planOf(view, subject).isOn && appSites(view).length > 0)
       .map(({ subject }) => duty('rollout', subject)),
     ...linksOf(view)
       .filter(({ side, purpose }) => side === 'site' && purpose === 'apps')
-      .map(({ id }) => duty('site-upgrade', id)),
+      .flatMap(({ id }) => [
+        duty('site-upgrade', id),
+        ...(view.stacks.size > 0 ? [duty('site-stack', id)] : []),
+      ]),
   ];
 }
 

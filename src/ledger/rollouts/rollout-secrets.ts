@@ -2,7 +2,7 @@ import type { App } from '../apps/app-types.ts';
 import type { SiteId } from '../sites/site-types.ts';
 import type { Sealed } from '../values.ts';
 import type { View } from '../view.ts';
-import { appSites, editionsInUse, liveRollouts } from './rollouts.ts';
+import { appOfSubject, appSites, editionsInUse, liveRollouts } from './rollouts.ts';
 
 export type SiteVar = { readonly site: string; readonly key: string; readonly value: Sealed };
 
@@ -23,7 +23,7 @@ export function siteVarsOf(view: View, app: App): readonly SiteVar[] {
 /** The sealed values that orders are made from. */
 export function secretsForSites(view: View): readonly Sealed[] {
   return liveRollouts(view).flatMap((rollout) => {
-    const app = rollout.subject === 'kith' ? undefined : view.apps.get(rollout.subject);
+    const app = appOfSubject(view, rollout.subject);
     if (app === undefined) return [];
     const shared = editionsInUse(rollout).flatMap(({ content }) =>
       content.tag === 'app' ? [...(app.releases.get(content.frozen.release)?.config.values() ?? [])] : [],
@@ -38,7 +38,7 @@ export function varsKnownTo(
   site: SiteId,
 ): readonly { readonly app: string; readonly shared: readonly string[]; readonly own: readonly string[] }[] {
   return [...(view.rollouts?.values() ?? [])].flatMap(({ subject, sent, vars }) => {
-    const app = subject === 'kith' ? undefined : view.apps.get(subject);
+    const app = appOfSubject(view, subject);
     if (app === undefined || sent.sites?.includes(site) === false) return [];
     const own = [...(vars.get(site)?.keys() ?? [])].sort();
     return own.length + sent.vars.length === 0 ? [] : { app: app.name, shared: sent.vars, own };

@@ -4,9 +4,10 @@ import type { Shipment } from '../../sites/files/shipment.ts';
 import type { KithPackages } from '../../sites/upgrades/upgrade-part.ts';
 import type { SiteId } from '../sites/site-types.ts';
 import type { Sealed } from '../values.ts';
+import type { OfferedStack } from '../../sites/stacks/stack-part.ts';
 
-/** What goes to the sites: an app, or Kith itself. */
-export type Subject = AppId | 'kith';
+/** What goes to the sites: an app, Kith itself, or the office's stack images. */
+export type Subject = AppId | 'kith' | 'stack';
 
 export const REASON_LENGTH_MAX = 500;
 
@@ -31,6 +32,7 @@ export type RolloutPlan = {
 
 export type Content =
   | { readonly tag: 'app'; readonly frozen: FrozenApp; readonly shipment: Shipment }
+  | { readonly tag: 'stack'; readonly images: readonly OfferedStack[] }
   | { readonly tag: 'kith'; readonly packages: KithPackages };
 
 /** A release with the app's settings at one moment, or a version of Kith. Its id is that of its op. */

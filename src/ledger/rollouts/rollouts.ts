@@ -1,12 +1,15 @@
 /* Which site gets which edition. This depends only on the view, so every host of the office gives the same order. */
 import { remembered } from '../../lib/collections/remembered.ts';
-import type { BlobId } from '../../ids.ts';
+import type { AppId, BlobId } from '../../ids.ts';
 import type { SiteFile } from '../../sites/files/shipment.ts';
 import { linksOf } from '../sites/links.ts';
 import type { SiteId, SiteLink } from '../sites/site-types.ts';
 import type { KithPackages } from '../../sites/upgrades/upgrade-part.ts';
 import type { View } from '../view.ts';
 import type { Current, Edition, Rollout, RolloutPlan, Subject } from './rollout-types.ts';
+import type { App } from '../apps/app-types.ts';
+
+const PASSED_KEPT = 3;
 
 const NO_PLAN: RolloutPlan = {
   isOn: false,
@@ -41,10 +44,10 @@ export function rolloutOf(view: View, subject: Subject): Rollout {
 }
 
 export function planOf(view: View, subject: Subject): RolloutPlan {
-  return view.rollouts?.get(subject)?.plan ?? (subject === 'kith' ? planLikeApps(view) : NO_PLAN);
+  return view.rollouts?.get(subject)?.plan ?? (isApp(subject) ? NO_PLAN : planLikeApps(view));
 }
 
-/** Until an admin changes Kith's plan, upgrades take the same waves as the apps. */
+/** Until an admin changes Kith's plan, upgrades take the same waves as the apps. Stacks always do. */
 const planLikeApps = remembered((view: View): RolloutPlan => {
   const plans = liveRollouts(view).flatMap(({ plan }) => (plan?.isOn === true ? plan : []));
   const sites = appSites(view).map(({ id }) => id);
@@ -60,12 +63,29 @@ const planLikeApps = remembered((view: View): RolloutPlan => {
   };
 });
 
-/** Leaves out destroyed apps and a cancelled upgrade. */
+/** The rollouts that an admin steers. Leaves out destroyed apps and a cancelled upgrade. */
 export function liveRollouts(view: View): readonly Rollout[] {
   const apps = [...(view.rollouts?.values() ?? [])].filter(
-    ({ subject }) => subject !== 'kith' && view.apps.get(subject)?.destroyed === false,
+    ({ subject }) => appOfSubject(view, subject)?.destroyed === false,
   );
   return view.upgrade !== null && appSites(view).length > 0 ? [...apps, rolloutOf(view, 'kith')] : apps;
+}
+
+export function sendsStacks(view: View): boolean {
+  return view.safeguards.has('patch-stacks') && view.stacks.size > 0 && appSites(view).length > 0;
+}
+
+/** `liveRollouts`, and that of the stacks. */
+export function allRollouts(view: View): readonly Rollout[] {
+  return liveRollouts(view).concat(sendsStacks(view) ? rolloutOf(view, 'stack') : []);
+}
+
+export function isApp(subject: Subject): subject is AppId {
+  return subject !== 'kith' && subject !== 'stack';
+}
+
+export function appOfSubject({ apps }: View, subject: Subject): App | undefined {
+  return isApp(subject) ? apps.get(subject) : undefined;
 }
 
 export function isTarget({ isOn, to }: RolloutPlan, site: SiteId): boolean {
@@ -101,7 +121,13 @@ export function editionsInUse({ current, approved, held, pinned }: Rollout): rea
   );
 }
 
+/** An admin can also hold a site on one of an app's latest approved editions, whose stack images nothing else keeps. */
+export function editionsKept(rollout: Rollout): readonly Edition[] {
+  return editionsInUse(rollout).concat(isApp(rollout.subject) ? rollout.passed.slice(0, PASSED_KEPT) : []);
+}
+
 export function filesOf({ content }: Edition): readonly SiteFile[] {
+  if (content.tag === 'stack') return content.images.map(({ file }) => file);
   return content.tag === 'app' ? content.shipment.files : filesOfPackages(content.packages);
 }
 
@@ -111,14 +137,14 @@ export function filesOfPackages({ bundles, signed }: KithPackages): readonly Sit
 
 /** A site that returns after a month still needs these, however many releases have followed. */
 export function blobsForSites(view: View): readonly BlobId[] {
-  return liveRollouts(view)
-    .flatMap(editionsInUse)
+  return allRollouts(view)
+    .flatMap(editionsKept)
     .flatMap(filesOf)
     .map(({ blob }) => blob);
 }
 
 export function subjectName(view: View, subject: Subject): string {
-  return subject === 'kith' ? 'Kith' : (view.apps.get(subject)?.name ?? subject);
+  return subject === 'kith' ? 'Kith' : (appOfSubject(view, subject)?.name ?? subject);
 }
 
 /** The start of the command that changes a subject's plan. */

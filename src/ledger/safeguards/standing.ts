@@ -45,6 +45,7 @@ export const RUNS_IN_REHEARSAL: Readonly<Record<DutyKind, boolean>> = {
   repository: false,
   review: false,
   rollout: false,
+  'site-stack': false,
   'site-upgrade': false,
   setup: true,
   theft: true,

@@ -7,12 +7,13 @@ import { blobsOfSlug } from '../../ledger/releases/blobs-of-slug.ts';
 import { currentSlug } from '../../ledger/releases/current-release.ts';
 import type { SlugRef } from '../../ledger/releases/release-types.ts';
 import { slugFor } from '../../ledger/releases/type-images.ts';
-import { slugOn } from '../../ledger/releases/variants.ts';
+import { variantsOf, slugOn } from '../../ledger/releases/variants.ts';
 import type { View } from '../../ledger/view.ts';
 import { writerOf } from '../../ledger/volumes/holders.ts';
 import { dataDiskTrouble, diskNeedMiB } from '../../lib/limits/disk-need.ts';
 import { runsStack } from '../../stacks.ts';
 import type { Shipment } from '../files/shipment.ts';
+import { neededBlobsOf } from '../../ledger/releases/slug-stack.ts';
 
 export type HostCount = { readonly alive: number; readonly all: number; readonly away: readonly PeerId[] };
 export type EligibleHost = {
@@ -62,17 +63,20 @@ export function eligibleHosts(
 }
 
 /** Whether a file of the running slug has no whole copy, or a host has joined that needs another variant. */
-export function lacksFiles(peers: readonly PeerStatus[], app: App, shipment: Shipment): boolean {
+export function lacksFiles(view: View, peers: readonly PeerStatus[], app: App, shipment: Shipment): boolean {
   const slug = currentSlug(app);
   if (slug === null) return false;
   const live = peers.flatMap(({ verdict, facts }) => (verdict === 'alive' ? (facts ?? []) : []));
+  const needed = [slug, ...variantsOf(app, slug)].flatMap((each) =>
+    neededBlobsOf(view, { ...slug, ...each }),
+  );
   const offered = [shipment.slug, ...shipment.variants].map(({ arch }) => arch);
   return (
     live.some(
       (host) => canRun(host, slug) && offered.includes(host.arch) && slugOn(app, slug, host.arch) === null,
     ) ||
     eligibleHosts(peers, app, slug).some((host) =>
-      host.blobs.some((id) => !live.some(({ blobs }) => blobs.includes(id))),
+      host.blobs.some((id) => needed.includes(id) && !live.some(({ blobs }) => blobs.includes(id))),
     )
   );
 }

@@ -19,8 +19,13 @@ export type Shipment = {
   /** Without git history or recipe. */
   readonly slug: SlugRef;
   readonly variants: readonly Variant[];
-  /** Stack images for Docker hosts that have none, by `stackKey`. */
-  readonly stacks: readonly { readonly key: string; readonly name: string; readonly blob: BlobId }[];
+  /** Stack images for Docker hosts that have none, by `stackKey`. See `dateOf` for `madeAt`, which older offices omit. */
+  readonly stacks: readonly {
+    readonly key: string;
+    readonly name: string;
+    readonly blob: BlobId;
+    readonly madeAt?: number;
+  }[];
   readonly files: readonly SiteFile[];
 };
 
@@ -34,6 +39,6 @@ export const siteFile: z.ZodType<SiteFile> = z.object({
 export const shipment: z.ZodType<Shipment> = z.object({
   slug,
   variants: z.array(variant).max(8),
-  stacks: z.array(z.object({ key: text(64), name: text(200), blob })).max(16),
+  stacks: z.array(z.object({ key: text(64), name: text(200), blob, madeAt: count.exactOptional() })).max(16),
   files: z.array(siteFile).max(4_096),
 });

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { LinkPart, LinkService } from '../../interfaces/site-links.ts';
-import { isTarget, liveRollouts, planOf } from '../../ledger/rollouts/rollouts.ts';
+import { appOfSubject, isTarget, liveRollouts, planOf } from '../../ledger/rollouts/rollouts.ts';
 import type { SiteId } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { AppId } from '../../ids.ts';
@@ -48,7 +48,7 @@ export const batchShape: z.ZodType<readonly LogDrainMessage[]> = z
 /** Logs cost bytes on the uplink, so a site sends them only for apps with a log drain. */
 export function appsWithDrains(view: View, site: SiteId): readonly AppId[] {
   return liveRollouts(view)
-    .flatMap(({ subject }) => (subject === 'kith' ? [] : (view.apps.get(subject) ?? [])))
+    .flatMap(({ subject }) => appOfSubject(view, subject) ?? [])
     .filter(({ id, drains }) => drains.size > 0 && isTarget(planOf(view, id), site))
     .map(({ id }) => id)
     .toSorted();

@@ -4,7 +4,15 @@ import type { LocalPeer } from '../../interfaces/local-peer.ts';
 import { digest } from '../../ledger/codec.ts';
 import { siteVarName } from '../../ledger/rollouts/rollout-secrets.ts';
 import type { Rollout } from '../../ledger/rollouts/rollout-types.ts';
-import { editionFor, filesOf, liveRollouts, planOf, rolloutOf } from '../../ledger/rollouts/rollouts.ts';
+import {
+  allRollouts,
+  appOfSubject,
+  editionFor,
+  filesOf,
+  liveRollouts,
+  planOf,
+  rolloutOf,
+} from '../../ledger/rollouts/rollouts.ts';
 import type { SiteId } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { AppOrder } from '../apps/apps-part.ts';
@@ -19,7 +27,7 @@ type Open = LocalPeer['open'];
 /** Throws if a value cannot be unsealed, because the site would stop an app that is left out. */
 export function orderedApps(view: View, site: SiteId, open: Open, links: Reports): readonly AppOrder[] {
   return liveRollouts(view).flatMap((rollout) => {
-    const app = rollout.subject === 'kith' ? undefined : view.apps.get(rollout.subject);
+    const app = appOfSubject(view, rollout.subject);
     const edition = editionFor(view, rollout, site);
     if (app === undefined || edition?.content.tag !== 'app') return [];
     const { frozen, shipment: slug } = edition.content;
@@ -52,7 +60,7 @@ export function orderedUpgrade(view: View, site: SiteId): WantedUpgrade | null {
 }
 
 export function orderedFiles(view: View, site: SiteId): readonly SiteFile[] {
-  return liveRollouts(view)
+  return allRollouts(view)
     .flatMap((rollout) => editionFor(view, rollout, site) ?? [])
     .flatMap(filesOf);
 }

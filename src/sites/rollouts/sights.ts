@@ -6,6 +6,7 @@ import type { View } from '../../ledger/view.ts';
 import { APPS_PART, type AppReport } from '../apps/apps-part.ts';
 import { UPGRADE_PART } from '../upgrades/upgrade-part.ts';
 import type { SiteSight, Standing } from './waves.ts';
+import { stackSights } from '../stacks/office-stacks.ts';
 
 export type Reports = Pick<SiteLinks, 'contact' | 'reportOf'>;
 export type SubjectReport = Pick<AppReport, 'state' | 'running' | 'reason' | 'varsMark' | 'code'> & {
@@ -30,11 +31,9 @@ export function reportAbout(links: Reports, subject: Subject, site: SiteId): Sub
 }
 
 /** The progress of each of the plan's sites towards the current edition. */
-export function sightsOf(
-  view: View,
-  links: Reports,
-  { subject, current, pinned }: Rollout,
-): readonly SiteSight[] {
+export function sightsOf(view: View, links: Reports, rollout: Rollout): readonly SiteSight[] {
+  const { subject, current, pinned } = rollout;
+  if (subject === 'stack') return stackSights(view, links, rollout);
   const plan = planOf(view, subject);
   return targetsOf(view, plan).map(({ id }) => {
     const report = reportAbout(links, subject, id);

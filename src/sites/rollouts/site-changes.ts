@@ -9,6 +9,7 @@ import type { AppId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { Content, Rollout, RolloutPlan } from '../../ledger/rollouts/rollout-types.ts';
 import {
+  isApp,
   appSites,
   deployCommand,
   editionFor,
@@ -51,7 +52,7 @@ export const intentsOf = remembered((view: View): Intents => {
   const intents = new Map<AppId, Intent>();
   for (const rollout of liveRollouts(view)) {
     const { subject, plan } = rollout;
-    if (subject === 'kith' || plan?.isOn !== true) continue;
+    if (!isApp(subject) || plan?.isOn !== true) continue;
     const source = sourceOfApp(view, subject);
     intents.set(subject, { rollout, plan, mark: 'mark' in source ? source.mark : source.why });
   }

@@ -18,6 +18,8 @@ import { FORMAT_WITH_SITE_REPAIRS } from '../../ledger/format.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { returnOf } from './returns.ts';
 import { intendedRelease } from '../../ledger/releases/current-release.ts';
+import { wantedStacks } from '../stacks/office-stacks.ts';
+import type { Stack } from '../../ledger/cluster/cluster-types.ts';
 
 /** What the next edition is made from. */
 export type Source = Pick<EditionFields, 'label' | 'mark' | 'returnsTo'> &
@@ -29,6 +31,7 @@ export type Source = Pick<EditionFields, 'label' | 'mark' | 'returnsTo'> &
         readonly slug: SlugRef;
         readonly frozen: FrozenApp;
       }
+    | { readonly tag: 'stack'; readonly images: readonly Stack[] }
     | { readonly tag: 'kith'; readonly target: UpgradeTarget }
   );
 
@@ -46,6 +49,7 @@ export type Wanted = Source | Withheld;
 /** What the sites should get. Only a return leaves while it has failed at the office, or is still being tried there. */
 export function wantedAtSites(view: View, peers: readonly PeerStatus[], subject: Subject): Wanted {
   const plan = planOf(view, subject);
+  if (subject === 'stack') return wantedStacks(view, peers);
   if (subject !== 'kith') return wantedApp(view, peers, subject);
   const { upgrade: target } = view;
   const { state, hosts } = upgradeResource(view, peers);

@@ -35,6 +35,7 @@ async function host() {
     loop: { state: { self: A, fold: stage.ledger.fold, dynos } },
     runtime: { collect: vi.fn() },
     holders: () => [],
+    peers: (): unknown[] => [],
     trashAges: new FolderAges(join(await testDir(), 'ages')),
     budgetBytes: 0,
     mustBeComplete: async () => {},

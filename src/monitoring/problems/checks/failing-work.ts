@@ -89,6 +89,7 @@ export function workProblem(view: View, host: string, { kind, key }: Work, why: 
         protection: 'apply the protection policy',
         repository: `follow the repository of "${app}"`,
         rollout: `roll "${app}" out to its sites`,
+        'site-stack': 'fetch the stack that its office ordered',
         'site-upgrade': 'fetch the version of Kith that its office ordered',
         'upgrade-steps': 'apply the steps that finish the upgrade',
         review: `destroy the stale review app "${app}"`,

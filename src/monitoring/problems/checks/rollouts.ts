@@ -2,7 +2,7 @@ import type { PeerStatus } from '../../../interfaces/local-peer.ts';
 import {
   deployCommand,
   firstSitesOf,
-  liveRollouts,
+  allRollouts,
   planOf,
   subjectName,
   targetsOf,
@@ -12,6 +12,7 @@ import type { View } from '../../../ledger/view.ts';
 import { wantedAtSites } from '../../../sites/rollouts/wanted.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
+import type { Current } from '../../../ledger/rollouts/rollout-types.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -20,7 +21,8 @@ export function rolloutProblems(
   statuses: readonly PeerStatus[],
   now: number,
 ): readonly Problem[] {
-  return liveRollouts(view).flatMap(({ subject, current }) => {
+  return allRollouts(view).flatMap(({ subject, current }) => {
+    if (subject === 'stack') return stackProblems(current, now);
     const plan = planOf(view, subject);
     if (targetsOf(view, plan).every(({ id }) => plan.holds?.[id] !== undefined)) return [];
     const [name, command] = [subjectName(view, subject), deployCommand(view, subject)];
@@ -47,4 +49,11 @@ export function rolloutProblems(
       ? blocked(`${label} has waited for one wave for more than a day`, 'See `kith sites`')
       : [];
   });
+}
+
+/** A first site restarts its databases only at night. */
+function stackProblems(current: Current | null, now: number): readonly Problem[] {
+  if (current?.progress.tag !== 'rolling' || now - current.at <= 3 * DAY_MS) return [];
+  const why = 'the new image has waited for one wave for more than three days';
+  return [problem('rollout_blocked', { name: 'the stack', why, hint: 'See `kith sites`' })];
 }
