@@ -12,9 +12,9 @@
  * 4. An image that exists only in an Engine is shared with the cluster, so that pruning the Engine cannot lose it
  *    (agent/peer/share-stack.ts).
  *
- * An app can choose another stack (src/stacks.ts). The building peer imports it (agent/deploys/builds/build-stack.ts), and it
- * travels with the slug as its lowest layer (agent/dynos/runtimes/docker/images/slug-images.ts). If the cluster has only that
- * stack, a second keeper takes it through steps 2 and 3 (agent/boot/stacks/host-stacks.ts).
+ * That named image serves builds and helper containers. If the cluster has only the newest stack (src/stacks.ts), a second
+ * keeper takes it through steps 2 and 3 (agent/boot/stacks/host-stacks.ts). A dyno asks for its image by blob
+ * (src/ledger/cluster/stack-image.ts). All of them go through `StackEngine.import`, so an Engine unpacks each blob once.
  *
  * Buildpacks also run on the stack (agent/deploys/builds/sandbox/run-in-container.ts). Dockerfile apps are built by the Engine instead
  * (agent/deploys/builds/images/build-image.ts), stored as blobs (agent/deploys/builds/images/image-blobs.ts) and reassembled on each peer

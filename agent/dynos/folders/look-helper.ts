@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { mountOf, parseMounts } from '../../../src/dynos/folders/mount-table.ts';
 import { connectEngine } from '../../lib/docker/engine.ts';
-import { startLineHelper, type LineHelper } from '../../lib/docker/line-helper.ts';
+import { replaceable, startLineHelper, type LineHelper } from '../../lib/docker/line-helper.ts';
 import { LOOK_ARGS, LOOK_ENV } from './look-script.ts';
 import { helperName } from '../../lib/docker/helper-name.ts';
 
@@ -21,8 +21,7 @@ export async function startLookHelper(stackImage: string): Promise<LineHelper> {
 
 export async function lookInContainer(stackImage: string): Promise<LineHelper> {
   return await startLineHelper(await connectEngine(), {
-    name: helperName('folder-watcher'),
-    Image: stackImage,
+    ...replaceable({ name: helperName('folder-watcher'), Image: stackImage }),
     Entrypoint: ['/usr/sbin/chroot', '/host', '/bin/sh', ...LOOK_ARGS],
     Env: Object.entries(LOOK_ENV).map((pair) => pair.join('=')),
     // The Engine makes this mount `rslave`, because it contains the Engine's own folder.

@@ -280,6 +280,7 @@ class DockerRuntime implements Runtime {
   }
 
   async collect(keepSlugs: ReadonlySet<string>): Promise<void> {
+    await (await import('./outdated-helpers.ts')).removeOutdatedHelpers(this.#parts, this.#networkHolders);
     await this.#images.collect(keepSlugs);
   }
 

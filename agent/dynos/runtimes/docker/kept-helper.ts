@@ -1,6 +1,6 @@
 import type { ContainerCreateOptions } from 'dockerode';
 import { within } from '../../../lib/docker/engine.ts';
-import { startLineHelper, type LineHelper } from '../../../lib/docker/line-helper.ts';
+import { replaceable, startLineHelper, type LineHelper } from '../../../lib/docker/line-helper.ts';
 import type { HostHelper } from './host-script.ts';
 
 export type HelperParts = { readonly helper: HostHelper; readonly closing: AbortSignal };
@@ -32,7 +32,10 @@ export class KeptHelper {
   async #askOnce(ms: number, what: string, request: string): Promise<string> {
     const { helper, closing } = this.#parts;
     closing.throwIfAborted();
-    const { input, lines } = (this.#link ??= await startLineHelper(helper.engine, this.#containerOf(helper)));
+    const { input, lines } = (this.#link ??= await startLineHelper(
+      helper.engine,
+      replaceable(this.#containerOf(helper)),
+    ));
     try {
       closing.throwIfAborted();
       input.write(`${request}\n`);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { addAbortSignal } from 'node:stream';
 import type { Logger } from 'pino';
 import { readScript } from '../../../../../outside/read-script.ts';
-import { startAttached } from '../../../../lib/docker/line-helper.ts';
+import { replaceable, startAttached } from '../../../../lib/docker/line-helper.ts';
 import { listenPrivately } from '../../../../lib/processes/listen-privately.ts';
 import type { HelperParts } from '../kept-helper.ts';
 import { Frames } from '../output/frames.ts';
@@ -40,7 +40,7 @@ export class FlowLookups {
     addAbortSignal(this.#parts.closing, router).on('error', () => {});
     try {
       const helper = await startAttached(this.#parts.helper.engine, {
-        ...helperContainer('udp-lookup', this.#parts.helper),
+        ...replaceable(helperContainer('udp-lookup', this.#parts.helper)),
         Entrypoint: ['/usr/bin/perl', '-e', LOOK_UP_FLOWS],
         Cmd: [],
         StopSignal: 'SIGKILL',
