@@ -16,6 +16,7 @@ import type { AllServices } from '../user-services.ts';
 import { UNTIL_STUCK } from '../../lib/chores/chore-types.ts';
 import { restartsSoon } from '../../../src/deploys/stack/plan-helpers.ts';
 import { attemptOf, isRenewalDue, planRenewals } from '../../../src/deploys/stack/plan-renewal.ts';
+import { getsStackFromOffice } from '../../../src/sites/stacks/site-stacks.ts';
 
 const LOOK_MS = 1_000;
 const AFTER_ERROR_MS = 60_000;
@@ -51,11 +52,13 @@ export function followOrder(agent: AllServices): void {
 
 function followRenewals(agent: AllServices): void {
   const { hostDocker, localPeer, view, chores } = agent;
+  const isOwnJob = ({ arch, check }: Stack): boolean =>
+    check?.state === 'due' || !getsStackFromOffice(view(), agent.siteLinks, arch);
   const due = (): readonly Stack[] =>
     view()
       .stacks.values()
-      .some((stack) => isRenewalDue(view(), stack, Date.now()))
-      ? planRenewals(view(), localPeer.peers(), localPeer.self, Date.now())
+      .some((stack) => isRenewalDue(view(), stack, Date.now()) && isOwnJob(stack))
+      ? planRenewals(view(), localPeer.peers(), localPeer.self, Date.now()).filter(isOwnJob)
       : [];
   chores.keep({
     name: 'renew the stack',

@@ -13,7 +13,14 @@ export const clusterBodies: BodySchemas<ClusterBody> = {
   }),
   'member.admit': z.object({ peer, invite: name.nullable(), name }),
   'member.remove': z.object({ peer, cut: z.record(text(64), z.number().int().min(-1)) }),
-  'stack.set': z.object({ name, arch: text(32), blob, bytes: count, changes: packages.optional() }),
+  'stack.set': z.object({
+    name,
+    arch: text(32),
+    blob,
+    bytes: count,
+    changes: packages.optional(),
+    madeAt: count.exactOptional(),
+  }),
   'stack.check': z.object({
     arch: text(32),
     check: z.object({

@@ -32,6 +32,7 @@ export type ClusterBody =
       readonly blob: BlobId;
       readonly bytes: number;
       readonly changes?: PackageList | undefined;
+      readonly madeAt?: number;
     }
   | { readonly kind: 'stack.check'; readonly arch: string; readonly check: StackCheck }
   /** Asks the hosts to build stack images. Null withdraws the order. */
@@ -69,6 +70,7 @@ export type ClusterCommand =
       readonly arch: string;
       readonly blob: BlobId;
       readonly bytes: number;
+      readonly madeAt?: number;
     }
   /** Does nothing unless the image is still `blob`. */
   | { readonly type: 'stack.check'; readonly arch: string; readonly blob: BlobId; readonly event: CheckEvent }
@@ -92,6 +94,8 @@ export type Stack = {
   readonly blob: BlobId;
   readonly bytes: number;
   readonly setAt: number;
+  /** At a site: the office's date of an image that came from there. */
+  readonly madeAt?: number;
   /** When apt last had nothing newer for this image, in wall ms. */
   readonly checkedAt?: number;
   /** What the renewal that made this image installed. */

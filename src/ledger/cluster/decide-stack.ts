@@ -19,11 +19,12 @@ const UNCHECKED: Omit<StackCheck, 'blob'> = {
 /** Sets an architecture's stack image. The previous blob may then be garbage-collected. */
 export function setStack(
   { view, state }: Fold,
-  { name, arch, blob, bytes }: Extract<Command, { type: 'stack.set' }>,
+  { name, arch, blob, bytes, madeAt }: Extract<Command, { type: 'stack.set' }>,
 ): readonly OpDraft[] {
   const known = view.stacks.get(arch);
-  if (known?.blob === blob && known.name === name) return [];
-  return [{ parents: headsOf(state.stacks.get(arch)), body: { kind: 'stack.set', name, arch, blob, bytes } }];
+  if (known?.blob === blob && known.name === name && (madeAt ?? known.madeAt) === known.madeAt) return [];
+  const image = { name, arch, blob, bytes, ...(madeAt !== undefined && { madeAt }) };
+  return [{ parents: headsOf(state.stacks.get(arch)), body: { kind: 'stack.set', ...image } }];
 }
 
 export function orderStack(

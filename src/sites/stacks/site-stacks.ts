@@ -27,10 +27,15 @@ export function dateOf({ madeAt, setAt, checkedAt = 0 }: Stack): number {
 
 /** Whether this cluster leaves it to an office to ask apt for that stack. */
 export function getsStackFromOffice(view: View, links: Pick<SiteLinks, 'orderOf'>, key: string): boolean {
-  return linksOf(view).some(
-    ({ id, side, purpose }) =>
-      side === 'site' && purpose === 'apps' && links.orderOf(id, STACK_PART)?.keys.includes(key) === true,
-  );
+  return linksOf(view).some(({ id, side, purpose }) => {
+    if (side !== 'site' || purpose !== 'apps') return false;
+    try {
+      return links.orderOf(id, STACK_PART)?.keys.includes(key) === true;
+    } catch {
+      // A host that has just joined cannot unseal the order yet.
+      return true;
+    }
+  });
 }
 
 /** A first stack decides how hosts run, so only `planDelivery` may add that. */
