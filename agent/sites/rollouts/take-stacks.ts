@@ -11,10 +11,11 @@ import { latestSlugs } from '../../../src/ledger/reach.ts';
 import { subjectOfDuty } from '../../../src/ledger/rollouts/rollout-duties.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import { dueStacks, keyBelow } from '../../../src/sites/stacks/site-stacks.ts';
-import { STACK_PART, type OfferedStack } from '../../../src/sites/stacks/stack-part.ts';
+import { STACK_PART } from '../../../src/sites/stacks/stack-part.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { untilNews } from './until-news.ts';
+import type { OfferedStack } from '../../../src/sites/files/shipment.ts';
 
 type Parts = {
   readonly localPeer: LocalPeer;

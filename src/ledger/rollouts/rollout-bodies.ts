@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { frozenApp } from '../../sites/apps/app-settings.ts';
-import { shipment } from '../../sites/files/shipment.ts';
+import { offeredStacks, shipment } from '../../sites/files/shipment.ts';
 import { kithPackages } from '../../sites/upgrades/upgrade-part.ts';
 import {
   app,
@@ -14,7 +14,6 @@ import {
   type BodySchemas,
 } from '../body-fields.ts';
 import { REASON_LENGTH_MAX, type RolloutBody } from './rollout-types.ts';
-import { offeredStacks } from '../../sites/stacks/stack-part.ts';
 
 const subject = z.union([app, z.enum(['kith', 'stack'])]);
 const sites = z.array(name);

@@ -1,10 +1,9 @@
 import type { AppId, OpId } from '../../ids.ts';
 import type { FrozenApp } from '../../sites/apps/app-settings.ts';
-import type { Shipment } from '../../sites/files/shipment.ts';
+import type { OfferedStack, Shipment } from '../../sites/files/shipment.ts';
 import type { KithPackages } from '../../sites/upgrades/upgrade-part.ts';
 import type { SiteId } from '../sites/site-types.ts';
 import type { Sealed } from '../values.ts';
-import type { OfferedStack } from '../../sites/stacks/stack-part.ts';
 
 /** What goes to the sites: an app, Kith itself, or the office's stack images. */
 export type Subject = AppId | 'kith' | 'stack';

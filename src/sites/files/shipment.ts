@@ -42,3 +42,10 @@ export const shipment: z.ZodType<Shipment> = z.object({
   stacks: z.array(z.object({ key: text(64), name: text(200), blob, madeAt: count.exactOptional() })).max(16),
   files: z.array(siteFile).max(4_096),
 });
+
+/** `key` is a `stackKey`, and `madeAt` the image's `dateOf` at the office. */
+export const offeredStacks = z.array(
+  z.object({ key: text(32), name: text(200), madeAt: count, file: siteFile }),
+);
+
+export type OfferedStack = z.infer<typeof offeredStacks>[number];

@@ -11,14 +11,23 @@ import type { SiteId } from '../../ledger/sites/site-types.ts';
 import type { View } from '../../ledger/view.ts';
 import { isKithServer } from '../../lib/databases/servers.ts';
 import { haveUpgraded } from '../../upgraded.ts';
-import type { Reports } from '../rollouts/sights.ts';
-import type { Wanted } from '../rollouts/wanted.ts';
 import type { SiteSight, Standing } from '../rollouts/waves.ts';
 import { appsBehindStack } from './site-stacks.ts';
 import { STACK_PART, type StackOrderPart, type StackReport } from './stack-part.ts';
+import type { SiteLinks } from '../../interfaces/site-links.ts';
+import type { Stack } from '../../ledger/cluster/cluster-types.ts';
+
+type WantedStacks =
+  | { readonly tag: 'unproven'; readonly why: string }
+  | {
+      readonly tag: 'stack';
+      readonly label: string;
+      readonly mark: string;
+      readonly images: readonly Stack[];
+    };
 
 /** The images leave once the office's databases, and the apps that it sends to sites, run on them. */
-export function wantedStacks(view: View, peers: readonly PeerStatus[]): Wanted {
+export function wantedStacks(view: View, peers: readonly PeerStatus[]): WantedStacks {
   if (!haveUpgraded(peers, FORMAT_WITH_PATCHES)) return { tag: 'unproven', why: 'a host runs an older Kith' };
   const proving = [...view.apps.values()].filter((app) => isKithServer(app) || planOf(view, app.id).isOn);
   const behind = appsBehindStack(view, proving);
@@ -43,7 +52,11 @@ export function orderedStacks(view: View, site: SiteId): StackOrderPart {
 }
 
 /** A site that takes no stacks, such as an older one, can neither vouch for an image nor delay it. */
-export function stackSights(view: View, links: Reports, { current }: Rollout): readonly SiteSight[] {
+export function stackSights(
+  view: View,
+  links: Pick<SiteLinks, 'contact' | 'reportOf'>,
+  { current }: Rollout,
+): readonly SiteSight[] {
   const plan = planOf(view, 'stack');
   const sites = appSites(view).map(({ id }) => ({ id, report: links.reportOf(id, STACK_PART) }));
   const able = sites.flatMap(({ id, report }) =>

@@ -15,10 +15,10 @@ import { linksOf } from '../../ledger/sites/links.ts';
 import type { View } from '../../ledger/view.ts';
 import { listSome } from '../../lib/text/list-some.ts';
 import { archOfKey, findStack, stackKey } from '../../stacks.ts';
-import { STACK_PART, type OfferedStack, type StackOrderPart, type StackReport } from './stack-part.ts';
+import { STACK_PART, type StackOrderPart, type StackReport } from './stack-part.ts';
 import { latestSlugs } from '../../ledger/reach.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
-import type { Shipment } from '../files/shipment.ts';
+import type { OfferedStack, Shipment } from '../files/shipment.ts';
 
 /** The image has all patches up to this time, in wall ms. */
 export function dateOf({ madeAt, setAt, checkedAt = 0 }: Stack): number {

@@ -1,13 +1,8 @@
 import { z } from 'zod';
 import type { LinkPart } from '../../interfaces/site-links.ts';
-import { count, text } from '../../ledger/body-fields.ts';
+import { text } from '../../ledger/body-fields.ts';
 import { REASON_LENGTH_MAX } from '../../ledger/rollouts/rollout-types.ts';
-import { siteFile } from '../files/shipment.ts';
-
-/** `key` is a `stackKey`, and `madeAt` the image's `dateOf` at the office. */
-export const offeredStacks = z.array(
-  z.object({ key: text(32), name: text(200), madeAt: count, file: siteFile }),
-);
+import { offeredStacks } from '../files/shipment.ts';
 
 const order = z.object({
   /** The stacks that the office keeps up to date, even while it has no edition for this site. */
@@ -23,7 +18,6 @@ const report = z.object({
   apps: text(REASON_LENGTH_MAX).nullable(),
 });
 
-export type OfferedStack = z.infer<typeof offeredStacks>[number];
 export type StackOrderPart = z.infer<typeof order>;
 export type StackReport = z.infer<typeof report>;
 
