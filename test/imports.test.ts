@@ -123,7 +123,7 @@ const OWN_LOOPS = {
     'deploys/{images/follow-tag,repositories/follow-{repository,requests}}.ts',
     'deploys/{release-phase/judge-launch,updates/watch-update}.ts',
     'peer/dyno-patches.ts',
-    'sites/{apps/follow-orders,rollouts/{lead-rollout,take-upgrades}}.ts',
+    'sites/{apps/follow-orders,rollouts/{lead-rollout,take-stacks,take-upgrades}}.ts',
   ],
 };
 
