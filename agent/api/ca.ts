@@ -1,6 +1,6 @@
 /*
  * TLS certificates for the API. The cluster has one CA, whose key is sealed in the ledger. Each peer uses it to issue
- * its own certificate (`agent/boot/network/tls.ts`), so clients need to trust only the CA.
+ * its own certificate (`agent/boot/network/leaf-keeper.ts`), so clients need to trust only the CA.
  *
  * Hosts can get any name or address later, so that CA has no name constraints, and people's devices never get it. They get
  * the local root, which is a limited form of it, or a second CA that is limited to the cluster domain.
@@ -28,14 +28,13 @@ const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as con
 const DAY_MS = 24 * 3_600_000;
 const CA_DAYS = 20 * 365;
 // A CA serves the whole cluster, so the wrong clock of the host that creates it must not make it invalid.
-const CA_VALID_FROM = Date.UTC(2025, 0, 1);
-// The longest validity that all common TLS clients accept. An agent issues a new certificate at every start.
+export const CA_VALID_FROM = Date.UTC(2025, 0, 1);
+// The longest validity that all common TLS clients accept.
 const LEAF_DAYS = 800;
 // Well within Apple's limit of 825 days (https://support.apple.com/103769).
 const DOMAIN_LEAF_DAYS = 90;
 // Backdate certificates to tolerate clock skew between peers.
 const BACKDATED_MS = DAY_MS;
-const STEADY_PERIOD_MS = 365 * DAY_MS;
 const LOOPBACK = ['127.0.0.1', '::1', 'localhost'];
 
 /** Parsing a CA is slow, and an agent issues a certificate for every app when it starts. */
@@ -116,27 +115,30 @@ async function createCa(
  * Issues a server certificate for a peer. It always covers loopback, the only address the Heroku CLI will use.
  * @param names hostnames and IP addresses, optionally prefixed with `DNS:` or `IP:`
  */
-export function issueLeaf(ca: PemPair, names: readonly string[]): Promise<PemPair> {
+export function issueLeaf(
+  ca: PemPair,
+  names: readonly string[],
+  from: number = Date.now(),
+): Promise<PemPair> {
   const bare = names.map((name) => name.replace(/^(DNS|IP):/, ''));
-  return issue(ca, 'Kith peer', [...new Set([...LOOPBACK, ...bare])], LEAF_DAYS);
-}
-
-/** Numbers the years in which `issueSteadyLeaf` gives the same certificate. */
-export function steadyPeriod(now: number): number {
-  return Math.floor(now / STEADY_PERIOD_MS);
+  return issue(ca, 'Kith peer', [...new Set([...LOOPBACK, ...bare])], LEAF_DAYS, from);
 }
 
 /** Like `issueLeaf`, but the same on every host and after a restart, so a fingerprint that someone has compared stays valid. */
-export function issueSteadyLeaf(ca: PemPair, wanted: readonly string[], period: number): PemPair {
+export function issueSteadyLeaf(ca: PemPair, wanted: readonly string[], from: number): PemPair {
   const names = [...new Set([...LOOPBACK, ...wanted])].toSorted();
-  const leaf = { ...validity(LEAF_DAYS, period * STEADY_PERIOD_MS), commonName: 'Kith peer', names };
+  const leaf = { ...validity(LEAF_DAYS, from), commonName: 'Kith peer', names };
   return steadyLeaf(ca, { ...leaf, serialNumber: steadySerial(JSON.stringify(leaf)) });
 }
 
 /** Issues a certificate for exactly these names. Some clients also apply name constraints to the common name. */
-export function issueDomainLeaf(ca: PemPair, names: readonly string[]): Promise<PemPair> {
+export function issueDomainLeaf(
+  ca: PemPair,
+  names: readonly string[],
+  from: number = Date.now(),
+): Promise<PemPair> {
   // Clients match the alternative names. A common name holds only 64 characters (RFC 5280).
-  return issue(ca, names.find(({ length }) => length <= 64) ?? 'Kith app', names, DOMAIN_LEAF_DAYS);
+  return issue(ca, names.find(({ length }) => length <= 64) ?? 'Kith app', names, DOMAIN_LEAF_DAYS, from);
 }
 
 async function issue(
@@ -144,13 +146,14 @@ async function issue(
   commonName: string,
   names: readonly string[],
   days: number,
+  from: number,
 ): Promise<PemPair> {
   const issuer = issuers.get(ca) ?? leafIssuer(ca);
   issuers.set(ca, issuer);
-  return issuer({ ...validity(days), serialNumber: serialNumber(), commonName, names });
+  return issuer({ ...validity(days, from), serialNumber: serialNumber(), commonName, names });
 }
 
-function validity(days: number, now = Date.now()): { notBefore: Date; notAfter: Date } {
+function validity(days: number, now: number): { notBefore: Date; notAfter: Date } {
   return { notBefore: new Date(now - BACKDATED_MS), notAfter: new Date(now + days * DAY_MS) };
 }
 

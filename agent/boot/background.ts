@@ -6,6 +6,7 @@ import { LOCAL_SUFFIX } from '../../src/lib/names/local-name.ts';
 import { isOut } from '../../src/peer/membership-part.ts';
 import { suffixesOf } from '../../src/peer/routes/route-table.ts';
 import { copyText, REMOVED } from '../../src/lib/reports/removed.ts';
+import { CHECK_LEAVES_MS } from './network/leaf-keeper.ts';
 import { CertFeed } from '../network/certificates/cert-feed.ts';
 import { recordServed } from '../deploys/updates/record-served.ts';
 import { openKeyExchange } from '../hosts/keys/key-exchange.ts';
@@ -91,18 +92,19 @@ function startVariants(agent: AllServices): void {
   for (const kind of ['pull', 'build'] as const) followVariants(parts, kind);
 }
 
-function feedCertificates({ config, keys, tls, domainTls, view, chores, log }: AllServices): void {
+function feedCertificates({ config, keys, tls, view, chores, log }: AllServices): void {
   const feed = new CertFeed({
     open: (app, name, sealed) => keys.open(app, name, sealed),
-    send: domainTls.send,
+    send: tls.send,
     suffixes: suffixesOf(config.domain, LOCAL_SUFFIX),
     log: log.child({ component: 'certificates' }),
   });
   chores.keep({
     name: 'send certificates',
     watch: () => [view().apps, view().addresses, view().ca, keys.count],
+    everyMs: CHECK_LEAVES_MS,
     retry: { firstMs: 1_000, maxMs: 10_000 },
-    run: () => feed.update(view(), tls.issue()),
+    run: () => feed.update(view(), tls.leaves()),
   });
 }
 

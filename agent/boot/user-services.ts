@@ -29,8 +29,6 @@ import { AgentImages } from '../deploys/images/images.ts';
 import { Neighbours } from '../peer/neighbours.ts';
 import { openReleases } from '../deploys/release-phase/releases.ts';
 import type { AgentContext } from './context.ts';
-import { openDomainTls, type DomainTls } from './network/domain-tls.ts';
-import { LocalTls } from './network/local-tls.ts';
 import type { DynoServices } from './dyno-services.ts';
 import type { HostServices } from './host-services.ts';
 import { createMonitoring, type Monitoring } from './monitoring.ts';
@@ -67,7 +65,6 @@ export type UserServices = Monitoring & {
   readonly clusterBuilds: ClusterBuilds;
   readonly releases: Releases;
   readonly repositories: Repositories;
-  readonly domainTls: DomainTls;
   readonly tls: ReturnType<typeof openTls>;
   readonly webUrl: (app: App) => string;
   readonly bestUrl: (app: App) => string;
@@ -205,8 +202,6 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       localPeer.peers().every(({ facts }) => (facts?.format ?? 1) >= FORMAT_WITH_BUNDLE_CHAINS),
   });
   agent.collector.include(git, builds, shared.siteFiles);
-  const localTls = new LocalTls(agent);
-  const domainTls = openDomainTls(agent, localTls);
   const tls = openTls(agent);
   const apiLog = log.child({ component: 'api' });
   const api = parts.use(
@@ -221,9 +216,9 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       peerSources: { ...agent, log: apiLog },
       socketPath: dir.socket,
       takesUpgrades: config.takesUpgrades,
-      tls: (called) => domainTls.forApi(called) ?? localTls.forApi(called) ?? tls.current(),
+      tls: tls.forApi,
       onLink: (socket) => siteLinks.take(socket),
-      localRoot: () => localTls.root(),
+      localRoot: tls.localRoot,
       log: apiLog,
       listen: { host: config.host, port: config.api || (past.ports.api ?? 0), isMovable: config.api === 0 },
     }),
@@ -234,7 +229,6 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     reconnected,
     apiPort: api.port,
     repositories: git.repositories,
-    domainTls,
     tls,
   };
 }

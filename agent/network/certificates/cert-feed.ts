@@ -6,11 +6,11 @@ import type { Cert } from '../../../src/ledger/domains/cert-types.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import type { CertTable, ServedCert, TlsPair } from '../../../src/network/routing/choose-certificate.ts';
 import { certKeyName } from '../lib/certificates/cert-key-name.ts';
-import { OwnCertificates, type Issue } from './own-certificates.ts';
+import { DASHBOARD_NAME } from '../../../src/lib/names/local-name.ts';
 import { fromValues } from '../../../src/lib/collections/from-values.ts';
 import { remembered } from '../../../src/lib/collections/remembered.ts';
 import { isMadeFrom } from '../../../src/peer/work.ts';
-import { otherPorts } from '../../../src/ledger/traffic/web-ports-of.ts';
+import { otherPorts, portNames } from '../../../src/ledger/traffic/web-ports-of.ts';
 
 /** A new router holds all handshakes until its first table. Issuing for more apps than this is a noticeable wait on a slow host. */
 const AWAITED_APPS_MAX = 50;
@@ -35,6 +35,11 @@ const marksOfApps = fromValues(
   }),
 );
 
+/** See `Leaves` in agent/boot/network/leaf-keeper.ts. Another object has other certificates. */
+export type Issuer = {
+  keep(use: string, wanted: Readonly<Record<string, readonly string[]>>): Promise<Record<string, TlsPair>>;
+};
+
 export type CertFeedOptions = {
   /** Decrypts a sealed value. Throws until the data key arrives. */
   readonly open: (app: AppId, name: string, sealed: Uint8Array) => string;
@@ -50,7 +55,6 @@ export type CertFeedOptions = {
  */
 export class CertFeed {
   readonly #options: CertFeedOptions;
-  readonly #own: OwnCertificates;
   /** The inputs to the last table sent. Null before the first. */
   #made: readonly unknown[] | null = null;
   /** How many private keys in that table could not be decrypted yet. */
@@ -58,30 +62,48 @@ export class CertFeed {
 
   constructor(options: CertFeedOptions) {
     this.#options = options;
-    this.#own = new OwnCertificates(options.suffixes);
   }
 
   /**
    * Sends a table if it has changed. Calls must not overlap.
-   * @param issue issues a certificate from the cluster's CA. Null until the CA's key is available. Nothing is sent
+   * @param issuer null until the CA's key is available. Nothing is sent
    * until then, so a router that outlived the previous agent keeps its certificates.
    */
-  async update(view: View, issue: Issue | null): Promise<void> {
-    if (issue === null) return;
+  async update(view: View, issuer: Issuer | null): Promise<void> {
+    if (issuer === null) return;
     const { send } = this.#options;
     const ofDomains = domainsWithCert(view);
     const addresses = [...view.addresses.keys()];
-    const made = [issue, JSON.stringify(ofDomains), addresses.join()].concat(marksOfApps(view.apps));
+    const made = [issuer, JSON.stringify(ofDomains), addresses.join()].concat(marksOfApps(view.apps));
     const isSame = this.#made !== null && isMadeFrom(this.#made, made);
     if (isSame && this.#unopened === 0) return;
     const apps = [...view.apps.values()].filter(({ destroyed }) => !destroyed);
     const { certs, unopened } = this.#certsOf(apps);
     if (isSame && unopened === this.#unopened) return;
     if (this.#made === null && apps.length > AWAITED_APPS_MAX)
-      send({ certs, ofDomains, ...(await this.#own.follow([], issue, addresses)), isIssuing: true });
-    send({ certs, ofDomains, ...(await this.#own.follow(apps, issue, addresses)) });
+      send({ certs, ofDomains, ...(await this.#own([], issuer, addresses)), isIssuing: true });
+    send({ certs, ofDomains, ...(await this.#own(apps, issuer, addresses)) });
     this.#made = made;
     this.#unopened = unopened;
+  }
+
+  /**
+   * Each app gets a separate certificate: clients reject a wildcard directly below a top-level domain (`*.localhost`),
+   * and a shared one would reveal every app's name. A client that calls a floating address gets the fallback.
+   */
+  async #own(
+    apps: readonly App[],
+    issuer: Issuer,
+    addresses: readonly string[],
+  ): Promise<Pick<CertTable, 'ofApps' | 'fallback'>> {
+    const { suffixes } = this.#options;
+    const namesOf = (app: App): readonly string[] =>
+      [app.name, ...portNames(app)].flatMap((label) => suffixes.map((suffix) => `${label}.${suffix}`));
+    const { fallback = null, ...ofApps } = await issuer.keep('router', {
+      fallback: [...suffixes.flatMap((suffix) => [suffix, `*.${suffix}`]), DASHBOARD_NAME, ...addresses],
+      ...Object.fromEntries(apps.map((app) => [app.id, namesOf(app)])),
+    });
+    return { ofApps, fallback };
   }
 
   #certsOf(apps: readonly App[]): { readonly certs: Record<CertId, ServedCert>; readonly unopened: number } {

@@ -72,7 +72,7 @@
  *
  * Certificates are validated by src/api/certificates/certificate.ts and stored as ops (src/ledger/domains/fold-cert.ts).
  * On each peer, agent/network/certificates/cert-feed.ts decrypts their keys and sends them to the router, along
- * with each app's cluster-issued certificate (agent/network/certificates/own-certificates.ts). Decrypted keys are
+ * with each app's cluster-issued certificate (agent/network/certificates/cert-feed.ts). Decrypted keys are
  * never written to disk. If the agent cannot decrypt a key, the router keeps the copy it has.
  *
  * For internal ports, see agent/network/router/ports/port-listeners.ts. For several processes, see

@@ -1,7 +1,6 @@
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { CertFeed } from '../../../agent/network/certificates/cert-feed.ts';
-import type { Issue } from '../../../agent/network/certificates/own-certificates.ts';
+import { CertFeed, type Issuer } from '../../../agent/network/certificates/cert-feed.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { CertId } from '../../../src/ids.ts';
 import type { Command } from '../../../src/ledger/command.ts';
@@ -12,7 +11,13 @@ import type { TestPeer } from '../../ledger/builders.ts';
 const log = pino({ level: 'silent' });
 const ID = '00000000-0000-4000-8000-000000000001' as CertId;
 const OTHER = '00000000-0000-4000-8000-000000000002' as CertId;
-const issue: Issue = async (names) => ({ cert: names.join(), key: 'own' });
+const issuer = (cert?: string): Issuer => ({
+  keep: async (_use, wanted) =>
+    Object.fromEntries(
+      Object.entries(wanted).map(([id, names]) => [id, { cert: cert ?? names.join(), key: 'own' }]),
+    ),
+});
+const usual = issuer();
 
 function setCert(cert: CertId, expiresAt: number): Command {
   const facts = {
@@ -42,7 +47,7 @@ function startFeed({ hasKeys = true } = {}) {
     suffixes: ['localhost', 'lan'],
     log,
   });
-  const follow = async (by: Issue | null = issue): Promise<CertTable | undefined> => {
+  const follow = async (by: Issuer | null = usual): Promise<CertTable | undefined> => {
     await feed.update(peer.view, by);
     return sent.at(-1);
   };
@@ -106,7 +111,7 @@ test('sends nothing for changes that do not affect certificates', async () => {
 
 test('retries a failed issuance after the next change', async () => {
   const { sent, follow } = startFeed();
-  await expect(follow(() => Promise.reject(new Error('no luck')))).rejects.toThrow('no luck');
+  await expect(follow({ keep: () => Promise.reject(new Error('no luck')) })).rejects.toThrow('no luck');
   expect(sent).toEqual([]);
   expect(await follow()).toBeDefined();
 });
@@ -137,7 +142,7 @@ test('the fallback certificate covers the floating addresses', async () => {
 test('issues all certificates again from a new CA', async () => {
   const { follow } = startFeed();
   await follow();
-  expect(await follow(async () => ({ cert: 'new', key: 'own' }))).toMatchObject({
+  expect(await follow(issuer('new'))).toMatchObject({
     ofApps: { [appId(1)]: { cert: 'new' } },
     fallback: { cert: 'new' },
   });

@@ -3,7 +3,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createDomainCa, issueDomainLeaf } from '../../../agent/api/ca.ts';
-import { DomainCertificate } from '../../../agent/network/certificates/domain-certificate.ts';
 import { wildcardDueAt } from '../../../src/api/certificates/acm.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import { wildcardDuties } from '../../../src/ledger/https/https-duties.ts';
@@ -44,22 +43,6 @@ test.each([
   writeFileSync(join(dir.path, 'leaf'), (await issueDomainLeaf(ca, [domain, name])).certPem);
   const args = ['verify', '-x509_strict', '-purpose', 'sslserver', '-CAfile', 'root', 'leaf'];
   expect(spawnSync('openssl', args, { cwd: dir.path }).output.join('')).toContain(verdict);
-});
-
-test('a peer renews after 30 days, and after its clock was set back', async () => {
-  const [peer] = twoPeers();
-  peer.run(enable(pair('root')));
-  let issued = 0;
-  const certificate = new DomainCertificate({
-    open: () => 'key',
-    issue: async () => ({ cert: String(++issued), key: '' }),
-  });
-  const served = [];
-  for (const day of [100, 129, 130, 50]) {
-    await certificate.update(peer.view, day * DAY_MS);
-    served.push(certificate.current?.cert);
-  }
-  expect(served).toEqual(['1', '1', '2', '3']);
 });
 
 test('both sides of a split end with the same root', () => {

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { createClusterCa, issueLeaf, issueSteadyLeaf, localRootOf } from '../../../agent/api/ca.ts';
+import { leafKeeper } from '../../../agent/boot/network/leaf-keeper.ts';
 import { LocalTls } from '../../../agent/boot/network/local-tls.ts';
 import type { AgentConfig } from '../../../agent/boot/config/config.ts';
 import { liveApps } from '../../../src/api/app.ts';
@@ -38,10 +39,14 @@ const ca = await createClusterCa();
 const { view } = clusterWithApp(1)[0] ?? expect.unreachable();
 
 function host(names: readonly string[], config: Partial<AgentConfig> = {}, state = { ca }): LocalTls {
+  const parts = {
+    view: () => ({ ...view, ca: { ...(view.ca ?? expect.unreachable()), cert: state.ca.certPem } }),
+    keys: { has: () => true, open: () => state.ca.keyPem },
+  };
   return new LocalTls(
     {
-      view: () => ({ ...view, ca: { ...(view.ca ?? expect.unreachable()), cert: state.ca.certPem } }),
-      keys: { has: () => true, open: () => state.ca.keyPem },
+      ...parts,
+      leaves: leafKeeper(parts, 'cluster'),
       own: { names, floating: ['192.168.1.50', '2001:db8::50'] },
       config: { advertise: [], domain: null, ...config },
     },
@@ -52,7 +57,10 @@ function host(names: readonly string[], config: Partial<AgentConfig> = {}, state
 const namesIn = (pair?: TlsPair | null) => new X509Certificate(pair?.cert ?? '').subjectAltName;
 
 test('the local root and a leaf keep the fingerprints that people have compared', () => {
-  const made = [localRootOf(FIXED_CA), issueSteadyLeaf(FIXED_CA, ['kith.local'], 57).certPem];
+  const made = [
+    localRootOf(FIXED_CA),
+    issueSteadyLeaf(FIXED_CA, ['kith.local'], 57 * 365 * 86_400_000).certPem,
+  ];
   expect(made.map((pem) => new X509Certificate(pem).fingerprint)).toEqual([
     '17:FF:40:8E:80:40:72:3E:82:08:B2:7B:F3:D3:19:81:EC:CD:A5:58',
     '52:F4:83:74:A5:7B:8A:88:C9:08:D8:8B:9D:9A:E0:F8:42:96:5B:AB',
