@@ -127,7 +127,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
   ],
   sites: [
     'browser/{sites,upgrade-steps}',
-    'cluster/{backup-site,entrance,site-*}',
+    'cluster/{backup-site,entrance,ledger-backups,site-*}',
     'docker/site-files',
     'sites/files/transfer',
   ],

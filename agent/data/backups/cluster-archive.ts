@@ -5,7 +5,7 @@
  *   ledger/N              the ledger, one pack of ops each (`agent/lib/archives/op-packs.ts`)
  *   blobs/SHA256          slugs, git histories, stack images and build output
  *   volumes/ID.tar.zst    the files of each volume
- *   snapshots.json        the blobs and volumes that are in a restic repository instead (cluster/snapshot-cluster.ts)
+ *   snapshots.json        the ledger, blobs and volumes that are in a restic repository instead (cluster/snapshot-cluster.ts)
  */
 import { encode } from '@ipld/dag-cbor';
 import { randomBytes } from 'node:crypto';
@@ -18,7 +18,7 @@ import { admitStandIn } from '../../../src/data/backups/stand-in.ts';
 import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 import { explain, PlatformError } from '../../../src/errors.ts';
 import type { BlobId, VolumeId } from '../../../src/ids.ts';
-import type { Snapshots } from '../../../src/ledger/backups/backup-types.ts';
+import type { BackupTarget, Snapshots } from '../../../src/ledger/backups/backup-types.ts';
 import { FORMAT } from '../../../src/ledger/format.ts';
 import { createSigner } from '../../../src/ledger/signing.ts';
 import type { View } from '../../../src/ledger/view.ts';
@@ -37,6 +37,7 @@ export type TakenSnapshots = {
   /** When the last database had been read, in wall ms. */
   readonly at: number;
   readonly snapshots: Snapshots;
+  readonly target: BackupTarget;
   readonly blobs: ReadonlySet<BlobId>;
   readonly packed: ReadonlyMap<VolumeId, TemporaryBlob>;
   readonly failed: ReadonlyMap<VolumeId, string>;
@@ -70,7 +71,7 @@ async function* entries(
   { onOnline, without = [], signal, taken }: PackOptions,
 ): AsyncGenerator<BackupEntry> {
   const { localPeer, blobs } = parts;
-  yield* ledgerEntries(parts, taken?.at ?? Date.now());
+  yield* ledgerEntries(parts, taken ?? null);
   if (taken != null) yield entryOf(SNAPSHOTS_ENTRY, Buffer.from(JSON.stringify(taken.snapshots)));
   const view = localPeer.view();
   // A host that returns during the backup must not hide what was skipped.
@@ -132,35 +133,41 @@ function isAway({ localPeer, blobs, holders }: BackupParts, id: BlobId): boolean
   return !blobs.has(id) && holders(id).every((peer) => peer === localPeer.self);
 }
 
-async function* ledgerEntries(
-  { store, keys, seed, name, localPeer }: BackupParts,
-  at: number,
-): AsyncGenerator<BackupEntry> {
-  const refuse = (): never => {
-    throw new PlatformError('internal', `The ledger on "${name}" is damaged`, {
-      hint: 'Restart its agent, or back up through another host',
-    });
-  };
+export function refuseLedger({ name }: BackupParts): never {
+  throw new PlatformError('internal', `The ledger on "${name}" is damaged`, {
+    hint: 'Restart its agent, or back up through another host',
+  });
+}
+
+async function* ledgerEntries(parts: BackupParts, taken: TakenSnapshots | null): AsyncGenerator<BackupEntry> {
+  const { store, keys, seed, localPeer } = parts;
+  const at = taken?.at ?? Date.now();
+  const refuse = (): never => refuseLedger(parts);
   const hosts = localPeer.peers().map(({ peer, facts }) => ({ peer, addrs: facts?.addrs.mesh ?? [] }));
   const standIn = new Uint8Array(randomBytes(32));
   const cluster = localPeer.view().cluster ?? refuse();
   const ops = admitStandIn(cluster, createSigner(seed()), createSigner(standIn).peer, at).map(
     (op) => op.bytes,
   );
+  const first = (more: object): BackupEntry =>
+    entryOf(
+      CLUSTER_ENTRY,
+      encode({ format: FORMAT, seed: standIn, keys: keys.export(), ops, at, hosts, ...more }),
+    );
+  if (taken?.snapshots.ledger !== undefined) {
+    yield first({ origin: { target: taken.target, allowedNetworks: localPeer.view().allowedNetworks } });
+    return;
+  }
   let packs = 0;
   for await (const pack of writePacks(inBatches(store.all(refuse)))) {
     // The first read fixes the set of ops, so keys that are exported after it open all their secrets.
-    if (packs === 0)
-      yield entryOf(
-        CLUSTER_ENTRY,
-        encode({ format: FORMAT, seed: standIn, keys: keys.export(), ops, at, hosts }),
-      );
+    if (packs === 0) yield first({});
     yield entryOf(`${LEDGER_FOLDER}${packs}`, pack);
     packs += 1;
   }
 }
 
-function entryOf(name: string, bytes: Uint8Array): BackupEntry {
+export function entryOf(name: string, bytes: Uint8Array): BackupEntry {
   return { name, size: bytes.length, chunks: Readable.from([bytes]) };
 }
 

@@ -72,7 +72,7 @@ export async function makeBackup(
     file: {
       name: storage === null ? null : name,
       sha256: sum.digest('hex') as BlobId,
-      bytes: bytes + snapshotBytes(taken?.snapshots.list ?? []),
+      bytes: bytes + snapshotBytes(taken?.snapshots),
       ...(taken && { snapshots: taken.snapshots }),
       gaps: faults.length,
       ...(online.length > 0 && { online }),

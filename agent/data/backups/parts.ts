@@ -82,7 +82,7 @@ export type BackupParts = {
   /** Restarts the agent as a member of another cluster, with the staged ledger of that name. */
   readonly adopt: (grant: JoinGrant, staged: string) => Promise<void>;
   /** Set during the restore of this cluster. */
-  readonly restoring?: View;
+  readonly restoring?: Pick<View, 'allowedNetworks'>;
   /** Whether an agent with that peer's key answers at one of these multiaddrs. */
   readonly isPeerAt: (peer: PeerId, addrs: readonly string[]) => Promise<boolean>;
   readonly isAddressAnswered: (address: string) => Promise<boolean>;

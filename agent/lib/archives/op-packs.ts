@@ -4,18 +4,21 @@ import { zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { z } from 'zod';
 import { bytes } from '../../../src/ledger/body-fields.ts';
 
-const BATCH_BYTES = 256 * 1024;
+export const BATCH_BYTES = 256 * 1024;
 const PACK_BYTES_MAX = 1024 * 1024;
 const LENGTH_BYTES = 4;
 const packShape = z.array(bytes);
 
 export type OpBatch = readonly Uint8Array[];
 
-export async function* inBatches(ops: AsyncIterable<Uint8Array> | OpBatch): AsyncGenerator<OpBatch> {
+export async function* inBatches(
+  ops: AsyncIterable<Uint8Array> | OpBatch,
+  bytesMax: number = BATCH_BYTES,
+): AsyncGenerator<OpBatch> {
   let batch: Uint8Array[] = [];
   let size = 0;
   for await (const op of ops) {
-    if (batch.length > 0 && size + op.length > BATCH_BYTES) {
+    if (batch.length > 0 && size + op.length > bytesMax) {
       yield batch;
       batch = [];
       size = 0;

@@ -40,7 +40,7 @@ export function foundClusterBackup(
     at,
     file: {
       ...archive,
-      bytes: archive.bytes + snapshotBytes(list),
+      bytes: archive.bytes + snapshotBytes(archive.snapshots),
       gaps: gaps.length,
       ...(without.length > 0 && { without }),
     },

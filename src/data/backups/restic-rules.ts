@@ -53,6 +53,18 @@ export function nextCheck(
   return { subset: `${(passed % parts) + 1}/${parts}`, passed };
 }
 
+/** Whether a backup reads its ledger back. Over the internet, doing so each time would cost as much as sending it. */
+export function readsLedgerBack(
+  { backups }: Pick<View, 'backups'>,
+  { id, target }: BackupSchedule,
+  intactAt: number,
+  now: number,
+): boolean {
+  return (
+    'peer' in target || backups.checks.get(id)?.error != null || Math.abs(now - intactAt) >= CHECK_EVERY_MS
+  );
+}
+
 export function isServerVolume({ app, volume }: AppVolume): boolean {
   return app.config.has(PROVIDER_VAR) && serverVolume(app)?.id === volume.id;
 }

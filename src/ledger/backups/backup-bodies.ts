@@ -33,6 +33,7 @@ export const backupTarget = z.discriminatedUnion('type', [
   z.object({ type: z.literal('directory'), peer, path: text(1_000) }),
   z.object({ type: z.literal('s3'), url: text(10_000), region: name, keyId: name, secret: bytes }),
 ]);
+export const siteTarget = z.object({ type: z.literal('site'), name });
 /** Restricted because retention deletes the file of this name. */
 export const backupFileName = matching<string>(/^kith-[\w.-]{1,240}$/);
 const restic = z.object({
@@ -52,6 +53,7 @@ export const snapshotsShape = z.object({
   repository: backupFileName,
   list: z.array(snapshotShape),
   between: z.array(snapshotShape).optional(),
+  ledger: snapshotShape.extend({ salt: id, sha256: blob, intactAt: count }).optional(),
 });
 const file = z.object({
   name: backupFileName.nullable(),
@@ -114,7 +116,7 @@ export const backupBodies: BodySchemas<BackupBody> = {
   'backup.schedule': z.object({ schedule }),
   'backup.site-schedule': z.object({
     schedule: schedule.extend({
-      target: z.object({ type: z.literal('site'), name }),
+      target: siteTarget,
       passphrase: bytes,
       repository: backupFileName.optional(),
     }),

@@ -83,12 +83,22 @@ export type Snapshot = {
   readonly restic: NonNullable<BackupFile['restic']>;
 };
 
+/** See agent/data/backups/cluster/ledger-pieces.ts. */
+export type LedgerSnapshot = Snapshot & {
+  readonly salt: string;
+  readonly sha256: string;
+  /** When the pieces with this salt were last read back, or first written. */
+  readonly intactAt: number;
+};
+
 /** `list` has the newest first. */
 export type Snapshots = {
   readonly repository: string;
   readonly list: readonly Snapshot[];
   /** Only the files that came and went between a volume's two readings. Never a whole volume. */
   readonly between?: readonly Snapshot[] | undefined;
+  /** Absent if the archive holds the ledger. */
+  readonly ledger?: LedgerSnapshot | undefined;
 };
 
 /** One attempt at a backup. With both a file and an error, the file is incomplete or did not reach the target. */

@@ -22,8 +22,8 @@ export function snapshotsOf(
 }
 
 /** All that a backup keeps in its repository, whole or partial. */
-export function allSnapshots({ list, between = [] }: Snapshots): readonly Snapshot[] {
-  return [...list, ...between];
+export function allSnapshots({ list, between = [], ledger }: Snapshots): readonly Snapshot[] {
+  return [...list, ...between, ...(ledger === undefined ? [] : [ledger])];
 }
 
 export function fileOfSnapshot(
@@ -39,8 +39,8 @@ export function repositoryOfFile({ name, restic, snapshots }: BackupFile): strin
 }
 
 /** Counts each volume once. */
-export function snapshotBytes(list: readonly Snapshot[]): number {
-  return new Map(list.map(({ volume, bytes }) => [volume, bytes]))
+export function snapshotBytes(snapshots: Snapshots | undefined): number {
+  return new Map(snapshots?.list.map(({ volume, bytes }) => [volume, bytes]))
     .values()
-    .reduce((sum, bytes) => sum + bytes, 0);
+    .reduce((sum, bytes) => sum + bytes, snapshots?.ledger?.bytes ?? 0);
 }

@@ -14,10 +14,11 @@ import { foundClusterBackup } from '../../../../src/data/backups/found-cluster.t
 import type { TargetContents } from '../../../../src/data/backups/inherit-target.ts';
 import { allVolumes } from '../../../../src/data/backups/obstacles.ts';
 import { type RestoredLedger, restoredLedger } from '../../../../src/data/backups/restored-ledger.ts';
-import { PlatformError } from '../../../../src/errors.ts';
+import { explain, PlatformError } from '../../../../src/errors.ts';
 import type { Epoch } from '../../../../src/ids.ts';
 import { BACKUP_SECRETS, type ClusterRestore } from '../../../../src/interfaces/backups.ts';
 import { activeBackupSchedules } from '../../../../src/ledger/backups/backup-duties.ts';
+import type { BackupTarget } from '../../../../src/ledger/backups/backup-types.ts';
 import { digest } from '../../../../src/ledger/codec.ts';
 import { essentialSlugs } from '../../../../src/ledger/reach.ts';
 import {
@@ -30,9 +31,11 @@ import { createSigner } from '../../../../src/ledger/signing.ts';
 import type { View } from '../../../../src/ledger/view.ts';
 import { failsOver } from '../../../../src/ledger/volumes/holders.ts';
 import { lostWith } from '../../../../src/ledger/volumes/lost-volume.ts';
+import { readPacks } from '../../../lib/archives/op-packs.ts';
 import { WrongPassphrase, unsealStream } from '../age.ts';
-import type { BackupParts, Chunks } from '../parts.ts';
+import type { BackupParts, Chunks, StagedLedger } from '../parts.ts';
 import { mustHaveRestic } from '../restic/restic.ts';
+import { fetchPieces } from './ledger-pieces.ts';
 import { signOfOriginal } from './original-cluster.ts';
 import { type OnStep, restoreData, withSize } from './restore-data.ts';
 import { writeRestoreRecord } from './restore-record.ts';
@@ -45,7 +48,7 @@ import {
   readListed,
   searchTarget,
 } from './search-target.ts';
-import { type UnpackedCluster, unpackCluster } from './unpack-cluster.ts';
+import { type UnpackedCluster, stageOps, unpackCluster } from './unpack-cluster.ts';
 import { issuedProblems } from '../../../../src/monitoring/problems/checks/issued.ts';
 import { listSome } from '../../../../src/lib/text/list-some.ts';
 
@@ -70,15 +73,18 @@ export async function restoreCluster(
     staged,
     undo,
   );
-  const saved = await staged.load();
-  const before = saved.fold.view;
   // They open the passphrases of other backups, and the history.
   agent.keys.add(unpacked.keys);
+  await fetchLedger(agent, { ...unpacked, passphrase: asked.passphrase }, given, staged);
+  const saved = await staged.load();
+  const before = saved.fold.view;
   const parts = { ...agent, restoring: before };
   const notes = asked.file === null ? [`Used ${name}`] : [];
   onStep('searching the target');
   const wantsNewest = asked.file === null && asked.name === null;
-  const listing = await withRepository(parts, before, given, unpacked.snapshots?.repository);
+  const repository = unpacked.snapshots?.repository;
+  const target = before.backups.schedules.values().find((each) => each.repository === repository)?.target;
+  const listing = repository === undefined ? given : await withRepository(parts, target, given, repository);
   const own = name ?? `kith-cluster-${randomBytes(3).toString('hex')}`;
   const found =
     listing &&
@@ -199,17 +205,37 @@ async function openArchive(
   throw failure;
 }
 
+/** Does nothing if the archive had the ledger. */
+async function fetchLedger(
+  agent: BackupParts,
+  { snapshots, origin, passphrase }: UnpackedCluster & { readonly passphrase: string },
+  given: Listing | null,
+  staged: StagedLedger,
+): Promise<void> {
+  if (snapshots?.ledger === undefined) return;
+  const { repository: name, ledger } = snapshots;
+  const parts = { ...agent, restoring: origin ?? { allowedNetworks: [] } };
+  const { target } = await withRepository(parts, origin?.target, given, name);
+  const sealed = parts.localPeer.seal('cluster', BACKUP_SECRETS.passphrase, passphrase);
+  try {
+    await stageOps(staged, readPacks(fetchPieces(parts, { target, name, passphrase: sealed }, ledger)));
+  } catch (cause) {
+    throw new PlatformError('unavailable', `Cannot restore the ledger from ${name}: ${explain(cause)}`, {
+      hint: 'Repeat the command. If the repository is damaged, name another kith-cluster-….tar.age file of the target',
+      cause,
+    });
+  }
+}
+
 /** An archive that was taken out of its target finds its repository where the schedule wrote it. */
 async function withRepository(
   parts: BackupParts,
-  view: View,
+  target: BackupTarget | undefined,
   given: Listing | null,
-  repository: string | undefined,
-): Promise<Listing | null> {
-  if (repository === undefined) return given;
+  repository: string,
+): Promise<Listing> {
   await mustHaveRestic(parts);
   if (given?.sizes.has(repository) === true) return given;
-  const target = view.backups.schedules.values().find((each) => each.repository === repository)?.target;
   const here =
     target === undefined || !('peer' in target) ? target : { ...target, peer: parts.localPeer.self };
   const listing = here && (await listTarget(parts, here).catch(() => null));

@@ -1,28 +1,35 @@
 /*
  * With restic, a backup of the cluster is a small archive (cluster-archive.ts) that names snapshots in the repository
- * beside it: one of each volume, and one of the blobs. The archive is written last, so it never names a missing snapshot.
+ * beside it: one of each volume, of the blobs and of the ledger. The archive is written last, so it never names a missing one.
  *
  * Rows may name files, and no instant is common to all hosts. Such files are therefore read both before and after the
  * databases. A restore takes the later files, and adds those that were deleted in between (src/data/backups/plan-restore.ts).
  * A file that comes and goes between the readings is in neither, so its writer keeps it for a third, partial snapshot.
  */
+import { randomBytes } from 'node:crypto';
 import { copyFile, link } from 'node:fs/promises';
 import { join } from 'node:path';
 import { filesNamedIn, holdsRows, schedulesToFollow } from '../../../../src/data/backups/named-files.ts';
 import { type AppVolume, allVolumes, volumesOfSchedule } from '../../../../src/data/backups/obstacles.ts';
-import { isServerVolume } from '../../../../src/data/backups/restic-rules.ts';
+import { isServerVolume, readsLedgerBack } from '../../../../src/data/backups/restic-rules.ts';
 import { explain } from '../../../../src/errors.ts';
 import type { BlobId, VolumeId } from '../../../../src/ids.ts';
 import type { VolumeRef } from '../../../../src/interfaces/volumes.ts';
 import { snapshotShape } from '../../../../src/ledger/backups/backup-bodies.ts';
 import { backupRunsOf } from '../../../../src/ledger/backups/backup-duties.ts';
-import type { BackupSchedule, Snapshot } from '../../../../src/ledger/backups/backup-types.ts';
+import type {
+  BackupSchedule,
+  LedgerSnapshot,
+  Snapshot,
+} from '../../../../src/ledger/backups/backup-types.ts';
 import { fileOfSnapshot } from '../../../../src/ledger/backups/snapshots.ts';
+import { FORMAT_WITH_PATCHES } from '../../../../src/ledger/format.ts';
+import { haveUpgraded } from '../../../../src/upgraded.ts';
 import type { View } from '../../../../src/ledger/view.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
 import { unpackArchive } from '../../lib/volume-tar.ts';
 import { askBackupPeer } from '../backup-service.ts';
-import { type TakenSnapshots, fetchBlob, neededBlobs } from '../cluster-archive.ts';
+import { type TakenSnapshots, fetchBlob, neededBlobs, refuseLedger } from '../cluster-archive.ts';
 import { type BackupParts, RESTIC_MS, isPeerAlive, serversIn } from '../parts.ts';
 import { makeSnapshot } from '../restic/make-snapshot.ts';
 import type { Repository } from '../restic/repository-files.ts';
@@ -30,10 +37,13 @@ import { resticReader } from '../restic/restic-hosts.ts';
 import { pendingNotes } from '../restic/upkeep.ts';
 import type { BackupJob } from '../running-backups.ts';
 import { type TemporaryBlob, packedVolume } from '../temporary-blob.ts';
+import { fetchPieces, writePieces } from './ledger-pieces.ts';
 import { type WatchHere, WatchingHosts } from './watching-hosts.ts';
 
 /** A first pass that took longer is repeated, to bring it close to the databases. */
 const QUICK_PASS_MS = 60_000;
+/** A smaller ledger costs less in the archive than another run of restic would. */
+const LEDGER_BYTES_MIN = 16 * 1024;
 
 export type RunSchedule = (schedule: BackupSchedule) => Promise<unknown>;
 
@@ -94,12 +104,18 @@ export class ClusterSnapshots implements AsyncDisposable {
     for (const other of schedulesToFollow(view, this.#schedule, named)) await runOther(other);
     for (const [volume, packed] of this.packed)
       await this.#storeServer(volume, packed, packedAt.get(volume) ?? at);
+    const ledger = await this.#storeLedger().catch((err: unknown) => {
+      this.#job.signal.throwIfAborted();
+      parts.log.warn({ err }, 'the ledger in the repository is unusable, so this backup sends all of it');
+      return null;
+    });
     const snapshots = {
       repository: this.#repository.name,
       list: this.#made,
       ...(between.length > 0 && { between }),
+      ...(ledger && { ledger }),
     };
-    return { at, snapshots, blobs, packed: this.packed, failed: this.failed };
+    return { at, snapshots, target: this.#schedule.target, blobs, packed: this.packed, failed: this.failed };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -145,6 +161,31 @@ export class ClusterSnapshots implements AsyncDisposable {
     }
     await this.#keep(await snapshotHere(parts, this.#repository, folder.path, null, this.#job));
     return stored;
+  }
+
+  /** Null leaves the ledger to the archive. The backup after such an archive takes a new salt. */
+  async #storeLedger(): Promise<LedgerSnapshot | null> {
+    const [parts, repository] = [this.#parts, this.#repository];
+    const { localPeer, store } = parts;
+    // An older agent would leave the ledger out of a download.
+    if (!haveUpgraded(localPeer.peers(), FORMAT_WITH_PATCHES)) return null;
+    const last = backupRunsOf(localPeer.view(), this.#schedule.id).find(({ file }) => file !== null)?.file;
+    const { salt = randomBytes(4).toString('hex'), intactAt = Date.now() } = last?.snapshots?.ledger ?? {};
+    await using folder = await parts.volumes.restores.scratch();
+    const { sha256, bytes } = await writePieces(
+      store.all(() => refuseLedger(parts)),
+      folder.path,
+      salt,
+    );
+    if (bytes < LEDGER_BYTES_MIN) return null;
+    const snapshot = await snapshotHere(parts, repository, folder.path, null, this.#job);
+    await this.#notePending(snapshot);
+    const ledger = { ...snapshot, salt, sha256, intactAt };
+    if (!readsLedgerBack(localPeer.view(), this.#schedule, intactAt, Date.now())) return ledger;
+    const { signal } = this.#job;
+    for await (const _ of fetchPieces({ ...parts, closing: signal }, repository, ledger))
+      signal.throwIfAborted();
+    return { ...ledger, intactAt: Date.now() };
   }
 
   /** Unpacks the archive, because a compressed one differs throughout from the previous one. */

@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { z } from 'zod';
 import { PlatformError } from '../../../../src/errors.ts';
 import type { PeerId, VolumeId } from '../../../../src/ids.ts';
-import { snapshotsShape } from '../../../../src/ledger/backups/backup-bodies.ts';
+import { backupTarget, siteTarget, snapshotsShape } from '../../../../src/ledger/backups/backup-bodies.ts';
 import type { Snapshots } from '../../../../src/ledger/backups/backup-types.ts';
 import { bytes } from '../../../../src/ledger/body-fields.ts';
 import { decodeOp } from '../../../../src/ledger/codec.ts';
@@ -23,6 +23,8 @@ const savedShape = z.object({
   ops: z.array(bytes),
   at: z.number().optional(),
   hosts: hostsShape.default([]),
+  /** The way to the repository, if that got the ledger. */
+  origin: z.object({ target: backupTarget.or(siteTarget), allowedNetworks: z.array(z.string()) }).optional(),
 });
 
 type Saved = z.infer<typeof savedShape>;
@@ -42,9 +44,11 @@ export async function unpackCluster(
   const copies = new Map<VolumeId, string>();
   let saved: Saved | null = null;
   let snapshots: Snapshots | undefined;
+  let hasPacks = false;
   try {
     for await (const entry of unpackEntries(archive)) {
       const { name, chunks } = entry;
+      hasPacks ||= name.startsWith(LEDGER_FOLDER);
       const volume = /^volumes\/([0-9a-f-]{36})\.tar\.zst$/.exec(name)?.[1] as VolumeId | undefined;
       if (name === CLUSTER_ENTRY) saved = parseSaved(decode(await buffer(chunks)));
       else if (saved === null) break;
@@ -63,6 +67,7 @@ export async function unpackCluster(
     throw cause instanceof PlatformError ? cause : notOfCluster(cause);
   }
   if (saved === null) throw notOfCluster();
+  if (saved.origin !== undefined && !hasPacks && snapshots?.ledger === undefined) throw notOfCluster();
   // This is the stand-in's admission. Before format 5, it was the whole ledger.
   await stageOps(staged, inBatches(saved.ops));
   return { ...saved, copies, snapshots };
@@ -78,7 +83,7 @@ export async function takeBlob(
   if (name !== `blobs/${id}`) parts.log.warn({ name }, 'blob in the backup is damaged');
 }
 
-async function stageOps(staged: StagedLedger, batches: AsyncIterable<OpBatch>): Promise<void> {
+export async function stageOps(staged: StagedLedger, batches: AsyncIterable<OpBatch>): Promise<void> {
   for await (const batch of batches) await staged.append(batch.map(decodeOp));
 }
 

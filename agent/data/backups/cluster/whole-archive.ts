@@ -6,13 +6,14 @@ import { snapshotsOf } from '../../../../src/ledger/backups/snapshots.ts';
 import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
 import { packedFolder } from '../../lib/volume-tar.ts';
 import { readUnsealed } from '../backup-files.ts';
-import { SNAPSHOTS_ENTRY, volumeEntry } from '../cluster-archive.ts';
+import { LEDGER_FOLDER, SNAPSHOTS_ENTRY, entryOf, volumeEntry } from '../cluster-archive.ts';
 import type { BackupParts, Chunks } from '../parts.ts';
 import { mustHaveRestic } from '../restic/restic.ts';
 import { restoreSnapshot } from '../restic/restore-snapshot.ts';
 import { type BackupEntry, packEntries, unpackEntries } from '../../lib/tar-entries.ts';
 import { spool } from '../temporary-blob.ts';
 import { addDeletedFiles } from './deleted-files.ts';
+import { fetchPieces } from './ledger-pieces.ts';
 
 /** A backup of the cluster with the contents of its snapshots, so that it needs no repository. */
 export async function* wholeArchive(parts: BackupParts, backup: StoredBackup): Chunks {
@@ -37,6 +38,13 @@ async function* entries(parts: BackupParts, backup: StoredBackup): AsyncGenerato
   for await (const entry of unpackEntries(readUnsealed(parts, backup))) {
     if (entry.name === SNAPSHOTS_ENTRY) await buffer(entry.chunks);
     else yield entry;
+  }
+  const { snapshots, passphrase } = backup.file;
+  if (snapshots?.ledger !== undefined) {
+    const repository = { target: backup.schedule.target, name: snapshots.repository, passphrase };
+    let count = 0;
+    for await (const pack of fetchPieces(parts, repository, snapshots.ledger))
+      yield entryOf(`${LEDGER_FOLDER}${count++}`, pack);
   }
   for (const volume of new Set(backup.file.snapshots?.list.map((each) => each.volume))) {
     const [latest, ...earlier] = snapshotsOf(backup, volume);

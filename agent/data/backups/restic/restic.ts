@@ -37,6 +37,7 @@ const nodeShape = z.object({
   mtime: z.string().default(''),
 });
 
+export type StoredSnapshot = Pick<StoredBackup, 'file'> & { readonly schedule: Pick<Repository, 'target'> };
 type SnapshotPlace = { readonly repository: Repository; readonly id: string; readonly folder: string };
 
 export type RunOptions = {
@@ -50,7 +51,7 @@ export type RunOptions = {
 };
 
 /** Where a restic backup is. `folder` is the snapshot's top folder, which has the volume's files. */
-export function locateSnapshot({ schedule, file }: StoredBackup): SnapshotPlace {
+export function locateSnapshot({ schedule, file }: StoredSnapshot): SnapshotPlace {
   const { name, passphrase, restic, sha256: id } = file;
   if (name === null || restic === undefined) throw new Error('The backup is not a restic snapshot');
   return { repository: { target: schedule.target, name, passphrase }, id, folder: restic.folder };

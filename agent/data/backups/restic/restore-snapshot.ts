@@ -1,12 +1,11 @@
 import { chmod, lstat, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncFileSystem } from '../../../../outside/replace.ts';
-import type { StoredBackup } from '../../../../src/ledger/backups/stored-backups.ts';
 import { disarm } from '../../../lib/archives/folder-tar.ts';
 import { notInBackup } from '../../lib/volume-tar.ts';
 import { RoomKeeper } from '../../../lib/files/keep-room.ts';
 import type { BackupParts } from '../parts.ts';
-import { type Restic, withRestic, locateSnapshot } from './restic.ts';
+import { type Restic, type StoredSnapshot, withRestic, locateSnapshot } from './restic.ts';
 import { ResticDamage } from './run-restic.ts';
 
 const VERSION_WITH_SPARSE = 15;
@@ -23,7 +22,7 @@ export type SnapshotRestore = {
 /** Restores a restic backup on this host, and syncs it to disk. It may take days, and fails only if it stalls. */
 export async function restoreSnapshot(
   parts: BackupParts,
-  backup: StoredBackup,
+  backup: StoredSnapshot,
   { into, path, onBytes }: SnapshotRestore,
 ): Promise<void> {
   const { repository, id, folder } = locateSnapshot(backup);

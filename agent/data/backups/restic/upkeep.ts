@@ -1,6 +1,7 @@
 import { isRepositoryInUse, nextCheck, snapshotsIn } from '../../../../src/data/backups/restic-rules.ts';
 import { explain } from '../../../../src/errors.ts';
 import { BACKUP_ERROR_LENGTH_MAX } from '../../../../src/ledger/backups/backup-bodies.ts';
+import { isOfficeTarget } from '../../../../src/ledger/backups/backup-sites.ts';
 import { shortBackupId } from '../../../../src/ledger/backups/describe-backup.ts';
 import { BY_KITH } from '../../../lib/by-kith.ts';
 import { type BackupParts, isReadOnly } from '../parts.ts';
@@ -13,6 +14,8 @@ import { freeBytesOf } from '../../../lib/files/keep-room.ts';
 /** Bounds the traffic of one prune. The next one continues. */
 const REPACK_BYTES_MAX = 2 * 1024 ** 3;
 const REPACK_ROOM_BYTES_MIN = 16 * 1024 ** 2;
+/** For restic 0.12, zero means no limit. */
+const NO_REPACK = '--max-repack-size=1';
 
 /** Names the notes on complete snapshots that wait for the rest of a backup of the cluster. */
 export function pendingNotes(repository: string): string {
@@ -80,7 +83,9 @@ export async function keepUp(
       const missing = snapshotsIn(localPeer.view(), name).filter(
         ({ file }) => !stored.has(file?.sha256 ?? ''),
       );
-      await prune(parts, restic);
+      // restic repacks every small file that has lost a part. After each backup, that would outweigh a site's changes.
+      if (subset === null && isOfficeTarget(repository.target)) await restic.run(['prune', NO_REPACK]);
+      else await prune(parts, restic);
       if (missing.length > 0)
         throw new Error(
           `The repository lacks these backups: ${[...new Set(missing.map(shortBackupId))].join(', ')}`,
@@ -111,9 +116,7 @@ export async function keepUp(
 async function prune({ dir }: BackupParts, restic: Restic): Promise<void> {
   const room = async (): Promise<number> =>
     Math.min((await restic.files.probe()).roomBytes ?? Infinity, await freeBytesOf(dir.path));
-  // For restic 0.12, zero means no limit.
-  if ((await room()) < REPACK_ROOM_BYTES_MIN)
-    await restic.run(['prune', '--max-repack-size=1', '--no-cache']);
+  if ((await room()) < REPACK_ROOM_BYTES_MIN) await restic.run(['prune', NO_REPACK, '--no-cache']);
   const bytes = await room();
   if (bytes >= REPACK_ROOM_BYTES_MIN)
     await restic.run(['prune', `--max-repack-size=${Math.floor(Math.min(REPACK_BYTES_MAX, bytes / 2))}`]);
