@@ -24,6 +24,8 @@ const COMMON = {
     NODE_COMPILE_CACHE: join(import.meta.dirname, '.cache', 'node'),
     // A first bash whose input is a socket, as Node's pipes are, takes itself for a remote login and runs ~/.bashrc.
     SHLVL: '1',
+    // Otherwise each new peer would download Node, and results would change with its releases.
+    KITH_NODE_UPDATES: 'off',
   },
 };
 

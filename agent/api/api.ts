@@ -73,6 +73,7 @@ import type { UnkeptFiles } from '../../src/interfaces/unkept-files.ts';
 import { DASHBOARD_HEADER } from '../../src/api/dashboard-header.ts';
 import { ignoredFieldsWarning } from '../../src/api/ignored-fields.ts';
 import type { Given, GivenChanges } from '../../src/ledger/given.ts';
+import type { AgeSight } from '../../src/monitoring/problems/sight.ts';
 
 const WARNING_HEADER = 'X-Heroku-Warning';
 
@@ -85,6 +86,7 @@ export type ApiServices = {
   readonly metrics: Metrics;
   readonly notifications: Notifications;
   readonly images: Images;
+  readonly appAges?: { fresh(): Promise<AgeSight> };
   readonly backups: Backups;
   readonly histories: Histories;
   readonly keptData: KeptData;

@@ -62,6 +62,7 @@ export type ApiOptions = ApiServices & {
   readonly localUrl?: (app: App) => string | null;
   readonly bestUrl?: (app: App) => string;
   readonly hostDomain?: string | null;
+  readonly tagChecks?: TagChecks;
   readonly takesUpgrades?: boolean;
 };
 
@@ -115,7 +116,7 @@ export async function openApi(options: ApiOptions): Promise<ApiServer> {
     openStreams,
     begunActs: new BegunActs(),
     downloadLinks: new DownloadLinks(),
-    tagChecks: new TagChecks({ images: options.images, tasks, closing: closing.signal }),
+    tagChecks: options.tagChecks ?? new TagChecks({ images: options.images, tasks, closing: closing.signal }),
     signIns: new SignIns(),
     sources,
     slugUploads,

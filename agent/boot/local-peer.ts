@@ -35,6 +35,7 @@ import { lastRouterPlaces } from '../../src/peer/routes/reach.ts';
 import type { UnkeptWatch } from '../data/volumes/unkept/unkept-watch.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
+import { watchSystem } from '../monitoring/age/watch-system.ts';
 
 const LOOKS_MS = 1_000;
 
@@ -82,7 +83,12 @@ export function createLocalPeer(
   collector.include({ collect: () => mendBlobs(agent, isNeeded) });
   scrubBlobs(agent);
   const portHost = { name, router, runtime, forwards: agent.forwards, state: () => loop.state };
+  const systemProblems =
+    runtime.kind === 'process'
+      ? watchSystem({ ...agent, path: join(dir.path, 'system.json'), own: () => loop.state.own })
+      : null;
   const knownProblems = (): readonly Problem[] => [
+    ...(systemProblems?.() ?? []),
     ...agent.localNames.problems(),
     ...indexes.problems(),
     ...damagedBlobs(agent.blobs, name),

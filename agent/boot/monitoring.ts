@@ -16,6 +16,7 @@ import { ownSight } from '../../src/monitoring/problems/sight.ts';
 import { UNTIL_STUCK } from '../lib/chores/chore-types.ts';
 import { IncidentChannel } from '../monitoring/notifications/incident-channel.ts';
 import { samplesIn } from '../../src/monitoring/metrics/history.ts';
+import type { AppAges } from '../monitoring/age/app-ages.ts';
 
 export type Monitoring = {
   readonly recorder: Recorder;
@@ -55,7 +56,7 @@ export function startMonitoring(
   agent: AgentContext &
     HostServices &
     DynoServices &
-    Monitoring & { readonly addons: Addons; readonly servers: Servers },
+    Monitoring & { readonly addons: Addons; readonly servers: Servers; readonly appAges: AppAges },
 ): void {
   agent.tasks.run('record metrics', () => agent.recorder.run(agent.closing));
   agent.chores.keep({
@@ -88,6 +89,7 @@ export function startMonitoring(
       ...agent,
       courier: agent.notifications,
       sight: () => ownSight(sources, agent.errorWatch.rates, Date.now()),
+      ages: () => agent.appAges.known(),
       log: agent.log.child({ component: 'notifications' }),
     }),
   );

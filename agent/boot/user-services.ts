@@ -44,6 +44,8 @@ import { intentsOf, siteChanges } from '../../src/sites/rollouts/site-changes.ts
 import { awaitedByBuild } from '../../src/deploys/stack/host-runtimes.ts';
 import { urlToOpen } from '../../src/lib/names/app-urls.ts';
 import { unkeptLines, unkeptResources } from '../../src/api/data/unkept.ts';
+import { TagChecks } from '../api/updates/tag-checks.ts';
+import { AppAges } from '../monitoring/age/app-ages.ts';
 
 /** The parts that users talk to: API, git and builds. */
 export type UserServices = Monitoring & {
@@ -56,6 +58,7 @@ export type UserServices = Monitoring & {
   readonly servers: AgentServers;
   readonly redisServers: AgentRedisServers;
   readonly images: AgentImages;
+  readonly appAges: AppAges;
   readonly siteFiles: AgentSiteFiles;
   readonly backups: AgentBackups;
   readonly histories: AgentHistories;
@@ -157,7 +160,10 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     readCatalogue: async () => (await import('../api/installs/catalogue.ts')).readCatalogue(),
     recordPath: join(dir.path, 'pulled-layers.json'),
   });
+  const tagChecks = new TagChecks({ ...agent, images });
   const shared = {
+    tagChecks,
+    appAges: new AppAges({ ...agent, tagChecks }),
     ...createMonitoring(agent),
     siteLinks,
     addons,

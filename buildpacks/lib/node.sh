@@ -27,8 +27,19 @@ fetch_package() {
   mkdir -p "$3" && tar -xzf "$fresh"/*.tgz -C "$3" --strip-components=1 --no-same-owner
 }
 
-# node_layer [PACKAGE_JSON]: writes the bin/layers line to descriptor 3. Prefers the host's version if it satisfies
-# engines.node, so that most builds download nothing. Otherwise selects the newest match in the npm registry.
+# patched_node ARCH VERSION RANGE: prints the newest release in RANGE with the same major version, at least VERSION.
+# Fails if the registry does not answer soon. The cache is empty, because npm would answer from it when offline.
+patched_node() {
+  local cache found
+  cache=$(mktemp -d)
+  found=$(timeout 20 npm view --cache "$cache" --fetch-retries 0 --fetch-timeout 5000 --no-update-notifier \
+    "node-linux-$1@$3" version --json 2>/dev/null) || found=
+  rm -rf "$cache"
+  [ -n "$found" ] && printf '%s\n' "$2" "$found" | tr -d '[]", ' | grep -E "^${2%%.*}(\.[0-9]+){2}$" | sort -V | tail -1
+}
+
+# node_layer [PACKAGE_JSON]: writes the bin/layers line to descriptor 3. Selects the newest match for engines.node in the
+# npm registry. A range that allows Kith's own Node, such as ">=18", stays on that major version.
 node_layer() {
   local manifest=${1:--} host_npm chosen arch version npm range npm_range=
   host_npm=$(host_npm)
@@ -51,13 +62,14 @@ node_layer() {
       "Set engines.node in package.json to one that exists, such as \"$NODE_DEFAULT.x\"."
     chosen=$(choose "$version")
     { read -r arch version npm range; read -r npm_range; } <<<"$chosen" || true
+  elif [[ ${KITH_NODE_UPDATES:-} != off && $range != "$version" ]]; then
+    if chosen=$(patched_node "$arch" "$version" "$range"); then version=$chosen
+    else info "Cannot look up newer versions in the npm registry: using Kith's own Node.js"
+    fi
   fi
   # npm versions before 8 cannot read current lockfiles, and those before 2 cannot install scoped packages.
   local npm_min=8
-  if [ "${version%%.*}" -lt 16 ]; then
-    npm_min=2
-    warn "Node.js $version gets no security updates." "To upgrade, set engines.node in package.json to \"$NODE_DEFAULT.x\"."
-  fi
+  [ "${version%%.*}" -ge 16 ] || npm_min=2
   if [ -n "$npm_range" ]; then
     chosen=$(newest "npm@$npm_range")
     if [ "${chosen%%.*}" -ge "$npm_min" ] 2>/dev/null; then npm=$chosen

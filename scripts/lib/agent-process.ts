@@ -81,7 +81,8 @@ export class AgentProcess {
       ],
       {
         stdio: ['ignore', 'pipe', log],
-        env: { ...process.env, ...env },
+        // These clusters are short-lived, so a newer Node is not worth its download.
+        env: { KITH_NODE_UPDATES: 'off', ...process.env, ...env },
         detached: true,
       },
     );

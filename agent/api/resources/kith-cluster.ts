@@ -104,14 +104,15 @@ async function join(
 
 async function doctor(request: ApiRequest): Promise<Reply<DoctorResource>> {
   const { api } = request;
-  const [examinations, errorRates, networks, spread, steps, looks] = await Promise.all([
+  const [examinations, errorRates, networks, spread, steps, looks, ages] = await Promise.all([
     api.localPeer.examine(),
     api.metrics.errorRates(),
     api.targetLookups.networks(api.localPeer.view()),
     spreadOf(request),
     openSteps(request),
     lookAtSilentHosts(request),
+    api.appAges?.fresh(),
   ]);
-  const sight = { ...ownSight(api, errorRates, Date.now()), programs: programSight(api), looks };
+  const sight = { ...ownSight(api, errorRates, Date.now()), programs: programSight(api), looks, ages };
   return ok(doctorResource(sight, examinations, networks, spread, steps.upgrade_steps));
 }

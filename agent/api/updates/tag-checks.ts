@@ -31,12 +31,13 @@ export const FRESH_MS = 6 * 3_600_000;
 export const APPS_MAX = 5_000;
 const UNKNOWN: TagNews = { status: 'unknown', checked_at: null, error: null };
 
-/** Remembers what the registries said about apps' tags. It asks only while somebody looks, so it has no idle cost. */
+/** Remembers what the registries said about apps' tags. It asks only when a user or the doctor looks. */
 export class TagChecks {
   readonly #parts: Parts;
   readonly #now: () => number;
   readonly #heard = new Map<AppId, Heard>();
-  #isRefreshing = false;
+  /** The refresh that is under way. */
+  round: Promise<void> | null = null;
 
   /** @param now monotonic ms */
   constructor(parts: Parts, now: () => number = () => performance.now()) {
@@ -56,19 +57,18 @@ export class TagChecks {
   }
 
   /** Starts to renew old answers, one at a time. A failure counts as an answer, so it is not retried sooner. */
-  refresh(apps: readonly App[]): void {
-    if (this.#isRefreshing) return;
-    const due = apps.slice(0, APPS_MAX).filter((app) => this.#isDue(app));
+  refresh(apps: readonly App[], freshMs: number = FRESH_MS): void {
+    if (this.round !== null) return;
+    const due = apps.slice(0, APPS_MAX).filter((app) => this.#isDue(app, freshMs));
     if (due.length === 0) return;
-    this.#isRefreshing = true;
-    this.#parts.tasks.run('check tags', async () => {
-      try {
-        for (const app of due)
-          if (!this.#parts.closing.aborted && this.#isDue(app)) await this.check(app, pullerOf(app));
-      } finally {
-        this.#isRefreshing = false;
-      }
-    });
+    const round = this.#checkAll(due, freshMs).finally(() => (this.round = null));
+    this.round = round;
+    this.#parts.tasks.run('check tags', () => round);
+  }
+
+  async #checkAll(apps: readonly App[], freshMs: number): Promise<void> {
+    for (const app of apps)
+      if (!this.#parts.closing.aborted && this.#isDue(app, freshMs)) await this.check(app, pullerOf(app));
   }
 
   async check(app: App, user: UserEmail): Promise<void> {
@@ -103,10 +103,10 @@ export class TagChecks {
     this.#heard.set(app.id, { image: origin.image, slug, digest, at, news });
   }
 
-  #isDue(app: App): boolean {
+  #isDue(app: App, freshMs: number): boolean {
     const { status } = this.newsOf(app);
     if (status === 'pinned') return false;
-    return status === 'unknown' || this.#now() - (this.#heard.get(app.id)?.at ?? 0) >= FRESH_MS;
+    return status === 'unknown' || this.#now() - (this.#heard.get(app.id)?.at ?? 0) >= freshMs;
   }
 }
 

@@ -26,6 +26,7 @@ import type { Sandbox, SandboxCommand, ShownFolder } from './sandbox/sandbox.ts'
 import { makePlaces, showLayers } from './buildpacks/show-layers.ts';
 import { SLUG_BYTES_MAX } from './slug-pack.ts';
 import { mustHaveSmallSettings } from './buildpacks/must-have-small-settings.ts';
+import { withEndWarnings } from '../../../src/lib/support/languages.ts';
 
 export type CompileJob = {
   /** The build's private folder. Its `app/` holds the source and becomes the slug. */
@@ -298,12 +299,26 @@ async function layersOf(job: CompileJob, pack: Pack): Promise<readonly Layer[]> 
   const source = parseBuildpack(pack.text);
   const program = join(pack.dir, 'bin', 'layers');
   if (source.tag !== 'bundled' || !(await exists(program))) return [];
-  const lines = await ask(job, [program, job.appDir, job.cacheDir, join(job.workDir, 'env')], job.print);
+  const lines = await ask(
+    job,
+    [program, job.appDir, job.cacheDir, join(job.workDir, 'env')],
+    withEndWarnings(job.print),
+  );
   if (lines === null) throw new PlatformError('build_failed', `failed to compile ${pack.name} app.`);
   const layers: Layer[] = [];
   for (const line of lines) {
     const wish = parseLayerWish(source.name, line);
-    layers.push(await job.layers.get(wish, job.print, job.signal));
+    try {
+      layers.push(await job.layers.get(wish, job.print, job.signal));
+    } catch (error) {
+      // A mirror without its uplink may list a version that it cannot deliver.
+      const isUpdate =
+        wish.key.startsWith(`node-${parseInt(process.versions.node)}.`) &&
+        job.env['KITH_NODE_UPDATES'] !== 'off';
+      if (!isUpdate || job.signal.aborted) throw error;
+      job.print("       Trying again, with Kith's own Node.js if it fits");
+      return await layersOf({ ...job, env: { ...job.env, KITH_NODE_UPDATES: 'off' } }, pack);
+    }
   }
   return layers;
 }
@@ -320,9 +335,15 @@ async function compile(
     if (await exists(file)) exports.push(file);
   }
   const dirs = [job.appDir, job.cacheDir, join(job.workDir, 'env')];
-  const ended = await run(job, COMPILE, [pack.dir, ...dirs, ...exports], withRedisAdvice(job.print), {
-    shown,
-  });
+  const ended = await run(
+    job,
+    COMPILE,
+    [pack.dir, ...dirs, ...exports],
+    withRedisAdvice(withEndWarnings(job.print)),
+    {
+      shown,
+    },
+  );
   if (ended.status === 0) return;
   if (ended.signal !== null) job.print(` !     The build was killed by ${ended.signal}`);
   if (job.sandbox.kind === 'none' && !isOurs(pack.text))

@@ -45,6 +45,7 @@ type Parts = {
   readonly incidents: IncidentChannel;
   readonly errorWatch: { readonly rates: OwnSight['errorRates'] };
   readonly sight: () => OwnSight;
+  readonly ages?: () => OwnSight['ages'];
   readonly clusterNews: () => readonly unknown[];
   readonly chores: Chores;
   readonly setbacks: Setbacks;
@@ -73,7 +74,9 @@ export class Notifier implements AsyncDisposable {
   constructor(parts: Parts) {
     const { localPeer, chores } = parts;
     this.#parts = parts;
-    this.#doctor = new RoutineDoctor(localPeer, parts.sight, () => parts.incidents.tips);
+    // Ages cost requests to registries, and only a channel has a use for them.
+    const sight = (): OwnSight => ({ ...parts.sight(), ages: this.#isSender() ? parts.ages?.() : undefined });
+    this.#doctor = new RoutineDoctor(localPeer, sight, () => parts.incidents.tips);
     this.#tasks = new Tasks(parts.log, parts.setbacks);
     this.#looking = chores.keep({
       name: 'watch for trouble',

@@ -33,6 +33,8 @@ export type Alarm = {
   readonly group?: string;
   /** The hold for a channel that gets each event separately, if that differs. */
   readonly separateHoldMs?: number;
+  /** A single event whose subject ends with `/DATE`. A channel gets no two within a month. */
+  readonly isMonthly?: true;
   readonly trouble?: Trouble;
 } & (
   | { readonly state: 'bad'; readonly notice: Notice; readonly holdMs: number }

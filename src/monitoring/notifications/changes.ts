@@ -5,6 +5,9 @@ import { plainLine } from '../../lib/text/plain-text.ts';
 import { TEXT_CHARS_MAX, type Alarm, type Message } from './alarm.ts';
 import { BACK_MS, type Watch, type Watched } from './watch.ts';
 import type { Notice } from '../problems/alarm-rules.ts';
+import { DAY_MS } from '../../lib/text/zoned-time.ts';
+
+const MONTH_MS = 31 * DAY_MS;
 
 /** A record that is due, and the message to deliver first. */
 export type Change = {
@@ -82,7 +85,7 @@ function dueAmong(group: readonly Pending[]): readonly Pending[] {
 function newsOf(alarm: Alarm, known: ReadonlyMap<string, Told>): Notice | 'close' | null {
   const told = known.get(alarm.subject);
   const isOpen = told?.isOpen === true;
-  if (alarm.state === 'unclear') return null;
+  if (alarm.state === 'unclear' || (alarm.isMonthly === true && isReminded(alarm, known))) return null;
   if (alarm.coveredBy !== undefined) {
     const cause = known.get(alarm.coveredBy);
     const isCauseTold = cause?.isOpen === true && cause.error === null;
@@ -92,6 +95,18 @@ function newsOf(alarm: Alarm, known: ReadonlyMap<string, Told>): Notice | 'close
   if (alarm.state === 'bad') return isOpen ? null : alarm.notice;
   if (!isOpen) return null;
   return told.error === null ? (alarm.notice ?? closingNotice(told)) : 'close';
+}
+
+/**
+ * Each reminder keeps its own record, and those on both sides of today count. So a date from the future silences only
+ * its own month, and a clock that jumps back and forth repeats nothing.
+ */
+function isReminded({ subject }: Alarm, known: ReadonlyMap<string, Told>): boolean {
+  const topic = subject.slice(0, subject.lastIndexOf('/') + 1);
+  const timeOf = (each: string): number => Date.parse(each.slice(topic.length));
+  return known
+    .keys()
+    .some((each) => each.startsWith(topic) && Math.abs(timeOf(each) - timeOf(subject)) <= MONTH_MS);
 }
 
 function closingNotice({ title }: Told): Notice {

@@ -42,6 +42,7 @@ export const RECOVERIES = {
   'setup.failed': null,
   'site.away': 'site.back',
   'site.degraded': 'site.healthy',
+  'software.old': null,
   'status.failed': 'status.ok',
   'update.failed': 'update.ok',
   'update.undone': null,
@@ -75,6 +76,8 @@ export type AlarmRule = {
   readonly holdMs: number;
   /** Marks the kinds that `vitalProblems` finds. Their alarm's subject is `TOPIC/ABOUT`. */
   readonly topic?: string;
+  /** A reminder, whose `about` is today's date. See `isReminded`. */
+  readonly isMonthly?: true;
   /** Several hosts may report the same problem. */
   readonly isShared?: true;
   /** One event often causes several of these, so those that are due together share a message. */

@@ -8,7 +8,7 @@ import { digest } from '../../ledger/codec.ts';
 import { TOLD_CHARS_MAX } from '../../ledger/notifications/notify-bodies.ts';
 import type { View } from '../../ledger/view.ts';
 import { hideUrlSecrets } from '../../lib/names/secret-url.ts';
-import { bad, good, unclear, type Alarm } from '../notifications/alarm.ts';
+import { bad, good, TEXT_CHARS_MAX, unclear, type Alarm } from '../notifications/alarm.ts';
 import { EXPECTED_MS, RECOVERIES, type AlarmEvent, type AlarmRule, type Notice } from './alarm-rules.ts';
 import { causesAmong } from './causes.ts';
 import { releaseProblems } from './checks/work.ts';
@@ -101,8 +101,8 @@ export function pastSubjects(view: View): readonly string[] {
 }
 
 /** Shortens the cause, so that the hint always fits into a message. */
-export function withHint(cause: string, hint: string): string {
-  const cut = cause.slice(0, Math.max(0, TOLD_CHARS_MAX - hint.length - 2)).replace(/\.$/, '');
+export function withHint(cause: string, hint: string, charsMax: number = TOLD_CHARS_MAX): string {
+  const cut = cause.slice(0, Math.max(0, charsMax - hint.length - 2)).replace(/\.$/, '');
   return cut === '' ? hint : `${cut}. ${hint}`;
 }
 
@@ -116,7 +116,7 @@ function raise(problems: readonly Problem[]): readonly Raised[] {
     const { about = '', host = '' } = found;
     const subject =
       rule.topic === undefined
-        ? `${PREFIX}${rule.event}/${rule.isShared ? '' : host}/${digest(about)}`
+        ? `${PREFIX}${rule.event}/${rule.isShared ? '' : host}/${rule.isMonthly ? about : digest(about)}`
         : `${rule.topic}/${about}`;
     if (!raised.has(subject)) raised.set(subject, { subject, rule, found });
   }
@@ -147,7 +147,8 @@ function alarmOf({ subject, rule, found }: Raised, cause?: Problem): Alarm {
   if (found.isMuted === true) return unclear(subject);
   const notice = { ...noticeOf(rule, found), ...(cause && { text: `${cause.what}. ${textOf(cause)}` }) };
   const grouped = rule.isGrouped && { group: rule.topic ?? rule.event };
-  if (RECOVERIES[rule.event] === null) return { subject, state: 'once', notice, ...grouped };
+  if (RECOVERIES[rule.event] === null)
+    return { subject, state: 'once', notice, ...grouped, ...(rule.isMonthly && { isMonthly: true }) };
   const { id, severity, what = '', about, involves } = found;
   return {
     ...grouped,
@@ -195,6 +196,7 @@ function textOf({ id, why, detail, hint }: Problem): string {
   return withHint(
     cause.replace(/^(?:it|its|the)\b/, (word) => word.charAt(0).toUpperCase() + word.slice(1)),
     hint,
+    KINDS.get(id)?.alarm?.isMonthly && TEXT_CHARS_MAX,
   );
 }
 

@@ -52,6 +52,7 @@ import { markHarm } from './harm.ts';
 import { withClues } from './clues.ts';
 import { unkeptProblems } from './checks/unkept-data.ts';
 import { heldStacks } from './checks/held-stacks.ts';
+import { oldSoftware } from './checks/age.ts';
 
 /** The cluster's problems as this peer sees them, each cause before its effects. */
 export function diagnose(sight: OwnSight, examinations: readonly Examination[]): readonly Problem[] {
@@ -94,6 +95,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...linkProblems(view),
     ...safeguardProblems(view, hostDomain),
     ...issuedProblems(view, now),
+    ...oldSoftware(sight, examinations),
     ...ledgerProblems(view),
     ...channelProblems(view),
   ]);

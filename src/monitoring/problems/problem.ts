@@ -6,6 +6,7 @@
  *   diagnose.ts   runs all checks for `kith doctor`, the dashboard and notifications
  *   alarms.ts     turns problems into the states that `src/monitoring/notifications/` reports
  */
+import { AGE_KINDS } from './kinds/age.ts';
 import { APP_KINDS } from './kinds/apps.ts';
 import { DATABASE_KINDS } from './kinds/databases.ts';
 import { HOME_KINDS } from './kinds/homes.ts';
@@ -21,6 +22,7 @@ import type { Description, Given, Kind, Problem, ProblemResource } from './probl
 
 const DECLARED = {
   ...HOST_KINDS,
+  ...AGE_KINDS,
   ...RUNTIME_KINDS,
   ...APP_KINDS,
   ...WORK_KINDS,

@@ -12,6 +12,8 @@ import type { SiteLinks } from '../../interfaces/site-links.ts';
 import type { Servers, ServerScripts } from '../../interfaces/servers.ts';
 import { cutOffText } from '../../lib/text/silent-host.ts';
 import type { SignsOfLife } from '../../interfaces/old-hosts.ts';
+import type { TagNews } from '../../api/updates/update.ts';
+import type { Language } from '../../lib/support/languages.ts';
 
 /** What every peer knows without asking the others. */
 export type OwnSight = {
@@ -33,6 +35,16 @@ export type OwnSight = {
   readonly now: number;
   /** Notifications leave it out, because it leads only to advice. */
   readonly programs?: ProgramSight;
+  /** Without it, nothing is reported as old. */
+  readonly ages?: AgeSight | undefined;
+};
+
+/** What the ledger does not say about the age of apps. */
+export type AgeSight = {
+  readonly languagesOf: (app: App) => readonly Language[];
+  readonly newsOf: (app: App) => TagNews;
+  /** False while answers are on their way. The month's only message waits for them. */
+  readonly isComplete: boolean;
 };
 
 /** Where apps are, and what their programs were told. */

@@ -1,7 +1,8 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { languageIn } from '../../../src/lib/support/languages.ts';
 import { openBuildPeer, writeFiles, type Files } from '../builds/build-peer.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 import { inDyno } from './in-dyno.ts';
@@ -99,3 +100,47 @@ test(
     expect(await rubyFor('9.2')).not.toContain('.kith/ruby/bin');
   },
 );
+
+const OWN_NODE = process.versions.node;
+const MAJOR = parseInt(OWN_NODE);
+
+/** A registry that lists versions of Node, but has none of their files. */
+async function listNodes(dir: string) {
+  const name = `node-linux-${process.arch}`;
+  const all = [`${MAJOR}.0.0`, `${MAJOR}.99.0`, `${MAJOR}.100.1`, `${MAJOR + 2}.0.0`];
+  const versions = Object.fromEntries(all.map((version) => [version, { name, version }]));
+  await writeFiles(dir, { [name]: JSON.stringify({ name, versions, 'dist-tags': { latest: all.at(-1) } }) });
+  const registry = await serveFolder(dir);
+  vi.stubEnv('KITH_NODE_UPDATES', undefined);
+  for (const key of ['npm_config_registry', 'NPM_CONFIG_REGISTRY']) vi.stubEnv(key, registry.url);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  return registry;
+}
+
+test(
+  "takes the newest Node of the same major version, and Kith's own when offline",
+  { timeout },
+  async () => {
+    await using dir = await tempDir();
+    using registry = await listNodes(dir.path);
+    const nodeFor = (node: string) =>
+      chosen('nodejs', '', { 'package.json': JSON.stringify({ engines: { node } }) });
+    expect(await nodeFor('>=18')).toBe(`${MAJOR}.100.1`);
+    expect(await nodeFor(`<${MAJOR}.99`)).toBe(OWN_NODE);
+    registry.stop();
+    expect(await nodeFor('>=18')).toBe(OWN_NODE);
+  },
+);
+
+test("builds with Kith's own Node if the download fails", { timeout }, async () => {
+  await using dir = await tempDir();
+  using _registry = await listNodes(dir.path);
+  await using peer = await openBuildPeer();
+  const app = peer.localPeer.createApp('site');
+  const { outcome, output } = await peer.build(app, { 'index.html': 'Hello' });
+  expect(outcome.status, output).toBe('succeeded');
+  expect(output.match(/(?<=Using Node.js )\S+/g)).toEqual([`${MAJOR}.100.1`, OWN_NODE]);
+  expect(output.split('\n').map(languageIn)).toContainEqual(
+    expect.objectContaining({ version: String(MAJOR) }),
+  );
+});

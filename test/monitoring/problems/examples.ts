@@ -86,6 +86,18 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   },
   disk_nearly_full: { host, peer, freeMiB: 3, hasReserve: false },
   watches_used_up: { host, limit: 30_000 },
+  software_old: {
+    today: '2029-01-01',
+    parts: [
+      { tag: 'stack', name: 'debian-13', day: '2027-01-02' },
+      { tag: 'ended-stack', name: 'heroku-24', app, isServer: false },
+      { tag: 'kith', day: '2027-01-01' },
+      { tag: 'language', app, name: 'Node.js', version: '24', file: 'package.json' },
+      { tag: 'update', app: other },
+      { tag: 'ended-tag', app: other, image: 'mysql:8.0' },
+    ],
+  },
+  system_changed: { host, from: 'Debian 12', to: 'Debian 13', apps: [app], servers: [provider] },
   disk_slow: { host, took: '1.5 s' },
   blob_damaged: { host, path, more: 3 },
   store_damaged: { host },

@@ -84,7 +84,7 @@ export const APP_KINDS = {
       // A dyno that has recovered is listed until its crashes are forgiven.
       holdMs: CRASHES_FORGIVEN_MS + REPAIR_MS,
     },
-    explainedBy: [...DYNO_CAUSES, 'firewall_blocks_dynos'],
+    explainedBy: [...DYNO_CAUSES, 'firewall_blocks_dynos', 'system_changed'],
     describe: ({ app, dyno, process, host, crashes, end }: DynoCrashing) => ({
       about: process,
       hint: `See why: \`kith logs -a ${app} --dyno ${dyno}\``,

@@ -50,7 +50,7 @@ export const DATABASE_KINDS = {
     subject: 'app',
     severity: 'warning',
     alarm: { event: 'database.down', topic: 'database', holdMs: DOWN_MS },
-    explainedBy: [...HOST_FAULTS, 'volume_lost'],
+    explainedBy: [...HOST_FAULTS, 'system_changed', 'volume_lost'],
     describe: (given: Outage) => ({
       about: given.id,
       ...(given.needsHelp && { severity: 'error' }),
