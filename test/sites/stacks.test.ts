@@ -87,6 +87,13 @@ test('the image that built a slug leaves disks and backups once the app runs on 
   expect(missingBlobs(peer.view, (blob) => blob === blobId('b'), false)).toHaveLength(1);
 });
 
+test('an app in the trash keeps the image that it is held on', () => {
+  const peer = patched();
+  holdBack(peer);
+  peer.run({ type: 'app.destroy', app: TILL });
+  expect(blobsInReach(peer.view, 0, () => true)).toContain(blobId('a'));
+});
+
 test('a slug leaves the cluster on the image that its app runs on', () => {
   const peer = patched();
   expect(onTodaysStack(peer.view, till(peer), SLUG).layers).toEqual([image('b'), image('node')]);

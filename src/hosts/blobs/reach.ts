@@ -46,7 +46,9 @@ export function blobsInReach(
   for (const app of view.apps.values()) {
     for (const blob of dumps(view, app, now)) inReach.add(blob);
     if (app.destroyed && !isKept(app, now)) continue;
-    for (const { id } of formerStackImages(view, app)) inReach.add(id);
+    // An app that returns from the trash may still be held on its former image.
+    for (const { id } of formerStackImages(view, app.destroyed ? { ...app, destroyed: false } : app))
+      inReach.add(id);
     const slugs = slugsInReach(app).flatMap(blobsOf);
     const backups = backupsInReach(app)
       .map(({ archive }) => archive)
