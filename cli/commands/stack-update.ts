@@ -2,7 +2,12 @@ import type { StacksResource } from '../../src/api/hosts/kith-stack.ts';
 import { findStack } from '../../src/stacks.ts';
 import { poll } from '../lib/api/poll.ts';
 import { SILENCE_MS, WAIT_HOURS } from '../lib/deploys/host-runtimes.ts';
-import { describeUpdate, titleOf, type ShownStack } from '../lib/deploys/stack-updates.ts';
+import {
+  describeAppsBehind,
+  describeUpdate,
+  titleOf,
+  type ShownStack,
+} from '../lib/deploys/stack-updates.ts';
 import { ApiError, CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 
@@ -46,6 +51,7 @@ export default defineCommand({
       else if (stack.update.state === 'failed') failures.push(...describeUpdate(stack));
       else if (!screen.isJson) for (const line of describeUpdate(stack)) screen.line(line);
     }
+    if (!screen.isJson) for (const line of describeAppsBehind(found)) screen.line(line);
     if (failures.length > 0)
       throw new CliError(failures.join('\n'), {
         hint: 'Try again with `kith stack:update`. Without internet access, see `kith help stack:import`',

@@ -3,7 +3,7 @@ import { DEFAULT_STACK, NEWEST_STACK } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatAgo } from '../lib/print/time.ts';
 import { awaitStacks, printRuntimes } from '../lib/deploys/host-runtimes.ts';
-import { describeUpdate } from '../lib/deploys/stack-updates.ts';
+import { describeAppsBehind, describeUpdate } from '../lib/deploys/stack-updates.ts';
 import type { Screen } from '../lib/print/screen.ts';
 
 export default defineCommand({
@@ -46,6 +46,7 @@ function printStacks(screen: Screen, found: StacksResource): void {
   }
   screen.line();
   for (const line of found.stacks.flatMap(describeUpdate)) screen.line(line);
+  for (const line of describeAppsBehind(found)) screen.line(line);
   const isPending = found.hosts?.some(({ state }) => state === 'pending') ?? false;
   if (isPending) return printRuntimes(screen, found.hosts);
   const { image, present } = found.engine;

@@ -8,6 +8,8 @@ import { FailoverStage, KINDS } from './failover-stage.ts';
 import { FallbackStage } from './fallback-stage.ts';
 import { Random } from './random.ts';
 import { IMAGE_FLAWS, SimPatches } from './sim-patches.ts';
+import { appsBehind } from '../../src/api/hosts/kith-stack.ts';
+import { heldStacks } from '../../src/monitoring/problems/checks/held-stacks.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 3) }, (_, at) => at + 1);
 const MINUTE = 60_000;
@@ -85,6 +87,11 @@ test('without the safeguard only a restart brings an image, with the same protec
   restart(stage);
   patches.reach(id, 'held');
   expect([stage.gapMsMax, ...patches.visited]).toEqual([0, 'first']);
+  const { view } = stage.at.state.fold;
+  expect(heldStacks(view, stage.shop)).toHaveLength(1);
+  expect(appsBehind(view, [stage.shop])).toEqual([
+    { name: 'shop', state: 'held', reason: expect.stringMatching(/^web.1 .*500/) },
+  ]);
   patches.flaw = 'none';
   restart(stage);
   patches.reach(id, 'current');
@@ -163,6 +170,7 @@ test("a dyno that has to stop waits for the policy's hour, and for a one-off dyn
   patches.publish('second');
   stage.run(3 * MINUTE);
   expect(patches.images()).toEqual(['first', 'second']);
+  expect(appsBehind(stage.at.state.fold.view, [stage.shop])).toMatchObject([{ state: 'scheduled' }]);
   const list = stage.at.state.own.dynos
     .slice(0, 1)
     .map((dyno) => ({ ...dyno, name: 'run.1', phase: 'up' as const }));

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { dequal } from 'dequal';
 import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { stacksResource, type StacksResource } from '../../../src/api/hosts/kith-stack.ts';
+import { appsBehind, stacksResource, type StacksResource } from '../../../src/api/hosts/kith-stack.ts';
 import { defaultStack, runsEverywhere } from '../../../src/deploys/stack/default-stack.ts';
 import {
   DEFAULT_STACK,
@@ -143,13 +143,15 @@ async function mustFit(stack: LocalStack, path: string, asked: string): Promise<
   );
 }
 
-async function resource({ api: { localPeer, stack } }: ApiRequest): Promise<StacksResource> {
+async function resource(request: ApiRequest): Promise<StacksResource> {
+  const { localPeer, stack } = request.api;
   const [view, peers] = [localPeer.view(), localPeer.peers()];
   const hosts = hostRuntimes(view, peers);
   const movesApps = needsDefault(view) && hosts.some(({ state }) => state === 'unused');
   return {
     ...stacksResource(view, peers, await stack.status(), Date.now()),
     hosts,
+    apps_behind: appsBehind(view, request.visibleApps()),
     awaited: awaitedStack(view, peers)?.message ?? null,
     is_new: view.stacks.size === 0 && neededStack(view) === NEWEST_STACK,
     moves_to: movesApps ? DEFAULT_STACK.name : null,

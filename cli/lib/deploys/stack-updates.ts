@@ -29,3 +29,13 @@ function listOf({ count, first }: PackageList): string {
   const more = count > first.length ? ` and ${count - first.length} more` : '';
   return first.join(', ').replaceAll('=', ' ') + more;
 }
+
+export function describeAppsBehind({ apps_behind = [] }: StacksResource): readonly string[] {
+  return apps_behind.map(({ name, state, reason }) => {
+    const restart = `kith ps:restart -a ${name}`;
+    if (state === 'held') return `⬢ ${name} stays on the former stack: ${reason}. To try again: ${restart}`;
+    if (state === 'updating') return `⬢ ${name} is taking the new stack.`;
+    const when = state === 'manual' ? 'its next restart' : "the protection policy's hour";
+    return `⬢ ${name} takes the new stack at ${when}. To do it now: ${restart}`;
+  });
+}

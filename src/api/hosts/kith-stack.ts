@@ -8,6 +8,8 @@ import type { HostRuntime } from '../../deploys/stack/runtime-types.ts';
 import { isRenewalDue, renewerOf } from '../../deploys/stack/plan-renewal.ts';
 import type { PackageList, Stack } from '../../ledger/cluster/cluster-types.ts';
 import { isRehearsal } from '../../ledger/safeguards/standing.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { choicesOf, isPatching, stackStanding } from '../../ledger/cluster/stack-image.ts';
 
 /** The latest search for newer packages. */
 export type StackUpdate = {
@@ -17,6 +19,14 @@ export type StackUpdate = {
   readonly detail: string | null;
   /** Newer packages that are on hold, or would remove others. */
   readonly held: PackageList | null;
+};
+
+/** An app that is not proven on the current image yet. `scheduled` waits for the policy's hour, and `manual` for a restart. */
+export type AppBehind = {
+  readonly name: string;
+  readonly state: 'updating' | 'scheduled' | 'manual' | 'held';
+  /** How it failed on the image that is held back. */
+  readonly reason: string | null;
 };
 
 /** The stack images in the ledger, and the state of the responding peer's Docker Engine. */
@@ -47,6 +57,8 @@ export type StacksResource = {
   readonly moves_to?: string | null;
   /** The progress of the first stack, while new database servers wait for it. Older agents omit it. */
   readonly awaited?: string | null;
+  /** Older agents omit it. */
+  readonly apps_behind?: readonly AppBehind[];
   readonly engine: {
     readonly answers: boolean;
     readonly image: string;
@@ -82,6 +94,20 @@ export function stacksResource(
       })),
     engine: { answers, image, present, blob },
   };
+}
+
+export function appsBehind(view: View, apps: readonly App[]): readonly AppBehind[] {
+  return apps
+    .filter((app) => stackStanding(view, app) !== 'current')
+    .map((app): AppBehind => {
+      const { name } = app;
+      const choices = choicesOf(view, app);
+      const [reason = null] = choices.flatMap(({ hold }) => hold?.reason ?? []);
+      if (reason !== null) return { name, state: 'held', reason };
+      if (!choices.some(({ key }) => isPatching(view, key))) return { name, state: 'manual', reason };
+      const waits = choices.some(({ footing }) => footing.waitsSince !== undefined);
+      return { name, state: waits ? 'scheduled' : 'updating', reason };
+    });
 }
 
 function updateOf(view: View, peers: readonly PeerStatus[], stack: Stack, now: number): StackUpdate | null {
