@@ -10,6 +10,7 @@ import { Random } from './random.ts';
 import { IMAGE_FLAWS, SimPatches } from './sim-patches.ts';
 import { appsBehind } from '../../src/api/hosts/kith-stack.ts';
 import { heldStacks } from '../../src/monitoring/problems/checks/held-stacks.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 3) }, (_, at) => at + 1);
 const MINUTE = 60_000;
@@ -89,7 +90,7 @@ test('without the safeguard only a restart brings an image, with the same protec
   expect([stage.gapMsMax, ...patches.visited]).toEqual([0, 'first']);
   const { view } = stage.at.state.fold;
   expect(heldStacks(view, stage.shop)).toHaveLength(1);
-  expect(appsBehind(view, [stage.shop])).toEqual([
+  expect(appsBehind(view, peerStatusesIn(stage.at.state), [stage.shop])).toEqual([
     { name: 'shop', state: 'held', reason: expect.stringMatching(/^web.1 .*500/) },
   ]);
   patches.flaw = 'none';
@@ -170,7 +171,9 @@ test("a dyno that has to stop waits for the policy's hour, and for a one-off dyn
   patches.publish('second');
   stage.run(3 * MINUTE);
   expect(patches.images()).toEqual(['first', 'second']);
-  expect(appsBehind(stage.at.state.fold.view, [stage.shop])).toMatchObject([{ state: 'scheduled' }]);
+  expect(appsBehind(stage.at.state.fold.view, peerStatusesIn(stage.at.state), [stage.shop])).toMatchObject([
+    { state: 'scheduled' },
+  ]);
   const list = stage.at.state.own.dynos
     .slice(0, 1)
     .map((dyno) => ({ ...dyno, name: 'run.1', phase: 'up' as const }));

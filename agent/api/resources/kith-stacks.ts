@@ -151,7 +151,7 @@ async function resource(request: ApiRequest): Promise<StacksResource> {
   return {
     ...stacksResource(view, peers, await stack.status(), Date.now()),
     hosts,
-    apps_behind: appsBehind(view, request.visibleApps()),
+    apps_behind: appsBehind(view, peers, request.visibleApps()),
     awaited: awaitedStack(view, peers)?.message ?? null,
     is_new: view.stacks.size === 0 && neededStack(view) === NEWEST_STACK,
     moves_to: movesApps ? DEFAULT_STACK.name : null,

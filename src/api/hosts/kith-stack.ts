@@ -10,6 +10,7 @@ import type { PackageList, Stack } from '../../ledger/cluster/cluster-types.ts';
 import { isRehearsal } from '../../ledger/safeguards/standing.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { choicesOf, isPatching, stackStanding } from '../../ledger/cluster/stack-image.ts';
+import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 
 /** The latest search for newer packages. */
 export type StackUpdate = {
@@ -96,7 +97,11 @@ export function stacksResource(
   };
 }
 
-export function appsBehind(view: View, apps: readonly App[]): readonly AppBehind[] {
+export function appsBehind(
+  view: View,
+  peers: readonly PeerStatus[],
+  apps: readonly App[],
+): readonly AppBehind[] {
   return apps
     .filter((app) => stackStanding(view, app) !== 'current')
     .map((app): AppBehind => {
@@ -104,6 +109,10 @@ export function appsBehind(view: View, apps: readonly App[]): readonly AppBehind
       const choices = choicesOf(view, app);
       const [reason = null] = choices.flatMap(({ hold }) => hold?.reason ?? []);
       if (reason !== null) return { name, state: 'held', reason };
+      const dynos = peers.flatMap(
+        ({ verdict, facts }) => (verdict === 'alive' && facts && dynosByApp(facts).get(app.id)) || [],
+      );
+      if (dynos.some(({ trial }) => trial !== undefined)) return { name, state: 'updating', reason };
       if (!choices.some(({ key }) => isPatching(view, key))) return { name, state: 'manual', reason };
       const waits = choices.some(({ footing }) => footing.waitsSince !== undefined);
       return { name, state: waits ? 'scheduled' : 'updating', reason };
