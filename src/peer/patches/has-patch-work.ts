@@ -1,17 +1,15 @@
-import { choicesOf, isPatching } from '../../ledger/cluster/stack-image.ts';
+import { choicesOf, isPatching, type StackChoice } from '../../ledger/cluster/stack-image.ts';
 import type { View } from '../../ledger/view.ts';
 import { remembered } from '../../lib/collections/remembered.ts';
 import type { PeerState } from '../state.ts';
 import { choiceHere } from './choose-root.ts';
 
-const hasAppsBehind = remembered((view: View): boolean =>
-  view.apps
-    .values()
-    .some((app) =>
-      choicesOf(view, app).some(
-        ({ former, hold, footing, current }) =>
-          former !== undefined && hold === undefined && footing.missed !== current.id,
-      ),
+const unprovenChoices = remembered((view: View): readonly StackChoice[] =>
+  [...view.apps.values()]
+    .flatMap((app) => choicesOf(view, app))
+    .filter(
+      ({ former, hold, footing, current }) =>
+        former !== undefined && hold === undefined && footing.missed !== current.id,
     ),
 );
 
@@ -20,7 +18,7 @@ export function hasPatchWork(state: PeerState): boolean {
   const { view } = state.fold;
   if (view.stacks.size === 0 || state.identity.runtime !== 'docker') return false;
   return (
-    hasAppsBehind(view) ||
+    unprovenChoices(view).length > 0 ||
     state.dynos.values().some(({ slot, trial }) => {
       if (trial !== undefined) return true;
       const choice = choiceHere(state, slot);
