@@ -69,7 +69,7 @@ export type BackupParts = {
   readonly replicas: Pick<Replicas, 'force'>;
   readonly servers: Pick<Servers, 'checkArrival'>;
   readonly stillTrees: StillTrees;
-  readonly runtime: Pick<Runtime, 'runIsolated'>;
+  readonly runtime: Pick<Runtime, 'runIsolated' | 'takesDefaultStack'>;
   readonly resticWorkspace: ResticWorkspace;
   readonly dir: { readonly path: string };
   readonly mirrors: Mirrors;
