@@ -22,15 +22,6 @@ export type CompleteJob = Pick<BaseJob, 'print' | 'signal'> & {
   readonly openRemote: (name: ImageName) => RemoteImage;
 };
 
-type Listed = {
-  readonly Id: string;
-  /** New in API 1.47. Older Engines do not list an incomplete image at all. */
-  readonly Manifests?: readonly {
-    readonly Available: boolean;
-    readonly ImageData?: { readonly Platform: { readonly architecture: string } };
-  }[];
-};
-
 /** A failure is only printed, because the build may not need to export this image. */
 export async function completeBase(job: CompleteJob, { name, platform }: BaseImage): Promise<void> {
   const {
@@ -75,8 +66,9 @@ export async function completeBase(job: CompleteJob, { name, platform }: BaseIma
 
 async function isComplete(docker: Engine, id: string, arch: string): Promise<boolean> {
   const options = { all: true, manifests: true };
-  const images: readonly Listed[] = await (await withNewestApi(docker)).listImages(options);
+  const images = await (await withNewestApi(docker)).listImages(options);
   const found = images.find(({ Id }) => Id === id);
+  // Before API 1.47, an Engine lists neither manifests nor incomplete images.
   if (found === undefined) return false;
   const { Manifests: all = [] } = found;
   // Without an index, the Engine does not know the platform of an incomplete image.
