@@ -43,12 +43,6 @@ async function backUp(note: string, peer = ash, id = schedule, folder = nas): Pr
     error: null,
   });
   return filesIn(folder).reduce((sum, path) => sum + (before.has(path) ? 0 : statSync(path).size), 0);
-  console.log(
-    note,
-    sum,
-    filesIn(folder).reduce((s, p) => s + statSync(p).size, 0),
-    new Date(),
-  );
 }
 
 async function restored(name: string, source: string): Promise<unknown> {
