@@ -124,6 +124,19 @@ test('an app that can no longer start keeps its dynos, and the image is not blam
   patches.reach(id, 'current');
 });
 
+test('a start that times out while its host stands still does not count against the image', () => {
+  const { stage, patches, id } = shop(1);
+  patches.flaw = 'deaf';
+  patches.publish('second');
+  stage.run(5_000);
+  expect(patches.starts).toEqual(['web.1 second']);
+  patches.flaw = undefined;
+  stage.at.stall(HOUR);
+  stage.run(HOUR);
+  patches.reach(id, 'current');
+  expect(patches.images()).toEqual(['second', 'second']);
+});
+
 test('an app that answered 500 before takes the image', () => {
   const { patches, id } = shop(1);
   patches.flaw = 'errors';

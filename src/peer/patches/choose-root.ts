@@ -17,6 +17,9 @@ import type { PeerState } from '../state.ts';
 /** A label never changes, so it tells of a trial long after that has ended. */
 const RESUMED_MS_MAX = 10 * 60_000;
 
+/** A trial that fails later than this has probably timed out while its host stood still. */
+const BLAMED_MS_MAX = 45 * 60_000;
+
 type AdoptedDyno = Parameters<typeof adoptLife>[0];
 type Host = Pick<PeerState, 'fold' | 'identity'>;
 type Start = Pick<DynoLife, 'slot' | 'trial'>;
@@ -80,6 +83,7 @@ export function restartOf(state: PeerState, life: DynoLife, now: number): Start 
   if (trial.stage === 'comparing' || former === undefined || !isAvailable(state, former))
     return { ...startOf(state, slot, isCovered), crashes };
   const isFirst = crashes === 1;
+  const failedAfterMs = now - life.launchedAt.mono;
   return {
     slot: { ...slot, root: former },
     // The release is not to blame yet.
@@ -88,10 +92,11 @@ export function restartOf(state: PeerState, life: DynoLife, now: number): Start 
       image: trial.image,
       stage: 'comparing',
       isHidden: isCovered && slot.listens,
-      ...(isFirst && {
-        failure: `${slot.type}.${slot.index} ${lastEnd}`,
-        failedAfterMs: now - life.launchedAt.mono,
-      }),
+      ...(isFirst &&
+        failedAfterMs < BLAMED_MS_MAX && {
+          failure: `${slot.type}.${slot.index} ${lastEnd}`,
+          failedAfterMs,
+        }),
     },
   };
 }
