@@ -25,6 +25,7 @@ import { openBuilds } from '../deploys/builds/open-builds.ts';
 import { openClusterBuilds } from '../deploys/builds/cluster-builds.ts';
 import { openGit } from '../deploys/git/git-server.ts';
 import { AgentSiteFiles } from '../sites/files/site-files.ts';
+import { StackChanges } from '../sites/files/stack-changes.ts';
 import { AgentImages } from '../deploys/images/images.ts';
 import { Neighbours } from '../peer/neighbours.ts';
 import { openReleases } from '../deploys/release-phase/releases.ts';
@@ -189,6 +190,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     webUrl: urlOf,
     bestUrl: bestUrlOf,
   };
+  blobs.useShortcut(new StackChanges(agent, shared.siteFiles));
   const gitLog = log.child({ component: 'git' });
   const git = await openGit({
     ...shared,

@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises';
 import type { Logger } from 'pino';
 import { cautiousTime } from '../../src/hosts/blobs/cautious-clock.ts';
 import { UNKNOWN_KEPT_MS, blobsToRemove, type HeldBlob } from '../../src/hosts/blobs/collect.ts';
+import { newestHeldImages } from '../../src/deploys/stack/related-images.ts';
 import { blobsInReach, successorsOf } from '../../src/hosts/blobs/reach.ts';
 import type { BlobId, PeerId } from '../../src/ids.ts';
 import { slugsInUse } from '../../src/peer/dynos/slugs-in-use.ts';
@@ -122,11 +123,13 @@ export class Collector {
     this.#dueEnds = dueEnds(loop.state.fold, ages, now);
     const hasOlderAgents = !haveUpgraded(this.#parts.peers(), FORMAT_WITH_PATCHES);
     const inReach = blobsInReach(loop.state.fold.view, this.#trashTime, undefined, hasOlderAgents);
+    const stacks =
+      runtime.kind === 'docker' ? newestHeldImages(loop.state.fold.view, (id) => blobs.has(id)) : [];
     const gone = new Set(
       blobsToRemove({
         me: loop.state.self,
         held,
-        inReach,
+        inReach: new Set([...inReach, ...stacks]),
         successors: successorsOf(loop.state.fold.view, now - UNKNOWN_KEPT_MS),
         inUse,
         holders,

@@ -129,7 +129,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'browser/{sites,upgrade-steps}',
     'cluster/{backup-site,entrance,ledger-backups,site-*}',
     'docker/site-files',
-    'sites/files/transfer',
+    'sites/files/{stack-changes,transfer}',
   ],
 };
 

@@ -30,3 +30,12 @@ export interface Blobs {
   remove(id: BlobId): Promise<void>;
   onChange(handler: () => void): void;
 }
+
+/** A way to get some blobs without downloading all of their bytes. */
+export interface BlobShortcut {
+  knows(id: BlobId): boolean;
+  /** Waits briefly, because the offer of a blob may overtake the op that names it. */
+  untilKnown(id: BlobId, signal: AbortSignal): Promise<void>;
+  /** Writes the blob to the store, if it can. */
+  fetch(id: BlobId, from: readonly PeerId[], signal: AbortSignal): Promise<void>;
+}

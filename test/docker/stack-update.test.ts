@@ -1,12 +1,13 @@
 // @module-tag docker
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { beforeAll, expect, test, vi } from 'vitest';
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { readScript } from '../../outside/read-script.ts';
 import { agentLauncher } from '../../scripts/lib/agent-process.ts';
 import { must, run } from '../../scripts/lib/kith.ts';
 import { ShiftedClock } from '../../scripts/lib/shifted-clock.ts';
 import type { StacksResource } from '../../src/api/hosts/kith-stack.ts';
+import { inviteOf } from '../cluster/cluster.ts';
 import { Peer } from '../cluster/peer.ts';
 import { eventually } from '../helpers/eventually.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
@@ -22,7 +23,8 @@ let ash: Peer;
 vi.setConfig({ hookTimeout: 300_000, testTimeout: 300_000 });
 
 const start = () => ash.start({ program: join(dir, 'kith') });
-const stack = async () => (await ash.json<StacksResource>(['stack', '--wait'])).stacks[0]!;
+const stacks = () => ash.json<StacksResource>(['stack', '--wait']);
+const stack = async () => (await stacks()).stacks[0]!;
 const containers = async (flags: string) =>
   (await engine.docker('ps', flags, '--filter=name=-renewal')).trim();
 
@@ -32,7 +34,10 @@ async function importStack(change: string): Promise<string> {
   must(await run('bash', ['-o', 'pipefail', '-c', script, pack, change, join(dir, 'stack')]));
   await ash.kith(['stack:import', join(dir, 'stack')]);
   // Without an order, the import does not wait for the switch to containers.
-  await eventually(async () => (await ash.peers())[0]?.runtime === 'docker', SOON);
+  await eventually(
+    async () => (await stacks()).hosts?.some(({ runtime }) => runtime === 'docker') === true,
+    SOON,
+  );
   return (await stack()).blob;
 }
 
@@ -55,8 +60,14 @@ test('refuses an unknown stack, and one without an image', async () => {
   expect((await ash.tryKith(['stack:update'])).stderr).toContain('has no image');
 });
 
-test('makes a new image only if a package has changed', async () => {
+test('makes a new image only if a package has changed, and sends only the changes', async () => {
+  const elm = new Peer(join(dir, 'elm'), 'elm', { KITH_RUNTIME: 'process' });
+  onTestFinished(() => elm.stop());
+  const untilCopied = () => eventually(async () => (await stack()).peers.includes('elm'), SOON);
+  await importStack('true');
+  await elm.start({ program: join(dir, 'kith'), args: ['--join', await inviteOf(ash)] });
   await importStack('touch /etc/ssl/private/ssl-cert-snakeoil.key');
+  await untilCopied();
   expect(await ash.kith(['stack:update'])).toMatch(
     /Updated heroku-24 for \w+: greeting 2\n.*on hold.*pinned 2/,
   );
@@ -65,6 +76,8 @@ test('makes a new image only if a package has changed', async () => {
   expect(await stack()).toMatchObject({ blob, checked_at: expect.any(String) });
   const look = 'cat /etc/greeting /etc/pinned; ls /etc/ssl/private; ls /var/lib/apt/lists; ls /usr/sbin';
   expect(await engine.docker('run', '--rm', IMAGE, 'sh', '-c', look)).toBe('2\n1\nchroot\n');
+  await untilCopied();
+  expect(elm.logTail()).toContain('"isSame":true');
 });
 
 test.each([

@@ -96,7 +96,7 @@ test('an image from the future is checked once, although the clocks disagree', (
   const slow = renewers(past)[0]!;
   end(slow, past);
   end(renewers(start)[0]!, start, CHANGED);
-  expect(stackOn(slow).blob).toBe(CHANGED.blob);
+  expect(stackOn(slow)).toMatchObject({ blob: CHANGED.blob, earlier: [IMAGE.blob] });
   expect([renewers(past, {}, [slow]).length, renewers(start).length]).toEqual([0, 0]);
 });
 

@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId, PeerId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
@@ -14,6 +15,7 @@ import {
 import { StackEngine } from '../../lib/docker/stack-engine.ts';
 import { containerSandbox, type Sandbox } from './sandbox/sandbox.ts';
 import { defaultStack, hasImage, lastStack, nextStack } from '../../../src/deploys/stack/default-stack.ts';
+import { standInFor } from '../../../src/deploys/stack/related-images.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { stackObstacle } from '../lib/stack-obstacle.ts';
 
@@ -29,7 +31,7 @@ export type BuildStackParts = {
   /** The default stack's image, if not the sandbox's. A host with only the newest stack lacks it. */
   readonly slugImage?: string | undefined;
   readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'command'>;
-  readonly blobs: Pick<Blobs, 'fetch' | 'path'>;
+  readonly blobs: Pick<Blobs, 'fetch' | 'has' | 'path'>;
   readonly arch: string;
   /** Other peers that may hold a blob. */
   readonly others: () => readonly PeerId[];
@@ -64,9 +66,12 @@ export async function stackOf(
       hint: `Build it with kith stack:build ${name}, or run: ${back}`,
     });
   }
-  const { blob, bytes } = known;
+  let { blob, bytes } = known;
   const engine = new StackEngine(sandbox.engine.docker);
-  if ((await engine.image(image))?.blob !== blob) {
+  const [installed, standIn] = [(await engine.image(image))?.blob, standInFor(known, Date.now())];
+  if (standIn !== undefined && installed === standIn && blobs.has(standIn))
+    [blob, bytes] = [standIn, (await stat(blobs.path(standIn))).size];
+  if (installed !== blob) {
     print(`-----> Fetching the stack ${name} (first use on this peer)`);
     await blobs.fetch(blob, others(), signal);
     await engine.import(image, blob, blobs.path(blob), signal);

@@ -2,7 +2,6 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createZstdCompress } from 'node:zlib';
 import type { Container, ContainerInspectInfo } from 'dockerode';
 import {
   buildFailure,
@@ -15,7 +14,7 @@ import { nullIfNotFound, reasonOf, unlessGone, within, type Engine } from '../..
 import { imageFolderOf, storeFactsOf } from '../../lib/docker/image-folder.ts';
 import { HELPER_LABEL, HELPER_REPOSITORY, STACK_LABEL, StackEngine } from '../../lib/docker/stack-engine.ts';
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
-import { LARGE_CHUNKS } from '../../lib/archives/zstd-files.ts';
+import { createSteadyZstd } from '../../lib/archives/zstd-files.ts';
 
 const SCRIPT = join(import.meta.dirname, '../../../scripts/stack');
 const LABEL = 'kith.stack-build';
@@ -101,7 +100,7 @@ export class BuildContainer {
       }
       report('checking the image');
     }
-    return (files.compose(counted, { signal }) as Readable).compose(createZstdCompress(LARGE_CHUNKS), {
+    return (files.compose(counted, { signal }) as Readable).compose(createSteadyZstd(), {
       signal,
     }) as Readable;
   }

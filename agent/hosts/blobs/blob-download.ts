@@ -13,7 +13,11 @@ const PEERS_MAX = 4;
 const MISMATCHES_MAX = 3;
 const DOUBT_MS = 5_000;
 
-type DownloadParts = FetchParts & { readonly paused: PausedDownloads };
+type DownloadParts = FetchParts & {
+  readonly paused: PausedDownloads;
+  /** Returns the blob's size if it is now stored. */
+  readonly tryShortcut: (from: readonly PeerId[], signal: AbortSignal) => Promise<number | undefined>;
+};
 
 /**
  * One download of a blob, shared by all local callers. Several peers send ranges at once. The hash covers the whole
@@ -74,7 +78,9 @@ export class BlobDownload {
   }
 
   async #run(): Promise<number> {
-    const { files, paused, log } = this.#parts;
+    const { files, paused, log, tryShortcut } = this.#parts;
+    const bytes = await tryShortcut([...this.#mismatches.keys()], this.#stop.signal);
+    if (bytes !== undefined) return bytes;
     const blob = paused.take(this.#id) ?? new PartialBlob(await files.create());
     this.#blob = blob;
     let isPaused = false;

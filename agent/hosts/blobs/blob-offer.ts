@@ -21,10 +21,15 @@ const BEAT_MS = 2_000;
 const SILENCE_MS = 10_000;
 const LINE_BYTES_MAX = 4096;
 
+export type Offer = { readonly id: BlobId; readonly hasShortcut?: boolean };
+type Taker = Pick<Blobs, 'path'> & {
+  readonly take: (offer: Offer, from: readonly PeerId[], signal: AbortSignal) => Promise<void>;
+};
+
 /** Sends JSON lines: `{beat}` while it fetches the blob, then `{held}` or `{error}`. */
-const offerService: PeerService<{ readonly id: BlobId }> = {
+const offerService: PeerService<Offer> = {
   name: 'blob-offer',
-  request: z.object({ id: blobIdShape }),
+  request: z.object({ id: blobIdShape, hasShortcut: z.boolean().exactOptional() }),
   reply: anyReply,
   replyFormat: 'none',
 };
@@ -36,7 +41,7 @@ const offerService: PeerService<{ readonly id: BlobId }> = {
  */
 export async function offerBlob(
   mesh: AskingMesh,
-  id: BlobId,
+  offer: Offer,
   peers: readonly PeerId[],
   copies: number,
   signal: AbortSignal,
@@ -47,11 +52,11 @@ export async function offerBlob(
   const fillOne = async (): Promise<void> => {
     for (let peer = waiting.shift(); peer !== undefined && !signal.aborted; peer = waiting.shift()) {
       try {
-        await offerTo(mesh, peer, id, signal);
+        await offerTo(mesh, peer, offer, signal);
         holders.push(peer);
         return;
       } catch (err) {
-        log.warn({ blob: id, peer, err }, 'failed to replicate blob to peer');
+        log.warn({ blob: offer.id, peer, err }, 'failed to replicate blob to peer');
       }
     }
   };
@@ -59,8 +64,8 @@ export async function offerBlob(
   return holders;
 }
 
-async function offerTo(mesh: AskingMesh, peer: PeerId, id: BlobId, signal: AbortSignal): Promise<void> {
-  const { channel } = await openStream(mesh, peer, offerService, { id }, { withinMs: SILENCE_MS, signal });
+async function offerTo(mesh: AskingMesh, peer: PeerId, offer: Offer, signal: AbortSignal): Promise<void> {
+  const { channel } = await openStream(mesh, peer, offerService, offer, { withinMs: SILENCE_MS, signal });
   await pipe(channel, failWhenStalled(SILENCE_MS), jsonLines(LINE_BYTES_MAX), untilHeld);
 }
 
@@ -74,30 +79,21 @@ async function untilHeld(reports: AsyncIterable<unknown>): Promise<void> {
 }
 
 /** Accepts offers: fetches the blob from the offering peer and confirms once it is durable. */
-export function serveOffers(
-  mesh: Pick<Mesh, 'serve'>,
-  blobs: Pick<Blobs, 'fetch' | 'path'>,
-  tasks: Tasks,
-): void {
-  serveStream(mesh, offerService, ({ id }, from) => {
+export function serveOffers(mesh: Pick<Mesh, 'serve'>, blobs: Taker, tasks: Tasks): void {
+  serveStream(mesh, offerService, (offer, from) => {
     const out = new PassThrough();
-    tasks.run('fetch offered blob', () => take(out, from, id, blobs));
+    tasks.run('fetch offered blob', () => take(out, from, offer, blobs));
     return { reply: null, out };
   });
 }
 
-async function take(
-  out: Duplex,
-  from: PeerId,
-  id: BlobId,
-  blobs: Pick<Blobs, 'fetch' | 'path'>,
-): Promise<void> {
+async function take(out: Duplex, from: PeerId, offer: Offer, blobs: Taker): Promise<void> {
   const beat = setInterval(() => sendJson(out, { beat: true }), BEAT_MS);
   try {
-    await blobs.fetch(id, [from], closeSignal(out));
+    await blobs.take(offer, [from], closeSignal(out));
     // An old copy counts as new. Otherwise collection could remove it before the op that needs it arrives.
-    await utimes(blobs.path(id), new Date(), new Date());
-    sendJson(out, { held: id });
+    await utimes(blobs.path(offer.id), new Date(), new Date());
+    sendJson(out, { held: offer.id });
   } catch (error) {
     if (!out.destroyed) sendJson(out, { error: messageOf(error) });
   } finally {

@@ -4,7 +4,7 @@ import { finished } from 'node:stream/promises';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId, PeerId } from '../../../src/ids.ts';
-import type { Blobs } from '../../../src/interfaces/blobs.ts';
+import type { Blobs, BlobShortcut } from '../../../src/interfaces/blobs.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import { matchesId } from '../../lib/files/blob-hash.ts';
 import { serveStream, type StreamReply } from '../../lib/peer-service/serve.ts';
@@ -12,7 +12,7 @@ import { hasCode } from '../../lib/files/system-calls.ts';
 import { Tasks } from '../../lib/waiting/tasks.ts';
 import { BlobDownload } from './blob-download.ts';
 import { BlobFiles } from './blob-files.ts';
-import { offerBlob, serveOffers } from './blob-offer.ts';
+import { offerBlob, serveOffers, type Offer } from './blob-offer.ts';
 import { blobService, type BlobReply, type BlobRequest } from './blob-service.ts';
 import { PausedDownloads } from './paused-downloads.ts';
 import { SharedUplink, type Surroundings } from './shared-uplink.ts';
@@ -64,6 +64,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
   readonly #checking = new Set<BlobId>();
   readonly #closing = new AbortController();
   #uploads = 0;
+  #shortcut: BlobShortcut | null = null;
 
   constructor(options: BlobStoreOptions, files: BlobFiles, held: Map<BlobId, number>, damaged: Set<BlobId>) {
     this.#damaged = damaged;
@@ -83,7 +84,12 @@ export class BlobStore implements Blobs, AsyncDisposable {
       receivedBytes: (id) => this.#downloads.get(id)?.receivedBytes ?? 0,
     });
     serveStream(this.#mesh, blobService, (request) => this.#upload(request));
-    serveOffers(this.#mesh, { fetch: this.#take.bind(this), path: this.path.bind(this) }, this.#tasks);
+    serveOffers(this.#mesh, { take: this.#take.bind(this), path: this.path.bind(this) }, this.#tasks);
+  }
+
+  /** Every download tries it first. */
+  useShortcut(shortcut: BlobShortcut): void {
+    this.#shortcut = shortcut;
   }
 
   has(id: BlobId): boolean {
@@ -145,7 +151,8 @@ export class BlobStore implements Blobs, AsyncDisposable {
   }
 
   /** Like `fetch`, for a peer that will count this copy. */
-  async #take(id: BlobId, from: readonly PeerId[], signal?: AbortSignal): Promise<void> {
+  async #take({ id, hasShortcut }: Offer, from: readonly PeerId[], signal: AbortSignal): Promise<void> {
+    if (hasShortcut === true) await this.#shortcut?.untilKnown(id, signal);
     if ((this.#held.get(id) ?? 0) <= OFFER_CHECK_BYTES_MAX) await this.verify(id);
     if (!this.has(id) || this.#damaged.has(id)) await this.#uplink.fetch(id, from, signal);
   }
@@ -164,6 +171,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
       mesh: this.#mesh,
       log: this.#log,
       paused: this.#paused,
+      tryShortcut: (peers, stop) => this.#tryShortcut(id, peers, stop),
     });
     this.#downloads.set(id, download);
     const settled = download.done
@@ -174,6 +182,13 @@ export class BlobStore implements Blobs, AsyncDisposable {
       });
     await download.wait(signal);
     await settled;
+  }
+
+  async #tryShortcut(id: BlobId, from: readonly PeerId[], signal: AbortSignal): Promise<number | undefined> {
+    await this.#shortcut
+      ?.fetch(id, from, signal)
+      .catch((err: unknown) => this.#log.info({ blob: id, err }, 'downloading the whole blob'));
+    return this.#damaged.has(id) ? undefined : this.#held.get(id);
   }
 
   replicate(
@@ -195,8 +210,9 @@ export class BlobStore implements Blobs, AsyncDisposable {
     copies: number,
     signal: AbortSignal,
   ): Promise<readonly PeerId[]> {
+    const offer = { id, ...(this.#shortcut?.knows(id) === true && { hasShortcut: true }) };
     for (const peers of groups) {
-      const holders = await offerBlob(this.#mesh, id, peers, copies, signal, this.#log);
+      const holders = await offerBlob(this.#mesh, offer, peers, copies, signal, this.#log);
       if (holders.length > 0) return holders;
     }
     return [];

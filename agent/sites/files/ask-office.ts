@@ -9,21 +9,27 @@ import { failWhenStalled } from '../../lib/waiting/stall.ts';
 import { unpackFrame } from './frame-zstd.ts';
 import { SILENCE_MS } from '../../lib/peer-service/paced-writer.ts';
 
-export type Office = { readonly links: Pick<SiteLinks, 'open'>; readonly site: SiteId };
+/** Another host of the cluster can play the office's part: see `stack-changes.ts`. */
+export type Office =
+  | { readonly links: Pick<SiteLinks, 'open'>; readonly site: SiteId }
+  | ((request: FileRequest, signal: AbortSignal) => Promise<{ readonly channel: Duplex }>);
 
 const REASON_CHARS_MAX = 300;
 
 /** Yields the content of each frame of the answer. */
 export async function* askOffice(
-  { links, site }: Office,
+  office: Office,
   request: FileRequest,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(badTransfer('it does not answer')), SILENCE_MS);
-  const { channel } = await links
-    .open(site, fileService, request, AbortSignal.any([signal, late.signal]))
-    .finally(() => clearTimeout(timer));
+  const until = AbortSignal.any([signal, late.signal]);
+  const opening =
+    typeof office === 'function'
+      ? office(request, until)
+      : office.links.open(office.site, fileService, request, until);
+  const { channel } = await opening.finally(() => clearTimeout(timer));
   for await (const { tag, body } of parseFrames(acknowledged(channel))) {
     if (tag === 'failed') throw badTransfer(plainLine(body.toString(), REASON_CHARS_MAX));
     if (tag === 'data') yield unpackFrame(body);

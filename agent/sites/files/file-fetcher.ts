@@ -11,14 +11,13 @@
 import { createHash } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { pipeline, Readable } from 'node:stream';
-import { createZstdCompress } from 'node:zlib';
 import type { BlobId } from '../../../src/ids.ts';
 import type { LocalBlob } from '../../../src/interfaces/site-files.ts';
 import { badTransfer } from '../../../src/sites/files/file-service.ts';
 import { groupsOf } from '../../../src/sites/files/groups.ts';
 import { HashList } from '../../../src/sites/files/hash-list.ts';
 import type { SiteFile } from '../../../src/sites/files/shipment.ts';
-import { LARGE_CHUNKS } from '../../lib/archives/zstd-files.ts';
+import { createSteadyZstd } from '../../lib/archives/zstd-files.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
 import { askOffice, type Office } from './ask-office.ts';
@@ -109,7 +108,7 @@ export class FileFetcher {
     const content = Readable.from(this.#verified(job));
     // The write throws the pipeline's error.
     const { id } = await cache.parts.blobs.write(
-      file.isPacked ? pipeline(content, createZstdCompress(LARGE_CHUNKS), () => {}) : content,
+      file.isPacked ? pipeline(content, createSteadyZstd(), () => {}) : content,
     );
     await cache.note({ ...file, blob: id });
     await cache.remove(sum, 'draft', 'draft-list');

@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
+import type { PeerId } from '../../../src/ids.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
 import type { FileRequest } from '../../../src/sites/files/file-service.ts';
 import { encodeFrame } from '../../../src/sites/files/frames.ts';
@@ -24,14 +25,14 @@ export class FileSender {
   readonly #packs = new Map<string, Promise<Pack>>();
   readonly #sends = new Semaphore(SENDS_MAX);
   readonly #packings = new Semaphore(PACKINGS_MAX);
-  readonly #sendsBySite = new Counter<SiteId>();
+  readonly #sendsBySite = new Counter<SiteId | PeerId>();
 
   constructor(cache: FileCache) {
     this.#cache = cache;
   }
 
   /** The site learns of a failure, and shows it in its report. */
-  async send(site: SiteId, file: SiteFile, request: FileRequest, channel: Duplex): Promise<void> {
+  async send(site: SiteId | PeerId, file: SiteFile, request: FileRequest, channel: Duplex): Promise<void> {
     const writer = new PacedWriter(channel);
     this.#sendsBySite.add(site);
     try {

@@ -15,7 +15,11 @@ import type { FileFetcher } from './file-fetcher.ts';
 import type { FileSender } from './file-sender.ts';
 import type { FileParts } from './parts.ts';
 
-type Opened = { readonly cache: FileCache; readonly sender: FileSender; readonly fetcher: FileFetcher };
+export type Opened = {
+  readonly cache: FileCache;
+  readonly sender: FileSender;
+  readonly fetcher: FileFetcher;
+};
 type FilesOf = (link: SiteLink) => readonly SiteFile[];
 
 /** Loads its parts and creates its folder at the first use. `file-fetcher.ts` explains the transfer. */
@@ -32,7 +36,7 @@ export class AgentSiteFiles implements SiteFiles {
       const file = this.#filesOf(link).find(({ sum }) => sum === request.sum);
       if (file === undefined)
         throw new PlatformError('forbidden', `The order for "${link.name}" does not name this file`);
-      const { sender } = await this.#open();
+      const { sender } = await this.open();
       return { reply: {}, stream: (channel) => sender.send(link.id, file, request, channel) };
     });
   }
@@ -43,12 +47,12 @@ export class AgentSiteFiles implements SiteFiles {
 
   async describeSlug(app: App, slug: SlugRef, signal: AbortSignal): Promise<Shipment> {
     const { describeSlug } = await import('./describe-slug.ts');
-    return await describeSlug(this.#parts, (await this.#open()).cache, app, slug, signal);
+    return await describeSlug(this.#parts, (await this.open()).cache, app, slug, signal);
   }
 
   async describeBlob(blob: BlobId, isPacked: boolean, signal: AbortSignal): Promise<SiteFile> {
     const { describeBlob } = await import('./blob-content.ts');
-    return await describeBlob((await this.#open()).cache, { blob, isPacked }, signal);
+    return await describeBlob((await this.open()).cache, { blob, isPacked }, signal);
   }
 
   whyUnfit(site: SiteId, shipment: Shipment): string | null {
@@ -64,7 +68,7 @@ export class AgentSiteFiles implements SiteFiles {
     signal: AbortSignal,
   ): Promise<ArrivedSlug> {
     const { fetchSlug } = await import('./fetch-slug.ts');
-    return await fetchSlug(this.#parts, (await this.#open()).fetcher, { site, shipment, app }, signal);
+    return await fetchSlug(this.#parts, (await this.open()).fetcher, { site, shipment, app }, signal);
   }
 
   async fetchBlob(
@@ -73,14 +77,14 @@ export class AgentSiteFiles implements SiteFiles {
     similar: readonly BlobId[],
     signal: AbortSignal,
   ): Promise<LocalBlob> {
-    const { fetcher } = await this.#open();
+    const { fetcher } = await this.open();
     const local = await fetcher.fetch({ links: this.#parts.siteLinks, site }, [file], similar, signal);
     return local.get(file.blob) as LocalBlob;
   }
 
   async collect(): Promise<void> {
     if (!existsSync(this.#parts.folder)) return;
-    const { cache, sender } = await this.#open();
+    const { cache, sender } = await this.open();
     const named = new Set<string>();
     for (const link of linksOf(this.#parts.localPeer.view()))
       for (const file of this.#filesOf(link)) {
@@ -95,7 +99,8 @@ export class AgentSiteFiles implements SiteFiles {
     return this.#sources.flatMap((filesOf) => filesOf(link));
   }
 
-  #open(): Promise<Opened> {
+  /** Also for the changes of stacks, which share the cache. */
+  open(): Promise<Opened> {
     this.#opened ??= open(this.#parts).catch((error: unknown) => {
       this.#opened = null;
       throw error;

@@ -20,6 +20,7 @@ export const clusterBodies: BodySchemas<ClusterBody> = {
     bytes: count,
     changes: packages.optional(),
     madeAt: count.exactOptional(),
+    earlier: z.array(blob).optional(),
   }),
   'stack.check': z.object({
     arch: text(32),

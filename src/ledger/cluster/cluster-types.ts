@@ -33,6 +33,7 @@ export type ClusterBody =
       readonly bytes: number;
       readonly changes?: PackageList | undefined;
       readonly madeAt?: number;
+      readonly earlier?: readonly BlobId[] | undefined;
     }
   | { readonly kind: 'stack.check'; readonly arch: string; readonly check: StackCheck }
   /** Asks the hosts to build stack images. Null withdraws the order. */
@@ -101,6 +102,8 @@ export type Stack = {
   /** What the renewal that made this image installed. */
   readonly changes?: PackageList;
   readonly check?: StackCheck;
+  /** The images before it, newest first. A host that has one of them downloads only the changes. */
+  readonly earlier?: readonly BlobId[];
 };
 
 /** `first` holds `NAME=VERSION`, and omits the end of a long list. */

@@ -2,8 +2,10 @@ import type { Command } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
-import type { CheckEvent, StackCheck } from './cluster-types.ts';
+import type { CheckEvent, Stack, StackCheck } from './cluster-types.ts';
 
+/** Three months of weekly renewals. */
+const EARLIER_MAX = 12;
 const UNCHECKED: Omit<StackCheck, 'blob'> = {
   state: 'due',
   isAsked: false,
@@ -23,7 +25,7 @@ export function setStack(
 ): readonly OpDraft[] {
   const known = view.stacks.get(arch);
   if (known?.blob === blob && known.name === name && (madeAt ?? known.madeAt) === known.madeAt) return [];
-  const image = { name, arch, blob, bytes, ...(madeAt !== undefined && { madeAt }) };
+  const image = { name, arch, blob, bytes, ...(madeAt !== undefined && { madeAt }), ...after(known) };
   return [{ parents: headsOf(state.stacks.get(arch)), body: { kind: 'stack.set', ...image } }];
 }
 
@@ -48,7 +50,16 @@ export function checkStack(
   };
   if (event.tag !== 'changed') return [checked];
   const image = { name: stack.name, arch, blob: event.blob, bytes: event.bytes, changes: event.changes };
-  return [{ parents: headsOf(state.stacks.get(arch)), body: { kind: 'stack.set', ...image } }, checked];
+  return [
+    { parents: headsOf(state.stacks.get(arch)), body: { kind: 'stack.set', ...image, ...after(stack) } },
+    checked,
+  ];
+}
+
+function after(former: Stack | undefined): Pick<Stack, 'earlier'> {
+  return former === undefined
+    ? {}
+    : { earlier: [...new Set([former.blob, ...(former.earlier ?? [])])].slice(0, EARLIER_MAX) };
 }
 
 function stepCheck(check: StackCheck, event: CheckEvent): StackCheck {

@@ -27,7 +27,7 @@ export function toStacks(state: StacksState, checks: StackChecksState): Readonly
     // An import beats a renewal that did not know of it.
     const latest = writes.find(({ value }) => value.changes === undefined) ?? writes[0];
     if (latest === undefined) continue;
-    const { name, blob, bytes, changes, madeAt } = latest.value;
+    const { name, blob, bytes, changes, madeAt, earlier } = latest.value;
     const check = checks.get(arch)?.find(({ value }) => value.blob === blob)?.value;
     shown.set(arch, {
       name,
@@ -37,6 +37,7 @@ export function toStacks(state: StacksState, checks: StackChecksState): Readonly
       setAt: latest.hlc.ms,
       ...(madeAt !== undefined && { madeAt }),
       ...(changes && { changes }),
+      ...(earlier && { earlier }),
       ...(check && { check }),
       ...(check?.succeededAt != null && { checkedAt: check.succeededAt }),
     });
