@@ -16,6 +16,7 @@ import { benchScaleJoin } from './bench/scale/join.ts';
 import { benchScaleLogs } from './bench/scale/logs.ts';
 import { benchScalePushes } from './bench/scale/pushes/pushes.ts';
 import { benchScaleRoutes } from './bench/scale/routes.ts';
+import { benchSecondPush } from './bench/second-push.ts';
 import { benchSites } from './bench/sites/sites.ts';
 import { benchSteady } from './bench/steady.ts';
 import { benchSurviveAddress } from './bench/survive/address.ts';
@@ -49,6 +50,7 @@ const BENCHES: Readonly<Record<string, (options: Options) => Promise<Finding>>> 
   'survive-volume': benchSurviveVolume,
   'survive-files': benchSurviveFiles,
   deploy: benchDeploy,
+  'second-push': benchSecondPush,
   dashboard: benchDashboard,
   cli: benchCli,
   wake: benchWake,

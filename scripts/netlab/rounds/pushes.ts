@@ -44,7 +44,7 @@ export const PUSH_ROUNDS: Rounds = {
 };
 
 /** Force-pushes, because an earlier round may have left a different history. */
-async function push(repo: string, host: LabHost): Promise<Ran> {
+export async function push(repo: string, host: LabHost): Promise<Ran> {
   const [command, ...front] = inNetwork(host.network, 'git');
   const config = ['-c', 'credential.helper=', '-c', CREDENTIAL];
   return await run(
