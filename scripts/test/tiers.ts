@@ -111,7 +111,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'data/addons/postgres-restore',
     'browser/{data,files,protection}',
     'cluster/{addons,addons-builtin,backups,copies,failover,live-copies,managed-servers,mixed-services,restic,rollback}',
-    'cluster/{server-setup,stolen-databases,test-restores,volumes}',
+    'cluster/{five-years,server-setup,stolen-databases,test-restores,volumes}',
     'docker/{dashboard-recovery,dead-agent,folders,freezer,managed-servers,visible-mounts}',
     'heroku-cli/addons',
     'data/live-copy-engine/{crashes,file-systems,verification}',
