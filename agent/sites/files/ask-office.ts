@@ -9,16 +9,17 @@ import { failWhenStalled } from '../../lib/waiting/stall.ts';
 import { unpackFrame } from './frame-zstd.ts';
 import { SILENCE_MS } from '../../lib/peer-service/paced-writer.ts';
 
+export type Office = { readonly links: Pick<SiteLinks, 'open'>; readonly site: SiteId };
 /** Another host of the cluster can play the office's part: see `stack-changes.ts`. */
-export type Office =
-  | { readonly links: Pick<SiteLinks, 'open'>; readonly site: SiteId }
+export type Sender =
+  | Office
   | ((request: FileRequest, signal: AbortSignal) => Promise<{ readonly channel: Duplex }>);
 
 const REASON_CHARS_MAX = 300;
 
 /** Yields the content of each frame of the answer. */
 export async function* askOffice(
-  office: Office,
+  office: Sender,
   request: FileRequest,
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {

@@ -20,7 +20,7 @@ import type { SiteFile } from '../../../src/sites/files/shipment.ts';
 import { createSteadyZstd } from '../../lib/archives/zstd-files.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
-import { askOffice, type Office } from './ask-office.ts';
+import { askOffice, type Sender } from './ask-office.ts';
 import { readContent } from './blob-content.ts';
 import { Draft } from './draft.ts';
 import type { FileCache } from './file-cache.ts';
@@ -32,7 +32,7 @@ const [DOWNLOADS_MAX, DOWNLOADS_PER_CALL] = [3, 2];
 const [OUTLINE_BYTES_MAX, LIST_BYTES_MAX] = [2 * 1024 ** 2, 128 * 1024 ** 2];
 
 type Job = {
-  readonly office: Office;
+  readonly office: Sender;
   readonly file: SiteFile;
   readonly similar: readonly BlobId[];
   readonly signal: AbortSignal;
@@ -50,7 +50,7 @@ export class FileFetcher {
 
   /** @returns the local blobs, by the office's ids */
   async fetch(
-    office: Office,
+    office: Sender,
     files: readonly SiteFile[],
     similar: readonly BlobId[],
     signal: AbortSignal,

@@ -23,7 +23,7 @@ import { serve, serveStream } from '../../lib/peer-service/serve.ts';
 import { anyReply, type PeerService } from '../../lib/peer-service/service.ts';
 import { blobIdShape } from '../../lib/peer-service/shapes.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
-import type { Office } from './ask-office.ts';
+import type { Sender } from './ask-office.ts';
 import type { FileParts } from './parts.ts';
 import type { AgentSiteFiles } from './site-files.ts';
 
@@ -96,7 +96,7 @@ export class StackChanges implements BlobShortcut {
       const file = await this.#ask(holder, id, signal).catch(() => null);
       if (file === null) continue;
       sum = file.sum;
-      const office: Office = (request, until) =>
+      const office: Sender = (request, until) =>
         openStream(mesh, holder, chunksService, { id, request }, { withinMs: ASK_MS, signal: until });
       try {
         await fetcher.fetch(office, [file], [former], signal);
