@@ -44,7 +44,7 @@ export function leftContainerFiles(container: Container): LeftFiles {
 
 /**
  * Replaces files of a container that has not started with links into its volumes. The Engine also writes into mounts,
- * where a link would erase a real database, so those get none.
+ * as root. A link inside a mount would erase a real database, and one above a mount would erase all of its files.
  */
 export async function placeLinks(
   container: Container,
@@ -57,10 +57,14 @@ export async function placeLinks(
   for (const path of [...volumes.map((each) => each.path), ...hostFolders])
     mounts.push(await realPathOf(container, path, known));
   const tar = pack();
+  const placed: string[] = [];
   for (const { path, links = [] } of volumes) {
     for (const link of links) {
       const place = pathIn(await realPathOf(container, folderOfPath(link), known), nameOfPath(link));
-      if (mounts.some((mount) => isWithin(mount, place))) continue;
+      if (mounts.some((mount) => isWithin(mount, place) || isWithin(place, mount))) continue;
+      // The Engine would follow an earlier link into its volume.
+      if (placed.some((earlier) => place.startsWith(`${earlier}/`))) continue;
+      placed.push(place);
       tar.entry({ type: 'symlink', name: place.slice(1), linkname: pathIn(path, nameOfPath(link)) });
     }
   }
