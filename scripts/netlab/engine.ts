@@ -23,6 +23,8 @@ export class LabEngine {
   readonly #cgroup: string;
   /** A tar of a root file system, to use instead of the real host's stack. */
   stackFile: string | null = null;
+  /** False leaves it to Kith to bring a stack. */
+  hasStack = true;
   /** Set this before the first boot. */
   kind: EngineKind = 'installed';
   #mounts: string | null = null;
@@ -57,6 +59,7 @@ export class LabEngine {
       mode: 0o755,
     });
     await until('the Docker Engine', () => this.docker('version'), 500);
+    if (!this.hasStack) return;
     const source =
       this.stackFile === null ? 'docker save "$1" | docker -H "$0" load' : 'docker -H "$0" import "$2" "$1"';
     const load = [

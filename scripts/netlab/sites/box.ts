@@ -2,14 +2,16 @@ import { RESET_KERNEL } from '../network.ts';
 import { LabHost } from '../host.ts';
 import { runIn, type Segment } from './segment.ts';
 
+export type Kit = { readonly env?: Readonly<Record<string, string>>; readonly hasDocker?: boolean };
+
 /** A host on one of the lab's networks. */
 export class Box extends LabHost {
   readonly address: string;
   readonly #segment: Segment;
   readonly #number: number;
 
-  constructor(index: number, root: string, network: string, segment: Segment, number: number) {
-    super(index, root, network);
+  constructor(index: number, root: string, network: string, segment: Segment, number: number, kit: Kit) {
+    super(index, root, network, kit.env, kit.hasDocker);
     this.address = segment.address(number);
     this.#segment = segment;
     this.#number = number;

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { seconds } from '../databases/verdict.ts';
+import { openFirm, PATCH_STEPS } from '../patches/patches.ts';
 import { print, type PlayOptions } from '../share-rounds.ts';
 import { CHAIN_STEPS, openChain } from './chain.ts';
 import { HOME_STEPS, openHome } from './home.ts';
@@ -32,6 +33,12 @@ export const SITES_ROUNDS: readonly Entry[] = [
     hosts: 4,
     round: { about: 'a home behind NAT has an entrance and a backup site, and burns down' },
     play: (options) => playSteps('sites-home', openHome, HOME_STEPS, options),
+  },
+  {
+    name: 'patches',
+    hosts: 4,
+    round: { about: "apt's patches reach apps, databases and a shop, and a bad one is held back" },
+    play: (options) => playSteps('patches', openFirm, PATCH_STEPS, options),
   },
 ];
 

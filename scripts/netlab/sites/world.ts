@@ -2,7 +2,7 @@ import { cpSync, globSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { disposeOnInterrupt, sweepAfterExit } from '../interrupt.ts';
-import { Box } from './box.ts';
+import { Box, type Kit } from './box.ts';
 import { Segment } from './segment.ts';
 import { Uplink } from './uplink.ts';
 
@@ -17,6 +17,8 @@ export type Premises = { readonly lan: Segment; readonly uplink: Uplink };
 export class World implements AsyncDisposable {
   readonly dir = mkdtempSync(join(tmpdir(), 'kith-netlab-'));
   readonly internet: Segment;
+  /** Programs that end with the lab. */
+  readonly servers = new DisposableStack();
   readonly #seed: number;
   readonly #boxes: Box[] = [];
   readonly #uplinks: Uplink[] = [];
@@ -40,8 +42,8 @@ export class World implements AsyncDisposable {
   }
 
   /** The box is off, and has an empty disk. */
-  async addBox(segment: Segment, number: number): Promise<Box> {
-    const box = new Box(this.#boxes.length, this.dir, await segment.plug(number), segment, number);
+  async addBox(segment: Segment, number: number, kit: Kit = {}): Promise<Box> {
+    const box = new Box(this.#boxes.length, this.dir, await segment.plug(number), segment, number, kit);
     this.#boxes.push(box);
     await box.disk.format();
     return box;
@@ -53,6 +55,8 @@ export class World implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const box of this.#boxes) box.retire();
+    this.servers.dispose();
+    for (const { engine } of this.#boxes) await engine?.removeCgroups();
     for (const { disk } of this.#boxes) await disk[Symbol.asyncDispose]();
     for (const uplink of this.#uplinks) uplink[Symbol.dispose]();
     rmSync(this.dir, { recursive: true, force: true, maxRetries: 10, retryDelay: 100 });
