@@ -164,11 +164,15 @@ test('the waves pass over an older site, and wait while the first site holds the
 
 test("a site compares the office's dates, however late its image arrived", () => {
   const site = patched();
-  expect([10, 20, 30].map((at) => dueStacks(site.view, orderOf('c', at)).length)).toEqual([0, 0, 1]);
+  expect([10, 20, 30].map((at) => dueStacks(site.view, orderOf('c', at), 40).length)).toEqual([0, 0, 1]);
   setStack(site, 'b', 30);
-  expect(reportStacks(site.view, orderOf('b', 30))).toEqual({ edition: 'e', state: 'waiting', apps: 'till' });
+  expect(reportStacks(site.view, orderOf('b', 30), 40)).toEqual({
+    edition: 'e',
+    state: 'waiting',
+    apps: 'till',
+  });
   holdBack(site);
-  expect(reportStacks(site.view, orderOf('b', 30)).state).toBe('held');
+  expect(reportStacks(site.view, orderOf('b', 30), 40).state).toBe('held');
 });
 
 test.each([
@@ -209,7 +213,7 @@ test("an older office's image replaces only one that came with the app", () => {
   const site = patched();
   const replaces = (own: string): boolean => {
     site.run({ type: 'stack.set', name: NAME, arch: KEY, blob: blobId(own), bytes: 1 });
-    return takesStackOfSlug(site.view, till(site), { key: KEY, name: NAME, blob: blobId('c') });
+    return takesStackOfSlug(site.view, till(site), { key: KEY, name: NAME, blob: blobId('c') }, 40);
   };
   expect([replaces('a'), replaces('own')]).toEqual([true, false]);
 });
@@ -227,4 +231,12 @@ test('a site leaves only those stacks to its office that the office patches', ()
   expect([gets(KEY), gets('arm64/trixie')]).toEqual([true, false]);
   office.run({ type: 'safeguard.set', changes: { 'patch-stacks': false } });
   expect(gets(KEY)).toBe(false);
+});
+
+test('a site replaces an image from the future, but not because its own clock is unset', () => {
+  const site = patched();
+  const today = Date.UTC(2027, 0);
+  setStack(site, 'c', Date.UTC(2040, 0));
+  expect(dueStacks(site.view, orderOf('d', today), today)).toHaveLength(1);
+  expect(dueStacks(site.view, orderOf('d', today), 0)).toEqual([]);
 });

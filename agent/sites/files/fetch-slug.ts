@@ -64,7 +64,7 @@ export async function fetchSlug(
     const { id, bytes } = localOf(blob);
     // The site may have got a stack during the download.
     const isFirst = plan.stacks.includes(offer) && !localPeer.view().stacks.has(key);
-    if (isFirst || takesStackOfSlug(localPeer.view(), app, { ...offer, blob: id }))
+    if (isFirst || takesStackOfSlug(localPeer.view(), app, { ...offer, blob: id }, Date.now()))
       await localPeer.command(
         { type: 'stack.set', name, arch: key, blob: id, bytes, ...(madeAt !== undefined && { madeAt }) },
         BY_KITH,

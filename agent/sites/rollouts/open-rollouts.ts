@@ -27,13 +27,15 @@ export function openRollouts({ localPeer, siteLinks, siteFiles }: Parts): void {
   );
   siteLinks.orderWith(STACK_PART, ({ id }) => orderedStacks(localPeer.view(), id));
   siteLinks.reportWith(STACK_PART, ({ id }) =>
-    reportStacks(localPeer.view(), siteLinks.orderOf(id, STACK_PART)),
+    reportStacks(localPeer.view(), siteLinks.orderOf(id, STACK_PART), Date.now()),
   );
   siteFiles.namedBy(({ id, side, purpose }) => {
     if (purpose !== 'apps') return [];
     if (side === 'office') return orderedFiles(localPeer.view(), id);
     const wanted = wantedAt(id);
-    const stacks = dueStacks(localPeer.view(), siteLinks.orderOf(id, STACK_PART)).map(({ file }) => file);
+    const stacks = dueStacks(localPeer.view(), siteLinks.orderOf(id, STACK_PART), Date.now()).map(
+      ({ file }) => file,
+    );
     return stacks.concat(wanted === null ? [] : filesOfPackages(wanted));
   });
 }

@@ -43,7 +43,7 @@ export async function takeStacks(parts: Parts, duty: Duty, signal: AbortSignal):
 }
 
 function dueAt({ localPeer, siteLinks }: Parts, site: SiteId): readonly OfferedStack[] {
-  return dueStacks(localPeer.view(), siteLinks.orderOf(site, STACK_PART));
+  return dueStacks(localPeer.view(), siteLinks.orderOf(site, STACK_PART), Date.now());
 }
 
 async function take(

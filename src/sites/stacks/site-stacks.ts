@@ -20,6 +20,9 @@ import { latestSlugs } from '../../ledger/reach.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
 import type { OfferedStack, Shipment } from '../files/shipment.ts';
 
+/** The site's own clock may be slow, so only a date beyond this counts as wrong. */
+const AHEAD_MS_MAX = 30 * 86_400_000;
+
 /** The image has all patches up to this time, in wall ms. */
 export function dateOf({ madeAt, setAt, checkedAt = 0 }: Stack): number {
   return Math.max(madeAt ?? setAt, checkedAt);
@@ -39,9 +42,16 @@ export function getsStackFromOffice(view: View, links: Pick<SiteLinks, 'orderOf'
 }
 
 /** A first stack decides how hosts run, so only `planDelivery` may add that. */
-function isNewerStack({ stacks }: View, { key, madeAt }: Pick<OfferedStack, 'key' | 'madeAt'>): boolean {
+function isNewerStack(
+  { stacks }: View,
+  { key, madeAt }: Pick<OfferedStack, 'key' | 'madeAt'>,
+  now: number,
+): boolean {
   const known = stacks.get(key);
-  return known === undefined ? stacks.has(archOfKey(key)) : madeAt > dateOf(known);
+  if (known === undefined) return stacks.has(archOfKey(key));
+  const isAhead = (date: number): boolean => date > now + AHEAD_MS_MAX;
+  // A date from a wrong clock must not keep all later patches out.
+  return madeAt > dateOf(known) || (isAhead(dateOf(known)) && !isAhead(madeAt));
 }
 
 /**
@@ -53,8 +63,9 @@ export function takesStackOfSlug(
   view: View,
   app: App | null,
   { key, blob, madeAt }: Shipment['stacks'][number],
+  now: number,
 ): boolean {
-  if (madeAt !== undefined) return isNewerStack(view, { key, madeAt });
+  if (madeAt !== undefined) return isNewerStack(view, { key, madeAt }, now);
   const known = view.stacks.get(key);
   if (app === null || known === undefined || known.madeAt !== undefined) return false;
   const had = latestSlugs(app)
@@ -63,16 +74,16 @@ export function takesStackOfSlug(
   return had.includes(known.blob) && !had.includes(blob);
 }
 
-export function dueStacks(view: View, order: StackOrderPart | null): readonly OfferedStack[] {
+export function dueStacks(view: View, order: StackOrderPart | null, now: number): readonly OfferedStack[] {
   return (order?.wanted?.images ?? []).filter(
-    (image) => usesStack(view, image.key) && isNewerStack(view, image),
+    (image) => usesStack(view, image.key) && isNewerStack(view, image, now),
   );
 }
 
-export function reportStacks(view: View, order: StackOrderPart | null): StackReport {
+export function reportStacks(view: View, order: StackOrderPart | null, now: number): StackReport {
   const plain = { edition: order?.wanted?.edition ?? null, apps: null };
   if (order?.keys.some((key) => usesStack(view, key)) !== true) return { ...plain, state: 'unused' };
-  if (dueStacks(view, order).length > 0) return { ...plain, state: 'preparing' };
+  if (dueStacks(view, order, now).length > 0) return { ...plain, state: 'preparing' };
   const behind = appsBehindStack(view, [...view.apps.values()]);
   // Without the safeguard no restart is planned, so other sites must not wait for one.
   return behind === null || (behind.state === 'waiting' && !view.safeguards.has('patch-stacks'))
