@@ -10,7 +10,9 @@ import { useCluster, WAIT_MS } from './cluster.ts';
 import type { Peer } from './peer.ts';
 
 const TEST = { timeout: 300_000 };
-const NOISE = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(Buffer.alloc(4_000_000));
+const NOISE = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(
+  Buffer.alloc(4_000_000),
+);
 const cluster = useCluster(1);
 const [office, box] = [cluster.peer('ash'), cluster.stranger('box')];
 
@@ -39,10 +41,14 @@ test("a site keeps a stack that is newer than its office's", TEST, async () => {
   expect(await patchAtSite()).toBe('own');
 });
 
-test("an office's new stack reaches the site with no command, and only its changes travel", TEST, async () => {
-  await importStack(office, 'new');
-  await expect.poll(patchAtSite, { timeout: WAIT_MS, interval: 500 }).toBe('new');
-  const site = await siteWhen(office, 'leeds', ({ stack }) => stack?.state === 'current');
-  expect(site.bytes_this_month).toBeGreaterThan(0);
-  expect(site.bytes_this_month).toBeLessThan(NOISE.length / 10);
-});
+test(
+  "an office's new stack reaches the site with no command, and only its changes travel",
+  TEST,
+  async () => {
+    await importStack(office, 'new');
+    await expect.poll(patchAtSite, { timeout: WAIT_MS, interval: 500 }).toBe('new');
+    const site = await siteWhen(office, 'leeds', ({ stack }) => stack?.state === 'current');
+    expect(site.bytes_this_month).toBeGreaterThan(0);
+    expect(site.bytes_this_month).toBeLessThan(NOISE.length / 10);
+  },
+);

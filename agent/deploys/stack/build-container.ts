@@ -14,7 +14,7 @@ import { nullIfNotFound, reasonOf, unlessGone, within, type Engine } from '../..
 import { imageFolderOf, storeFactsOf } from '../../lib/docker/image-folder.ts';
 import { HELPER_LABEL, HELPER_REPOSITORY, STACK_LABEL, StackEngine } from '../../lib/docker/stack-engine.ts';
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
-import { createSteadyZstd } from '../../lib/archives/zstd-files.ts';
+import { createSteadyZstd } from '../../lib/archives/steady-zstd.ts';
 
 const SCRIPT = join(import.meta.dirname, '../../../scripts/stack');
 const LABEL = 'kith.stack-build';

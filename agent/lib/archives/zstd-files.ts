@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
-import { pipeline, type Readable, type Transform } from 'node:stream';
-import { createZstdCompress, createZstdDecompress } from 'node:zlib';
+import { pipeline, type Readable } from 'node:stream';
+import { createZstdDecompress } from 'node:zlib';
 
 /** Options for zlib streams. Each chunk costs a trip to the thread pool, and the default is 16 KiB. */
 export const LARGE_CHUNKS = { chunkSize: 256 * 1024 } as const;
@@ -9,13 +9,4 @@ export const LARGE_CHUNKS = { chunkSize: 256 * 1024 } as const;
 export function readZstd(path: string): Readable {
   const file = createReadStream(path, { highWaterMark: LARGE_CHUNKS.chunkSize });
   return pipeline(file, createZstdDecompress(LARGE_CHUNKS), () => undefined);
-}
-
-/**
- * Gives the same bytes for the same content, so hosts can rebuild each other's blobs. It queues no chunk: Node would pass
- * the last one together with the end, and zstd may then cut its blocks differently.
- */
-export function createSteadyZstd(): Transform {
-  const options = { ...LARGE_CHUNKS, writableHighWaterMark: 1 };
-  return createZstdCompress(options);
 }

@@ -17,7 +17,7 @@ import { badTransfer } from '../../../src/sites/files/file-service.ts';
 import { groupsOf } from '../../../src/sites/files/groups.ts';
 import { HashList } from '../../../src/sites/files/hash-list.ts';
 import type { SiteFile } from '../../../src/sites/files/shipment.ts';
-import { createSteadyZstd } from '../../lib/archives/zstd-files.ts';
+import { createSteadyZstd } from '../../lib/archives/steady-zstd.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
 import { askOffice, type Sender } from './ask-office.ts';

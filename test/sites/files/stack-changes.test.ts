@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { constants, createZstdCompress } from 'node:zlib';
+import { constants, createZstdCompress, zstdDecompressSync } from 'node:zlib';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
 import { openBlobs } from '../../../agent/hosts/blobs/blob-store.ts';
-import { createSteadyZstd } from '../../../agent/lib/archives/zstd-files.ts';
+import { createSteadyZstd } from '../../../agent/lib/archives/steady-zstd.ts';
 import type { FileParts } from '../../../agent/sites/files/parts.ts';
 import { AgentSiteFiles } from '../../../agent/sites/files/site-files.ts';
 import { StackChanges } from '../../../agent/sites/files/stack-changes.ts';
@@ -108,4 +108,12 @@ test('packing does not depend on how the content arrives', async () => {
     packed.add((await buffer(Readable.from(pieces).compose(createSteadyZstd()))).toString('hex'));
   }
   expect(packed.size).toBe(1);
+});
+
+test("a change at a stack's start leaves its last packed bytes as they are, for backups", async () => {
+  const text = Buffer.from(noise('stack', 4_000_000).toString('hex'));
+  const pack = (...pieces: Buffer[]) => buffer(Readable.from(pieces).compose(createSteadyZstd()));
+  const [before, after] = [await pack(text), await pack(noise('patch', 7 * 512), text)];
+  expect(zstdDecompressSync(before).equals(text)).toBe(true);
+  expect(after.includes(before.subarray(-1_000_000))).toBe(true);
 });
