@@ -139,7 +139,7 @@ export class AgentAddons implements Addons {
   }
 
   async *#asJob(addon: Addon, chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-    using _job = this.#beginJob(addon);
+    using _ = this.#beginJob(addon);
     yield* chunks;
   }
 
@@ -183,7 +183,7 @@ export class AgentAddons implements Addons {
   ): Promise<void> {
     const provider = this.providerOf(addon.service);
     if (provider.restore === undefined) return refuseDump(addon);
-    using _job = this.#beginJob(addon);
+    using _ = this.#beginJob(addon);
     await provider.restore(this.configOf(addon), dump, signal, resets, isOwnDump);
   }
 

@@ -134,7 +134,7 @@ test(
 
 test("builds with Kith's own Node if the download fails", { timeout }, async () => {
   await using dir = await tempDir();
-  using _registry = await listNodes(dir.path);
+  using _ = await listNodes(dir.path);
   await using peer = await openBuildPeer();
   const app = peer.localPeer.createApp('site');
   const { outcome, output } = await peer.build(app, { 'index.html': 'Hello' });
