@@ -13,6 +13,7 @@ import { retryMark } from '../../src/ledger/cluster/stack-image.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import type { SlugRef } from '../../src/ledger/releases/release-types.ts';
 import { onTodaysStack } from '../../src/ledger/releases/slug-stack.ts';
+import { variantKey } from '../../src/ledger/releases/variants.ts';
 import { appSites, rolloutOf } from '../../src/ledger/rollouts/rollouts.ts';
 import { sightsOf, type Reports } from '../../src/sites/rollouts/sights.ts';
 import { beginning, nextProgress, watchSites } from '../../src/sites/rollouts/waves.ts';
@@ -85,6 +86,31 @@ test('the image that built a slug leaves disks and backups once the app runs on 
   expect(blobsInReach(peer.view, 0, undefined, true), 'with older agents').toContain(blobId('a'));
   expect(missingBlobs(peer.view, (blob) => blob === blobId('a'), true)).toEqual([]);
   expect(missingBlobs(peer.view, (blob) => blob === blobId('b'), false)).toHaveLength(1);
+});
+
+test('a staged release keeps all of its files, so that it needs no uplink in its window', () => {
+  const site = patched();
+  stand(site, { proven: image('b') });
+  const layers = [image('a on arm')];
+  const variant = { ...image('code on arm'), arch: 'arm64', layers, processTypes: {} };
+  site.run({ type: 'variant.set', app: TILL, key: variantKey(SLUG), variant });
+  site.run({ type: 'stack.set', name: NAME, arch: 'arm64/trixie', blob: blobId('b on arm'), bytes: 1 });
+  site.run({ type: 'formation.scale', app: TILL, updates: [{ type: 'web', quantity: 0 }] });
+  const kept = () => ['a', 'a on arm'].filter((text) => blobsInReach(site.view).has(blobId(text)));
+  expect(kept()).toEqual([]);
+
+  const record = {
+    site: siteId(0),
+    source: TILL,
+    revision: 1,
+    staged: { mark: blobId('order'), slug: SLUG, reason: null },
+    attempt: null,
+    owned: { settings: [], vars: [] },
+    copies: {},
+  };
+  site.run({ type: 'app.ordered', app: TILL, record });
+
+  expect(kept()).toEqual(['a', 'a on arm']);
 });
 
 test('an app in the trash keeps the image that it is held on', () => {

@@ -21,7 +21,7 @@ import { isInTrash } from '../../ledger/apps/trash/trashed-apps.ts';
 import { wasReady } from '../../ledger/apps/trash/heirs.ts';
 import { neededBlobsOf } from '../../ledger/releases/slug-stack.ts';
 import { formerStackImages } from '../../ledger/cluster/stack-image.ts';
-import { variantKey } from '../../ledger/releases/variants.ts';
+import { variantKey, variantsOf } from '../../ledger/releases/variants.ts';
 import type { SlugRef } from '../../ledger/releases/release-types.ts';
 
 /**
@@ -54,9 +54,7 @@ export function blobsInReach(
       .map(({ archive }) => archive)
       .concat(pointDumps(app));
     const sources = app.setup?.settled === null ? [app.setup.source] : [];
-    const uploads = uploadsInReach(app)
-      .concat(app.ordered?.staged?.slug ?? [])
-      .flatMap(blobsOf);
+    const uploads = uploadsInReach(app).flatMap(blobsOf).concat(stagedBlobs(app));
     const pushed = blobsOfTags(app.imageTags).map(({ id }) => id);
     const variants = app.recent.variants.flatMap(({ key, variant }) => {
       const slug = slugsInReach(app).find((each) => variantKey(each) === key);
@@ -96,6 +94,12 @@ function dumps(view: View, app: App, now: number): readonly BlobId[] {
     return (from && findAddonById(view, from)) ?? [];
   });
   return [...dumpsInReach(app, now), ...sources].flatMap(({ dump }) => dump?.stored?.archive ?? []);
+}
+
+/** Includes the images that built it. A site that lacks any file of a staged slug has to ask its office again. */
+function stagedBlobs(app: App): readonly BlobId[] {
+  const slug = app.ordered?.staged?.slug;
+  return slug == null ? [] : [slug, ...variantsOf(app, slug)].flatMap(blobsOfSlug);
 }
 
 /** A promoted slug is kept until every target has a release of it, even if the source app is destroyed. */
