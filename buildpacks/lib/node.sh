@@ -30,10 +30,12 @@ fetch_package() {
 # patched_node ARCH VERSION RANGE: prints the newest release in RANGE with the same major version, at least VERSION.
 # Fails if the registry does not answer soon. The cache is empty, because npm would answer from it when offline.
 patched_node() {
-  local cache found
+  local cache found range=${3:-*}
+  # For "*", npm lists only the version with the tag "latest".
+  [ "$range" != '*' ] || range=">=$2"
   cache=$(mktemp -d)
   found=$(timeout 20 npm view --cache "$cache" --fetch-retries 0 --fetch-timeout 5000 --no-update-notifier \
-    "node-linux-$1@$3" version --json 2>/dev/null) || found=
+    "node-linux-$1@$range" version --json 2>/dev/null) || found=
   rm -rf "$cache"
   [ -n "$found" ] && printf '%s\n' "$2" "$found" | tr -d '[]", ' | grep -E "^${2%%.*}(\.[0-9]+){2}$" | sort -V | tail -1
 }

@@ -126,6 +126,7 @@ test(
     const nodeFor = (node: string) =>
       chosen('nodejs', '', { 'package.json': JSON.stringify({ engines: { node } }) });
     expect(await nodeFor('>=18')).toBe(`${MAJOR}.100.1`);
+    expect(await nodeFor('*')).toBe(`${MAJOR}.100.1`);
     expect(await nodeFor(`<${MAJOR}.99`)).toBe(OWN_NODE);
     registry.stop();
     expect(await nodeFor('>=18')).toBe(OWN_NODE);
