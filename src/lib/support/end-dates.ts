@@ -13,7 +13,7 @@ const JAVA_LTS: Readonly<Record<number, Month>> = {
   17: [2027, 10],
   21: [2029, 12],
 };
-const MYSQL_LTS: Readonly<Record<string, Month>> = { '8.0': [2026, 4], '8.4': [2032, 4] };
+const MYSQL_LTS: Readonly<Record<string, Month>> = { '8.0': [2026, 4], '8.4': [2032, 4], '9.7': [2034, 4] };
 const MARIADB_LTS: Readonly<Record<string, Month>> = {
   '10.5': [2025, 6],
   '10.6': [2026, 7],
@@ -42,8 +42,11 @@ const SCHEDULES: Readonly<Record<string, Schedule>> = {
   Debian: (major) => [2004 + 2 * major, 6],
   'library/postgres': (major) => [2012 + major, 11],
   'library/nextcloud': (major) => [2027, 6 + 4 * (major - 34)],
-  'library/mysql': (major, minor) => MYSQL_LTS[`${major}.${minor}`],
-  'library/mariadb': (major, minor) => MARIADB_LTS[`${major}.${minor}`],
+  // All other versions before the newest long-term one had ended by these months. A tag such as `8` means a long-term one.
+  'library/mysql': (major, minor) =>
+    MYSQL_LTS[`${major}.${minor}`] ?? (major < 8 || major * 100 + minor < 907 ? [2026, 4] : undefined),
+  'library/mariadb': (major, minor) =>
+    MARIADB_LTS[`${major}.${minor}`] ?? (major < 10 || major * 100 + minor < 1203 ? [2026, 5] : undefined),
 };
 
 /**

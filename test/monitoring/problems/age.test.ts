@@ -44,6 +44,14 @@ test.each([
 });
 
 test.each([
+  ['mysql', ['5', '5.7.44', '8.3', '9.6'], ['8', '8.4', '9', '9.7', '26.7']],
+  ['mariadb', ['5.5', '10.3', '10.10', '11.7', '12.2'], ['10', '10.11', '11', '11.8', '12', '13.0']],
+])('old and short-term versions of %s have ended', (name, ended, others) => {
+  const all = [...ended, ...others];
+  expect(all.filter((tag) => hasEnded(`library/${name}`, tag, Date.UTC(2026, 7)))).toEqual(ended);
+});
+
+test.each([
   ['-----> Using Python 3.9.2', '3.9'],
   ['-----> Using the downloaded Ruby 3.2.1 and Bundler 2.4.1', '3.2'],
   ['-----> Using go1.22.5', '1.22'],
