@@ -24,6 +24,7 @@ export const ERROR_CODES = {
   bad_op: { status: 400, id: 'bad_op' },
   bad_invite: { status: 403, id: 'bad_invite' },
   unavailable: { status: 503, id: 'unavailable' },
+  restarting: { status: 503, id: 'restarting' },
   timeout: { status: 504, id: 'timeout' },
   internal: { status: 500, id: 'internal_server_error' },
 } as const;

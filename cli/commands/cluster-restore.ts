@@ -2,6 +2,8 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { RESTORE_HEADER, type RecoveryResource } from '../../src/api/data/backup.ts';
+import type { ClusterResource } from '../../src/api/hosts/cluster.ts';
+import { ERROR_CODES } from '../../src/errors.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
 import { unchecked } from '../lib/api/unchecked.ts';
 import { restartedAsMember } from '../lib/hosts/join-cluster.ts';
@@ -12,7 +14,7 @@ import {
   type Fields,
   parseTarget,
 } from '../lib/data/backups.ts';
-import { UsageError, CliError } from '../lib/line/cli-error.ts';
+import { ApiError, UsageError, CliError } from '../lib/line/cli-error.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
 import { COPY_MS } from '../lib/data/volumes.ts';
@@ -20,6 +22,7 @@ import { copyInsteadOfFile, wrongCopy } from '../lib/data/copies.ts';
 import type { UpdateProgress } from '../lib/print/screen.ts';
 
 const STEP_MS = 1_000;
+const RESTARTS_MAX = 3;
 
 /** `id` tells a repeat from the restore of something else. */
 type Source = { readonly id: string } & (
@@ -58,10 +61,8 @@ export default defineCommand({
         hint: 'Upgrade Kith on that host',
       });
     const patiently = { timeoutMs: COPY_MS };
-    const finish = async (): Promise<RecoveryResource | null> =>
-      isOld
-        ? null
-        : await orAbsent(api.post('/kith/cluster/restore/finish', { source: source.id }, patiently));
+    const finish = async (cluster: ClusterResource): Promise<RecoveryResource | null> =>
+      isOld ? null : await finishRestore(context, source.id, cluster);
     const begin = (): Promise<RecoveryResource> =>
       'target' in source
         ? api.post(
@@ -83,7 +84,7 @@ export default defineCommand({
       'Restoring the cluster',
       async (update): Promise<RecoveryResource> => {
         using _ = isOld ? null : showSteps(api, update);
-        const earlier = await finish();
+        const earlier = await finish(left);
         if (earlier !== null)
           return {
             notes: [
@@ -92,14 +93,32 @@ export default defineCommand({
             ],
           };
         const begun = await begin();
-        await restartedAsMember(api, world, left);
-        return (await finish()) ?? begun;
+        return (await finish(await restartedAsMember(api, world, left))) ?? begun;
       },
     );
     if (screen.isJson) return screen.json(recovery);
     for (const note of recovery.notes) screen.line(note);
   },
 });
+
+/** The agent restarts once more when Docker has imported the stack. @returns null if no such restore has begun */
+async function finishRestore(
+  { api, world }: Pick<Context, 'api' | 'world'>,
+  source: string,
+  first: ClusterResource,
+): Promise<RecoveryResource | null> {
+  for (let cluster = first, restarts = 0; ; restarts += 1) {
+    try {
+      return await orAbsent(api.post('/kith/cluster/restore/finish', { source }, { timeoutMs: COPY_MS }));
+    } catch (error) {
+      const isRefusal = error instanceof ApiError && error.id !== ERROR_CODES.restarting.id;
+      if (isRefusal || restarts === RESTARTS_MAX) throw error;
+      const next = await restartedAsMember(api, world, cluster).catch(() => null);
+      if (next === null) throw error;
+      cluster = next;
+    }
+  }
+}
 
 function showSteps(api: Context['api'], update: UpdateProgress): Disposable {
   let isOver = false;

@@ -4,6 +4,7 @@ import type { EngineStack } from '../../../src/interfaces/stack.ts';
 import { planStackStart } from '../../../src/deploys/stack/plan-stack-start.ts';
 import { IMPORTING_STACK, NO_STACK } from '../../../src/deploys/stack/stack-order.ts';
 import { DEFAULT_STACK } from '../../../src/stacks.ts';
+import { readRestoreRecord } from '../../data/backups/cluster/restore-record.ts';
 import { isAlive } from '../../lib/docker/docker.ts';
 import { findEngine } from '../../lib/docker/engine.ts';
 import { findStackEngine } from '../../lib/docker/stack-engine.ts';
@@ -66,10 +67,13 @@ async function install(context: AgentContext, stack: StackKeeper): Promise<'read
   const holder = containers?.find(({ Labels }) => Labels[LABEL.role] === 'berth');
   const found = holder === undefined ? first : await recover(stack, first, holder.Id);
   const wanted = stack.wanted(context.view());
+  // A damaged record must not stop the start. The restore's own chore reports it.
+  const restore = await readRestoreRecord({ dir, localPeer: context }).catch(() => null);
   const plan = planStackStart({
     isPresent: found.present,
     isOutdated: wanted !== null && found.blob !== wanted.blob,
     usedProcesses: config.runtime === 'auto' && (await lastRuntime(dir.path)) === 'process',
+    isRestoring: restore?.isFinished === false,
     hasDynos: await hasDynos(dir.path, containers),
     hasRestarted: restarted.has(dir.path),
   });

@@ -5,6 +5,8 @@ export type StackAtStart = {
   readonly isOutdated: boolean;
   /** The runtime is `auto`, and last ran dynos as processes. */
   readonly usedProcesses: boolean;
+  /** The cluster has just come from a backup. Its apps must not start as processes because the empty one used those. */
+  readonly isRestoring?: boolean;
   /** Dynos have outlived the last agent. */
   readonly hasDynos: boolean;
   /** The agent has restarted after an import. If that import failed, it must not restart for ever. */
@@ -20,9 +22,9 @@ export type StackAtStart = {
 export type StackStart = 'skip' | 'background' | 'wait' | 'without-dynos';
 
 export function planStackStart(found: StackAtStart): StackStart {
-  const { isPresent, isOutdated, usedProcesses, hasDynos, hasRestarted } = found;
+  const { isPresent, isOutdated, usedProcesses, hasDynos, hasRestarted, isRestoring = false } = found;
   if (isPresent) return isOutdated ? 'skip' : 'wait';
-  if (hasRestarted || (isOutdated && usedProcesses)) return 'skip';
+  if (hasRestarted || (isOutdated && usedProcesses && !isRestoring)) return 'skip';
   if (!hasDynos) return 'without-dynos';
   // An agent that cannot see its dynos would report them gone, and they would run twice. Their router still serves.
   return usedProcesses ? 'background' : 'wait';

@@ -19,8 +19,13 @@ test('the doctor reports a failed restore until it is finished', async () => {
   peer.run({ type: 'volume.create', app, volume, name: 'data', place: { peer: peer.id, copy } });
   let now = 0;
   const setbacks = new HostSetbacks(join(dir.path, 'setbacks'), pino({ enabled: false }), () => now);
-  const localPeer = { self: peer.id, view: () => peer.view, when: async (isMet: () => boolean) => isMet() };
-  const parts = { dir, setbacks, localPeer } as unknown as BackupParts;
+  const localPeer = {
+    self: peer.id,
+    view: () => peer.view,
+    peers: () => [],
+    when: async (isMet: () => boolean) => isMet(),
+  };
+  const parts = { dir, setbacks, localPeer, closing: new AbortController().signal } as unknown as BackupParts;
   const cluster = peer.view.cluster ?? '';
   await writeRestoreRecord(parts, { cluster, source: null, at: 0, hosts: [], notes: [], isFinished: false });
   const restores = new ClusterRestores(parts, new Recoveries(parts));

@@ -18,6 +18,7 @@ test.each<[string, Partial<StackAtStart>, StackStart]>([
   ['uses an outdated image until the new one is imported', { isPresent: true, hasDynos: true }, 'skip'],
   ['does not repeat a failed import', { hasRestarted: true }, 'skip'],
   ['keeps using processes', { usedProcesses: true }, 'skip'],
+  ['starts no restored app as a process', { usedProcesses: true, isRestoring: true }, 'without-dynos'],
   [
     'adopts processes during a pull',
     { usedProcesses: true, hasDynos: true, isOutdated: false },

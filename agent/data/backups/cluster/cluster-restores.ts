@@ -11,7 +11,7 @@ import { serverUp } from '../finish-recovery.ts';
 import type { BackupParts } from '../parts.ts';
 import { untilReady } from '../recover-volume.ts';
 import type { Recoveries } from '../recoveries.ts';
-import { awaitedServers, loadingStep } from './loading-step.ts';
+import { awaitedServers, awaitsStack, loadingStep } from './loading-step.ts';
 import { originalWatch } from './original-cluster.ts';
 import { restoreCluster } from './restore-cluster.ts';
 import { readRestoreRecord, writeRestoreRecord } from './restore-record.ts';
@@ -21,6 +21,8 @@ type Notes = Promise<readonly string[]>;
 
 /** After a power cut, the target may boot later than this host. Each attempt may download a whole backup. */
 const RETRY: BackOff = { firstMs: 30_000, maxMs: 24 * 3_600_000 };
+/** An import on an SD card takes longer than a server may take to start. */
+const STACK_MS = 30 * 60_000;
 const WORK = { kind: 'restore', key: 'cluster' } as const;
 
 /** A restore outlives its client and the agent, so a repeated request waits for the same result. */
@@ -91,6 +93,11 @@ export class ClusterRestores {
       this.#parts.setbacks.succeeded(WORK);
       return notes;
     } catch (error) {
+      if (this.#parts.closing.aborted)
+        throw new PlatformError('restarting', 'The agent is restarting, and will then continue the restore', {
+          hint: 'Repeat the command to wait for the result',
+          cause: error,
+        });
       this.#parts.setbacks.failed(WORK, error, true);
       throw error;
     }
@@ -101,6 +108,12 @@ export class ClusterRestores {
     // Another attempt may have ended since the caller read the record.
     const record = await readRestoreRecord(parts);
     if (record?.isFinished !== false) return record?.notes ?? [];
+    const { localPeer, closing } = parts;
+    const hasStack = (): boolean => !awaitsStack(localPeer.view(), localPeer.peers(), localPeer.self);
+    if (!hasStack() && !(await localPeer.when(hasStack, { withinMs: STACK_MS, signal: closing })))
+      throw new PlatformError('unavailable', 'Cannot finish the restore: Docker has not imported the stack', {
+        hint: 'See `kith doctor`, then repeat the restore',
+      });
     const loaded: string[] = [];
     for (const owned of allVolumes(parts.localPeer.view())) {
       const ref = { app: owned.app.id, volume: owned.volume.id };

@@ -8,9 +8,13 @@ import { isServerVolume } from '../../../../src/data/backups/restic-rules.ts';
 import type { PeerId } from '../../../../src/ids.ts';
 import type { App } from '../../../../src/ledger/apps/app-types.ts';
 import { writerOf } from '../../../../src/ledger/volumes/holders.ts';
+import { hasImage } from '../../../../src/deploys/stack/default-stack.ts';
+import { IMPORTING_STACK, runsOnlyImages } from '../../../../src/deploys/stack/stack-order.ts';
+import { STACKS } from '../../../../src/stacks.ts';
 
 /** What a restored cluster is doing while it has its ledger, but not yet all its data. */
 export function loadingStep(view: View, peers: readonly PeerStatus[], self: PeerId): string {
+  if (awaitsStack(view, peers, self)) return 'importing the stack into Docker';
   for (const { app, volume } of allVolumes(view)) {
     if (volume.recovery === undefined) continue;
     const states = runningDynos(app, peers).map(({ state }) => state);
@@ -24,6 +28,14 @@ export function loadingStep(view: View, peers: readonly PeerStatus[], self: Peer
     runningDynos(app, peers).every(({ state }) => state !== 'up'),
   );
   return starting === undefined ? 'opening the volumes' : `waiting for the server "${starting.name}"`;
+}
+
+/** Whether Docker has yet to get a stack that came with the backup. */
+export function awaitsStack(view: View, peers: readonly PeerStatus[], self: PeerId): boolean {
+  const own = peers.find(({ peer }) => peer === self)?.facts;
+  if (own == null) return false;
+  if (own.runtimeDown === IMPORTING_STACK) return true;
+  return runsOnlyImages(own) && STACKS.some((stack) => hasImage(view, own.arch, stack));
 }
 
 /** The database servers that should run on this host. */

@@ -22,12 +22,14 @@ const shape = z.object({
 /** What the host of a restore remembers across its restart. */
 export type RestoreRecord = z.infer<typeof shape>;
 
+type Reader = Pick<BackupParts, 'dir'> & { readonly localPeer: Pick<BackupParts['localPeer'], 'view'> };
+
 export async function writeRestoreRecord({ dir }: BackupParts, record: RestoreRecord): Promise<void> {
   await replaceFile(join(dir.path, FILE), JSON.stringify(record));
 }
 
 /** Null unless this host has restored its present cluster. */
-export async function readRestoreRecord({ dir, localPeer }: BackupParts): Promise<RestoreRecord | null> {
+export async function readRestoreRecord({ dir, localPeer }: Reader): Promise<RestoreRecord | null> {
   const text = await unlessMissing(readFile(join(dir.path, FILE), 'utf8'));
   const record = text === null ? null : shape.parse(JSON.parse(text));
   return record?.cluster === localPeer.view().cluster ? record : null;
