@@ -44,6 +44,7 @@ const PROJECTS = {
   // These share one Docker Engine, so they run one after another.
   docker: { ...WITH_AGENTS, maxWorkers: 1, sequence: { groupOrder: 2 } },
   'docker-apart': { ...WITH_AGENTS, maxWorkers: 1, sequence: { groupOrder: 2 } },
+  'docker-current': { ...WITH_AGENTS, maxWorkers: 1, sequence: { groupOrder: 2 } },
   // The files of a worker share Chromium and an agent. See `test/browser/dashboard.ts`.
   browser: { ...WITH_AGENTS, isolate: false, maxWorkers: 3, sequence: { groupOrder: 3 } },
   // These only compute, under a virtual clock.

@@ -13,10 +13,11 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setup as buildKith } from '../test/cluster/bundle-agent.ts';
-import { NEED_NAMES } from '../test/helpers/needs.ts';
+import { isMet, NEED_NAMES, NEEDS } from '../test/helpers/needs.ts';
 import { tempDir } from '../test/helpers/temp-dir.ts';
 import { ROOT } from './lib/agent-process.ts';
 import { costliestFiles } from './test/costs.ts';
+import { startNewUsersHost } from './test/new-users-host.ts';
 import {
   failed,
   outcomeOfRun,
@@ -33,6 +34,8 @@ import {
   FRESH_MACHINE,
   hasStack,
   installPackages,
+  mountCgroups,
+  newestStackFile,
   startEngine,
   unmetNeeds,
 } from './test/set-up.ts';
@@ -55,7 +58,11 @@ const PRIVATE_NETWORK = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && e
 /** npm passes a Ctrl-C on, so it arrives twice. */
 const ECHO_MS = 1_000;
 
-type Run = Selection & { readonly scratch: string };
+type Run = Selection & {
+  readonly scratch: string;
+  /** Goes before the command of vitest. */
+  readonly prefix?: readonly string[];
+};
 
 const outcomes: Outcome[] = [];
 const selection = select(process.argv.slice(2));
@@ -116,7 +123,11 @@ async function passesOnFreshMachine(scratch: string): Promise<boolean> {
 }
 
 async function runSideBySide(run: Run, started: AsyncDisposableStack): Promise<void> {
-  const usesDocker = run.mayChangeHost && run.files.some((file) => projectOf(file).startsWith('docker'));
+  const withDocker = run.files
+    .map(projectOf)
+    .filter((name) => run.mayChangeHost && name.startsWith('docker'));
+  if (withDocker.length > 0) await mountCgroups();
+  const usesDocker = withDocker.some((name) => name !== 'docker-current');
   if (usesDocker) started.use(await startEngine(run.scratch));
   const checks = run.hasChecks ? Object.entries(CHECKS).map(([name, command]) => check(name, command)) : [];
   const built = usesDocker ? stack(run) : Promise.resolve();
@@ -125,11 +136,24 @@ async function runSideBySide(run: Run, started: AsyncDisposableStack): Promise<v
   const shared = vitest(run, 'together').then(() => vitest(run, 'agents-shared'));
   await Promise.all([
     built.then(() => vitest(run, 'docker', 'docker-shared')),
+    withDocker.includes('docker-current') && isMet(NEEDS['docker-current'])
+      ? onNewUsersHost(run)
+      : vitest(run, 'docker-current'),
     vitest(run, 'browser').then(() => vitest(run, 'agents', 'mocking', 'parts')),
     Promise.all([built, shared]).then(() => vitest(run, 'docker-apart')),
     vitest(run, 'sim'),
     ...checks,
   ]);
+}
+
+async function onNewUsersHost(run: Run): Promise<void> {
+  try {
+    await using parts = new AsyncDisposableStack();
+    const prefix = await startNewUsersHost(parts, await newestStackFile(run.scratch), interrupt.signal);
+    await vitest({ ...run, prefix }, 'docker-current');
+  } catch (error) {
+    outcomes.push(failed(`the host with a current Docker Engine: ${String(error)}`));
+  }
 }
 
 async function stack({ scratch }: Run): Promise<void> {
@@ -164,6 +188,7 @@ async function runFiles(run: Run, files: readonly string[], tagFilters: readonly
   const report = join(run.scratch, `${randomUUID()}.json`);
   const unmet = run.tier === 'quick' ? [] : await unmetNeeds(run.mayChangeHost);
   const isOk = await succeeds([
+    ...(run.prefix ?? []),
     // The simulator fills the time in which the other tests wait.
     ...(name === 'sim' && run.mayChangeHost ? ['nice', '-n', '5'] : []),
     ...(name === 'browser' && !unmet.includes('netlab') ? PRIVATE_NETWORK : []),

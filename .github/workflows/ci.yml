@@ -36,14 +36,14 @@ jobs:
       options: --user root --privileged --cgroupns host --init
       volumes:
         - /dev:/dev
-        # Docker Engines cannot keep their layers on the container's own overlay.
+        # Docker Engines cannot keep their layers on the container's own overlay. The current Engine has them in /tmp.
         - /var/lib/docker
         - /tmp
     steps:
       - name: Install git and npm
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git npm
+          apt-get install -y --no-install-recommends ca-certificates debian-archive-keyring git npm
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:

@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
+import { createInterface, type Interface } from 'node:readline';
 import type { Ready } from '../../agent/agent.ts';
 import { builtLauncher } from './built-kith.ts';
 import { killContainers, removeFromEngine } from './host-containers.ts';
@@ -44,10 +44,12 @@ export function inNetwork(network: string, program: string): [string, ...string[
 export class AgentProcess {
   readonly dir: string;
   readonly name: string;
-  readonly ready: Ready;
+  ready: Ready;
   readonly child: ChildProcess;
+  readonly #lines: Interface;
 
-  private constructor(options: AgentOptions, ready: Ready, child: ChildProcess) {
+  private constructor(options: AgentOptions, ready: Ready, child: ChildProcess, lines: Interface) {
+    this.#lines = lines;
     this.dir = options.dir;
     this.name = options.name;
     this.ready = ready;
@@ -102,7 +104,12 @@ export class AgentProcess {
     })) as [string];
     // The agent is ready, so a later exit or timeout is not a startup failure.
     failed.catch(() => undefined);
-    return new AgentProcess(options, JSON.parse(line) as Ready, child);
+    return new AgentProcess(options, JSON.parse(line) as Ready, child, lines);
+  }
+
+  /** Keeps `ready` current when the agent restarts by itself, as it does to switch to containers. */
+  followRestarts(): void {
+    this.#lines.on('line', (line) => (this.ready = JSON.parse(line) as Ready));
   }
 
   get token(): string {

@@ -37,6 +37,12 @@ export class LabEngine {
     this.#cgroup = `${basename(dirname(dir))}-${basename(dir)}`;
   }
 
+  /** The option for `nsenter`. */
+  get mounts(): string {
+    if (this.#mounts === null) throw new Error('The host is off');
+    return this.#mounts;
+  }
+
   get processes(): readonly number[] {
     return hostProcesses(this.#dir);
   }
@@ -78,8 +84,7 @@ export class LabEngine {
 
   /** Runs a program, such as `mount`, that only this host should notice. */
   async inside(...command: readonly string[]): Promise<void> {
-    if (this.#mounts === null) throw new Error('The host is off');
-    must(await run('nsenter', [this.#mounts, ...command]));
+    must(await run('nsenter', [this.mounts, ...command]));
   }
 
   powerOff(): void {

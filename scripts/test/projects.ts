@@ -7,6 +7,7 @@ export type Project =
   | 'browser'
   | 'docker'
   | 'docker-apart'
+  | 'docker-current'
   | 'docker-shared'
   | 'mocking'
   | 'parts'
@@ -24,6 +25,7 @@ export function projectOf(file: string): Project {
   const text = textOf(file);
   const isSharing = text.includes('/shared-cluster.ts');
   if (file.startsWith('test/browser/') || file === 'test/cluster/dashboard.test.ts') return 'browser';
+  if (/(@module-tag |tags: \[')docker-current/.test(text)) return 'docker-current';
   if (STARTS_ENGINE.test(file)) return 'docker-apart';
   if (file.startsWith('test/docker/') || text.includes("{ tags: ['docker'] }"))
     return isSharing ? 'docker-shared' : 'docker';

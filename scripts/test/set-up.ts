@@ -3,11 +3,12 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readScript } from '../../outside/read-script.ts';
 import { findStackEngine } from '../../agent/lib/docker/stack-engine.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
+import { DEFAULT_STACK, NEWEST_STACK, type StackSpec } from '../../src/stacks.ts';
 import {
   CONDA_DIR,
   isMet,
@@ -76,10 +77,13 @@ async function installDebian(needs: readonly Need[]): Promise<void> {
   await step('install the packages', 'apt-get', ['install', ...flags, ...known]);
 }
 
+export async function mountCgroups(): Promise<void> {
+  if (isMet(NEEDS.docker)) await step('mount the cgroups', 'sh', ['-c', MOUNT_CGROUPS]);
+}
+
 /** Starts a Docker Engine unless one is running. Disposal stops only an Engine that was started here. */
 export async function startEngine(scratch: string): Promise<AsyncDisposable | null> {
   if (!isMet(NEEDS.docker) || (await findStackEngine()) !== null) return null;
-  await step('mount the cgroups', 'sh', ['-c', MOUNT_CGROUPS]);
   const path = join(scratch, 'dockerd.log');
   await using log = await open(path, 'a');
   // Docker picks the best storage driver for the disk. On some disks only vfs works, and it must be named.
@@ -99,8 +103,19 @@ export async function hasStack(): Promise<boolean> {
 /** Builds the stack image, if the Docker tests can run here. @returns false if the build failed */
 export async function buildStack(scratch: string): Promise<boolean> {
   if (!isMet(NEEDS.docker) || (await findStackEngine()) === null) return true;
-  say(`Building the image "${STACK_IMAGE}" for the Docker tests`);
-  const args = ['--level', '1', '--out', join(scratch, 'stack.tar.zst')];
+  return await runStackScript(DEFAULT_STACK, ['--out', join(scratch, 'stack.tar.zst')]);
+}
+
+/** The file of the newest stack. It is built unless KITH_TEST_STACK names an existing one. */
+export async function newestStackFile(scratch: string): Promise<string> {
+  const file = resolve(process.env['KITH_TEST_STACK'] || join(scratch, 'newest.tar.zst'));
+  if (existsSync(file) || (await runStackScript(NEWEST_STACK, ['--no-image', '--out', file]))) return file;
+  throw new Error('Cannot build the stack (see above)');
+}
+
+async function runStackScript({ name, suite }: StackSpec, flags: readonly string[]): Promise<boolean> {
+  say(`Building the stack "${name}" for the Docker tests`);
+  const args = ['--suite', suite, '--level', '1', ...flags];
   const began = performance.now();
   const isBuilt = await step('build the stack image', join(ROOT, 'scripts', 'stack'), args);
   if (isBuilt) say(`Built the stack image in ${Math.round((performance.now() - began) / 1_000)} s`);

@@ -30,6 +30,25 @@ function program(name: string): string {
   return `{/usr/local,/usr,}/{bin,sbin}/${name}`;
 }
 
+const FOR_DOCKER = {
+  'docker.io': program('dockerd'),
+  'docker-compose': program('docker-compose'),
+  'docker-registry': program('docker-registry'),
+  'btrfs-progs': program('mkfs.btrfs'),
+  xfsprogs: program('mkfs.xfs'),
+  iproute2: program('ip'),
+  iptables: program('iptables'),
+  'busybox-static': '/usr/share/doc/busybox-static',
+  procps: program('pgrep'),
+  // Early copies of Debian 12 lack the key of later releases.
+  'debian-archive-keyring': '/usr/share/keyrings/debian-archive-trixie-automatic.*',
+  // For scripts/stack.
+  curl: program('curl'),
+  debootstrap: program('debootstrap'),
+  'xz-utils': program('xz'),
+  zstd: program('zstd'),
+};
+
 export const NEEDS = {
   actionlint: { conda: ['actionlint'] },
   apt: { packages: { apt: program('apt-get') } },
@@ -53,25 +72,9 @@ export const NEEDS = {
     packages: { gunicorn: program('gunicorn'), 'python3-django': '/usr/lib/python3/dist-packages/django' },
   },
   /** Also requires a running Engine with the stack image. The tests start further Engines and read firewall rules. */
-  docker: {
-    packages: {
-      'docker.io': program('dockerd'),
-      'docker-compose': program('docker-compose'),
-      'docker-registry': program('docker-registry'),
-      'btrfs-progs': program('mkfs.btrfs'),
-      xfsprogs: program('mkfs.xfs'),
-      iproute2: program('ip'),
-      iptables: program('iptables'),
-      'busybox-static': '/usr/share/doc/busybox-static',
-      procps: program('pgrep'),
-      // For scripts/stack.
-      curl: program('curl'),
-      debootstrap: program('debootstrap'),
-      'xz-utils': program('xz'),
-      zstd: program('zstd'),
-    },
-    check: IS_ROOT,
-  },
+  docker: { packages: FOR_DOCKER, check: IS_ROOT },
+  /** The whole file runs on what a new user gets. See `scripts/test/new-users-host.ts`. */
+  'docker-current': { packages: FOR_DOCKER, check: IS_ROOT },
   fuse: { check: `${IS_ROOT} && test -c /dev/fuse && unshare --mount true` },
   go: { packages: { 'golang-go': '/usr/bin/go' } },
   homelab: {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { lookInContainer, lookInProcess } from '../../../agent/dynos/folders/look-helper.ts';
 import { Looker } from '../../../agent/dynos/folders/looker.ts';
-import { STACK_IMAGE } from '../../../src/api/stack.ts';
+import { NEWEST_STACK } from '../../../src/stacks.ts';
 import { judgeSighting } from '../../../src/dynos/folders/sighting.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 
@@ -31,8 +31,8 @@ async function looksAtFolders(start: typeof lookInProcess): Promise<void> {
 
 test('looks at folders from a process', () => looksAtFolders(lookInProcess));
 
-test('looks at folders from a container', { tags: ['docker'] }, () =>
-  looksAtFolders(() => lookInContainer(STACK_IMAGE)),
+test('looks at folders from a container', { tags: ['docker-current'] }, () =>
+  looksAtFolders(() => lookInContainer(NEWEST_STACK.image)),
 );
 
 test('a mount that never answers costs one look, and blocks nothing else', { tags: ['fuse'] }, async () => {
