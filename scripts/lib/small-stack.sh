@@ -2,6 +2,8 @@
 # Prints a tar of the parts of the stack that dynos, databases and the firewall use. The small programs of /usr/bin come
 # too, but only with the libraries that the named programs need.
 cd / || exit
+# Debian's wrapper for these needs all of Perl.
+ln -sf /usr/lib/postgresql/*/bin/{psql,pg_dump,pg_restore} usr/bin/
 programs="$(printf 'usr/bin/%s ' bash cp curl find grep mawk perl redis-check-rdb redis-cli setpriv tar tini)"
 programs+=" $(echo usr/lib/postgresql/*/bin/* usr/sbin/{chroot,ip*tables*,xtables*} usr/bin/ip)"
 libraries=$(ldd $programs 2>/dev/null | grep -o '[[:space:]]/lib[^ ]*' | sed 's:^.:/usr:' | sort -u)

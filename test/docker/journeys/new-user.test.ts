@@ -173,9 +173,9 @@ test('a new host restores the apps, volumes and databases after the loss of all 
   const fresh = cluster.stranger('fresh');
   await fresh.start();
   fresh.agent.followRestarts();
-  await fresh.kith(['cluster:restore', nas], SEALED);
+  const { notes } = await fresh.json<{ notes: string[] }>(['cluster:restore', nas], SEALED);
   expect(await fresh.peers()).toMatchObject([{ name: 'fresh', runtime: 'docker' }]);
-  // A pin outlives its host.
+  expect(notes.join()).toContain('kith ps:unpin web -a shop');
   await fresh.kith(['ps:unpin', 'web', '-a', 'shop']);
   await expectStored(fresh, backedUp);
   expect(await page(fresh, 'shop', '/')).toMatch(/^13\./);

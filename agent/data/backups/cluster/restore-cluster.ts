@@ -290,6 +290,14 @@ function notesOn({ blobs }: BackupParts, { before, view }: RestoredLedger): read
     `Restored apps: ${listSome(apps.map(({ name }) => name)) || 'none'}`,
     ...unusable.map(({ name }) => `The backup lacks the slug of "${name}". Deploy the app again`),
     ...lost.map(({ app, volume }) => `The backup lacks the volume "${volume.name}" of "${app.name}"`),
+    ...apps.flatMap(({ name, pins }) =>
+      [...pins]
+        .filter(([, { peer }]) => view.members.get(peer)?.state !== 'member')
+        .map(
+          ([type]) =>
+            `"${name}" has ${type} pinned to a former host. To start it here, run \`kith ps:unpin ${type} -a ${name}\``,
+        ),
+    ),
     ...allVolumes(before)
       .filter(({ volume }) => failsOver(volume))
       .map(
