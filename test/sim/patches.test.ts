@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { AppId, ProcessType } from '../../src/ids.ts';
+import type { AppId, ProcessType, VolumeId } from '../../src/ids.ts';
 import { formerStackImages } from '../../src/ledger/cluster/stack-image.ts';
 import { FORMAT_WITH_PATCHES } from '../../src/ledger/format.ts';
 import { isOverdue, isStopHour } from '../../src/peer/patches/when-to-stop.ts';
@@ -135,6 +135,68 @@ test('a start that times out while its host stands still does not count against 
   stage.run(HOUR);
   patches.reach(id, 'current');
   expect(patches.images()).toEqual(['second', 'second']);
+});
+
+test('an outage of Docker during a trial does not count against the image', () => {
+  const { stage, patches, id } = shop(1);
+  patches.publish('second');
+  stage.run(5_000);
+  stage.at.runtime.goAway(true);
+  stage.run(5_000);
+  stage.at.runtime.comeBack();
+  patches.reach(id, 'current');
+  expect(patches.images()).toEqual(['second', 'second']);
+});
+
+test('an outage that the old dyno shares does not count against the image', () => {
+  const { stage, patches, id } = shop(1);
+  patches.publish('second');
+  stage.run(5_000);
+  patches.flaw = 'errors';
+  stage.run(15_000);
+  patches.flaw = undefined;
+  patches.reach(id, 'current');
+  expect(patches.starts).toEqual(['web.1 second', 'worker.1 second']);
+});
+
+/** An app with a volume, whose only dyno has just started on the image. */
+function tryWithVolume(image: string): Shop {
+  const { stage, patches, id } = shop(1);
+  const ref = { app: id, volume: '00000000-0000-4000-8000-0000000000aa' as VolumeId };
+  const place = { peer: stage.at.peer, copy: '1'.repeat(16) };
+  stage.scale({ worker: 0 });
+  stage.do(stage.at, { type: 'volume.create', ...ref, name: 'data', place });
+  stage.do(stage.at, { type: 'volume.ready', ...ref, by: place.peer, copy: place.copy });
+  stage.do(stage.at, { type: 'volume.mount', ...ref, mount: { process: 'web', path: '/app/data' } });
+  stage.run(MINUTE);
+  patches.setHour(2 * MINUTE);
+  patches.publish(image);
+  stage.until('the trial begins', () => patches.images().includes(image), 5 * MINUTE);
+  stage.run(3_000);
+  return { stage, patches, id };
+}
+
+test.each([11, 60])('a trial goes on after an outage of the agent for %i minutes', (minutes) => {
+  const { stage, patches } = tryWithVolume('errors');
+  stage.at.crash('agent-down');
+  stage.run(minutes * MINUTE);
+  stage.at.start();
+  stage.run(3 * MINUTE);
+  expect([pinned(stage), ...patches.images()]).toEqual([1, 'first']);
+});
+
+test.each([0, 2 * MINUTE])('one error after an outage of the agent stops no dyno (%i ms in)', (ms) => {
+  const { stage, patches, id } = tryWithVolume('second');
+  stage.run(ms);
+  patches.starts.length = 0;
+  stage.at.crash('agent-down');
+  stage.run(6 * MINUTE);
+  patches.flaw = 'errors';
+  stage.at.start();
+  stage.run(3_000);
+  patches.flaw = undefined;
+  stage.run(2 * MINUTE);
+  expect([patches.standing(id), ...patches.starts]).toEqual(['current']);
 });
 
 test('an app that answered 500 before takes the image', () => {

@@ -58,6 +58,8 @@ export type StackTrial = {
   readonly stage: 'trying' | 'watched' | 'comparing';
   /** Another dyno serves the slot, so this one counts as starting. */
   readonly isHidden?: boolean;
+  /** The runtime has been away, so a failure says nothing about the image. */
+  readonly isExcused?: true;
   /** How the predecessor failed. Absent if the slot was failing already. */
   readonly failure?: string;
   readonly failedAfterMs?: number;

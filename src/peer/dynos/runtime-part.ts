@@ -1,5 +1,6 @@
 import { RUNTIME_GRACE_MS } from '../../dynos/life/timeouts.ts';
 import type { PeerFacts } from '../../facts.ts';
+import { ChunkedMap } from '../../lib/collections/chunked-map.ts';
 import type { PeerState } from '../state.ts';
 import type { Work } from '../work.ts';
 
@@ -13,6 +14,7 @@ export function onRuntime(work: Work, on: boolean, reason: string): void {
   if (!on) {
     const { since, isLost } = state.runtimeDown ?? { since: now.mono, isLost: false };
     state.runtimeDown = { since, reason, isLost };
+    excuseTrials(state);
     return;
   }
   if (state.runtimeDown === null) return;
@@ -23,6 +25,15 @@ export function onRuntime(work: Work, on: boolean, reason: string): void {
     if (!isGoing && life.state.tag !== 'stopping' && life.state.tag !== 'crashed') continue;
     const signal = isGoing ? 'SIGTERM' : 'SIGKILL';
     work.effects.push({ tag: 'dyno', life, effect: { tag: 'signal', signal } });
+  }
+}
+
+/** A dyno's exit may be reported before the outage that caused it, or after. */
+function excuseTrials(state: Work['state']): void {
+  for (const life of state.dynos.values()) {
+    if (life.trial === undefined) continue;
+    const trial = { ...life.trial, isExcused: true } as const;
+    state.dynos = ChunkedMap.from(state.dynos).with(life.dyno, { ...life, trial });
   }
 }
 

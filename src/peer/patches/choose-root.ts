@@ -14,7 +14,7 @@ import { liveDynos, type LiveDyno } from '../outcomes/live-dynos.ts';
 import { peerStatusesIn } from '../peer-statuses.ts';
 import type { PeerState } from '../state.ts';
 
-/** A label never changes, so it tells of a trial long after that has ended. */
+/** A label never changes, so it tells of a comparison long after that has ended. */
 const RESUMED_MS_MAX = 10 * 60_000;
 
 /** A trial that fails later than this has probably timed out while its host stood still. */
@@ -93,6 +93,7 @@ export function restartOf(state: PeerState, life: DynoLife, now: number): Start 
       stage: 'comparing',
       isHidden: isCovered && slot.listens,
       ...(isFirst &&
+        trial.isExcused !== true &&
         failedAfterMs < BLAMED_MS_MAX && {
           failure: `${slot.type}.${slot.index} ${lastEnd}`,
           failedAfterMs,
@@ -141,8 +142,14 @@ export function withRoot(
   const isHidden =
     trial.isHidden === true &&
     all.some((each) => each !== found && each.slot.slot === slot.slot && each.exited === null);
+  const choice = choiceHere(host, slot);
+  // However long the agent was away, a dyno that nobody has judged must not prove its image.
+  const isOpen =
+    trial.stage === 'comparing'
+      ? wall - launchedAt <= RESUMED_MS_MAX
+      : choice?.former !== undefined && choice.current.id === trial.image;
   // A reboot looks like an exit.
-  const isOver = exited !== null || (!isHidden && wall - launchedAt > RESUMED_MS_MAX);
+  const isOver = exited !== null || !(isHidden || isOpen);
   return { ...found, trial: isOver ? undefined : { ...trial, isHidden } };
 }
 

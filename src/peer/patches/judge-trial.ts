@@ -34,9 +34,9 @@ export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): 
     tell(work, life, { tag: 'trial', trial: { ...trial, isHidden: false } });
   const health = healthOf(work, app, choice, life, old);
   const forMs = lastedMs(work, `${life.dyno} ${health.tag}`);
+  // Errors that come and go must end the trial too. The time without an agent does not count.
+  const isLate = lastedMs(work, `${life.dyno} is judged`) >= SLOW_MS;
   if ('why' in health) {
-    // Errors that come and go must end the trial too.
-    const isLate = work.now.mono - life.state.at >= SLOW_MS;
     if (!isLate && (health.tag === 'slow' || forMs < steadyMs)) return;
     if (trial.stage !== 'comparing') return tell(work, life, { tag: 'unfit', why: health.why });
     return old?.isCycling === true
@@ -85,6 +85,7 @@ function blame(work: PatchWork, app: App, choice: StackChoice, life: DynoLife, t
   );
   if (failure === undefined || former === undefined || wanted.id !== image || !isWanted || !work.hasUpgraded)
     return tell(work, life, { tag: 'trial', trial: null });
+  if (trial.isExcused === true) return tell(work, life, { tag: 'trial', trial: null });
   // It starts slowly on both images. The next attempt allows for that.
   if (failedAfterMs >= SLOW_MS && 2 * bootTimeMs(life) >= failedAfterMs)
     return tell(work, life, { tag: 'trial', trial: null });
@@ -115,7 +116,10 @@ function healthOf(
   if (status === null || isGoodAnswer(status)) return { tag: 'good' };
   const isOwed = owesAnswer(work, app, life, old);
   if (isOwed !== true) return { tag: isOwed === false ? 'good' : 'open' };
-  return { tag: NOT_READY.includes(status) ? 'slow' : 'bad', why: describeAnswer(status) };
+  // If the old dyno fails too, something that both use is probably down, such as their database.
+  const beside = old && replyTo(work, { type: 'ask', id: `${old.dyno} now`, dyno: old.dyno }, ASK_MS)?.status;
+  const isShared = beside != null && !isGoodAnswer(beside);
+  return { tag: isShared || NOT_READY.includes(status) ? 'slow' : 'bad', why: describeAnswer(status) };
 }
 
 /** Whether the slot has answered well on the former image. Undefined until that is known. */
