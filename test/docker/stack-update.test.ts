@@ -82,6 +82,10 @@ test('makes a new image only if a package has changed, and sends only the change
 
 test.each([
   ['cannot read all of its sources', 'echo "deb [trusted=yes] file:/absent ./" >>/etc/apt/sources.list'],
+  [
+    'the new packages break "sleep"',
+    'mkdir -p /tmp/p/usr/bin; cp /usr/bin/false /tmp/p/usr/bin/sleep; package greeting 3',
+  ],
   ['has no apt sources', 'rm /etc/apt/sources.list'],
   [
     'would change Debian 12 to Debian 13',

@@ -10,6 +10,8 @@ const USUAL_MB = 1_500;
 const PACKAGES_MAX = 60;
 const PACKAGE_CHARS_MAX = 120;
 const CAUSE_CHARS_MAX = 160;
+/** SIGKILL, SIGTERM, and what Docker reports after a power cut. */
+const INTERRUPTED = new Set([137, 143, 255]);
 
 export function buildProgress(output: string): string | null {
   // The lines of APT::Status-Fd. A package's name may include its architecture.
@@ -27,6 +29,8 @@ export function packProgress(bytes: number): string {
 
 export function buildFailure(output: string, status: number): string {
   if (/No space left|enough free space/i.test(output)) return "Docker's disk is full";
+  if (INTERRUPTED.has(status))
+    return `it was interrupted, probably by a restart of the host or Docker (status ${status})`;
   const step = /Cannot build the stack: (.+)/.exec(output)?.[1] ?? `the build ended with status ${status}`;
   const cause = /^E: (.+)/m.exec(output)?.[1];
   return cause === undefined ? step : `${step} (${plainLine(cause, CAUSE_CHARS_MAX)})`;

@@ -104,6 +104,7 @@ test("reads progress and failures from apt's output", () => {
     'installing packages, 45%',
   );
   expect(buildFailure('dpkg: No space left on device', 1)).toBe("Docker's disk is full");
+  expect(buildFailure('', 255)).toContain('a restart of the host or Docker');
   expect(buildFailure('E: Failed to fetch\r\n !  Cannot build the stack: no mirror\r\n', 1)).toBe(
     'no mirror (Failed to fetch)',
   );
