@@ -10,6 +10,8 @@ import { Random } from './random.ts';
 import { IMAGE_FLAWS, SimPatches } from './sim-patches.ts';
 import { appsBehind } from '../../src/api/hosts/kith-stack.ts';
 import { heldStacks } from '../../src/monitoring/problems/checks/held-stacks.ts';
+import { alarmsIn } from '../../src/monitoring/problems/alarms.ts';
+import { sightOf } from '../monitoring/problems/sights.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 3) }, (_, at) => at + 1);
@@ -68,6 +70,21 @@ test.each(IMAGE_FLAWS)('an image with the flaw %s is held back until the next on
   patches.publish('third');
   patches.reach(id, 'current');
   expect(patches.images()).toEqual(['third', 'third']);
+});
+
+test('channels hear that an image is held back, and when that ends', () => {
+  const { stage, patches, id } = shop(1);
+  const alarm = () =>
+    alarmsIn(sightOf(stage.at.state.fold.view, peerStatusesIn(stage.at.state)), null).find(
+      ({ subject }) => subject === `held-stack/${id}`,
+    );
+  patches.publish('crash');
+  patches.reach(id, 'held');
+  expect(alarm()).toMatchObject({ state: 'bad', notice: { event: 'update.failed' } });
+  patches.publish('third');
+  expect(alarm()).toMatchObject({ state: 'unclear' });
+  patches.reach(id, 'current');
+  expect(alarm()).toMatchObject({ state: 'good', notice: { event: 'update.ok' } });
 });
 
 test('an agent that restarts during a trial keeps visitors away from the new dyno', () => {

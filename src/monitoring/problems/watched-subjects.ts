@@ -7,6 +7,8 @@ import type { AppId } from '../../ids.ts';
 import { latestResult } from '../../dynos/jobs/history.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { activeBackupSchedules, backupRunsOf } from '../../ledger/backups/backup-duties.ts';
+import { stackStanding } from '../../ledger/cluster/stack-image.ts';
+import { pointsOf, runningJob, unfinishedIn } from '../../ledger/restore-points/points.ts';
 import { keepsHistory } from '../../ledger/wal-history/history-duties.ts';
 import { jobsOf } from '../../ledger/jobs/jobs-of.ts';
 import { newestOutcome } from '../../ledger/releases/outcomes/outcome-of.ts';
@@ -89,6 +91,18 @@ function* subjectsOfApp(
       `release/${id}`,
       outcome.state === 'live',
       `Release ${release?.label} of "${name}" is live`,
+    );
+  if (app.footings !== undefined)
+    yield watched(
+      `held-stack/${id}`,
+      stackStanding(view, app) === 'current',
+      `The new stack is no longer held back for "${name}"`,
+    );
+  if (app.restorePoints !== undefined)
+    yield watched(
+      `unfinished-update/${id}`,
+      runningJob(app) === null && unfinishedIn(pointsOf(app)) === null,
+      `"${name}" no longer has an unfinished update`,
     );
   for (const volume of app.volumes.values()) {
     if (volume.mirror?.isOn !== true || hostCount(view) === 1) continue;

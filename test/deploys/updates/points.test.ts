@@ -12,6 +12,8 @@ import {
 } from '../../../src/ledger/restore-points/point-types.ts';
 import { pointsOf, runningJob } from '../../../src/ledger/restore-points/points.ts';
 import { wantedSlots } from '../../../src/dynos/placement/wanted.ts';
+import { alarmsIn } from '../../../src/monitoring/problems/alarms.ts';
+import { sightOf } from '../../monitoring/problems/sights.ts';
 import { unfinishedUpdates } from '../../../src/monitoring/problems/checks/unfinished-updates.ts';
 import { entryVersion, hasEntryChanged } from '../../../src/api/updates/entry-version.ts';
 import { pointToContinue, RETRY_WITHIN_MS } from '../../../src/api/updates/point-data.ts';
@@ -192,7 +194,13 @@ test('reports an interrupted update, and sooner if it has left the app stopped',
   expect(after(61)).toContain('has not finished');
   peer.run({ type: 'formation.scale', app, updates: [{ type: WEB, quantity: 0 }] });
   expect(after(6)).toContain('is stopped');
+  const alarm = () =>
+    alarmsIn(sightOf(peer.view, [], { now: NOON + 6 * MINUTE }), null).find(
+      ({ subject }) => subject === `unfinished-update/${app}`,
+    );
+  expect(alarm()).toMatchObject({ state: 'bad', notice: { event: 'update.failed' } });
   peer.run({ type: 'point.settle', apps: [app], id: 'a', outcome: 'succeeded' });
+  expect(alarm()).toMatchObject({ state: 'good', notice: { event: 'update.ok' } });
   expect(after(61)).toBe('[]');
 });
 
