@@ -1,7 +1,7 @@
-import type { ContainerCreateOptions, ContainerInfo } from 'dockerode';
+import type { Container, ContainerCreateOptions, ContainerInfo } from 'dockerode';
 import type { Logger } from 'pino';
 import { DYNO_UID } from '../../../../../src/dynos/containers/users.ts';
-import { unlessGone, within, type Engine } from '../../../../lib/docker/engine.ts';
+import { nullIfNotFound, unlessGone, within, type Engine } from '../../../../lib/docker/engine.ts';
 import { withSelinuxLabels } from '../../../../lib/docker/selinux.ts';
 import { LABEL, ownedBy } from '../labels.ts';
 import type { DynoNetwork } from './network.ts';
@@ -78,7 +78,8 @@ export class NetworkHolders {
       const spare = this.#spare.shift();
       this.fill();
       if (spare === undefined) return await this.#make();
-      if (await this.#isAlive(spare)) return spare;
+      if (await this.#isUsable(spare)) return spare;
+      await this.#discard(this.#options.engine.getContainer(spare.id));
     }
   }
 
@@ -161,17 +162,27 @@ export class NetworkHolders {
       const own = NetworkSettings.Networks[network.name];
       return holderOf(container.id, options.Labels ?? {}, own);
     } catch (error) {
-      // Report the original error. A leftover container is removed the next time the runtime opens.
-      await unlessGone(container.remove({ force: true })).catch((err: unknown) =>
-        this.#options.log.debug({ err, container: container.id }, 'could not remove network holder'),
-      );
+      await this.#discard(container);
       throw error;
     }
   }
 
-  async #isAlive({ id }: NetworkHolder): Promise<boolean> {
+  /** Never fails. A leftover container is removed the next time the runtime opens. */
+  async #discard(container: Container): Promise<void> {
+    await unlessGone(container.remove({ force: true })).catch((err: unknown) =>
+      this.#options.log.debug({ err, container: container.id }, 'could not remove network holder'),
+    );
+  }
+
+  /** A holder from a replaced stack would keep that image in the Engine for as long as its dyno runs. */
+  async #isUsable({ id }: NetworkHolder): Promise<boolean> {
+    const { engine, stackImage } = this.#options;
     try {
-      return (await this.#options.engine.getContainer(id).inspect()).State.Running;
+      const [{ State, Image }, current] = await Promise.all([
+        engine.getContainer(id).inspect(),
+        engine.getImage(stackImage).inspect().catch(nullIfNotFound),
+      ]);
+      return State.Running && (current === null || current.Id === Image);
     } catch {
       return false;
     }
