@@ -23,7 +23,9 @@ export default defineCommand({
       summary: 'require this architecture: amd64 or arm64 (default: detect from the file)',
     },
   },
-  examples: ['kith stack:import kith-stack-bookworm-amd64.tar.zst'],
+  details:
+    'To make the file, run `sudo scripts/stack --suite trixie` in a checkout of Kith, on a Debian computer with internet access. That builds debian-13 with the latest fixes; leave out --suite for heroku-24. The file replaces the image of the same stack and architecture.',
+  examples: ['kith stack:import kith-stack-trixie-amd64.tar.zst'],
   async run({ api, screen, args, flags, world }) {
     const path = resolve(world.cwd, args.file);
     const arch = flags.arch === undefined ? 'auto' : ARCHITECTURES[flags.arch];

@@ -12,7 +12,7 @@ export default defineCommand({
     wait: { kind: 'boolean', summary: 'follow a build to its end; exit with 1 if it fails' },
   },
   details:
-    'On peers with Docker, dynos and builds run in containers based on the stack image. Build an image with `kith stack:build`, or upload one with `kith stack:import`. Peers then fetch it from each other.',
+    'On peers with Docker, dynos and builds run in containers based on the stack image. Build an image with `kith stack:build`, or upload one with `kith stack:import`. Peers then fetch it from each other. `kith stack:update` installs security fixes.',
   async run({ api, screen, flags }) {
     if (flags.app !== undefined) {
       const { name, stack, build_stack } = await api.get(`/apps/${encodeURIComponent(flags.app)}`);
@@ -47,6 +47,8 @@ function printStacks(screen: Screen, found: StacksResource): void {
   screen.line();
   for (const line of found.stacks.flatMap(describeUpdate)) screen.line(line);
   for (const line of describeAppsBehind(found)) screen.line(line);
+  if (found.stacks.length > 0 && found.updates_weekly === false)
+    screen.line('Weekly security fixes are off. To turn them on: kith cluster:set patch-stacks=on');
   const isPending = found.hosts?.some(({ state }) => state === 'pending') ?? false;
   if (isPending) return printRuntimes(screen, found.hosts);
   const { image, present } = found.engine;

@@ -16,7 +16,7 @@ import { ApiError, CliError, UsageError } from '../lib/line/cli-error.ts';
 import { confirmFlag, defineCommand } from '../lib/line/command.ts';
 import { askYesOrNo, confirm } from '../lib/line/confirm.ts';
 import type { Context } from '../lib/line/context.ts';
-import { checkSubjects } from '../lib/hosts/upgrade/check-subjects.ts';
+import { checkSubjects, warnIfTurnedOff } from '../lib/hosts/upgrade/check-subjects.ts';
 import { printSteps, printStepsInShort, progressText } from '../lib/hosts/upgrade/print-steps.ts';
 import { listSome } from '../../src/lib/text/list-some.ts';
 
@@ -48,11 +48,9 @@ export default defineCommand({
     const shown = names.length === 0 ? narrow(list, isOpen) : onlyNamed(list, names, site);
     const batches = names.length === 0 ? dueBatches(shown) : batchesOf(shown, () => true);
     const listed = batches.flatMap(({ steps }) => steps.map(({ id }) => id));
-    await checkSubjects(
-      context,
-      names.filter((id) => !listed.includes(id)),
-      site,
-    );
+    const unlisted = names.filter((id) => !listed.includes(id));
+    await checkSubjects(context, unlisted, site);
+    if (site === null && !flags.decline) await warnIfTurnedOff(context, unlisted);
     if (flags.decline && !flags['dry-run']) return decline(context, batches, list);
     const willAsk = world.stdin.isTTY === true && flags.confirm === undefined && !flags['dry-run'];
     if (!screen.isJson || willAsk) printSteps(context, shown);

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { whyBuildpacks } from '../../src/deploys/builds/heroku-push.ts';
 import { NEWEST_STACK, STACKS } from '../../src/stacks.ts';
+import { runKith } from '../cli/run-kith.ts';
+import { tokenFor } from './callers.ts';
 import { at, startApi, type Harness } from './harness.ts';
 import { SLUG } from './slug.ts';
 import { FakeStack } from './fake-stack.ts';
@@ -157,4 +159,31 @@ test('tells a stack that a user named from a preset one', async () => {
     (app) => whyBuildpacks(app, null, false) !== null,
   );
   expect(named.map(({ name }) => name).toSorted()).toEqual(['former', 'later', 'newest']);
+});
+
+test('kith stack says when weekly fixes are off, and how to turn them on', async () => {
+  await using api = await withDebian13();
+  const env = { KITH_HOST: api.url, KITH_TOKEN: tokenFor(api, 'ann@example.com') };
+  expect((await runKith(['stack'], { env })).stdout).toContain('kith cluster:set patch-stacks=on');
+  await runKith(['cluster:set', 'patch-stacks=on'], { env });
+  const shown = await runKith(['stack'], { env });
+  expect(shown).toMatchObject({ status: 0, stdout: expect.not.stringContaining('patch-stacks') });
+});
+
+test('an update of a stack without an image points to the other images', async () => {
+  await using api = await withDebian13();
+  const { status, body } = await api.call('POST', '/kith/stacks/update', { stack: 'heroku-24' });
+  expect(status).toBe(409);
+  expect(JSON.stringify(body)).toMatch(/Cannot update heroku-24.*`kith stack:update`/);
+});
+
+test('upgrade:finish warns that a named safeguard stays off', async () => {
+  await using api = await withDebian13();
+  const env = { KITH_HOST: api.url, KITH_TOKEN: tokenFor(api, 'ann@example.com') };
+  const warningWhen = async (state: string) => {
+    await runKith(['cluster:set', `patch-stacks=${state}`], { env });
+    return (await runKith(['upgrade:finish', 'patch-stacks', '--confirm', 'upgrade'], { env })).stderr;
+  };
+  expect(await warningWhen('on')).toBe('');
+  expect(await warningWhen('off')).toContain('kith cluster:set patch-stacks=on');
 });

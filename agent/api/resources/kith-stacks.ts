@@ -82,6 +82,10 @@ async function update(
   mustBeReal(localPeer.view(), 'update the stack');
   mustHaveUpgraded(localPeer.peers(), FORMAT_WITH_PATCHES, 'updates of the stack');
   const images = [...localPeer.view().stacks.values()].filter(({ name }) => name === (named?.image ?? name));
+  if (images.length === 0 && named !== undefined && localPeer.view().stacks.size > 0)
+    throw new PlatformError('conflict', `Cannot update ${named.name}: the cluster has no image of it`, {
+      hint: 'To update the images that it has, run `kith stack:update`',
+    });
   if (images.length === 0)
     throw new PlatformError('conflict', 'Cannot update the stack: the cluster has no image of it', {
       hint: `Dynos that run as processes use their host's packages. To build an image, run \`kith stack:build${named === undefined ? '' : ` ${named.name}`}\``,
@@ -151,6 +155,7 @@ async function resource(request: ApiRequest): Promise<StacksResource> {
   return {
     ...stacksResource(view, peers, await stack.status(), Date.now()),
     hosts,
+    updates_weekly: view.safeguards.has('patch-stacks'),
     apps_behind: appsBehind(view, peers, request.visibleApps()),
     awaited: awaitedStack(view, peers)?.message ?? null,
     is_new: view.stacks.size === 0 && neededStack(view) === NEWEST_STACK,

@@ -58,6 +58,8 @@ export type StacksResource = {
   readonly moves_to?: string | null;
   /** The progress of the first stack, while new database servers wait for it. Older agents omit it. */
   readonly awaited?: string | null;
+  /** Whether the safeguard `patch-stacks` is on. Older agents omit it. */
+  readonly updates_weekly?: boolean;
   /** Older agents omit it. */
   readonly apps_behind?: readonly AppBehind[];
   readonly engine: {

@@ -1,3 +1,4 @@
+import { archOfKey } from '../../stacks.ts';
 import type { Telling } from './event-types.ts';
 import { added, change, did, forViewers, keysOf, setOrRemoved, tell, turned, type Tellers } from './words.ts';
 
@@ -40,7 +41,8 @@ export const CLUSTER_TELLERS = {
   'step.end': ({ step, failure }) =>
     failure === null ? null : tell('update', 'warning')`The upgrade step ${step} failed`,
   'upgrade.key': ({ key }) => change`${setOrRemoved(key)} the key that must sign upgrades`,
-  'stack.set': ({ name, arch }) => forViewers(tell('update')`Stored the stack ${name} for ${arch}`),
+  'stack.set': ({ name, arch }) =>
+    forViewers(tell('update')`Stored the stack ${name} for ${archOfKey(arch)}`),
   'stack.order': null,
   'stack.check': null,
 

@@ -1,6 +1,7 @@
 import { kindOf } from '../../../../src/hosts/upgrades/finish/step-lists.ts';
 import { INSTALLATION_STEPS } from '../../../../src/hosts/upgrades/installation-steps.ts';
 import { SERVER_STEPS } from '../../../../src/hosts/upgrades/server-steps.ts';
+import { SAFEGUARDS } from '../../../../src/ledger/safeguards/safeguard-types.ts';
 import { orAbsent } from '../../api/or-absent.ts';
 import { UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
@@ -17,6 +18,15 @@ export async function checkSubjects(
     else if (!(await hasSubject(context, id)))
       throw new UsageError(`Unknown step "${id}"`, 'See `kith upgrade:finish --dry-run`');
   }
+}
+
+/** A safeguard that an admin has turned off has no step, which looks as if the step were done. */
+export async function warnIfTurnedOff({ api, screen }: Context, unlisted: readonly string[]): Promise<void> {
+  const named = SAFEGUARDS.filter((name) => unlisted.includes(name));
+  if (named.length === 0) return;
+  const { safeguards } = await api.get('/kith/cluster');
+  for (const name of named.filter((each) => safeguards?.[each] === false))
+    screen.warn(`${name} was turned off, and stays off. To turn it on, run \`kith cluster:set ${name}=on\``);
 }
 
 async function hasSubject({ api }: Context, id: string): Promise<boolean> {
