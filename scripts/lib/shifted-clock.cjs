@@ -30,11 +30,11 @@ globalThis.Date = new Proxy(Date, {
 // Libraries recognize a date by its constructor.
 Object.assign(Date.prototype, { constructor: Date });
 
-// A new blob would otherwise look old enough to collect, before the op that names it is written.
+// A new blob or an unfinished file of a database's history would otherwise look old enough to delete.
 const trueStat = files.stat;
 files.stat = async (path, options) => {
   const found = await trueStat(path, options);
-  if (String(path).includes('/blobs/') && options?.bigint !== true && found.mtimeMs <= trueWall() + 1)
+  if (/\/(blobs|history)\//.test(String(path)) && options?.bigint !== true && found.mtimeMs <= trueWall() + 1)
     found.mtimeMs += current().moves.findLast(({ at }) => at <= found.mtimeMs)?.wallMs ?? 0;
   return found;
 };

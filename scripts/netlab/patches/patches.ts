@@ -11,7 +11,6 @@ import { must, run } from '../../lib/kith.ts';
 import { ShiftedClock } from '../../lib/shifted-clock.ts';
 import { Askers } from '../askers.ts';
 import { allAlive } from '../check.ts';
-import { readWords } from '../process-parts.ts';
 import { Repeater } from '../repeater.ts';
 import type { Box } from '../sites/box.ts';
 import { runIn } from '../sites/segment.ts';
@@ -200,15 +199,21 @@ async function reaches(boxes: readonly Box[], apps: readonly string[], level: nu
     );
 }
 
-/** The patch levels that the apps' processes see. This asks the kernel, not Kith. */
+/** The patch levels that the apps' processes see. This asks Docker and the kernel, not Kith. */
 async function levelsOf(boxes: readonly Box[], apps: readonly string[]): Promise<readonly number[]> {
-  const files = boxes
-    .flatMap(({ processes }) => processes)
-    .filter((pid) => apps.some((app) => readWords(pid, 'environ').includes(`KITH_APP_NAME=${app}`)))
-    .map((pid) => `/proc/${pid}/root/usr/share/lab-patch/level`);
-  // A process may have ended.
-  const reads = await Promise.allSettled(files.map((file) => readFile(file, 'utf8')));
-  return [...new Set(reads.flatMap((read) => (read.status === 'fulfilled' ? Number(read.value) : [])))];
+  const levels = new Set<number>();
+  for (const box of boxes) {
+    const engine = box.engine ?? assert.fail(`${box.name} has no Docker`);
+    for (const app of apps) {
+      const { id } = await box.api<{ id: string }>('GET', `/apps/${app}`);
+      const dynos = await engine.docker('ps', '-qf', 'label=kith.role=dyno', '-f', `label=kith.app=${id}`);
+      for (const dyno of dynos.match(/\w+/g) ?? []) {
+        const pid = await engine.docker('inspect', '-f', '{{.State.Pid}}', dyno);
+        levels.add(Number(await readFile(`/proc/${pid}/root/usr/share/lab-patch/level`, 'utf8')));
+      }
+    }
+  }
+  return [...levels];
 }
 
 async function serversAt(box: Box): Promise<readonly string[]> {
