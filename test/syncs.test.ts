@@ -57,6 +57,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/monitoring/events/outage-recorder.ts': 'await replaceFile',
     'agent/deploys/lib/image-layers.ts': 'await replaceFile',
     'agent/lib/files/folder-sum.ts': 'await replaceFile',
+    'agent/monitoring/age/watch-system.ts': 'await replaceFile',
     'agent/monitoring/endings/ending-files.ts': 'await makeFolderDurably; await replaceFile',
     'agent/monitoring/logs/files/cuts.ts': 'await replaceFile',
     'agent/monitoring/log-drains/drain-cursors.ts': 'replaceFileSync',

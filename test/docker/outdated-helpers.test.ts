@@ -58,7 +58,7 @@ test('a dyno gets no spare network holder from a replaced image', { timeout: 120
   });
   const takeAndReturn = async (): Promise<string> => {
     const holder = await holders.take();
-    parts.defer(async () => void (await unlessGone(engine.getContainer(holder.id).remove({ force: true }))));
+    parts.defer(() => unlessGone(engine.getContainer(holder.id).remove({ force: true })));
     holders.adopt(holder);
     return holder.id;
   };

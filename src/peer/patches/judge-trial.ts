@@ -90,7 +90,7 @@ function blame(work: PatchWork, app: App, choice: StackChoice, life: DynoLife, t
   if (failedAfterMs >= SLOW_MS && 2 * bootTimeMs(life) >= failedAfterMs)
     return tell(work, life, { tag: 'trial', trial: null });
   // An app that always exits after half a minute must get the time to do so again.
-  if (work.now.mono - life.launchedAt.mono < Math.min(2 * failedAfterMs, 2 * STEADY.proven * work.steadyMs))
+  if (work.now.mono - life.launchedAt.mono < 2 * Math.min(failedAfterMs, STEADY.proven * work.steadyMs))
     return;
   const reason = failure.slice(0, HOLD_REASON_LENGTH_MAX).toWellFormed();
   record(work, app.id, choice, { proven: former, held: { image, mark: retryMark(app), reason } });
