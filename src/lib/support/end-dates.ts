@@ -1,6 +1,6 @@
 /* When the makers of languages and programs stop fixing a version. The months are from https://endoflife.date. */
 
-/** The day of the last change to this file. It has passed, whatever a host's clock says. */
+/** The day of the last change to this file. It has passed, even if a host's clock says otherwise. */
 export const KNOWN_PAST = Date.UTC(2027, 0, 2);
 
 /** A year, and a month from 1. A month beyond 12 carries over. */

@@ -12,6 +12,7 @@
  *
  * The way back in step 3 needs no op and no other host.
  */
+import { backOffMs, NO_JITTER, type BackOff } from '../../back-off.ts';
 import type { DynoLife } from '../../dynos/life/types.ts';
 import { isClaim } from '../../dynos/placement/cluster-snapshot.ts';
 import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
@@ -41,7 +42,7 @@ const STEADY_MS_MIN = 1_000;
 /** How long one dyno may hold up the others. */
 const TURN_MS = 15 * 60_000;
 /** The pause after a replacement that has not brought the image. It doubles for a dyno that need not stop. */
-const AGAIN_MS = { min: 5 * 60_000, max: 20 * 3_600_000 } as const;
+const AGAIN: BackOff = { firstMs: 5 * 60_000, maxMs: 20 * 3_600_000 };
 const PREPARE_AGAIN_MS = 30_000;
 const JOBS_AGAIN_MS = 2_000;
 /** An app that has not run for this long has missed the image. */
@@ -66,7 +67,7 @@ export function stepPatches(
   );
   const attempts = new Map(
     [...before.attempts].filter(
-      ([slot, { at, image }]) => !reached.has(`${slot} ${image}`) && now.mono - at < 2 * AGAIN_MS.max,
+      ([slot, { at, image }]) => !reached.has(`${slot} ${image}`) && now.mono - at < 2 * AGAIN.maxMs,
     ),
   );
   const work: PatchWork = {
@@ -136,7 +137,7 @@ function cycleNext(work: PatchWork): void {
     const prepared = replyTo(work, { type: 'prepare', id: `${life.dyno} ${image}`, slots }, PREPARE_AGAIN_MS);
     if (prepared === undefined) return;
     if (prepared.isPrepared !== true) continue;
-    const status = life.slot.type === 'web' ? statusOf(work, life, AGAIN_MS.min) : null;
+    const status = life.slot.type === 'web' ? statusOf(work, life, AGAIN.firstMs) : null;
     if (status === undefined) return;
     if (stopsFirst(life.slot) && !isFree(work, outdated)) continue;
     const last = work.before.attempts.get(life.slot.slot);
@@ -185,17 +186,15 @@ function isDue(work: PatchWork, { life, app, choice }: Outdated): boolean {
   const attempt = work.before.attempts.get(life.slot.slot);
   const last = attempt?.image === choice.wanted.id ? attempt : undefined;
   // A dyno that keeps crashing would do so on the new image too.
-  if (life.crashes > 1 && now.mono - life.launchedAt.mono < AGAIN_MS.min) return false;
+  if (life.crashes > 1 && now.mono - life.launchedAt.mono < AGAIN.firstMs) return false;
   if (!stopsFirst(life.slot))
-    return (
-      last === undefined || now.mono - last.at >= Math.min(AGAIN_MS.min * 2 ** (last.count - 1), AGAIN_MS.max)
-    );
+    return last === undefined || now.mono - last.at >= backOffMs(AGAIN, last.count, NO_JITTER);
   const { waitsSince = 0 } = choice.footing;
   // The record only moves back, so that two clocks cannot fight over it.
-  if (isClockSet(now.wall) && (!isClockSet(waitsSince) || waitsSince > now.wall + AGAIN_MS.max))
+  if (isClockSet(now.wall) && (!isClockSet(waitsSince) || waitsSince > now.wall + AGAIN.maxMs))
     record(work, app.id, choice, { ...choice.footing, waitsSince: now.wall });
   const since = isClockSet(waitsSince) ? waitsSince : now.wall;
-  if (last !== undefined && now.mono - last.at < AGAIN_MS.max) return false;
+  if (last !== undefined && now.mono - last.at < AGAIN.maxMs) return false;
   const isLate = isOverdue(view, since, now.wall);
   if (!isStopHour(view, Math.min(since, choice.setAt), now.wall) && !(isLate && last === undefined))
     return false;
