@@ -208,6 +208,19 @@ test('on the containerd store, a slug, its layer and its mount points do not rea
   expect(await engine.listImages({ all: true })).toHaveLength(1);
 }, 300_000);
 
+test('builds on a stack whose import ended before containerd had unpacked it', async () => {
+  const folder = join(dir.path, 'packed');
+  await using own = await OwnEngine.start(folder, null, 'current');
+  const engine = await connectEngine(own.host);
+  const [layer = ''] = (await engine.getImage(own.image).inspect()).RootFS.Layers ?? [];
+  await run('ctr', ['-a', join(folder, 'containerd.sock'), '-n', 'moby', 'snapshots', 'rm', layer]);
+  const closing = new AbortController().signal;
+  const images = new SlugImages({ engine, peer: 'self', stackImage: own.image, closing });
+  const image = await images.prepare(await makeSlug(dir.path, { line: 'one' }));
+  expect(await engine.listContainers({ all: true })).toEqual([]);
+  expect(await own.docker('run', '--rm', '--network=none', image, 'cat', '/app/line')).toBe('one');
+}, 300_000);
+
 test('rebuilds a slug image that was removed from the Engine', async () => {
   const slug = await makeSlug(dir.path, { file: randomUUID() });
   await runtime.prepare(slug);

@@ -33,6 +33,10 @@ export type ArchivedImage = {
   readonly tag: string;
 };
 
+export class UnpackError extends Error {
+  override readonly name = 'UnpackError';
+}
+
 /** Runs `docker load`, which verifies the layers against the configuration. After a failure, the tag is gone. */
 export async function loadArchive(engine: Engine, image: ArchivedImage, signal: AbortSignal): Promise<void> {
   const archive = new PassThrough();
@@ -43,7 +47,7 @@ export async function loadArchive(engine: Engine, image: ArchivedImage, signal: 
     await sendArchive(archive, async (body) =>
       followAnswer(await engine.loadImage(body, { abortSignal: signal }), ({ stream = '' }) => {
         // The containerd store reports this as progress, and keeps the tag.
-        if (stream.startsWith('Error unpacking')) throw new Error(stream.trim());
+        if (stream.startsWith('Error unpacking')) throw new UnpackError(stream.trim());
       }),
     );
   } catch (error) {

@@ -30,6 +30,12 @@ export const FORMER = 'former';
 const ASK_MS_MAX = 60_000;
 /** Dynos, builds and the stack keeper all want a new stack at once. The first imports it, and the others find it. */
 const inTurn = oneAtATime();
+let latest: { readonly blob: string; readonly unpacking: Promise<void> } | undefined;
+
+/** The containerd store shows an image while it is still unpacking it. Using it then would unpack it twice. */
+export async function endOfImport(blob: string): Promise<void> {
+  if (latest?.blob === blob) await Promise.allSettled([latest.unpacking]);
+}
 
 /** The name under which `owner` keeps a stack that slugs run on. */
 export function rootName(owner: string, blob: string): string {
@@ -90,7 +96,9 @@ export class StackEngine {
       signal.throwIfAborted();
       const former = (await this.image(name))?.blob ?? blob;
       if (former !== blob) await this.tag(name, rootName(FORMER, former));
-      if (!(await this.reuse(name, blob))) await this.#unpack(name, blob, path, signal, onProgress);
+      if (await this.reuse(name, blob)) return;
+      latest = { blob, unpacking: this.#unpack(name, blob, path, signal, onProgress) };
+      await latest.unpacking;
     });
     await unlessAborted(importing, signal);
   }

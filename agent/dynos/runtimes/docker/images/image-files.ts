@@ -26,6 +26,11 @@ export class ImageFiles implements AsyncDisposable {
     this.#image = image;
   }
 
+  /** On the containerd store, an interrupted import or load leaves an image packed until it gets a container. */
+  async unpack(): Promise<void> {
+    await this.#open();
+  }
+
   /** A tar of the folder as `.`, or null if the image lacks it. */
   folder(path: string): Promise<Readable | null> {
     return this.#archive(`${path}/.`);

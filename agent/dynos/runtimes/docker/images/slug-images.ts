@@ -5,6 +5,7 @@ import type { ImageInfo, ImageInspectInfo } from 'dockerode';
 import { PlatformError } from '../../../../../src/errors.ts';
 import type { SlugFile, SlugFiles } from '../../../../../src/interfaces/slug-files.ts';
 import {
+  endOfImport,
   FORMER,
   HELPER_LABEL,
   rootName,
@@ -21,6 +22,7 @@ import {
   within,
   type Engine,
 } from '../../../../lib/docker/engine.ts';
+import { UnpackError } from '../../../../lib/docker/image-archive.ts';
 import { matchesId, mustMatchId } from '../../../../lib/files/blob-hash.ts';
 import { unlessAborted } from '../../../../lib/waiting/unless-aborted.ts';
 import { LABEL, ownedBy } from '../labels.ts';
@@ -221,6 +223,7 @@ export class SlugImages {
 
   /** Imports a root file system as an image, once for all slugs that use it. */
   async #import(root: SlugFile): Promise<string> {
+    await endOfImport(root.id);
     const tag = rootName(this.#peer, root.id);
     const found = await this.#idOf(tag);
     if (found !== null) return found;
@@ -263,7 +266,14 @@ export class SlugImages {
 
   async #add(addition: Addition): Promise<string> {
     const labels = { ...ownedBy(this.#peer, 'image'), ...addition.labels };
-    await addLayers(this.#engine, { ...addition, labels }, AbortSignal.any([this.#closing]));
+    const add = (): Promise<void> =>
+      addLayers(this.#engine, { ...addition, labels }, AbortSignal.any([this.#closing]));
+    await add().catch(async (error: unknown) => {
+      if (!(error instanceof UnpackError)) throw error;
+      await using base = new ImageFiles({ engine: this.#engine, peer: this.#peer }, addition.base);
+      await base.unpack();
+      await add();
+    });
     return await this.#loaded(addition.tag);
   }
 
