@@ -35,9 +35,12 @@ import { lastRouterPlaces } from '../../src/peer/routes/reach.ts';
 import type { UnkeptWatch } from '../data/volumes/unkept/unkept-watch.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
+import { watchLoad } from './watch-load.ts';
 import { watchSystem } from '../monitoring/age/watch-system.ts';
 
 const LOOKS_MS = 1_000;
+/** Other peers wait 3 s for the whole self-check. */
+const USER_MS = 2_000;
 
 /** The peer as the API and the workers see it, and the parts that it delegates to. */
 export type LocalPeerServices = {
@@ -70,6 +73,7 @@ export function createLocalPeer(
       loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'measured', memoryMiB } }),
   });
   const disk = new DiskWatch(dir.path, name);
+  const load = watchLoad(agent, disk);
   const collector = new Collector({
     ...agent,
     peers: () => peerStatusesIn(loop.state),
@@ -89,6 +93,7 @@ export function createLocalPeer(
       : null;
   const knownProblems = (): readonly Problem[] => [
     ...(systemProblems?.() ?? []),
+    ...load.problems(),
     ...agent.localNames.problems(),
     ...indexes.problems(),
     ...damagedBlobs(agent.blobs, name),
@@ -118,7 +123,8 @@ export function createLocalPeer(
     const proxy = proxyProblem(name, router.untrustedProxy, Date.now(), config.trustProxy ?? []);
     // The results of these looks travel in the facts.
     const looks = unlessLate(unkept.refresh(), LOOKS_MS);
-    const [found] = await Promise.all([examineHost({ dir: dir.path, name, runtime }), looks]);
+    const user = unlessLate(load.findUser(), USER_MS);
+    const [found] = await Promise.all([examineHost({ name, runtime }), looks, user]);
     const { self, restoredAt, fold, own } = loop.state;
     const restore = restoreProblem({ self, name, restoredAt }, fold.view, Date.now());
     // Facts carry this too, but they may be what cannot be sent.

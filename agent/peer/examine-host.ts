@@ -1,44 +1,37 @@
 import { readFileSync } from 'node:fs';
-import { randomUUID } from 'node:crypto';
-import { access, constants, open, rm, statfs } from 'node:fs/promises';
+import { access, constants } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { connectEngine } from '../lib/docker/engine.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
-import { hasCode, unless } from '../lib/files/system-calls.ts';
+import { unless } from '../lib/files/system-calls.ts';
 import { controllerProblems } from '../../src/monitoring/problems/checks/hosts.ts';
 import type { Problem } from '../../src/monitoring/problems/problem-types.ts';
 import { problem } from '../../src/monitoring/problems/problem.ts';
 
-/** A healthy disk syncs a small file in milliseconds. A worn SD card takes seconds. */
-const SLOW_MS = 1_000;
-/** Other peers wait 3 s for the results, so a check must give up on a hung disk before then. */
+/** Other peers wait 3 s for the results, so a check must give up before then. */
 const CHECK_MS_MAX = 2_000;
 /** Other peers reject a reply that has a message of more than 2,000 characters. */
 const REASON_LENGTH_MAX = 500;
 const USERNS_SETTING = '/proc/sys/kernel/apparmor_restrict_unprivileged_userns';
 
 type Check = () => Promise<Problem | readonly Problem[] | null>;
-export type HostParts = { readonly dir: string; readonly name: string; readonly runtime: Runtime };
+export type HostParts = { readonly name: string; readonly runtime: Runtime };
 
-/**
- * Finds problems that can only be detected on the host itself.
- * @param write writes and syncs a small file in a folder; returns the duration in ms, or null for a disk that is full or read-only
- */
-export async function examineHost(host: HostParts, write = writeMs): Promise<readonly Problem[]> {
+/** Finds problems that can only be detected on the host itself. */
+export async function examineHost(host: HostParts): Promise<readonly Problem[]> {
   const { name, runtime } = host;
   return await runChecks(name, {
     ...(runtime.kind === 'docker'
       ? { "Docker's limits": () => engineLimits(host) }
       : { 'the sandbox': () => sandbox(host) }),
-    'the disk': () => slowDisk(host, write),
     'the runtime': async () => (await runtime.examine?.(name)) ?? null,
   });
 }
 
 /**
  * A check that fails becomes a problem, and the other checks still report theirs.
- * @param checks by their subject, such as "the disk"
+ * @param checks by their subject, such as "the runtime"
  */
 export async function runChecks(
   name: string,
@@ -99,34 +92,8 @@ export function sandboxHint(
   return `${isForbidden ? 'AppArmor blocks bubblewrap. ' : ''}On "${name}": ${steps.join(' && ')}; then restart the agent`;
 }
 
-async function slowDisk({ dir, name }: HostParts, write: typeof writeMs): Promise<Problem | null> {
-  const result = await unlessLate(write(dir), CHECK_MS_MAX);
-  const ms = result === 'late' ? CHECK_MS_MAX : result;
-  if (ms === null || ms < SLOW_MS) return null;
-  const took = `${ms < CHECK_MS_MAX ? '' : 'more than '}${(Math.min(ms, CHECK_MS_MAX) / 1_000).toFixed(1)} s`;
-  return problem('disk_slow', { host: name, took });
-}
-
 async function isProgram(name: string): Promise<boolean> {
   const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
   const found = await Promise.allSettled(folders.map((folder) => access(join(folder, name), constants.X_OK)));
   return found.some(({ status }) => status === 'fulfilled');
-}
-
-/** Times a small synced write. Returns null if the disk is full or read-only, which DiskWatch reports. */
-async function writeMs(dir: string): Promise<number | null> {
-  const path = join(dir, `.examined-${randomUUID()}`);
-  const began = performance.now();
-  try {
-    await using cleanUp = new AsyncDisposableStack();
-    await using file = await open(path, 'wx', 0o600);
-    cleanUp.defer(() => rm(path, { force: true }));
-    await file.write('kith');
-    await file.sync();
-    return performance.now() - began;
-  } catch (error) {
-    if (hasCode(error, ['EROFS'])) return null;
-    if (hasCode(error, ['ENOSPC']) && (await statfs(dir)).bavail === 0) return null;
-    throw error;
-  }
 }

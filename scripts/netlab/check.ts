@@ -8,6 +8,7 @@ const APPS = [WEB_APP, LEDGER_APP];
 const LOOK_MS = 500;
 const REAL_HOST_FINDINGS = [
   'disk_slow',
+  'host_short',
   'no_cpu_limits',
   'no_memory_limits',
   'no_process_limits',

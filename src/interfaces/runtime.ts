@@ -223,6 +223,8 @@ export interface Runtime extends AsyncDisposable {
   storage?(): Promise<RuntimeStorage>;
   /** Null when the dyno is gone. */
   stats(dyno: DynoId): Promise<DynoStats | null>;
+  /** The process from which the dyno's others descend. Null when it is gone, or hidden from this agent. */
+  pidOf?(dyno: DynoId): Promise<number | null>;
   /** Runs a command in a dyno. The command cannot outlive it. Rejects with `not_found` if the dyno is gone. */
   exec(dyno: DynoId, spec: ExecSpec): Promise<ExecSession>;
   /**

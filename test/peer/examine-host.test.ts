@@ -12,15 +12,7 @@ import type { Runtime } from '../../src/interfaces/runtime.ts';
 const runtime = { kind: 'process', isolation: 'bubblewrap: own files' } as Runtime;
 
 test('finds no problems on a healthy host', async () => {
-  expect(await examineHost({ dir: '/nowhere', name: 'attic', runtime }, async () => 20)).toEqual([]);
-});
-
-test('reports a hung disk before other peers time out', async () => {
-  const never = new Promise<null>(() => {});
-  const [found] = await examineHost({ dir: '/nowhere', name: 'attic', runtime }, () => never);
-  expect(found?.message).toBe('The disk of "attic" is slow: it took more than 2.0 s to write a small file');
-  const [slow] = await examineHost({ dir: '/nowhere', name: 'attic', runtime }, async () => 1_500);
-  expect(slow?.message).toContain('it took 1.5 s');
+  expect(await examineHost({ name: 'attic', runtime })).toEqual([]);
 });
 
 test.each([
@@ -36,8 +28,8 @@ test.each([
   // On a busy host, loading the client could use up the check's time limit.
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
   onTestFinished(() => void vi.useRealTimers());
-  const host = { dir: dir.path, name: 'attic', runtime: { kind: 'docker' } as Runtime };
-  expect((await examineHost(host, async () => 20)).map(({ id }) => id)).toEqual(ids);
+  const host = { name: 'attic', runtime: { kind: 'docker' } as Runtime };
+  expect((await examineHost(host)).map(({ id }) => id)).toEqual(ids);
 });
 
 test('reports each check that fails, with its reason', async () => {
@@ -48,10 +40,9 @@ test('reports each check that fails, with its reason', async () => {
     kind: 'docker',
     examine: () => Promise.reject(new Error('no rules')),
   };
-  const found = await examineHost({ dir: '/nowhere', name: 'attic', runtime: failing });
+  const found = await examineHost({ name: 'attic', runtime: failing });
   expect(found.map(({ message }) => message)).toEqual([
     expect.stringMatching(/^Cannot check Docker's limits on "attic": .*nothing is listening/),
-    expect.stringMatching(/^Cannot check the disk on "attic": ENOENT/),
     'Cannot check the runtime on "attic": no rules',
   ]);
 });
@@ -59,11 +50,10 @@ test('reports each check that fails, with its reason', async () => {
 test('reports a process runtime that has no sandbox', async () => {
   const { kind } = await openSandbox('off', '/nowhere', false, pino({ enabled: false }));
   const host = {
-    dir: '/nowhere',
     name: 'attic',
     runtime: { kind: 'process', lacksNamespaces: kind === 'none' } as Runtime,
   };
-  expect(await examineHost(host, async () => 20)).toMatchObject([{ id: 'no_sandbox', severity: 'warning' }]);
+  expect(await examineHost(host)).toMatchObject([{ id: 'no_sandbox', severity: 'warning' }]);
 });
 
 test('the sandbox hint lists every missing step', () => {

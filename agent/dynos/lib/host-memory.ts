@@ -14,10 +14,17 @@ export function quotaMiBOf(limits: OwnLimits | null, size: DynoSize): number {
 
 /** Memory and swap that programs can still get. */
 export function availableMiB(proc: string = '/proc'): number {
+  const { available, swap } = memoryRoom(proc);
+  return available + swap;
+}
+
+/** In MiB. `available` leaves out the free `swap`. */
+export function memoryRoom(proc: string = '/proc'): Readonly<Record<'total' | 'available' | 'swap', number>> {
   const text = readFileSync(`${proc}/meminfo`, 'utf8');
-  const kib = (name: string): number =>
-    Number(new RegExp(`^${name}: +(\\d+)`, 'm').exec(text)?.[1] ?? Infinity);
-  return (kib('MemAvailable') + kib('SwapFree')) / 1_024 + zfsCacheMiB(`${proc}/spl/kstat/zfs/arcstats`);
+  const mib = (name: string): number =>
+    Number(new RegExp(`^${name}: +(\\d+)`, 'm').exec(text)?.[1] ?? Infinity) / 1_024;
+  const available = mib('MemAvailable') + zfsCacheMiB(`${proc}/spl/kstat/zfs/arcstats`);
+  return { total: mib('MemTotal'), available, swap: mib('SwapFree') };
 }
 
 /** ZFS gives its cache back on demand, down to a minimum. The kernel counts it as used. */

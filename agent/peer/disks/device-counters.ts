@@ -8,6 +8,9 @@ export type DeviceCounters = {
   readonly writes: number;
   readonly writtenBytes: number;
   readonly inFlight: number;
+  /** The time with any request in flight, and the sum of the times of reads and writes. */
+  readonly busyMs: number;
+  readonly waitMs: number;
 };
 
 /**
@@ -20,9 +23,11 @@ export function deviceCounters({ device, source }: Mount): DeviceCounters | null
     try {
       const fields = readFileSync(`${dir}/stat`, 'latin1').trim().split(/\s+/).map(Number);
       const [reads = 0, , , , writes = 0, , sectors = 0, , inFlight = 0, , , discards = 0] = fields;
+      const [, , , readMs = 0, , , , writeMs = 0, , busyMs = 0] = fields;
+      const times = { busyMs, waitMs: readMs + writeMs };
       // The counting can be turned off.
       if (reads + writes > 0)
-        return { reads, writes: writes + discards, writtenBytes: sectors * 512, inFlight };
+        return { reads, writes: writes + discards, writtenBytes: sectors * 512, inFlight, ...times };
     } catch {
       // Not a block device.
     }

@@ -43,6 +43,10 @@ export class DiskProbe {
     this.#dir = dir;
   }
 
+  get counters(): DeviceCounters | null {
+    return this.#counters;
+  }
+
   /**
    * Updates `health`. While an earlier look still waits for the disk, this returns at once.
    * @param isInDoubt other writes have failed

@@ -6,6 +6,7 @@ import type { DiskFact, DiskUse } from '../../../src/facts.ts';
 import { DISK_LOOK_MS, troubleOf, type DiskTrouble } from '../../../src/lib/limits/disk-health.ts';
 import { every } from '../../lib/waiting/timers.ts';
 import type { PeerLoop } from '../peer-loop.ts';
+import type { DeviceCounters } from './device-counters.ts';
 import { DiskProbe } from './disk-probe.ts';
 
 const MIB = 1024 ** 2;
@@ -19,6 +20,7 @@ type Loop = Pick<PeerLoop, 'dispatch' | 'storeError'>;
 export class DiskWatch {
   /** Goes out with the next report. */
   uses: readonly DiskUse[] = [];
+  onLook: () => void = () => {};
   readonly #dir: string;
   readonly #host: string;
   readonly #data: DiskProbe;
@@ -44,10 +46,15 @@ export class DiskWatch {
     const look = (): void => {
       for (const looking of [this.#data.look(loop.storeError !== null), this.#volumes?.look(false)])
         void looking?.catch(onError).then(() => this.#report());
+      this.onLook();
     };
     this.#findVolumes().catch(onError);
     look();
     every(everyMs, signal, look);
+  }
+
+  get counters(): readonly (DeviceCounters | null)[] {
+    return [this.#data.counters, ...(this.#volumes === null ? [] : [this.#volumes.counters])];
   }
 
   get isFull(): boolean {

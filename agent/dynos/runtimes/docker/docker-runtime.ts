@@ -64,7 +64,7 @@ import { describeIsolation } from './isolation.ts';
 import { openParts, type DockerParts, type DockerRuntimeOptions } from './parts.ts';
 import { watchQuotas } from './quotas/quota-watch.ts';
 import { SlugImages } from './images/slug-images.ts';
-import { measure } from './stats.ts';
+import { firstPidOf, measure } from './stats.ts';
 import { tryDyno } from './trial.ts';
 import { Sidecars } from './networks/sidecars.ts';
 import type { Problem } from '../../../../src/monitoring/problems/problem-types.ts';
@@ -291,6 +291,11 @@ class DockerRuntime implements Runtime {
   async stats(dyno: DynoId): Promise<DynoStats | null> {
     const running = this.#dynos.running(dyno);
     return running === null ? null : await measure(running.parts);
+  }
+
+  async pidOf(dyno: DynoId): Promise<number | null> {
+    const running = this.#dynos.running(dyno);
+    return running === null ? null : await firstPidOf(running.parts.container);
   }
 
   async exec(dyno: DynoId, spec: ExecSpec): Promise<ExecSession> {

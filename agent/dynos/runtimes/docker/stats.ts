@@ -1,14 +1,16 @@
 import type { Container } from 'dockerode';
 import type { DynoStats } from '../../../../src/interfaces/runtime.ts';
 import { isGone } from '../../../lib/docker/docker.ts';
-import { engineError, inspectContainer, within } from '../../../lib/docker/engine.ts';
+import { engineError, inspectContainer, nullIfNotFound, within } from '../../../lib/docker/engine.ts';
 import type { DockerDynoParts } from './docker-dyno.ts';
 import { findCounters, readCounters, type Counters, type EngineStats } from './cgroup-counters.ts';
 
 const ASK_MS_MAX = 15_000;
 const MIB = 2 ** 20;
 
-const countersOf = new WeakMap<Container, Counters | null>();
+type InKernel = Counters & { readonly pid: number };
+
+const inKernel = new WeakMap<Container, InKernel | null>();
 
 /** A dyno's current resource usage, or null if it is no longer running. */
 export async function measure({
@@ -28,13 +30,22 @@ export async function measure({
   }
 }
 
+export async function firstPidOf(container: Container): Promise<number | null> {
+  return (await findInKernel(container).catch(nullIfNotFound))?.pid ?? null;
+}
+
 async function askKernel(container: Container): Promise<EngineStats | null> {
-  if (!countersOf.has(container)) {
+  const found = await findInKernel(container);
+  return found && readCounters(found);
+}
+
+async function findInKernel(container: Container): Promise<InKernel | null> {
+  if (!inKernel.has(container)) {
     const { State } = await inspectContainer(container, ASK_MS_MAX);
-    if (State.Running) countersOf.set(container, findCounters(State.Pid, container.id));
+    const counters = findCounters(State.Pid, container.id);
+    if (State.Running) inKernel.set(container, counters && { ...counters, pid: State.Pid });
   }
-  const counters = countersOf.get(container);
-  return counters ? readCounters(counters) : null;
+  return inKernel.get(container) ?? null;
 }
 
 function parseStats(answer: unknown): DynoStats | null {

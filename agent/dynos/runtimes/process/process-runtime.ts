@@ -260,6 +260,10 @@ class ProcessRuntime implements Runtime {
     return (await this.#parts.cgroups?.usage(dyno)) ?? (await this.#stats.read(record.pid));
   }
 
+  pidOf(dyno: DynoId): Promise<number | null> {
+    return Promise.resolve(this.#dynos.running(dyno)?.pid ?? null);
+  }
+
   examine(host: string): Promise<readonly Problem[]> {
     return examineCgroups(host, this.#parts.cgroups);
   }

@@ -2,7 +2,7 @@ import { twoHostsWarning } from '../../../api/hosts/two-hosts.ts';
 import { CRASHES_FORGIVEN_MS } from '../../../lib/limits/crashes.ts';
 import type { UnplacedTag } from '../../../dynos/placement/types.ts';
 import { CLUSTER_ALARM, DOWN_MS, EXPECTED_MS, HOST_ALARM, REPAIR_MS } from '../alarm-rules.ts';
-import { CUT_OFF_HINT, DISK_FAULTS } from './shared.ts';
+import { CUT_OFF_HINT, DISK_FAULTS, SHORTAGES } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import type { Remedy } from '../remedy.ts';
 import { assertNever } from '../../../step.ts';
@@ -84,7 +84,7 @@ export const APP_KINDS = {
       // A dyno that has recovered is listed until its crashes are forgiven.
       holdMs: CRASHES_FORGIVEN_MS + REPAIR_MS,
     },
-    explainedBy: [...DYNO_CAUSES, 'firewall_blocks_dynos', 'system_changed'],
+    explainedBy: [...DYNO_CAUSES, 'firewall_blocks_dynos', 'system_changed', ...SHORTAGES],
     describe: ({ app, dyno, process, host, crashes, end }: DynoCrashing) => ({
       about: process,
       hint: `See why: \`kith logs -a ${app} --dyno ${dyno}\``,
@@ -132,7 +132,7 @@ export const APP_KINDS = {
     subject: 'process',
     severity: 'warning',
     alarm: { event: 'app.degraded', hidesOutput: true, holdMs: 5 * DOWN_MS },
-    explainedBy: DYNO_CAUSES,
+    explainedBy: [...DYNO_CAUSES, ...SHORTAGES],
     describe: ({ app, dyno, process, host, why }: Given<'app' | 'dyno' | 'process' | 'host' | 'why'>) => ({
       about: process,
       what: `${dyno} of "${app}" does not pass its health check on "${host}"`,
@@ -156,7 +156,7 @@ export const APP_KINDS = {
     subject: 'app',
     severity: 'warning',
     alarm: { ...HOST_ALARM, holdMs: 4 * EXPECTED_MS },
-    explainedBy: ['disk_slow', 'runtime_down'],
+    explainedBy: [...SHORTAGES, 'runtime_down'],
     describe: ({ app, dyno, host, isFetching, seconds }: DynoSlowStart) => ({
       about: [app, host],
       what: `${dyno} of "${app}" has been ${isFetching ? 'waiting to start' : 'starting'} on "${host}" for ${seconds} seconds`,

@@ -2,7 +2,8 @@ import type { Harm } from '../../../api/hosts/versioned-features.ts';
 import type { UnsentFact } from '../../../facts.ts';
 import { HELD_BACK, MAKE_REAL, MAY_YIELD, REHEARSAL_HINT } from '../../../ledger/safeguards/standing.ts';
 import { CLUSTER_ALARM, DOWN_MS, EXPECTED_MS, HOST_ALARM, type AlarmRule } from '../alarm-rules.ts';
-import { DISK_FAULTS } from './shared.ts';
+import { DISK_FAULTS, SHORTAGES } from './shared.ts';
+import { shortageText } from './shortage.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
 import { copyText, REMOVED } from '../../../lib/reports/removed.ts';
 import { hostTokenHint, issuedHint, type Origin } from '../../../api/people/describe-passes.ts';
@@ -141,7 +142,7 @@ export const HOST_KINDS = {
   check_failed: {
     subject: 'host',
     severity: 'warning',
-    explainedBy: DISK_FAULTS,
+    explainedBy: [...DISK_FAULTS, ...SHORTAGES],
     describe: ({ host, check, isLate }: CheckFailed) => ({
       ...(isLate && { severity: 'info' }),
       ...(check === null
@@ -262,15 +263,9 @@ export const HOST_KINDS = {
       why: `${largeSize(level.freeMiB * 1024 ** 2)} of ${largeSize(level.totalMiB * 1024 ** 2)} is free`,
     }),
   },
-  disk_slow: {
-    subject: 'host',
-    severity: 'warning',
-    describe: ({ host, took }: Given<'host' | 'took'>) => ({
-      what: `The disk of "${host}" is slow`,
-      why: `it took ${took} to write a small file`,
-      hint: `This delays every write. If the disk is an SD card, move the agent's data to another disk (--data)`,
-    }),
-  },
+  host_short: { subject: 'host', severity: 'warning', describe: shortageText },
+  // Scripts know a shortage of disk time by this id.
+  disk_slow: { subject: 'host', severity: 'warning', describe: shortageText },
   watches_used_up: {
     subject: 'host',
     severity: 'warning',

@@ -1,0 +1,38 @@
+import { visibleText } from '../../../lib/text/visible-text.ts';
+import type { LoadUser } from '../../load/largest-user.ts';
+import type { Resource, Shortage } from '../../load/shortage.ts';
+import type { Description, Given } from '../problem-types.ts';
+
+const NAMES: Readonly<Record<Resource, string>> = { cpu: 'CPU time', memory: 'memory', disk: 'disk time' };
+const CURES: Readonly<Record<Resource, string>> = {
+  cpu: 'move apps to another host',
+  memory: 'add memory, or move apps to another host',
+  disk: "move the host's data to a faster disk",
+};
+
+export function shortageText({
+  host,
+  resource,
+  why,
+  user,
+}: Given<'host' | 'peer', Shortage & { user: LoadUser | null }>): Description {
+  const cure = `${user?.type === 'program' ? 'stop or limit that program, or ' : ''}${CURES[resource]}`;
+  return {
+    what: `Host "${host}" is short of ${NAMES[resource]}`,
+    why,
+    detail: user && `The largest user is ${userText(user)}, with ${user.amount}`,
+    hint: `A passing load needs no action. If it lasts, ${cure}. See \`kith help docs/trouble/busy-host.md\``,
+  };
+}
+
+function userText({ type, name }: LoadUser): string {
+  const quoted = `"${visibleText(name)}"`;
+  return {
+    app: `the app ${quoted}`,
+    agent: "Kith's agent, which also sends and receives copies",
+    router: "Kith's router",
+    job: `${quoted} in a build, backup or other job of Kith's`,
+    container: `${quoted} in a build or another container that is not a dyno`,
+    program: `the program ${quoted}`,
+  }[type];
+}
