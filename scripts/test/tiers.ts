@@ -52,7 +52,7 @@ const CI = [
   'dynos/placement/scenarios',
   // Most of these wait for a real router's timers.
   'network/router/{activity,buffering,ciphers,closing,codes,endings,entrance,http2,large-bodies,limits,links,make-way,near}',
-  'network/router/{ports,process,published,replacements,reuse,service-dns,shortcut,streaming,stress,succession,tls,wire}',
+  'network/router/{ports,process,published,queues,replacements,reuse,service-dns,shortcut,streaming,stress,succession,tls,wire}',
   'sim/{backups,belonging,canaries,error-watch,failover,groups,health,journals,leased-volumes,lived-in,older-home,pledges}',
   'sim/{fallbacks,long-starts,owner,policy,published-ports,registry,seeds,sim,slug-waits,stalls,upgrade-steps,upgrades}',
   'sites/apps/follow-orders',

@@ -26,9 +26,9 @@
  * 2. near-server.ts finds the app by the Host header (src/network/routing/match-hostname.ts), and
  *    src/network/routing/client-story.ts identifies the client. judge.ts applies the app's rules.
  *    loads.ts counts requests per client, app and dyno.
- * 3. near-plan.ts gets a dyno from src/network/routing/decide.ts: the less busy of two random choices, or the local
- *    one on a tie. If no dyno is up but one is expected, the request is held. Meanwhile, the router
- *    dials the peer on which the dyno boots.
+ * 3. near-plan.ts gets a dyno from src/network/routing/decide.ts: the less busy of two random choices, or the quicker
+ *    or local one on a tie. If no dyno is up but one is expected, the request is held. Meanwhile, the router
+ *    dials the peer on which the dyno boots. If the chosen dyno is overloaded, the request waits in queues.ts.
  * 4. attempt.ts connects to a local dyno directly. For a remote dyno it connects to the far router
  *    (peer-links.ts) and names the dyno in a header. dial-peer.ts tries each of the peer's addresses, then
  *    a tunnel through the mesh (agent/hosts/mesh/relay-socket.ts).

@@ -8,6 +8,8 @@ import { Activity } from './control/activity.ts';
 import { Draws } from './requests/draws.ts';
 import { Ejections } from './dynos/ejections.ts';
 import { Loads, type Asker } from './requests/loads.ts';
+import { Queues } from './requests/queues.ts';
+import { eventTime } from './io/event-time.ts';
 import { Replacements } from './links/replacements.ts';
 import type { Reservation } from './requests/reservation.ts';
 import type { PageTable } from '../../../src/network/routing/custom-pages.ts';
@@ -34,6 +36,7 @@ export class Routes {
   #lastMatch: { readonly host: string; readonly app: AppId | null; readonly isPrivate: boolean } | null =
     null;
   readonly loads = new Loads();
+  readonly queues = new Queues();
   readonly draws = new Draws();
   readonly activity = new Activity();
   readonly replacements = new Replacements();
@@ -54,16 +57,20 @@ export class Routes {
     this.#isAvoided = isAvoided;
     const { requests, upgrades } = this.loads.dynos;
     const isEjected = (target: RouteTarget): boolean => this.#isEjected(target);
+    const recentMs = ({ dyno }: RouteTarget): number =>
+      this.queues.of(dyno).responseTime.recentMs(eventTime());
     this.view = {
       inFlight: (target) => requests.get(target.dyno),
       inFlightMax: limits.inFlightPerDynoMax,
       isEjected,
+      recentMs,
       isBrief: true,
     };
     this.upgradeView = {
       inFlight: (target) => upgrades.get(target.dyno),
       inFlightMax: limits.upgradesPerDynoMax,
       isEjected,
+      recentMs,
       isBrief: false,
     };
   }
@@ -78,6 +85,7 @@ export class Routes {
     this.#lastMatch = null;
     this.#members = new Set(table.members);
     this.loads.tidy();
+    this.queues.follow(this.#table);
     this.replacements.follow(table);
     this.activity.follow(table);
     for (const dyno of this.#closed) {
@@ -140,6 +148,7 @@ export class Routes {
   reserved(dyno: DynoId, asker: Asker): Reservation {
     const { app } = asker;
     return {
+      app,
       isCurrent: () => app === null || isAmong(this.#table?.apps[app]?.up, dyno),
       leave: () => this.release(dyno, asker),
     };

@@ -3,15 +3,20 @@ import type { RouteTarget } from './table.ts';
 /** Two random numbers in [0, 1). */
 export type Draw = readonly [number, number];
 
+/** Smaller differences come from the pages that were asked for, or from the way to another host. */
+const SLOWER = { factor: 2, marginMs: 100 } as const;
+
 /**
- * Picks two random targets and returns the one with fewer requests in flight, preferring a local one on a tie. This
- * balances almost as well as comparing all targets, and keeps routers from all picking the same dyno.
+ * Picks two random targets and returns the one with fewer requests in flight. On a tie, it prefers one that
+ * answers much sooner, and then a local one. This balances almost as well as comparing all targets,
+ * and keeps routers from all picking the same dyno.
  * @see Mitzenmacher 2001, The Power of Two Choices
  */
 export function chooseTarget(
   targets: readonly RouteTarget[],
   inFlight: (target: RouteTarget) => number,
   draw: Draw,
+  recentMs: (target: RouteTarget) => number = () => 0,
 ): RouteTarget | null {
   const count = targets.length;
   const first = targets[Math.floor(draw[0] * count)];
@@ -21,6 +26,10 @@ export function chooseTarget(
   const second = targets[at < targets.indexOf(first) ? at : at + 1] ?? first;
   const difference = inFlight(second) - inFlight(first);
   if (difference !== 0) return difference < 0 ? second : first;
+  const firstMs = recentMs(first);
+  const secondMs = recentMs(second);
+  if (Math.max(firstMs, secondMs) > SLOWER.factor * Math.min(firstMs, secondMs) + SLOWER.marginMs)
+    return secondMs < firstMs ? second : first;
   return second.local && !first.local ? second : first;
 }
 

@@ -11,6 +11,8 @@ export type RouterView = {
   readonly inFlight: (target: RouteTarget) => number;
   /** Whether the target recently refused a connection, timed out or disappeared. */
   readonly isEjected: (target: RouteTarget) => boolean;
+  /** See `ResponseTime`. */
+  readonly recentMs: (target: RouteTarget) => number;
   /** Limit per dyno. */
   readonly inFlightMax: number;
   /**
@@ -60,7 +62,7 @@ export function decide(app: RouteApp, view: RouterView, progress: RequestProgres
   const free = isGreedy ? [] : freeOf(app.up, view, progress.avoid);
   const preferred = progress.policy?.prefer(free) ?? free;
   const near = preferNear(preferred, view.inFlight, view.isBrief ? NEAR_IN_FLIGHT_MAX : Infinity);
-  const target = chooseTarget(near, view.inFlight, draw);
+  const target = chooseTarget(near, view.inFlight, draw, view.recentMs);
   return target === null ? decideWithoutRoom(app, view, progress, isGreedy) : { tag: 'try', target };
 }
 

@@ -2,13 +2,14 @@ import { expect, test } from 'vitest';
 import { DialQueue } from '../../../agent/network/router/links/dial-queue.ts';
 import type { DialFailure } from '../../../agent/network/router/links/dial-way.ts';
 
-/** Queues four dials, of which two may run. */
-function queueFour() {
-  const queue = new DialQueue<object>(2);
+/** Queues four dials, of which two may run. Each letter of `owners` owns one. */
+function queueFour(owners = 'xxxx', each = 2) {
+  const queue = new DialQueue<object>(() => ({ total: 2, each }));
   const started = new Map<string, (result: object | DialFailure) => void>();
   const results: Record<string, unknown> = {};
-  const cancels = ['a', 'b', 'c', 'd'].map((name) =>
+  const cancels = ['a', 'b', 'c', 'd'].map((name, at) =>
     queue.add(
+      owners[at]!,
       (done) => {
         started.set(name, done);
         return () => started.delete(name);
@@ -24,6 +25,16 @@ test('starts the next dial when one succeeds', () => {
   expect([...started.keys()]).toEqual(['a', 'b']);
   started.get('b')!({});
   expect([[...started.keys()], results]).toEqual([['a', 'b', 'c'], { b: {} }]);
+});
+
+test("a database's dial goes before those that a busy app has queued", () => {
+  const { started } = queueFour('xxxy');
+  started.get('a')!({});
+  expect([...started.keys()]).toEqual(['a', 'b', 'd']);
+});
+
+test('one app leaves places free for others', () => {
+  expect([...queueFour('xxxy', 1).started.keys()]).toEqual(['a', 'd']);
 });
 
 test('fails the waiting dials with the first that fails', () => {

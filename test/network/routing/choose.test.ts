@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { AppId, DynoId, PeerId } from '../../../src/ids.ts';
 import { chooseTarget } from '../../../src/network/routing/choose.ts';
 import { decide, type RequestProgress, type RouterView } from '../../../src/network/routing/decide.ts';
+import { ResponseTime } from '../../../src/network/routing/response-time.ts';
 import type { RouteApp, RouteTarget } from '../../../src/network/routing/table.ts';
 
 function target(id: string, fields: Partial<RouteTarget> = {}): RouteTarget {
@@ -31,7 +32,13 @@ function app(up: readonly RouteTarget[], fields: Partial<RouteApp> = {}): RouteA
   };
 }
 
-const IDLE: RouterView = { inFlight: () => 0, isEjected: () => false, inFlightMax: 2, isBrief: true };
+const IDLE: RouterView = {
+  inFlight: () => 0,
+  recentMs: () => 0,
+  isEjected: () => false,
+  inFlightMax: 2,
+  isBrief: true,
+};
 const FRESH: RequestProgress = {
   attempts: 0,
   attemptsMax: 10,
@@ -49,6 +56,30 @@ test('chooses the less loaded of two random targets, and the local one on a tie'
   expect(chooseTarget([b, c], load, [0, 0])).toBe(c);
   expect(chooseTarget([c, b], load, [0, 0])).toBe(c);
   expect(chooseTarget([], load, [0, 0])).toBe(null);
+});
+
+test.for([
+  [2_000, 5, 'remote'],
+  [90, 5, 'local'],
+  [25_000, 20_000, 'local'],
+] as const)('with %i ms here and %i ms there, a tie goes to the %s dyno', ([hereMs, thereMs, dyno]) => {
+  const view = { ...IDLE, recentMs: ({ local }: RouteTarget) => (local ? hereMs : thereMs) };
+  const both = app([target('local', { local: true }), target('remote')]);
+  for (const first of [0, 0.5])
+    expect(decide(both, view, FRESH, [first, 0])).toMatchObject({ target: { dyno } });
+});
+
+test('a dyno counts as slow after two slow requests, until it is due for another try or answers quickly', () => {
+  const time = new ResponseTime();
+  time.note(2_000, 0);
+  expect(time.recentMs(0)).toBe(0);
+  time.noteUnanswered(2_000, 0);
+  time.noteUnanswered(1, 0);
+  expect([time.recentMs(19_000), time.recentMs(20_000)]).toEqual([2_000, 0]);
+  time.note(2_000, 22_000);
+  expect(time.recentMs(22_000)).toBe(2_000);
+  time.note(5, 23_000);
+  expect(time.recentMs(23_000)).toBe(5);
 });
 
 test('always compares two different targets and never chooses the busier one', () => {

@@ -6,6 +6,8 @@ import { addSimpleLogLine } from '../../../../src/network/routing/simple/simple-
 import type { SimpleRequest } from '../../../../src/network/routing/simple/simple-request.ts';
 import { SimpleResponse } from '../../../../src/network/routing/simple/simple-response.ts';
 import type { RouteApp, RoutePolicy, RouteTarget } from '../../../../src/network/routing/table.ts';
+import type { Ticket } from '../../../../src/network/routing/backlog.ts';
+import type { Queue } from '../requests/queues.ts';
 import type { DynoLink } from '../dynos/dyno-pool.ts';
 import { eventDate, eventTime } from '../io/event-time.ts';
 import type { Exchange } from '../requests/exchange.ts';
@@ -48,6 +50,8 @@ export class Shortcut implements ShortcutResponder, Receiver {
   readonly #request: SimpleRequest;
   readonly #to: Destination;
   readonly #link: DynoLink;
+  readonly #queue: Queue;
+  readonly #ticket: Ticket;
   readonly #asker: Asker;
   readonly #policy: RoutePolicy | undefined;
   readonly #compresses: boolean;
@@ -74,6 +78,8 @@ export class Shortcut implements ShortcutResponder, Receiver {
     this.#asker = asker;
     this.#policy = policy;
     this.#compresses = compresses === true;
+    this.#queue = core.routes.queues.of(to.target.dyno);
+    this.#ticket = this.#queue.send();
     core.routes.reserve(to.target.dyno, asker);
     request.forward(owner.caller, addRequestId, this.#startMs, this.#compresses);
     link.wire.attach(this).writeBuilt(request.out);
@@ -139,6 +145,7 @@ export class Shortcut implements ShortcutResponder, Receiver {
     link.heardAt = now;
     link.pool.giveBack(link, now, response.status);
     this.#inbound.writeBuilt(response.out);
+    core.routes.queues.answer(this.#queue, this.#ticket, this.#sentAt);
     core.routes.release(target.dyno, this.#asker);
     this.#inbound.endResponse(keepsAlive);
   }
@@ -151,6 +158,8 @@ export class Shortcut implements ShortcutResponder, Receiver {
     const exchange = this.#owner.startExchange(this.#inbound, head, app, {
       target,
       link: this.#link,
+      queue: this.#queue,
+      ticket: this.#ticket,
       reservation: this.#core.routes.reserved(target.dyno, this.#asker),
       policy: this.#policy,
       requestId: request.id,

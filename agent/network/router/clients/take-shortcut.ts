@@ -58,6 +58,7 @@ function start(
   if (target === null || core.keepalives.ofApp(route) === 'off') return null;
   if (request.hasModifiedSince && core.routes.table?.misleadingDates?.[target.dyno] !== undefined)
     return null;
+  if (!core.routes.queues.of(target.dyno).isOpen(eventTime())) return null;
   const pool = core.pools.of(target.dyno);
   const link = pool.isSharing(eventTime()) ? pool.take() : null;
   if (link === null) return null;

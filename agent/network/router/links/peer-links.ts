@@ -2,6 +2,7 @@ import { backOffMs, NO_JITTER } from '../../../../src/back-off.ts';
 import type { PeerId } from '../../../../src/ids.ts';
 import type { Place } from '../../../../src/place.ts';
 import type { RouteTable, RouteTarget } from '../../../../src/network/routing/table.ts';
+import { dialLimits } from '../../../../src/network/routing/dial-turns.ts';
 import type { Deadlines } from '../io/deadlines.ts';
 import { dialPeer } from './dial-peer.ts';
 import { DialQueue } from './dial-queue.ts';
@@ -36,6 +37,7 @@ export class PeerLinks {
   /** Idle connections, most recently used last. */
   readonly #idle = new Map<PeerId, PeerLink[]>();
   readonly #dialQueues = new Map<PeerId, DialQueue<PeerLink>>();
+  readonly #reachedAt = new Map<PeerId, number>();
   /** Peers that `dialAhead` is dialling, or has just dialled. */
   readonly #dialsAhead = new Set<PeerId>();
   /** The path that last worked for each peer. */
@@ -71,8 +73,9 @@ export class PeerLinks {
   /**
    * Gets an idle or new link to the target's peer and calls `done` once. Returns a function that cancels without
    * calling `done`.
+   * @param owner the app or database that needs it. Owners take turns to dial
    */
-  acquire(target: RouteTarget, done: (result: PeerLink | DialFailure) => void): () => void {
+  acquire(target: RouteTarget, owner: string, done: (result: PeerLink | DialFailure) => void): () => void {
     const { peer } = target;
     const take = (result: PeerLink | DialFailure): void => {
       if (typeof result !== 'string') result.requests += 1;
@@ -83,9 +86,26 @@ export class PeerLinks {
       take(idle);
       return () => {};
     }
-    const queue = this.#dialQueues.get(peer) ?? new DialQueue(this.#parts.settings.dialsPerPeerMax);
+    const queue =
+      this.#dialQueues.get(peer) ??
+      new DialQueue(() =>
+        dialLimits(this.#parts.settings.dialsPerPeerMax, this.travelMs(peer, DIAL_TRIPS) > 0),
+      );
     this.#dialQueues.set(peer, queue);
-    return queue.add((dialled) => this.#dial(target, this.#waysTo(target), dialled), take);
+    return queue.add(owner, (dialled) => this.#takeOrDial(target, dialled), take);
+  }
+
+  /** When a dial last reached the peer, in monotonic ms. */
+  reachedAt(peer: PeerId): number {
+    return this.#reachedAt.get(peer) ?? -Infinity;
+  }
+
+  /** A link may have become idle while the request waited for its turn. */
+  #takeOrDial(target: RouteTarget, done: (result: PeerLink | DialFailure) => void): () => void {
+    const idle = this.#takeIdle(target.peer, null);
+    if (idle === null) return this.#dial(target, this.#waysTo(target), done);
+    done(idle);
+    return () => {};
   }
 
   /** The extra time that an exchange of so many round trips may take. It is 0 unless the peer is distant. */
@@ -223,6 +243,7 @@ export class PeerLinks {
     this.#places = places;
     for (const peer of this.#idle.keys()) if (!members.has(peer)) this.dropIdle(peer);
     for (const peer of this.#ways.keys()) if (!members.has(peer)) this.#ways.delete(peer);
+    for (const peer of this.#reachedAt.keys()) if (!members.has(peer)) this.#reachedAt.delete(peer);
     for (const peer of this.#dialQueues.keys()) if (!members.has(peer)) this.#dialQueues.delete(peer);
     for (const peer of this.#shortcuts.keys())
       if (!members.has(peer) || !places.has(peer)) this.#shortcuts.stop(peer);
@@ -295,6 +316,7 @@ export class PeerLinks {
   #remember(target: RouteTarget, way: Way): void {
     const { peer } = target;
     this.#ways.set(peer, way);
+    this.#reachedAt.set(peer, eventTime());
     if (way !== 'relay') return this.#shortcuts.stop(peer);
     const look = (done: (isWell: boolean) => void): (() => void) => {
       const place = this.#places.get(peer) ?? target;

@@ -93,10 +93,9 @@ export class Attempt implements Timed, Unanswered {
       return this.#open(this.#dynoLink.wire);
     }
     this.#stopWatching = routes.watch(() => this.#onTable());
-    this.dueAt =
-      this.#startedAt + settings.askMs + settings.doubtMs + links.travelMs(this.target.peer, DIAL_TRIPS);
+    this.dueAt = this.#startedAt + this.#slowDialMs;
     this.#core.silences.add(this);
-    const stop = links.acquire(this.target, (result) => {
+    const stop = links.acquire(this.target, this.#reservation.app ?? this.target.dyno, (result) => {
       if (typeof result === 'string') return this.#fail(result);
       this.link = result;
       this.dueAt = eventTime() + settings.askMs + links.travelMs(this.target.peer, 0);
@@ -155,8 +154,20 @@ export class Attempt implements Timed, Unanswered {
 
   onDue(): void {
     this.dueAt = Infinity;
-    if (this.link === null) this.onDoubt();
+    if (this.link === null) this.#onSlowDial();
     else this.#stopAsking = this.#core.inquiries.add(this.link, this);
+  }
+
+  get #slowDialMs(): number {
+    const { settings, links } = this.#core;
+    return settings.askMs + settings.doubtMs + links.travelMs(this.target.peer, DIAL_TRIPS);
+  }
+
+  /** A doubt takes the peer away from all apps, so waiting behind dials that succeed must not raise one. */
+  #onSlowDial(): void {
+    const dueAt = this.#core.links.reachedAt(this.target.peer) + this.#slowDialMs;
+    if (dueAt > eventTime()) this.dueAt = dueAt;
+    else this.onDoubt();
   }
 
   onFate(fate: Fate | null): void {

@@ -1,6 +1,10 @@
 import type { RequestHead } from '../../../../src/network/routing/http1/request-head.ts';
 import { IDEMPOTENT } from '../../../../src/network/routing/reuse.ts';
 import type { RouteTarget } from '../../../../src/network/routing/table.ts';
+import { joinsBacklog, type Ticket } from '../../../../src/network/routing/backlog.ts';
+import { eventTime } from '../io/event-time.ts';
+import type { Queue, Waiter } from './queues.ts';
+import type { Reservation } from './reservation.ts';
 import { Attempt, type AttemptOwner } from './attempt.ts';
 import { isRepeatable, type Failure } from './failures.ts';
 import type { HeadStart } from '../clients/head-start.ts';
@@ -11,8 +15,11 @@ import type { RouterCore } from '../router-core.ts';
 import { Upstream, type UpstreamOwner } from '../dynos/upstream.ts';
 import { wireOf, type Wire } from '../io/wire.ts';
 
-/** `held`: waiting for a dyno. `awaiting`: sending the request and waiting. `responding`: streaming the response. */
-export type Phase = 'held' | 'connecting' | 'awaiting' | 'responding' | 'tunnel' | 'done';
+/**
+ * `held`: waiting for a dyno. `queued`: waiting for a turn at the chosen one.
+ * `awaiting`: sending the request and waiting. `responding`: streaming the response.
+ */
+export type Phase = 'held' | 'queued' | 'connecting' | 'awaiting' | 'responding' | 'tunnel' | 'done';
 
 export interface DispatchOwner extends UpstreamOwner {
   readonly phase: Phase;
@@ -23,7 +30,7 @@ export interface DispatchOwner extends UpstreamOwner {
 }
 
 /** Gets one request to a dyno: holds it, connects, hedges, and asks the plan for another dyno if a retry is safe. */
-export class Dispatch implements AttemptOwner {
+export class Dispatch implements AttemptOwner, Waiter {
   attempt: Attempt | null = null;
   upstream: Upstream | null = null;
   readonly #core: RouterCore;
@@ -31,6 +38,10 @@ export class Dispatch implements AttemptOwner {
   readonly #plan: Plan;
   readonly #request: RequestRelay;
   readonly #owner: DispatchOwner;
+  /** Null if the request does not join the dyno's backlog. */
+  #queue: Queue | null = null;
+  #queued: { readonly target: RouteTarget; readonly reservation: Reservation } | null = null;
+  #ticket: Ticket | null = null;
   #hedge: Hedge | null = null;
   #stopHolding: (() => void) | null = null;
 
@@ -53,7 +64,9 @@ export class Dispatch implements AttemptOwner {
     this.#stopHolding = this.#core.routes.hold(step.until, () => this.next(false), this.#plan.asker.client);
   }
 
-  resume({ target, reservation, link, sentAt }: HeadStart): void {
+  resume({ target, reservation, link, sentAt, queue, ticket }: HeadStart): void {
+    this.#queue = queue;
+    this.#ticket = ticket;
     this.attempt = new Attempt(this.#core, target, reservation, this);
     this.attempt.resume(link, sentAt);
     this.upstream = new Upstream(link.wire, this.#head.method, true, this.#owner);
@@ -94,6 +107,9 @@ export class Dispatch implements AttemptOwner {
 
   /** Call when the response starts. */
   hear(): void {
+    if (this.#queue !== null && this.#ticket !== null)
+      this.#core.routes.queues.answer(this.#queue, this.#ticket, this.attempt?.sentAt ?? eventTime());
+    this.#ticket = null;
     this.attempt?.hear();
     this.#dropHedge();
   }
@@ -122,7 +138,21 @@ export class Dispatch implements AttemptOwner {
     this.#stopHolding?.();
     this.#dropHedge();
     this.#dropUpstream();
+    this.#leaveQueue();
     this.attempt?.end();
+  }
+
+  get isStranded(): boolean {
+    if (this.#queued === null) return false;
+    return !this.#queued.reservation.isCurrent() || this.#core.routes.view.isEjected(this.#queued.target);
+  }
+
+  onTurn(): void {
+    if (this.#queued === null) return;
+    if (this.isStranded) return this.startOver();
+    const { target, reservation } = this.#queued;
+    this.#queued = null;
+    this.#connect(target, reservation);
   }
 
   onOpen({ target, connectMs, isShared, mayBeStale }: Attempt, wire: Wire): void {
@@ -163,8 +193,31 @@ export class Dispatch implements AttemptOwner {
   }
 
   #try(target: RouteTarget): void {
+    const { routes } = this.#core;
+    const reservation = routes.reservation(target, this.#plan.asker);
+    this.#queue = !this.#plan.isRelay && joinsBacklog(this.#head) ? routes.queues.of(target.dyno) : null;
+    if (this.#queue === null || this.#queue.isOpen(eventTime())) return this.#connect(target, reservation);
+    this.#owner.enter('queued');
+    this.#queued = { target, reservation };
+    routes.queues.wait(this.#queue, this);
+  }
+
+  #leaveQueue(): void {
+    if (this.#ticket !== null) {
+      const now = eventTime();
+      this.#queue?.abandon(this.#ticket, now - (this.attempt?.sentAt ?? now), now);
+      this.#ticket = null;
+    }
+    if (this.#queued === null) return;
+    const { reservation } = this.#queued;
+    this.#queued = null;
+    this.#queue?.remove(this);
+    reservation.leave();
+  }
+
+  #connect(target: RouteTarget, reservation: Reservation): void {
     this.#owner.enter('connecting');
-    const reservation = this.#core.routes.reservation(target, this.#plan.asker);
+    this.#ticket = this.#queue?.send() ?? null;
     this.attempt = new Attempt(this.#core, target, reservation, this);
     this.attempt.isUpgrade = this.#head.upgrade !== null;
     this.attempt.start(this.#plan.visit, this.#head);

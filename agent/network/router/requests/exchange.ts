@@ -1,5 +1,6 @@
 import type { DynoId } from '../../../../src/ids.ts';
 import { makeWay } from '../../../../src/network/routing/make-way.ts';
+import { QUEUE_TIMEOUTS } from '../../../../src/network/routing/dyno-queue.ts';
 import type { HCode } from '../../../../src/network/routing/codes.ts';
 import type { RequestHead } from '../../../../src/network/routing/http1/request-head.ts';
 import type { ResponseHead } from '../../../../src/network/routing/http1/response-head.ts';
@@ -197,6 +198,7 @@ export class Exchange implements Responder, DispatchOwner, Timed {
     this.#openEnded = null;
     // An attempt has its own connect timeout.
     this.dueAt = phase === 'held' ? this.#startedAt + this.#core.settings.holdMs : Infinity;
+    if (phase === 'queued') this.dueAt = eventTime() + QUEUE_TIMEOUTS * this.#plan.firstByteMs;
     this.#touch();
   }
 
@@ -214,6 +216,8 @@ export class Exchange implements Responder, DispatchOwner, Timed {
     switch (this.phase) {
       case 'held':
         return this.#dispatch.next(true);
+      case 'queued':
+        return this.refuse('H11');
       case 'awaiting':
         if (this.#openEnded !== null) return this.#dispatch.repeatUnshared();
         return this.refuse(this.#request.isWaiting ? 'H28' : 'H12');
