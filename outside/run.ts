@@ -17,6 +17,8 @@ export type RunOptions = ({ withinMs: number } | { idleMs: number } | { signal: 
   readonly cwd?: string | undefined;
   /** Replaces the whole environment. */
   readonly env?: Readonly<NodeJS.ProcessEnv>;
+  /** A command that gets the program and its arguments, and replaces itself with them. */
+  readonly launcher?: readonly string[];
   /** Also used as the group. */
   readonly uid?: number | undefined;
   readonly input?: string | Readable;
@@ -132,7 +134,8 @@ export class Child {
     this.#program = program;
     this.#options = options;
     try {
-      this.process = spawn(program, args, { cwd, env, uid, gid: uid, detached, stdio });
+      const [file = program, ...words] = [...(options.launcher ?? []), program, ...args];
+      this.process = spawn(file, words, { cwd, env, uid, gid: uid, detached, stdio });
     } catch (error) {
       throw notStarted(program, cwd, error);
     }

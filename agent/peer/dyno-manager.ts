@@ -315,6 +315,7 @@ export class DynoManager {
       ...(!slot.listens && slot.hasUdpPort === true ? { isUdpOnly: true } : {}),
       ...(slot.network?.tag === 'lender' && { isLender: true }),
       size: sizeOf(slot.size),
+      rank: runsServerScript(slot) ? 'database' : 'app',
       ...(slot.container === undefined ? {} : this.#parts.container(slot)),
       volumes: slot.volumes.map((volume) => this.#parts.mountOf(volume, slot)),
       attach: null,
@@ -356,13 +357,13 @@ export class DynoManager {
       return;
     }
     this.#parts.tails?.onRuntime(event);
-    if (event.tag === 'lostProcess') return this.#onLostProcess(event.dyno);
+    if (event.tag === 'lostProcess') return this.#onLostProcess(event);
     // Docker blames an earlier kill for any failure of the container, even days later.
     const outOfMemory =
       event.tag === 'exited' &&
       event.outOfMemory &&
       (event.status === KILLED || !this.#survivors.has(event.dyno));
-    if (outOfMemory) this.#parts.onOutOfMemory?.(event.dyno);
+    if (outOfMemory && !event.isHostFull) this.#parts.onOutOfMemory?.(event.dyno);
     const slot = this.#slots.get(event.dyno);
     if (slot === undefined) {
       this.#parts.onForeign(event);
@@ -388,6 +389,7 @@ export class DynoManager {
           status: event.status,
           signal: event.signal,
           outOfMemory,
+          ...(event.isHostFull && { isHostFull: true }),
         });
         break;
       case 'output':
@@ -403,8 +405,8 @@ export class DynoManager {
     }
   }
 
-  #onLostProcess(dyno: DynoId): void {
-    this.#parts.onOutOfMemory?.(dyno);
+  #onLostProcess({ dyno, isHostFull }: RuntimeEvent & { tag: 'lostProcess' }): void {
+    if (!isHostFull) this.#parts.onOutOfMemory?.(dyno);
     const slot = this.#slots.get(dyno);
     if (slot === undefined) return;
     this.#survivors.add(dyno);

@@ -4,7 +4,7 @@
  */
 import { uptime } from 'node:os';
 import { sizeOf } from '../../src/dyno-sizes.ts';
-import { describeKill, type MemoryKill } from '../../src/dynos/life/memory.ts';
+import { describeKill, KILLED_BY_HOST, type MemoryKill } from '../../src/dynos/life/memory.ts';
 import type { Crash, DynoLife } from '../../src/dynos/life/types.ts';
 import type { OneOffFact } from '../../src/facts.ts';
 import type { DynoId, JobId } from '../../src/ids.ts';
@@ -31,6 +31,7 @@ type Tail = {
   hasExited?: boolean;
   /** Its use when Kith killed it to save the host. */
   killedAtMiB?: number;
+  isHostFull?: boolean;
   /** Records a crash that waits for the rest of the output. */
   onEnd?: (() => void) | undefined;
 };
@@ -77,6 +78,7 @@ export class DynoTails implements AsyncDisposable {
     const tail = this.#tails.get(event.dyno);
     if (tail === undefined) return;
     if (event.tag === 'output') push(tail, event);
+    if (event.tag === 'exited' || event.tag === 'lostProcess') tail.isHostFull = event.isHostFull === true;
     if (event.tag === 'exited') end(tail);
   }
 
@@ -166,12 +168,13 @@ export class DynoTails implements AsyncDisposable {
   }
 
   #killOf(
-    { killedAtMiB }: Tail,
+    { killedAtMiB, isHostFull }: Tail,
     outOfMemory: boolean,
     size: string,
     limits: OwnLimits | null,
   ): MemoryKill | null {
     if (!outOfMemory && killedAtMiB === undefined) return null;
+    if (isHostFull === true) return { text: KILLED_BY_HOST };
     return describeKill({
       size: sizeOf(size),
       limits,

@@ -61,7 +61,7 @@ const CI = [
   'hosts/store/{damage,store}',
   // These check more as root.
   'data/files/disk',
-  'dynos/runtimes/{cgroups,slug-store}',
+  'dynos/runtimes/{cgroups,give-way,slug-store}',
   'data/volumes/folders',
 ];
 

@@ -8,6 +8,7 @@ import type { GroupNetwork } from './group-network.ts';
 import type { SlugFiles } from './slug-files.ts';
 import type { Problem } from '../monitoring/problems/problem-types.ts';
 import type { FileScan } from '../lib/reports/unkept-data.ts';
+import type { DynoRank } from '../lib/limits/give-way.ts';
 
 /** Everything that a runtime needs to run one dyno. */
 export type DynoSpec = {
@@ -28,6 +29,8 @@ export type DynoSpec = {
   readonly otherPorts?: readonly number[];
   /** Determines the memory, CPU and process limits. */
   readonly size: DynoSize;
+  /** `app` by default. */
+  readonly rank?: DynoRank;
   /** Set for an image that was pulled or has container settings. */
   readonly container?: DynoContainer;
   /** Sidecars may join the dyno's network. One of them may be what opens $PORT, so the runtime does not wait for that. */
@@ -92,8 +95,10 @@ export type RouterPort = {
 type DynoExit = {
   readonly status: number | null;
   readonly signal: string | null;
-  /** The kernel killed the dyno for using too much memory. */
+  /** The kernel killed the dyno for lack of memory. */
   readonly outOfMemory: boolean;
+  /** The host is known to have run out, while the dyno was within its limit. */
+  readonly isHostFull?: true;
 };
 
 export type RuntimeEvent =
@@ -107,7 +112,7 @@ export type RuntimeEvent =
   | { readonly tag: 'listening'; readonly dyno: DynoId; readonly address: DynoAddress }
   | ({ readonly tag: 'exited'; readonly dyno: DynoId } & DynoExit)
   /** The kernel has killed one of a container's processes for memory, and the others go on. */
-  | { readonly tag: 'lostProcess'; readonly dyno: DynoId }
+  | { readonly tag: 'lostProcess'; readonly dyno: DynoId; readonly isHostFull?: true }
   /** Whether dynos can be started. `on` is false while the Engine is down or the keeper is frozen, and `reason` explains it to users. */
   | { readonly tag: 'available'; readonly on: boolean; readonly reason: string }
   /** The new value of `Runtime.isolation`. */

@@ -97,9 +97,9 @@ test('a rollback holds the image back, and a digest pins it', LONG, async () => 
 test('a new image app has no limits until it gets some, or a size', LONG, async () => {
   const script = `cd /sys/fs/cgroup; cat /proc/self/oom_score_adj pids.max pids/pids.max memory.max memory/memory.limit_in_bytes cpu.max cpu/cpu.cfs_quota_us >/www/index.html; exec httpd -f -h /www`;
   await site('deploy', `${registry.host}/site`, '--type', `web=${script}`);
-  await answers(ash, 'site', /^1000\n\d{4,}\n(max|\d{19})\n(max|-1)/);
+  await answers(ash, 'site', /^750\n\d{4,}\n(max|\d{19})\n(max|-1)/);
   await site('containers:set', 'web', 'memory_mib=100', 'reserved_mib=50', 'cpus=0.5', 'pids=300');
-  await answers(ash, 'site', /^9\d\d\n300\n104857600\n50000/);
+  await answers(ash, 'site', /^7[0-4]\d\n300\n104857600\n50000/);
   await site('ps:type', 'standard-1x');
   await answers(ash, 'site', /^500\n256\n1073741824\n(max|-1)/);
 });

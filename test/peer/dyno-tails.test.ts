@@ -107,6 +107,10 @@ test('a kill for memory names use and quota, and the host if that may be the cau
   expect(await host({ availableMiB: 300 }).exit(killed)).toMatchObject([
     { text: `${text}, or because its host ran out of memory` },
   ]);
+  const byHost = { ...killed, isHostFull: true } as const;
+  expect(await host().exit(byHost)).toMatchObject([
+    { text: 'was killed because its host ran out of memory' },
+  ]);
   const guarded = host();
   guarded.tails.onKill(dyno, 900.2);
   expect(await guarded.exit()).toMatchObject([{ kind: 'memory', peakMiB: 900 }]);

@@ -3,6 +3,7 @@ import type { Readable, Writable } from 'node:stream';
 import { Child, NO_DEADLINE, type RunError } from '../../../outside/run.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import { missingProgram } from '../../lib/processes/missing-program.ts';
+import { asBulk } from '../../lib/processes/as-bulk.ts';
 
 /** Concurrent programs per agent. */
 const PROGRAMS_MAX = 8;
@@ -29,7 +30,11 @@ export function startHere(
   env: Readonly<Record<string, string>>,
 ): Running {
   const { PATH = '', HOME = '/' } = process.env;
-  const child = new Child(path, args, { ...NO_DEADLINE, env: { PATH, HOME, LC_ALL: 'C.UTF-8', ...env } });
+  const child = new Child(path, args, {
+    ...NO_DEADLINE,
+    ...(path.endsWith('/pg_dump') && asBulk()),
+    env: { PATH, HOME, LC_ALL: 'C.UTF-8', ...env },
+  });
   const ended = child.ended.then(
     () => null,
     (error: RunError) =>

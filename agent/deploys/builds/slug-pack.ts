@@ -10,6 +10,7 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import { timeHeaders } from '../../../src/dynos/containers/archive-time.ts';
+import { asBulk } from '../../lib/processes/as-bulk.ts';
 
 export const SLUG_BYTES_MAX = 500 * 1024 * 1024;
 const UNPACKED_BYTES_MAX = 4 * 1024 ** 3;
@@ -53,7 +54,7 @@ export async function packSlug(
   { without = [], layers = [], timeMs }: PackOptions = {},
 ): Promise<Packed> {
   const excludes = without.map((path) => `--exclude=./${path}`);
-  const tar = tarOutput(dir, [...TAR_ARGS, ...excludes, '.'], { signal });
+  const tar = tarOutput(dir, [...TAR_ARGS, ...excludes, '.'], { ...asBulk(), signal });
   const zstd = createZstdCompress({
     params: { [constants.ZSTD_c_compressionLevel]: ZSTD_LEVEL },
     chunkSize: BLOCK_BYTES,

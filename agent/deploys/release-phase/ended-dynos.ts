@@ -3,7 +3,10 @@ import type { DynoRuntimeEvent } from '../../../src/interfaces/runtime.ts';
 import type { OutputLog } from '../lib/output-log.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
 
-export type Ending = Pick<Extract<DynoRuntimeEvent, { tag: 'exited' }>, 'status' | 'signal' | 'outOfMemory'>;
+export type Ending = Pick<
+  Extract<DynoRuntimeEvent, { tag: 'exited' }>,
+  'status' | 'signal' | 'outOfMemory' | 'isHostFull'
+>;
 
 type Followed = { readonly output: OutputLog; readonly ended: PromiseWithResolvers<Ending> };
 
@@ -44,8 +47,8 @@ export class EndedDynos {
     } else if (event.tag === 'output') {
       followed.output.write(`${event.text}\n`);
     } else if (event.tag === 'exited') {
-      const { status, signal, outOfMemory } = event;
-      followed.ended.resolve({ status, signal, outOfMemory });
+      const { status, signal, outOfMemory, isHostFull } = event;
+      followed.ended.resolve({ status, signal, outOfMemory, ...(isHostFull && { isHostFull }) });
     }
   }
 

@@ -194,7 +194,8 @@ export class ReleaseRunner {
   }
 }
 
-function reasonOf({ status, signal, outOfMemory }: Ending): string {
+function reasonOf({ status, signal, outOfMemory, isHostFull }: Ending): string {
+  if (isHostFull) return 'its host ran out of memory';
   if (outOfMemory) return "it exceeded its dyno's memory limit";
   return signal === null ? `it exited with status ${status ?? 128}` : `it was killed by ${signal}`;
 }

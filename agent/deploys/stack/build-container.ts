@@ -15,6 +15,7 @@ import { imageFolderOf, storeFactsOf } from '../../lib/docker/image-folder.ts';
 import { HELPER_LABEL, HELPER_REPOSITORY, STACK_LABEL, StackEngine } from '../../lib/docker/stack-engine.ts';
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
 import { createSteadyZstd } from '../../lib/archives/steady-zstd.ts';
+import { BULK_CONTAINER, GIVE_WAY } from '../../../src/lib/limits/give-way.ts';
 
 const SCRIPT = join(import.meta.dirname, '../../../scripts/stack');
 const LABEL = 'kith.stack-build';
@@ -27,8 +28,6 @@ const ASK_MS = 5 * 60_000;
 const ROOM_GB = 4;
 /** The same, as a multiple of the blob's size. */
 const ROOM_PER_BYTE = 9;
-/** A quarter of the default, so that apps come first. */
-const CPU_SHARES = 256;
 const PROXY_KEY = /^(?:https?|no)_proxy$/i;
 
 export type BuildJob = {
@@ -145,7 +144,7 @@ export class BuildContainer {
       this.#engine.createContainer({
         name: this.#name,
         Image: image,
-        Cmd: ['nice', 'sh', '-c', script, 'stack', ...args],
+        Cmd: ['nice', `-n${GIVE_WAY.bulk.nice}`, 'sh', '-c', script, 'stack', ...args],
         // apt reads only the lower-case names.
         Env: Object.entries(process.env).flatMap(([key, value = '']) =>
           PROXY_KEY.test(key) ? `${key.toLowerCase()}=${value}` : [],
@@ -153,7 +152,7 @@ export class BuildContainer {
         // The log is then plain text instead of frames.
         Tty: true,
         Labels: { [LABEL]: label },
-        HostConfig: { Init: false, CpuShares: CPU_SHARES, LogConfig: { Type: 'json-file', Config: {} } },
+        HostConfig: { Init: false, ...BULK_CONTAINER, LogConfig: { Type: 'json-file', Config: {} } },
       }),
     );
   }

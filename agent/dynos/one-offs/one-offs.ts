@@ -37,6 +37,7 @@ import { repeated, TookOneOffs } from './took-one-offs.ts';
 import { slugOn } from '../../../src/ledger/releases/variants.ts';
 import { startLine } from '../../../src/lib/text/shown-command.ts';
 import { stackImageOf } from '../../../src/ledger/cluster/stack-image.ts';
+import { KILLED_BY_HOST } from '../../../src/dynos/life/memory.ts';
 
 /** A one-off dyno runs for at most a day. */
 const LIFE_MS = 24 * 3_600_000;
@@ -293,7 +294,7 @@ export class OneOffs implements Disposable {
     } else if (event.tag === 'exited') {
       attach?.exit({ status: event.status, signal: event.signal });
       const status = exitStatus(event.status, event.signal);
-      if (event.outOfMemory) this.#say(fact, R15);
+      if (event.outOfMemory) this.#say(fact, event.isHostFull ? `Process ${KILLED_BY_HOST}` : R15);
       this.#say(fact, `Process exited with status ${status}`);
       this.#say(fact, `State changed from up to ${status === 0 ? 'complete' : 'crashed'}`);
       const failure = event.outOfMemory

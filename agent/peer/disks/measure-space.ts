@@ -6,6 +6,7 @@ import type { Runtime } from '../../../src/interfaces/runtime.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { andMore } from '../../../src/lib/text/list-some.ts';
 import { spaceTakers, type Taker } from './space-takers.ts';
+import { asBulk } from '../../lib/processes/as-bulk.ts';
 
 type Use = Omit<DiskUse, 'disk'>;
 type Host = { readonly dir: string; readonly view: View; readonly runtime: Pick<Runtime, 'storage'> };
@@ -102,11 +103,10 @@ async function partsOn(
 }
 
 async function countBytes(args: readonly string[], withinMs: number, signal: AbortSignal): Promise<number> {
-  const options = { withinMs, signal, env: { PATH: process.env['PATH'], LC_ALL: 'C' } };
+  const options = { ...asBulk(), withinMs, signal, env: { PATH: process.env['PATH'], LC_ALL: 'C' } };
   let output = '';
   try {
-    for await (const chunk of streamOutput('nice', ['du', '-skxcH', ...args], options))
-      output += chunk.toString();
+    for await (const chunk of streamOutput('du', ['-skxcH', ...args], options)) output += chunk.toString();
   } catch (error) {
     // A file that vanishes meanwhile makes du fail, but its sum is right.
     if (!(error instanceof RunError) || error.status !== 1 || error.stderr.includes('Permission denied'))

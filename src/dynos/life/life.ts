@@ -14,7 +14,7 @@
  */
 
 import type { DynoPhase } from '../../facts.ts';
-import { killedLines, onMeasured } from './memory.ts';
+import { KILLED_BY_HOST, killedLines, onMeasured } from './memory.ts';
 import type { DynoAddress, FoundDyno } from '../../interfaces/runtime.ts';
 import { assertNever, type Now } from '../../step.ts';
 import { bootMs, bootTimeout, overdueMs } from './boot-limit.ts';
@@ -252,8 +252,16 @@ function onExited(life: DynoLife, end: DynoEvent & { tag: 'exited' }, now: Now):
       return stay(life);
     case 'starting':
     case 'up':
+      if (end.outOfMemory && end.isHostFull)
+        return crash(life, now, { kind: 'memory', text: KILLED_BY_HOST }, [
+          log(`Process ${KILLED_BY_HOST}`),
+          exited,
+        ]);
       return end.outOfMemory
-        ? crash(life, now, { kind: 'memory', text: 'used too much memory' }, [...killedLines(life), exited])
+        ? crash(life, now, { kind: 'memory', text: 'was killed for lack of memory' }, [
+            ...killedLines(life),
+            exited,
+          ])
         : crash(life, now, { kind: 'exit', text: `exited with status ${status}` }, [exited]);
     case 'draining':
     case 'stopping':

@@ -6,13 +6,15 @@ import type { DynoEffect, DynoLife } from './types.ts';
 import { MEMORY_HARD_FACTOR } from '../../lib/limits/out-of-memory.ts';
 import type { DynoSize } from '../../dyno-sizes.ts';
 
+export const KILLED_BY_HOST = 'was killed because its host ran out of memory';
+
 export function onMeasured(life: DynoLife, memoryMiB: number): LifeStep {
   if (life.slot.isUnsized !== true) return stay(life);
   const usedMiB = nextUsedMiB(life.usedMiB ?? FIRST_GUESS_MIB, memoryMiB);
   return stay(usedMiB === life.usedMiB ? life : { ...life, usedMiB });
 }
 
-/** Log lines for a dyno that the kernel killed. The Engine does not say whether the dyno's or the host's memory ran out. */
+/** Log lines for a dyno that the kernel killed, unless the host is known to be the cause. */
 export function killedLines({ slot }: DynoLife): readonly DynoEffect[] {
   const limits = ownLimitsOf(slot.container, slot.size);
   if (limits === null) return [log(R15), log('Stopping process with SIGKILL')];
@@ -41,7 +43,7 @@ export function describeKill({ size, limits, killedAtMiB, availableMiB }: Killed
       peakMiB: Math.round(killedAtMiB),
     };
   const quotaMiB = (limits ?? size).memoryMiB;
-  if (quotaMiB === null) return { text: `was killed because ${byHost}` };
+  if (quotaMiB === null) return { text: KILLED_BY_HOST };
   const peakMiB = limits === null ? quotaMiB * MEMORY_HARD_FACTOR : quotaMiB;
   const text = `was killed for using ${inMiB(peakMiB)} of memory, with a quota of ${inMiB(quotaMiB)}`;
   return availableMiB > peakMiB ? { text, peakMiB } : { text: `${text}, or because ${byHost}` };

@@ -112,6 +112,7 @@ export type DynoEvent =
       readonly status: number | null;
       readonly signal: string | null;
       readonly outOfMemory: boolean;
+      readonly isHostFull?: true;
     }
   /** The dyno could not start, for example because of a missing slug, lack of memory or a runtime error. */
   | { readonly tag: 'failed'; readonly reason: string }

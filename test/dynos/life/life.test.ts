@@ -337,6 +337,16 @@ test('an out-of-memory kill logs R15 and counts as a crash', () => {
   expect(life.crashes).toBe(1);
 });
 
+test('a kill by a full host does not blame the quota', () => {
+  const { effects } = live(up(), [
+    [100, { tag: 'exited', status: 137, signal: null, outOfMemory: true, isHostFull: true }],
+  ]);
+  expect(logs(effects).slice(0, 2)).toEqual([
+    'Process was killed because its host ran out of memory',
+    'Process exited with status 137',
+  ]);
+});
+
 const anyEvent: fc.Arbitrary<DynoEvent> = fc.oneof(
   fc.constantFrom<DynoEvent>(
     { tag: 'tick' },

@@ -139,6 +139,7 @@ for (const bubblewrap of ['auto', 'off'] as const) {
         const dyno = dynoSpec(slug, `${eat} & wait; echo survived; sleep 1000`, { size: TINY });
         await runtime.start(dyno);
         expect(await events.exited(dyno.dyno, 60_000)).toMatchObject({ status: 137, outOfMemory: true });
+        expect(await events.exited(dyno.dyno)).not.toHaveProperty('isHostFull');
         await runtime.shutdown();
       },
     );

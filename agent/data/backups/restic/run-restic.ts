@@ -2,9 +2,9 @@ import { createInterface } from 'node:readline';
 import { z } from 'zod';
 import { Child, type RunError } from '../../../../outside/run.ts';
 import { readScript } from '../../../../outside/read-script.ts';
-import { UNRESERVED_SCORE } from '../../../../src/lib/limits/out-of-memory.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
+import { asBulk } from '../../../lib/processes/as-bulk.ts';
 
 export type ResticCall = {
   readonly env: Readonly<Record<string, string>>;
@@ -18,7 +18,7 @@ export class RepositoryLocked extends PlatformError {}
 /** The repository lacks a part of the backup, or has a damaged one. */
 export class ResticDamage extends PlatformError {}
 
-const GUARDED = readScript(import.meta.dirname, 'run-restic.sh', { UNRESERVED_SCORE });
+const GUARDED = readScript(import.meta.dirname, 'run-restic.sh');
 const SHOWN_LENGTH_MAX = 500;
 /** restic has one exit status for damage and for trouble on the host, so only its words tell them apart. */
 const DAMAGE =
@@ -44,6 +44,7 @@ export async function runRestic(
   const isReading = command === 'restore' || command === 'ls';
   const seen = { partLine: '', skipped: '' };
   const child = new Child('/bin/sh', ['-c', GUARDED, 'kith-restic', ...args], {
+    ...asBulk(),
     cwd,
     env: { PATH: process.env['PATH'], ...env },
     isGroup: true,

@@ -13,6 +13,7 @@ import { keepOnlySteps, keepSteps, removeUnlessUsed } from './cached-steps.ts';
 import { idOf } from './base-images.ts';
 import type { ImageBuilder } from './open-builder.ts';
 import type { ImagePlan } from './image-plan.ts';
+import { StepScores } from './step-scores.ts';
 
 export type ImageJob = {
   readonly builder: ImageBuilder;
@@ -48,6 +49,7 @@ export async function buildImage(job: ImageJob): Promise<BuiltImage> {
   const name = buildImageName(engine.owner, app);
   const before = await idOf(docker, name);
   const steps: Steps = { stages: [], last: null };
+  using scores = tag === 'classic' ? new StepScores(engine) : null;
   try {
     const what = { t: name, dockerfile: plan.dockerfile, buildargs: { ...proxiesIn(env), ...plan.args } };
     const apart = { ...what.buildargs, BUILDKIT_CACHE_MOUNT_NS: job.mountNamespace };
@@ -57,6 +59,7 @@ export async function buildImage(job: ImageJob): Promise<BuiltImage> {
       ? docker.buildImage(context, { ...what, ...classicBuilder(engine), abortSignal: signal })
       : buildByBuildKit(docker, context, { ...what, ...network, buildargs: apart }, signal));
     await followBuild(answer, steps, (line) => {
+      scores?.onLine(line);
       if (!job.isPrivate || !IMAGE_ID_LINE.test(line)) print(line);
     });
   } catch (cause) {
@@ -107,7 +110,7 @@ async function hintOn(
   const other = (name: string): string =>
     `To try Docker's other builder: kith config:set ${BUILDER_SETTING}=${name} -a APP`;
   if (tag !== 'unconfined' && /code: 137|cannot allocate memory/.test(reason))
-    return `The step was killed. A build on this host may use ${memoryMiB} MiB of memory`;
+    return `The step was killed. A build on this host may use ${memoryMiB} MiB of memory, if that much is free`;
   // The other builder would need the same registry.
   if (REGISTRY_FAILURE.test(reason)) {
     return "Check the base image's name, and that this host can reach its registry. To build with buildpacks instead, run: kith buildpacks:set LANGUAGE -a APP";

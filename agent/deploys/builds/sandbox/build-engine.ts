@@ -7,9 +7,9 @@ import { isGone } from '../../../lib/docker/docker.ts';
 import { findEngine } from '../../../lib/docker/engine.ts';
 import { certificateFiles } from './build-certificates.ts';
 import { hideLentImages } from '../images/base-images.ts';
-import { UNRESERVED_SCORE } from '../../../../src/lib/limits/out-of-memory.ts';
 import { cachedApps, removeCache } from '../images/engine-caches.ts';
 import { removeUnlessUsed } from '../images/cached-steps.ts';
+import { BULK_CONTAINER } from '../../../../src/lib/limits/give-way.ts';
 
 /** The Docker Engine that runs builds, and the settings for their containers. */
 export type BuildEngine = {
@@ -31,8 +31,6 @@ export const BUILD_LABEL = 'kith.builds';
 const NETWORK = 'kith';
 const MEMORY_MIB_MAX = 4_096;
 const MIB = 2 ** 20;
-/** Dynos have 1024 shares or more, so they take priority over builds. */
-const CPU_SHARES = 256;
 const PROXY_KEYS = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY', 'http_proxy', 'https_proxy', 'no_proxy'];
 
 /** Build containers inherit the host's trusted CAs and package tool settings, as process builds do. */
@@ -54,7 +52,7 @@ export function buildLimits({
   memoryMiB,
 }: Pick<BuildEngine, 'memoryMiB'>): Record<'Memory' | 'MemorySwap' | 'CpuShares' | 'OomScoreAdj', number> {
   const bytes = memoryMiB * MIB;
-  return { Memory: bytes, MemorySwap: bytes, CpuShares: CPU_SHARES, OomScoreAdj: UNRESERVED_SCORE };
+  return { Memory: bytes, MemorySwap: bytes, ...BULK_CONTAINER };
 }
 
 /** The proxy settings, which a Dockerfile can use without declaring them. */

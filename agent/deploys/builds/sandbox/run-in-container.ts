@@ -12,9 +12,10 @@ import {
 import { BUILD_MS_MAX } from '../build-timer.ts';
 import { eachLine } from '../each-line.ts';
 import { withSelinuxLabels } from '../../../lib/docker/selinux.ts';
-import { dynoHomeOf, type Ended, type OnLine, type SandboxCommand } from './sandbox.ts';
+import { dynoHomeOf, HOST_FULL_LINE, type Ended, type OnLine, type SandboxCommand } from './sandbox.ts';
 import { createWithVisible } from './visible-mounts.ts';
 import { helperName } from '../../../lib/docker/helper-name.ts';
+import { watchCount, watchHostKills } from '../../../lib/processes/memory-kills.ts';
 
 const PIDS_MAX = 4_096;
 const TMP_MIB = 512;
@@ -59,15 +60,22 @@ export async function runInContainer(
       eachLine(stderr, (line) => onLine(line, 'stderr')),
     ]);
     signal.throwIfAborted();
+    const isHostFull = watchHostKills();
+    const wasAnyKilled = watchCount('oom_kill', ['/proc/vmstat']);
     await container.start();
     // An abort during startup had nothing to kill yet.
     if (signal.aborted) onAbort();
     const { StatusCode } = (await container.wait()) as { StatusCode: number };
     await lines;
     if (signal.aborted) return { status: null, signal: 'SIGKILL' };
-    if (StatusCode === SIGKILL_STATUS && (await isOutOfMemory(container))) {
-      onLine(` !     The build needed more than ${engine.memoryMiB} MiB of memory`, 'stderr');
-    }
+    // A build whose worker was killed can end with any status.
+    const isKilled = StatusCode === SIGKILL_STATUS;
+    if ((isKilled || (StatusCode !== 0 && wasAnyKilled())) && (await isOutOfMemory(container))) {
+      onLine(
+        isHostFull() ? HOST_FULL_LINE : ` !     The build needed more than ${engine.memoryMiB} MiB of memory`,
+        'stderr',
+      );
+    } else if (isKilled && wasAnyKilled()) onLine(HOST_FULL_LINE, 'stderr');
     return { status: StatusCode, signal: null };
   } catch (error) {
     if (signal.aborted) return { status: null, signal: 'SIGKILL' };

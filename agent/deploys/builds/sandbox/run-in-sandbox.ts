@@ -1,7 +1,19 @@
 import { Child } from '../../../../outside/run.ts';
 import { eachLine } from '../each-line.ts';
 import { runInContainer } from './run-in-container.ts';
-import { sandboxArgv, type Ended, type OnLine, type Sandbox, type SandboxCommand } from './sandbox.ts';
+import {
+  HOST_FULL_LINE,
+  sandboxArgv,
+  type Ended,
+  type OnLine,
+  type Sandbox,
+  type SandboxCommand,
+} from './sandbox.ts';
+import { asBulk, bulkKillsFile } from '../../../lib/processes/as-bulk.ts';
+import { watchCount } from '../../../lib/processes/memory-kills.ts';
+
+/** Without a memory cgroup, only the host's count is known. */
+const SOME_KILL_LINE = ' !     The host killed a process for lack of memory, probably one of this build';
 
 /**
  * Runs a command in its own process group or container, and passes each output line to `onLine`. Kills the whole group
@@ -16,8 +28,11 @@ export async function runInSandbox(
   if (sandbox.kind === 'docker') {
     return await runInContainer(sandbox.engine, sandbox.uid, command, onLine, signal);
   }
-  // Dynos come before builds. A priority set after the start would miss the processes forked by then.
-  const child = new Child('nice', sandboxArgv(sandbox, command), {
+  const killsFile = bulkKillsFile();
+  const wasKilled = watchCount('oom_kill', [killsFile ?? '/proc/vmstat']);
+  const [program = '', ...args] = sandboxArgv(sandbox, command);
+  const child = new Child(program, args, {
+    ...asBulk(),
     cwd: '/',
     env: command.env,
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -32,5 +47,7 @@ export async function runInSandbox(
     eachLine(child.stdout, (line) => onLine(line, 'stdout')),
     eachLine(stderr!, (line) => onLine(line, 'stderr')),
   ]);
+  if (child.process.exitCode !== 0 && !signal.aborted && wasKilled())
+    onLine(killsFile === null ? SOME_KILL_LINE : HOST_FULL_LINE, 'stderr');
   return { status: child.process.exitCode, signal: child.process.signalCode };
 }

@@ -40,6 +40,9 @@ export type OnLine = (line: string, from: 'stdout' | 'stderr') => void;
 
 export type ShownFolder = { readonly from: string; readonly at: string };
 
+export const HOST_FULL_LINE =
+  ' !     The build was killed because its host ran out of memory. Free some, or push to another host';
+
 // The user `nobody`, which owns no sensitive files on a well-configured host.
 const BUILD_UID = 65_534;
 /** An unusable bubblewrap fails immediately. The timeout is long so that a busy host does not lose its sandbox. */

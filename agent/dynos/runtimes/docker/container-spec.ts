@@ -1,7 +1,8 @@
+import { existsSync } from 'node:fs';
 import type { ContainerCreateOptions } from 'dockerode';
 import { unsizedConfig } from './unsized-config.ts';
 import { quotaMiBOf } from '../../lib/host-memory.ts';
-import { SIZED_SCORE, MEMORY_HARD_FACTOR } from '../../../../src/lib/limits/out-of-memory.ts';
+import { MEMORY_HARD_FACTOR } from '../../../../src/lib/limits/out-of-memory.ts';
 import { ownLimitsOf, type OwnLimits } from '../../../../src/lib/limits/own-limits.ts';
 import { MEMORY_VARIABLE } from '../../../../src/dyno-sizes.ts';
 import { DYNO_UID, isRootUser } from '../../../../src/dynos/containers/users.ts';
@@ -15,8 +16,10 @@ import { LAUNCH_PATH, wrapperArgv } from './wrapper.ts';
 import { groupsOf, type Device } from '../lib/devices.ts';
 import { bind } from './bind.ts';
 import { isGuardedFromHost } from './networks/guarding-holder.ts';
+import { dynoShares, GIVE_WAY } from '../../../../src/lib/limits/give-way.ts';
 
 const MIB = 2 ** 20;
+const IS_CGROUP_V2 = existsSync('/sys/fs/cgroup/cgroup.controllers');
 const OPEN_FILES = 10_000;
 /** Size of /tmp as a share of the memory quota. Its contents count as dyno memory. */
 const TMP_SHARE = 0.5;
@@ -80,6 +83,8 @@ export function containerOf(spec: DynoSpec, place: Place): ContainerCreateOption
       SecurityOpt: ['no-new-privileges'],
       ...limitsOf(spec, place),
       ...(limits && unsizedConfig(limits)),
+      // In cgroup v2, a reservation would only take a part of the memory that system.slice keeps for Kith.
+      ...(IS_CGROUP_V2 && { MemoryReservation: 0 }),
       Tmpfs: { '/tmp': `rw,exec,nosuid,nodev,mode=1777,size=${tmpMib(spec)}m` },
       ShmSize: SHM_MIB * MIB,
       LogConfig:
@@ -105,15 +110,18 @@ function devicesOf({ devices = [] }: Place): ContainerCreateOptions['HostConfig'
   };
 }
 
-function limitsOf({ size }: DynoSpec, { diskMiB }: Place): ContainerCreateOptions['HostConfig'] {
+function limitsOf(
+  { size, rank = 'app' }: DynoSpec,
+  { diskMiB }: Place,
+): ContainerCreateOptions['HostConfig'] {
   return {
     Memory: MEMORY_HARD_FACTOR * size.memoryMiB * MIB,
     // The limit for memory plus swap, so this allows no extra swap.
     MemorySwap: MEMORY_HARD_FACTOR * size.memoryMiB * MIB,
     MemoryReservation: size.memoryMiB * MIB,
-    CpuShares: size.cpuShares,
+    CpuShares: dynoShares(size, rank),
     PidsLimit: size.processes,
-    OomScoreAdj: SIZED_SCORE,
+    OomScoreAdj: GIVE_WAY[rank].score,
     Ulimits: [
       { Name: 'nofile', Soft: OPEN_FILES, Hard: OPEN_FILES },
       { Name: 'core', Soft: 0, Hard: 0 },

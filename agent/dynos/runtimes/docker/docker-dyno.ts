@@ -10,6 +10,7 @@ import { openLog } from './output/open-log.ts';
 import { inspectContainer, statusOf, within } from '../../../lib/docker/engine.ts';
 import type { LogPosition } from './launch-files.ts';
 import { ALIVE_MS, watchAddress } from '../lib/watch-address.ts';
+import { watchHostKills } from '../../../lib/processes/memory-kills.ts';
 
 const FOLLOW_AGAIN_MS = 500;
 /** Maximum wait for more of an exited container's log, in case the stream is broken. */
@@ -61,6 +62,7 @@ export class DockerDyno {
   #listening: DynoAddress | null = null;
   #isAlive = false;
   #exited: Exit | null = null;
+  readonly #isHostFull = watchHostKills();
   #hadOom = false;
   #isOver = false;
   #survival: NodeJS.Timeout | null = null;
@@ -138,7 +140,7 @@ export class DockerDyno {
     if (this.#closing.signal.aborted) return;
     // The Engine may send the `oom` event after `die`.
     const outOfMemory = exit.outOfMemory || (this.#hadOom && exit.status !== 0);
-    this.#exited = { ...exit, outOfMemory };
+    this.#exited = { ...exit, outOfMemory, ...(outOfMemory && this.#cause()) };
     this.parts.emit({ tag: 'exited', dyno: this.parts.dyno, ...this.#exited });
   }
 
@@ -152,7 +154,7 @@ export class DockerDyno {
     if (this.#survival !== null) return;
     this.#survival = setTimeout(() => {
       this.#survival = null;
-      if (!this.#isOver) this.parts.emit({ tag: 'lostProcess', dyno: this.parts.dyno });
+      if (!this.#isOver) this.parts.emit({ tag: 'lostProcess', dyno: this.parts.dyno, ...this.#cause() });
     }, SURVIVAL_MS).unref();
   }
 
@@ -175,6 +177,10 @@ export class DockerDyno {
     this.#over.resolve();
     this.#stopWatch();
     this.#stream?.destroy();
+  }
+
+  #cause(): Pick<Exit, 'isHostFull'> {
+    return this.#isHostFull() ? { isHostFull: true } : {};
   }
 
   #watchPort(): void {

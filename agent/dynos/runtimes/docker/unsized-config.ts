@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { HostConfig } from 'dockerode';
 import type { OwnLimits } from '../../../../src/lib/limits/own-limits.ts';
-import { unsizedScore } from '../../../../src/lib/limits/out-of-memory.ts';
+import { unsizedScore } from '../../../../src/lib/limits/give-way.ts';
 import { hostMiB } from '../../lib/host-memory.ts';
 
 const MIB = 2 ** 20;

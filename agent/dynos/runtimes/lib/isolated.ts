@@ -4,13 +4,18 @@ import { readScript } from '../../../../outside/read-script.ts';
 import { run, UNTIL_STUCK } from '../../../../outside/run.ts';
 import { ISOLATED_PATH, type IsolatedSpec, type VolumeMount } from '../../../../src/interfaces/runtime.ts';
 import { mayChangeOwners } from '../../../lib/processes/capabilities.ts';
+import { GIVE_WAY } from '../../../../src/lib/limits/give-way.ts';
 
-const GUARDED = readScript(import.meta.dirname, 'isolated.sh');
+const GUARDED = readScript(import.meta.dirname, 'isolated.sh', { SCORE: GIVE_WAY.bulk.score });
 
 /** Owns nothing else, and is low enough for an Engine that maps users. */
 export const ISOLATED_UID = 65_533;
 /** It yields the CPU to every dyno. */
-export const ISOLATED_LIMITS = { cpuShares: 128, processes: 256, outputBytes: 64 * 1024 } as const;
+export const ISOLATED_LIMITS = {
+  cpuShares: GIVE_WAY.bulk.cpuShares,
+  processes: 256,
+  outputBytes: 64 * 1024,
+} as const;
 
 export type IsolatedPlace = AsyncDisposable & {
   readonly argv: readonly string[];

@@ -58,7 +58,7 @@ export function confineWithBubblewrap(options: ConfineOptions, features: Bubblew
       '--',
       ...(tty ? words('/usr/bin/setsid --ctty') : []),
       ...changeUser(uid, [], groupsOf(devices)),
-      ...wrapperArgv(bound, 'profiles', isAttached ? 'exec' : 'wait'),
+      ...wrapperArgv(bound, 'profiles', isAttached ? 'exec' : 'wait', options.rank),
     ] as unknown as Confinement['argv'],
     cwd: '/',
     env: { PATH: process.env['PATH'] ?? '/usr/bin:/bin' },

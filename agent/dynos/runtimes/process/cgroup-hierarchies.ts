@@ -14,7 +14,7 @@ export type Mount = { readonly path: string; readonly type: string; readonly opt
 
 const CONTROLLERS: readonly Controller[] = ['memory', 'pids', 'cpu', 'cpuacct'];
 /** The cgroup that the peer's own processes move to when their current one must contain only child cgroups. */
-const LEAF = 'kith-peer';
+export const LEAF = 'kith-peer';
 
 /**
  * Creates the parent cgroups that this user is permitted to. A host may split its controllers between cgroup v1 and v2.

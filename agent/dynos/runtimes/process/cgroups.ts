@@ -8,11 +8,13 @@ import type { DynoSize } from '../../../../src/dyno-sizes.ts';
 import type { DynoStats } from '../../../../src/interfaces/runtime.ts';
 import { signalAll } from '../../../lib/processes/process-tree.ts';
 import type { CgroupFiles } from '../keeper/protocol.ts';
-import { makeHierarchies, type Controller, type Hierarchies } from './cgroup-hierarchies.ts';
+import { LEAF, makeHierarchies, type Controller, type Hierarchies } from './cgroup-hierarchies.ts';
 import { usageOf } from './cgroup-usage.ts';
 import { joinCgroups } from './join-cgroups.ts';
 import { changeUser } from './users.ts';
 import { MEMORY_HARD_FACTOR } from '../../../../src/lib/limits/out-of-memory.ts';
+import { GIVE_WAY, weightOf } from '../../../../src/lib/limits/give-way.ts';
+import { stayedBelowLimit } from '../../../lib/processes/memory-kills.ts';
 
 const MIB = 1024 * 1024;
 /** Allowance for bubblewrap and exec helpers, which should not count against the app's limit. */
@@ -67,6 +69,31 @@ export class Cgroups {
       await (ESSENTIAL.has(name) ? written : written.catch(() => {}));
     }
     return this.#files(dyno);
+  }
+
+  /** Creates a cgroup for bulk programs. It has no limits, so a large build may use all that is free. The next agent removes it. */
+  async makeBulk(): Promise<CgroupFiles> {
+    const name = `bulk-${randomUUID()}`;
+    for (const dir of this.#dirs) await mkdir(join(dir, name));
+    const { cpu } = this.#parents;
+    const { cpuShares } = GIVE_WAY.bulk;
+    const [file, value] =
+      this.version === 1 ? ['cpu.shares', cpuShares] : ['cpu.weight', weightOf(cpuShares)];
+    if (cpu !== undefined) await writeFile(join(cpu, name, file), String(value));
+    return this.#files(name);
+  }
+
+  /** Claims the service's `MemoryLow` for Kith's own processes, which would otherwise share it with the dynos. */
+  async keepOwnMemory(): Promise<void> {
+    const { memory } = this.#parents;
+    if (this.version === 1 || memory === undefined) return;
+    // An agent that runs as root has no such cgroup.
+    await writeFile(join(memory, '..', LEAF, 'memory.low'), `${GIVE_WAY.kith.keptMiB}M`).catch(() => {});
+  }
+
+  stayedBelowLimit(dyno: string): boolean {
+    const { oom } = this.#files(dyno);
+    return oom !== null && stayedBelowLimit(oom);
   }
 
   /** Null if a previous agent started the dyno without a cgroup. */
@@ -148,11 +175,6 @@ export class Cgroups {
 }
 
 const ESSENTIAL: ReadonlySet<string> = new Set(['memory.limit_in_bytes', 'memory.max', 'pids.max']);
-
-/** Maps v1 shares (2 to 262,144) to v2 weights (1 to 10,000). */
-function weightOf(shares: number): number {
-  return 1 + Math.floor(((shares - 2) * 9_999) / 262_142);
-}
 
 /** Retries, because a cgroup cannot be removed until the kernel has cleaned up its last process. */
 async function removeGroup(dir: string): Promise<void> {

@@ -3,12 +3,14 @@ import type { CgroupFiles, Launch } from '../keeper/protocol.ts';
 import type { DynoFiles } from './dyno-files.ts';
 import type { Device } from '../lib/devices.ts';
 import type { Containment } from '../../../lib/processes/process-tree.ts';
+import type { DynoRank } from '../../../../src/lib/limits/give-way.ts';
 
 export type ConfineOptions = {
   readonly dyno: string;
   readonly files: DynoFiles;
   /** The dyno's dedicated user. Null if the agent cannot switch users. */
   readonly uid: number | null;
+  readonly rank?: DynoRank | undefined;
   readonly tty: boolean;
   /** Whether stdio goes to a client. */
   readonly isAttached: boolean;

@@ -14,6 +14,7 @@ import type { Sandbox } from './sandbox.ts';
 import type { SlugStore } from './slug-store.ts';
 import type { Users } from './users.ts';
 import { placeVolumes, volumeUid } from './volumes.ts';
+import { dynoShares } from '../../../../src/lib/limits/give-way.ts';
 
 export type ProcessParts = {
   /** The peer's data directory. */ readonly dir: string;
@@ -58,7 +59,7 @@ export class DynoPlaces {
 
   /** The caller must call `remove` even if this fails partway. */
   async make(
-    { dyno, slug, volumes, size }: DynoSpec,
+    { dyno, slug, volumes, size, rank }: DynoSpec,
     uid: number | null,
   ): Promise<{ files: DynoFiles; cgroup: CgroupFiles | null }> {
     const { sandbox, cgroups, slugs } = this.#parts;
@@ -68,7 +69,10 @@ export class DynoPlaces {
       await placeVolumes(volumes, dest, sandbox, uid);
     };
     await makeDynoFiles(files, { hostname: dyno, uid, fillApp });
-    return { files, cgroup: (await cgroups?.make(dyno, size)) ?? null };
+    return {
+      files,
+      cgroup: (await cgroups?.make(dyno, { ...size, cpuShares: dynoShares(size, rank) })) ?? null,
+    };
   }
 
   async remove(dyno: string): Promise<void> {

@@ -24,6 +24,7 @@ export function launchOf(spec: DynoSpec, { port, sandbox, ...place }: Place): La
     ...place,
     dyno,
     volumes,
+    rank: spec.rank,
     tty: tty !== null,
     isAttached: spec.attach !== null,
     processesMax: size.processes,

@@ -54,6 +54,7 @@ import { runInIsolatedSandbox } from './run-isolated.ts';
 import type { FileScan } from '../../../../src/lib/reports/unkept-data.ts';
 import { sparedDynos } from '../../../lib/spared-dynos.ts';
 import { leftProcessFiles, scanProcessFiles } from './own-files.ts';
+import { setBulkGroup } from '../../../lib/processes/as-bulk.ts';
 
 export type ProcessRuntimeOptions = {
   /** The peer's data directory. */ readonly dir: string;
@@ -131,6 +132,8 @@ class ProcessRuntime implements Runtime {
     await runtime.freezer.releaseAll((err) => parts.log.warn({ err }, 'could not thaw a dyno'));
     const kept = new Set(records.map((record) => record.dyno)).union(await sparedDynos(parts.dir));
     runtime.#tasks.run('clean up after exited dynos', await runtime.#places.findLeftovers(kept));
+    setBulkGroup((await parts.cgroups?.makeBulk().catch(() => null)) ?? null);
+    await parts.cgroups?.keepOwnMemory();
     return runtime;
   }
 
@@ -169,7 +172,10 @@ class ProcessRuntime implements Runtime {
       labels: record.labels,
       address: addressOf(record),
       listening: record.listening,
-      exited: record.exited === null ? null : { outOfMemory: false, ...record.exited },
+      exited:
+        record.exited === null
+          ? null
+          : { outOfMemory: false, ...record.exited, ...this.#causeOf(record.dyno, record.exited) },
     }));
   }
 
@@ -286,6 +292,12 @@ class ProcessRuntime implements Runtime {
     await this.#tasks.settled();
   }
 
+  #causeOf(dyno: string, { outOfMemory }: { readonly outOfMemory?: boolean }): { isHostFull?: true } {
+    return outOfMemory === true && this.#parts.cgroups?.stayedBelowLimit(dyno) === true
+      ? { isHostFull: true }
+      : {};
+  }
+
   #respareSoon(slugId: string): void {
     clearTimeout(this.#respares.get(slugId));
     const timer = setTimeout(() => {
@@ -302,7 +314,7 @@ class ProcessRuntime implements Runtime {
   #emit(events: Iterable<RuntimeEvent>): void {
     for (const event of events) {
       if (event.tag === 'exited') this.freezer.forget(event.dyno);
-      this.#handler(event);
+      this.#handler(event.tag === 'exited' ? { ...event, ...this.#causeOf(event.dyno, event) } : event);
     }
   }
 

@@ -81,7 +81,12 @@ function confineWithoutNamespaces(options: ConfineOptions): Confinement {
     ...dropCapabilities(),
     ...joinCgroups(cgroup),
     ...(switchesLate ? changeUser(uid, [], groupsOf(devices)) : []),
-    ...wrapperArgv(uid === null ? null : processesMax, 'profiles', isAttached ? 'exec' : 'wait'),
+    ...wrapperArgv(
+      uid === null ? null : processesMax,
+      'profiles',
+      isAttached ? 'exec' : 'wait',
+      options.rank,
+    ),
     // The wrapper ignores this. It lets a router that may not read the environment find the dyno.
     ownerMarker(owner),
   ];

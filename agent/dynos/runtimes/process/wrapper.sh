@@ -7,8 +7,8 @@
 # wrapper has started. Higher descriptors are closed, because the keeper's terminals lack close-on-exec and no dyno may
 # hold another's.
 #
-# Arguments: the process limit (or 0), `profiles` to source the profiles, and `exec` to replace the wrapper with the
-# command.
+# Arguments: the process limit (or 0), `profiles` to source the profiles, `exec` to replace the wrapper with the
+# command, and the score for kills.
 for KITH_FD in /proc/self/fd/*; do
   KITH_FD=${KITH_FD##*/}
   [ "$KITH_FD" -gt 4 ] && eval "exec $KITH_FD>&-"
@@ -19,7 +19,7 @@ exec 4<&-
 ulimit -c 0
 ulimit -n 10000 2>/dev/null
 [ "$1" = 0 ] || ulimit -u "$1" 2>/dev/null
-{ printf 500 >/proc/self/oom_score_adj; } 2>/dev/null
+{ printf %s "$4" >/proc/self/oom_score_adj; } 2>/dev/null
 cd "$HOME" || exit
 printf . >&3
 exec 3>&-

@@ -1,4 +1,5 @@
 import { readScript } from '../../../../outside/read-script.ts';
+import { GIVE_WAY, type DynoRank } from '../../../../src/lib/limits/give-way.ts';
 
 const WRAPPER = readScript(import.meta.dirname, 'wrapper.sh');
 
@@ -10,6 +11,16 @@ export function wrapperArgv(
   processesMax: number | null,
   profiles: 'profiles' | 'bare',
   ending: 'exec' | 'wait',
+  rank: DynoRank = 'app',
 ): [string, ...string[]] {
-  return ['/bin/bash', '-c', WRAPPER, 'bash', String(processesMax ?? 0), profiles, ending];
+  return [
+    '/bin/bash',
+    '-c',
+    WRAPPER,
+    'bash',
+    String(processesMax ?? 0),
+    profiles,
+    ending,
+    String(GIVE_WAY[rank].score),
+  ];
 }

@@ -1,6 +1,7 @@
 import { NETWORK_HELPER_SOCKET } from '../../../../src/lib/settings/network-helper.ts';
 import { LAUNCHER, SERVICE_USER } from './paths.ts';
 import { UNIT_HEADER } from './unit.ts';
+import { GIVE_WAY } from '../../../../src/lib/limits/give-way.ts';
 
 export const STATE_DIR = '/run/kith-network';
 
@@ -44,8 +45,9 @@ RuntimeDirectoryPreserve=yes
 # The helper needs its \`ip\` processes while it stops.
 KillMode=mixed
 TimeoutStopSec=15
-OOMScoreAdjust=-500
-CPUWeight=1000
+OOMScoreAdjust=${GIVE_WAY.networkHelper.score}
+CPUWeight=${GIVE_WAY.networkHelper.cpuWeight}
+MemoryLow=${GIVE_WAY.networkHelper.keptMiB}M
 
 DynamicUser=yes
 AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW

@@ -12,7 +12,8 @@ import { DATA_DIR, FAILED_MARK, SUPERVISOR_FILE, SYSTEMD_MARK, UNIT_FILE } from 
 import { hasProgram, runProgram, succeeds } from './program.ts';
 import { putFile } from './put-file.ts';
 import { settingsFile } from './settings.ts';
-import { SUPERVISOR, UNIT_HEADER, unitText } from './unit.ts';
+import { needsRestart, SUPERVISOR, UNIT_HEADER, unitText } from './unit.ts';
+import { installRankUnits, removeRankUnits } from './rank-units.ts';
 
 const START_MS_MAX = 3 * 60_000;
 const SEE_LOG = 'See `sudo journalctl -u kith`';
@@ -45,19 +46,20 @@ export async function isActive(): Promise<boolean> {
   return existsSync(SYSTEMD_MARK) && (await succeeds('systemctl', ['is-active', 'kith']));
 }
 
-/** Writes and enables the units. Returns whether the agent's unit changed. */
+/** Writes and enables the units. Returns whether the service needs a restart. */
 export async function installUnit(): Promise<boolean> {
   putFile(SUPERVISOR_FILE, SUPERVISOR, 0o755);
-  const isChanged = putFile(
-    UNIT_FILE,
-    unitText({ hasDocker: await succeeds('getent', ['group', 'docker']) }),
-  );
+  const hasDocker = await succeeds('getent', ['group', 'docker']);
+  const text = unitText({ hasDocker });
+  const mustRestart = !existsSync(UNIT_FILE) || needsRestart(readFileSync(UNIT_FILE, 'utf8'), text);
+  putFile(UNIT_FILE, text);
+  await installRankUnits(hasDocker);
   // `enable` also makes systemd read the unit again.
   await runProgram('systemctl', ['enable', 'kith']);
   await installNetworkHelper();
   await installBridgesUnit();
   putFile(UNITS_MARK, buildOf(existsSync(`${PROGRAM_DIR}/dist`) ? `${PROGRAM_DIR}/dist` : PROGRAM_DIR));
-  return isChanged;
+  return mustRestart;
 }
 
 export async function removeUnit(): Promise<void> {
@@ -66,6 +68,7 @@ export async function removeUnit(): Promise<void> {
   await runProgram('systemctl', ['disable', ...(isBooted ? ['--now'] : []), 'kith']);
   await removeNetworkHelper();
   await removeBridgesUnit();
+  await removeRankUnits();
   for (const path of [UNIT_FILE, SUPERVISOR_FILE, UNITS_MARK]) rmSync(path, { force: true });
   if (isBooted) await runProgram('systemctl', ['daemon-reload']);
 }

@@ -1,5 +1,6 @@
 import { readScript } from '../../../../outside/read-script.ts';
 import { DATA_DIR, FAILED_MARK, LAUNCHER, SERVICE_USER, SUPERVISOR_FILE } from './paths.ts';
+import { GIVE_WAY } from '../../../../src/lib/limits/give-way.ts';
 
 export const UNIT_HEADER = '# Written by `kith service:install`.';
 
@@ -19,6 +20,15 @@ SupplementaryGroups=docker
 AmbientCapabilities=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_FSETID
 CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_FSETID
 `;
+
+/** Without Docker, the service also holds dynos and builds, which must not outrank the host's other programs. */
+const USUAL_WEIGHT = 100;
+
+/** systemd applies a new rank to a running service, so that alone must not restart the dynos. */
+export function needsRestart(oldUnit: string, newUnit: string): boolean {
+  const rank = /^(?:CPUWeight|MemoryLow)=.*\n/gm;
+  return oldUnit.replaceAll(rank, '') !== newUnit.replaceAll(rank, '');
+}
 
 export function unitText({ hasDocker }: { readonly hasDocker: boolean }): string {
   return `${UNIT_HEADER} Make changes with \`systemctl edit kith\`.
@@ -45,7 +55,8 @@ TimeoutStopSec=180
 
 Delegate=yes
 CPUAccounting=yes
-CPUWeight=100
+CPUWeight=${hasDocker ? GIVE_WAY.kith.cpuWeight : USUAL_WEIGHT}
+MemoryLow=${GIVE_WAY.kith.keptMiB}M
 MemoryAccounting=yes
 TasksMax=infinity
 OOMPolicy=continue
