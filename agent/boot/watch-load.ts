@@ -27,7 +27,7 @@ async function ownersOn({
 }: AgentContext & HostServices): Promise<ReadonlyMap<number, LoadOwner>> {
   const { dynos, oneOffs, fold } = loop.state;
   const owners = new Map<number, LoadOwner>([[process.pid, { type: 'agent', name: '' }]]);
-  for (const pid of routerPids(dir.path)) owners.set(pid, { type: 'router', name: '' });
+  for (const { pid } of routerPids(dir.path)) owners.set(pid, { type: 'router', name: '' });
   for (const { dyno, app } of [
     ...dynos.values().map(({ dyno, slot }) => ({ dyno, app: slot.app })),
     ...oneOffs,
