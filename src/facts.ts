@@ -38,6 +38,8 @@ export type DynoFact = {
   readonly root?: BlobId;
   /** The stage of its `StackTrial`. Newer peers may report other values. */
   readonly trial?: string;
+  /** The `StartDelay` of a dyno that is not up yet. Newer peers may report other values. */
+  readonly delay?: string;
   /** How a web dyno of an unproven release has answered its host's request for `/`. */
   readonly answer?: 'good' | 'bad';
   /** An unsized dyno has these two, and a test dyno reserves nothing; see `src/lib/limits/memory-use.ts`. */

@@ -44,8 +44,10 @@ export function performDynoEffects(agent: AgentContext & HostServices, dynos: Dy
     if (effect.tag === 'probe') tasks.run('run health check', () => probe(life, effect));
     else if (effect.tag === 'ask') tasks.run('ask new dyno', () => ask(life, effect.afterMs));
     else if (effect.tag !== 'saveHealth') dynos.perform(life, effect);
-    else if (effect.isHealthy) unproven.delete(life.dyno);
-    else unproven.add(life.dyno);
+    else if (effect.isHealthy) {
+      unproven.delete(life.dyno);
+      dynos.onUp(life.dyno);
+    } else unproven.add(life.dyno);
   });
   loop.perform('removeDyno', ({ dyno }) => {
     prober.forget(dyno);

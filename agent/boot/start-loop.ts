@@ -81,6 +81,8 @@ async function adoptDynos(agent: AllServices): Promise<readonly AdoptedDyno[]> {
   const found = await runtime.list((dyno) => positions.last(dyno));
   const adopted = found.flatMap((dyno) => adoptedFrom(dyno) ?? []);
   for (const { dyno, slot, exited } of adopted) dynos.know(dyno, slot, exited !== null);
+  for (const { dyno, slot, exited, listening } of adopted)
+    if (exited === null && ((slot.listens && !listening) || unproven.has(dyno))) dynos.watchStart(dyno, slot);
   for (const dyno of found) {
     agent.tails.adopt(dyno.dyno, dyno.exited !== null);
     releaseRunner.adopt(dyno);

@@ -32,10 +32,12 @@ import type { OutputPositions } from './output-positions.ts';
 import { untilStarted } from './starting-file.ts';
 import type { LeaseFiles } from './lease-files.ts';
 import { nameApp } from '../../src/lib/text/name-app.ts';
-import { needsGuard, needsLease } from '../../src/lib/limits/needs-lease.ts';
+import { needsGuard } from '../../src/lib/limits/needs-lease.ts';
 import type { DynoTails } from './dyno-tails.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
 import { filesKey } from '../../src/lib/names/files-key.ts';
+import { laneOf, type Lane } from '../../src/dynos/starts/turns.ts';
+import { StartTurns } from './start-turns.ts';
 
 /** Other routers may still send requests until they learn that a dyno is stopping. */
 const ROUTES_SPREAD_MS = 250;
@@ -95,10 +97,12 @@ export class DynoManager {
   readonly #parts: DynoManagerParts;
   readonly #slots = new Map<DynoId, WantedSlot>();
   readonly #fetching = new Map<DynoId, AbortController>();
-  /** Separate queues, so that a wake does not wait for a cold boot, and no dyno waits for a prefetch. */
+  /** Separate queues, so that a wake or a database does not wait for a cold boot, and no dyno waits for a prefetch. */
   readonly #wakes = new StartQueue();
+  readonly #databases = new StartQueue();
   readonly #starts = new StartQueue();
   readonly #prefetches = new StartQueue(PREFETCHES_AT_ONCE);
+  readonly #turns: StartTurns;
   readonly #lastSlugs = new Map<SlotKey, BlobId>();
   readonly #warming = new Set<string>();
   /** Volumes of dynos that were started, until the runtime has removed them. */
@@ -115,6 +119,7 @@ export class DynoManager {
 
   constructor(parts: DynoManagerParts) {
     this.#parts = parts;
+    this.#turns = new StartTurns(parts);
     this.#removals = parts.chores.keepEach({
       name: 'remove dynos',
       due: () => (this.#isRuntimeAway ? [] : this.#leftovers),
@@ -139,6 +144,15 @@ export class DynoManager {
     this.#slots.set(dyno, slot);
   }
 
+  /** Measures a running dyno until `onUp`. */
+  watchStart(dyno: DynoId, slot: WantedSlot): void {
+    this.#turns.tell({ tag: 'started', dyno, slot });
+  }
+
+  onUp(dyno: DynoId): void {
+    this.#turns.tell({ tag: 'up', dyno });
+  }
+
   /** Whether the volume is mounted by a local dyno that may still be running. */
   isMounted(volume: VolumeId): boolean {
     return [...this.#mounted.values()].some((volumes) => volumes.has(volume));
@@ -153,7 +167,7 @@ export class DynoManager {
     }
     switch (effect.tag) {
       case 'fetchSlug':
-        tasks.run('fetch slug', () => this.#fetch(life, effect.isAwaited ? this.#wakes : this.#starts));
+        tasks.run('fetch slug', () => this.#fetch(life, laneOf(life.slot, effect)));
         break;
       case 'start':
         this.#parts.tails?.begin(life.dyno, life.slot);
@@ -185,7 +199,7 @@ export class DynoManager {
 
   remove(dyno: DynoId): void {
     this.#fetching.get(dyno)?.abort();
-    this.#booted(dyno);
+    this.#turns.tell({ tag: 'ended', dyno });
     this.#parts.leaseFiles.end(dyno);
     this.#leftovers.set(dyno, { mayRun: this.#isRuntimeAway });
     this.#removals.wake();
@@ -214,7 +228,13 @@ export class DynoManager {
     return this.#prefetches.prepare(this.#preparation(slot), AbortSignal.any([this.#parts.closing]));
   }
 
-  async #fetch(life: DynoLife, queue: StartQueue): Promise<void> {
+  async #fetch(life: DynoLife, lane: Lane): Promise<void> {
+    const queue = {
+      wake: this.#wakes,
+      database: this.#databases,
+      takeover: this.#starts,
+      ordinary: this.#starts,
+    }[lane];
     const { closing, report, log } = this.#parts;
     const abort = new AbortController();
     this.#fetching.set(life.dyno, abort);
@@ -222,7 +242,7 @@ export class DynoManager {
     const beat = setInterval(() => report(life.dyno, { tag: 'preparing' }), FETCH_TIMEOUT_MS / 4).unref();
     const signal = AbortSignal.any([abort.signal, closing]);
     try {
-      const doubt = this.#doubtOf(life, queue === this.#wakes);
+      const doubt = this.#doubtOf(life, lane === 'wake');
       await queue.prepare(this.#preparation(life.slot, doubt), signal);
       signal.throwIfAborted();
       const { awaitsData, when } = this.#parts;
@@ -230,12 +250,12 @@ export class DynoManager {
         await when(() => !awaitsData(life.slot), { withinMs: Infinity, signal });
       const { app, isSeat, volumes } = life.slot;
       for (const { volume, copy } of isSeat ? volumes : []) await this.#parts.makeCopy(app, volume, copy);
-      // These may wait long for a lease or an order, and must not hold up other dynos.
-      if (!needsLease(life.slot) && isSeat !== true) await queue.boot(life.dyno, signal);
+      await this.#turns.take(life.dyno, life.slot, lane, signal);
       await this.#parts.forwards.withdrawn(signal);
       signal.throwIfAborted();
       report(life.dyno, { tag: 'slug', ok: true });
     } catch (err) {
+      this.#turns.tell({ tag: 'ended', dyno: life.dyno });
       if (signal.aborted) return;
       log.warn({ dyno: nameOf(life), app: life.slot.app, slug: life.slot.slug, err }, 'failed to fetch slug');
       report(life.dyno, { tag: 'slug', ok: false, reason: messageOf(err) });
@@ -281,18 +301,13 @@ export class DynoManager {
     };
   }
 
-  #booted(dyno: DynoId): void {
-    this.#wakes.booted(dyno);
-    this.#starts.booted(dyno);
-  }
-
   async #start(life: DynoLife): Promise<void> {
     const { runtime, report, log } = this.#parts;
     try {
       await runtime.start(this.#specOf(life));
     } catch (err) {
       log.warn({ dyno: nameOf(life), app: life.slot.app, err }, 'failed to start dyno');
-      this.#booted(life.dyno);
+      this.#turns.tell({ tag: 'ended', dyno: life.dyno });
       report(life.dyno, { tag: 'failed', reason: messageOf(err) });
     }
   }
@@ -372,18 +387,17 @@ export class DynoManager {
     switch (event.tag) {
       case 'started':
         for (const text of event.warnings ?? []) this.#say({ slot }, text);
-        // A dyno without a port has no readiness signal.
-        if (event.address === null) this.#booted(event.dyno);
+        if (!this.#leftovers.has(event.dyno)) this.watchStart(event.dyno, slot);
         this.#parts.report(event.dyno, { tag: 'started', address: event.address });
         break;
       case 'listening':
-        this.#booted(event.dyno);
+        this.#turns.tell({ tag: 'listening', dyno: event.dyno });
         this.#reportReady(event.dyno, slot, event.address);
         break;
       case 'exited':
         this.#foundExited.get(event.dyno)?.resolve();
         if (this.#foundExited.delete(event.dyno)) break;
-        this.#booted(event.dyno);
+        this.#turns.tell({ tag: 'ended', dyno: event.dyno });
         this.#parts.report(event.dyno, {
           tag: 'exited',
           status: event.status,
@@ -417,10 +431,14 @@ export class DynoManager {
   /** Called once the port accepts connections. A server with a volume may need longer (see `STARTING_FILE`). */
   #reportReady(dyno: DynoId, slot: WantedSlot, address: DynoAddress): void {
     const { tasks, mountOf, report } = this.#parts;
-    if (slot.volumes.length === 0) return report(dyno, { tag: 'ready', address });
+    const ready = (): void => {
+      if (slot.checks === undefined) this.onUp(dyno);
+      report(dyno, { tag: 'ready', address });
+    };
+    if (slot.volumes.length === 0) return ready();
     tasks.run('await server', async () => {
       await untilStarted(slot.volumes.map((volume) => mountOf(volume, slot).source));
-      report(dyno, { tag: 'ready', address });
+      ready();
     });
   }
 

@@ -1,11 +1,10 @@
 import { availableParallelism } from 'node:os';
-import type { DynoId } from '../../src/ids.ts';
+import { startsAtOnce } from '../../src/dynos/starts/turns.ts';
 import { Semaphore } from '../lib/waiting/semaphore.ts';
 
-/** A download, an unpacking or a boot that takes longer stops counting toward its limit. */
+/** A download or an unpacking that takes longer stops counting toward its limit. */
 const DOWNLOAD_MS = 30_000;
 const UNPACK_MS = 10_000;
-const BOOT_MS = 5_000;
 
 export type Preparation = {
   /** Null if the slug is here already. */
@@ -14,20 +13,17 @@ export type Preparation = {
 };
 
 /**
- * Limits how many dynos are in one stage of their start. More would slow down all of them and the agent too. Other peers could
+ * Limits how many dynos download or unpack their slugs. More would slow down all of them and the agent too. Other peers could
  * then declare this one dead just as it takes over a lost host's dynos.
  * Each stage has its own limit, so that a slug that is here never waits for the network.
  */
 export class StartQueue {
   readonly #downloads: Semaphore;
   readonly #unpacks: Semaphore;
-  readonly #boots: Semaphore;
-  readonly #booting = new Map<DynoId, Promise<Disposable | null>>();
 
-  constructor(atOnce: number = Math.max(4, 2 * availableParallelism())) {
+  constructor(atOnce: number = startsAtOnce(availableParallelism())) {
     this.#downloads = new Semaphore(atOnce);
     this.#unpacks = new Semaphore(atOnce);
-    this.#boots = new Semaphore(atOnce);
   }
 
   async prepare({ download, unpack }: Preparation, signal: AbortSignal): Promise<void> {
@@ -37,22 +33,6 @@ export class StartQueue {
     }
     using _ = await takeTurn(this.#unpacks, UNPACK_MS, signal);
     await unpack();
-  }
-
-  /** Resolves when the dyno may start. Call `booted` when it is up or has exited. */
-  async boot(dyno: DynoId, signal: AbortSignal): Promise<void> {
-    const turn = takeTurn(this.#boots, BOOT_MS, signal);
-    // Recorded before the wait, because the dyno may be removed just as its turn begins.
-    this.#booting.set(
-      dyno,
-      turn.catch(() => null),
-    );
-    await turn;
-  }
-
-  booted(dyno: DynoId): void {
-    void this.#booting.get(dyno)?.then((turn) => turn?.[Symbol.dispose]());
-    this.#booting.delete(dyno);
   }
 }
 

@@ -15,6 +15,7 @@ import { warnOfUnaskedHosts } from '../lib/dynos/unasked-hosts.ts';
 import { shownCommand } from '../../src/lib/text/shown-command.ts';
 import { newestIfKnown, warnOfFailure } from '../lib/deploys/serving-release.ts';
 import type { CrashResource } from '../../src/api/dynos/crash.ts';
+import { describeDelay } from '../../src/lib/limits/start-delay.ts';
 
 const CRASHES_MAX = 3;
 const CRASH_LINES_MAX = 10;
@@ -85,6 +86,7 @@ export default defineCommand({
           screen.line(
             `  Runs until the next release is on its host: ${dyno.next_release.problem ?? 'downloading'}`,
           );
+        if (dyno.waiting_for !== undefined) screen.line(`  Waiting for ${describeDelay(dyno.waiting_for)}`);
         if (dyno.check_problem !== undefined) screen.line(`  Health check: ${dyno.check_problem}`);
       }
       for (const each of late)

@@ -54,6 +54,7 @@ const CI = [
   'network/router/{activity,buffering,ciphers,closing,codes,endings,entrance,http2,large-bodies,limits,links,make-way,near}',
   'network/router/{ports,process,published,queues,replacements,reuse,service-dns,shortcut,streaming,stress,succession,tls,wire}',
   'sim/{backups,belonging,canaries,error-watch,failover,groups,health,journals,leased-volumes,lived-in,older-home,pledges}',
+  'sim/busy-starts',
   'sim/{fallbacks,long-starts,owner,policy,published-ports,registry,seeds,sim,slug-waits,stalls,upgrade-steps,upgrades}',
   'sites/apps/follow-orders',
   'hosts/snapshots/snapshots',

@@ -31,7 +31,7 @@ import { onFactsMessage } from './facts/exchange-part.ts';
 import { publishIfDue } from './facts/facts-part.ts';
 import { onFloating, tendFloating } from './floating-part.ts';
 import { onFacts } from './facts/heard-facts.ts';
-import { onProbed, tendHealth } from './dynos/health-part.ts';
+import { onProbed, onStartDelayed, tendHealth } from './dynos/health-part.ts';
 import { expireUnsent, onUnsent } from './unsent-part.ts';
 import { answerVector, askForMissing, ingest, syncDigest, syncIfDue } from './ledger-part.ts';
 import { onMissed } from './boot-part.ts';
@@ -105,6 +105,7 @@ function take(work: Work, event: PeerEvent): void {
     case 'dyno':
       if (event.event.tag === 'exited') releaseExited(work, event.dyno);
       if (event.event.tag === 'probed') onProbed(work, event.dyno, event.event);
+      else if (event.event.tag === 'delayed') onStartDelayed(work, event.dyno, event.event);
       else onDyno(work, event.dyno, event.event);
       break;
     case 'activity':

@@ -74,6 +74,26 @@ test('an unhealthy dyno leaves the routes, and restarts with back-off after it h
   stage.until('it is back', () => routed().length === 1, 400_000);
 });
 
+test.each([
+  [1, 4, 3],
+  [2, 2, 1],
+  [3, 3, 3],
+])(
+  'checks that time out leave dynos up for minutes, but not for ever (%i hosts, %i dynos, %i retries)',
+  (hosts, dynos, retries) => {
+    const stage = new Stage(hosts);
+    const app = stage.deployed('blog', dynos);
+    stage.do(stage.peer(0), { type: 'check.set', app, process: 'web', setting: { ...CHECK, retries } });
+    stage.run(45_000);
+    for (const { runtime } of stage.peers)
+      Object.assign(runtime.health, { isSick: () => true, timesOut: true });
+    stage.run(280_000);
+    expect(stage.up(app)).toHaveLength(Math.floor(dynos / 2));
+    stage.run(240_000);
+    expect(stage.up(app)).toEqual([]);
+  },
+);
+
 test('a long stall of the agent or the Engine stops no dyno', () => {
   const { stage, routed } = checked(1);
   const before = routed();

@@ -8,6 +8,8 @@ import type { Random } from './random.ts';
 import { SimGuards } from './sim-guards.ts';
 import type { WantedSlot } from '../../src/dynos/placement/types.ts';
 import { filesKey } from '../../src/lib/names/files-key.ts';
+import { laneOf, type Lane } from '../../src/dynos/starts/turns.ts';
+import type { SimCpu } from './sim-cpu.ts';
 
 export type RuntimeFaults = {
   crashChance: number;
@@ -40,6 +42,8 @@ export class SimRuntime {
   readonly crashes = new Set<DynoId>();
   readonly guards: SimGuards;
   readonly health: SimHealth;
+  /** Makes starts cost CPU time and take turns. */
+  cpu: SimCpu | null = null;
   /** Runs just before a process starts. */
   onStart: (life: DynoLife) => void = () => {};
   /** Holds a dyno back before its slug is ready. */
@@ -78,6 +82,7 @@ export class SimRuntime {
     this.isAway = false;
     this.#onReturn = [];
     this.#report = report;
+    this.cpu?.attach();
     this.health.running.clear();
     this.crashes.clear();
     this.#tellAvailable = tellAvailable;
@@ -100,7 +105,7 @@ export class SimRuntime {
   perform(life: DynoLife, effect: DynoEffect, holders: readonly PeerId[]): void {
     switch (effect.tag) {
       case 'fetchSlug':
-        this.#fetch(life, holders);
+        this.#fetch(life, holders, laneOf(life.slot, effect));
         break;
       case 'start':
         this.#start(life);
@@ -115,6 +120,7 @@ export class SimRuntime {
         break;
       case 'saveHealth':
         this.health.save(life, effect.isHealthy);
+        if (effect.isHealthy) this.cpu?.tell({ tag: 'up', dyno: life.dyno });
         break;
       case 'guard':
         this.guards.extend(life.dyno, effect.until);
@@ -131,6 +137,7 @@ export class SimRuntime {
       case 'crashed':
         if (this.crashes.has(life.dyno)) throw new Error(`The crash of ${life.dyno} was reported twice`);
         this.crashes.add(life.dyno);
+        this.cpu?.onCrash(life, effect);
         break;
       case 'log':
         break;
@@ -139,6 +146,7 @@ export class SimRuntime {
 
   /** Simulates the host dying. Only its disk survives. */
   killAll(): void {
+    for (const dyno of this.processes.keys()) this.cpu?.end(dyno);
     this.processes.clear();
     this.isAway = false;
     this.#onReturn = [];
@@ -166,6 +174,7 @@ export class SimRuntime {
    * stopping it. In that case the dyno is killed, as when Docker removes a container.
    */
   remove(dyno: DynoId): void {
+    this.cpu?.end(dyno);
     if (this.isAway) this.#onReturn.push(() => this.processes.delete(dyno));
     else if (this.processes.get(dyno)?.isUnheardOf === true) this.processes.delete(dyno);
   }
@@ -204,19 +213,21 @@ export class SimRuntime {
     );
   }
 
-  #fetch(life: DynoLife, holders: readonly PeerId[]): void {
+  #fetch(life: DynoLife, holders: readonly PeerId[], lane: Lane): void {
     if (this.awaitsData(life)) {
       const report = this.#report;
       this.#clock.after(100, () => {
-        if (report === this.#report) this.#fetch(life, holders);
+        if (report === this.#report) this.#fetch(life, holders, lane);
       });
       return;
     }
     this.fetch(life.slot, holders, (ok) =>
-      this.#report(
-        life.dyno,
-        ok ? { tag: 'slug', ok } : { tag: 'slug', ok, reason: 'no peer that holds it answered' },
-      ),
+      ok && this.cpu !== null
+        ? this.cpu.tell({ tag: 'ask', dyno: life.dyno, slot: life.slot, lane })
+        : this.#report(
+            life.dyno,
+            ok ? { tag: 'slug', ok } : { tag: 'slug', ok, reason: 'no peer that holds it answered' },
+          ),
     );
   }
 
@@ -245,11 +256,13 @@ export class SimRuntime {
           address: life.slot.listens ? addressOf(process.port) : null,
         });
     });
-    this.#clock.after(this.slowBootMs + this.#random.between(60, 900), () => {
+    const listen = (): void => {
       if (!this.#lives(process) || process.isEnding || !this.listens(life)) return;
       process.isUp = true;
       this.#report(life.dyno, { tag: 'ready', address: addressOf(process.port) });
-    });
+    };
+    if (this.cpu === null) this.#clock.after(this.slowBootMs + this.#random.between(60, 900), listen);
+    else this.cpu.run(life, listen);
     if (this.#random.chance(this.faults.crashChance)) {
       this.#clock.after(this.#random.between(50, 8_000), () => this.#exit(process, 1));
     }
@@ -274,6 +287,7 @@ export class SimRuntime {
   #exit(process: Process, status: number): void {
     if (!this.#lives(process)) return;
     this.processes.delete(process.life.dyno);
+    this.cpu?.end(process.life.dyno);
     const tell = (): void =>
       this.#report(process.life.dyno, { tag: 'exited', status, signal: null, outOfMemory: false });
     if (this.isAway) this.#onReturn.push(tell);

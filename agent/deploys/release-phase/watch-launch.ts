@@ -20,6 +20,7 @@ import { newestReleases } from '../../../src/ledger/releases/release-history.ts'
 import { servesWeb } from '../../../src/ledger/releases/outcomes/must-answer.ts';
 import { unkeptLines, unkeptResources } from '../../../src/api/data/unkept.ts';
 import type { UnkeptFiles } from '../../../src/interfaces/unkept-files.ts';
+import { addDelay } from '../../../src/lib/limits/start-delay.ts';
 
 /** The report also depends on elapsed time, so recheck even without a change of state. */
 const RECHECK_MS = 1_000;
@@ -65,12 +66,15 @@ export async function watchLaunch(
     }
   };
   let ending: readonly string[] = [];
+  let [delayedMs, lookedMs] = [0, 0];
   const ended = await until(({ app, release, verdict, dynos }, passedMs) => {
     const unplaced = localPeer
       .unplaced()
       .filter(({ slot }) => parseSlotKey(slot).app === app.id)
       .map((each) => describeUnplaced(localPeer.view(), each));
-    const { isOver, lines } = lookAtLaunch(app, release, verdict, dynos, unplaced, passedMs);
+    delayedMs = addDelay(delayedMs, dynos, passedMs - lookedMs);
+    lookedMs = passedMs;
+    const { isOver, lines } = lookAtLaunch(app, release, verdict, dynos, unplaced, passedMs, delayedMs);
     const givesWay = passedMs >= GIVE_WAY_MS && pushed.isInTheWay?.() === true;
     if (isOver) ending = lines;
     else

@@ -5,7 +5,7 @@ import type { DynoId } from '../../../src/ids.ts';
 import type { ExecSession, Runtime } from '../../../src/interfaces/runtime.ts';
 import type { CommandProbe, Outcome } from '../../../src/ledger/health-checks/check-types.ts';
 import { within } from '../../lib/waiting/within.ts';
-import { failed, OUTPUT_LENGTH_MAX, unknown } from './outcomes.ts';
+import { failed, OUTPUT_LENGTH_MAX, unknown, timedOut } from './outcomes.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
 
 const BEGIN_MS_MAX = 90_000;
@@ -32,7 +32,7 @@ export class CommandProber {
    */
   async probe({ command }: CommandProbe, timeoutMs: number, args: Args = {}): Promise<Outcome> {
     // An agent without root cannot kill a command in an image without a shell.
-    if (await this.#isLastRunning()) return failed('the command timed out and is still running');
+    if (await this.#isLastRunning()) return timedOut('the command timed out and is still running');
     const words = typeof command === 'string' ? command : fillWords(command, args);
     const program =
       typeof words === 'string' ? { command: words } : { command: join([...words]), argv: words };
@@ -74,7 +74,7 @@ async function follow(session: ExecSession, timeoutMs: number, args: Args): Prom
   const isRead = finished(stdio, { writable: false }).catch(() => {});
   stdio.end();
   if ((await unlessLate(ended, timeoutMs)) === 'late' && (await answerOf(session.isRunning())))
-    return failed(`the command timed out after ${timeoutMs / 1_000} s`, output());
+    return timedOut(`the command timed out after ${timeoutMs / 1_000} s`, output());
   const { status, signal } = await answerOf(ended);
   if (status === 0) return { tag: 'passed' };
   // Runtimes also report SIGKILL when they lose track of a command.

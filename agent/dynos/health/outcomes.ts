@@ -6,12 +6,16 @@ import { plainLine } from '../../../src/lib/text/plain-text.ts';
 export const OUTPUT_LENGTH_MAX = 180;
 const CAUSE_LENGTH_MAX = 80;
 
-export function failed(cause: string, output: string = ''): Outcome {
+export function failed(cause: string, output: string = ''): Exclude<Outcome, { tag: 'passed' }> {
   const parts = [
     plainLine(cause, CAUSE_LENGTH_MAX),
     plainLine(stripVTControlCharacters(output), OUTPUT_LENGTH_MAX),
   ];
   return { tag: 'failed', why: parts.filter((part) => part !== '').join(': ') };
+}
+
+export function timedOut(cause: string, output: string = ''): Outcome {
+  return { ...failed(cause, output), isTimeout: true };
 }
 
 export function unknown(reason: string): Outcome {

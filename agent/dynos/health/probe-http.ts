@@ -6,7 +6,7 @@ import type { Readable } from 'node:stream';
 import type { DynoAddress } from '../../../src/interfaces/runtime.ts';
 import type { HttpProbe, Outcome } from '../../../src/ledger/health-checks/check-types.ts';
 import { isShortage } from '../../lib/processes/is-shortage.ts';
-import { failed, unknown } from './outcomes.ts';
+import { failed, unknown, timedOut } from './outcomes.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
 import type { PortProtocol } from '../../../src/ledger/traffic/rule-types.ts';
 import { hostName } from '../../../src/network/routing/match-hostname.ts';
@@ -37,7 +37,7 @@ export async function probeHttp(
     const outcome = await askDyno(target, { path: probe.path, headers, timeoutMs }, closing, (answer) =>
       judge(what, probe, answer),
     );
-    return outcome === 'late' ? failed(`${what} timed out after ${timeoutMs / 1_000} s`) : outcome;
+    return outcome === 'late' ? timedOut(`${what} timed out after ${timeoutMs / 1_000} s`) : outcome;
   } catch (error) {
     const cause = error as NodeJS.ErrnoException;
     return isShortage(cause) ? unknown(cause.message) : failed(`${what} failed`, cause.message);

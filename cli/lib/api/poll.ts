@@ -4,6 +4,8 @@ import { CliError } from '../line/cli-error.ts';
 type Polling<T> = PollLimits & {
   /** Sees each value, to show the progress. */
   readonly onLook?: (found: T) => void;
+  /** The time so far that does not count toward `withinMs`. */
+  readonly excusedMs?: () => number;
   /** The default accepts any value. */
   readonly until?: (found: T) => boolean;
 };
@@ -21,7 +23,7 @@ export type PollLimits = {
  */
 export async function poll<T>(
   look: () => Promise<T | null>,
-  { onLook, until = () => true, everyMs, withinMs, lateMessage, hint }: Polling<T>,
+  { onLook, excusedMs = () => 0, until = () => true, everyMs, withinMs, lateMessage, hint }: Polling<T>,
 ): Promise<T> {
   const deadline = performance.now() + withinMs;
   for (;;) {
@@ -30,7 +32,7 @@ export async function poll<T>(
       onLook?.(found);
       if (until(found)) return found;
     }
-    if (performance.now() > deadline) throw new CliError(lateMessage, { hint });
+    if (performance.now() > deadline + excusedMs()) throw new CliError(lateMessage, { hint });
     await sleep(everyMs);
   }
 }

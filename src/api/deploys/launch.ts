@@ -10,6 +10,7 @@ import { checkFailure, describeCrash } from '../outcomes/hopeless-dynos.ts';
 import type { ProcessType } from '../../ids.ts';
 import { describeVerdict, OUTCOME_MS_MAX, type Verdict } from './verdict.ts';
 import { BOOT_TIMEOUT_MS, slugTimeoutsOf } from '../../ledger/containers/slug-timeouts.ts';
+import { describeDelay } from '../../lib/limits/start-delay.ts';
 
 /** Fetching the slug comes before the time that a dyno has to listen on $PORT. */
 const FETCH_MS = 15_000;
@@ -29,6 +30,7 @@ type LaunchedDyno = DynoResource & { readonly port?: number | null };
  * @param dynos all of the app's dynos
  * @param unplaced a message for each dyno that no peer can run
  * @param passedMs time since the release
+ * @param delayedMs how much of that time its dynos have waited for a busy host
  */
 export function lookAtLaunch(
   app: App,
@@ -37,6 +39,7 @@ export function lookAtLaunch(
   dynos: readonly LaunchedDyno[],
   unplaced: readonly string[],
   passedMs: number,
+  delayedMs: number = 0,
 ): LaunchNews {
   const over = (...lines: readonly string[]): LaunchNews => ({ isOver: true, lines });
   const canary = app.canary?.release === release.id ? canaryResource(app) : null;
@@ -60,7 +63,7 @@ export function lookAtLaunch(
   const checks = types.flatMap((type) => checksOf(app, release.slug, type as ProcessType).checks);
   const bootMs = Math.max(BOOT_TIMEOUT_MS, ...types.map((type) => slugBootMs(app, release, type)));
   const limitMs = FETCH_MS + bootMs + Math.min(startLimitMs(checks), CHECKS_MS_MAX);
-  const isLate = passedMs >= limitMs;
+  const isLate = passedMs - delayedMs >= limitMs;
   if (isLate || (!isPatient && unplaced.length > 0)) {
     const found =
       unplaced.length > 0 ? unplaced : late.flatMap((type) => explainLate(type, mine, release, limitMs));
@@ -72,6 +75,12 @@ export function lookAtLaunch(
     };
   }
   if (late.length === 0) return { isOver: false, lines: [up, 'Checking that all dynos stay up...'] };
+  const delayed = mine.find((dyno) => dyno.waiting_for !== undefined);
+  if (delayedMs >= PATIENCE_MS && !mine.some((dyno) => dyno.last_end) && delayed?.waiting_for !== undefined)
+    return {
+      isOver: false,
+      lines: [`${delayed.name} is waiting for ${describeDelay(delayed.waiting_for)}...`],
+    };
   const crashed = mine.find((dyno) => late.includes(dyno.type) && dyno.last_end);
   const wait =
     crashed === undefined

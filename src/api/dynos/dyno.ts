@@ -31,6 +31,8 @@ export type DynoResource = {
   readonly last_end?: string | null;
   /** Kith extension, present while a health check does not pass: the cause and the check's output. */
   readonly check_problem?: string;
+  /** Kith extension, present while a busy host delays the start: `turn`, `cpu` or `disk`. */
+  readonly waiting_for?: string;
   /** The dyno runs until the next release is on its host. `problem` is why the latest download failed. */
   readonly next_release?: { readonly problem: string | null };
   /** Kith extension, present while the dyno's host does not answer. `state` is then the last one known. */
@@ -70,6 +72,7 @@ export type RunningDyno = {
   readonly port?: number | null;
   readonly isUnreachable?: boolean;
   readonly checkProblem?: string | undefined;
+  readonly delay?: string | undefined;
   readonly slugWait?: string | undefined;
   readonly replica?: ReplicaFact | undefined;
 };
@@ -102,6 +105,7 @@ export function runningDynos(app: App, peers: readonly PeerStatus[]): readonly R
         slugWait: fact.phase === 'up' ? facts.slugWaits?.[fact.dyno] : undefined,
         checkProblem: facts.checkProblems?.[fact.dyno],
         replica: fact.replica,
+        delay: fact.delay,
         port: fact.port,
         isUnreachable: verdict === 'unreachable',
       });
@@ -138,6 +142,7 @@ export function dynoResource(
     last_end: dyno.lastEnd,
     ...(dyno.slugWait === undefined ? {} : { next_release: { problem: dyno.slugWait || null } }),
     ...(dyno.checkProblem === undefined ? {} : { check_problem: dyno.checkProblem }),
+    ...(dyno.delay === undefined ? {} : { waiting_for: dyno.delay }),
     ...(dyno.isUnreachable === true ? { unreachable: true } : {}),
     ...(dyno.index === null ? { one_off: true } : {}),
     ...(isCanaryIndex(dyno.index ?? 0) ? { canary: true } : {}),

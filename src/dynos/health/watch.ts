@@ -27,6 +27,9 @@ export type Watch = {
   readonly dueAt: number;
   readonly hasPassed: boolean;
   readonly failures: number;
+  /** When the first of these failures came, and whether the latest was a timeout. */
+  readonly failingSince: number;
+  readonly hasTimedOut: boolean;
   /** Failures before this time do not count. */
   readonly countsAt: number;
   /** The problem that users see. It changes rarely, because each change goes to all peers. */
@@ -41,6 +44,8 @@ export function beginWatch(check: HealthCheck, now: number): Watch {
     dueAt: now,
     hasPassed: false,
     failures: 0,
+    failingSince: now,
+    hasTimedOut: false,
     countsAt: now + check.startPeriodMs + check.intervalMs,
     problem: null,
     reportsAt: now + QUIET_MS,
@@ -62,6 +67,8 @@ export function stepWatch(watch: Watch, outcome: Outcome, now: number, unit: num
     ...watch,
     dueAt: hasPassed || isUnhealthy(watch) ? nextAt : now + startPauseMs(watch, now),
     ...(counts ? { failures: watch.failures + 1, countsAt: now + check.intervalMs } : {}),
+    ...(counts && { hasTimedOut: outcome.isTimeout === true }),
+    ...(counts && watch.failures === 0 && { failingSince: now }),
     ...(isNews ? { problem: outcome.why, reportsAt: now + REPORT_EVERY_MS } : {}),
   };
 }

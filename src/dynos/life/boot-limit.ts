@@ -7,11 +7,7 @@ import { BOOT_TIMEOUT_MS } from '../../ledger/containers/slug-timeouts.ts';
 import type { DynoLife } from './types.ts';
 import { runsAsInDocker } from './runs-as-in-docker.ts';
 import { hasBootFallback } from '../../ledger/containers/boot-fallback.ts';
-
-/** Whether the slot runs a data server, such as a database, that may need to recover its data before it listens. */
-function recovers({ type, listens, volumes }: DynoLife['slot']): boolean {
-  return type !== 'web' && listens && volumes.length > 0;
-}
+import { recovers } from '../../lib/databases/recovers.ts';
 
 export function bootMs(slot: DynoLife['slot']): number {
   // It may copy a whole database, or wait for hosts that are off.

@@ -34,6 +34,7 @@ import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
 import { startLine } from '../../lib/text/shown-command.ts';
 import { onAnswered, onAsk } from './first-answer.ts';
 import { onTrialEvent } from './stack-trial.ts';
+import { excuseStall, onDelayed } from './delays.ts';
 
 /** Creates a dyno for a slot and fetches its slug. `crashes` counts the consecutive crashes before this start. */
 export function beginLife(
@@ -98,7 +99,9 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
     case 'preparing':
       return onPreparing(life, now);
     case 'slug':
-      return onSlug(life, event, now);
+      return onSlug(life.delay === 'turn' ? { ...life, delay: null } : life, event, now);
+    case 'delayed':
+      return onDelayed(life, event);
     case 'leased':
       return onLeased(life, event, now);
     case 'leaseDenied':
@@ -357,11 +360,14 @@ function onTick(life: DynoLife, now: Now): LifeStep {
     case 'starting':
       if (bootMs(life.slot) === Infinity)
         return stay({ ...life, state: { tag: 'starting', deadline: Infinity } }, [log(bootTimeout(life))]);
-      return crash(
-        life,
-        now,
-        { kind: 'start', text: `did not start within ${bootMs(life.slot) / 1_000} seconds` },
-        [log(bootTimeout(life)), log('Stopping process with SIGKILL'), signal('SIGKILL')],
+      return (
+        excuseStall(life, life.state.deadline, now) ??
+        crash(
+          life,
+          now,
+          { kind: 'start', text: `did not start within ${bootMs(life.slot) / 1_000} seconds` },
+          [log(bootTimeout(life)), log('Stopping process with SIGKILL'), signal('SIGKILL')],
+        )
       );
     case 'draining':
       return terminate(life, now);

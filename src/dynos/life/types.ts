@@ -8,6 +8,7 @@ import type { ReplicaFact, ServerTrouble } from '../../lib/reports/replica.ts';
 import type { LeaseWait } from '../../lib/limits/lease-waits.ts';
 import type { CrashKind } from '../../interfaces/endings.ts';
 import type { UnkeptData } from '../../lib/reports/unkept-data.ts';
+import type { StartDelay } from '../../lib/limits/start-delay.ts';
 
 /** The lifecycle state of one dyno on this peer, from claim to `gone`. Times are in mono ms. */
 export type DynoLife = {
@@ -26,6 +27,9 @@ export type DynoLife = {
   readonly lastEnd?: string;
   /** Why a health check does not pass now. */
   readonly checkProblem?: string | null;
+  /** What the start waits for now, and how long it has waited for the CPU or the disk since its launch. */
+  readonly delay?: StartDelay | null;
+  readonly delayedMs?: number;
   /** Where our router connects to the dyno; null if it does not listen. */
   readonly address: DynoAddress | null;
   /** A singleton's fencing token, once it has a lease. */
@@ -104,6 +108,8 @@ export type DynoEvent =
   /** The slug is still being fetched or unpacked. */
   | { readonly tag: 'preparing' }
   | { readonly tag: 'slug'; readonly ok: boolean; readonly reason?: string }
+  /** The start has lost another `ms` to a busy host. Null ends the delay. */
+  | { readonly tag: 'delayed'; readonly delay: StartDelay | null; readonly ms: number }
   | { readonly tag: 'started'; readonly address: DynoAddress | null }
   /** The dyno accepts connections at this address. */
   | { readonly tag: 'ready'; readonly address: DynoAddress }
@@ -148,8 +154,8 @@ export type DynoEvent =
 export type Crash = { readonly kind: CrashKind; readonly text: string; readonly detail?: string };
 
 export type DynoEffect =
-  /** `isAwaited`: the app is waking, so a request may be waiting for this dyno. */
-  | { readonly tag: 'fetchSlug'; readonly isAwaited?: true }
+  /** `isAwaited`: the app is waking, so a request may be waiting for this dyno. `isTakeover`: another host had the slot. */
+  | { readonly tag: 'fetchSlug'; readonly isAwaited?: true; readonly isTakeover?: true }
   /** Tell the dyno's guard when to kill it, as the host's uptime in ms. */
   | { readonly tag: 'guard'; readonly until: number }
   | { readonly tag: 'start' }

@@ -17,7 +17,7 @@ export type Probe = HttpProbe | CommandProbe | { readonly tag: 'uptime'; readonl
 /** `unknown`: the probe could not run, which says nothing about the dyno. */
 export type Outcome =
   | { readonly tag: 'passed' }
-  | { readonly tag: 'failed' | 'unknown'; readonly why: string };
+  | { readonly tag: 'failed' | 'unknown'; readonly why: string; readonly isTimeout?: true };
 
 export type HealthCheck = {
   readonly probe: Probe;

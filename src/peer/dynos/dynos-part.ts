@@ -18,6 +18,7 @@ import { slotOn } from '../../dynos/placement/slot-on.ts';
 import { isOverruled, whyBound } from '../leases/stop-orders.ts';
 import { followTimeouts } from './follow-timeouts.ts';
 import { restartOf, servingBeside, startOf } from '../patches/choose-root.ts';
+import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 
 const FRESH_DEADLINE_MS = 0.75 * FETCH_TIMEOUT_MS;
 
@@ -105,6 +106,8 @@ export function restartCrashed(work: Work): void {
       replica: _replica,
       trouble: _trouble,
       asks: _asks,
+      delay: _delay,
+      delayedMs: _delayedMs,
       ...start
     } = withAttemptDue(life);
     const restart = restartOf(work.state, life, work.now.mono);
@@ -131,12 +134,28 @@ function begin(
   const dyno = freshDynoId(work);
   const { state: life, effects } = beginLife({ ...start, dyno }, now);
   state.dynos = ChunkedMap.from(state.dynos).with(dyno, life);
+  const urgency = {
+    ...(isWaking(work, life.slot.app) && { isAwaited: true as const }),
+    ...(isTakeover(work, life) && { isTakeover: true as const }),
+  };
   for (const effect of effects) {
-    const isAwaited = effect.tag === 'fetchSlug' && isWaking(work, life.slot.app);
-    work.effects.push({ tag: 'dyno', life, effect: isAwaited ? { ...effect, isAwaited } : effect });
+    work.effects.push({
+      tag: 'dyno',
+      life,
+      effect: effect.tag === 'fetchSlug' ? { ...effect, ...urgency } : effect,
+    });
   }
   work.replan = true;
   return life;
+}
+
+/** A lost host's last facts still claim its slots. */
+function isTakeover({ state }: Work, { slot }: DynoLife): boolean {
+  return state.facts.values().some((facts) =>
+    dynosByApp(facts)
+      .get(slot.app)
+      ?.some((fact) => fact.slot === slot.slot),
+  );
 }
 
 /** A UUID that is unique across peers and agent runs. */

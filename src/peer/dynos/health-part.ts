@@ -9,6 +9,8 @@ import { isWaking } from './sleep-part.ts';
 import { random, withEntry, type Work } from '../work.ts';
 import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';
 import { NEVER_PASSED } from '../../ledger/health-checks/start-limit.ts';
+import { mayRestart } from '../../dynos/health/may-restart.ts';
+import { dynoFacts } from '../facts/dyno-facts.ts';
 
 const PASSED: Outcome = { tag: 'passed' };
 
@@ -23,7 +25,7 @@ export function tendHealth(work: Work): void {
     const before =
       state.health.watches.get(life.dyno) ??
       (life.slot.checks ?? []).map((check) => firstWatch(work, life, check));
-    const event = judge(life, before);
+    const event = judge(work, life, before);
     if (event !== null) onDyno(work, life.dyno, event);
     if (event?.tag === 'unhealthy') continue;
     const after = before.map((watch, index) => probeIfDue(work, life, watch, index));
@@ -45,6 +47,19 @@ export function onProbed(work: Work, dyno: DynoId, { index, outcome }: DynoEvent
   state.health = { ...state.health, watches, dueAt: now.mono };
 }
 
+/** A start's health checks get as much extra time as its boot timeout. */
+export function onStartDelayed(work: Work, dyno: DynoId, event: DynoEvent & { tag: 'delayed' }): void {
+  const { state } = work;
+  const beforeMs = state.dynos.get(dyno)?.delayedMs ?? 0;
+  onDyno(work, dyno, event);
+  const addedMs = (state.dynos.get(dyno)?.delayedMs ?? 0) - beforeMs;
+  const later = state.health.watches
+    .get(dyno)
+    ?.map((watch) => ({ ...watch, countsAt: watch.countsAt + addedMs }));
+  if (later !== undefined)
+    state.health = { ...state.health, watches: withEntry(state.health.watches, dyno, later) };
+}
+
 function firstWatch(work: Work, { state, slot, launchedAt }: DynoLife, check: HealthCheck): Watch {
   const { mono } = work.now;
   // An adopted dyno passed under the previous agent.
@@ -64,9 +79,11 @@ function probeIfDue(work: Work, life: DynoLife, watch: Watch, index: number): Wa
 }
 
 /** What the checks mean for the dyno; null if nothing has changed. */
-function judge(life: DynoLife, watches: readonly Watch[]): DynoEvent | null {
+function judge(work: Work, life: DynoLife, watches: readonly Watch[]): DynoEvent | null {
   const { state, checkProblem = null } = life;
-  const failed = watches.find((watch) => isUnhealthy(watch) && !onlyReports(life, watch.check));
+  const failed = watches.find(
+    (watch) => isUnhealthy(watch) && !onlyReports(life, watch.check) && !awaitsOthers(work, life, watch),
+  );
   if (failed !== undefined) return { tag: 'unhealthy', why: failed.problem ?? '' };
   if (state.tag !== 'up' && watches.every(({ hasPassed, failures }) => hasPassed && failures === 0))
     return { tag: 'healthy' };
@@ -76,6 +93,15 @@ function judge(life: DynoLife, watches: readonly Watch[]): DynoEvent | null {
       ? (watches.find((watch) => watch.problem !== null)?.problem ?? null)
       : `${NEVER_PASSED} (${overdue.problem ?? ''})`;
   return problem === checkProblem ? null : { tag: 'checkProblem', problem };
+}
+
+function awaitsOthers({ state, now }: Work, life: DynoLife, watch: Watch): boolean {
+  if (life.state.tag !== 'up' || !watch.hasTimedOut) return false;
+  const others = state.facts.values().filter(({ peer }) => {
+    const verdict = state.membership.members.get(peer)?.verdict ?? 'gone';
+    return verdict !== 'down' && verdict !== 'gone';
+  });
+  return !mayRestart(life.slot, watch, [dynoFacts(state.dynos), ...others], now.mono);
 }
 
 /**

@@ -89,6 +89,8 @@ function dynoFact(life: DynoLife): DynoFact {
     ...(life.isCycling ? { cycling: true as const } : {}),
     ...(life.slot.root && { root: life.slot.root }),
     ...(life.trial && { trial: life.trial.stage }),
+    ...(life.delay &&
+      (life.state.tag === 'fetching' || life.state.tag === 'starting') && { delay: life.delay }),
     ...(life.asks?.answer && { answer: life.asks.answer }),
     ...(isTestDyno(life.slot) && { reservedMiB: 0 }),
     ...(life.slot.isUnsized && {

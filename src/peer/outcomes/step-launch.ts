@@ -38,6 +38,7 @@ import { liveDynos } from './live-dynos.ts';
 import { beginRetry, lacksService, stepRetry, type Retry } from './step-retry.ts';
 import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';
+import { addDelay } from '../../lib/limits/start-delay.ts';
 
 /** After a longer gap between two looks, this agent has stalled, and its facts are stale. */
 const GAP_MS_MAX = 5_000;
@@ -59,6 +60,8 @@ export type LaunchWatch = {
   readonly startingAt: number;
   /** The last look at which `awaitingPort` found no dyno. */
   readonly portsAt: number;
+  /** How long busy hosts have delayed the dynos. `beganAt` and `portsAt` move along with it. */
+  readonly delayedMs: number;
   readonly steadiness: Steadiness;
   /** The last look at which the release was not live. */
   readonly launchingAt: number;
@@ -76,6 +79,7 @@ export function beginWatch(now: number): LaunchWatch {
     placedAt: now,
     startingAt: now,
     portsAt: now,
+    delayedMs: 0,
     steadiness: UNSEEN,
     launchingAt: now,
     answers: NO_ANSWERS,
@@ -204,12 +208,16 @@ function lookAtDynos(
   const known = hasStalled ? { ...before.steadiness, upSince: UNSEEN.upSince } : before.steadiness;
   const unplaced = whyUnplaced(sight);
   const closed = awaitingPort(view, app, release.id, peers);
+  const delayedMs = addDelay(before.delayedMs, dynos, now - before.lookedAt);
+  const addedMs = delayedMs - before.delayedMs;
   const state = {
     ...before,
+    delayedMs,
+    beganAt: before.beganAt + addedMs,
     lookedAt: now,
     placedAt: unplaced === null ? now : before.placedAt,
     startingAt: longStarts(view, app, peers).length > 0 ? now : before.startingAt,
-    portsAt: closed === undefined ? now : before.portsAt,
+    portsAt: closed === undefined ? now : before.portsAt + addedMs,
     // Dynos may be tied to a host that is still building the release.
     ...(isVariantComing(view, peers, app, release) && { beganAt: now, placedAt: now }),
     // A start that comes after a long wait for a host or a slug gets its full time.

@@ -56,6 +56,7 @@ const dyno = z.object({
   cycling: z.literal(true).exactOptional(),
   root: z.string().max(64).exactOptional(),
   trial: z.string().max(20).exactOptional(),
+  delay: z.string().max(20).exactOptional(),
   answer: z.enum(['good', 'bad']).exactOptional(),
   reservedMiB: z.int().min(0).exactOptional(),
   usedMiB: z.int().min(0).exactOptional(),

@@ -67,7 +67,8 @@ function limitStart(work: PatchWork, app: App, life: DynoLife): void {
     tell(work, life, { tag: 'unfit', why });
   else if (
     replica?.state !== 'empty' &&
-    lastedMs(work, `${life.dyno} starts`) >= Math.max(SLOW_MS, 3 * (attempt?.bootMs ?? 0))
+    lastedMs(work, `${life.dyno} starts`) - (life.delayedMs ?? 0) >=
+      Math.max(SLOW_MS, 3 * (attempt?.bootMs ?? 0))
   )
     tell(work, life, { tag: 'unfit', why: 'it never became ready' });
 }

@@ -31,7 +31,10 @@ test.each([false, true])('judges status, content and silence (HTTP/2: %s)', asyn
   expect(await ask('/302', 'two')).toEqual({ tag: 'passed' });
   expect(await ask('/503')).toEqual({ tag: 'failed', why: 'GET /503 returned 503: two lines' });
   expect(await ask('/200', 'three')).toMatchObject({ why: 'GET /200 lacks the expected content: two lines' });
-  expect(await ask('/hang', '', 50)).toMatchObject({ why: 'GET /hang timed out after 0.05 s' });
+  expect(await ask('/hang', '', 50)).toMatchObject({
+    why: 'GET /hang timed out after 0.05 s',
+    isTimeout: true,
+  });
 });
 
 test("a closed connection is the dyno's fault, unless the agent is stopping", async () => {

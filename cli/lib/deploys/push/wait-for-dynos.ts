@@ -20,6 +20,7 @@ import { hasErrors } from '../../../../src/ledger/releases/outcomes/has-errors.t
 import { VERDICT_RELEASES } from '../../../../src/api/deploys/verdict.ts';
 import { confirmRelease, mustStillRun, recovers } from './wait-for-release.ts';
 import { unkeptLines } from '../../../../src/api/data/unkept.ts';
+import { addDelay } from '../../../../src/lib/limits/start-delay.ts';
 
 const HINT = 'Check `kith ps -a APP` and `kith logs -a APP` for the cause';
 
@@ -66,6 +67,7 @@ export async function waitForDynos(
     watches.set(goal.release, next);
     return next;
   };
+  let [delayedMs, lookedAt] = [0, performance.now()];
   const look = async (update: (text: string) => void): Promise<readonly DynoResource[] | null> => {
     newest = newest?.slug
       ? await mustStillRun(context, newest, flags.strict)
@@ -73,6 +75,9 @@ export async function waitForDynos(
     if (flags.type === undefined) await mustHaveRoom(context, newest);
     const [formation, running] = await Promise.all([readFormation(), api.get(`${appPath}/dynos`)]);
     const mine = running.filter((dyno) => isWanted(dyno) && dyno.type !== 'run' && !isStandby(dyno));
+    // A script that sets its own limit relies on it.
+    if (flags.timeout === undefined) delayedMs = addDelay(delayedMs, mine, performance.now() - lookedAt);
+    lookedAt = performance.now();
     const goals = goalsOf(formation, newest?.id ?? '', steadyMs).map((goal) => ({
       ...goal,
       formation: goal.formation.filter(isWanted),
@@ -101,12 +106,16 @@ export async function waitForDynos(
       poll(() => look(update), {
         everyMs: world.pollMs,
         withinMs: seconds * 1_000,
+        excusedMs: () => delayedMs,
         lateMessage: `Not every dyno runs ${label ?? 'the newest release'} after ${flags.timeout ?? '10m'}`,
         hint: HINT,
       }),
   );
   if (newest !== undefined && (flags.strict === true || isWanted({ type: 'web' })))
-    await confirmRelease(context, newest, { isStrict: flags.strict, withinMs: deadline - performance.now() });
+    await confirmRelease(context, newest, {
+      isStrict: flags.strict,
+      withinMs: deadline + delayedMs - performance.now(),
+    });
   // Older agents cannot tell, and a missing warning must not fail a deploy.
   const unkept = await api.get(`/kith${await context.appPath('/unkept-data')}`).catch(() => []);
   for (const each of unkept) screen.warn(unkeptLines([each], 'after').join('\n'));
