@@ -47,6 +47,7 @@ import { urlToOpen } from '../../src/lib/names/app-urls.ts';
 import { unkeptLines, unkeptResources } from '../../src/api/data/unkept.ts';
 import { TagChecks } from '../api/updates/tag-checks.ts';
 import { AppAges } from '../monitoring/age/app-ages.ts';
+import { superviseHelpers } from '../data/backups/folder-helper/helper-calls.ts';
 
 /** The parts that users talk to: API, git and builds. */
 export type UserServices = Monitoring & {
@@ -154,6 +155,7 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
     histories: () => shared.histories,
     log: log.child({ component: 'backups' }),
   };
+  superviseHelpers(backupParts);
   const backups = new AgentBackups(backupParts);
   const images = new AgentImages({
     ...agent,

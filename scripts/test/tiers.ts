@@ -29,7 +29,7 @@ const CI = [
   'docker/journeys/*',
   'data/addons/addons',
   'api/{access,contract,fuzz,open-streams,resources/certificate}',
-  'data/backups/{files,pack-transfers,proofs}',
+  'data/backups/{files,hung-folder,pack-transfers,proofs}',
   'deploys/buildpacks/{java/plans,plan-node,static}',
   'deploys/builds/{builder,bundled-order,layers,limits}',
   'cli/{bundle,launcher,other-peer}',

@@ -5,6 +5,7 @@ export const CHORE_KINDS = [
   'channel',
   'collect',
   'entrance',
+  'folder',
   'order',
   'page',
   'port',

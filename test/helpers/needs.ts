@@ -75,6 +75,10 @@ export const NEEDS = {
   docker: { packages: FOR_DOCKER, check: IS_ROOT },
   /** The whole file runs on what a new user gets. See `scripts/test/new-users-host.ts`. */
   'docker-current': { packages: FOR_DOCKER, check: IS_ROOT },
+  bindfs: {
+    packages: { bindfs: program('bindfs') },
+    check: `${IS_ROOT} && test -c /dev/fuse && unshare --mount true`,
+  },
   fuse: { check: `${IS_ROOT} && test -c /dev/fuse && unshare --mount true` },
   go: { packages: { 'golang-go': '/usr/bin/go' } },
   homelab: {

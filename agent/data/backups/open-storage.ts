@@ -8,6 +8,7 @@ import type { Bucket } from './s3-request.ts';
 import { S3Storage } from './s3-storage.ts';
 import { SiteClient } from './sites/site-client.ts';
 import type { BackupStorage } from './storage.ts';
+import { DIRECT_CALLS } from './folder-helper/file-calls.ts';
 
 /** Call it on the target's host, if the target has one. */
 export function openStorage(
@@ -18,7 +19,10 @@ export function openStorage(
   const { dir, localPeer } = parts;
   if (target.type === 'site') return new SiteClient(parts, target.name, signal);
   if (target.type === 'peer')
-    return new DirectoryStorage(join(dir.path, 'backups'), { room: () => roomIn(dir.path, FLOOR_MIB) });
+    return new DirectoryStorage(join(dir.path, 'backups'), {
+      calls: DIRECT_CALLS,
+      room: () => roomIn(DIRECT_CALLS, dir.path, FLOOR_MIB),
+    });
   if (target.type === 'directory') return new DirectoryStorage(target.path, { peer: localPeer.self });
   return new S3Storage(bucketOf(parts, target, signal));
 }

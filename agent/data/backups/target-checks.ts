@@ -7,13 +7,15 @@ import { storageOf } from './backup-files.ts';
 import type { BackupParts } from './parts.ts';
 import { openFiles } from './restic/open-files.ts';
 import type { Repository } from './restic/repository-files.ts';
+import { SILENT_SECONDS_MAX } from './folder-helper/folder-helper.ts';
 
-/** An unreachable NFS server blocks file operations instead of failing them. */
 const CHECK_MS = 30_000;
+/** A NAS may have to wake first. */
+const DIRECTORY_CHECK_MS = SILENT_SECONDS_MAX * 1_000;
 
 export class TargetChecks {
   readonly #parts: BackupParts;
-  /** Checks that have not returned, by location. Another would block one more of Node's few file threads. */
+  /** Checks that have not returned, by location. */
   readonly #checks = new Map<string, Promise<string | null>>();
 
   constructor(parts: BackupParts) {
@@ -37,6 +39,7 @@ export class TargetChecks {
         .then(() => null, explain)
         .finally(() => this.#checks.delete(place));
     this.#checks.set(place, check);
-    return await Promise.race([check, pause(CHECK_MS, closing).then(() => `"${place}" is not responding`)]);
+    const withinMs = target.type === 'directory' ? DIRECTORY_CHECK_MS : CHECK_MS;
+    return await Promise.race([check, pause(withinMs, closing).then(() => `"${place}" is not responding`)]);
   }
 }

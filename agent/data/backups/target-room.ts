@@ -1,4 +1,3 @@
-import { stat } from 'node:fs/promises';
 import { volumesOfSchedule } from '../../../src/data/backups/obstacles.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
@@ -11,6 +10,8 @@ import { FULL_HINT, OFFICE_FULL_HINT } from '../../../src/data/backup-sites/quot
 import { fitsNextBackup } from '../../../src/data/protection/room.ts';
 import { enforcesReserve, reserveMiB } from '../../../src/lib/limits/disk-reserve.ts';
 import { isOfficeTarget } from '../../../src/ledger/backups/backup-sites.ts';
+import { DIRECT_CALLS } from './folder-helper/file-calls.ts';
+import { helperCalls } from './folder-helper/helper-calls.ts';
 
 const MIB = 1024 ** 2;
 /** A first archive is assumed to shrink this well, so that a guess rarely refuses one that fits. */
@@ -89,7 +90,12 @@ async function hostSharingDisk(
 ): Promise<PeerId | null> {
   if (target.type === 'peer') return target.peer;
   if (target.type !== 'directory' || target.peer !== localPeer.self) return null;
-  const [own, theirs] = await Promise.all([stat(dir.path), stat(target.path).catch(() => null)]);
+  const [own, theirs] = await Promise.all([
+    DIRECT_CALLS.stat(dir.path),
+    helperCalls(target.path)
+      .stat(target.path)
+      .catch(() => null),
+  ]);
   return own.dev === theirs?.dev ? target.peer : null;
 }
 

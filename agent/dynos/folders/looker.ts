@@ -1,7 +1,6 @@
-import { readFileSync } from 'node:fs';
-import { mountOf, parseMounts } from '../../../src/dynos/folders/mount-table.ts';
 import type { LineHelper } from '../../lib/docker/line-helper.ts';
 import { LOOK_SECONDS_MAX } from './look-script.ts';
+import { deviceOf } from '../../lib/files/device-of.ts';
 
 /** `list` also finds out whether the folder is empty, which may wake a disk. */
 export type Depth = 'stat' | 'list';
@@ -32,6 +31,7 @@ export class Looker implements Disposable {
     if (this.#isClosed) throw new Error('the agent is stopping');
     const { input } = await (this.#helper ??= this.#open());
     const request = `${depth}:${path}/`;
+    // A look into a stuck FUSE program outlasts `umount -l`, so a new mount needs a new look.
     const key = `${request} ${deviceOf(path)}`;
     const running = this.#looks.get(key);
     if (running !== undefined) return await running.promise;
@@ -70,9 +70,4 @@ export class Looker implements Disposable {
       this.#looks.delete(key);
     }
   }
-}
-
-/** A look into a stuck FUSE program outlasts `umount -l`, so a new mount needs a new look. */
-function deviceOf(path: string): string {
-  return mountOf(parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')), path)?.device ?? '';
 }

@@ -11,12 +11,18 @@ import {
 import { OfficeFolder } from '../../../agent/data/backups/sites/office-folder.ts';
 import { SiteClient } from '../../../agent/data/backups/sites/site-client.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
+import { DIRECT_CALLS } from '../../../agent/data/backups/folder-helper/file-calls.ts';
 
 /** An office and its folder at a backup site, joined by channels that a test can cut. */
 export async function openBackupSite(quotaBytes: number | null = null) {
   const dir = await tempDir();
   const { signal } = new AbortController();
-  const settings = { path: join(dir.path, 'backups-mum'), record: join(dir.path, 'record'), quotaBytes };
+  const settings = {
+    calls: DIRECT_CALLS,
+    path: join(dir.path, 'backups-mum'),
+    record: join(dir.path, 'record'),
+    quotaBytes,
+  };
   let folder = new OfficeFolder(settings);
   const link: { cuts: (asked: FileRequest) => 'request' | 'answer' | null } = { cuts: () => null };
   const open = (_site: string, _service: unknown, request: unknown) => {

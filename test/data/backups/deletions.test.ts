@@ -16,6 +16,7 @@ import { expiredOfSchedule } from '../../../src/data/backups/retention.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BackupRun, BackupSchedule } from '../../../src/ledger/backups/backup-types.ts';
 import { A, B, REF, testDir, volumeStage } from '../volumes/volume-stage.ts';
+import { DIRECT_CALLS } from '../../../agent/data/backups/folder-helper/file-calls.ts';
 
 const DAY_MS = 86_400_000;
 const REPOSITORY = { target: { type: 'peer', peer: A }, name: 'repository', passphrase: null } as const;
@@ -146,7 +147,7 @@ test.for<[string, Parameters<typeof host>, boolean]>([
 
 test('a backup site keeps a deleted file for a full week of running time', async () => {
   const root = await testDir();
-  const deletions = new DelayedDeletions(root);
+  const deletions = new DelayedDeletions(DIRECT_CALLS, root);
   mkdirSync(join(root, '.deleted'));
   const setHour = (hour: number) => writeFileSync(join(root, '.deleted/hour'), String(hour));
   setHour(1_000);

@@ -6,16 +6,23 @@ import { DirectoryStorage } from '../../../agent/data/backups/directory-storage.
 import { StoredRepository } from '../../../agent/data/backups/restic/repository-files.ts';
 import { ResticWorkspace } from '../../../agent/data/backups/restic/workspace.ts';
 import { DELAY_HOURS, DelayedDeletions } from '../../../agent/data/backups/sites/delayed-deletions.ts';
-import { moveFile } from '../../../agent/data/backups/sites/folder-tree.ts';
+import { moveFile } from '../../../agent/data/backups/folder-helper/folder-tree.ts';
 import { OfficeFolder } from '../../../agent/data/backups/sites/office-folder.ts';
 import { WatchedDisk } from '../../helpers/watched-disk.ts';
+import { answerCall, callsThrough } from '../../../agent/data/backups/folder-helper/file-calls.ts';
 
 const { signal } = new AbortController();
+/** The helper's side runs in this process, where the disk is watched. */
+const calls = callsThrough(async (name, values) => {
+  const { result, error } = await answerCall({ id: 0, name, values });
+  if (error !== undefined) throw Object.assign(new Error(error.message), error);
+  return result;
+});
 const DATA = Buffer.from('data');
 
 test('the marker and the archives in a directory are durable', async () => {
   const disk = new WatchedDisk();
-  const storage = new DirectoryStorage(disk.dir);
+  const storage = new DirectoryStorage(disk.dir, { calls });
   expect(await disk.steps(() => storage.prepare())).toEqual([
     'write .kith-backups',
     'sync .kith-backups',
@@ -28,7 +35,7 @@ test('the marker and the archives in a directory are durable', async () => {
 
 test('a file of a repository is durable with all its new folders', async () => {
   const disk = new WatchedDisk({ 'tmp/': '' });
-  const files = new StoredRepository(new DirectoryStorage(disk.dir, { room: async () => null }), '.');
+  const files = new StoredRepository(new DirectoryStorage(disk.dir, { calls, room: async () => null }), '.');
   expect(
     await disk.steps(() =>
       files.write(`data/${'a'.repeat(64)}`, { bytes: 4, chunks: Readable.from([DATA]) }),
@@ -85,6 +92,7 @@ test('an upload and the file that it replaces are durable before the rename', as
 test('a backup site syncs each piece before it answers', async () => {
   const disk = new WatchedDisk();
   const folder = new OfficeFolder({
+    calls,
     path: disk.at('office'),
     record: disk.at('record'),
     quotaBytes: 2 ** 20,
@@ -116,7 +124,7 @@ test('a backup site syncs each piece before it answers', async () => {
 
 test('a move at a backup site syncs both folders', async () => {
   const disk = new WatchedDisk({ 'from/file': '' });
-  expect(await disk.steps(() => moveFile(disk.at('from/file'), disk.at('to/file')))).toEqual([
+  expect(await disk.steps(() => moveFile(calls, disk.at('from/file'), disk.at('to/file')))).toEqual([
     'mkdir to',
     'sync .',
     'rename from/file to/file',
@@ -127,7 +135,7 @@ test('a move at a backup site syncs both folders', async () => {
 
 test('delayed deletions and their return are durable', async () => {
   const disk = new WatchedDisk({ file: '', '.deleted/0/': '' });
-  const deletions = new DelayedDeletions(disk.dir);
+  const deletions = new DelayedDeletions(calls, disk.dir);
   expect(await disk.steps(() => deletions.add('file'))).toEqual([
     'rename file .deleted/0/file',
     'sync .deleted/0',
@@ -142,7 +150,7 @@ test('delayed deletions and their return are durable', async () => {
 
 test('expired files durably lose their names before the first is deleted', async () => {
   const disk = new WatchedDisk({ '.deleted/0/file': '', '.deleted/hour': String(DELAY_HOURS) });
-  expect(await disk.steps(() => new DelayedDeletions(disk.dir).passHour())).toEqual([
+  expect(await disk.steps(() => new DelayedDeletions(calls, disk.dir).passHour())).toEqual([
     'replace .deleted/hour',
     'rename .deleted/0 .deleted/expired',
     'sync .deleted',
@@ -158,6 +166,7 @@ test('a backup site syncs the folders of a new repository, and a deleted file th
     record: '',
   });
   const folder = new OfficeFolder({
+    calls,
     path: disk.at('office'),
     record: disk.at('record'),
     quotaBytes: 2 ** 20,

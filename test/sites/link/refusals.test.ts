@@ -48,6 +48,7 @@ import { testChores } from '../../helpers/chores.ts';
 import { MemoryNetwork } from '../../helpers/memory-mesh.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 import { appId, createApp, testSigner } from '../../ledger/builders.ts';
+import { DIRECT_CALLS } from '../../../agent/data/backups/folder-helper/file-calls.ts';
 
 const site = appId(1);
 const SEED = 'A'.repeat(43);
@@ -431,7 +432,12 @@ test('a replacement does not open empty if the former box has deleted and denied
   const { parts, localPeer } = setUp({ side: 'site' });
   const order = { hash: 'a'.repeat(26), basis: {}, number: 1, pieces: [Buffer.from('order')] };
   localPeer.write({ type: 'site.order', site, follows: 0, order }, BY_KITH);
-  const folder = new OfficeFolder({ path: temp.path, record: join(temp.path, 'record'), quotaBytes: null });
+  const folder = new OfficeFolder({
+    calls: DIRECT_CALLS,
+    path: temp.path,
+    record: join(temp.path, 'record'),
+    quotaBytes: null,
+  });
   const path = 'kith-cluster-leeds-20260101T030000Z-abcdef.tar.age';
   writeFileSync(join(temp.path, path), 'sales');
   await folder.answer({ do: 'remove', path }, Buffer.alloc(0), NEVER);

@@ -9,7 +9,7 @@ import { type Guard, type Repository, type RepositoryFiles, StoredRepository } f
 
 /** restic's files are far smaller. Without a limit, a backup site could fill restic's memory. */
 const SITE_LIMITS = { readBytesMax: 128 * 1024 ** 2 };
-/** An unreachable NFS server blocks file operations instead of failing them. */
+/** For a sender that stalls, or a disk that answers the helper's probes but completes no work. */
 const BLOCKED_MS = 10 * 60_000;
 
 /** Reaches a repository from any peer. */

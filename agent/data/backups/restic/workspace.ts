@@ -1,5 +1,3 @@
-import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { makeFolderDurably, syncFolder } from '../../../../outside/replace.ts';
@@ -7,6 +5,7 @@ import { freeBytesOf } from '../../../lib/files/keep-room.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
 import { FILE_ID } from '../storage.ts';
 import { unlessFull } from '../../../lib/files/no-space.ts';
+import { DIRECT_CALLS } from '../folder-helper/file-calls.ts';
 
 const CACHE_BYTES_MAX = 1024 ** 3;
 /** Of the free space. */
@@ -55,7 +54,10 @@ export class ResticWorkspace {
       const [path, id] = [join(this.cache, name), basename(name)];
       const found = FILE_ID.test(id) ? await stat(path).catch(() => null) : null;
       if (found?.isFile() !== true) continue;
-      if (this.#intact.get(name) === found.ctimeMs || (await sumOf(path).catch(() => null)) === id)
+      if (
+        this.#intact.get(name) === found.ctimeMs ||
+        (await DIRECT_CALLS.sha256(path).catch(() => null)) === id
+      )
         intact.set(name, found.ctimeMs);
       else await rm(path, { force: true });
     }
@@ -86,10 +88,4 @@ export class ResticWorkspace {
     if (bytes > Math.min(CACHE_BYTES_MAX, (await freeBytesOf(this.cache)) * CACHE_SHARE_MAX))
       await rm(this.cache, { recursive: true, force: true });
   }
-}
-
-export async function sumOf(path: string): Promise<string> {
-  const sum = createHash('sha256');
-  for await (const chunk of createReadStream(path)) sum.update(chunk as Buffer);
-  return sum.digest('hex');
 }

@@ -2,11 +2,10 @@
  * A deleted file waits in `.deleted/HOUR/` under its former path. HOUR counts the full hours for which the agent has run,
  * and no date enters it. So a wrong clock, a restart or a lost counter can only lengthen the wait.
  */
-import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { moveDurably, replaceFile } from '../../../../outside/replace.ts';
-import { namesOf, unlessMissing } from '../../../lib/files/disk.ts';
-import { filesBelow, moveFile, sizeOf } from './folder-tree.ts';
+import { unlessMissing } from '../../../lib/files/disk.ts';
+import { filesBelow, moveFile, namesIn, replaceInSteps, sizeOf } from '../folder-helper/folder-tree.ts';
+import type { FileCalls } from '../folder-helper/file-calls.ts';
 
 export const DELETED = '.deleted';
 export const DELAY_HOURS = 7 * 24;
@@ -18,21 +17,23 @@ const RETURN_ORDER = [/\/(keys\/|data\/|config$)/, /\/index\//, /\/snapshots\//,
 export class DelayedDeletions {
   readonly #root: string;
   readonly #folder: string;
+  readonly #calls: FileCalls;
 
-  constructor(root: string) {
+  constructor(calls: FileCalls, root: string) {
+    this.#calls = calls;
     this.#root = root;
     this.#folder = join(root, DELETED);
   }
 
   async add(path: string): Promise<void> {
-    await moveFile(join(this.#root, path), join(this.#folder, String(await this.#now()), path));
+    await moveFile(this.#calls, join(this.#root, path), join(this.#folder, String(await this.#now()), path));
   }
 
   /** Where a deleted file waits, or null. */
   async find(path: string): Promise<string | null> {
     for (const hour of await this.#hours()) {
       const kept = join(this.#folder, String(hour), path);
-      if ((await sizeOf(kept)) !== null) return kept;
+      if ((await sizeOf(this.#calls, kept)) !== null) return kept;
     }
     return null;
   }
@@ -42,32 +43,33 @@ export class DelayedDeletions {
     const files: { readonly path: string; readonly kept: string }[] = [];
     for (const hour of await this.#hours()) {
       const folder = join(this.#folder, String(hour));
-      for (const path of await filesBelow(folder)) files.push({ path, kept: join(folder, path) });
+      for (const path of await filesBelow(this.#calls, folder))
+        files.push({ path, kept: join(folder, path) });
     }
     const ordered = RETURN_ORDER.flatMap((kind) => files.filter(({ path }) => kind.test(path)));
-    for (const { path, kept } of ordered) await moveFile(kept, join(this.#root, path));
+    for (const { path, kept } of ordered) await moveFile(this.#calls, kept, join(this.#root, path));
     return ordered.length;
   }
 
   /** Resolves with whether any files have expired. Writes nothing while none wait, so that the disk can sleep. */
   async passHour(): Promise<boolean> {
     const doomed = join(this.#folder, 'expired');
-    await rm(doomed, { recursive: true, force: true });
+    await this.#calls.rm(doomed, { recursive: true, force: true });
     const hours = await this.#hours();
     if (hours.length === 0) return false;
     const now = (await this.#now()) + 1;
-    await replaceFile(join(this.#folder, 'hour'), String(now));
+    await replaceInSteps(this.#calls, join(this.#folder, 'hour'), [Buffer.from(String(now))]);
     const expired = hours.filter((hour) => now - hour > DELAY_HOURS);
     for (const hour of expired) {
       // An hour's files go together, or `undo` could bring back an index without its data.
-      await moveDurably(join(this.#folder, String(hour)), doomed);
-      await rm(doomed, { recursive: true });
+      await this.#calls.moveDurably(join(this.#folder, String(hour)), doomed);
+      await this.#calls.rm(doomed, { recursive: true });
     }
     return expired.length > 0;
   }
 
   async #hours(): Promise<readonly number[]> {
-    const names = await namesOf(this.#folder);
+    const names = await namesIn(this.#calls, this.#folder);
     return names
       .filter((name) => HOUR.test(name))
       .map(Number)
@@ -75,7 +77,7 @@ export class DelayedDeletions {
   }
 
   async #now(): Promise<number> {
-    const text = await unlessMissing(readFile(join(this.#folder, 'hour'), 'utf8'));
+    const text = await unlessMissing(this.#calls.readText(join(this.#folder, 'hour')));
     return Math.max(HOUR.test(text ?? '') ? Number(text) : 0, ...(await this.#hours()));
   }
 }

@@ -8,24 +8,29 @@
  *   from another `init` could lock it out.
  * - Everything counts towards the quota, and a full quota never makes anything expire early.
  */
-import { open, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { makeFolderDurably, replaceFile, syncFolder } from '../../../../outside/replace.ts';
 import { explain, PlatformError } from '../../../../src/errors.ts';
 import { costOfFile, FULL_HINT, type Room, roomAtSite } from '../../../../src/data/backup-sites/quota.ts';
 import type { BackupUsage } from '../../../../src/data/backup-sites/usage-types.ts';
 import { largeSize } from '../../../../src/lib/text/large-size.ts';
 import { isNoSpace } from '../../../lib/files/no-space.ts';
 import { Semaphore } from '../../../lib/waiting/semaphore.ts';
-import { namesOf, unlessMissing } from '../../../lib/files/disk.ts';
+import { unlessMissing } from '../../../lib/files/disk.ts';
 import { DirectoryStorage, unwritableHint } from '../directory-storage.ts';
 import { BACKUP_MS } from '../parts.ts';
 import { STALE_LOCK_MS } from '../restic/repository-files.ts';
-import { sumOf } from '../restic/workspace.ts';
 import { type ListedFile, FOLDERS, MARKER_NAME, MARKER_TEXT, storedPath } from '../storage.ts';
 import { DelayedDeletions, DELETED } from './delayed-deletions.ts';
 import type { FileRequest, Piece } from './file-service.ts';
-import { filesBelow, moveFile, sizeOf } from './folder-tree.ts';
+import {
+  filesBelow,
+  moveFile,
+  namesIn,
+  replaceInSteps,
+  sizeOf,
+  withFile,
+} from '../folder-helper/folder-tree.ts';
+import { DIRECT_CALLS, type FileCalls } from '../folder-helper/file-calls.ts';
 
 const UPLOADS = '.uploads';
 /** An upload that has paused for this long was probably cut off, and gives way to one that needs its room. */
@@ -36,6 +41,7 @@ const REPOSITORIES_MAX = 1_000;
 export type FolderSettings = {
   /** Its parent must exist. */
   readonly path: string;
+  readonly calls: FileCalls;
   /** A file on the agent's own disk. Once it exists, a missing folder means that a disk is not mounted. */
   readonly record: string;
   readonly quotaBytes: number | null;
@@ -47,6 +53,7 @@ type Count = { usedBytes: number; deletedBytes: number };
 export class OfficeFolder {
   readonly #settings: FolderSettings;
   readonly #path: string;
+  readonly #calls: FileCalls;
   readonly #deletions: DelayedDeletions;
   readonly #turns = new Semaphore(1);
   /** Null if the files must be counted again. */
@@ -55,12 +62,16 @@ export class OfficeFolder {
   constructor(settings: FolderSettings) {
     this.#settings = settings;
     this.#path = settings.path;
-    this.#deletions = new DelayedDeletions(settings.path);
+    this.#calls = settings.calls;
+    this.#deletions = new DelayedDeletions(settings.calls, settings.path);
   }
 
   /** Whether this host has the files, even if their disk is missing now. */
   async isHere(): Promise<boolean> {
-    return ((await sizeOf(this.#settings.record)) ?? (await sizeOf(this.#path))) !== null;
+    return (
+      ((await sizeOf(DIRECT_CALLS, this.#settings.record)) ?? (await sizeOf(this.#calls, this.#path))) !==
+      null
+    );
   }
 
   /** Resolves once any change is on the disk. The result is JSON, except for a read. */
@@ -76,8 +87,8 @@ export class OfficeFolder {
       if (!(await this.#deletions.passHour())) return;
       this.#count = null;
       for (const name of await this.#repositories())
-        if ((await filesBelow(join(this.#path, name))).length === 0)
-          await rm(join(this.#path, name), { recursive: true });
+        if ((await filesBelow(this.#calls, join(this.#path, name))).length === 0)
+          await this.#calls.rm(join(this.#path, name), { recursive: true });
     });
   }
 
@@ -88,12 +99,12 @@ export class OfficeFolder {
     if (asked.do === 'undelete') return this.#undelete();
     if (asked.do === 'discard') return this.#erase(join(this.#path, UPLOADS, asked.upload));
     if (asked.do === 'list')
-      return new DirectoryStorage(this.#path, { room: () => Promise.resolve(null) }).list(
+      return new DirectoryStorage(this.#path, { calls: this.#calls, room: () => Promise.resolve(null) }).list(
         asked.repository,
         asked.folder,
       );
     const path = storedPath(asked.path);
-    if (asked.do === 'size') return sizeOf(join(this.#path, path));
+    if (asked.do === 'size') return sizeOf(this.#calls, join(this.#path, path));
     if (asked.do === 'read') return this.#read(path, asked.offset, asked.bytes);
     return asked.do === 'write' ? this.#write({ ...asked, path }, body) : this.#remove(path);
   }
@@ -104,8 +115,9 @@ export class OfficeFolder {
         await this.#mustBeMounted();
         return await work();
       } catch (cause) {
+        // A call that got no answer may still take effect.
+        if (!(cause instanceof PlatformError) || cause.code === 'unavailable') this.#count = null;
         if (cause instanceof PlatformError) throw cause;
-        this.#count = null;
         throw new PlatformError(isNoSpace(cause) ? 'disk_full' : 'unavailable', explain(cause), {
           hint: unwritableHint(dirname(this.#path), (cause as NodeJS.ErrnoException).code),
           cause,
@@ -115,8 +127,8 @@ export class OfficeFolder {
   }
 
   async #mustBeMounted(): Promise<void> {
-    await stat(dirname(this.#path));
-    if ((await sizeOf(this.#path)) !== null) return;
+    await this.#calls.stat(dirname(this.#path));
+    if ((await sizeOf(this.#calls, this.#path)) !== null) return;
     this.#count = null;
     if (!(await this.isHere())) return;
     throw new PlatformError('unavailable', `Its folder "${this.#path}" is missing`, {
@@ -125,44 +137,42 @@ export class OfficeFolder {
   }
 
   async #prepare(): Promise<void> {
-    for (const file of [join(this.#path, MARKER_NAME), this.#settings.record]) {
-      if ((await sizeOf(file)) !== null) continue;
-      await makeFolderDurably(dirname(file));
-      await replaceFile(file, MARKER_TEXT);
+    for (const [calls, file] of [
+      [this.#calls, join(this.#path, MARKER_NAME)],
+      [DIRECT_CALLS, this.#settings.record],
+    ] as const) {
+      if ((await sizeOf(calls, file)) !== null) continue;
+      await calls.makeFolderDurably(dirname(file));
+      await replaceInSteps(calls, file, [Buffer.from(MARKER_TEXT)]);
     }
   }
 
   /** Leaves out the empty folders of deleted repositories. */
   async #names(): Promise<readonly ListedFile[]> {
     const found: ListedFile[] = [];
-    for (const name of await namesOf(this.#path)) {
+    for (const name of await namesIn(this.#calls, this.#path)) {
       if (!/^kith-[\w.-]+\.(age|restic)$/.test(name)) continue;
       const isArchive = name.endsWith('.age');
-      const size = await sizeOf(join(this.#path, name, isArchive ? '' : 'config'));
+      const size = await sizeOf(this.#calls, join(this.#path, name, isArchive ? '' : 'config'));
       if (size !== null) found.push({ name, size: isArchive ? size : 0 });
     }
     return found;
   }
 
   async #read(path: string, offset: number, bytes: number): Promise<Buffer> {
-    await using file = await unlessMissing(open(join(this.#path, path)));
-    if (file === null) throw new PlatformError('not_found', `It lacks the file "${path}"`);
-    const piece = Buffer.alloc(bytes);
-    let filled = 0;
-    while (filled < bytes) {
-      const { bytesRead } = await file.read(piece, filled, bytes - filled, offset + filled);
-      if (bytesRead === 0) break;
-      filled += bytesRead;
-    }
-    return piece.subarray(0, filled);
+    const piece = await unlessMissing(
+      withFile(this.#calls, join(this.#path, path), 'r', (file) => this.#calls.read(file, offset, bytes)),
+    );
+    if (piece === null) throw new PlatformError('not_found', `It lacks the file "${path}"`);
+    return piece;
   }
 
   async #write({ path, upload, offset, isLast }: Piece, body: Buffer): Promise<void> {
     const draft = join(this.#path, UPLOADS, upload);
-    const [before, end] = [await sizeOf(draft), offset + body.length];
+    const [before, end] = [await sizeOf(this.#calls, draft), offset + body.length];
     if (offset > (before ?? 0)) {
       // Only the answer to the last piece was lost.
-      if (isLast && before === null && (await sizeOf(join(this.#path, path))) === end) return;
+      if (isLast && before === null && (await sizeOf(this.#calls, join(this.#path, path))) === end) return;
       throw new PlatformError('gone', `It has lost the start of "${path}"`, { hint: 'Repeat the backup' });
     }
     // A piece that was given up can arrive after later ones.
@@ -172,7 +182,7 @@ export class OfficeFolder {
     const growth = costOfFile(end) - (before === null ? 0 : costOfFile(before));
     await this.#mustFit(path, growth, draft);
     (await this.#counted()).usedBytes += growth;
-    await writeAt(draft, offset, body);
+    await writeAt(this.#calls, draft, offset, body);
     if (isLast) await this.#complete(draft, path);
   }
 
@@ -188,22 +198,23 @@ export class OfficeFolder {
       }
       // restic expects these if it opens the repository without Kith.
       if (path.endsWith('/config'))
-        for (const folder of FOLDERS) await makeFolderDurably(join(dirname(place), folder));
-      return moveFile(draft, place);
+        for (const folder of FOLDERS) await this.#calls.makeFolderDurably(join(dirname(place), folder));
+      return moveFile(this.#calls, draft, place);
     }
     const isSame =
-      (await sizeOf(earlier)) === (await sizeOf(draft)) && (await sumOf(earlier)) === (await sumOf(draft));
+      (await sizeOf(this.#calls, earlier)) === (await sizeOf(this.#calls, draft)) &&
+      (await this.#calls.sha256(earlier)) === (await this.#calls.sha256(draft));
     await this.#erase(draft);
     if (!isSame) throw new PlatformError('conflict', `It never overwrites a file, and already has "${path}"`);
     if (earlier === place) return;
     this.#count = null;
-    await moveFile(earlier, place);
+    await moveFile(this.#calls, earlier, place);
   }
 
   /** Also finds a file that waits for deletion. */
   async #find(path: string): Promise<string | null> {
     const place = join(this.#path, path);
-    return (await sizeOf(place)) === null ? this.#deletions.find(path) : place;
+    return (await sizeOf(this.#calls, place)) === null ? this.#deletions.find(path) : place;
   }
 
   async #hasConfigFor(key: string): Promise<boolean> {
@@ -213,7 +224,7 @@ export class OfficeFolder {
   async #remove(path: string): Promise<void> {
     const isUnusedKey = path.includes('/keys/') && !(await this.#hasConfigFor(path));
     if (isUnusedKey || path.includes('/locks/')) return this.#erase(join(this.#path, path));
-    const [size, count] = [await sizeOf(join(this.#path, path)), await this.#counted()];
+    const [size, count] = [await sizeOf(this.#calls, join(this.#path, path)), await this.#counted()];
     if (size === null) return;
     await this.#deletions.add(path);
     count.deletedBytes += costOfFile(size);
@@ -223,8 +234,8 @@ export class OfficeFolder {
   async #undelete(): Promise<number> {
     for (const name of await this.#repositories()) {
       const locks = join(this.#path, name, 'locks');
-      for (const lock of await namesOf(locks))
-        if ((await ageMsOf(join(locks, lock))) < STALE_LOCK_MS)
+      for (const lock of await namesIn(this.#calls, locks))
+        if ((await ageMsOf(this.#calls, join(locks, lock))) < STALE_LOCK_MS)
           throw new PlatformError('conflict', `restic is working on "${name}"`, {
             hint: 'Try again when it has finished. The lock of a dead process expires after 30 minutes',
           });
@@ -235,21 +246,21 @@ export class OfficeFolder {
 
   /** Only for drafts, locks and unused keys. */
   async #erase(file: string): Promise<void> {
-    const [size, count] = [await sizeOf(file), await this.#counted()];
+    const [size, count] = [await sizeOf(this.#calls, file), await this.#counted()];
     if (size === null) return;
-    await rm(file);
+    await this.#calls.rm(file);
     count.usedBytes -= costOfFile(size);
   }
 
   async #repositories(): Promise<readonly string[]> {
-    return (await namesOf(this.#path)).filter((name) => /^kith-.*\.restic$/.test(name));
+    return (await namesIn(this.#calls, this.#path)).filter((name) => /^kith-.*\.restic$/.test(name));
   }
 
   async #draftsIdleFor(ms: number): Promise<readonly string[]> {
     const idle: string[] = [];
-    for (const name of await namesOf(join(this.#path, UPLOADS))) {
+    for (const name of await namesIn(this.#calls, join(this.#path, UPLOADS))) {
       const draft = join(this.#path, UPLOADS, name);
-      if ((await ageMsOf(draft)) > ms) idle.push(draft);
+      if ((await ageMsOf(this.#calls, draft)) > ms) idle.push(draft);
     }
     return idle;
   }
@@ -278,14 +289,14 @@ export class OfficeFolder {
   async #usage(): Promise<BackupUsage> {
     const { quotaBytes, roomBytes } = await this.#room();
     let idleBytes = 0;
-    for (const draft of await this.#draftsIdleFor(PAUSE_MS)) idleBytes += (await sizeOf(draft)) ?? 0;
+    for (const draft of await this.#draftsIdleFor(PAUSE_MS))
+      idleBytes += (await sizeOf(this.#calls, draft)) ?? 0;
     return { ...(await this.#counted()), quotaBytes, roomBytes: roomBytes + idleBytes };
   }
 
   async #room(): Promise<Room> {
-    const { blocks, bavail, bsize } =
-      (await unlessMissing(statfs(this.#path))) ?? (await statfs(dirname(this.#path)));
-    const disk = { totalBytes: blocks * bsize, freeBytes: bavail * bsize };
+    const disk =
+      (await unlessMissing(this.#calls.space(this.#path))) ?? (await this.#calls.space(dirname(this.#path)));
     return roomAtSite(
       (await this.#counted()).usedBytes,
       this.#settings.quotaBytes,
@@ -297,9 +308,9 @@ export class OfficeFolder {
   async #counted(): Promise<Count> {
     if (this.#count !== null) return this.#count;
     const count = { usedBytes: 0, deletedBytes: 0 };
-    for (const path of await filesBelow(this.#path)) {
+    for (const path of await filesBelow(this.#calls, this.#path)) {
       if (path === MARKER_NAME || dirname(path) === DELETED) continue;
-      const cost = costOfFile((await sizeOf(join(this.#path, path))) ?? 0);
+      const cost = costOfFile((await sizeOf(this.#calls, join(this.#path, path))) ?? 0);
       count.usedBytes += cost;
       if (path.startsWith(DELETED)) count.deletedBytes += cost;
     }
@@ -308,15 +319,16 @@ export class OfficeFolder {
 }
 
 /** First cuts off what a power cut may have left of this piece. */
-async function writeAt(draft: string, offset: number, body: Buffer): Promise<void> {
-  await makeFolderDurably(dirname(draft));
-  await using file = await open(draft, 'a', 0o600);
-  await file.truncate(offset);
-  await file.appendFile(body);
-  await file.sync();
-  if (offset === 0) await syncFolder(dirname(draft));
+async function writeAt(calls: FileCalls, draft: string, offset: number, body: Buffer): Promise<void> {
+  await calls.makeFolderDurably(dirname(draft));
+  await withFile(calls, draft, 'a', async (file) => {
+    await calls.truncate(file, offset);
+    await calls.append(file, body);
+    await calls.sync(file);
+  });
+  if (offset === 0) await calls.syncFolder(dirname(draft));
 }
 
-async function ageMsOf(path: string): Promise<number> {
-  return Math.abs(Date.now() - (await stat(path)).mtimeMs);
+async function ageMsOf(calls: FileCalls, path: string): Promise<number> {
+  return Math.abs(Date.now() - (await calls.stat(path)).mtimeMs);
 }

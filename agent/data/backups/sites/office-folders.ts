@@ -13,6 +13,8 @@ import { OfficeFolder } from './office-folder.ts';
 import { enforcesReserve } from '../../../../src/lib/limits/disk-reserve.ts';
 import { SITE_FOLDER } from '../../../../src/ledger/backups/backup-sites.ts';
 import { policyOf } from '../../../../src/ledger/protection/policy.ts';
+import { DIRECT_CALLS } from '../folder-helper/file-calls.ts';
+import { helperCalls } from '../folder-helper/helper-calls.ts';
 
 const ANSWER_MS = 20_000;
 
@@ -66,6 +68,7 @@ export class OfficeFolders {
       this.#folders.get(name) ??
       new OfficeFolder({
         path: join(config.backupDir ?? dir.path, `backups-${name}`),
+        calls: config.backupDir === null ? DIRECT_CALLS : helperCalls(config.backupDir),
         record: join(dir.path, 'backup-folders', name),
         get quotaBytes(): number | null {
           const quotaMiB = isOfSite

@@ -1,11 +1,8 @@
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline, Readable, type Transform } from 'node:stream';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
-import { makeFolderDurably } from '../../../../outside/replace.ts';
 import { explain, PlatformError } from '../../../../src/errors.ts';
 import type { HistoryStore } from '../../../../src/ledger/wal-history/history-types.ts';
-import { freeBytesOf, reserveOf } from '../../../lib/files/keep-room.ts';
 import { joined, peek } from '../../../../src/lib/collections/peek.ts';
 import { sealStream, unsealStream } from '../age.ts';
 import { storageOf } from '../backup-files.ts';
@@ -15,7 +12,9 @@ import type { BackupStorage } from '../storage.ts';
 import { LARGE_CHUNKS } from '../../../lib/archives/zstd-files.ts';
 import { HISTORY_KEY, type HistoryParts } from './history-parts.ts';
 import { FLOOR_MIB } from '../../../../src/lib/limits/disk-need.ts';
-import { enforcesReserve } from '../../../../src/lib/limits/disk-reserve.ts';
+import { enforcesReserve, reserveMiB } from '../../../../src/lib/limits/disk-reserve.ts';
+import { DIRECT_CALLS, type FileCalls } from '../folder-helper/file-calls.ts';
+import { helperCalls } from '../folder-helper/helper-calls.ts';
 
 /** The key is random, so stretching it would add nothing. */
 const WORK_FACTOR = 1;
@@ -26,6 +25,7 @@ export class StoreFiles {
   readonly #storage: BackupStorage;
   readonly #store: HistoryStore;
   readonly #key: string | null;
+  readonly #calls: FileCalls;
   readonly #folder: string;
   readonly #localPeer: HistoryParts['localPeer'];
 
@@ -34,13 +34,14 @@ export class StoreFiles {
     this.#store = store;
     this.#localPeer = parts.localPeer;
     this.#folder = target.type === 'directory' ? target.path : join(parts.folder, id);
-    this.#storage = storageOf(parts, target) ?? new DirectoryStorage(this.#folder);
+    this.#calls = target.type === 'directory' ? helperCalls(target.path) : DIRECT_CALLS;
+    this.#storage = storageOf(parts, target) ?? new DirectoryStorage(this.#folder, { calls: this.#calls });
     this.#key = key === null ? null : parts.localPeer.open('cluster', HISTORY_KEY, key);
   }
 
   async prepare(): Promise<void> {
     if (this.#store.target.type !== 'peer') return;
-    await makeFolderDurably(this.#folder);
+    await this.#calls.makeFolderDurably(this.#folder);
     await this.#storage.check().catch(() => this.#storage.prepare());
   }
 
@@ -102,14 +103,16 @@ export class StoreFiles {
   }
 
   async removeFolder(): Promise<void> {
-    if (this.#store.target.type === 'peer') await rm(this.#folder, { recursive: true, force: true });
+    if (this.#store.target.type === 'peer')
+      await this.#calls.rm(this.#folder, { recursive: true, force: true });
   }
 
   async #mustHaveRoom(neededMiB: number): Promise<void> {
     const folder = this.#folder;
+    const { totalBytes, freeBytes } = await this.#calls.space(folder);
     const mib =
-      neededMiB + (enforcesReserve(this.#localPeer.view()) ? (await reserveOf(folder)).mib : FLOOR_MIB);
-    if ((await freeBytesOf(folder)) < mib * 1024 ** 2)
+      neededMiB + (enforcesReserve(this.#localPeer.view()) ? reserveMiB(totalBytes / 1024 ** 2) : FLOOR_MIB);
+    if (freeBytes < mib * 1024 ** 2)
       throw new PlatformError('disk_full', `The disk of "${folder}" has less than ${mib} MiB free`);
   }
 

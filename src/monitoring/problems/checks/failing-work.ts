@@ -41,6 +41,11 @@ export function workProblem(view: View, host: string, { kind, key }: Work, why: 
         },
       );
     }
+    case 'folder':
+      return failing({
+        action: `use the folder "${key}"`,
+        hint: 'Check its NAS or disk. Backups go on by themselves when it answers again',
+      });
     case 'image':
       // New settings for updates make a new duty. The end of the old one must not read as a recovery.
       return problem('update_failing', { ...failure, work: `image ${subject}`, app });
