@@ -211,6 +211,14 @@ RUN --mount=type=cache,target=/c { [ /c/out -nt /source ] || cat /source >/c/out
   }
 });
 
+test.each(['buildkit', 'classic'] as const)('the kernel kills the steps of %s first', async (builder) => {
+  const step = "timeout 60 sh -c 'until grep -x 1000 /proc/self/oom_score_adj; do sleep 1; done'";
+  const { lines, output } = await build(`FROM ${base}\nRUN ${step}; cat /proc/self/oom_score_adj`, {
+    builder,
+  });
+  expect(lines, output).toContain('1000');
+});
+
 test("steps have the memory limit, the firewall, the network's name server and no extra rights", async () => {
   await using server = createServer((_, response) => response.end());
   await once(server.listen(0, gateway), 'listening');

@@ -9,12 +9,15 @@ import type { LabHost } from '../lab-host.ts';
 import { SystemdHost } from '../systemd-host.ts';
 import { QemuHost } from './qemu-host.ts';
 import { ensureSystem } from './system.ts';
+import { BULK_UNIT, GIVE_WAY } from '../../../src/lib/limits/give-way.ts';
 
 type Step = (host: LabHost) => Promise<void>;
 
 const INSTALL = 'sudo /files/kith/cli/kith service:install 2>&1';
 const REINSTALL = 'sudo kith service:install 2>&1';
 const GET_NOTE = 'curl -fsS -m 30 http://home-app.localhost/note';
+const SLICE = '/sys/fs/cgroup/system.slice';
+const MIB = 2 ** 20;
 const STEPS = [installAgain, importStack, deploy, backUpAndRestore, copyLive];
 
 export async function inNamespaces({ dir }: { readonly dir: string }): Promise<void> {
@@ -35,7 +38,7 @@ export async function underQemu({ dir }: { readonly dir: string }): Promise<void
   await writeFiles(join(dir, 'files'));
   await using host = await QemuHost.boot(system, dir);
   assert.match(await host.sh('sudo docker info'), /Cgroup Version: 2.*apparmor/s);
-  await play(host, [crowdHost, installAsInLxc, ...STEPS]);
+  await play(host, [crowdHost, installAsInLxc, ...STEPS, checkRanks]);
 }
 
 async function writeFiles(files: string): Promise<void> {
@@ -116,6 +119,25 @@ async function copyLive(host: LabHost): Promise<void> {
   await host.sh('kith volumes:replicate config --peer cellar -a home-app');
   await writeNote(host, 'copied');
   await host.until('sudo grep -rx copied --include=note /var/lib/cellar');
+}
+
+/** Needs cgroup v2, and a finished backup. */
+async function checkRanks(host: LabHost): Promise<void> {
+  const read = async (file: string): Promise<number> => Number(await host.sh(`cat ${SLICE}/${file}`));
+  const { kith, networkHelper, app, bulk } = GIVE_WAY;
+  assert.equal(await read('kith.service/cpu.weight'), kith.cpuWeight);
+  assert.equal(await read('kith.service/memory.low'), kith.keptMiB * MIB);
+  assert.equal(await read('memory.low'), (kith.keptMiB + networkHelper.keptMiB) * MIB);
+  assert.equal(await read(`${BULK_UNIT}/cpu.weight`), bulk.cpuWeight);
+  // The unit's own `sleep` needs far less than restic.
+  assert.ok((await read(`${BULK_UNIT}/memory.peak`)) > 16 * MIB, 'restic ran outside the bulk unit');
+  const pid = await host.sh("pgrep -nf '^httpd -f -p 8123'");
+  const scope = await host.sh(`cut -d/ -f3 /proc/${pid}/cgroup`);
+  const weight = await read(`${scope}/cpu.weight`);
+  assert.ok(bulk.cpuWeight < weight && weight < kith.cpuWeight, `the app has the weight ${weight}`);
+  assert.equal(await read(`${scope}/memory.low`), 0);
+  const score = Number(await host.sh(`cat /proc/${pid}/oom_score_adj`));
+  assert.ok(app.score <= score && score < bulk.score, `the app has the score ${score}`);
 }
 
 async function writeNote(host: LabHost, text: string): Promise<void> {
