@@ -7,6 +7,7 @@ import type { UsageWatch } from './usage-watch.ts';
 import type { PeerLoop } from './peer-loop.ts';
 import type { Chore } from '../lib/chores/chore-types.ts';
 import type { DynoTails } from './dyno-tails.ts';
+import { shedBulk } from '../lib/processes/shed-bulk.ts';
 
 const LOOK_EVERY_MS = 2_000;
 const AVAILABLE_MIB_MIN = 64;
@@ -40,6 +41,7 @@ export function memoryGuard({
 }: MemoryGuardParts): Chore {
   const isLow = (): boolean => availableMiB() < AVAILABLE_MIB_MIN;
   let lowLooks = 0;
+  let hasShed = false;
   return {
     name: 'guard memory',
     watch: () => [loop.state.dynos, loop.state.oneOffs],
@@ -48,12 +50,20 @@ export function memoryGuard({
     keepsPace: true,
     everyMs: LOOK_EVERY_MS,
     async run() {
-      lowLooks = isLow() ? lowLooks + 1 : 0;
+      const isShort = isLow();
+      hasShed &&= isShort;
+      lowLooks = isShort ? lowLooks + 1 : 0;
       if (lowLooks < LOW_LOOKS) return;
       lowLooks = -PAUSE_LOOKS;
       const victim = chooseVictim(await usage.unsized());
       // The kernel may have been faster.
       if (victim === undefined || !isLow()) return;
+      // Builds go first, but new ones must not shield a leaking dyno for ever.
+      hasShed = !hasShed && shedBulk();
+      if (hasShed) {
+        log.warn('ending builds and backups to free memory');
+        return;
+      }
       const { dyno, app, name, usedMiB } = victim;
       const text = `${R15} -> The host ran out of memory, and this dyno used ${Math.round(usedMiB)} MiB`;
       logs.append({ app, source: 'heroku', process: name, text });

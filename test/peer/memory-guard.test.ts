@@ -5,6 +5,7 @@ import { availableMiB, hostMiB } from '../../agent/dynos/lib/host-memory.ts';
 import { memoryGuard } from '../../agent/peer/memory-guard.ts';
 import type { AppId, DynoId } from '../../src/ids.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
+import { sheddable } from '../../agent/lib/processes/shed-bulk.ts';
 
 /** Returns the dynos that are killed, given the use and reservation of each and the free memory at each look. */
 async function killed(dynos: Record<string, [number, number]>, readings: number[]): Promise<string[]> {
@@ -39,6 +40,15 @@ test('kills only the dyno that is furthest above its reservation', async () => {
 test('kills nothing after a short dip, or if no dyno is the cause', async () => {
   expect(await killed({ large: [900, 0] }, [9, 500, 9, 500])).toEqual([]);
   expect(await killed({ idle: [50, 0] }, [9, 9, 9])).toEqual([]);
+});
+
+test.each([
+  [500, []],
+  [9, ['photos']],
+])('ends a build first, and with %i MiB free then kills %j', async (freeMiB, names) => {
+  using build = sheddable();
+  expect(await killed({ photos: [900, 0] }, [9, 9, ...Array<number>(6).fill(freeMiB)])).toEqual(names);
+  expect(build.signal.aborted).toBe(true);
 });
 
 test('counts the cache that ZFS can give back', async () => {

@@ -16,6 +16,7 @@ import { HELPER_LABEL, HELPER_REPOSITORY, STACK_LABEL, StackEngine } from '../..
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
 import { createSteadyZstd } from '../../lib/archives/steady-zstd.ts';
 import { BULK_CONTAINER, GIVE_WAY } from '../../../src/lib/limits/give-way.ts';
+import { sheddable } from '../../lib/processes/shed-bulk.ts';
 
 const SCRIPT = join(import.meta.dirname, '../../../scripts/stack');
 const LABEL = 'kith.stack-build';
@@ -159,7 +160,9 @@ export class BuildContainer {
 
   /** @returns the last lines of the output */
   async #finish(report: (step: string) => void, everyMs: number, signal: AbortSignal): Promise<string> {
+    using shed = sheddable();
     for (;;) {
+      if (shed.signal.aborted) await ask(this.#container.kill()).catch(() => {});
       const state = (await this.#inspect())?.State;
       if (state === undefined) throw new Error('its container was removed');
       const output = String(await ask(this.#container.logs({ stdout: true, stderr: true, tail: 30 })));
@@ -167,7 +170,9 @@ export class BuildContainer {
       else if (!state.Running && state.ExitCode === 0) return output;
       else if (!state.Running)
         throw new Error(
-          state.OOMKilled ? 'the host ran out of memory' : buildFailure(output, state.ExitCode),
+          state.OOMKilled || shed.signal.aborted
+            ? 'the host ran out of memory'
+            : buildFailure(output, state.ExitCode),
         );
       const step = buildProgress(output);
       if (step !== null) report(step);

@@ -5,6 +5,7 @@ import { readScript } from '../../../../outside/read-script.ts';
 import { PlatformError } from '../../../../src/errors.ts';
 import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 import { asBulk } from '../../../lib/processes/as-bulk.ts';
+import { sheddable } from '../../../lib/processes/shed-bulk.ts';
 
 export type ResticCall = {
   readonly env: Readonly<Record<string, string>>;
@@ -38,8 +39,10 @@ const jsonError = z.object({ message: z.string() });
 /** Rejects unless restic did all of its work. A backup that could not read a file fails too. */
 export async function runRestic(
   args: readonly string[],
-  { env, cwd, onLine, signal }: ResticCall,
+  { env, cwd, onLine, signal: cancelled }: ResticCall,
 ): Promise<void> {
+  using shed = sheddable();
+  const signal = AbortSignal.any([cancelled, shed.signal]);
   const [command = ''] = args;
   const isReading = command === 'restore' || command === 'ls';
   const seen = { partLine: '', skipped: '' };

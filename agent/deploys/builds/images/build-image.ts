@@ -14,6 +14,7 @@ import { idOf } from './base-images.ts';
 import type { ImageBuilder } from './open-builder.ts';
 import type { ImagePlan } from './image-plan.ts';
 import { StepScores } from './step-scores.ts';
+import { sheddable } from '../../../lib/processes/shed-bulk.ts';
 
 export type ImageJob = {
   readonly builder: ImageBuilder;
@@ -44,7 +45,9 @@ export type BuiltImage = { readonly name: string; readonly info: ImageInspectInf
  * @throws PlatformError `build_failed` with Docker's message
  */
 export async function buildImage(job: ImageJob): Promise<BuiltImage> {
-  const { engine, app, context, plan, env, print, signal } = job;
+  const { engine, app, context, plan, env, print } = job;
+  using shed = sheddable();
+  const signal = AbortSignal.any([job.signal, shed.signal]);
   const { docker, tag } = job.builder;
   const name = buildImageName(engine.owner, app);
   const before = await idOf(docker, name);

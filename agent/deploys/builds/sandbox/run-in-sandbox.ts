@@ -11,6 +11,7 @@ import {
 } from './sandbox.ts';
 import { asBulk, bulkKillsFile } from '../../../lib/processes/as-bulk.ts';
 import { watchCount } from '../../../lib/processes/memory-kills.ts';
+import { sheddable } from '../../../lib/processes/shed-bulk.ts';
 
 /** Without a memory cgroup, only the host's count is known. */
 const SOME_KILL_LINE = ' !     The host killed a process for lack of memory, probably one of this build';
@@ -26,7 +27,11 @@ export async function runInSandbox(
   signal: AbortSignal,
 ): Promise<Ended> {
   if (sandbox.kind === 'docker') {
-    return await runInContainer(sandbox.engine, sandbox.uid, command, onLine, signal);
+    using shed = sheddable();
+    const either = AbortSignal.any([signal, shed.signal]);
+    const ended = await runInContainer(sandbox.engine, sandbox.uid, command, onLine, either);
+    if (shed.signal.aborted && ended.status === null) onLine(HOST_FULL_LINE, 'stderr');
+    return ended;
   }
   const killsFile = bulkKillsFile();
   const wasKilled = watchCount('oom_kill', [killsFile ?? '/proc/vmstat']);
