@@ -38,7 +38,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
   const calls =
     /((await|return|void) )?(\b(replaceFile(Sync)?|replaceFolder|\w+Durably|sync(Folder(Sync)?|FileSystem|Tree)|f(data)?syncSync|updateChoice|store\.(append|putRecord))|\w+\.(data)?sync|[\w.#]*orkspace\.note|[\w.]*draft\.commit)(?=\()|flush: true/g;
   expect(matchesIn(others, calls)).toEqual({
-    'agent/api/sign-in/saved-attempts.ts': 'replaceFileSync',
+    'agent/lib/files/state-file.ts': 'replaceFileSync; await replaceFile',
     'agent/data/backups/cluster/snapshot-cluster.ts': 'await this.#parts.resticWorkspace.note',
     'agent/lib/files/disk-copies.ts': 'await moveDurably',
     'agent/data/volumes/unkept/data-keeper.ts': 'await moveDurably',
@@ -60,11 +60,9 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/monitoring/age/watch-system.ts': 'await replaceFile',
     'agent/monitoring/endings/ending-files.ts': 'await makeFolderDurably; await replaceFile',
     'agent/monitoring/logs/files/cuts.ts': 'await replaceFile',
-    'agent/monitoring/log-drains/drain-cursors.ts': 'replaceFileSync',
     'agent/monitoring/metrics/history-file.ts': 'await replaceFile',
     'agent/data/live-copy-engine/seed-files.ts': 'await syncFileSystem; await moveDurably',
     'agent/network/network-helper/addresses/journal.ts': 'replaceFileSync',
-    'agent/monitoring/notifications/host-setbacks.ts': 'replaceFileSync',
     'agent/network/pages/page-cache.ts': 'replaceFileSync',
     'agent/peer/examine-host.ts': 'await file.sync',
     'agent/peer/output-positions.ts': 'await replaceFile',
@@ -156,4 +154,20 @@ test('the joins that need a second host await their writes', () => {
     'agent/boot/store-and-mesh.ts':
       'await store.putRecord; await applyGrant; await store.append; await store.putRecord; await applyGrant; await store.putRecord; await noteRefilled; await store.append',
   });
+});
+
+test('the agent blocks on the replacement of a file only at a start, at a stop or for a rare change', () => {
+  expect(Object.keys(matchesIn(files('agent/**/*.ts'), /\breplaceFileSync\(/g))).toEqual([
+    'agent/boot/data-dir.ts',
+    'agent/boot/found.ts',
+    'agent/boot/joining/fresh-start.ts',
+    'agent/boot/joining/join.ts',
+    'agent/deploys/stack/stack-builder.ts',
+    'agent/hosts/keys/data-keys.ts',
+    'agent/hosts/lib/spare-file.ts',
+    'agent/hosts/upgrades/choice.ts',
+    'agent/lib/files/state-file.ts',
+    'agent/network/network-helper/addresses/journal.ts',
+    'agent/network/pages/page-cache.ts',
+  ]);
 });

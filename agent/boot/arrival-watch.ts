@@ -4,6 +4,9 @@
  *
  * The first line of a file lists the checksums of the ops being folded. After a crash, those ops are folded one by one,
  * and the line also has the op's id. These writes need no fsync, because they only have to outlive the process.
+ *
+ * They do stall the agent while the disk's journal is busy, so they end soon after the first ops have arrived. An op that
+ * crashes the agent later is among the first that the next agent receives.
  */
 import { closeSync, constants, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
@@ -11,11 +14,14 @@ import type { OpId } from '../../src/ids.ts';
 import { decodeOp } from '../../src/ledger/codec.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
 
+const WATCH_MS = 60_000;
+
 export class ArrivalWatch implements Disposable {
   /** The op that the last agent was folding alone when it ended. */
   readonly culprit: OpId | null;
   readonly #suspects: ReadonlySet<string>;
   #file: number | null;
+  #endsAt: number | undefined;
 
   constructor(path: string) {
     this.#file = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o600);
@@ -33,6 +39,8 @@ export class ArrivalWatch implements Disposable {
    */
   guard(event: PeerEvent, handle: (event: PeerEvent) => void, isAwaited: (op: OpId) => boolean): void {
     if ((event.tag !== 'message' && event.tag !== 'gossip') || !hasOps(event.message)) return handle(event);
+    this.#endsAt ??= performance.now() + WATCH_MS;
+    if (this.#suspects.size === 0 && performance.now() > this.#endsAt) return handle(event);
     const { ops } = event.message;
     const checksums = ops.map((bytes) => String(crc32(bytes)));
     if (checksums.some((checksum) => this.#suspects.has(checksum))) {

@@ -74,6 +74,7 @@ export async function openContext(
   await eraseIfDecided(dir);
   await takeNewIdentity(dir);
   const setbacks = new HostSetbacks(join(dir.path, 'setbacks.json'), log);
+  parts.defer(() => setbacks.saved());
   const tasks = new Tasks(log, setbacks);
   const chores = new Chores({ ...options, setbacks });
   const seed = loadSeed(dir.path);

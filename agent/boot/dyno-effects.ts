@@ -48,6 +48,7 @@ export function performDynoEffects(agent: AgentContext & HostServices, dynos: Dy
       unproven.delete(life.dyno);
       dynos.onUp(life.dyno);
     } else unproven.add(life.dyno);
+    if (effect.tag === 'saveHealth') tasks.run("save a dyno's health", () => unproven.saved());
   });
   loop.perform('removeDyno', ({ dyno }) => {
     prober.forget(dyno);

@@ -1,6 +1,7 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ArrivalWatch } from '../../agent/boot/arrival-watch.ts';
 import { noteStarted, watchForPoison } from '../../agent/boot/poison.ts';
 import { openStore } from '../../agent/hosts/store/store.ts';
@@ -46,4 +47,18 @@ test('skips a received op after it crashed the agent three times', async () => {
 test('does not blame an op that others wait for', async () => {
   await using dir = await tempDir();
   for (let runs = 0; runs < 5; runs += 1) await expect(run(dir.path, true)).rejects.toThrow('crash');
+});
+
+test('writes nothing once ops have arrived safely for a minute', async () => {
+  await using dir = await tempDir();
+  const path = join(dir.path, 'arriving');
+  using arrivals = new ArrivalWatch(path);
+  using now = vi.spyOn(performance, 'now');
+  const isNoted: boolean[] = [];
+  for (const seconds of [900, 959, 961]) {
+    now.mockReturnValue(seconds * 1_000);
+    const fold = () => void isNoted.push(!readFileSync(path, 'utf8').startsWith('\n'));
+    arrivals.guard({ tag: 'message', from: signer.peer, message: { t: 'ops', ops } }, fold, () => false);
+  }
+  expect(isNoted).toEqual([true, true, false]);
 });

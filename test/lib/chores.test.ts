@@ -20,10 +20,12 @@ async function host(saved: readonly string[] = []) {
   vi.useFakeTimers();
   onTestFinished(async () => {
     vi.useRealTimers();
+    await setbacks.saved();
     await dir[Symbol.asyncDispose]();
   });
   const before = new HostSetbacks(join(dir.path, 'file'), pino({ enabled: false }));
   for (const key of saved) before.failed({ kind: 'task', key }, FULL, true);
+  await before.saved();
   const setbacks = new HostSetbacks(join(dir.path, 'file'), pino({ enabled: false }));
   const closing = new AbortController();
   const changes = new Changes();

@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { replaceFileSync } from '../../../outside/replace.ts';
 import { Attempts } from '../../../src/api/sign-in/attempts.ts';
 import { readSecretFile } from '../../lib/files/secret-file.ts';
+import { StateFile } from '../../lib/files/state-file.ts';
 
 /** Limits the writes that strangers can cause. A crash forgets the attempts of this long. */
 const SAVE_AFTER_MS = 5_000;
@@ -14,19 +14,15 @@ export type SavedAttempts = { readonly attempts: Attempts; readonly saveSoon: ()
 /** Keeps the count of wrong passwords across restarts. */
 export function openAttempts(path: string, log: Logger, closing: AbortSignal): SavedAttempts {
   const attempts = load(path, log);
+  const file = new StateFile(path, (err) => log.warn({ err }, 'cannot save the count of wrong passwords'));
   let timer: NodeJS.Timeout | null = null;
   const save = (): void => {
     if (timer === null) return;
     clearTimeout(timer);
     timer = null;
-    try {
-      replaceFileSync(
-        path,
-        JSON.stringify({ savedAt: Date.now(), refills: attempts.refills(performance.now()) }),
-      );
-    } catch (err) {
-      log.warn({ err }, 'cannot save the count of wrong passwords');
-    }
+    const text = JSON.stringify({ savedAt: Date.now(), refills: attempts.refills(performance.now()) });
+    if (closing.aborted) file.saveLast(text);
+    else file.save(text);
   };
   closing.addEventListener('abort', save);
   return {

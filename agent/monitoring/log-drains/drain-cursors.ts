@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { encode } from '@ipld/dag-cbor';
 import type { Logger } from 'pino';
-import { replaceFileSync } from '../../../outside/replace.ts';
 import type { LogDrainId, PeerId } from '../../../src/ids.ts';
 import { LogDrainCursor, parseRows, toRows } from '../../../src/monitoring/logs/drain-cursor.ts';
 import { isRecord, gossipFields } from '../../../src/monitoring/logs/wire.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
+import { StateFile } from '../../lib/files/state-file.ts';
 
 const TOPIC = 'kith/drain-cursors';
 const SAVE_AFTER_MS = 5_000;
@@ -29,10 +29,16 @@ export class LogDrainCursors implements Disposable {
   /** The last published cursor of each log drain that this peer carries. */
   readonly #told = new Map<LogDrainId, string>();
   readonly #unsubscribe: () => void;
+  readonly #file: StateFile;
   #timer: NodeJS.Timeout | null = null;
 
   constructor(parts: LogDrainCursorsParts) {
     this.#parts = parts;
+    this.#file = new StateFile(
+      parts.path,
+      (err) => parts.log.warn({ err }, 'failed to save log drain cursors'),
+      { isExpendable: true },
+    );
     this.#cursors = load(parts.path);
     this.#unsubscribe = parts.mesh.subscribe(TOPIC, (from, data) => this.#hear(from, data));
   }
@@ -75,19 +81,15 @@ export class LogDrainCursors implements Disposable {
   }
 
   #saveLater(): void {
-    this.#timer ??= setTimeout(() => this.#save(), SAVE_AFTER_MS).unref();
+    this.#timer ??= setTimeout(() => this.#file.save(this.#takeText()), SAVE_AFTER_MS).unref();
   }
 
-  #save(): void {
+  #takeText(): string {
     this.#timer = null;
-    const { path, exists, log } = this.#parts;
+    const { exists } = this.#parts;
     for (const drain of this.#cursors.keys()) if (!exists(drain)) this.#forget(drain);
     const rows = [...this.#cursors].map(([drain, { positions }]) => [drain, toRows(positions)]);
-    try {
-      replaceFileSync(path, JSON.stringify(Object.fromEntries(rows)), { isExpendable: true });
-    } catch (err) {
-      log.warn({ err }, 'failed to save log drain cursors');
-    }
+    return JSON.stringify(Object.fromEntries(rows));
   }
 
   #forget(drain: LogDrainId): void {
@@ -99,7 +101,7 @@ export class LogDrainCursors implements Disposable {
     this.#unsubscribe();
     if (this.#timer === null) return;
     clearTimeout(this.#timer);
-    this.#save();
+    this.#file.saveLast(this.#takeText());
   }
 }
 

@@ -1,6 +1,5 @@
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { replaceFileSync } from '../../../outside/replace.ts';
 import { CHORE_KINDS, type Setbacks, type Work } from '../../../src/interfaces/setbacks.ts';
 import type { Duty } from '../../../src/ledger/duty.ts';
 import type { View } from '../../../src/ledger/view.ts';
@@ -14,6 +13,7 @@ import {
   type FailureStreak,
 } from '../../../src/monitoring/problems/failure-streak.ts';
 import type { Problem } from '../../../src/monitoring/problems/problem-types.ts';
+import { StateFile } from '../../lib/files/state-file.ts';
 
 /** A peer may report 100 problems in all. */
 const PROBLEMS_MAX = 30;
@@ -36,14 +36,13 @@ const saved = z.array(z.object({ kind: savedKind, key: z.string(), cause: z.stri
 
 /** This host's failing work. Lasting failures are saved, so that a restart does not announce their end. */
 export class HostSetbacks implements Setbacks {
-  readonly #path: string;
-  readonly #log: Logger;
+  readonly #file: StateFile;
   readonly #now: () => number;
   readonly #all = new Map<string, FailureStreak>();
 
   constructor(path: string, log: Logger, now: () => number = () => performance.now()) {
-    this.#path = path;
-    this.#log = log;
+    // A full disk has its own alarm.
+    this.#file = new StateFile(path, (err) => log.info({ err }, 'cannot save the failing work'));
     this.#now = now;
     try {
       for (const each of saved.parse(JSON.parse(readSecretFile(path) ?? '[]')))
@@ -85,16 +84,15 @@ export class HostSetbacks implements Setbacks {
       .slice(0, PROBLEMS_MAX);
   }
 
+  saved(): Promise<void> {
+    return this.#file.saved();
+  }
+
   #save(): void {
     const lasting = [...this.#all.values()].filter(
       ({ isLasting, kind }) => isLasting && savedKind.safeParse(kind).success,
     );
-    try {
-      replaceFileSync(this.#path, JSON.stringify(saved.parse(lasting)));
-    } catch (err) {
-      // A full disk has its own alarm.
-      this.#log.info({ err }, 'cannot save the failing work');
-    }
+    this.#file.save(JSON.stringify(saved.parse(lasting)));
   }
 }
 

@@ -40,7 +40,9 @@ test('drops a saved failure whose work the new agent never tries', async () => {
   await using dir = await tempDir();
   let hours = 0;
   const start = () => new HostSetbacks(join(dir.path, 'file'), log, () => hours * 3_600_000);
-  for (const key of ['gone', 'due']) start().failed({ kind: 'task', key }, 'No room', true);
+  const before = start();
+  for (const key of ['gone', 'due']) before.failed({ kind: 'task', key }, 'No room', true);
+  await before.saved();
   const setbacks = start();
   setbacks.failed({ kind: 'task', key: 'due' }, 'No room');
   hours = 100;
@@ -50,9 +52,13 @@ test('drops a saved failure whose work the new agent never tries', async () => {
 test('remembers a lasting failure across restarts, until the work succeeds', async () => {
   await using dir = await tempDir();
   const start = () => new HostSetbacks(join(dir.path, 'file'), log);
-  start().failed(STACK, 'https://a.example/hunter2 is down', true);
+  const first = start();
+  first.failed(STACK, 'https://a.example/hunter2 is down', true);
+  await first.saved();
   expect(messages(start())).toEqual(['Host "ash" cannot install the stack: https://a.example is down']);
-  start().succeeded(STACK);
+  const second = start();
+  second.succeeded(STACK);
+  await second.saved();
   expect(messages(start())).toEqual([]);
 });
 
