@@ -1,19 +1,22 @@
 import type { Readable } from 'node:stream';
 import type { BlobId, PeerId } from '../ids.ts';
 
+/** Where a transfer gives way to apps: see `src/lib/limits/pace.ts`. The default is `none`, as a dyno may wait for it. */
+export type Pacing = 'none' | 'disk' | 'all';
+
 /** Stores content-addressed files and exchanges them with other peers. */
 export interface Blobs {
   has(id: BlobId): boolean;
   list(): readonly BlobId[];
   /** Stores a stream durably under its SHA-256. Rejects with `disk_full` if free space would drop below the minimum. */
-  write(source: Readable): Promise<{ readonly id: BlobId; readonly bytes: number }>;
+  write(source: Readable, pacing?: Pacing): Promise<{ readonly id: BlobId; readonly bytes: number }>;
   /** The path of a local blob. Throws `not_found` if it is missing. The file must not be modified. */
   path(id: BlobId): string;
   /**
    * Fetches and verifies a blob unless it is already local. Several peers send at once. Fails when none of them makes
    * progress, so callers need no time limit.
    */
-  fetch(id: BlobId, from: readonly PeerId[], signal?: AbortSignal): Promise<void>;
+  fetch(id: BlobId, from: readonly PeerId[], signal?: AbortSignal, pacing?: Pacing): Promise<void>;
   /** Reads a blob, and returns whether it is here and whole. The next `fetch` tries to replace a damaged one. */
   verify(id: BlobId): Promise<boolean>;
   /**

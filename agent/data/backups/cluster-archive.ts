@@ -124,7 +124,7 @@ async function* entries(
 export async function fetchBlob(parts: BackupParts, id: BlobId): Promise<boolean> {
   if (await parts.blobs.verify(id)) return true;
   if (isAway(parts, id)) return false;
-  await parts.blobs.fetch(id, parts.holders(id), backupDeadline(parts));
+  await parts.blobs.fetch(id, parts.holders(id), backupDeadline(parts), 'all');
   // A damaged copy stays if no host has a better one.
   return parts.blobs.verify(id);
 }

@@ -67,7 +67,7 @@ export async function makeBackup(
   }
   const earliest = storage !== null && isOfficeTarget(target) ? timeAfter((await storage.names()).keys()) : 0;
   const name = fileName(localPeer.view(), subject, Math.max(Date.now(), earliest));
-  await (storage === null ? spool(parts, measured()) : storage.write(name, measured()));
+  await (storage === null ? spool(parts, measured(), 'disk') : storage.write(name, measured()));
   return {
     file: {
       name: storage === null ? null : name,

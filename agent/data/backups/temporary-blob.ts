@@ -3,6 +3,7 @@ import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { BlobId, VolumeId } from '../../../src/ids.ts';
+import type { Pacing } from '../../../src/interfaces/blobs.ts';
 import type { VolumeRef } from '../../../src/interfaces/volumes.ts';
 import type { BackupParts, Chunks } from './parts.ts';
 
@@ -13,8 +14,8 @@ const SENDING = 'sending';
 export type TemporaryBlob = AsyncDisposable & { readonly id: BlobId; readonly bytes: number; read(): Chunks };
 
 /** Stores a whole stream, so that damage at its end shows before anything uses it. */
-export async function spool(parts: BackupParts, chunks: Chunks): Promise<TemporaryBlob> {
-  const { id, bytes } = await parts.blobs.write(Readable.from(chunks, { objectMode: false }));
+export async function spool(parts: BackupParts, chunks: Chunks, pacing?: Pacing): Promise<TemporaryBlob> {
+  const { id, bytes } = await parts.blobs.write(Readable.from(chunks, { objectMode: false }), pacing);
   return temporary(parts, id, bytes);
 }
 

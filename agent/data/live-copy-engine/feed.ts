@@ -115,6 +115,7 @@ export class Feed implements MirrorFeed {
       for (const each of [signal, this.#closing.signal]) each.throwIfAborted();
       const kept = this.#link?.wire.signal.aborted === false ? this.#link : null;
       const link = kept ?? (await this.#connect(AbortSignal.any([signal, this.#closing.signal])));
+      link.wire.setPaced(!isStopped);
       await link.keepReserve(mayUseReserve !== true);
       let sentBytes = 0;
       link.onSent = (bytes) => {

@@ -8,6 +8,7 @@ import type { BackupScope, HeldMirror, MirrorPart } from '../../../src/interface
 import { makeFolder, moveFolder, namesOf, unlessMissing } from '../../lib/files/disk.ts';
 import { type Feeder, Mirror, type MirrorParts, now } from './mirror.ts';
 import { seedFiles } from './seed-files.ts';
+import { hurry } from './haste.ts';
 
 /** The mirrors on this peer. One exists if it has both a record and a folder of files. */
 export class Holder implements AsyncDisposable {
@@ -55,8 +56,9 @@ export class Holder implements AsyncDisposable {
   }
 
   /** @param index where to leave the index, for the folder's first feed */
-  take(volume: VolumeId, folder: string, index: string): Promise<void> {
-    return this.#alone(volume, async () => {
+  async take(volume: VolumeId, folder: string, index: string): Promise<void> {
+    using _ = hurry();
+    await this.#alone(volume, async () => {
       if (!this.#mirrors.has(volume) && existsSync(folder)) return;
       await this.#dropIfDeleted(volume);
       const mirror = this.#must(volume);
@@ -168,6 +170,7 @@ export class Holder implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    using _ = hurry();
     await Promise.all(this.#busy.values());
     for (const mirror of this.#mirrors.values()) {
       await mirror.endUse();

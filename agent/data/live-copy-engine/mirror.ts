@@ -21,6 +21,8 @@ import type { Wire } from './wire.ts';
 import type { Ask, Inspection } from './verification/requests.ts';
 import { LIST_START, type Spot, WALK_START } from './verification/spots.ts';
 import { FAST } from './verification/verifier.ts';
+import { haste, isHurried } from './haste.ts';
+import { PacedFile } from '../../lib/files/paced-file.ts';
 
 export type MirrorParts = {
   readonly records: HeldRecords;
@@ -68,6 +70,7 @@ export class Mirror {
   /** When a full disk last made it give up an unfinished round. Monotonic. */
   #gaveUpAt = -Infinity;
   readonly #parts: MirrorParts;
+  readonly #pacedJournal: PacedFile;
   readonly #readers = new Set<AbortController>();
   /** Of the batch that the file thread is collecting in its memory. Null while it has no such memory. */
   #collectedBytes: number | null = null;
@@ -93,6 +96,7 @@ export class Mirror {
       get: () => this.record.journal,
       set: (journal) => parts.records.update([[volume, { journal }]]),
     });
+    this.#pacedJournal = new PacedFile(this.journal.path);
     this.reserve = new ReserveGuard(dir);
     this.#parts = parts;
   }
@@ -257,6 +261,7 @@ export class Mirror {
       await this.#freeCollected();
     }
     await this.journal.sync(null);
+    this.#pacedJournal.noteSync(isInstant);
     if (isInstant && this.lastNumber > this.record.through) await this.journal.setOpen(true);
   }
 
@@ -267,6 +272,7 @@ export class Mirror {
       const through = this.lastNumber;
       await this.journal.setOpen(true);
       await this.journal.sync({ through, at: instant.at });
+      this.#pacedJournal.noteSync(true);
       await this.#parts.records.note(this.volume, { through, instant });
     });
   }
@@ -308,6 +314,7 @@ export class Mirror {
     await this.#direct.catch(() => undefined);
     this.#direct = Promise.resolve();
     await this.#freeCollected();
+    this.#pacedJournal.noteSync(true);
     await this.journal.discardAfter(Infinity);
   }
 
@@ -446,7 +453,9 @@ export class Mirror {
       await this.reserve.mustStage(this.journal.bytes + before + data.length);
       await needRoom(this.dir, before + data.length, 0);
     }
-    await this.journal.append(data, this.record.through);
+    if (isHurried(haste)) return this.journal.append(data, this.record.through);
+    for await (const slice of this.#pacedJournal.slices(data))
+      await this.journal.append(slice, this.record.through);
   }
 
   #hasDue(): boolean {
@@ -475,7 +484,7 @@ export class Mirror {
 
   #applyOnce(bytes: number, token: string): Promise<void> {
     return this.#orGiveUp(async () => {
-      await this.files.call('applyOnce', bytes, token);
+      await this.files.call('applyOnce', bytes, token, haste);
       if (this.record.isDamaged === true) await this.#recordDamage();
     });
   }
@@ -490,7 +499,7 @@ export class Mirror {
         const due = journal.stored.filter(({ number }) => number <= this.record.through);
         // Damage in the last round passes for a torn write, which must not undo a round that has touched the files.
         await this.#parts.records.saveNotes();
-        const count = await this.files.call('apply', journal.path, due);
+        const count = await this.files.call('apply', journal.path, due, haste);
         const unusedBytes = await journal.release(due[count - 1]?.number ?? 0);
         if (unusedBytes > JOURNAL_BYTES) await this.files.call('free', journal.path, unusedBytes);
         if (this.record.isDamaged === true) await this.#recordDamage();

@@ -7,6 +7,7 @@ import { type Mirror, type Moment, now } from './mirror.ts';
 import type { RestingFeeds } from './resting-feeds.ts';
 import { forUsers, type Wire } from './wire.ts';
 import { parseRequest } from './verification/requests.ts';
+import { hurry } from './haste.ts';
 
 export type Reception = {
   readonly wire: Wire;
@@ -83,6 +84,8 @@ async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise
   const parts = fed.map(({ part }) => part);
   let mark = now();
   let named: readonly string[] = [];
+  let hurried: Disposable | undefined;
+  using _ = { [Symbol.dispose]: (): void => hurried?.[Symbol.dispose]() };
   for (;;) {
     const { message, pieces } = await wire.receive();
     const mirror = 'part' in message ? fed[message.part]?.mirror : undefined;
@@ -105,6 +108,8 @@ async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise
     }
     if (message.tag === 'mark') {
       mark = now();
+      hurried?.[Symbol.dispose]();
+      if (message.isUrgent === true) hurried = hurry();
       for (const {
         mirror: { reserve },
       } of fed)
@@ -115,6 +120,7 @@ async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise
     } else if (message.tag === 'confirm') {
       await confirm(reception, fed, message.isInstant ? mark : null);
       await Promise.all(fed.map((each) => each.mirror.settle(message.isInstant)));
+      if (message.isInstant) hurried?.[Symbol.dispose]();
     } else throw new Error(`Unexpected message "${message.tag}"`);
     await wire.send({ tag: 'ok' });
   }

@@ -25,7 +25,7 @@ export const OPENED_FRESH_MS = 30_000;
 
 /** Brings the indexes to the state of folders that no dyno uses. */
 export async function captureStopped({ link }: RoundParts): Promise<Cost> {
-  await link.wire.ask({ tag: 'mark' });
+  await link.wire.ask({ tag: 'mark', isUrgent: true });
   for (let attempt = 0; attempt < UNSETTLED_MAX; attempt += 1) {
     const { isSettled, workMs } = await link.run({ tag: 'pass', mapped: new Set(), isStill: true });
     if (isSettled) return { workMs, pauseMs: 0 };

@@ -3,6 +3,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { z } from 'zod';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
+import { setPaced } from '../../lib/peer-service/set-paced.ts';
 
 export const SERVICE = 'mirror-rounds';
 const TICK_MS = 2500;
@@ -29,7 +30,12 @@ function messageShape() {
       keepsReserve: z.boolean().optional(),
     }),
     // `keepsReserve` replaces that of `hello`. A holder before format 17 ignores both.
-    z.object({ tag: z.literal('mark'), keepsReserve: z.boolean().optional() }),
+    // `isUrgent` says that a stopped app waits for this round.
+    z.object({
+      tag: z.literal('mark'),
+      keepsReserve: z.boolean().optional(),
+      isUrgent: z.boolean().optional(),
+    }),
     z.object({ tag: z.literal('data'), part }),
     // Stands for `data`. Only to a holder whose first `ok` had `canInflate`.
     z.object({ tag: z.literal('deflated'), part }),
@@ -96,6 +102,10 @@ export class Wire {
 
   get signal(): AbortSignal {
     return this.#ending.signal;
+  }
+
+  setPaced(isPaced: boolean): void {
+    setPaced(this.#channel, isPaced);
   }
 
   async send(message: Message, data: Uint8Array = NO_DATA): Promise<void> {

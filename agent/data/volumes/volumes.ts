@@ -148,7 +148,7 @@ export class AgentVolumes implements Volumes {
     const made = await this.#ask(owner, { do: 'backup', app, volume }, COPY_MS, backupShape);
     const signal = AbortSignal.any([this.#parts.closing, cancelled, AbortSignal.timeout(COPY_MS)]);
     try {
-      await this.#parts.blobs.fetch(made.archive, [owner], signal);
+      await this.#parts.blobs.fetch(made.archive, [owner], signal, 'all');
     } finally {
       await this.#ask(owner, { do: 'drop', archive: made.archive }, STATUS_MS, anyReply);
     }

@@ -9,6 +9,7 @@ import type { BlobId } from '../../../src/ids.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
 import { isBlobId } from '../../lib/peer-service/shapes.ts';
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
+import { PacedFile } from '../../lib/files/paced-file.ts';
 
 const TEMP_PREFIX = 'tmp-';
 /** Names an empty file beside a damaged blob. */
@@ -80,6 +81,7 @@ export class BlobDraft {
   readonly #files: BlobFiles;
   readonly #path: string;
   readonly #file: FileHandle;
+  readonly #paced: PacedFile;
   #hash: Hash = createHash('sha256');
   #bytes = 0;
   /** Bytes written in order are hashed at once. `digest` reads the others back. */
@@ -90,6 +92,7 @@ export class BlobDraft {
     this.#files = files;
     this.#path = path;
     this.#file = file;
+    this.#paced = new PacedFile(path);
   }
 
   get bytes(): number {
@@ -97,17 +100,19 @@ export class BlobDraft {
   }
 
   /** Writes at different offsets may run concurrently, but must not overlap. */
-  async write(chunk: Uint8Array, offset = this.#bytes): Promise<void> {
+  async write(chunk: Uint8Array, offset = this.#bytes, isPaced: boolean = false): Promise<void> {
     this.#uncheckedBytes += chunk.length;
     if (this.#uncheckedBytes >= FREE_CHECK_BYTES) {
       await this.#files.mustHaveRoom(this.#uncheckedBytes);
       this.#uncheckedBytes = 0;
     }
     try {
-      for (let done = 0; done < chunk.length;) {
-        const { bytesWritten } = await this.#file.write(chunk, done, chunk.length - done, offset + done);
-        done += bytesWritten;
-      }
+      let done = 0;
+      for await (const { length } of isPaced ? this.#paced.slices(chunk) : [chunk])
+        for (const end = done + length; done < end;) {
+          const { bytesWritten } = await this.#file.write(chunk, done, end - done, offset + done);
+          done += bytesWritten;
+        }
     } catch (cause) {
       if (!isNoSpace(cause)) throw cause;
       throw new PlatformError('disk_full', `Cannot write to "${this.#files.dir}": no space left`, { cause });

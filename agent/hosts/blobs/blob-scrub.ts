@@ -42,7 +42,7 @@ async function verifyAll({ blobs, holders, log }: ScrubParts, signal: AbortSigna
   for (const id of [...ids.slice(first), ...ids.slice(0, first)]) {
     try {
       await blobs.verify(id, pace);
-      if (blobs.damaged.has(id)) await blobs.fetch(id, holders(id));
+      if (blobs.damaged.has(id)) await blobs.fetch(id, holders(id), undefined, 'all');
     } catch (err) {
       signal.throwIfAborted();
       // Damage has its own report, and `mendBlobs` tries again.
@@ -56,7 +56,8 @@ export async function mendBlobs(
   { blobs, holders }: Pick<ScrubParts, 'blobs' | 'holders'>,
   isNeeded: (blob: BlobId) => boolean,
 ): Promise<void> {
-  for (const id of blobs.damaged) await (isNeeded(id) ? blobs.fetch(id, holders(id)) : blobs.remove(id));
+  for (const id of blobs.damaged)
+    await (isNeeded(id) ? blobs.fetch(id, holders(id), undefined, 'all') : blobs.remove(id));
 }
 
 export function damagedBlobs(blobs: BlobStore, host: string): readonly Problem[] {

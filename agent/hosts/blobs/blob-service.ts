@@ -10,6 +10,8 @@ export type BlobRequest = {
   readonly end?: number;
   /** Asks the peer to verify its copy in the background, and to remove it if it is damaged. */
   readonly check?: boolean;
+  /** Asks the peer to give way on the link. Agents before 0.17.0 ignore it. */
+  readonly isPaced?: boolean;
 };
 export type BlobReply = { readonly size: number };
 
@@ -21,6 +23,7 @@ export const blobService: PeerService<BlobRequest, BlobReply> = {
     offset: z.int().min(0),
     end: z.int().min(0).exactOptional(),
     check: z.boolean().exactOptional(),
+    isPaced: z.boolean().exactOptional(),
   }),
   reply: z.object({ size: z.int().min(0) }),
   replyFormat: 'bare',

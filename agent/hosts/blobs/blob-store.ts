@@ -4,7 +4,7 @@ import { finished } from 'node:stream/promises';
 import type { Logger } from 'pino';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId, PeerId } from '../../../src/ids.ts';
-import type { Blobs, BlobShortcut } from '../../../src/interfaces/blobs.ts';
+import type { Blobs, BlobShortcut, Pacing } from '../../../src/interfaces/blobs.ts';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import { matchesId } from '../../lib/files/blob-hash.ts';
 import { serveStream, type StreamReply } from '../../lib/peer-service/serve.ts';
@@ -57,6 +57,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
   readonly #log: Logger;
   readonly #tasks: Tasks;
   readonly #downloads = new Map<BlobId, BlobDownload>();
+  readonly #fetches = new Set<{ readonly id: BlobId; readonly pacing: Pacing }>();
   readonly #changes = new Changes();
   readonly #paused: PausedDownloads;
   readonly #surroundings: Surroundings;
@@ -125,7 +126,10 @@ export class BlobStore implements Blobs, AsyncDisposable {
     throw new PlatformError('not_found', `Blob "${id}" is not on this host`);
   }
 
-  async write(source: Readable): Promise<{ readonly id: BlobId; readonly bytes: number }> {
+  async write(
+    source: Readable,
+    pacing: Pacing = 'none',
+  ): Promise<{ readonly id: BlobId; readonly bytes: number }> {
     // The source may fail or be destroyed before the loop reads it. Without a listener, that would crash the agent.
     source.on('error', () => {});
     const draft = await this.#files.create().catch((error: unknown) => {
@@ -134,7 +138,11 @@ export class BlobStore implements Blobs, AsyncDisposable {
     });
     try {
       for await (const chunk of source as AsyncIterable<Uint8Array | string>) {
-        await draft.write(typeof chunk === 'string' ? Buffer.from(chunk) : chunk);
+        await draft.write(
+          typeof chunk === 'string' ? Buffer.from(chunk) : chunk,
+          draft.bytes,
+          pacing !== 'none',
+        );
       }
       const id = await draft.commit();
       this.#add(id, draft.bytes);
@@ -144,17 +152,40 @@ export class BlobStore implements Blobs, AsyncDisposable {
     }
   }
 
-  async fetch(id: BlobId, from: readonly PeerId[], signal?: AbortSignal): Promise<void> {
-    if (!this.has(id)) await this.#uplink.fetch(id, from, signal);
+  async fetch(
+    id: BlobId,
+    from: readonly PeerId[],
+    signal?: AbortSignal,
+    pacing: Pacing = 'none',
+  ): Promise<void> {
+    if (!this.has(id)) await this.#fetch(id, from, signal, pacing);
     else if (this.#damaged.has(id) && from.length > 0)
-      await this.#uplink.fetch(id, from, signal).catch(() => signal?.throwIfAborted());
+      await this.#fetch(id, from, signal, pacing).catch(() => signal?.throwIfAborted());
   }
 
-  /** Like `fetch`, for a peer that will count this copy. */
+  /** Like `fetch`, for a peer that will count this copy. A deploy waits for it with a time limit, so it keeps its share of the link. */
   async #take({ id, hasShortcut }: Offer, from: readonly PeerId[], signal: AbortSignal): Promise<void> {
     if (hasShortcut === true) await this.#shortcut?.untilKnown(id, signal);
     if ((this.#held.get(id) ?? 0) <= OFFER_CHECK_BYTES_MAX) await this.verify(id);
-    if (!this.has(id) || this.#damaged.has(id)) await this.#uplink.fetch(id, from, signal);
+    if (!this.has(id) || this.#damaged.has(id)) await this.#fetch(id, from, signal, 'disk');
+  }
+
+  async #fetch(
+    id: BlobId,
+    from: readonly PeerId[],
+    signal: AbortSignal | undefined,
+    pacing: Pacing,
+  ): Promise<void> {
+    const fetch = { id, pacing };
+    this.#fetches.add(fetch);
+    await this.#uplink.fetch(id, from, signal).finally(() => this.#fetches.delete(fetch));
+  }
+
+  /** Callers share a download, and the most urgent one decides. */
+  #pacingOf(id: BlobId): Pacing {
+    const isAsked = (pacing: Pacing): boolean =>
+      this.#fetches.values().some((each) => each.id === id && each.pacing === pacing);
+    return (['none', 'disk'] as const).find(isAsked) ?? 'all';
   }
 
   async #download(id: BlobId, from: readonly PeerId[], signal?: AbortSignal): Promise<void> {
@@ -171,6 +202,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
       mesh: this.#mesh,
       log: this.#log,
       paused: this.#paused,
+      pacing: () => this.#pacingOf(id),
       tryShortcut: (peers, stop) => this.#tryShortcut(id, peers, stop),
     });
     this.#downloads.set(id, download);
@@ -249,7 +281,13 @@ export class BlobStore implements Blobs, AsyncDisposable {
     this.#tasks.run('check blob', () => this.verify(id).finally(() => this.#checking.delete(id)));
   }
 
-  #upload({ id, offset, end = Infinity, check = false }: BlobRequest): StreamReply<BlobReply> {
+  #upload({
+    id,
+    offset,
+    end = Infinity,
+    check = false,
+    isPaced = false,
+  }: BlobRequest): StreamReply<BlobReply> {
     const size = this.#held.get(id);
     const name = this.#mesh.nameOf(this.#mesh.self);
     if (size === undefined || this.#damaged.has(id))
@@ -272,6 +310,6 @@ export class BlobStore implements Blobs, AsyncDisposable {
       });
       this.#uploads -= 1;
     });
-    return { reply: { size }, out };
+    return { reply: { size }, out, isPaced };
   }
 }

@@ -50,12 +50,12 @@ export class PartialBlob {
   }
 
   /** Writes the next bytes of a range, and drops those past its end. After a failure, the draft has a hole. */
-  async write(range: Range, peer: PeerId, chunk: Uint8Array): Promise<void> {
+  async write(range: Range, peer: PeerId, chunk: Uint8Array, isPaced: boolean): Promise<void> {
     const at = range.from;
     const wanted = chunk.subarray(0, range.to - at);
     range.from += wanted.length;
     this.sent.set(peer, (this.sent.get(peer) ?? 0) + wanted.length);
-    await this.draft.write(wanted, at);
+    await this.draft.write(wanted, at, isPaced);
   }
 
   async reset(): Promise<void> {

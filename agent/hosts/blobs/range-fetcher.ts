@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import { messageOf } from '../../../src/errors.ts';
 import type { BlobId, PeerId } from '../../../src/ids.ts';
+import type { Pacing } from '../../../src/interfaces/blobs.ts';
 import { openStream, type AskingMesh } from '../../lib/peer-service/ask.ts';
 import type { BlobFiles } from './blob-files.ts';
 import { blobService } from './blob-service.ts';
@@ -16,6 +17,8 @@ export type FetchParts = {
   readonly files: BlobFiles;
   readonly mesh: AskingMesh;
   readonly log: Logger;
+  /** Changes when a caller joins who is in more of a hurry. */
+  readonly pacing: () => Pacing;
 };
 
 export type FetchJob = {
@@ -88,17 +91,25 @@ export class RangeFetcher {
 
   async #receive(peer: PeerId, range: Range, signal: AbortSignal): Promise<void> {
     const { id, blob } = this.#job;
-    const { mesh, files } = this.#parts;
+    const { mesh, files, pacing } = this.#parts;
     const withinMs = this.#usable().length > 1 ? STALL_MS : LAST_PEER_STALL_MS;
-    const request = { id, offset: range.from, ...(blob.size === null ? {} : { end: range.to }) };
+    const isPaced = pacing() === 'all';
+    const request = {
+      id,
+      offset: range.from,
+      ...(isPaced && { isPaced }),
+      ...(blob.size === null ? {} : { end: range.to }),
+    };
     const { reply, channel } = await openStream(mesh, peer, blobService, request, { withinMs, signal });
     try {
       blob.learnSize(reply.size, peer);
       await this.#onDisk(files.mustHaveRoom(blob.missingBytes));
       this.#assign();
       for await (const chunk of failWhenStalled(withinMs)(channel)) {
-        await this.#onDisk(blob.write(range, peer, chunk));
+        await this.#onDisk(blob.write(range, peer, chunk, pacing() !== 'none'));
         if (range.from === range.to) break;
+        // The next request gets the rest at full speed.
+        if (isPaced && pacing() !== 'all') return;
       }
       if (range.from < range.to) throw new Error('the transfer ended early');
     } finally {

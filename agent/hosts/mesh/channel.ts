@@ -1,5 +1,6 @@
 import { Duplex } from 'node:stream';
 import type { Stream } from '@libp2p/interface';
+import type { LinkPace } from '../../../src/lib/limits/link-pace.ts';
 import { Flow } from './flow.ts';
 
 /**
@@ -16,6 +17,8 @@ const READ_BYTES = 256 * 1024;
  * remote side.
  */
 export class Channel extends Duplex {
+  /** That of its connection. Null if the other side's agent is too old to answer pings. */
+  linkPace: LinkPace | null = null;
   readonly #flow: Flow;
   readonly #received: Uint8Array[] = [];
   #isWanting = false;
@@ -43,6 +46,10 @@ export class Channel extends Duplex {
 
   note(payload: Uint8Array): void {
     this.#flow.note(payload);
+  }
+
+  setPaced(isPaced: boolean): void {
+    this.#flow.setPace(isPaced ? this.linkPace : null);
   }
 
   override _read(): void {

@@ -1,5 +1,6 @@
 import type { Stream } from '@libp2p/interface';
 import { asError } from '../../../src/errors.ts';
+import type { LinkPace, Piece } from '../../../src/lib/limits/link-pace.ts';
 import { abortQuietly } from './abort.ts';
 import { DATA_BYTES_MAX, FRAME, FrameReader, HEADER_BYTES, writeHeader } from './frames.ts';
 import { grantedBytesOf } from './lazy-windows.ts';
@@ -28,6 +29,8 @@ const BATCH_BYTES_MAX = 4 * DATA_BYTES_MAX;
  * The receiver is therefore never paused. Instead, the sender spends credit (initially `windowBytes`), and the receiver
  * returns it as it consumes data. Each side finishes with an `end` frame and leaves the stream open, because it must
  * still return credit.
+ *
+ * A paced flow ends each piece with a `ping`. The `pong` comes on arrival, so a slow reader does not pass for a full link.
  */
 export class Flow {
   readonly #stream: Stream;
@@ -49,6 +52,10 @@ export class Flow {
   #endSent: (() => void) | undefined;
   #remoteEnded = false;
   #isClosed = false;
+  #pace: LinkPace | null = null;
+  /** Those that wait for their `pong`, oldest first. */
+  readonly #pieces: { readonly pace: LinkPace; readonly piece: Piece }[] = [];
+  #bytesSincePing = 0;
   /** When bytes last arrived, in monotonic ms. */
   receivedAt = performance.now();
 
@@ -77,6 +84,12 @@ export class Flow {
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  /** With null, only credit limits the flow. */
+  setPace(pace: LinkPace | null): void {
+    this.#pace = pace;
+    if (this.#queuedBytes > 0) this.#schedulePump();
   }
 
   /** Queues bytes and calls `done` once they are copied out of `chunk`. The caller must limit how much it queues. */
@@ -134,15 +147,23 @@ export class Flow {
 
   #pump(): void {
     while (!this.#isClosed && this.#queuedBytes > 0 && this.#credit > 0 && !this.#stream.writableNeedsDrain) {
+      // Each flow may have one piece under way, so a small round never waits for another flow's bulk data.
+      if (this.#pace?.hasRoom === false && this.#pieces.length > 0) break;
       // yamux delivers only whole messages, so on a slow link a large one would look like silence.
       const isFast = grantedBytesOf(this.#stream) > NARROW_WINDOW_BYTES;
-      const bytes = Math.min(this.#queuedBytes, this.#credit, isFast ? BATCH_BYTES_MAX : DATA_BYTES_MAX);
+      const bytes = Math.min(
+        this.#queuedBytes,
+        this.#credit,
+        this.#pace?.pieceBytes ?? Infinity,
+        isFast ? BATCH_BYTES_MAX : DATA_BYTES_MAX,
+      );
       const frames = Buffer.allocUnsafe(Math.ceil(bytes / DATA_BYTES_MAX) * HEADER_BYTES + bytes);
       const done: (() => void)[] = [];
       for (let at = 0; at < frames.length; at += FRAME_BYTES_MAX)
         this.#fill(frames.subarray(at, at + FRAME_BYTES_MAX), done);
       this.#credit -= bytes;
       if (!this.#sendRaw(frames)) return;
+      if (this.#pace !== null) this.#pingIfDue(this.#pace, bytes);
       for (const callback of done) callback();
     }
     if (this.#end === 'queued' && this.#queuedBytes === 0 && !this.#isClosed) {
@@ -151,6 +172,14 @@ export class Flow {
       this.#endSent?.();
       this.#closeWhenBothEnded();
     }
+  }
+
+  #pingIfDue(pace: LinkPace, bytes: number): void {
+    this.#bytesSincePing += bytes;
+    if (this.#bytesSincePing < pace.pieceBytes || this.#isClosed) return;
+    this.#pieces.push({ pace, piece: pace.send(this.#bytesSincePing, performance.now()) });
+    this.#bytesSincePing = 0;
+    this.#send(FRAME.ping, new Uint8Array(0));
   }
 
   /** Makes a data frame from the queue's first bytes. Adds the callbacks of fully copied chunks to `done`. */
@@ -220,6 +249,11 @@ export class Flow {
   #receiveFrame(type: number, payload: Uint8Array): void {
     if (type === FRAME.note) {
       this.#handlers.onNote(payload);
+    } else if (type === FRAME.ping) {
+      this.#send(FRAME.pong, payload);
+    } else if (type === FRAME.pong) {
+      const sent = this.#pieces.shift();
+      sent?.pace.acknowledge(sent.piece, performance.now());
     } else if (type === FRAME.credit) {
       if (payload.length !== 4) throw new Error('Credit frame has the wrong size');
       this.#credit += new DataView(payload.buffer, payload.byteOffset, 4).getUint32(0);
@@ -247,6 +281,7 @@ export class Flow {
   #closed(error: Error | null): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    for (const { pace, piece } of this.#pieces.splice(0)) pace.forget(piece);
     this.#queue = [];
     this.#queuedBytes = 0;
     this.#handlers.onClose(error);

@@ -1,8 +1,8 @@
 /**
  * Frame types on Kith's streams. A frame is a type byte, a 24-bit big-endian length and the payload. Only `data` frames
- * use credit; the others are small and handled immediately.
+ * use credit; the others are small and handled immediately. A `ping` goes only to a peer that has offered to answer it.
  */
-export const FRAME = { data: 1, credit: 2, end: 3, note: 4 } as const;
+export const FRAME = { data: 1, credit: 2, end: 3, note: 4, ping: 5, pong: 6 } as const;
 
 export const HEADER_BYTES = 4;
 /** Small enough for many streams to share a connection fairly, and large enough to make header overhead negligible. */
@@ -13,6 +13,8 @@ const BYTES_MAX = new Map<number, number>([
   [FRAME.data, DATA_BYTES_MAX],
   [FRAME.credit, 4],
   [FRAME.end, 0],
+  [FRAME.ping, 0],
+  [FRAME.pong, 0],
   [FRAME.note, NOTE_BYTES_MAX],
 ]);
 

@@ -6,17 +6,19 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId } from '../../../src/ids.ts';
 import { Channel } from './channel.ts';
 import { PROTOCOL, SETUP_MS, STREAMS_MAX } from './protocols.ts';
+import { LinkPace } from '../../../src/lib/limits/link-pace.ts';
 
 export type ServiceHandler = (channel: Duplex, from: PeerId) => unknown;
 
 /** The opener's first note names the service. The reply says whether the service exists, and data follows. */
-type Opening = { readonly service: string };
-type Answer = { readonly ok: boolean };
+type Opening = { readonly service: string; readonly pongs?: boolean };
+type Answer = { readonly ok: boolean; readonly pongs?: boolean };
 
 /** Byte streams to named services of other peers. */
 export class Services {
   readonly #log: Logger;
   readonly #handlers = new Map<string, ServiceHandler>();
+  readonly #paces = new WeakMap<Connection, LinkPace>();
 
   constructor(log: Logger) {
     this.#log = log;
@@ -45,7 +47,8 @@ export class Services {
       const onClose = (): void => fail(new Error('The stream closed before the peer accepted it'));
       const channel = new Channel(stream, (note) => {
         channel.off('close', onClose);
-        if (!isAnswer(cbor.decode(note))) {
+        const answer: unknown = cbor.decode(note);
+        if (!isAnswer(answer)) {
           fail(
             new PlatformError(
               'unavailable',
@@ -58,11 +61,12 @@ export class Services {
           return;
         }
         within.removeEventListener('abort', onAbort);
+        if (answer.pongs === true) channel.linkPace = this.#paceOf(connection);
         resolve(channel);
       });
       channel.once('close', onClose);
       within.addEventListener('abort', onAbort, { once: true });
-      const opening: Opening = { service };
+      const opening: Opening = { service, pongs: true };
       channel.note(cbor.encode(opening));
     });
   }
@@ -73,14 +77,22 @@ export class Services {
     const deadline = setTimeout(() => channel.destroy(), SETUP_MS).unref();
     const channel = new Channel(stream, (note) => {
       clearTimeout(deadline);
-      this.#onOpening(channel, cbor.decode(note), from);
+      const opening: unknown = cbor.decode(note);
+      if (isOpening(opening) && opening.pongs === true) channel.linkPace = this.#paceOf(connection);
+      this.#onOpening(channel, opening, from);
     });
     channel.once('close', () => clearTimeout(deadline));
   }
 
+  #paceOf(connection: Connection): LinkPace {
+    const pace = this.#paces.get(connection) ?? new LinkPace();
+    this.#paces.set(connection, pace);
+    return pace;
+  }
+
   #onOpening(channel: Channel, opening: unknown, from: PeerId): void {
     const handler = isOpening(opening) ? this.#handlers.get(opening.service) : undefined;
-    const answer: Answer = { ok: handler !== undefined };
+    const answer: Answer = { ok: handler !== undefined, pongs: true };
     channel.note(cbor.encode(answer));
     if (handler === undefined) {
       channel.end();
@@ -107,6 +119,6 @@ function isOpening(value: unknown): value is Opening {
   );
 }
 
-function isAnswer(value: unknown): boolean {
+function isAnswer(value: unknown): value is Answer {
   return typeof value === 'object' && value !== null && 'ok' in value && value.ok === true;
 }

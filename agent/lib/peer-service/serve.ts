@@ -6,6 +6,7 @@ import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import { readHead } from './read-head.ts';
 import { formatReply, type ReplyFormat } from './reply-line.ts';
 import type { PeerService } from './service.ts';
+import { setPaced } from './set-paced.ts';
 
 /** Clients send their request as soon as the channel is open. */
 const REQUEST_MS = 10_000;
@@ -15,6 +16,8 @@ export type StreamReply<Reply> = {
   readonly reply: Reply;
   /** Bytes for the client. */
   readonly out?: Readable | null;
+  /** Whether they give way to other traffic. */
+  readonly isPaced?: boolean;
   /** Bytes in both directions. */
   readonly both?: Duplex | null;
   /** Takes over the channel after the reply, and must end or destroy it. A failure destroys it. */
@@ -44,6 +47,7 @@ export function serveStream<Request, Reply>(
     try {
       const served = await handler(await readRequest(channel, service), from);
       if (replyFormat !== 'none') channel.write(formatReply(replyFormat, { value: served.reply }));
+      if (served.isPaced === true) setPaced(channel, true);
       if (served.talk === undefined) sendBytes(channel, served);
       else served.talk(channel).catch((error: unknown) => channel.destroy(asError(error)));
     } catch (error) {

@@ -24,6 +24,7 @@ import {
 } from './file-content.ts';
 import { FOLDERS } from '../storage.ts';
 import { type RepositoryFiles, FILE_NAME } from './repository-files.ts';
+import { setPaced } from '../../../lib/peer-service/set-paced.ts';
 
 const OPEN_MS = 30_000;
 /** Enough for one file on a slow link. */
@@ -65,6 +66,7 @@ export function peerFiles(
     const head = { ...place, bytes: body.bytes, operation: asked };
     const { channel } = await openStream(parts.mesh, peer, service, head, { withinMs: OPEN_MS, signal });
     limitTransfer(channel);
+    setPaced(channel, true);
     try {
       // The other host may refuse before it has the whole body.
       sendContent(body, channel).catch((error: unknown) => channel.destroy(asError(error)));

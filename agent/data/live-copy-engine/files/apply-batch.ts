@@ -31,10 +31,11 @@ import type { FileIndex, Node } from './file-index.ts';
 import { closing, stampOf } from './inodes.ts';
 import { MirrorTree } from './mirror-tree.ts';
 import { keepUnclear } from '../verification/keep-unclear.ts';
+import { PacedFiles } from './paced-files.ts';
 
 export const PUNCH_HOLE = 3;
 
-export function applyBatch(dir: string, index: FileIndex, group: Group): void {
+export function applyBatch(dir: string, index: FileIndex, group: Group, haste?: Int32Array): void {
   const { changes, tokens } = group;
   const [firstToken, token] = tokens;
   if (index.fact('token') !== token) {
@@ -43,7 +44,7 @@ export function applyBatch(dir: string, index: FileIndex, group: Group): void {
     for (const id of new Set(changes.filter(isContent).map((change) => change.id))) index.stamp(id, null);
     index.commit();
     keepUnclear(dir, index, changes, firstToken);
-    takeApart(dir, index, group);
+    takeApart(dir, index, group, haste);
     for (const change of changes) index.apply(change);
     index.setFact('token', token);
     index.commit();
@@ -57,32 +58,40 @@ function isContent(change: Change): change is Change & { readonly tag: 'size' | 
   return change.tag === 'size' || change.tag === 'chunk' || change.tag === 'hole';
 }
 
-function takeApart(dir: string, index: FileIndex, { changes, entries }: Group): void {
+function takeApart(dir: string, index: FileIndex, { changes, entries }: Group, haste?: Int32Array): void {
   using tree = new MirrorTree(dir, index);
   // Such as the journal of each SQLite commit, which need not be written and synced.
   const doomed = new Set(changes.filter(({ tag }) => tag === 'forget').map(({ id }) => id));
   let file: { readonly id: number; readonly fd: number } | undefined;
-  try {
-    for (const [change, data] of entries) {
-      const { tag, id } = change;
-      if (tag === 'create') unless(['EEXIST'], () => create(tree.staged(id), change.kind, change.target));
-      if (tag === 'link' || tag === 'unlink') stage(tree, index, id);
-      if (tag === 'unlink' && index.child(change.parent, change.name) === id)
-        removeName(tree.pathToChange(change));
-      if (!isContent(change) || doomed.has(id)) continue;
-      if (file?.id !== id) {
-        const previous = file;
-        file = { id, fd: openToWrite(tree, id) };
-        if (previous !== undefined) closeSync(previous.fd);
-      }
-      if (change.tag === 'size') ftruncateSync(file.fd, change.size);
-      else if (change.tag === 'hole') punch(file.fd, change.from * CHUNK_BYTES, change.to * CHUNK_BYTES);
-      else writeRuns(file.fd, change.chunk * CHUNK_BYTES, change.runs, data);
+  using paced = new PacedFiles(contentBytes(changes), haste);
+  for (const [change, data] of entries) {
+    const { tag, id } = change;
+    if (tag === 'create') unless(['EEXIST'], () => create(tree.staged(id), change.kind, change.target));
+    if (tag === 'link' || tag === 'unlink') stage(tree, index, id);
+    if (tag === 'unlink' && index.child(change.parent, change.name) === id)
+      removeName(tree.pathToChange(change));
+    if (!isContent(change) || doomed.has(id)) continue;
+    if (file?.id !== id) file = { id, fd: paced.add(openToWrite(tree, id)) };
+    if (change.tag === 'size') ftruncateSync(file.fd, change.size);
+    else if (change.tag === 'hole') punch(file.fd, change.from * CHUNK_BYTES, change.to * CHUNK_BYTES);
+    else {
+      writeRuns(file.fd, change.chunk * CHUNK_BYTES, change.runs, data);
+      paced.wrote(data.length);
     }
-  } finally {
-    if (file !== undefined) closeSync(file.fd);
   }
   tree.sync();
+}
+
+/** A chunk that many small rounds have changed reaches the disk only once. */
+function contentBytes(changes: readonly Change[]): number {
+  const chunks = new Map<string, number>();
+  for (const change of changes)
+    if (change.tag === 'chunk')
+      chunks.set(
+        `${change.id} ${change.chunk}`,
+        change.runs.reduce((sum, [start, end]) => sum + end - start, 0),
+      );
+  return chunks.values().reduce((sum, bytes) => sum + bytes, 0);
 }
 
 function putTogether(dir: string, index: FileIndex, changes: readonly Change[]): void {

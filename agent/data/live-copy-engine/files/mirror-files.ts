@@ -76,13 +76,13 @@ export class MirrorFiles {
   }
 
   /** Applies the first batches, or finishes an earlier attempt. Returns how many they were. */
-  apply(path: string, batches: readonly StoredBatch[]): number {
+  apply(path: string, batches: readonly StoredBatch[], haste?: Int32Array): number {
     this.#description?.return(undefined);
     if (this.#index.fact('role') === '') throw damaged('its index is lost');
     const fd = openSync(path, 'r');
     using _ = closing(fd);
     const group = readGroup(fd, batches, this.#index);
-    applyBatch(this.#dir, this.#index, group);
+    applyBatch(this.#dir, this.#index, group, haste);
     return group.count;
   }
 
@@ -99,12 +99,12 @@ export class MirrorFiles {
   }
 
   /** Applies the collected batch. An interruption leaves the files at no instant. */
-  applyOnce(bytes: number, token: string): void {
+  applyOnce(bytes: number, token: string, haste?: Int32Array): void {
     this.#description?.return(undefined);
     this.mustBeChecked();
     const entries = parseChanges(this.#memory.take(bytes));
     const changes = entries.map(([change]) => change);
-    applyBatch(this.#dir, this.#index, { changes, entries, tokens: [token, token] });
+    applyBatch(this.#dir, this.#index, { changes, entries, tokens: [token, token] }, haste);
   }
 
   /** Whether the batch may stay in the journal for a while. */
