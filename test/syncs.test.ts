@@ -122,7 +122,7 @@ test('scripts sync what they move or mark', () => {
     'services/postgresql/replication/control': 'mv order.new order',
     'services/postgresql/replication/data':
       'sync $volume; sync $volume; mark behind; unmark damaged; mv $data.copy $data; sync $volume; sync $data',
-    'services/postgresql/replication/jobs': 'synchronous_commit=local',
+    'services/postgresql/replication/jobs': 'sync --data {} + 2>$run/pace; synchronous_commit=local',
     'services/postgresql/replication/lead': 'sync $data; sync $data/kith-lineage $data',
     'services/postgresql/replication/losses': 'sync .',
     'services/postgresql/replication/orders':

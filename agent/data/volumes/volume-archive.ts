@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { createZstdCompress } from 'node:zlib';
 import type { BlobId } from '../../../src/ids.ts';
-import type { Blobs } from '../../../src/interfaces/blobs.ts';
+import type { Blobs, Pacing } from '../../../src/interfaces/blobs.ts';
 import { tarOutput } from '../../lib/archives/folder-tar.ts';
 import { PACK_VOLUME, unpackArchive } from '../lib/volume-tar.ts';
 
@@ -15,6 +15,7 @@ export async function storeTar(
   tar: AsyncIterable<Uint8Array>,
   blobs: Pick<Blobs, 'write'>,
   onBytes: (bytes: number) => void,
+  pacing?: Pacing,
 ): Promise<{ readonly id: BlobId; readonly bytes: number }> {
   async function* counted(): AsyncGenerator<Uint8Array> {
     let bytes = 0;
@@ -26,7 +27,7 @@ export async function storeTar(
   }
   const packed = createZstdCompress();
   try {
-    const [blob] = await Promise.all([blobs.write(packed), pipeline(counted(), packed)]);
+    const [blob] = await Promise.all([blobs.write(packed, pacing), pipeline(counted(), packed)]);
     return blob;
   } finally {
     // Disposal would throw the server's error again, and hide it in a SuppressedError.

@@ -6,7 +6,7 @@ import { folderBytes } from '../lib/folder-size.ts';
 import type { BackupId, BlobId, PeerId, VolumeId } from '../../../src/ids.ts';
 import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 import type { Volume } from '../../../src/ledger/volumes/volume-types.ts';
-import type { Blobs } from '../../../src/interfaces/blobs.ts';
+import type { Blobs, Pacing } from '../../../src/interfaces/blobs.ts';
 import type { VolumeBackup, VolumeRef, VolumeStatus, FillFolder } from '../../../src/interfaces/volumes.ts';
 import { storeTar, unpackVolume, volumeTar } from './volume-archive.ts';
 import type { VolumeFolders } from './volume-folders.ts';
@@ -111,7 +111,7 @@ export class VolumeCopying {
   /** Fetches a backup's archive, which is kept while the ledger refers to it. */
   async keep(archive: BlobId, from: PeerId): Promise<void> {
     const { blobs, closing } = this.#parts;
-    await blobs.fetch(archive, [from], AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]));
+    await blobs.fetch(archive, [from], AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]), 'all');
   }
 
   /** @param from the peers that have the archive */
@@ -179,7 +179,7 @@ export class VolumeCopying {
     const startedAt = performance.now();
     const tar = await onlineBackup(ref, AbortSignal.any([closing, AbortSignal.timeout(COPY_MS)]));
     if (tar === null) return this.#work.held(ref, 'backup', (volume) => this.#pack(volume));
-    const stored = await this.#storeTar(ref.volume, tar);
+    const stored = await this.#storeTar(ref.volume, tar, 'disk');
     return { ...stored, onlineMs: performance.now() - startedAt };
   }
 
@@ -187,12 +187,17 @@ export class VolumeCopying {
     return this.#storeTar(id, volumeTar(this.#parts.folders.path(id, place.copy)));
   }
 
-  async #storeTar(volume: VolumeId, tar: AsyncIterable<Uint8Array>): Promise<VolumeBackup> {
-    const { id: archive, bytes } = await storeTar(tar, this.#parts.blobs, (readBytes) => {
-      // Throws to end a cancelled backup.
-      this.#backups.get(volume)?.signal.throwIfAborted();
-      this.#work.say(volume, `packing, ${megabytes(readBytes)}`);
-    });
+  async #storeTar(volume: VolumeId, tar: AsyncIterable<Uint8Array>, pacing?: Pacing): Promise<VolumeBackup> {
+    const { id: archive, bytes } = await storeTar(
+      tar,
+      this.#parts.blobs,
+      (readBytes) => {
+        // Throws to end a cancelled backup.
+        this.#backups.get(volume)?.signal.throwIfAborted();
+        this.#work.say(volume, `packing, ${megabytes(readBytes)}`);
+      },
+      pacing,
+    );
     return { archive, bytes };
   }
 

@@ -41,6 +41,8 @@ const FREE_BYTES_MIN = 512 * 1024 * 1024;
 const UPLOADS_MAX = 16;
 // Each push offers its layers again. Reading larger ones would delay it, so they are left to blob-scrub.ts.
 const OFFER_CHECK_BYTES_MAX = 16 * 1024 * 1024;
+// A backup has a time limit, so after this long its archive takes a full share of the link.
+const GIVE_WAY_MS = 30 * 60_000;
 
 /** Opens the blobs of this peer and serves them to others over the services `blob` and `blob-offer`. */
 export async function openBlobs(options: BlobStoreOptions): Promise<BlobStore> {
@@ -177,6 +179,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
     pacing: Pacing,
   ): Promise<void> {
     const fetch = { id, pacing };
+    using _ = pacing === 'all' ? setTimeout(() => (fetch.pacing = 'disk'), GIVE_WAY_MS).unref() : null;
     this.#fetches.add(fetch);
     await this.#uplink.fetch(id, from, signal).finally(() => this.#fetches.delete(fetch));
   }

@@ -1,3 +1,4 @@
+import { stat, writeFile } from 'node:fs/promises';
 import { Readable } from 'node:stream';
 import { pino } from 'pino';
 import { expect, onTestFinished, test } from 'vitest';
@@ -11,6 +12,8 @@ import { SLUG } from '../../api/slug.ts';
 import { WatchedDisk } from '../../helpers/watched-disk.ts';
 import { B, C, volumeStage } from '../../data/volumes/volume-stage.ts';
 import { MemoryMesh, peerId } from './memory-mesh.ts';
+import { pacedContent } from '../../../agent/lib/files/paced-file.ts';
+import { BULK_BYTES } from '../../../src/lib/limits/pace.ts';
 
 const log = pino({ level: 'silent' });
 const { signal } = new AbortController();
@@ -88,4 +91,29 @@ test("a site's slug is staged only once every host has stored it", async () => {
   };
   await expect(bring([B])).rejects.toThrow('has not stored');
   expect((await bring([B, C])).slug).toBe(SLUG);
+});
+
+test.for([
+  [BULK_BYTES, ['all'], false],
+  [2 * BULK_BYTES, ['all'], true],
+  [2 * BULK_BYTES, ['all', 'none'], false],
+] as const)('fetches %i bytes for the callers %j, in steps: %s', async ([bytes, pacings, hasSteps]) => {
+  const disk = new WatchedDisk();
+  const { blobs, others } = await openTwo(disk);
+  const { id } = await blobs.write(Readable.from([Buffer.alloc(bytes, 'a slug.')]));
+  await blobs.replicate(id, others(), 1);
+  await blobs.remove(id);
+  const steps = await disk.steps(() =>
+    Promise.all(pacings.map((each) => blobs.fetch(id, others(), signal, each))),
+  );
+  expect(steps.includes('sync here/tmp-*')).toBe(hasSteps);
+  expect(await blobs.verify(id)).toBe(true);
+});
+
+test('a step that fails ends the write', async () => {
+  const disk = new WatchedDisk();
+  disk.failing = 'draft';
+  const content = pacedContent(disk.at('draft'), [Buffer.alloc(2 * BULK_BYTES)]);
+  await disk.steps(() => expect(writeFile(disk.at('draft'), content)).rejects.toThrow('EIO'));
+  expect((await stat(disk.at('draft'))).size).toBe(BULK_BYTES);
 });

@@ -2,10 +2,14 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type Duplex, PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { expect, test } from 'vitest';
+import * as cbor from '@ipld/dag-cbor';
+import { expect, test, vi } from 'vitest';
 import type { Mesh } from '../../../src/interfaces/mesh.ts';
 import { eventually } from '../../helpers/eventually.ts';
 import { LINKED_MS, startChildPeer, startPair, startPeer, memberOf } from './peers.ts';
+import { setPaced } from '../../../agent/lib/peer-service/set-paced.ts';
+import { LinkPace } from '../../../src/lib/limits/link-pace.ts';
+import { Channel } from '../../../agent/hosts/mesh/channel.ts';
 
 const MIB = 1024 * 1024;
 
@@ -179,4 +183,46 @@ test('a failing service handler closes only its own channel', async () => {
   const channel = await open(pair.low, pair.high, 'echo');
   channel.end('fine');
   expect(Buffer.concat(await Array.fromAsync(channel as AsyncIterable<Buffer>)).toString()).toBe('fine');
+});
+
+test('paced channels share a window, which a stalled or destroyed one does not use up', async () => {
+  await using pair = await startPair();
+  pair.high.serve('stall', () => undefined);
+  pair.high.serve('echo', (channel) => {
+    setPaced(channel, true);
+    channel.pipe(channel);
+  });
+  using sent = vi.spyOn(LinkPace.prototype, 'send');
+  using returned = vi.spyOn(LinkPace.prototype, 'forget');
+  const data = Buffer.alloc(3 * MIB, 'a photo');
+  const start = async (service: string) => {
+    const channel = await open(pair.low, pair.high, service);
+    setPaced(channel, true);
+    return channel.end(data);
+  };
+  (await start('stall')).destroy();
+  await start('stall');
+  const sums = await Promise.all([1, 2, 3].map(async () => digest(await start('echo'))));
+  expect(new Set(sums)).toEqual(new Set([createHash('sha256').update(data).digest('hex')]));
+  expect(new Set(sent.mock.contexts).size).toBe(2);
+  await eventually(() => returned.mock.calls.length === sent.mock.calls.length);
+});
+
+test('sends no ping to an agent that has not offered to answer it', async () => {
+  await using pair = await startPair();
+  const note = Reflect.get(Channel.prototype, 'note');
+  using _ = vi.spyOn(Channel.prototype, 'note').mockImplementation(function (this: Channel, payload) {
+    const { pongs: _pongs, ...older } = cbor.decode<Record<string, unknown>>(payload);
+    note.call(this, cbor.encode(older));
+  });
+  using sent = vi.spyOn(LinkPace.prototype, 'send');
+  pair.high.serve('echo', (channel) => {
+    setPaced(channel, true);
+    channel.pipe(channel);
+  });
+  const channel = await open(pair.low, pair.high, 'echo');
+  setPaced(channel, true);
+  const data = Buffer.alloc(2 * MIB);
+  expect(await digest(channel.end(data))).toBe(createHash('sha256').update(data).digest('hex'));
+  expect(sent).not.toHaveBeenCalled();
 });
