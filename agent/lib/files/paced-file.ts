@@ -61,15 +61,6 @@ export class PacedFile {
   }
 }
 
-/** For `writeFile`, which must write it to `path`. */
-export async function* pacedContent(
-  path: string,
-  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-): AsyncGenerator<Uint8Array> {
-  const file = new PacedFile(path);
-  for await (const chunk of chunks) yield* file.slices(chunk);
-}
-
 async function diskOf(path: string): Promise<Disk> {
   const { dev } = await stat(path);
   const disk = disks.get(dev) ?? { pace: FIRST_DISK_PACE, inTurn: oneAtATime() };

@@ -1,24 +1,21 @@
-import { openSync, writeSync } from 'node:fs';
-import { expect, test, vi } from 'vitest';
+import { openSync } from 'node:fs';
+import { expect, test } from 'vitest';
 import { PacedFiles } from '../../../agent/data/live-copy-engine/files/paced-files.ts';
 import { haste, hurry } from '../../../agent/data/live-copy-engine/haste.ts';
-import * as calls from '../../../agent/lib/files/system-calls.ts';
 import { BULK_BYTES } from '../../../src/lib/limits/pace.ts';
-import { WatchedDisk } from '../../helpers/watched-disk.ts';
 
-function waitsForDisk(bytes: number) {
-  using call = vi.spyOn(calls, 'systemCall');
+/** The kernel refuses a step on this device, which shows whether one was tried. */
+const applying = (bytes: number) => () => {
   using paced = new PacedFiles(bytes, haste);
-  const fd = paced.add(openSync(new WatchedDisk().at('photo'), 'w'));
-  paced.wrote(writeSync(fd, Buffer.alloc(bytes)));
-  return call.mock.calls.length > 0;
-}
+  paced.add(openSync('/dev/null', 'w'));
+  paced.wrote(bytes);
+};
 
 test('paces only a large batch, and not while an app waits', () => {
-  expect(waitsForDisk(BULK_BYTES)).toBe(false);
+  expect(applying(BULK_BYTES)).not.toThrow();
   {
     using _ = hurry();
-    expect(waitsForDisk(2 * BULK_BYTES)).toBe(false);
+    expect(applying(32 * BULK_BYTES)).not.toThrow();
   }
-  expect(waitsForDisk(2 * BULK_BYTES)).toBe(true);
+  expect(applying(32 * BULK_BYTES)).toThrow('ESPIPE');
 });

@@ -12,7 +12,7 @@ import { SLUG } from '../../api/slug.ts';
 import { WatchedDisk } from '../../helpers/watched-disk.ts';
 import { B, C, volumeStage } from '../../data/volumes/volume-stage.ts';
 import { MemoryMesh, peerId } from './memory-mesh.ts';
-import { pacedContent } from '../../../agent/lib/files/paced-file.ts';
+import { PacedFile } from '../../../agent/lib/files/paced-file.ts';
 import { BULK_BYTES } from '../../../src/lib/limits/pace.ts';
 
 const log = pino({ level: 'silent' });
@@ -113,7 +113,7 @@ test.for([
 test('a step that fails ends the write', async () => {
   const disk = new WatchedDisk();
   disk.failing = 'draft';
-  const content = pacedContent(disk.at('draft'), [Buffer.alloc(2 * BULK_BYTES)]);
+  const content = new PacedFile(disk.at('draft')).slices(Buffer.alloc(2 * BULK_BYTES));
   await disk.steps(() => expect(writeFile(disk.at('draft'), content)).rejects.toThrow('EIO'));
   expect((await stat(disk.at('draft'))).size).toBe(BULK_BYTES);
 });
