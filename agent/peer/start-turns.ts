@@ -10,7 +10,7 @@ import {
 } from '../../src/dynos/starts/turns.ts';
 import type { DynoId } from '../../src/ids.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
-import { readEffort } from '../lib/processes/read-effort.ts';
+import { isAnyDiskBusy, readEffort } from '../lib/processes/read-effort.ts';
 
 /** With many processes or a slow CPU, looks come less often, so that they take about a twentieth of the agent's time. */
 const REST_FACTOR = 20;
@@ -93,7 +93,7 @@ export class StartTurns {
     const samples = readEffort(leaders);
     const now = performance.now();
     this.#restsUntil = now + Math.min(REST_MS_MAX, REST_FACTOR * (now - began));
-    this.tell({ tag: 'look', samples });
+    this.tell({ tag: 'look', samples, isDiskBusy: isAnyDiskBusy() });
   }
 
   /** A look never waits for Docker. After a failure, the next look asks again. */

@@ -102,6 +102,7 @@ export class SimCpu {
     if (!this.#peer.isRunning() || now < this.#peer.stalledUntil || now < nextLookAt(this.#turns)) return;
     this.tell({
       tag: 'look',
+      isDiskBusy: this.isDiskStalled,
       samples: new Map(this.runs.entries().map(([dyno, run]) => [dyno, this.#sample(run)])),
     });
     for (const { dyno } of this.#turns.waiting)

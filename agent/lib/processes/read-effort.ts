@@ -24,7 +24,7 @@ export function readEffort<Key>(leaders: ReadonlyMap<Key, number>): ReadonlyMap<
   const samples = new Map<Key, EffortSample>();
   if (leaders.size === 0) return samples;
   const all = listProcesses();
-  const isDiskBusy = BUSY_DISK.test(textOrEmpty('/proc/diskstats'));
+  const isDiskBusy = isAnyDiskBusy();
   for (const [key, leader] of leaders) {
     const pids = familyOf(leader, all);
     if (pids.length === 0) continue;
@@ -43,6 +43,10 @@ export function readEffort<Key>(leaders: ReadonlyMap<Key, number>): ReadonlyMap<
     });
   }
   return samples;
+}
+
+export function isAnyDiskBusy(): boolean {
+  return BUSY_DISK.test(textOrEmpty('/proc/diskstats'));
 }
 
 function threadDirs(pid: number): readonly string[] {

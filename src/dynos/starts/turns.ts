@@ -13,7 +13,7 @@ import { assertNever, type Step } from '../../step.ts';
 import { recovers } from '../../lib/databases/recovers.ts';
 import type { DynoEffect, DynoEvent } from '../life/types.ts';
 import type { WantedSlot } from '../placement/types.ts';
-import { effortBetween, type EffortSample } from './effort.ts';
+import { effortBetween, type Effort, type EffortSample } from './effort.ts';
 
 /** A start counts as slow after this time. It is also the whole turn of a dyno that cannot be measured. */
 const QUICK_MS = 5_000;
@@ -51,7 +51,11 @@ export type TurnEvent =
   /** Also for a dyno that has not asked, such as an adopted one. */
   | { readonly tag: 'started'; readonly dyno: DynoId; readonly slot: WantedSlot }
   | { readonly tag: 'listening' | 'up' | 'ended'; readonly dyno: DynoId }
-  | { readonly tag: 'look'; readonly samples: ReadonlyMap<DynoId, EffortSample> };
+  | {
+      readonly tag: 'look';
+      readonly samples: ReadonlyMap<DynoId, EffortSample>;
+      readonly isDiskBusy: boolean;
+    };
 
 export type TurnEffect = { readonly dyno: DynoId } & (
   | { readonly tag: 'launch' }
@@ -94,7 +98,7 @@ export function nextLookAt({ waiting, launched, lookedAt }: Turns): number {
 }
 
 function note(turns: Turns, event: TurnEvent, now: number): TurnStep {
-  if (event.tag === 'look') return look(turns, event.samples, now);
+  if (event.tag === 'look') return look(turns, event, now);
   const { dyno } = event;
   const fresh = { dyno, since: now, isBusy: true, delay: null, sample: null };
   const known = turns.launched.find((start) => start.dyno === dyno);
@@ -125,7 +129,7 @@ function note(turns: Turns, event: TurnEvent, now: number): TurnStep {
   }
 }
 
-function look(turns: Turns, samples: ReadonlyMap<DynoId, EffortSample>, now: number): TurnStep {
+function look(turns: Turns, { samples, isDiskBusy }: TurnEvent & { tag: 'look' }, now: number): TurnStep {
   const effects: TurnEffect[] = [];
   const waiting = turns.waiting.map((start): Start => {
     if (start.delay !== null || now - start.since < QUIET_MS) return start;
@@ -139,13 +143,24 @@ function look(turns: Turns, samples: ReadonlyMap<DynoId, EffortSample>, now: num
     const sample = isOver ? null : (samples.get(dyno) ?? null);
     const { isBusy, delay, delayedMs } =
       sample === null
-        ? { isBusy: stage === 'launching' || isFresh(start, now), delay: null, delayedMs: 0 }
+        ? guessEffort(turns, start, isDiskBusy, now)
         : effortBetween(start.sample, sample, Math.min(turns.cores, slot.container?.cpus ?? Infinity));
     if (stage !== 'up' && (delay ?? start.delay) !== null)
       effects.push({ tag: 'delayed', dyno, delay, ms: delayedMs });
     return isOver || (stage === 'up' && !isBusy) ? [] : [{ ...start, isBusy, delay, sample }];
   });
   return { state: { ...turns, waiting, launched, lookedAt: now }, effects };
+}
+
+/** While the runtime makes its container, a dyno has no process to measure. If that takes long, the host's load decides. */
+function guessEffort({ launched, lookedAt }: Turns, start: Start, isDiskBusy: boolean, now: number): Effort {
+  if (start.stage !== 'launching' || isFresh(start, now))
+    return { isBusy: isFresh(start, now), delay: null, delayedMs: 0 };
+  const delayedMs = Math.round(now - Math.max(lookedAt, start.since));
+  if (isDiskBusy) return { isBusy: true, delay: 'disk', delayedMs };
+  return launched.some(({ sample, delay }) => sample !== null && delay === 'cpu')
+    ? { isBusy: true, delay: 'cpu', delayedMs }
+    : { isBusy: true, delay: null, delayedMs: 0 };
 }
 
 function admit(turns: Turns, now: number): TurnStep {

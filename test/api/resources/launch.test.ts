@@ -29,6 +29,7 @@ const lookAt = (
   dynos: readonly DynoResource[],
   unplaced: readonly string[],
   passedMs: number,
+  delayedMs = 0,
 ) =>
   lookAtLaunch(
     of,
@@ -40,6 +41,7 @@ const lookAt = (
     dynos,
     unplaced,
     passedMs,
+    delayedMs,
   );
 const look = (dynos: readonly DynoResource[], passedMs = 1_000, unplaced: readonly string[] = []) =>
   lookAt(blog, v3, dynos, unplaced, passedMs);
@@ -74,6 +76,15 @@ test('keeps waiting for a dyno that has crashed only a few times or is starting 
   const old = dyno({ state: 'up', created_at: '2026-01-01T00:00:00Z' });
   const replacement = { ...crashed, created_at: '2026-01-02T00:00:00Z' };
   expect(hopelessDynos([old, replacement], release)).toEqual([replacement]);
+});
+
+test('a push does not count the time that its dyno waits for a busy host', () => {
+  const dynos = [dyno({ state: 'starting', waiting_for: 'turn' })];
+  expect(lookAt(blog, v3, dynos, [], 200_000, 150_000)).toEqual({
+    isOver: false,
+    lines: ['web.1 is waiting for its turn to start...'],
+  });
+  expect(lookAt(blog, v3, dynos, [], 230_000, 150_000).isOver).toBe(true);
 });
 
 test('explains a slow start, and gives up after the web boot timeout', () => {

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { StartTurns } from '../../../agent/peer/start-turns.ts';
-import { startsAtOnce, type Lane } from '../../../src/dynos/starts/turns.ts';
+import { createTurns, startsAtOnce, stepTurns, type Lane } from '../../../src/dynos/starts/turns.ts';
 import type { DynoId } from '../../../src/ids.ts';
 import { wantedSlot } from '../placement/builders.ts';
 
@@ -47,6 +47,15 @@ test('a free turn skips a dyno that was stopped while it waited', async () => {
   turns.tell({ tag: 'ended', dyno: '0' as DynoId });
   await next;
   expect(launched).toEqual(['next']);
+});
+
+test('a slow launch counts as delayed only while the host is busy', () => {
+  const dyno = 'a' as DynoId;
+  const { state } = stepTurns(createTurns(1), { tag: 'ask', dyno, slot: SLOT, lane: 'ordinary' }, 0);
+  const look = (isDiskBusy: boolean) =>
+    stepTurns(state, { tag: 'look', samples: new Map(), isDiskBusy }, 6_000).effects;
+  expect(look(true)).toEqual([{ tag: 'delayed', dyno, delay: 'disk', ms: 6_000 }]);
+  expect(look(false)).toEqual([]);
 });
 
 test('no timer is left once all dynos are up', async () => {
