@@ -8,6 +8,7 @@ import type { View } from '../../src/ledger/view.ts';
 import { restorePeer } from '../../src/peer/create.ts';
 import { holdersIn } from '../../src/peer/holders.ts';
 import { livePeersIn } from '../../src/peer/peer-statuses.ts';
+import { lastRouterPlaces } from '../../src/peer/routes/reach.ts';
 import type { AgentConfig } from './config/config.ts';
 import { DataKeys } from '../hosts/keys/data-keys.ts';
 import { Chores } from '../lib/chores/chores.ts';
@@ -113,6 +114,13 @@ export async function openContext(
   loop.perform('saveNaps', ({ naps }) => tasks.run('save naps', () => store.putRecord('naps', naps)));
   loop.perform('alarm', ({ fields, text }) => log.warn(fields, text));
   registerMeshEffects(loop, { mesh, store, tasks });
+  loop.perform('askRouter', ({ peer }) =>
+    tasks.run('ask a router', async () => {
+      const { askPulse } = await import('../network/router/stops/ask-old-router.ts');
+      const found = await askPulse(dir.path, { peer, places: lastRouterPlaces(loop.state, peer) });
+      loop.dispatch({ tag: 'router', peer, found });
+    }),
+  );
   return {
     ...options,
     ...storeAndMesh,

@@ -32,6 +32,7 @@ const OVERTAKES: { readonly [Tag in EffectTag]: (effect: EffectOf<Tag>) => boole
   release: () => false,
   duties: () => false,
   probePorts: () => true,
+  askRouter: () => true,
   challenge: () => true,
   members: () => true,
   dyno: () => true,

@@ -24,6 +24,10 @@ export type PeerStatus = {
   readonly peer: PeerId;
   readonly verdict: Verdict;
   readonly facts: PeerFacts | null;
+  /** Its agent is silent, but its router answers. */
+  readonly isRouterOn?: true;
+  /** It is `restarting`, although its agent has not been seen to exit. */
+  readonly isStalled?: true;
   /** What a member without facts announced before this agent started. */
   readonly remembered?: Pick<PeerFacts, 'peer' | 'name' | 'format'>;
 };

@@ -32,6 +32,7 @@ export type PeerEffect =
   | { readonly tag: 'gossip'; readonly message: GossipMessage }
   | { readonly tag: 'answer'; readonly id: string; readonly result: CommandResult }
   | { readonly tag: 'probePorts'; readonly target: ProbeTarget }
+  | { readonly tag: 'askRouter'; readonly peer: PeerId }
   /** Close the link to this peer unless it responds, so that the mesh looks for another path. */
   | { readonly tag: 'challenge'; readonly peer: PeerId }
   /** The peers to stay connected to, with their known addresses. Peers not listed are no longer accepted. */

@@ -4,7 +4,7 @@ import type { AppId, BlobId, DynoId, PeerId, VolumeId } from '../ids.ts';
 import type { Command, CommandContext } from '../ledger/command.ts';
 import type { DynoEvent } from '../dynos/life/types.ts';
 import type { SeatEvent } from '../network/floating/seat.ts';
-import type { PortState } from '../hosts/membership/types.ts';
+import type { PortState, RouterState } from '../hosts/membership/types.ts';
 import type { LinkEnd } from '../interfaces/mesh.ts';
 import type { GossipMessage, PeerMessage } from './messages.ts';
 import type { MirrorFact } from '../lib/reports/mirror.ts';
@@ -30,6 +30,7 @@ export type PeerEvent =
   /** Connecting to a member failed at all of its known addresses. */
   | { readonly tag: 'missed'; readonly peer: PeerId }
   | { readonly tag: 'ports'; readonly peer: PeerId; readonly agent: PortState; readonly router: PortState }
+  | { readonly tag: 'router'; readonly peer: PeerId; readonly found: RouterState }
   /** A write request to this peer. Each `id` gets exactly one `answer` effect. */
   | {
       readonly tag: 'command';

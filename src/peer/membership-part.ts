@@ -2,7 +2,10 @@ import type { PeerId } from '../ids.ts';
 import { FORMAT_WITH_QUIET_REST } from '../ledger/format.ts';
 import { shortened } from '../hosts/membership/gossip.ts';
 import { stepMembership } from '../hosts/membership/membership.ts';
-import type { MembershipEvent } from '../hosts/membership/types.ts';
+import { isRouterOn } from '../hosts/membership/router-watch.ts';
+import type { MembershipEvent, RouterState } from '../hosts/membership/types.ts';
+import { mirroredIn } from '../data/live-copies/plan-feeds.ts';
+import { holdersOf } from '../ledger/volumes/holders.ts';
 import { setAsking, stopAnswering } from './facts/ask-facts.ts';
 import { greet } from './greeting.ts';
 import { syncAlongProbe } from './ledger-part.ts';
@@ -14,7 +17,7 @@ import { withoutEntry, type Work } from './work.ts';
 /** Passes an event to the failure detector and translates its effects into peer effects. */
 export function detect(work: Work, event: MembershipEvent): void {
   const { state, now } = work;
-  const next = stepMembership(state.membership, event, now);
+  const next = stepMembership(state.membership, event, now, (peer) => holdsCopyOf(state, peer));
   const isNewPeriod = next.state.nextProbeAt !== state.membership.nextProbeAt;
   state.membership = next.state;
   for (const effect of next.effects) {
@@ -30,6 +33,7 @@ export function detect(work: Work, event: MembershipEvent): void {
         if (target !== null) work.effects.push({ tag: 'probePorts', target });
         break;
       }
+      case 'askRouter':
       case 'challenge':
         work.effects.push(effect);
         break;
@@ -52,6 +56,21 @@ export function detect(work: Work, event: MembershipEvent): void {
     }
   }
   if (isNewPeriod) syncAlongProbe(work);
+}
+
+/** A live copy does not take over while its writer's router is on, however long that lasts. */
+function holdsCopyOf({ fold, self }: PeerState, writer: PeerId): boolean {
+  return mirroredIn(fold.view.apps).some(
+    ({ volume }) => volume.place.peer === writer && holdersOf(volume).some(({ peer }) => peer === self),
+  );
+}
+
+/** A host whose last news was a broken disk gets no time to recover from a stall. */
+export function onRouterAnswer(work: Work, peer: PeerId, found: RouterState): void {
+  const isBroken = (work.state.facts.get(peer)?.disk?.trouble ?? 'full') !== 'full';
+  const wasOn = isRouterOn(work.state.membership, peer);
+  detect(work, { tag: 'router', peer, found: isBroken && found === 'serving' ? 'on' : found });
+  if (wasOn !== isRouterOn(work.state.membership, peer)) work.state.verdictChanges += 1;
 }
 
 export function onConnected(work: Work, peer: PeerId): void {

@@ -1,10 +1,11 @@
 import { witnessHosts } from '../data/databases/follower-hosts.ts';
-import type { DynoId, PeerId } from '../ids.ts';
+import type { DynoId } from '../ids.ts';
 import type { HeldMirror } from '../interfaces/mirrors.ts';
 import { failsOver, writerOf } from '../ledger/volumes/holders.ts';
 import { firstRoles, isNewer, isPledged } from '../ledger/volumes/roles.ts';
 import { tiedVolumes, type OwnedVolume } from '../ledger/volumes/tied-volumes.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
+import { isRouterOn } from '../hosts/membership/router-watch.ts';
 import { knowsMirrors, tiedUsers, whyNoFailover, whyNotRunOn } from '../data/live-copies/mirror-hosts.ts';
 import type { MirrorWorld } from '../data/roles/live-copies/mirror-state.ts';
 import { areWritersLeased } from './leases/leased-writers.ts';
@@ -29,7 +30,6 @@ type Shell = Pick<
   readonly uptime: number;
   /** What the file of a dyno's guard says. */
   readonly guardEnd: (dyno: DynoId) => number;
-  readonly routerAnswers: (peer: PeerId) => boolean;
   readonly isBehind: (source: string) => boolean;
   readonly held: () => readonly HeldMirror[];
 };
@@ -67,7 +67,8 @@ export function mirrorWorldOf(state: PeerState, owned: OwnedVolume, shell: Shell
           latestRoles(state, volume).waitMs === undefined || hasFenced(state, { volume: volume.id }),
       ),
     doesRouterAnswer: () =>
-      (factsOf(state, place.peer)?.disk?.trouble ?? 'full') === 'full' && shell.routerAnswers(place.peer),
+      (factsOf(state, place.peer)?.disk?.trouble ?? 'full') === 'full' &&
+      isRouterOn(state.membership, place.peer),
     isWriterSending: () => {
       const { sentBytes, problem } = factsOf(state, place.peer)?.mirrors?.[id] ?? {};
       return sentBytes !== undefined && problem === undefined;

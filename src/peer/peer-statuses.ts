@@ -1,6 +1,7 @@
 import type { PeerId } from '../ids.ts';
 import type { PeerStatus } from '../interfaces/local-peer.ts';
 import { verdictOf } from '../hosts/membership/membership.ts';
+import { isRouterOn, isStalled } from '../hosts/membership/router-watch.ts';
 import type { PeerState } from './state.ts';
 
 /** The ids of all members, this peer included. */
@@ -17,10 +18,18 @@ export function peerStatusesIn(state: PeerState): readonly PeerStatus[] {
     .map(({ peer, name }) => {
       if (peer === state.self) return { peer, verdict: 'alive', facts: { ...state.own, load: state.load } };
       const facts = state.facts.get(peer) ?? null;
-      const status = { peer, name, verdict: verdictOf(state.membership, peer), facts };
+      const verdict = verdictOf(state.membership, peer);
+      const status = { peer, name, verdict, facts, ...(verdict !== 'alive' && signsOf(state, peer)) };
       const format = facts === null ? state.formats[peer] : undefined;
       return format === undefined ? status : { ...status, remembered: { peer, name, format } };
     });
+}
+
+function signsOf({ membership }: PeerState, peer: PeerId): Pick<PeerStatus, 'isRouterOn' | 'isStalled'> {
+  return {
+    ...(isRouterOn(membership, peer) && { isRouterOn: true }),
+    ...(isStalled(membership, peer) && { isStalled: true }),
+  };
 }
 
 /** Other members that are alive. */

@@ -35,7 +35,15 @@ import { onProbed, onStartDelayed, tendHealth } from './dynos/health-part.ts';
 import { expireUnsent, onUnsent } from './unsent-part.ts';
 import { answerVector, askForMissing, ingest, syncDigest, syncIfDue } from './ledger-part.ts';
 import { onMissed } from './boot-part.ts';
-import { detect, followMembers, isMember, isOut, onConnected, onDisconnected } from './membership-part.ts';
+import {
+  detect,
+  followMembers,
+  isMember,
+  isOut,
+  onConnected,
+  onDisconnected,
+  onRouterAnswer,
+} from './membership-part.ts';
 import type { GossipMessage, PeerMessage } from './messages.ts';
 import { parseGossip, parsePeerMessage, type ParsedMessage } from './parsing/parse-message.ts';
 import type { PeerId } from '../ids.ts';
@@ -95,6 +103,9 @@ function take(work: Work, event: PeerEvent): void {
       break;
     case 'missed':
       onMissed(work, event.peer);
+      break;
+    case 'router':
+      onRouterAnswer(work, event.peer, event.found);
       break;
     case 'ports':
       detect(work, event);

@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { DiskWatch } from '../../agent/peer/disks/disk-watch.ts';
-import { watchAgent } from '../../agent/network/router/control/agent-watch.ts';
+import { staysBlocked, watchAgent } from '../../agent/network/router/control/agent-watch.ts';
 import type { DiskFact } from '../../src/facts.ts';
 import { SOUND_DISK, stepDiskHealth, troubleOf, type DiskSight } from '../../src/lib/limits/disk-health.ts';
 import type { PeerEvent } from '../../src/peer/events.ts';
@@ -60,6 +60,7 @@ test('the router notices a process that a hung disk blocks', DISKS, async () => 
   const timer = watchAgent(child.pid!, blocked.resolve, 20);
   await blocked.promise;
   clearInterval(timer);
+  expect([await staysBlocked(child.pid!), await staysBlocked(process.pid)]).toEqual([true, false]);
   sh('fsfreeze -u data/volumes');
   expect(await once(child, 'exit')).toEqual([0, null]);
 });

@@ -6,7 +6,7 @@ import type { PeerEffect } from '../../src/peer/effects.ts';
 import { benches } from './builders.ts';
 
 const TAGS =
-  'persist send sendOps gossip answer probePorts challenge members dyno oneOffLease removeDyno warm saveNaps release duties holdAddresses address routes alarm'.split(
+  'persist send sendOps gossip answer probePorts askRouter challenge members dyno oneOffLease removeDyno warm saveNaps release duties holdAddresses address routes alarm'.split(
     ' ',
   ) as PeerEffect['tag'][];
 

@@ -18,7 +18,7 @@ import { benches, CLUSTER, foundingOps } from './builders.ts';
 const log = pino({ level: 'silent' });
 const { signal } = new AbortController();
 const TAGS =
-  'send sendOps gossip answer probePorts challenge members dyno oneOffLease removeDyno warm saveNaps release duties holdAddresses address routes alarm'.split(
+  'send sendOps gossip answer probePorts askRouter challenge members dyno oneOffLease removeDyno warm saveNaps release duties holdAddresses address routes alarm'.split(
     ' ',
   ) as PeerEffect['tag'][];
 const { state } = benches(1)[0]!;

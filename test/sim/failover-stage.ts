@@ -229,7 +229,7 @@ function strike(stage: FailoverStage): void {
     () => host.crash('agent-down'),
     () => stage.split([host]),
     () => network.cut(host.peer, other.peer),
-    () => host.stall(ms),
+    () => host.stall(ms, 'serving'),
     () => stage.freeze(host, ms),
     () => stage.servers.frozen.set(host, clock.now + ms),
     () => (stage.keepers.full = host),

@@ -197,7 +197,7 @@ export function strike(stage: MirrorStage): void {
     () => stage.split([host]),
     () => stage.split([holder, witness]),
     () => network.cut(host.peer, other.peer),
-    () => host.stall(random.between(1_000, 40_000)),
+    () => host.stall(random.between(1_000, 40_000), 'serving'),
     () => host.setDisk(random.pick(['full', 'read-only', 'failing', 'hung'] as const) ?? null),
     () => writer.setDisk('read-only'),
     () => stage.files.full.add(holder),

@@ -16,6 +16,7 @@ test('a route table that is built step by step equals one that is built at once'
     () => stage.deploy(other, shop, 'two'),
     () => other.crash('agent-down'),
     () => other.start(),
+    () => other.stall(10_000, 'serving'),
     () => stage.do(here, { type: 'formation.scale', app: shop, updates: [{ type: 'web', quantity: 0 }] }),
     () => stage.do(here, { type: 'member.remove', peer: other.peer }),
     () => stage.do(here, { type: 'app.destroy', app: blog }),

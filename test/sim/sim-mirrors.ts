@@ -97,11 +97,6 @@ class MirrorVoters extends SimVoters<MirrorState, never, MirrorWorld, MirrorEffe
       ...shell,
       uptime: peer.runtime.guards.uptime,
       guardEnd: (dyno) => peer.runtime.guards.endOf(dyno),
-      routerAnswers: (id) => {
-        const { peers, network } = this.sim;
-        const isCut = network.isCut(peer.peer, id) || network.isCut(id, peer.peer);
-        return !isCut && peers.some((each) => each.peer === id && each.hostState === 'agent-down');
-      },
       fedAgeMs: (copy) => this.#files.fedAgeMs(peer, copy),
       fedPosition: (copy) => this.#files.fedPosition(peer, copy),
       heldPosition: () => this.#files.heldPosition(peer, this.#volume),

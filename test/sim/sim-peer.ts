@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import type { RouterState } from '../../src/hosts/membership/types.ts';
 import type { BlobId, ClusterId, Epoch, PeerId, ReleaseId } from '../../src/ids.ts';
 import type { Reach } from '../../src/facts.ts';
 import type { CommandResult } from '../../src/ledger/command.ts';
@@ -111,6 +112,7 @@ export class SimPeer implements Endpoint {
   #trouble: { readonly kind: DiskTrouble; readonly run: number } | null = null;
   /** The virtual time at which the event loop's stall ends. */
   stalledUntil = 0;
+  #routerInStall: RouterState = 'silent';
   /** The peer has announced that it is leaving. A real agent exits at that point. */
   hasLeft = false;
   steps = 0;
@@ -419,8 +421,18 @@ export class SimPeer implements Endpoint {
     else run();
   }
 
-  /** Stalls the agent's event loop. Afterwards, the agent notices how late its timers are. */
-  stall(ms: number): void {
+  /** What another host finds when it asks this one's router. */
+  get routerState(): RouterState {
+    if (this.isRunning()) return this.isStalled ? this.#routerInStall : 'serving';
+    return this.hostState === 'agent-down' ? 'serving' : 'silent';
+  }
+
+  /**
+   * Stalls the agent's event loop. Afterwards, the agent notices how late its timers are.
+   * @param router `serving` if only the agent stalls, and `on` if it waits for a hung disk
+   */
+  stall(ms: number, router: RouterState = 'silent'): void {
+    this.#routerInStall = router;
     this.stalledUntil = this.#options.clock.now + ms;
   }
 
@@ -428,7 +440,7 @@ export class SimPeer implements Endpoint {
   suspend(ms: number): void {
     const { clock } = this.#options;
     const run = this.#run;
-    this.stalledUntil = clock.now + ms;
+    this.stall(ms);
     const { steps } = this;
     clock.after(ms - 1, () => {
       if (this.#run === run && this.steps === steps) this.#startedAt += ms - 1;
@@ -693,6 +705,16 @@ export class SimPeer implements Endpoint {
         const run = this.#run;
         clock.after(isDark ? 400 : 2, () => {
           if (this.#run === run) this.dispatch({ tag: 'ports', peer, agent, router });
+        });
+        break;
+      }
+      case 'askRouter': {
+        const { peer } = effect;
+        const isCut = network.isCut(this.peer, peer) || network.isCut(peer, this.peer);
+        const found = (isCut ? undefined : find(peer)?.routerState) ?? 'silent';
+        const run = this.#run;
+        clock.after(found === 'silent' ? 4_000 : 10, () => {
+          if (this.#run === run) this.dispatch({ tag: 'router', peer, found });
         });
         break;
       }

@@ -75,8 +75,12 @@ export const HOST_STRIKES = {
   'clock-hour-off': (peer, { random }) => {
     peer.wallSkewMs = random.chance(0.5) ? HOUR_MS : -HOUR_MS;
   },
-  stall: (peer, { random }) => peer.stall(random.between(100, 6_000)),
-  freeze: (peer, { random }) => peer.stall(random.between(8_000, 25_000)),
+  stall: (peer, { random }) => peer.stall(random.between(100, 6_000), 'serving'),
+  /** The agent alone, the agent on a hung disk, or the whole host. */
+  freeze: (peer, { random }) => {
+    const ms = random.between(8_000, 25_000);
+    peer.stall(ms, (['serving', 'on', 'silent'] as const)[Math.floor(ms) % 3]);
+  },
   'dyno-crashes': (peer, { random }) => {
     peer.runtime.faults.crashChance = random.between(0, 0.5);
   },

@@ -58,7 +58,11 @@ export async function mustNotBeCutOff(
 export async function untilJudged(request: ApiRequest, matters: (peer: PeerId) => boolean): Promise<void> {
   const { localPeer, closing } = request.api;
   await inView(request, VERDICT_MS, () =>
-    localPeer.peers().every(({ peer, verdict }) => verdict !== 'unreachable' || !matters(peer)),
+    localPeer
+      .peers()
+      .every(
+        ({ peer, verdict, isStalled }) => (verdict !== 'unreachable' && isStalled !== true) || !matters(peer),
+      ),
   );
   closing.throwIfAborted();
   if (request.response.destroyed) throw new PlatformError('conflict', 'The command was cancelled');

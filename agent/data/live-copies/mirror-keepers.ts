@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { remembered } from '../../../src/lib/collections/remembered.ts';
 import type { View } from '../../../src/ledger/view.ts';
-import type { DynoId, PeerId, VolumeId } from '../../../src/ids.ts';
+import type { DynoId, VolumeId } from '../../../src/ids.ts';
 import type { MirrorEngine } from '../../../src/interfaces/mirrors.ts';
 import type { Store } from '../../../src/interfaces/store.ts';
 import { holdersOf, mirrorOf } from '../../../src/ledger/volumes/holders.ts';
@@ -26,7 +26,6 @@ import { VotesKeeper } from '../lib/roles/votes-keeper.ts';
 import type { Feeds } from './feeds.ts';
 import { mirrorService } from './mirror-service.ts';
 import type { RollbackGuard } from './rollback-guard.ts';
-import { RouterWatch } from './router-watch.ts';
 import { dequal } from 'dequal';
 import { bidderOf, type Mount } from '../../../src/dynos/leases/volume-lease.ts';
 import type { Stance } from '../../../src/data/live-copies/stance.ts';
@@ -59,14 +58,12 @@ export class MirrorKeepers {
   readonly #guard: RollbackGuard;
   readonly #feeds: Feeds;
   readonly #voters: Voters<MirrorKeeper>;
-  readonly #routers: RouterWatch;
 
   constructor(parts: MirrorKeepersParts, feeds: Feeds, guard: RollbackGuard) {
     this.#guard = guard;
     this.#parts = parts;
     this.#feeds = feeds;
     this.#voters = new Voters(parts);
-    this.#routers = new RouterWatch(async (peer) => (await parts.localPeer.oldHosts.look(peer)).isOn);
   }
 
   start(): void {
@@ -135,7 +132,6 @@ export class MirrorKeepers {
       isBehind: (source: string) => this.#guard.isBehind(source),
       guardEnd: this.#parts.guardEnd,
       held: () => engine.held(),
-      routerAnswers: (peer: PeerId) => this.#routers.answers(peer),
     };
     const isUnfilled = (): boolean =>
       this.#parts.keepOrders?.().some(({ parts }) => parts.some((part) => part.volume === volume)) === true;

@@ -29,7 +29,7 @@ import { startSuccessor, type NamedListener, type Predecessor } from './control/
 import { BACKLOG, listenAll, portsOf, type Servers } from './io/listen.ts';
 import type { PrimaryLink } from './workers/primary-link.ts';
 import { Workers } from './workers/workers.ts';
-import { watchAgent } from './control/agent-watch.ts';
+import { staysBlocked, watchAgent } from './control/agent-watch.ts';
 import { Stops } from './stops/stops.ts';
 
 /** Connects this process to the agent and to the other router processes, and owns its listeners. */
@@ -53,6 +53,7 @@ export class RouterProcess {
   readonly #processes: number;
   readonly #workers = new Workers();
   #hasSuccessor = false;
+  #agentPid: number | null = null;
   #stops: Stops | null = null;
   #ports: PortListeners | null = null;
   #published: PublishedPorts | null = null;
@@ -105,6 +106,7 @@ export class RouterProcess {
       dir,
       table: () => core.routes.table,
       tellAgent: (order) => this.#control.send({ t: 'stop-order', order }),
+      isAgentBlocked: async () => this.#agentPid !== null && (await staysBlocked(this.#agentPid)),
       close: () => this.#closeToVisitors(),
     });
     const far = createFarServer(
@@ -319,6 +321,7 @@ export class RouterProcess {
           .then(() => this.#control.send({ t: 'counts', counts: this.#requests.read() }));
         return;
       case 'watch':
+        this.#agentPid = message.pid;
         clearInterval(this.#agentWatch);
         this.#agentWatch = watchAgent(message.pid, () => this.#onAgentBlocked());
         return;

@@ -6,6 +6,7 @@ import { confirmedOf } from './confirmed.ts';
 import { doubtAbout, failedOver, ownDoubt } from './doubt.ts';
 import type { FollowerLink, Order } from './replica-types.ts';
 import { hasData, isRunning, leads, type SeatDyno, type Server, type Turn } from './roles-state.ts';
+import { sitsOut } from './slow-follower.ts';
 import * as timing from './timing.ts';
 import { chooseWitness } from './voting.ts';
 
@@ -90,7 +91,7 @@ function wishToJoin(turn: Turn): Roles | null {
   const linkedMs = span('linked', link !== null);
   const limit = Math.min(JOIN_LAG_BYTES + linkedMs * JOIN_LAG_BYTES_PER_MS, JOIN_LAG_BYTES_MAX);
   const isClose = link !== null && (server.stage === 'joining' || link.lagBytes <= limit);
-  const isFit = readyFollower(turn) !== null && !needsMending(turn);
+  const isFit = readyFollower(turn) !== null && !needsMending(turn) && !sitsOut(turn);
   const joins = isClose && isFit && !world.isStopped && !restartsInPlace(turn);
   enter(turn, joins ? 'joining' : 'leading');
   const isProven =
@@ -190,6 +191,7 @@ function wishWhileLeading(turn: Turn, own: SeatDyno | null): Roles | null {
     enter(turn, 'yielding');
     return null;
   }
+  if (silentMs >= timing.DROP_MS) state.silentUnder = roles;
   if (silentMs >= timing.DROP_MS || (follower !== null && !isRunning(follower))) {
     enter(turn, silentMs >= timing.FENCE_MS ? 'fenced' : 'leading');
     return outOfSync(roles);

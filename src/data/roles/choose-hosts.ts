@@ -3,6 +3,7 @@ import type { Seat } from '../../ledger/volumes/roles-types.ts';
 import { isRunning, type Turn } from './roles-state.ts';
 import { AVOID_MS, FAR_FOLLOWER_MS, NEW_FOLLOWER_MS } from './timing.ts';
 import { dueHome } from './due-home.ts';
+import { isTooSlow } from './slow-follower.ts';
 
 /** Where the follower should be. A failing one stays until another host can replace it. */
 export function chooseFollower(turn: Turn): PeerId | null {
@@ -32,9 +33,13 @@ export function chooseFollower(turn: Turn): PeerId | null {
     const mayReturn = world.verdictOf(follower.peer) !== 'alive' && awayMs < FAR_FOLLOWER_MS;
     return leavesPlace && mayReturn ? follower.peer : next;
   }
-  if (span('follower fails', !isAway && fails(turn, follower)) < NEW_FOLLOWER_MS) return follower.peer;
+  // A distant host would slow every commit.
+  const mayMove = isTooSlow(turn) && follower.peer !== asked && follower.peer !== preferred;
+  const relief = mayMove ? world.hosts().find((peer) => isWelcome(peer) && world.isNear(peer)) : undefined;
+  const failsMs = span('follower fails', !isAway && fails(turn, follower));
+  if (relief === undefined && failsMs < NEW_FOLLOWER_MS) return follower.peer;
   state.avoided = new Map(state.avoided).set(follower.peer, world.now + AVOID_MS);
-  return world.hosts().find(isWelcome) ?? follower.peer;
+  return relief ?? world.hosts().find(isWelcome) ?? follower.peer;
 }
 
 function streams({ world }: Turn, follower: Seat): boolean {

@@ -70,6 +70,10 @@ export type RolesState = VoterState & {
   readonly target: PeerId | null;
   /** Until when each host on which a follower failed is passed over. */
   readonly avoided: ReadonlyMap<PeerId, number>;
+  /** The roles under which this primary last found its follower silent for too long. */
+  readonly silentUnder?: Roles;
+  /** How often this primary has dropped a follower's copy for slowness, and when it last did. */
+  readonly drops?: { readonly copy: string; readonly count: number; readonly at: number };
   readonly fact: ReplicaFact | null;
 };
 

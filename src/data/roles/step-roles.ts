@@ -29,6 +29,7 @@ import { ownDoubt } from './doubt.ts';
 import { replicaFact } from './replica-fact.ts';
 import { hasData, leads, newServer } from './roles-state.ts';
 import type { RolesEffect, RolesEvent, RolesState, RolesWorld, Turn } from './roles-state.ts';
+import { countDrop } from './slow-follower.ts';
 import { RESEND_MS } from './timing.ts';
 import { beginTurn, learnConfirmed, peersOf, publish, send, takeVote, tellConfirmed } from './voting.ts';
 
@@ -53,11 +54,13 @@ export function stepRoles(
   return { state, effects: turn.effects };
 }
 
-function adopt({ state }: Turn, votes: Votes): void {
+function adopt(turn: Turn, votes: Votes): void {
+  const { state } = turn;
   const [before, after] = [state.votes.roles, votes.roles];
   const confirmed = confirmedOf(state);
   state.votes = votes;
   if (before === after) return;
+  countDrop(turn, before);
   const isNext = before.isInSync && after.term === before.term && after.version === before.version + 1;
   const isOtherComplete = isNext && (after.cause === 'switch' || after.epoch === before.epoch);
   state.unopened = isOtherComplete && 'position' in state.server.seen ? { confirmed } : null;

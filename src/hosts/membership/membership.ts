@@ -3,12 +3,13 @@
  *
  * 1. Its connections break, and `agent/hosts/mesh/links.ts` reports `disconnected` on every linked peer.
  * 2. `src/hosts/membership/contact.ts` marks the peer `unreachable` at once, which removes its dynos from the route table
- *    (`src/peer/routes/route-table.ts`). Routers retry its open requests elsewhere if that is safe.
+ *    (`src/peer/routes/route-index.ts`), except for an app's last ones. Routers retry its open requests elsewhere if that is safe.
  * 3. `src/hosts/membership/evidence.ts` requests a check of its agent and router ports (`agent/hosts/mesh/probe-port.ts`). If two
  *    peers find that both refuse connections, it is `gone`. If only the agent's port refuses, it is `restarting`: it
  *    has 30 s to return, and its dynos are routed to again.
  * 4. A host that is merely silent is probed (`src/hosts/membership/probe.ts`), suspected, and declared `down` when the
- *    suspicion expires (`src/hosts/membership/suspicion.ts`).
+ *    suspicion expires (`src/hosts/membership/suspicion.ts`). While its router answers, it too is `restarting` for
+ *    up to 30 s (`src/hosts/membership/router-watch.ts`).
  *
  * `src/dynos/placement/plan.ts` describes how other peers then take over its dynos.
  */
@@ -23,6 +24,7 @@ import { hearEvidence, onPorts, watchPorts } from './evidence.ts';
 import { evidenceFor, gossip, hasNews, rumoursFor, sendPing, UNANSWERED } from './gossip.ts';
 import { expireProbes, onAck, onIndirect, onPingReq, probeDeadline, probeNext, startProbe } from './probe.ts';
 import { rosterOf } from './roster.ts';
+import { graceUntil, onRouter, watchRouters } from './router-watch.ts';
 import { hearRumour, outdo } from './rumours.ts';
 import { latenessMs, onLag } from './self-doubt.ts';
 import { clusterSize, draftOf, stateOf, watchedMembers, type Draft, type MembershipState } from './state.ts';
@@ -68,12 +70,14 @@ export function createMembership(start: {
  * incarnation. The cost per peer does not grow with the cluster.
  *
  * Every event also runs the timers that are due. `tick` does only that; send it at `nextMembershipWake`.
+ * @param isAwaited whether it matters that a peer's router is on, even once the peer is down
  * @see Das, Gupta, Motivala 2002, SWIM; Dadgar, Phillips, Currey 2018, Lifeguard
  */
 export function stepMembership(
   state: MembershipState,
   event: MembershipEvent,
   now: Now,
+  isAwaited: (peer: PeerId) => boolean = () => false,
 ): Step<MembershipState, MembershipEffect> {
   const draft = draftOf(state, now);
   const lateMs = latenessMs(state, nextMembershipWake(state), now.mono);
@@ -86,6 +90,7 @@ export function stepMembership(
   gossip(draft);
   announceVerdicts(draft);
   watchPorts(draft);
+  watchRouters(draft, isAwaited);
   // A verdict can move another suspicion's deadline into the past. The next step must not take that for a stall.
   const wakeAt = Math.max(wakeOf(draft), now.mono);
   return { state: stateOf(draft, wakeAt), effects: draft.effects };
@@ -114,7 +119,8 @@ function wakeOf(state: Draft): number {
   if (hasNews(state) && rosterOf(state).companions.length > 0) wake = Math.min(wake, state.nextGossipAt);
   for (const member of watchedMembers(state)) {
     wake = Math.min(wake, suspicionDeadline(state, member) ?? Infinity, member.portsDueAt ?? Infinity);
-    if (member.verdict === 'restarting') wake = Math.min(wake, member.restartingUntil ?? Infinity);
+    if (member.verdict === 'restarting') wake = Math.min(wake, graceUntil(state, member));
+    wake = Math.min(wake, member.router?.dueAt ?? Infinity);
   }
   return wake;
 }
@@ -141,6 +147,8 @@ function apply(draft: Draft, event: MembershipEvent): void {
       return onDisconnected(draft, event.peer);
     case 'ports':
       return onPorts(draft, event);
+    case 'router':
+      return onRouter(draft, event.peer, event.found);
     case 'members':
       return onMembers(draft, event.peers);
     case 'forgotten':

@@ -44,8 +44,21 @@ export type Member = {
   readonly linkingUntil: number | null;
   /** When to check the peer's ports next; null while it is connected, down or gone. */
   readonly portsDueAt: number | null;
+  /** Null while the agent answers; see `router-watch.ts`. */
+  readonly router: RouterWatch | null;
   readonly verdict: Verdict;
   readonly verdictAt: number;
+};
+
+type RouterWatch = {
+  /** When the agent fell silent. */
+  readonly since: number;
+  /** When to ask next; null once no answer matters. */
+  readonly dueAt: number | null;
+  readonly isOn: boolean;
+  /** When it last answered, or `since`. */
+  readonly onAt: number;
+  readonly servesUntil: number;
 };
 
 export type Suspicion = { readonly since: number; readonly by: readonly PeerId[] };
@@ -203,8 +216,8 @@ export function watchedMembers({ watched, members }: Draft): readonly Member[] {
   return watched.map((peer) => members.get(peer)).filter((member) => member !== undefined);
 }
 
-function hasTimer({ suspicion, portsDueAt, verdict }: Member): boolean {
-  return suspicion !== null || portsDueAt !== null || verdict === 'restarting';
+function hasTimer({ suspicion, portsDueAt, router, verdict }: Member): boolean {
+  return suspicion !== null || portsDueAt !== null || router?.dueAt != null || verdict === 'restarting';
 }
 
 const NO_SAMPLES: readonly number[] = [];
@@ -235,6 +248,7 @@ export function newMember(peer: PeerId, now: number): Member {
     restartingUntil: null,
     linkingUntil: null,
     portsDueAt: null,
+    router: null,
     verdict: 'unreachable',
     verdictAt: now,
   };

@@ -105,7 +105,9 @@ function patienceMs(draft: Draft, accused: Member, confirmations: number): numbe
 }
 
 function beginIncarnation(draft: Draft, peer: PeerId, incarnation: number): void {
+  const router = draft.members.get(peer)?.router ?? null;
   change(draft, peer, {
+    router: router && { ...router, since: draft.now, onAt: draft.now },
     incarnation,
     status: 'alive',
     isBehind: false,

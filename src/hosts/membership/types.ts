@@ -15,7 +15,7 @@ export type Evidence = {
   readonly peer: PeerId;
   readonly by: PeerId;
   readonly incarnation: number;
-  /** `gone`: agent and router refused; `agentOnly`: agent refused, router answers. */
+  /** `gone`: agent and router refused; `agentOnly`: agent refused, router's port open. */
   readonly found: 'gone' | 'agentOnly';
 };
 
@@ -54,6 +54,9 @@ export type SwimMessage =
 
 export type PortState = 'open' | 'refused' | 'timeout';
 
+/** `on`: the router has the peer's key, but does not vouch for its host. Its disk hangs, or it is too old to tell. */
+export type RouterState = 'serving' | 'on' | 'silent';
+
 export type MembershipEvent =
   | { readonly tag: 'tick' }
   | { readonly tag: 'message'; readonly from: PeerId; readonly message: SwimMessage }
@@ -62,6 +65,7 @@ export type MembershipEvent =
   | { readonly tag: 'onLan'; readonly peer: PeerId }
   | { readonly tag: 'disconnected'; readonly peer: PeerId }
   | { readonly tag: 'ports'; readonly peer: PeerId; readonly agent: PortState; readonly router: PortState }
+  | { readonly tag: 'router'; readonly peer: PeerId; readonly found: RouterState }
   /** The ledger's member list, self included. */
   | { readonly tag: 'members'; readonly peers: readonly PeerId[] }
   /** Other peers hold facts that we published in this incarnation but have no record of: our disk was rolled back. */
@@ -78,6 +82,7 @@ export type MembershipEvent =
 export type MembershipEffect =
   | { readonly tag: 'send'; readonly to: PeerId; readonly message: SwimMessage }
   | { readonly tag: 'probePorts'; readonly peer: PeerId }
+  | { readonly tag: 'askRouter'; readonly peer: PeerId }
   /** Other peers can reach this peer but we cannot, so our link to it may be broken. */
   | { readonly tag: 'challenge'; readonly peer: PeerId }
   /** A peer's distance changed; see `round-trips.ts`. */

@@ -19,6 +19,8 @@ type PeerDynos = {
   readonly from: readonly unknown[];
   readonly places: ReturnType<typeof routerPlaces>;
   readonly isFar: boolean;
+  /** Its agent has just fallen silent, and there is no verdict on its host yet. */
+  readonly isSuspect: boolean;
   /** An older agent never asks its dynos, so no visitor must wait for their answer. */
   readonly asks: boolean;
   readonly byApp: ReadonlyMap<AppId, readonly DynoFact[]>;
@@ -39,7 +41,7 @@ export function nextIndex(last: RouteIndex, state: PeerState): RouteIndex {
   const remote = new Map<PeerId, PeerDynos>();
   const places = placesIn(state);
   for (const [peer, facts] of state.facts) {
-    if (ROUTED_VERDICTS.has(verdictOf(state.membership, peer)))
+    if (ROUTED_VERDICTS.has(verdictOf(state.membership, peer)) || isSuspected(state, peer))
       remote.set(peer, peerDynos(last.remote.get(peer), state, facts, !areNear(places, state.self, peer)));
   }
   const local =
@@ -62,6 +64,7 @@ export function changedApps(last: RouteIndex, next: RouteIndex): Set<AppId> {
       before &&
       after &&
       before.isFar === after.isFar &&
+      before.isSuspect === after.isSuspect &&
       before.asks === after.asks &&
       JSON.stringify(before.places) === JSON.stringify(after.places)
         ? differing(before.byApp, after.byApp)
@@ -71,7 +74,10 @@ export function changedApps(last: RouteIndex, next: RouteIndex): Set<AppId> {
   return changed;
 }
 
-/** The known dynos of each of `apps`, local ones first. */
+/**
+ * The known dynos of each of `apps`, local ones first. Those of a suspected peer count only if no other can do their
+ * work. Its router may well answer, and routers notice by themselves if it does not.
+ */
 export function candidatesOf(
   { local, remote }: RouteIndex,
   self: PeerId,
@@ -79,13 +85,35 @@ export function candidatesOf(
 ): ReadonlyMap<AppId, readonly RouteCandidate[]> {
   const found = new Map<AppId, RouteCandidate[]>();
   for (const app of apps) found.set(app, local.get(app)?.map((life) => localCandidate(self, life)) ?? []);
-  for (const [peer, { byApp, places, isFar, asks }] of remote) {
+  const suspects = new Map<AppId, RouteCandidate[]>();
+  for (const [peer, { byApp, places, isFar, isSuspect, asks }] of remote) {
     for (const app of apps.intersection(byApp)) {
+      if (isSuspect && !suspects.has(app)) suspects.set(app, []);
+      const dynos = (isSuspect ? suspects : found).get(app);
       for (const fact of byApp.get(app) ?? [])
-        found.get(app)?.push(remoteCandidate(peer, places, asks ? fact : { ...fact, answer: 'good' }, isFar));
+        dynos?.push(remoteCandidate(peer, places, asks ? fact : { ...fact, answer: 'good' }, isFar));
     }
   }
+  for (const [app, dynos] of suspects) {
+    const others = found.get(app) ?? [];
+    others.push(...dynos.filter((dyno) => isLastRoute(dyno, others)));
+  }
   return found;
+}
+
+function isLastRoute(
+  { phase, type, replica, target }: RouteCandidate,
+  others: readonly RouteCandidate[],
+): boolean {
+  if (phase !== 'up' || target.canary === true) return false;
+  // A follower has the same type, but takes no clients.
+  if (replica?.role === 'primary') return true;
+  return !others.some((other) => other.type === type && other.phase === 'up' && other.target.canary !== true);
+}
+
+function isSuspected({ membership }: PeerState, peer: PeerId): boolean {
+  const member = membership.members.get(peer);
+  return member?.verdict === 'unreachable' && member.heardAt > -Infinity;
 }
 
 function peerDynos(
@@ -94,10 +122,11 @@ function peerDynos(
   facts: PeerFacts,
   isFar: boolean,
 ): PeerDynos {
-  const from = [facts, isFar, state.linkEnds.get(facts.peer), state.identity];
+  const isSuspect = isSuspected(state, facts.peer);
+  const from = [facts, isFar, isSuspect, state.linkEnds.get(facts.peer), state.identity];
   if (last !== undefined && isMadeFrom(last.from, from)) return last;
   const asks = (facts.format ?? 1) >= FORMAT_WITH_FALLBACKS;
-  return { from, isFar, asks, places: routerPlaces(state, facts), byApp: dynosByApp(facts) };
+  return { from, isFar, isSuspect, asks, places: routerPlaces(state, facts), byApp: dynosByApp(facts) };
 }
 
 type Groups = ReadonlyMap<AppId, readonly unknown[]>;

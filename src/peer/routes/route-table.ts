@@ -187,8 +187,8 @@ function membersOf(state: PeerState): Pick<RouteTable, 'members' | 'unheard'> {
 }
 
 function lostOf(state: PeerState, { remote }: RouteIndex): Pick<RouteTable, 'lost'> {
-  if (remote.size === state.facts.size) return {};
-  const lost = state.facts.values().filter(({ peer }) => !remote.has(peer));
+  const lost = [...state.facts.values()].filter(({ peer }) => remote.get(peer)?.isSuspect !== false);
+  if (lost.length === 0) return {};
   return { lost: Object.fromEntries(lost.map((facts) => [facts.peer, routerPlaces(state, facts)])) };
 }
 

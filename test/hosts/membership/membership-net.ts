@@ -180,6 +180,12 @@ export class MembershipNet {
       const answer = () => this.event(from, { tag: 'ports', peer: effect.peer, ...ports });
       this.later(ports.agent === 'timeout' ? 300 : 2, answer);
     }
+    if (effect.tag === 'askRouter') {
+      // A host with both ports open is silent only if it is frozen or cut off.
+      const ports = this.#ports.get(effect.peer);
+      const found = ports?.agent === 'refused' && ports.router === 'open' ? 'serving' : 'silent';
+      this.later(10, () => this.event(from, { tag: 'router', peer: effect.peer, found }));
+    }
     if (effect.tag !== 'send') return;
     this.sent += 1;
     const { to, message } = effect;

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { accepts } from '../../../agent/lib/processes/accepts.ts';
 import { listProcesses } from '../../../agent/lib/processes/process-tree.ts';
 import { readOrders, removeOrder } from '../../../agent/network/router/stops/order-files.ts';
-import { askOldRouter } from '../../../agent/network/router/stops/ask-old-router.ts';
+import { askOldRouter, askPulse } from '../../../agent/network/router/stops/ask-old-router.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import type { StopScope } from '../../../src/network/routing/stop-request.ts';
 import type { RouteTable } from '../../../src/network/routing/table.ts';
@@ -65,6 +65,15 @@ test('without the Engine, a container counts as running unless its volume proves
 
 test("a router without the peer's key does not count as that peer's", async () => {
   expect(await ask([], taker.peer)).toBe('silent');
+});
+
+test('a router vouches for its host only to members, and only with its own key', async () => {
+  const places = [{ host: '127.0.0.1', port: old.handle.proxyPort }];
+  const pulse = (peer = old.peer) => askPulse(taker.dir, { peer, places });
+  await runDynos();
+  expect([await pulse(), await pulse(taker.peer)]).toEqual(['serving', 'silent']);
+  await runDynos({ members: [] });
+  expect(await pulse()).toBe('on');
 });
 
 test('a router takes no order from a host that is not a member', async () => {

@@ -14,10 +14,11 @@ import { loosenPathFilter, raiseMacvlan } from './macvlan.ts';
 import { gatewaysOf, mustFindLink } from './neighbours.ts';
 import { startPassingBack, stopPassingBack } from './pass-back.ts';
 import { Renewer } from './renewer.ts';
-import { routerAnswers } from './router-watch.ts';
+import { RouterWatch } from './router-watch.ts';
 
 const TICK_MS = 1_000;
-const TICKS_PER_RENEWAL = 2;
+/** Every second tick, or every tick while the router's answers are slow. Otherwise the address would expire. */
+const RENEW_MS = 1_500;
 /** Announcements can be lost, above all on Wi-Fi. Linux also ignores a change within a second of the last. */
 const ANNOUNCE_AFTER_MS = [200, 1_100, 2_500, 5_000];
 /** How long connections to the former holder keep working. */
@@ -41,6 +42,7 @@ export class Addresses {
   readonly #onDropped: (held: readonly string[]) => void;
   readonly #renewer = new Renewer(() => this.#later(() => this.#repair()));
   readonly #inTurn = oneAtATime();
+  readonly #router = new RouterWatch();
   #routerPort = 0;
   #isWatching = false;
 
@@ -117,7 +119,10 @@ export class Addresses {
   async #take(address: string, formerHolder: readonly string[]): Promise<void> {
     const network = mustFindLink(address);
     const { link } = network;
-    const [isServed, gateways] = await Promise.all([routerAnswers(this.#routerPort), gatewaysOf(network)]);
+    const [isServed, gateways] = await Promise.all([
+      this.#router.answers(this.#routerPort),
+      gatewaysOf(network),
+    ]);
     if (!isServed) throw new Error('The router does not answer');
     if (gateways.some((gateway) => contains(`${gateway}/${isIPv6(gateway) ? 128 : 32}`, address)))
       throw new Error("It is the network's gateway");
@@ -176,13 +181,18 @@ export class Addresses {
   async #watch(): Promise<void> {
     if (this.#isWatching) return;
     this.#isWatching = true;
-    for (let tick = 1; !this.isIdle; tick += 1) {
+    let renewedAt = performance.now();
+    while (!this.isIdle) {
       await sleep(TICK_MS);
-      if (tick % TICKS_PER_RENEWAL === 0) this.#later(() => this.#renew());
-      if (await routerAnswers(this.#routerPort)) continue;
+      if (performance.now() - renewedAt >= RENEW_MS) {
+        renewedAt = performance.now();
+        this.#later(() => this.#renew());
+      }
+      if (await this.#router.answers(this.#routerPort)) continue;
       await this.#inTurn(() => this.#drop(this.#places, 'the router does not answer'));
       break;
     }
+    this.#router.close();
     this.#isWatching = false;
     // A request may have added an address during the drop.
     if (this.held.length > 0) void this.#watch();

@@ -3,10 +3,13 @@
  * work. The router notices this and ends, so that clients and the floating address go elsewhere. The agent starts a new
  * router once it runs again.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
 
 const LOOK_MS = 4_000;
 const BLOCKED_LOOKS = 6;
+const GLANCE_MS = 100;
+const GLANCES = 20;
 
 /** Calls `onBlocked` at each look once the process has stayed in one uninterruptible wait. A busy one wakes in between. */
 export function watchAgent(pid: number, onBlocked: () => void, lookMs: number = LOOK_MS): NodeJS.Timeout {
@@ -17,6 +20,17 @@ export function watchAgent(pid: number, onBlocked: () => void, lookMs: number = 
     known = wait;
     if (looks >= BLOCKED_LOOKS) onBlocked();
   }, lookMs).unref();
+}
+
+/** Whether the process is in an uninterruptible wait that lasts another 2 s. Resolves as soon as that wait ends. */
+export async function staysBlocked(pid: number): Promise<boolean> {
+  const wait = waitOf(pid);
+  if (wait === null) return false;
+  for (let glance = 0; glance < GLANCES; glance += 1) {
+    await sleep(GLANCE_MS, null, { ref: false });
+    if (waitOf(pid) !== wait) return false;
+  }
+  return true;
 }
 
 /** Identifies the main thread's wait by the number of its waits so far. Null if it is not blocked. */

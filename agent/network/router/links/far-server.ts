@@ -14,6 +14,7 @@ import type { PeerTls } from './peer-tls.ts';
 import { rejectionReply } from '../clients/reply.ts';
 import type { Roster } from '../io/roster.ts';
 import type { Connection, RouterCore } from '../router-core.ts';
+import { isPulseRequest } from '../../../../src/network/routing/pulse-request.ts';
 import { parseStopRequest } from '../../../../src/network/routing/stop-request.ts';
 import type { Stops, Sender } from '../stops/stops.ts';
 
@@ -75,6 +76,7 @@ function farOwner(
       if (port !== null) return serveFarPort(core, inbound, peer, port);
       const scope = parseStopRequest(head);
       if (scope !== null) return stops.serve(inbound, sender, scope);
+      if (isPulseRequest(head)) return stops.servePulse(inbound);
       const sent = parseLinkRequest(head);
       if (sent !== null) {
         inbound.write(writeFates(sent.map((each) => links.fateOf(peer, each))));

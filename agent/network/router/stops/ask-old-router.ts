@@ -7,6 +7,9 @@ import {
   type StopAnswer,
   type StopScope,
 } from '../../../../src/network/routing/stop-request.ts';
+import type { RouterState } from '../../../../src/hosts/membership/types.ts';
+import type { ResponseHead } from '../../../../src/network/routing/http1/response-head.ts';
+import { PULSE_REQUEST, saysServing } from '../../../../src/network/routing/pulse-request.ts';
 import type { Place } from '../../../../src/place.ts';
 import { askRouter } from '../links/ask-router.ts';
 import { dialPeer } from '../links/dial-peer.ts';
@@ -21,23 +24,36 @@ const STOP_MS = 40_000;
 /** `deaf`: the router has the peer's key, but is too old for the request, or has not answered it. */
 export type RouterReply = StopAnswer | 'deaf' | 'silent';
 
+type Host = { readonly peer: PeerId; readonly places: readonly Place[] };
+
+export async function askOldRouter(dir: string, host: Host, scope: StopScope): Promise<RouterReply> {
+  const head = await ask(dir, host, writeStopRequest(scope), scope.length === 0 ? LOOK_MS : STOP_MS);
+  return typeof head === 'string' ? head : (parseStopAnswer(head) ?? 'deaf');
+}
+
+/** Unlike the question of what runs there, this costs the router little more than the handshake. */
+export async function askPulse(dir: string, host: Host): Promise<RouterState> {
+  const head = await ask(dir, host, PULSE_REQUEST, LOOK_MS);
+  if (head === 'silent') return head;
+  return head !== 'deaf' && saysServing(head) ? 'serving' : 'on';
+}
+
 /** An open port proves too little: the kernel accepts for a frozen router, and another host may have got the address. */
-export async function askOldRouter(
+async function ask(
   dir: string,
-  { peer, places }: { readonly peer: PeerId; readonly places: readonly Place[] },
-  scope: StopScope,
-): Promise<RouterReply> {
+  { peer, places }: Host,
+  request: string,
+  withinMs: number,
+): Promise<ResponseHead | 'deaf' | 'silent'> {
   const socket = places.length === 0 ? null : await dial(dir, peer, places);
   if (socket === null) return 'silent';
   socket.on('error', () => {});
-  using _ = setTimeout(() => socket.destroy(), scope.length === 0 ? LOOK_MS : STOP_MS);
-  const answer = await new Promise<StopAnswer | null>((resolve) =>
-    askRouter(socket, writeStopRequest(scope), (got) =>
-      resolve(typeof got === 'string' ? null : parseStopAnswer(got.head)),
-    ),
+  using _ = setTimeout(() => socket.destroy(), withinMs);
+  const head = await new Promise<ResponseHead | 'deaf'>((resolve) =>
+    askRouter(socket, request, (got) => resolve(typeof got === 'string' ? 'deaf' : got.head)),
   );
   socket.destroy();
-  return answer ?? 'deaf';
+  return head;
 }
 
 async function dial(dir: string, peer: PeerId, places: readonly Place[]): Promise<TLSSocket | null> {

@@ -12,6 +12,7 @@ import {
   type Resident,
   type Rivals,
 } from '../../../../src/network/routing/stop-request.ts';
+import { writePulse } from '../../../../src/network/routing/pulse-request.ts';
 import type { RouteTable } from '../../../../src/network/routing/table.ts';
 import type { Inbound } from '../clients/inbound.ts';
 import type { Responder } from '../clients/responder.ts';
@@ -31,6 +32,7 @@ type Parts = {
   readonly dir: string;
   readonly table: () => RouteTable | null;
   readonly tellAgent: (order: StopOrder) => void;
+  readonly isAgentBlocked: () => Promise<boolean>;
   /** Stops serving visitors. */
   readonly close: () => void;
 };
@@ -47,8 +49,7 @@ export class Stops {
   }
 
   serve(inbound: Inbound, { peer: by, address }: Sender, scope: StopScope): Responder {
-    let isGone = false;
-    const answer = async (): Promise<void> => {
+    const answer = async (): Promise<string> => {
       // Members repeat the order for a removed host until it is confirmed.
       const order = { id: scope === 'all' ? `removal-${by}` : randomUUID(), by, volumes: scope };
       const hasStopped = scope.length === 0 || (await this.#obey(order, address));
@@ -56,21 +57,14 @@ export class Stops {
       const [apps, folders] = [left.flatMap(({ app }) => app ?? []), left.flatMap((each) => each.folders)];
       // Closing also ends this connection.
       if (scope === 'all') setTimeout(this.#parts.close, ANSWERED_MS);
-      if (isGone) return;
-      inbound.write(writeStopAnswer({ hasStopped, apps, folders }));
-      inbound.endResponse(true);
+      return writeStopAnswer({ hasStopped, apps, folders });
     };
-    answer().catch((error: unknown) => {
-      note(error);
-      inbound.destroy();
-    });
-    return {
-      onBody() {},
-      onBodyEnd() {},
-      onClientDrain() {},
-      onBadBody: () => inbound.destroy(),
-      onGone: () => void (isGone = true),
-    };
+    return respond(inbound, answer());
+  }
+
+  /** Tells a member that misses the agent whether to wait for it. */
+  servePulse(inbound: Inbound): Responder {
+    return respond(inbound, this.#parts.isAgentBlocked().then(writePulse));
   }
 
   /** Call this after each new table. */
@@ -140,6 +134,27 @@ export class Stops {
     if (await helper.isListening())
       await helper.ask('agentAway', { heir: heir.replaceAll(/^::ffff:|%.*/g, '') });
   }
+}
+
+function respond(inbound: Inbound, answer: Promise<string>): Responder {
+  let isGone = false;
+  const send = async (): Promise<void> => {
+    const text = await answer;
+    if (isGone) return;
+    inbound.write(text);
+    inbound.endResponse(true);
+  };
+  send().catch((error: unknown) => {
+    note(error);
+    inbound.destroy();
+  });
+  return {
+    onBody() {},
+    onBodyEnd() {},
+    onClientDrain() {},
+    onBadBody: () => inbound.destroy(),
+    onGone: () => void (isGone = true),
+  };
 }
 
 /** Unlike `console.error`, this does not block the router if the log's disk hangs. */

@@ -53,17 +53,20 @@ export function* absentHosts(sight: OwnSight): Generator<Problem> {
   const [isInMinority, cutOff] = [!seesMajority(statuses), whyCutOff(statuses)];
   const byPeer = new Map(statuses.map((status) => [status.peer, status]));
   for (const { peer, since } of view.members.values().filter(({ state }) => state === 'member')) {
-    const { verdict, facts = null } = byPeer.get(peer) ?? {};
+    const { verdict, facts = null, isRouterOn = false } = byPeer.get(peer) ?? {};
     const state = verdict ?? (peer === self ? 'alive' : 'unknown');
     if (state === 'alive') continue;
     const host = currentName(view, peer, facts);
     const [isDown, hasVolumes] = [state === 'down' || state === 'gone', volumesAt(view, peer).length > 0];
+    // Notifications do not ask the router, and a busy one can miss the doctor's single question.
+    const look = sight.looks?.get(peer);
+    const signs = look?.isOn === true ? look : { isOn: isRouterOn, obeys: false, apps: [] };
     const harm = {
       effects: effectsOf(sight, peer),
       waiting: waitingVolumes(sight, peer),
       isInMinority,
       cutOff,
-      stillOn: stillOnText(view, peer, sight.looks?.get(peer)),
+      stillOn: stillOnText(view, peer, signs),
     };
     yield isJoining({ state, version: facts?.version ?? null, since: isoTime(since.ms) }, now)
       ? problem('peer_joining', { host })

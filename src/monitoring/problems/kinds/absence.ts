@@ -30,11 +30,14 @@ export function absenceText(given: Absence): Description {
     ...(cutOff === null ? forecastsOf(waiting) : []),
     ...unique(effects.flatMap(({ note }) => note ?? [])),
   );
-  const check = `Check its power, network and agent. ${recoverAdvice(given) ?? 'See `kith doctor`'}`;
+  const check = `${stillOn === null ? 'Check its power, network and agent' : START_AGENT}. ${recoverAdvice(given) ?? 'See `kith doctor`'}`;
   return {
     about: peer,
     what: `Host "${host}" is ${state}`,
     hint: 'It may be restarting or disconnected. Check again in a moment',
+    ...(state === 'restarting' && {
+      hint: 'Its agent is restarting or busy, and its apps keep running. Check again in a moment',
+    }),
     ...(isDown && {
       severity: 'error',
       detail,

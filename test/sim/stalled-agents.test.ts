@@ -1,0 +1,121 @@
+import { expect, test } from 'vitest';
+import { verdictOf } from '../../src/hosts/membership/membership.ts';
+import { isRouterOn } from '../../src/hosts/membership/router-watch.ts';
+import { routeTable } from '../../src/peer/routes/route-table.ts';
+import { FailoverStage } from './failover-stage.ts';
+import type { SimPeer } from './sim-peer.ts';
+import { Stage } from './stage.ts';
+
+const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 2) }, (_, index) => index + 1);
+const HOUR_MS = 3_600_000;
+
+const sees = (by: SimPeer, of: SimPeer) => verdictOf(by.state.membership, of.peer);
+
+function withApp(peers: number, seed: number, dynos = 1) {
+  const stage = new Stage(peers, seed);
+  const app = stage.deployed('blog', dynos);
+  stage.run(5_000);
+  const host = stage.peers.find(({ state }) => state.dynos.size > 0)!;
+  const others = stage.peers.filter((peer) => peer !== host);
+  const routed = (at: SimPeer) =>
+    routeTable(at.routesOf!, 0, { domain: null, internalHost: null }).apps[app]!.up.map(({ peer }) => peer);
+  return { stage, host, others, other: others[0]!, routed };
+}
+
+test.for([2, 3, 12])(
+  'among %i hosts, the only dyno of a stalled agent keeps its route and its host',
+  (peers) => {
+    for (const seed of SEEDS) {
+      const { stage, host, others, routed } = withApp(peers, seed);
+      const starts = stage.peers.map((peer) => stage.starts(peer));
+      host.stall(25_000, 'serving');
+      for (let ms = 0; ms < 35_000; ms += 50) {
+        stage.run(50);
+        expect(others.map(routed).join(), `after ${ms} ms`).toBe(others.map(() => host.peer).join());
+      }
+      expect(stage.peers.map((peer) => stage.starts(peer))).toEqual(starts);
+      expect(new Set(others.map((each) => sees(each, host)))).toEqual(new Set(['alive']));
+    }
+  },
+);
+
+test('a suspected host gets no visitors while another has a dyno', () => {
+  const { stage, host, other, routed } = withApp(3, 1, 3);
+  host.crash('power-off');
+  stage.until('it is missed', () => sees(other, host) === 'unreachable', 5_000);
+  expect(routed(other)).toHaveLength(2);
+});
+
+test('a stall that never ends loses its dynos after 30 s, and its host is still known to be on', () => {
+  const { stage, host, other, routed } = withApp(3, 1);
+  host.stall(HOUR_MS, 'serving');
+  stage.run(29_000);
+  expect(sees(other, host)).toBe('restarting');
+  stage.run(15_000);
+  expect([sees(other, host), routed(other).length]).toEqual(['down', 1]);
+  expect(isRouterOn(other.state.membership, host.peer)).toBe(true);
+});
+
+test('a host that dies during a stall gets no more time', () => {
+  const { stage, host, other } = withApp(3, 1);
+  host.stall(HOUR_MS, 'serving');
+  stage.run(8_000);
+  host.crash('power-off');
+  stage.run(3_100);
+  expect(sees(other, host)).toBe('down');
+});
+
+test.for(['primary', 'follower', 'witness'] as const)('a stalled agent of the %s changes no role', (role) => {
+  for (const seed of SEEDS) {
+    const stage = new FailoverStage(3, seed);
+    const { roles } = stage;
+    for (const ms of [3_000, 8_000, 25_000]) {
+      stage.cast()[role].stall(ms, 'serving');
+      expect(stage.pauseIn(ms + 15_000)).toBeLessThan(1_000);
+      expect(stage.roles).toEqual(roles);
+    }
+  }
+});
+
+test.for<[string, (stage: FailoverStage, host: SimPeer) => unknown]>([
+  ['loses power', (_, host) => host.crash('power-off')],
+  ['freezes', (stage, host) => stage.freeze(host, HOUR_MS)],
+  ['waits for a hung disk', (stage, host) => [host.stall(HOUR_MS, 'on'), stage.servers.unwritable.add(host)]],
+])('a primary whose host %s gets no time to recover', ([, strike]) => {
+  for (const seed of SEEDS) {
+    const stage = new FailoverStage(3, seed);
+    strike(stage, stage.cast().primary);
+    expect(stage.pauseIn(15_000)).toBeLessThan(8_000);
+  }
+});
+
+/** Holds up the follower's server until it is dropped. Returns how long it then takes to be in sync again. */
+function drop(stage: FailoverStage): number {
+  const { clock } = stage.sim;
+  stage.servers.unwritable.add(stage.cast().follower);
+  stage.until('it is dropped', () => !stage.roles.isInSync, 10_000);
+  stage.servers.unwritable.clear();
+  const began = clock.now;
+  stage.untilSafe();
+  return Math.floor((clock.now - began) / 10_000) * 10;
+}
+
+test('a slow follower stays out for longer each time, until it has kept up for a while', () => {
+  const stage = new FailoverStage(2);
+  expect([1, 2, 3, 4].map(() => drop(stage))).toEqual([0, 10, 20, 40]);
+  stage.run(600_000);
+  expect(drop(stage)).toBe(0);
+});
+
+test.for([false, true])(
+  'a follower moves at its fourth drop, unless a user chose its host: %s',
+  (isChosen) => {
+    const stage = new FailoverStage(3);
+    const { primary, follower, witness } = stage.cast();
+    if (isChosen) stage.do(primary, stage.wish(true, follower.peer));
+    for (let count = 0; count < 3; count += 1) drop(stage);
+    expect(stage.cast().follower.name).toBe(follower.name);
+    drop(stage);
+    expect(stage.cast().follower.name).toBe((isChosen ? follower : witness).name);
+  },
+);
