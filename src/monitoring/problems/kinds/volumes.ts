@@ -396,7 +396,7 @@ function strandedText(
   ].join('');
   return {
     what: `The volume "${volume}" of "${app}" is on "${host}", which is not reachable. Its live copy on "${holder}" is ${formatDuration(given.ageMs)} old${flaws}`,
-    hint: `The copy ${forecastText(given.forecast)}. Start "${host}", which loses nothing. To go on with the copy, run \`kith volumes:recover ${volume} -a ${app}\``,
+    hint: `The copy ${forecastText(given.forecast)}. Start ${given.forecast.tag === 'agent' ? 'the agent of ' : ''}"${host}", which loses nothing. To go on with the copy, run \`kith volumes:recover ${volume} -a ${app}\``,
     remedy: { type: 'recover_volume', app, volume },
   };
 }
