@@ -64,7 +64,6 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/data/live-copy-engine/seed-files.ts': 'await syncFileSystem; await moveDurably',
     'agent/network/network-helper/addresses/journal.ts': 'replaceFileSync',
     'agent/network/pages/page-cache.ts': 'replaceFileSync',
-    'agent/peer/examine-host.ts': 'await file.sync',
     'agent/peer/output-positions.ts': 'await replaceFile',
     'agent/network/router/agent-side/certificate.ts': 'await replaceFile',
     'agent/dynos/runtimes/docker/launch-files.ts': 'await replaceFile',
