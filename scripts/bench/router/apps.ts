@@ -11,7 +11,8 @@ export const SMALL: BenchApp = {
     template: nginxConfig(
       'dyno',
       'access_log off; open_file_cache max=1; ' +
-        'server { listen PORT backlog=1024; root .; output_buffers 1 64k; location = / { return 200 "PORT"; } }',
+        'server { listen PORT backlog=1024; root .; output_buffers 1 64k; location = / { return 200 "PORT"; } ' +
+        'location = /private.html { alias page.html; add_header Cache-Control private; } }',
     ),
     'page.html': 'x'.repeat(PAGE_BYTES),
   },

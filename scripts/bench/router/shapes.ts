@@ -18,6 +18,13 @@ export const PAGE: Shape = {
   isPost: false,
 };
 
+/** Marked as private, so the router cannot keep its compressed form. */
+export const FRESH_PAGE: Shape = {
+  ...PAGE,
+  title: 'GET of a 32 KB page, compressed anew',
+  path: '/private.html',
+};
+
 export const SHAPES: readonly Shape[] = [
   { title: 'GET', protocol: 'http', path: '/', isPost: false },
   { title: 'HTTPS GET', protocol: 'https', path: '/', isPost: false },
