@@ -311,3 +311,18 @@ test('closes a connection that never begins its handshake', async () => {
   const socket = connect(far.handle.proxyPort, '127.0.0.1').on('error', () => {});
   await eventually(() => socket.resume().destroyed, { withinMs: 60_000 });
 });
+
+test('a burst of 300 long polls reaches a remote dyno, and so does the request that ends them', async () => {
+  const polls: (() => void)[] = [];
+  await using dyno = await httpDyno((request, response) => {
+    polls.push(() => response.end('news'));
+    if (request.method === 'POST') for (const end of polls) end();
+  });
+  await using near = await startRouter({ ...PATIENT, firstByteMs: 120_000 });
+  await using far = await startRouter();
+  await link(near, far, dyno, [farTarget(far, dyno)]);
+  const replies = Array.from({ length: 300 }, () => send(near.handle.httpPort));
+  await expect.poll(() => polls.length, { timeout: 60_000 }).toBe(replies.length);
+  await send(near.handle.httpPort, { method: 'POST' });
+  for (const { body } of await Promise.all(replies)) expect(body).toBe('news');
+});
