@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { CompressionBudget } from '../../../src/network/routing/compression/compression-budget.ts';
+import { GzipMemory } from '../../../src/network/routing/compression/gzip-memory.ts';
 import { LoadSpread } from '../../../src/network/routing/load-spread.ts';
 import type { ListenOptions, RouterMessage } from './control/control.ts';
 import { ClientTls } from './clients/client-tls.ts';
@@ -57,6 +58,7 @@ export function createCore({ dir, tls, settings, requests, logs, tell }: Parts):
     keepalives,
     bodyRoom: new BodyRoom(join(dir, 'router'), settings),
     compression: new CompressionBudget(settings),
+    gzips: new GzipMemory(),
     inquiries: new Inquiries(links, settings),
     clientTls: new ClientTls(() => routes.table),
     handshakes: new Set(),

@@ -1,6 +1,7 @@
 import type { DynoId, PeerId } from '../../../src/ids.ts';
 import type { LoadSpread } from '../../../src/network/routing/load-spread.ts';
 import type { CompressionBudget } from '../../../src/network/routing/compression/compression-budget.ts';
+import type { GzipMemory } from '../../../src/network/routing/compression/gzip-memory.ts';
 import type { ClientTls } from './clients/client-tls.ts';
 import type { Counter } from '../../lib/counter.ts';
 import type { Deadlines } from './io/deadlines.ts';
@@ -39,6 +40,7 @@ export type RouterCore = {
   readonly keepalives: Keepalives;
   readonly bodyRoom: BodyRoom;
   readonly compression: CompressionBudget;
+  readonly gzips: GzipMemory;
   readonly links: PeerLinks;
   readonly inquiries: Inquiries;
   readonly deadlines: Deadlines;

@@ -297,3 +297,12 @@ test('a client that reads nothing stops the dyno', async () => {
   while (pieces < 100 && (await isTaken())) pieces += 1;
   expect(pieces).toBeLessThan(100);
 });
+
+test('sends the current body of a repeated page, even if its ETag and length stay the same', async () => {
+  await setApp({ compresses: true });
+  const changed = PAGE.subarray(1, SMALL_PAGE.length + 1);
+  for (const body of [SMALL_PAGE, SMALL_PAGE, SMALL_PAGE, changed, changed, SMALL_PAGE]) {
+    answerWith(body, { etag: '"same"' });
+    expect(gunzipSync(await buffer(await open(own.handle.httpPort))).equals(body)).toBe(true);
+  }
+});

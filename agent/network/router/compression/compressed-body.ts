@@ -15,6 +15,9 @@ export interface BodyOutput {
   /** The body stays as it is. `received` has the dyno's framing, and the rest must bypass the `CompressedBody`. */
   startPlain(received: readonly Buffer[]): void;
   startGzip(length: number | 'chunked'): void;
+  /** Returns the compressed form of a whole body, if it is known. */
+  recall?(content: Buffer): Buffer | null;
+  remember?(content: Buffer, gzip: Buffer): void;
   /** Takes compressed content, without framing. */
   send(content: Buffer): void;
 }
@@ -68,6 +71,12 @@ export class CompressedBody {
 
   /** @param chunk has the dyno's framing, and is valid only during this call */
   push(chunk: Buffer): void {
+    const known = chunk.length === this.#length ? this.#output.recall?.(chunk) : null;
+    if (known != null) {
+      this.close();
+      this.#output.startGzip(known.length);
+      return this.#output.send(known);
+    }
     const own = Buffer.from(chunk);
     if (this.#state === 'sampling') this.#received.push(own);
     this.#receivedBytes += own.length;
@@ -116,8 +125,10 @@ export class CompressedBody {
   #choose(isWhole: boolean): void {
     if (!this.#hasSample) return this.giveUp();
     const bytes = this.#waitingBytes;
+    const [first] = this.#waiting;
     const compressed = this.#compress(isWhole);
     if (this.#savedBytes < Math.max(bytes * SAVED_SHARE_MIN, this.#reserveBytes)) return this.giveUp();
+    if (first?.length === this.#length) this.#output.remember?.(first, compressed);
     if (isWhole) this.close();
     else this.#stopSampling('compressing');
     this.#output.startGzip(isWhole && this.trailers.length === 0 ? compressed.length : 'chunked');

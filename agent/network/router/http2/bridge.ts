@@ -46,6 +46,7 @@ export abstract class Bridge extends Duplex implements Copier {
     const trailers: Header[] = [];
     const body = length === 'chunked' ? new ChunkedScanner(false, trailers) : scanBody(length);
     this.#sink = { stream, body };
+    if (length !== 'chunked') return;
     stream.on('wantTrailers', () => {
       if (body.isDone)
         this.#guard(() => sendFields(fieldsToHttp2(trailers), (all) => stream.sendTrailers(all)));

@@ -31,7 +31,8 @@ export class ClientBridge extends Bridge implements Upload {
       window.add(this);
       this.once('close', () => window.delete(this));
     }
-    if (!this.#isWebSocket)
+    if (stream.endAfterHeaders && !this.#isWebSocket) stream.resume();
+    else if (!this.#isWebSocket)
       this.receiveBody(stream, isChunked, mayBeLarge ? (bytes) => window.count(bytes) : undefined);
     // Node emits `aborted` in the middle of closing the stream.
     stream.on('aborted', () => process.nextTick(() => this.#onClose()));

@@ -4,6 +4,7 @@ import { forwardResponse } from '../../../../src/network/routing/http1/rewrite.t
 import { httpDate } from '../clients/http-date.ts';
 import type { Inbound } from '../clients/inbound.ts';
 import { negotiate } from '../../../../src/network/routing/compression/negotiate.ts';
+import { gzipKey } from '../../../../src/network/routing/compression/gzip-memory.ts';
 import { withHeaders } from '../../../../src/network/routing/http1/edit-head.ts';
 import type { Header } from '../../../../src/network/routing/http1/http-syntax.ts';
 import { CompressedBody, type BodyOutput } from '../compression/compressed-body.ts';
@@ -25,6 +26,7 @@ export class ResponseRelay implements BodyOutput {
   /** Set while the body is compressed, or may still be. */
   #compressed: CompressedBody | null = null;
   #gzipHead: ResponseHead | null = null;
+  #gzipKey: string | null = null;
   /** The dyno's response status, or null until it arrives. */
   status: number | null = null;
   /** The final head, unless it switched protocols. */
@@ -61,7 +63,17 @@ export class ResponseRelay implements BodyOutput {
     const { compression, settings } = this.#core;
     if (choices?.gzip == null || !compression.enter(performance.now())) return;
     this.#gzipHead = choices.gzip;
+    this.#gzipKey =
+      typeof head.body === 'number' ? gzipKey(this.#request.host, head.headers, head.body) : null;
     this.#compressed = new CompressedBody(head.body, compression, settings.compressionWaitMs, this);
+  }
+
+  recall(content: Buffer): Buffer | null {
+    return this.#gzipKey === null ? null : this.#core.gzips.find(this.#gzipKey, content);
+  }
+
+  remember(content: Buffer, gzip: Buffer): void {
+    if (this.#gzipKey !== null) this.#core.gzips.offer(this.#gzipKey, content, gzip);
   }
 
   startPlain(received: readonly Buffer[]): void {

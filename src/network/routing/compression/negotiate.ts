@@ -70,9 +70,9 @@ function wantsGzip({ minor, headers }: RequestHead): boolean {
 function mayChange({ status, body, headers }: ResponseHead): boolean {
   if (status === 205 || status === 206 || body === 0) return false;
   if (typeof body === 'number' && body > COMPRESSED_BYTES_MAX) return false;
-  const trailers = (valueOf(headers, 'trailer') ?? '').toLowerCase().split(/[\t ,]+/);
-  const fields = [...headers.map(({ key }) => key), ...trailers];
-  if (forbidsChange(headers) || fields.some((key) => EXACT.test(key))) return false;
+  const trailers = valueOf(headers, 'trailer')?.toLowerCase();
+  if (trailers?.split(/[\t ,]+/).some((key) => EXACT.test(key)) === true) return false;
+  if (forbidsChange(headers) || headers.some(({ key }) => EXACT.test(key))) return false;
   return (
     !/^attachment/i.test(valueOf(headers, 'content-disposition') ?? '') &&
     valueOf(headers, 'x-accel-buffering') !== 'no'

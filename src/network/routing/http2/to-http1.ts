@@ -100,7 +100,7 @@ function fieldLines(
     // Browsers send each cookie as a separate field (RFC 9113 8.2.3).
     if (name === 'cookie') cookies += cookies === '' ? value : `; ${value}`;
     else if (!name.startsWith(':') && !isLeftOut(name, value))
-      text += `${oneLine(capitalised(name))}: ${oneLine(value)}\r\n`;
+      text += `${capitalised(name)}: ${oneLine(value)}\r\n`;
   }
   return cookies === '' ? text : text + line(`Cookie: ${cookies}`);
 }
@@ -109,7 +109,9 @@ function fieldLines(
 function capitalised(name: string): string {
   return (
     CAPITALISED.get(name) ??
-    name.replace(/(?:^|-)[a-z]/g, (start) => start.toUpperCase()).replace('-Websocket-', '-WebSocket-')
+    oneLine(name)
+      .replace(/(?:^|-)[a-z]/g, (start) => start.toUpperCase())
+      .replace('-Websocket-', '-WebSocket-')
   );
 }
 

@@ -42,14 +42,17 @@ export function responseToHttp2({ status, headers }: ResponseHead, isWebSocket: 
 }
 
 export function fieldsToHttp2(headers: readonly Header[]): Fields {
-  const fields = new Map<string, string | string[]>();
+  const fields: Fields = {};
   for (const { key, value } of headers) {
     if (HTTP1_ONLY.has(key)) continue;
-    const earlier = fields.get(key);
+    const earlier = Object.hasOwn(fields, key) ? fields[key] : undefined;
     if (Array.isArray(earlier)) earlier.push(value);
-    else fields.set(key, earlier === undefined ? value : [earlier, value]);
+    else if (earlier !== undefined) fields[key] = [earlier, value];
+    else if (key === '__proto__')
+      Object.defineProperty(fields, key, { value, enumerable: true, writable: true });
+    else fields[key] = value;
   }
-  return Object.fromEntries(fields);
+  return fields;
 }
 
 /** Joins repeated fields with commas, which keeps their meaning (RFC 9110 5.3). */
