@@ -19,6 +19,7 @@ import {
 } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { makeFolderDurably, moveDurably, syncFolder } from '../../../../outside/replace.ts';
+import { PacedFile } from '../../../lib/files/paced-file.ts';
 
 type Entry = {
   readonly size: number;
@@ -43,6 +44,9 @@ export type Answer = {
 
 /** By the caller's random key. Unlike a descriptor, that cannot mean another file in the next helper. */
 const opened = new Map<string, FileHandle>();
+const paced = new Map<string, PacedFile>();
+/** See statfs(2). A mounted cloud drive may upload the whole file at each sync, so FUSE is not paced. */
+const FUSE = 0x65735546;
 
 /** In the agent, use these only for its data directory. */
 export const DIRECT_CALLS = {
@@ -82,6 +86,8 @@ export const DIRECT_CALLS = {
 
   async open(key: string, path: string, flags: 'r' | 'a' | 'wx'): Promise<void> {
     opened.set(key, await open(path, flags, 0o600));
+    if (flags === 'wx' && (await statfs(path).catch(() => null))?.type !== FUSE)
+      paced.set(key, new PacedFile(path));
   },
 
   /** Returns fewer bytes only at the end of the file. */
@@ -96,13 +102,18 @@ export const DIRECT_CALLS = {
     return piece.subarray(0, filled);
   },
 
-  append: (key: string, bytes: Uint8Array): Promise<void> => mustBeOpen(key).appendFile(bytes),
+  async append(key: string, bytes: Uint8Array): Promise<void> {
+    for await (const slice of paced.get(key)?.slices(bytes) ?? [bytes])
+      await mustBeOpen(key).appendFile(slice);
+  },
+
   truncate: (key: string, bytes: number): Promise<void> => mustBeOpen(key).truncate(bytes),
   sync: (key: string): Promise<void> => mustBeOpen(key).sync(),
 
   async close(key: string): Promise<void> {
     const file = mustBeOpen(key);
     opened.delete(key);
+    paced.delete(key);
     await file.close();
   },
 };
