@@ -70,6 +70,7 @@ const DIRECT_SPAWNS = {
   'supervises a process of Kith over IPC': [
     'agent/{api/installs/child,hosts/upgrades/supervisor}.ts',
     'agent/network/router/{control/succession,workers/worker}.ts',
+    'agent/data/backups/folder-helper/folder-helper.ts',
   ],
   'asks git synchronously, while modules load': ['outside/build.ts'],
   'supervises a dyno': ['agent/dynos/runtimes/keeper/kept-dyno.ts'],
@@ -112,6 +113,7 @@ const OWN_LOOPS = {
     '{dynos/runtimes/docker/docker-dyno,sites/{entrance/lane-pool,link/connection}}.ts',
   ],
   'ends with one job': [
+    'data/backups/folder-helper/folder-helper.ts',
     'boot/joining/{join-status,refill-store}.ts',
     'data/backups/{cluster/watching-hosts,test-restores/within-budget}.ts',
     '{lib/waiting/unless-late,dynos/one-offs/end-dyno,peer/dyno-manager}.ts',
