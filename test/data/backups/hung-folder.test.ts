@@ -11,8 +11,6 @@ import { deviceOf } from '../../../agent/lib/files/device-of.ts';
 import { textOrEmpty } from '../../../agent/lib/files/text-or-empty.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 
-const TAGS = { tags: ['bindfs'], timeout: 180_000 };
-
 /** Unlike `expect.poll`, leaves the fake clock alone. */
 async function until(isTrue: () => boolean): Promise<void> {
   while (!isTrue()) await sleep(50);
@@ -58,7 +56,7 @@ async function failsAfter(seconds: number, work: Promise<unknown>): Promise<void
   await expect(work).rejects.toThrow(/^The folder ".*nas" is not responding$/);
 }
 
-test('a share may take 45 seconds to wake, and its helper ends when idle', TAGS, async () => {
+test('a share may take 45 seconds to wake, and its helper ends when idle', { tags: ['bindfs'] }, async () => {
   const { server, storage, silent, helpers } = await openShare();
   server.kill('SIGSTOP');
   const written = storage.write('kith-a', [Buffer.from('data')]);
@@ -74,7 +72,7 @@ test('a share may take 45 seconds to wake, and its helper ends when idle', TAGS,
 
 test(
   'a hung share costs one process, blocks nothing else, and takes no write before a late deletion',
-  TAGS,
+  { tags: ['bindfs'] },
   async () => {
     const { real, path, server, storage, silent, helpers } = await openShare();
     await storage.write('kith-a', [Buffer.from('old')]);
@@ -96,24 +94,28 @@ test(
   },
 );
 
-test('a new mount works while the old one hangs, and the failed write leaves nothing', TAGS, async () => {
-  const { real, server, storage, mount, unmount } = await openShare();
-  let isCut = false;
-  async function* cut() {
-    yield Buffer.from('data');
-    isCut = server.kill('SIGSTOP');
-  }
-  const written = storage.write('kith-a', cut());
-  await until(() => isCut);
-  await failsAfter(61, written);
-  unmount();
-  await mount();
-  vi.advanceTimersByTime(5_000);
-  await storage.write('kith-b', [Buffer.from('data')]);
-  expect(readdirSync(real)).toEqual(['.kith-backups', 'kith-b']);
-});
+test(
+  'a new mount works while the old one hangs, and the failed write leaves nothing',
+  { tags: ['bindfs'] },
+  async () => {
+    const { real, server, storage, mount, unmount } = await openShare();
+    let isCut = false;
+    async function* cut() {
+      yield Buffer.from('data');
+      isCut = server.kill('SIGSTOP');
+    }
+    const written = storage.write('kith-a', cut());
+    await until(() => isCut);
+    await failsAfter(61, written);
+    unmount();
+    await mount();
+    vi.advanceTimersByTime(5_000);
+    await storage.write('kith-b', [Buffer.from('data')]);
+    expect(readdirSync(real)).toEqual(['.kith-backups', 'kith-b']);
+  },
+);
 
-test('a stopping agent does not wait for a hung share', TAGS, async () => {
+test('a stopping agent does not wait for a hung share', { tags: ['bindfs'] }, async () => {
   const { server, storage, closing, silent } = await openShare();
   server.kill('SIGSTOP');
   const checked = storage.check();
