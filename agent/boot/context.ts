@@ -114,13 +114,15 @@ export async function openContext(
   loop.perform('saveNaps', ({ naps }) => tasks.run('save naps', () => store.putRecord('naps', naps)));
   loop.perform('alarm', ({ fields, text }) => log.warn(fields, text));
   registerMeshEffects(loop, { mesh, store, tasks });
-  loop.perform('askRouter', ({ peer }) =>
-    tasks.run('ask a router', async () => {
-      const { askPulse } = await import('../network/router/stops/ask-old-router.ts');
-      const found = await askPulse(dir.path, { peer, places: lastRouterPlaces(loop.state, peer) });
-      loop.dispatch({ tag: 'router', peer, found });
-    }),
-  );
+  const askRouter = async (peer: PeerId): Promise<void> => {
+    const { askPulse } = await import('../network/router/stops/ask-old-router.ts');
+    const found = await askPulse(dir.path, { peer, places: lastRouterPlaces(loop.state, peer) });
+    loop.dispatch({ tag: 'router', peer, found });
+  };
+  // This is not a task, because closing would then wait for a dead host. The failure detector repeats the question.
+  loop.perform('askRouter', ({ peer }) => {
+    askRouter(peer).catch((err: unknown) => log.warn({ peer, err }, 'cannot ask a router'));
+  });
   return {
     ...options,
     ...storeAndMesh,

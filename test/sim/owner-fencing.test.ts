@@ -16,7 +16,7 @@ function outage(
   stage.oldHosts.without = without;
   writer.runtime.ignoresSigterm = true;
   if (fault === 'dead') writer.crash('agent-down');
-  else if (fault === 'stalled') writer.stall(600_000);
+  else if (fault === 'stalled') writer.stall(600_000, 'serving');
   else stage.split([writer]);
   stage.run(45_000);
   const writersAfter = (ms: number): string[] => {

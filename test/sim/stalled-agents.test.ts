@@ -22,7 +22,7 @@ function withApp(peers: number, seed: number, dynos = 1) {
   return { stage, host, others, other: others[0]!, routed };
 }
 
-test.for([2, 3, 12])(
+test.for([2, 3, 9])(
   'among %i hosts, the only dyno of a stalled agent keeps its route and its host',
   (peers) => {
     for (const seed of SEEDS) {

@@ -89,8 +89,12 @@ export function graceUntil(draft: Draft, member: Member): number {
   return Math.max(member.restartingUntil ?? -Infinity, stallUntil(draft, member));
 }
 
-function stallUntil(draft: Draft, { router, status, reachable, suspicion, verdict }: Member): number {
-  if (router === null || router.servesUntil === -Infinity) return -Infinity;
+function stallUntil(
+  draft: Draft,
+  { router, status, reachable, suspicion, verdict, heardAt }: Member,
+): number {
+  // An agent that we have never heard may have been silent for hours.
+  if (router === null || heardAt === -Infinity || router.servesUntil === -Infinity) return -Infinity;
   // A peer that has only missed a probe stays `unreachable`, for which commands wait.
   const suspectedMs = reachable || suspicion === null ? 0 : draft.now - suspicion.since;
   if (status !== 'down' && suspectedMs < suspicionMsMin(1)) return -Infinity;

@@ -41,7 +41,7 @@ export const SPLIT_ROUNDS: DatabaseRounds = {
   'one-way': lossy("The primary drops the follower's packets", ({ primary, follower }) => [
     { at: primary.index, from: follower.index, percent: 100 },
   ]),
-  'pause-agent': paused('primary', 'agent'),
+  'pause-agent': { ...paused('primary', 'agent'), isLossless: true },
   'pause-router': paused('primary', 'router'),
   'wrong-clocks': {
     about: "The clocks of the copies' agents keep jumping by an hour, and each primary is cut off",
