@@ -56,14 +56,17 @@ async function failsAfter(seconds: number, work: Promise<unknown>): Promise<void
   await expect(work).rejects.toThrow(/^The folder ".*nas" is not responding$/);
 }
 
-test('a share may take 45 seconds to wake, and its helper ends when idle', { tags: ['bindfs'] }, async () => {
+test('a write outlasts the reboot of a NAS, and its helper ends when idle', { tags: ['bindfs'] }, async () => {
   const { server, storage, silent, helpers } = await openShare();
   server.kill('SIGSTOP');
   const written = storage.write('kith-a', [Buffer.from('data')]);
   vi.advanceTimersByTime(45_000);
   expect(silent.size).toBe(0);
+  vi.advanceTimersByTime(5 * 60_000);
+  expect(silent.size).toBe(1);
   server.kill('SIGCONT');
   await written;
+  await until(() => silent.size === 0);
   expect(await text(storage.read('kith-a'))).toBe('data');
   expect(helpers()).toBe(1);
   vi.advanceTimersByTime(6 * 60_000);
@@ -83,7 +86,7 @@ test(
     ]);
     await stat(real);
     expect(await text(new DirectoryStorage(real).read('kith-a'))).toBe('old');
-    await failsAfter(60, hung);
+    await failsAfter(600, hung);
     await failsAfter(0, storage.write('kith-a', [Buffer.from('early')]));
     expect([helpers(), ...silent]).toEqual([1, path]);
     server.kill('SIGCONT');
@@ -106,7 +109,7 @@ test(
     }
     const written = storage.write('kith-a', cut());
     await until(() => isCut);
-    await failsAfter(61, written);
+    await failsAfter(601, written);
     unmount();
     await mount();
     vi.advanceTimersByTime(5_000);

@@ -15,6 +15,8 @@ import type { Answer, Call } from './file-calls.ts';
 
 /** Twice what a sleeping NAS needs to wake. */
 export const SILENT_SECONDS_MAX = 60;
+/** A restore may have run for days, so it outlasts the reboot of a NAS. */
+const AWAY_SECONDS_MAX = 600;
 /** While the folder still answers probes. A single call may read or delete a whole backup. */
 const SLOW_SECONDS_MAX = 3_600;
 const CLOSING_SECONDS_MAX = 3;
@@ -146,7 +148,7 @@ export class FolderHelper {
     if (this.#silentSeconds >= SILENT_SECONDS_MAX) this.#owner.onSilence(true);
     const extraSeconds = Math.max(...this.#waiting.values().map((each) => each.extraSeconds));
     const slowSecondsMax = this.#owner.isClosing() ? CLOSING_SECONDS_MAX : SLOW_SECONDS_MAX;
-    if (this.#silentSeconds >= SILENT_SECONDS_MAX + extraSeconds || this.#slowSeconds >= slowSecondsMax)
+    if (this.#silentSeconds >= AWAY_SECONDS_MAX + extraSeconds || this.#slowSeconds >= slowSecondsMax)
       this.#giveUp();
   }
 
