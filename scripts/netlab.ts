@@ -25,7 +25,7 @@ import { PUSH_ROUNDS } from './netlab/rounds/pushes.ts';
 import { RESTART_ROUNDS } from './netlab/rounds/restarts.ts';
 import type { Round, Rounds } from './netlab/rounds/round.ts';
 import { playSites, SITES_ROUNDS } from './netlab/sites/play.ts';
-import { describeEvents, isKind, parseEvent, planYear } from './netlab/year/plan.ts';
+import { describeEvents, isBusy, isKind, ONLY_BUSY, parseEvent, planYear } from './netlab/year/plan.ts';
 import { playYear } from './netlab/year/play.ts';
 
 /**
@@ -45,8 +45,9 @@ import { playYear } from './netlab/year/play.ts';
  * With `--docker`, their dynos run in containers, which requires Docker with the stack. With `--fast`, the cluster
  * has `failover=fast`. With `--owner`, or a name such as `agent:all/worried`, a person types commands during the fault.
  *
- * `npm run netlab -- year --seed S` plays 60 everyday events, and `year-docker` a few of them with containers.
+ * `npm run netlab -- year --seed S` plays 66 everyday events, and `year-docker` a few of them with containers.
  * `npm run netlab -- year reboot:pc@30 switch@90` plays the named events. Both require Python, curl and PostgreSQL.
+ * `year-busy` plays only the six events that make hosts busy. Those also require cgroups, bindfs and restic.
  */
 const ROUNDS: Rounds = {
   ...LINK_ROUNDS,
@@ -87,8 +88,9 @@ const { values, positionals } = parseArgs({
 
 const named = positionals.filter((name) => Object.hasOwn(ROUNDS, name));
 const isMixed = positionals[0] === 'mixed';
-const isYear = positionals[0] === 'year' || positionals[0] === 'year-docker';
-const kinds = values.kinds?.split(',');
+const isYear = ['year', 'year-busy', 'year-docker'].includes(positionals[0] ?? '');
+const kinds: readonly string[] | undefined =
+  values.kinds?.split(',') ?? (positionals[0] === 'year-busy' ? ONLY_BUSY : undefined);
 const unknown = unknownNames();
 const badCount = (['labs', 'events'] as const).find((flag) => !/^[1-9]\d*$/.test(values[flag] ?? '1'));
 if (values.list) {
@@ -102,7 +104,7 @@ if (values.list) {
   process.exitCode = 2;
 } else if (unknown.length > 0) {
   process.stderr.write(
-    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files, homelab, pis, sites, patches, mixed, year, year-docker. See --list\n`,
+    `Unknown round "${unknown[0]}". Available rounds: ${Object.keys(ROUNDS).join(', ')}, pg, redis, files, homelab, pis, sites, patches, mixed, year, year-busy, year-docker. See --list\n`,
   );
   process.exitCode = 2;
 } else if (badCount !== undefined) {
@@ -125,7 +127,13 @@ if (values.list) {
   const count = values.events === undefined ? undefined : Number(values.events);
   const chosen = positionals.slice(1).flatMap((name) => parseEvent(name) ?? []);
   const events = chosen.length > 0 ? chosen : planYear({ ...options, count, kinds: kinds?.filter(isKind) });
-  process.exitCode = (await playYear(events, options)) ? 0 : 1;
+  const busy = events.find(({ kind }) => isBusy(kind));
+  if (options.hasDocker && busy !== undefined) {
+    process.stderr.write(
+      `Cannot play "${busy.kind}" with Docker, whose containers escape a lab host's limits. Play it without Docker\n`,
+    );
+    process.exitCode = 2;
+  } else process.exitCode = (await playYear(events, options)) ? 0 : 1;
 } else if (isMixed) {
   enterPrivateMounts();
   const rounds = positionals.slice(1).flatMap((name) => parseRound(name) ?? []);

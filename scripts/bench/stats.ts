@@ -22,7 +22,7 @@ export function summarize(values: readonly number[]): Summary {
 }
 
 /** Nearest-rank method: always returns a measured value, and rounds the rank up. */
-function quantile(sorted: readonly number[], share: number): number {
+export function quantile(sorted: readonly number[], share: number): number {
   const rank = Math.max(1, Math.ceil(share * sorted.length));
   return sorted[rank - 1] ?? Number.NaN;
 }

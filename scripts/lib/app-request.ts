@@ -9,7 +9,7 @@ export function appRequest(
   http: string,
   app: string,
   path = '/',
-  options: { method?: string; body?: string; signal?: AbortSignal } = {},
+  options: { method?: string; body?: string; signal?: AbortSignal; localAddress?: string | undefined } = {},
 ): Promise<AppAnswer> {
   const { hostname, port } = new URL(http);
   return new Promise((resolve) => {
@@ -22,6 +22,7 @@ export function appRequest(
         headers: { host: `${app}.localhost` },
         agent: false,
         signal: options.signal,
+        localAddress: options.localAddress,
         timeout: ANSWER_MS,
       },
       (response) => {

@@ -1,5 +1,5 @@
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, statSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { chmod, open, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { must, run } from '../lib/kith.ts';
@@ -7,18 +7,32 @@ import { must, run } from '../lib/kith.ts';
 /** The image is sparse, and stays so when the disk fills. */
 const SIZE = '4G';
 const SECTOR_BYTES = 512;
+/** A loop device's usual queue holds many seconds of a slow card's work, and lets no commit pass. */
+const CARD_QUEUE = { nr_requests: '8', max_sectors_kb: '256' } as const;
+
+/** A kernel file, with the value to write and the value that undoes it. */
+export type Setting = { readonly file: string; readonly value: string; readonly usual: string };
 
 /**
  * A host's disk: ext4 in the image `AT.img`, mounted at `AT`. Each fault first checks that it is mounted, because it
  * would otherwise strike the real disk below.
  */
 export class LabDisk implements AsyncDisposable {
+  /** Set this before `format`. It adds a second loop device below the first. */
+  canSlowDown = false;
   readonly #at: string;
   readonly #image: string;
+  /** Lists the settings to undo. They would outlast a killed lab, and slow the loop device's next user. */
+  readonly #settings: string;
 
   constructor(at: string) {
     this.#at = at;
     this.#image = `${at}.img`;
+    this.#settings = `${at}.settings`;
+  }
+
+  get writtenBytes(): number {
+    return Number(readLine(`/sys/block/${this.#device}/stat`).split(/\s+/)[6]) * SECTOR_BYTES;
   }
 
   /** Mounts an empty disk. The host must be off. */
@@ -43,8 +57,7 @@ export class LabDisk implements AsyncDisposable {
 
   /** Triggers a file system error, as a worn SD card does. It lasts until `loseCache`. */
   async turnReadOnly(): Promise<void> {
-    const device = must(await run('findmnt', ['-no', 'SOURCE', this.#inside('')])).stdout.trim();
-    await writeFile(`/sys/fs/ext4/${basename(device)}/trigger_fs_error`, 'netlab');
+    await writeFile(`/sys/fs/ext4/${this.#device}/trigger_fs_error`, 'netlab');
   }
 
   /** Makes reads and writes fail until `loseCache`. */
@@ -58,8 +71,30 @@ export class LabDisk implements AsyncDisposable {
     must(await run('fsfreeze', ['--freeze', this.#inside('lost+found')]));
   }
 
-  /** Does nothing unless the disk hangs. */
+  /**
+   * Limits the lower loop device, so that requests wait in the upper one, where the host's counters show them.
+   * @param limit gets that device as `MAJOR:MINOR`
+   */
+  slowDown(limit: (device: string) => readonly Setting[]): Disposable {
+    const upper = `/sys/block/${this.#device}`;
+    const lower = `/sys/block/${basename(readLine(`${upper}/loop/backing_file`))}`;
+    const queue = Object.entries(CARD_QUEUE).map(([name, value]) => {
+      const file = `${upper}/queue/${name}`;
+      return { file, value, usual: readLine(file) };
+    });
+    const settings = [...queue, ...limit(readLine(`${lower}/dev`))];
+    writeFileSync(this.#settings, JSON.stringify(settings.toReversed()));
+    for (const { file, value } of settings) writeFileSync(file, value);
+    return { [Symbol.dispose]: () => this.thaw() };
+  }
+
+  /** Does nothing unless the disk hangs or is slow. */
   thaw(): void {
+    if (existsSync(this.#settings)) {
+      for (const { file, usual } of JSON.parse(readLine(this.#settings)) as Setting[])
+        if (existsSync(file)) writeFileSync(file, usual);
+      rmSync(this.#settings);
+    }
     if (this.#isMounted) spawnSync('fsfreeze', ['--unfreeze', this.#at], { stdio: 'ignore' });
   }
 
@@ -114,6 +149,13 @@ export class LabDisk implements AsyncDisposable {
     return found !== undefined && found.dev !== statSync(dirname(this.#at)).dev;
   }
 
+  /** Such as `loop3`. */
+  get #device(): string {
+    return basename(
+      execFileSync('findmnt', ['-no', 'SOURCE', this.#inside('')], { encoding: 'utf8' }).trim(),
+    );
+  }
+
   #inside(relativePath: string): string {
     if (!this.#isMounted) throw new Error(`No disk is mounted at ${this.#at}`);
     return join(this.#at, relativePath);
@@ -127,7 +169,13 @@ export class LabDisk implements AsyncDisposable {
     const checked = await run('fsck.ext4', ['-y', this.#image]);
     // Status 1 means that errors were corrected.
     if (checked.status !== 1) must(checked);
-    must(await run('mount', ['-o', 'loop,errors=remount-ro,noinit_itable', this.#image, this.#at]));
+    const mount = ['-o', 'loop,errors=remount-ro,noinit_itable'];
+    if (this.canSlowDown) {
+      // A detached device stays until its last user has gone. One shell does both, in case the lab is killed.
+      const stacked = `lower=$(losetup --find --show "$0"); trap 'losetup --detach "$lower"' EXIT; mount "$lower" "$@"`;
+      must(await run('setsid', ['--wait', 'sh', '-ec', stacked, this.#image, this.#at, ...mount]));
+      must(await run('losetup', ['--direct-io=on', `/dev/${this.#device}`]));
+    } else must(await run('mount', [...mount, this.#image, this.#at]));
     await chmod(this.#at, 0o700);
   }
 
@@ -139,4 +187,8 @@ export class LabDisk implements AsyncDisposable {
     await this.fail().catch(() => {});
     must(await run('umount', ['--lazy', this.#at]));
   }
+}
+
+function readLine(file: string): string {
+  return readFileSync(file, 'utf8').trim();
 }

@@ -4,6 +4,7 @@ import { builtLauncher } from '../lib/built-kith.ts';
 import { hostProcesses, killHost } from '../lib/host-processes.ts';
 import { kith, must } from '../lib/kith.ts';
 import { askApi } from '../lib/peer-api.ts';
+import { LabCgroups } from './cgroups.ts';
 import { LabDisk } from './disk.ts';
 import { LabEngine } from './engine.ts';
 import { dynoOf, partOf, type HostPart } from './process-parts.ts';
@@ -17,6 +18,8 @@ export class LabHost {
   readonly dir: string;
   readonly network: string;
   readonly disk: LabDisk;
+  /** The host runs in them if they were created before its start. An Engine does not. */
+  readonly cgroups: LabCgroups;
   /** Null under the process runtime. */
   readonly engine: LabEngine | null;
   /** The running agent started from an old backup. */
@@ -39,6 +42,7 @@ export class LabHost {
     this.dir = join(root, this.name);
     this.network = network;
     this.disk = new LabDisk(this.dir);
+    this.cgroups = new LabCgroups(this.dir);
     this.engine = hasDocker ? new LabEngine(join(root, `docker${index + 1}`), network) : null;
   }
 
@@ -46,7 +50,7 @@ export class LabHost {
   async start(args: readonly string[] = [], env: Readonly<Record<string, string>> = {}): Promise<void> {
     if (this.#isRetired) throw new Error(`Cannot start ${this.name}: the lab has ended`);
     this.isRestored = false;
-    const { engine } = this;
+    const { engine, cgroups } = this;
     await engine?.boot();
     const runtime = engine ? { KITH_RUNTIME: 'docker', DOCKER_HOST: engine.host } : WITHOUT_DOCKER;
     this.#agent = await AgentProcess.start({
@@ -55,7 +59,9 @@ export class LabHost {
       network: this.network,
       args: [...PORTS, ...args],
       env: { ...runtime, ...this.#env, ...env },
-      program: engine?.launcher ?? builtLauncher(),
+      program:
+        engine?.launcher ??
+        (cgroups.exist ? cgroups.launcher('kith-peer', builtLauncher()) : builtLauncher()),
     });
   }
 

@@ -7,6 +7,7 @@ import { Askers } from './askers.ts';
 import { allAlive, settle } from './check.ts';
 import { LabHost } from './host.ts';
 import { disposeOnInterrupt, sweepAfterExit } from './interrupt.ts';
+import { LabNas } from './nas.ts';
 import { LabNetwork } from './network.ts';
 import { APP_SOURCE, LEDGER_APP, WEB_APP, Writers } from './writers.ts';
 
@@ -133,7 +134,9 @@ export class Lab implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.writers[Symbol.asyncDispose]();
     await this.askers[Symbol.asyncDispose]();
+    await new LabNas(this.dir)[Symbol.asyncDispose]();
     for (const host of this.hosts) host.retire();
+    for (const { cgroups } of this.hosts) await cgroups[Symbol.asyncDispose]();
     for (const { engine } of this.hosts) await engine?.removeCgroups();
     for (const { disk } of this.hosts) await disk[Symbol.asyncDispose]();
     await this.network[Symbol.asyncDispose]();

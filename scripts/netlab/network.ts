@@ -59,6 +59,14 @@ export class LabNetwork implements AsyncDisposable {
     return `${this.#prefix}-laptop`;
   }
 
+  /** Gives the laptop more addresses, so that a router's limits for one client do not stop a crowd. */
+  async addCrowd(): Promise<readonly string[]> {
+    const addresses = Array.from({ length: 10 }, (_, index) => `${SUBNET}.${230 + index}`);
+    for (const address of addresses)
+      await ip('-n', this.laptop, 'address', 'replace', `${address}/24`, 'dev', LINK);
+    return addresses;
+  }
+
   /** Pulls or replugs a host's cable. */
   async setCable(host: number, state: 'up' | 'down'): Promise<void> {
     await ip('-n', this.#switch, 'link', 'set', `port${host + 1}`, state);

@@ -4,7 +4,8 @@ import { kith, must, run } from '../../lib/kith.ts';
 import { APP_SOURCE } from '../files/folders.ts';
 import { signalIfRunning, type LabHost } from '../host.ts';
 import { monotonicMs } from '../laptop/plan.ts';
-import { HOSTS, type Kind, type YearEvent } from './plan.ts';
+import { playBusy } from './busy/play.ts';
+import { HOSTS, isBusy, type BusyKind, type Kind, type YearEvent } from './plan.ts';
 import { APPS, type YearLab } from './year-lab.ts';
 
 /** The copy needs 48 s for this upload, like 600 MB at 100 Mbit/s. */
@@ -15,7 +16,8 @@ const UPGRADE_MS = 600_000;
 const FILE_APPS = [APPS.volume, APPS.plain];
 
 /** Lets an event happen and last. `heal` then starts the hosts and agents that are off. */
-export async function happen(home: YearLab, event: YearEvent): Promise<void> {
+export async function happen(home: YearLab, event: YearEvent, problems: string[]): Promise<void> {
+  if (isBusy(event.kind)) return playBusy(home, event.kind, event.seconds * 1_000, problems);
   const { lab } = home;
   const pc = lab.first;
   const host = lab.host(HOSTS.indexOf(event.host));
@@ -25,7 +27,7 @@ export async function happen(home: YearLab, event: YearEvent): Promise<void> {
     await last();
     await Promise.all(hosts.map(({ index }) => lab.network.setCable(index, 'up')));
   };
-  const actions: Readonly<Record<Kind, () => Promise<unknown>>> = {
+  const actions: Readonly<Record<Exclude<Kind, BusyKind>, () => Promise<unknown>>> = {
     reboot: () => shutDown(home, host).then(last),
     'both-off': () => Promise.all(lab.others(pc).map((small) => shutDown(home, small))).then(last),
     crash: () => home.endAgent(host, 'SIGKILL').then(last),

@@ -1,5 +1,16 @@
 import { unitOf } from '../../../src/prng.ts';
 
+/** These events make hosts busy, but take none away. */
+const BUSY_KINDS = {
+  import: 'An app imports photos faster than the disks of the small hosts can write',
+  build: "A build fills the PC's memory",
+  spike: 'An app gets ten times the requests that it can answer',
+  starts: 'Twelve dynos that start slowly are due on the PC at once',
+  share: 'A share hangs during a backup',
+  stall: "The PC's agent stands still, while its router and dynos run",
+} as const;
+export type BusyKind = keyof typeof BUSY_KINDS;
+
 export const KINDS = {
   reboot: 'The host shuts down properly, and boots again',
   'both-off': 'Both small hosts are shut down',
@@ -14,6 +25,7 @@ export const KINDS = {
   sleep: 'The host sleeps like a laptop: its processes stand still, and its link is down',
   starve: "The host's processes run for only a tenth of the time",
   deploy: 'Both apps with a volume get a new build',
+  ...BUSY_KINDS,
 } as const;
 export type Kind = keyof typeof KINDS;
 
@@ -31,6 +43,18 @@ type Row = readonly [
   secondsMin: number,
   secondsMax: number,
 ];
+
+/** A build and the starts take as long as they need. */
+const BUSY: readonly Row[] = [
+  ['import', 'pc', 1, 60, 60],
+  ['build', 'pc', 1, 0, 0],
+  ['spike', 'pc', 1, 15, 25],
+  ['starts', 'pc', 1, 0, 0],
+  ['share', 'pc', 1, 80, 90],
+  ['stall', 'pc', 1, 20, 25],
+];
+
+export const ONLY_BUSY: readonly Kind[] = BUSY.map(([kind]) => kind);
 
 const YEAR: readonly Row[] = [
   ['reboot', 'pc', 4, 30, 45],
@@ -56,6 +80,7 @@ const YEAR: readonly Row[] = [
   ['starve', 'pc', 1, 35, 45],
   ['starve', 'small', 1, 20, 30],
   ['deploy', 'pc', 10, 0, 0],
+  ...BUSY,
 ];
 
 /** The events in which a container differs most from a process. */
@@ -99,27 +124,32 @@ export function isKind(word: string): word is Kind {
   return Object.hasOwn(KINDS, word);
 }
 
-/** Reads a name such as `power:small1@20`. The host defaults to the PC. */
+export function isBusy(kind: Kind): kind is BusyKind {
+  return Object.hasOwn(BUSY_KINDS, kind);
+}
+
+/** Reads a name such as `power:small1@20`. The host defaults to the PC, and a load has its usual length. */
 export function parseEvent(name: string): YearEvent | null {
-  const [, kind = '', where = 'pc', seconds = '0'] = /^([a-z-]+)(?::(\w+))?(?:@(\d+))?$/.exec(name) ?? [];
+  const [, kind = '', where = 'pc', seconds] = /^([a-z-]+)(?::(\w+))?(?:@(\d+))?$/.exec(name) ?? [];
   const host = HOSTS.find((each) => each === where);
-  return isKind(kind) && host !== undefined ? { kind, host, seconds: Number(seconds) } : null;
+  if (!isKind(kind) || host === undefined || (isBusy(kind) && host !== 'pc')) return null;
+  return { kind, host, seconds: Number(seconds ?? BUSY.find((row) => row[0] === kind)?.[3] ?? 0) };
 }
 
 export function nameOf({ kind, host, seconds }: YearEvent): string {
-  const hasHost = !['both-off', 'upload', 'switch', 'upgrade', 'deploy'].includes(kind);
+  const hasHost = !isBusy(kind) && !['both-off', 'upload', 'switch', 'upgrade', 'deploy'].includes(kind);
   return `${kind}${hasHost ? `:${host}` : ''}${seconds > 0 ? `@${seconds}` : ''}`;
 }
 
 /** A rough length with the recovery, by which events share a run's time. */
 export function usualSeconds({ kind, host, seconds }: YearEvent): number {
-  const isLong = kind === 'upgrade' || (kind === 'reboot' && host === 'pc');
+  const isLong = isBusy(kind) || kind === 'upgrade' || (kind === 'reboot' && host === 'pc');
   return seconds + (isLong ? 100 : 25);
 }
 
 export function describeEvents(): string {
   const lines = Object.entries(KINDS).map(([kind, about]) => `  ${kind.padEnd(10)} ${about}\n`);
   const usage =
-    'year|year-docker [KIND[:HOST][@SECONDS]...] [--events COUNT] [--kinds KIND,...] [--minutes M]';
+    'year|year-busy|year-docker [KIND[:HOST][@SECONDS]...] [--events COUNT] [--kinds KIND,...] [--minutes M]';
   return `${usage}\nHosts: ${HOSTS.join(', ')}\nKinds:\n${lines.join('')}`;
 }

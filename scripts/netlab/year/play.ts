@@ -10,7 +10,7 @@ import { print } from '../share-rounds.ts';
 import { until } from '../until.ts';
 import { downtimeMs } from './downtime.ts';
 import { happen } from './events.ts';
-import { HOSTS, nameOf, usualSeconds, type YearEvent } from './plan.ts';
+import { HOSTS, isBusy, nameOf, usualSeconds, type YearEvent } from './plan.ts';
 import { STORES, WRITERS, YearLab, type StoreName } from './year-lab.ts';
 
 type Options = {
@@ -41,7 +41,10 @@ export async function playYear(
   await using home = await YearLab.open({ hosts: HOSTS.length, seed, ...(hasDocker && { hasDocker }) });
   const results: boolean[] = [];
   try {
-    await home.furnish(events.filter(({ kind }) => kind === 'upgrade').length);
+    await home.furnish(
+      events.filter(({ kind }) => kind === 'upgrade').length,
+      events.some(({ kind }) => isBusy(kind)),
+    );
     await writesAgain(home);
     const since = monotonicMs();
     process.stdout.write(`Set up in ${seconds(since - openedAt)}\n`);
@@ -77,7 +80,7 @@ export async function playYear(
 function playEvent(home: YearLab, number: number, event: YearEvent, dueAt: number): Promise<boolean> {
   return report(home, `${number} ${nameOf(event)}`, async (problems) => {
     await home.forgetFailures().catch((error: unknown) => home.remark(messageOf(error)));
-    await happen(home, event).catch((error: unknown) => problems.push(messageOf(error)));
+    await happen(home, event, problems).catch((error: unknown) => problems.push(messageOf(error)));
     await home.heal();
     home.struck.clear();
     await writesAgain(home);

@@ -39,6 +39,8 @@ const SMALL = { NODE_OPTIONS: `--require "${join(import.meta.dirname, 'small-hos
 export class YearLab extends FilesLab {
   readonly server: Server = new Server('postgresql', () => this.running);
   readonly notifications: Notification[] = [];
+  /** The requests of the busy events, for the log. */
+  readonly visits: Attempt[] = [];
   /** One for each upgrade to come, oldest first. */
   readonly packages: string[] = [];
   readonly #programs = new DisposableStack();
@@ -55,17 +57,22 @@ export class YearLab extends FilesLab {
     return new YearLab(await Lab.open({ ...options, startsOff: true }), new Clients('app'));
   }
 
-  async furnish(upgrades: number): Promise<void> {
+  async furnish(upgrades: number, hasLimits: boolean): Promise<void> {
     const { lab } = this;
     const pc = lab.first;
     // The checkout may change during the run.
     for (let number = 1; number <= upgrades; number += 1)
       this.packages.push(packCheckout(lab.dir, `99.0.${number}`));
-    for (const host of lab.hosts) await host.disk.format(host === pc ? '12G' : '3G');
+    for (const host of lab.hosts) {
+      host.disk.canSlowDown = hasLimits && host !== pc;
+      await host.disk.format(host === pc ? '12G' : '3G');
+      if (hasLimits) await host.cgroups.create();
+    }
     await Promise.all([this.#furnishPc(), ...lab.others(pc).map(async ({ engine }) => engine?.boot())]);
     await lab.joinOthers(SMALL);
     await allAlive(lab.hosts);
-    await pc.api('PATCH', `/apps/${ROWS_APP}/formation/web`, { quantity: 2 });
+    // The first copies start now, so a loaded machine may not confirm this in time.
+    await until('a second dyno', () => pc.api('PATCH', `/apps/${ROWS_APP}/formation/web`, { quantity: 2 }));
     for (const store of STORES) for (const writer of WRITERS) this.#startWriter(store, writer);
     await this.#receiveNotifications();
     await until('copies that can take over', () => this.mustBeProtected(), 2_000, SET_UP_MS);
@@ -138,7 +145,7 @@ export class YearLab extends FilesLab {
   }
 
   protected override get attempts(): readonly Attempt[] {
-    return STORES.flatMap((store) => this.#stores[store].attempts);
+    return [...STORES.flatMap((store) => this.#stores[store].attempts), ...this.visits];
   }
 
   async #furnishPc(): Promise<void> {
@@ -179,6 +186,6 @@ export class YearLab extends FilesLab {
   }
 }
 
-function prefixOf(store: StoreName): string {
+export function prefixOf(store: StoreName): string {
   return store === 'postgresql' ? `${store}/` : '';
 }
