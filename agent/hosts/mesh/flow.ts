@@ -157,13 +157,16 @@ export class Flow {
         this.#pace?.pieceBytes ?? Infinity,
         isFast ? BATCH_BYTES_MAX : DATA_BYTES_MAX,
       );
-      const frames = Buffer.allocUnsafe(Math.ceil(bytes / DATA_BYTES_MAX) * HEADER_BYTES + bytes);
+      const hasPing = this.#pace !== null && this.#countTowardsPiece(this.#pace, bytes);
+      const framedBytes = Math.ceil(bytes / DATA_BYTES_MAX) * HEADER_BYTES + bytes;
+      const message = Buffer.allocUnsafe(framedBytes + (hasPing ? HEADER_BYTES : 0));
+      if (hasPing) writeHeader(message.subarray(framedBytes), FRAME.ping, 0);
+      const frames = message.subarray(0, framedBytes);
       const done: (() => void)[] = [];
       for (let at = 0; at < frames.length; at += FRAME_BYTES_MAX)
         this.#fill(frames.subarray(at, at + FRAME_BYTES_MAX), done);
       this.#credit -= bytes;
-      if (!this.#sendRaw(frames)) return;
-      if (this.#pace !== null) this.#pingIfDue(this.#pace, bytes);
+      if (!this.#sendRaw(message)) return;
       for (const callback of done) callback();
     }
     if (this.#end === 'queued' && this.#queuedBytes === 0 && !this.#isClosed) {
@@ -174,12 +177,13 @@ export class Flow {
     }
   }
 
-  #pingIfDue(pace: LinkPace, bytes: number): void {
+  /** Returns whether these bytes complete a piece. */
+  #countTowardsPiece(pace: LinkPace, bytes: number): boolean {
     this.#bytesSincePing += bytes;
-    if (this.#bytesSincePing < pace.pieceBytes || this.#isClosed) return;
+    if (this.#bytesSincePing < pace.pieceBytes) return false;
     this.#pieces.push({ pace, piece: pace.send(this.#bytesSincePing, performance.now()) });
     this.#bytesSincePing = 0;
-    this.#send(FRAME.ping, new Uint8Array(0));
+    return true;
   }
 
   /** Makes a data frame from the queue's first bytes. Adds the callbacks of fully copied chunks to `done`. */
