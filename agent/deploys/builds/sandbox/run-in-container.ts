@@ -75,7 +75,11 @@ export async function runInContainer(
         isHostFull() ? HOST_FULL_LINE : ` !     The build needed more than ${engine.memoryMiB} MiB of memory`,
         'stderr',
       );
-    } else if (isKilled && wasAnyKilled()) onLine(HOST_FULL_LINE, 'stderr');
+    } else if (isKilled && wasAnyKilled()) {
+      // The Engine can miss a kill of either kind.
+      const line = ` !     The build was killed. It may use ${engine.memoryMiB} MiB of memory, if that much is free`;
+      onLine(isHostFull() ? HOST_FULL_LINE : line, 'stderr');
+    }
     return { status: StatusCode, signal: null };
   } catch (error) {
     if (signal.aborted) return { status: null, signal: 'SIGKILL' };
