@@ -7,7 +7,8 @@ import { type Mirror, type Moment, now } from './mirror.ts';
 import type { RestingFeeds } from './resting-feeds.ts';
 import { forUsers, type Wire } from './wire.ts';
 import { parseRequest } from './verification/requests.ts';
-import { hurry } from './haste.ts';
+import { haste, hurry, isHurried } from './haste.ts';
+import { restForApps } from './rest-for-apps.ts';
 
 export type Reception = {
   readonly wire: Wire;
@@ -90,6 +91,7 @@ async function receiveRounds(reception: Reception, fed: readonly Fed[]): Promise
     const { message, pieces } = await wire.receive();
     const mirror = 'part' in message ? fed[message.part]?.mirror : undefined;
     if (message.tag === 'data' && mirror) {
+      if (!isHurried(haste)) await restForApps();
       await mirror.receive(pieces);
       continue;
     }

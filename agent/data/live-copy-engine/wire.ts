@@ -3,6 +3,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { z } from 'zod';
 import { messageOf, PlatformError } from '../../../src/errors.ts';
 import { isNoSpace } from '../../lib/files/no-space.ts';
+import { restForApps } from './rest-for-apps.ts';
 import { setPaced } from '../../lib/peer-service/set-paced.ts';
 
 export const SERVICE = 'mirror-rounds';
@@ -72,6 +73,7 @@ let shape: z.ZodType<Message> | undefined;
 /** Messages between a writer and a holder. Both send ticks, so that slow work differs from a dead host. */
 export class Wire {
   readonly #channel: Duplex;
+  #isPaced = false;
   readonly #host: string;
   readonly #ending = new AbortController();
   readonly #frames: Frame[] = [];
@@ -105,10 +107,12 @@ export class Wire {
   }
 
   setPaced(isPaced: boolean): void {
+    this.#isPaced = isPaced;
     setPaced(this.#channel, isPaced);
   }
 
   async send(message: Message, data: Uint8Array = NO_DATA): Promise<void> {
+    if (this.#isPaced && data.length > DEFLATED_BYTES.max) await restForApps();
     while (this.#channel.writableNeedDrain && !this.signal.aborted) await this.#changed.promise;
     this.signal.throwIfAborted();
     const isSmall = data.length >= DEFLATED_BYTES.min && data.length <= DEFLATED_BYTES.max;

@@ -18,6 +18,8 @@ export const GIVE_WAY = {
   unreserved: { score: 750 },
   /** Builds, backups and copies. They get no idle class, because they must finish on a host that is always busy. */
   bulk: { score: 1_000, cpuShares: 256, cpuWeight: 10, ioWeight: 10, nice: 10 },
+  /** Live copies and moves run inside the agent, so they rest instead. The rests are short, so that they finish. */
+  copying: { coresShare: 0.5, restMsMax: 200 },
 } as const;
 
 export type DynoRank = 'database' | 'app';
@@ -39,6 +41,12 @@ export function dynoShares(size: { readonly cpuShares: number }, rank: DynoRank 
 /** Makes the kernel count only the use beyond the reservation. */
 export function unsizedScore(reservedMiB: number, hostMiB: number): number {
   return Math.max(GIVE_WAY.app.score, GIVE_WAY.unreserved.score - Math.ceil((1_000 * reservedMiB) / hostMiB));
+}
+
+/** How long copying inside the agent must rest, after the agent has used `cpuMs` within `elapsedMs`. */
+export function cpuRestMs(cpuMs: number, elapsedMs: number, cores: number): number {
+  const { coresShare, restMsMax } = GIVE_WAY.copying;
+  return Math.min(restMsMax, Math.max(0, cpuMs / (cores * coresShare) - elapsedMs));
 }
 
 /** Maps v1 shares to v2 weights, and keeps their ratios. */

@@ -7,7 +7,7 @@ import { asBulk, bulkKillsFile, bulkUnitFiles, setBulkGroup } from '../../../age
 import { watchHostKills } from '../../../agent/lib/processes/memory-kills.ts';
 import { needsRestart, unitText } from '../../../cli/lib/hosts/service/unit.ts';
 import { run } from '../../../outside/run.ts';
-import { dynoShares, GIVE_WAY, unsizedScore } from '../../../src/lib/limits/give-way.ts';
+import { cpuRestMs, dynoShares, GIVE_WAY, unsizedScore } from '../../../src/lib/limits/give-way.ts';
 import { pino } from 'pino';
 import { openProcessRuntime } from '../../../agent/dynos/runtimes/process/process-runtime.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
@@ -107,3 +107,8 @@ test(
     expect((await runtime.stats(database.dyno))?.rssMiB).toBeGreaterThan(75);
   },
 );
+
+test('a copy rests until the agent has used only half of the cores, but never for long', () => {
+  expect([1, 2, 4].map((cores) => cpuRestMs(100, 50, cores))).toEqual([150, 50, 0]);
+  expect(cpuRestMs(60_000, 60_000, 1)).toBe(200);
+});
