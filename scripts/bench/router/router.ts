@@ -87,8 +87,8 @@ function rowsOf(safe: Target, all: Target, plain: Target): readonly Row[] {
   });
   return [
     ...SHAPES.map((shape) => row(shape, '', safe, true)),
-    row(FRESH_PAGE, '', safe, false),
-    row(PAGE, ', `compression=off`', plain, false),
+    row(PAGE, '', safe, false),
+    row(FRESH_PAGE, ', `compression=off`', plain, false),
     ...SHAPES.filter(({ isPost }) => isPost).map((shape) => row(shape, ', `keepalive=all`', all, false)),
   ];
 }

@@ -12,7 +12,7 @@ export const POST_BYTES = 1024;
 
 /** The only response that is large enough to be compressed. */
 export const PAGE: Shape = {
-  title: 'GET of a 32 KB page',
+  title: 'GET of a 32 KB static file',
   protocol: 'http',
   path: '/page.html',
   isPost: false,
@@ -21,7 +21,7 @@ export const PAGE: Shape = {
 /** Marked as private, so the router cannot keep its compressed form. */
 export const FRESH_PAGE: Shape = {
   ...PAGE,
-  title: 'GET of a 32 KB page, compressed anew',
+  title: 'GET of a 32 KB page',
   path: '/private.html',
 };
 
@@ -29,7 +29,7 @@ export const SHAPES: readonly Shape[] = [
   { title: 'GET', protocol: 'http', path: '/', isPost: false },
   { title: 'HTTPS GET', protocol: 'https', path: '/', isPost: false },
   { title: 'HTTP/2 GET', protocol: 'h2', path: '/', isPost: false },
-  PAGE,
+  FRESH_PAGE,
   { title: 'POST', protocol: 'http', path: '/', isPost: true },
   { title: 'HTTP/2 POST', protocol: 'h2', path: '/', isPost: true },
 ];
