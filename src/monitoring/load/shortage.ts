@@ -26,7 +26,7 @@ const WINDOW_MS = 15_000;
 const STALLED_SHARE: Readonly<Record<Resource, number>> = { memory: 0.1, disk: 0.5, cpu: 0.6 };
 const CPU_BUSY_SHARE = 0.95;
 /** An SSD can be busy all the time and still answer at once. */
-const DISK = { busyShare: 0.6, waitMs: 50, idleWaitMs: 1_000 } as const;
+const DISK = { busyShare: 0.6, waitMs: 10, idleWaitMs: 1_000 } as const;
 const FREE = { shareMin: 0.05, enoughMiB: 256, tightShare: 0.25 } as const;
 
 /** Keeps the fewest samples that span the window. */

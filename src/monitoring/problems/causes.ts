@@ -1,4 +1,5 @@
 import type { Problem } from './problem-types.ts';
+import { SHORTAGES } from './kinds/shared.ts';
 import { KINDS } from './problem.ts';
 
 const GRAVITY = { error: 0, warning: 1, info: 2 } as const;
@@ -9,10 +10,17 @@ export function causesAmong(problems: readonly Problem[]): (effect: Problem) => 
     problems.filter(({ explainsNothing }) => explainsNothing !== true),
     (cause) => keysOf(cause.id, cause)[0],
   );
-  return (effect) =>
-    (KINDS.get(effect.id)?.explainedBy ?? [])
+  return (effect) => {
+    const causes = (KINDS.get(effect.id)?.explainedBy ?? [])
       .flatMap((id) => keysOf(id, effect))
       .flatMap((key) => bySubject.get(key) ?? []);
+    return causes.every(isShortage) ? causes : causes.filter((cause) => !isShortage(cause));
+  };
+}
+
+/** Load is the cause only if there is no other. The hosts that remain after a loss are often busy. */
+export function isShortage({ id }: Problem): boolean {
+  return SHORTAGES.some((each) => each === id);
 }
 
 /** Sorts the most severe first, but moves each cause ahead of its first effect. */

@@ -1,6 +1,6 @@
 /* Each check advises on its own subject. These two steps make one piece of advice out of all that a silent host causes. */
 import { keepsOwnStep } from '../../api/monitoring/fold-effects.ts';
-import { causesAmong } from './causes.ts';
+import { causesAmong, isShortage } from './causes.ts';
 import { CUT_OFF_HINT, cutOffFrom } from './kinds/shared.ts';
 import type { Problem } from './problem-types.ts';
 import { KINDS, type ProblemId } from './problem.ts';
@@ -31,7 +31,7 @@ export function withoutTakeovers({ statuses }: OwnSight, problems: readonly Prob
 /** Sets `group`. A problem stays apart if it has another cause, or if that would hide a hint that can work now. */
 export function markEffects(sight: OwnSight, problems: readonly Problem[]): readonly Problem[] {
   const running = sight.statuses.filter(({ verdict }) => verdict === 'alive').length;
-  const causesOf = causesAmong(problems);
+  const causesOf = causesAmong(problems.filter((each) => !isShortage(each)));
   const hosts = problems.filter(({ id, severity }) => id === 'peer_not_alive' && severity === 'error');
   const covering = new Map(
     hosts.flatMap((host) => (host.effects ?? []).map(({ event, about }) => [`${event} ${about}`, host])),

@@ -49,6 +49,7 @@ test.each([
   ['busy cores on a Pi', { idle: 0.01, hasPressure: false }, 'cpu'],
   ['a busy SSD', { busy: 1, disk: 0.9 }, undefined],
   ['a busy SD card', { busy: 1, waitMs: 300 }, 'disk'],
+  ['a paced copy to an SD card', { busy: 0.75, waitMs: 20 }, 'disk'],
   ['an idle SD card', { busy: 0.05, waitMs: 300 }, undefined],
   ['a worn SD card', { busy: 0.2, waitMs: 1_500 }, 'disk'],
   ['a busy ZFS', { disk: 0.9, hasDevice: false }, 'disk'],
@@ -82,6 +83,19 @@ test('a shortage comes before its effects, and ends with the load', () => {
     return causesFirst([crash, ...watch.problems()])[0]?.id;
   });
   expect(firstIds.flatMap((id, look) => (id === 'host_short' ? look : []))).toEqual([5, 6, 7]);
+});
+
+test('a shortage is not blamed for what has another cause', () => {
+  const short = problem('host_short', { host: 'pi', peer: 'p', resource: 'cpu', why: '', user: null });
+  const crash = problem('dyno_crashing', {
+    app: 'blog',
+    dyno: 'web.1',
+    process: 'p',
+    host: 'pi',
+    crashes: 2,
+  });
+  const disk = problem('disk_hung', { host: 'pi', peer: 'p', trouble: 'hung', isVolumesOnly: false });
+  expect(causesFirst([short, crash, disk])).toEqual([disk, crash, short]);
 });
 
 const stat = (pid: number, parent: number, name: string, ticks = 0) =>

@@ -118,6 +118,8 @@ export function liveCopyProblems(view: View, peers: readonly PeerStatus[]): read
       hosts: [holder],
       state: describeLiveCopy(copy),
     };
+    // Its app still serves, so a takeover would be the wrong advice.
+    if (peers.some(({ peer, isStalled }) => isStalled === true && peer === writerOf(volume))) return [];
     if (!isAlive(peers, writerOf(volume))) {
       const forecast = forecastOf(view, peers, { app, volume });
       if (copy.age_seconds === null || forecast === null) return [];

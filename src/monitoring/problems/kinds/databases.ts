@@ -203,7 +203,17 @@ function outageTitle({ title, users, host, isUnwatched }: Outage): string {
   return `The ${title} server is down${users.length === 0 ? '' : affected}`;
 }
 
-function outageHint({ app, host, topic, volume, fault, wayOut, rejectsWrites, flag = '' }: Outage): string {
+function outageHint({
+  app,
+  host,
+  topic,
+  volume,
+  fault,
+  wayOut,
+  rejectsWrites,
+  isUnwatched,
+  flag = '',
+}: Outage): string {
   if (wayOut.tag === 'scale') return `Start it with \`kith ps:scale server=1 -a ${app}\``;
   const byFault: Readonly<Record<string, string>> = {
     disk: `Free space on "${host}", or check its disk with \`dmesg\``,
@@ -214,8 +224,10 @@ function outageHint({ app, host, topic, volume, fault, wayOut, rejectsWrites, fl
   const mend = byFault[fault] ?? `If this lasts, see \`kith logs -a ${app}\``;
   if (rejectsWrites || wayOut.tag === 'wait') return mend;
   if (wayOut.tag !== 'force')
-    return `Start "${host}". If it is gone for good, run \`kith volumes:recover ${volume} -a ${app}\``;
-  const first = wayOut.mayReturn ? mend : 'Start the missing host, which loses nothing';
+    return `Start ${isUnwatched === true ? 'the agent of ' : ''}"${host}". If it is gone for good, run \`kith volumes:recover ${volume} -a ${app}\``;
+  const first = wayOut.mayReturn
+    ? mend
+    : `Start the missing ${isUnwatched === true ? 'agent' : 'host'}, which loses nothing`;
   return `${first}. To go on with the copy on "${wayOut.to}", run \`kith ${topic}:switch${flag}\`, which first says what may be lost`;
 }
 
