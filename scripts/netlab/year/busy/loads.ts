@@ -122,7 +122,9 @@ async function spike(stage: Stage): Promise<Load> {
   const { lab } = home;
   const holder = await soleHolder(lab.hosts, FLOATING.ipv4);
   await createCulprit(stage);
-  await deployCulprit(home, holder === lab.first ? lab.host(1) : lab.first);
+  // On the follower's host, one more dyno would make Kith even out the others.
+  const { witness } = await home.server.ready();
+  await deployCulprit(home, holder === lab.first ? witness : lab.first);
   const from = await lab.network.addCrowd();
   const writers = { crowd: [`http://${CULPRIT}@${FLOATING.ipv4}:8001/note`] };
   let crowd: Visitors | undefined;

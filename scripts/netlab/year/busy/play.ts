@@ -1,5 +1,7 @@
 /* A busy host is not a dead host: under load, innocent apps must fare as well as the same programs outside Kith. */
 import { isDeepStrictEqual } from 'node:util';
+import type { DynoResource } from '../../../../src/api/dynos/dyno.ts';
+import { OFFER_EVERY_MS, OVERLOAD_MS } from '../../../../src/dynos/placement/rebalance.ts';
 import { messageOf } from '../../../../src/errors.ts';
 import { judge, seconds, violations } from '../../databases/verdict.ts';
 import { soleHolder } from '../../laptop/floating.ts';
@@ -35,6 +37,7 @@ export async function playBusy(home: YearLab, kind: BusyKind, ms: number, proble
   await using props = new AsyncDisposableStack();
   props.use(await startOutside(lab));
   const load = await LOADS[kind]({ home, ms, props });
+  await untilBalanced(home);
   await until('a steady cluster', () => isSteady(home), LOOK_MS, HOME_MS);
   const { witness } = await home.server.ready();
 
@@ -60,6 +63,16 @@ export async function playBusy(home: YearLab, kind: BusyKind, ms: number, proble
   problems.push(...watch.failovers.map((text) => `Failed over: ${text}`));
   for (const store of INNOCENT) problems.push(...(await judgeVisits(home, store, visitors, endedAt)));
   await load.check?.().catch(fail);
+}
+
+/** The PC has the most dynos, so it hands on those without data after a minute. That would look like a failover. */
+async function untilBalanced({ lab: { first: pc } }: YearLab): Promise<void> {
+  const haveLeft = async (): Promise<boolean> => {
+    const dynos = await pc.api<readonly DynoResource[]>('GET', `/apps/${APPS.postgresql}/dynos`);
+    return dynos.every(({ peer }) => peer.id !== pc.peer);
+  };
+  // Kith may also keep a dyno near its database.
+  await until('the dynos to even out', haveLeft, LOOK_MS, OVERLOAD_MS + OFFER_EVERY_MS).catch(() => {});
 }
 
 /** Kith may still be moving dynos or the address after an earlier event. */
