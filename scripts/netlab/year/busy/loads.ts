@@ -131,6 +131,7 @@ async function spike(stage: Stage): Promise<Load> {
   return {
     async strike() {
       crowd = props.use(new Visitors(lab.network.laptop, { perSecond: CROWD_PER_SECOND, writers, from }));
+      await until('the crowd', () => crowd?.visits[0]);
       await lab.hold(ms);
       void crowd.stop();
     },
@@ -146,7 +147,7 @@ async function spike(stage: Stage): Promise<Load> {
       const { length } = visits.filter(isAnswered);
       mustBite(
         home,
-        length > 0 && length < visits.length / 2,
+        length > 0 && length < visits.length / 2 && visits.length > 0.9 * CROWD_PER_SECOND * (ms / 1_000),
         `the app answered ${length} of ${visits.length} visitors`,
       );
     },

@@ -19,10 +19,15 @@ const { perSecond, writers, from } = JSON.parse(process.argv[2] ?? '') as Tour;
 const beganAt = monotonicMs();
 process.stdin.resume();
 process.stdout.on('error', () => process.exit(0));
-for (let turn = 0; !process.stdin.readableEnded; turn += 1) {
-  for (const [writer, urls] of Object.entries(writers))
-    void visit(writer, turn, urls[turn % urls.length] ?? '');
-  await sleep(Math.max(0, beganAt + ((turn + 1) * 1_000) / perSecond - monotonicMs()));
+for (let turn = 0; !process.stdin.readableEnded; await sleep(Math.max(0, dueAt(turn) - monotonicMs()))) {
+  // A loaded machine wakes this program late, which must not lower the rate.
+  for (const now = monotonicMs(); dueAt(turn) <= now; turn += 1)
+    for (const [writer, urls] of Object.entries(writers))
+      void visit(writer, turn, urls[turn % urls.length] ?? '');
+}
+
+function dueAt(turn: number): number {
+  return beganAt + (turn * 1_000) / perSecond;
 }
 
 async function visit(writer: string, turn: number, url: string): Promise<void> {
