@@ -1,70 +1,94 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { inNetwork } from '../../lib/agent-process.ts';
 import { must, run } from '../../lib/kith.ts';
 import type { Access } from '../../netlab/databases/clients.ts';
+import { DatabaseLab } from '../../netlab/databases/database-lab.ts';
 import type { Finding } from '../report.ts';
-import { spread } from '../stats.ts';
-import type { Contender } from './contender.ts';
-import { openKith } from './kith.ts';
-import { FASTEST } from './patroni-config.ts';
-import { Patroni, patroniName } from './patroni.ts';
+import { spread, summarize } from '../stats.ts';
+import { cpuOf, routersOf } from '../usage.ts';
+import { PlainPostgres } from './plain-postgres.ts';
 
-const PAIRS = 6;
+const ROUNDS = 6;
 const CLIENTS = [1, 8];
-const SECONDS = 3;
-/** Lets the work of adding or removing a follower end. */
-const CALM_MS = 2_000;
+const SECONDS = 2;
 const INSERT = 'INSERT INTO writes VALUES (gen_random_uuid());';
+const SHARE_OF_DIRECT_MIN = 0.9;
+const NAMES = { alone: 'None', direct: 'Direct', encrypted: 'Direct, with TLS', kith: 'Kith' } as const;
 
-type Sample = { readonly clients: number; readonly hasFollower: boolean; readonly perSecond: number };
+type Kind = keyof typeof NAMES;
+type Rate = { readonly perSecond: number; readonly routerMicros: number };
+type Sample = Rate & { readonly kind: Kind; readonly clients: number };
 
-/** Measures PostgreSQL's commits per second with and without a synchronous follower. */
+/** Compares the commits per second of Kith's PostgreSQL with those of plain servers, with and without a follower. */
 export async function benchSurviveCommits({ quick }: { readonly quick: boolean }): Promise<Finding> {
-  const entrants: Readonly<Record<string, () => Promise<Contender>>> = {
-    Kith: () => openKith('postgresql'),
-    [patroniName()]: () => Patroni.open(FASTEST),
-  };
-  const rows = [
-    '| Server | Clients | Commits/s alone | With a follower | Share kept, % |',
-    `|${' --- |'.repeat(5)}`,
+  await using db = await DatabaseLab.open('postgresql', { hosts: 3, seed: 0, usesRealDisk: true });
+  await db.createAddon();
+  await using plain = new PlainPostgres(db.lab.network);
+  const servers: [Kind, Access][] = [
+    ['alone', await plain.start(null)],
+    ['direct', await plain.start('disable')],
+    ['encrypted', await plain.start('require')],
   ];
-  for (const [name, open] of Object.entries(entrants)) {
-    await using lab = await open();
-    const samples = await measurePairs(lab, quick ? 1 : PAIRS);
-    for (const [clients, list] of Map.groupBy(samples, (sample) => sample.clients)) {
-      const [alone = [], followed = []] = [false, true].map((wanted) =>
-        list.filter(({ hasFollower }) => hasFollower === wanted).map(({ perSecond }) => perSecond),
-      );
-      const shares = followed.map((rate, pair) => Math.round((100 * rate) / (alone[pair] ?? Number.NaN)));
-      rows.push(`| ${name} | ${clients} | ${[alone, followed, shares].map(spread).join(' | ')} |`);
-    }
-  }
-  return { body: rows.join('\n'), aims: [] };
-}
-
-/** The order within a pair alternates, so that a drift favours neither side. */
-async function measurePairs(lab: Contender, pairs: number): Promise<readonly Sample[]> {
-  const access = lab.access(await lab.ready());
+  for (const [, access] of servers) await db.clients.prepare(access);
+  const { primary } = await db.server.ready();
+  await db.shortcutAt(primary);
+  servers.push(['kith', db.access(primary)]);
+  const routers = db.lab.hosts.flatMap(({ dir }) => routersOf(dir));
+  // Warms up the servers and the routers.
+  for (const [, access] of servers) await pgbench(access, Math.max(...CLIENTS), routers);
   const samples: Sample[] = [];
-  const measure = async (hasFollower: boolean): Promise<void> => {
+  for (let round = 0; round < (quick ? 1 : ROUNDS); round += 1) {
     for (const clients of CLIENTS)
-      samples.push({ clients, hasFollower, perSecond: await pgbench(access, clients) });
-  };
-  // Warms up the server and the routers.
-  await pgbench(access, Math.max(...CLIENTS));
-  for (let pair = 0; pair < pairs; pair += 1) {
-    const hadFollower = pair % 2 === 0;
-    await measure(hadFollower);
-    await lab.setFollower(!hadFollower);
-    await sleep(CALM_MS);
-    await measure(!hadFollower);
+      for (const [kind, access] of servers)
+        samples.push({ kind, clients, ...(await pgbench(access, clients, routers)) });
+    // A primary that has dropped its follower would look fast.
+    if ((await db.server.status()).survives !== 'automatic')
+      throw new Error("Kith's follower fell out of sync. Repeat the benchmark on a quieter machine");
+    // A drift then favours no server.
+    servers.reverse();
   }
-  return samples;
+  return report(samples);
 }
 
-async function pgbench({ network, url }: Access, clients: number): Promise<number> {
+function report(samples: readonly Sample[]): Finding {
+  const pick = (kind: Kind, clients: number): readonly Sample[] =>
+    samples.filter((each) => each.kind === kind && each.clients === clients);
+  const ratios = (kind: Kind, base: Kind, clients: number): readonly number[] =>
+    pick(kind, clients).map(
+      ({ perSecond }, round) => perSecond / (pick(base, clients)[round]?.perSecond ?? Number.NaN),
+    );
+  const rows = CLIENTS.flatMap((clients) =>
+    [...new Set(samples.map(({ kind }) => kind))].map((kind) => [
+      clients,
+      NAMES[kind],
+      spread(pick(kind, clients).map(({ perSecond }) => perSecond)),
+      kind === 'alone' ? '' : spread(ratios(kind, 'alone', clients).map((ratio) => Math.round(100 * ratio))),
+      kind === 'kith' ? spread(pick(kind, clients).map(({ routerMicros }) => routerMicros)) : '',
+    ]),
+  );
+  const head = ['Clients', 'Follower', 'Commits/s', 'Share kept, %', "Routers' CPU per commit, µs"];
+  return {
+    body: [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n'),
+    aims: CLIENTS.map((clients) => {
+      const { median } = summarize(ratios('kith', 'direct', clients));
+      return {
+        aim: `${SHARE_OF_DIRECT_MIN} × direct replication with ${clients === 1 ? 'one client' : `${clients} clients`}`,
+        found: `${median.toFixed(2)} ×`,
+        isMet: median >= SHARE_OF_DIRECT_MIN,
+      };
+    }),
+  };
+}
+
+async function pgbench({ network, url }: Access, clients: number, routers: readonly number[]): Promise<Rate> {
   const [command, ...front] = inNetwork(network, 'pgbench');
-  const args = ['--no-vacuum', '--file=-', `--client=${clients}`, `--time=${SECONDS}`, url];
+  const target = new URL(url);
+  target.searchParams.set('sslmode', 'disable');
+  const args = ['--no-vacuum', '--file=-', `--client=${clients}`, `--time=${SECONDS}`, target.href];
+  const routerMs = (): number => routers.reduce((sum, pid) => sum + cpuOf(pid), 0);
+  const before = routerMs();
   const { stdout } = must(await run(command, [...front, ...args], { input: INSERT }));
-  return Number(/^tps = ([\d.]+)/m.exec(stdout)?.[1]);
+  return {
+    perSecond: Number(/^tps = ([\d.]+)/m.exec(stdout)?.[1]),
+    routerMicros: (1_000 * (routerMs() - before)) / Number(/actually processed: (\d+)/.exec(stdout)?.[1]),
+  };
 }

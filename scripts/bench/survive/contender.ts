@@ -13,6 +13,4 @@ export type Contender = AsyncDisposable & {
   cutPower(host: number): Promise<void>;
   restorePower(host: number): Promise<void>;
   saveLogs?(to: string): Promise<void>;
-  /** Waits until the follower is in sync, or gone. */
-  setFollower(isOn: boolean): Promise<void>;
 };

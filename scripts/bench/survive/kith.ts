@@ -19,12 +19,6 @@ export async function openKith(engine: Engine): Promise<Contender> {
     },
     restorePower: (host) => db.boot(db.lab.host(host)),
     saveLogs: (to) => db.saveLogs(to),
-    setFollower: async (isOn) => {
-      await db.server.follow(isOn);
-      await (isOn
-        ? db.server.ready()
-        : db.server.until('the server to open', (status) => status.accepts_writes));
-    },
     [Symbol.asyncDispose]: () => db[Symbol.asyncDispose](),
   };
 }

@@ -1,4 +1,4 @@
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -18,12 +18,12 @@ import {
   type Member,
   type Timings,
 } from './patroni-config.ts';
+import { AS_POSTGRES } from './plain-postgres.ts';
 
 const HOSTS = [0, 1, 2];
 const DATA_HOSTS = [0, 1];
 const LOOK_MS = 1_000;
 const TIMEOUT_MS = 3_000;
-const AS_POSTGRES = ['setpriv', '--reuid=postgres', '--regid=postgres', '--clear-groups'];
 
 /** Such as "Patroni 3.0.2". Throws unless Patroni and etcd are installed. */
 export function patroniName(): string {
@@ -41,7 +41,6 @@ export class Patroni implements Contender {
   readonly #dir: string;
   readonly #network: LabNetwork;
   readonly #timings: Timings;
-  readonly #daemons = new Map<number, ChildProcess>();
   readonly #onInterrupt = disposeOnInterrupt(this);
   #primary = 0;
 
@@ -102,19 +101,6 @@ export class Patroni implements Contender {
     if (DATA_HOSTS.includes(host)) this.#startPatroni(host);
   }
 
-  async setFollower(isOn: boolean): Promise<void> {
-    const host = 1 - this.#primary;
-    if (isOn) {
-      this.#startPatroni(host);
-      await this.ready();
-      return;
-    }
-    const daemon = this.#daemons.get(host);
-    daemon?.kill('SIGTERM');
-    await until('Patroni to stop', () => daemon?.exitCode !== null);
-    await this.#untilTrue("SELECT current_setting('synchronous_standby_names') = ''");
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     this.clients[Symbol.dispose]();
     killHost(this.#dir);
@@ -136,20 +122,19 @@ export class Patroni implements Contender {
     const file = join(this.#member(host).dir, 'patroni.yml');
     const config = patroniConfig(this.#member(host), this.#members, this.#timings);
     writeFileSync(file, JSON.stringify(config), { mode: 0o644 });
-    this.#daemons.set(host, this.#spawn(host, 'patroni', [file]));
+    this.#spawn(host, 'patroni', [file]);
   }
 
-  #spawn(host: number, program: string, args: readonly string[]): ChildProcess {
+  #spawn(host: number, program: string, args: readonly string[]): void {
     const { dir } = this.#member(host);
     const log = openSync(join(dir, `${program}.log`), 'a');
     const [command, ...front] = inNetwork(this.#network.namespace(host), 'unshare');
-    const child = spawn(command, [...front, '--ipc', ...AS_POSTGRES, program, ...args], {
+    spawn(command, [...front, '--ipc', ...AS_POSTGRES, program, ...args], {
       cwd: dir,
       env: { PATH: '/usr/bin:/bin', HOME: dir },
       stdio: ['ignore', log, log],
     });
     closeSync(log);
-    return child;
   }
 
   async #is(host: number, role: 'primary' | 'synchronous'): Promise<boolean> {
