@@ -4,6 +4,7 @@ import { decideInternalPort } from '../../../../src/network/routing/ports/decide
 import { writePortKey, type PortKey } from '../../../../src/network/routing/ports/port-key.ts';
 import type { RouteTarget } from '../../../../src/network/routing/table.ts';
 import { askForPort } from './ask-for-port.ts';
+import { joinReports } from './join-reports.ts';
 import { offerRedisTls } from './offer-redis-tls.ts';
 import { redisLogin } from './redis-login.ts';
 import { Attempt, type AttemptOwner } from '../requests/attempt.ts';
@@ -183,7 +184,10 @@ export class PortConnection implements AttemptOwner, Connection, Timed {
     const server = buffers ? new BufferingConnection(this.#core, target, dyno) : dyno;
     this.#dyno = server;
     if (this.#core.ports.get(this.#key)?.completesLogins) this.#joinRedis(target, server);
-    else this.#core.ports.splices.join(target.dyno, this.#client, server, this.#onGone);
+    else {
+      const rewrite = this.#writer === undefined ? undefined : joinReports(this.#client, server);
+      this.#core.ports.splices.join(target.dyno, this.#client, server, this.#onGone, rewrite);
+    }
     // The primary may have changed while this connection was being made.
     this.#cutIfReplaced();
   }
