@@ -4,6 +4,7 @@
  */
 import {
   closeSync,
+  constants,
   fsyncSync,
   lstatSync,
   openSync,
@@ -24,6 +25,8 @@ export type ReplaceOptions = {
   /** Skips the syncs. Only for a file that changes often, and whose reader accepts an old or damaged one. */
   readonly isExpendable?: boolean;
 };
+
+export const SECTOR_BYTES = 512;
 
 /** Each fsync waits for the disk. Above this count, one sync of the file system is faster, even with others' writes. */
 const SINGLE_SYNCS_MAX = 100;
@@ -46,6 +49,19 @@ export async function replaceFile(
     throw error;
   }
   if (!isExpendable) await syncFolder(dirname(path));
+}
+
+/**
+ * Changes a file that `replaceFile` has made, with one sync instead of two and a quarter of the disk's writes. It is
+ * atomic only if the file keeps its length and fits in `SECTOR_BYTES`. Any other file needs a checksum and a second copy.
+ */
+export async function overwriteDurably(path: string, text: string): Promise<void> {
+  await using file = await open(path, constants.O_WRONLY | constants.O_NOFOLLOW);
+  await file.writeFile(text);
+  const bytes = Buffer.byteLength(text);
+  if ((await file.stat()).size > bytes) await file.truncate(bytes);
+  // After a mere `datasync`, ext4 would commit the file's new time seconds later, which costs one more flush.
+  await file.sync();
 }
 
 /** Like `replaceFile`, but blocks the process. */

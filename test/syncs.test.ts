@@ -54,7 +54,7 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/deploys/builds/buildpacks/buildpack-store.ts': 'await replaceFolder',
     'agent/deploys/builds/buildpacks/layer-store.ts': 'await replaceFile',
     'agent/deploys/builds/images/with-cache-mounts.ts': 'await replaceFile; replaceFile',
-    'agent/monitoring/events/outage-recorder.ts': 'await replaceFile',
+    'agent/monitoring/events/outage-recorder.ts': 'replaceFile; await overwriteDurably',
     'agent/deploys/lib/image-layers.ts': 'await replaceFile',
     'agent/lib/files/folder-sum.ts': 'await replaceFile',
     'agent/monitoring/age/watch-system.ts': 'await replaceFile',

@@ -7,9 +7,9 @@
  * A writer that has lost its folder shows 0. The count is the position that voters confirm (src/data/roles/confirmed.ts).
  * Once the files have moved, their lineage carries the counts (src/data/live-copies/lineage.ts).
  */
-import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { dequal } from 'dequal';
+import { overwriteDurably } from '../../../outside/replace.ts';
 import type { PeerId, VolumeId } from '../../../src/ids.ts';
 import type { MirrorEngine, MirrorFeed, MirrorPart } from '../../../src/interfaces/mirrors.ts';
 import type { Lineage } from '../../../src/data/live-copies/lineage.ts';
@@ -223,8 +223,7 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
         // Overwriting one sector is atomic, and wears an SD card less than a new file.
         const fits = known > 0 && text.length === String(known).length;
         const replace = (): Promise<void> => writeSmall(path, text);
-        if (count !== known)
-          await (fits ? writeFile(path, text, { flag: 'r+', flush: true }).catch(replace) : replace());
+        if (count !== known) await (fits ? overwriteDurably(path, text).catch(replace) : replace());
       } catch (err) {
         log.debug({ name, err }, 'failed to store the count of a feed');
         count = known;

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as cbor from '@ipld/dag-cbor';
 import type { Logger } from 'pino';
-import { makeFolderDurably, replaceFile, syncFolder } from '../../../outside/replace.ts';
+import { makeFolderDurably, overwriteDurably, replaceFile, syncFolder } from '../../../outside/replace.ts';
 import type { Store } from '../../../src/interfaces/store.ts';
 import type { StoredOp } from '../../../src/ledger/op.ts';
 import { readSpare, withChecksum } from '../lib/spare-file.ts';
@@ -82,6 +82,8 @@ class SparedStore implements Store {
   readonly all: Store['all'];
   readonly #parts: Parts;
   readonly #inTurn = oneAtATime();
+  /** The keys whose files have a durable name. The last agent may have died before it synced a rename. */
+  readonly #made = new Set<string>();
   #volumeWrites: number;
 
   constructor(parts: Parts, volumeWrites: number) {
@@ -125,14 +127,22 @@ class SparedStore implements Store {
     const { dir, spares, log } = this.#parts;
     if (isDeepStrictEqual(spares.get(key), value)) return;
     const [path, bytes] = [join(dir, key.replaceAll('/', '+')), cbor.encode(value)];
+    const text = withChecksum(Buffer.from(bytes).toString('base64'));
+    const replace = async (): Promise<void> => {
+      await makeFolderDurably(dir);
+      await replaceFile(path, text);
+      this.#made.add(key);
+    };
+    // Votes change every minute while an app writes. A torn file fails its checksum, and the store has the value already.
+    const mayOverwrite = key.startsWith('votes/') && this.#made.has(key);
     spares.delete(key);
     try {
-      await makeFolderDurably(dir);
-      await replaceFile(path, withChecksum(Buffer.from(bytes).toString('base64')));
+      await (mayOverwrite ? overwriteDurably(path, text).catch(replace) : replace());
       spares.set(key, cbor.decode(bytes));
     } catch (err) {
       // On a full disk, one copy must do. An old file would undo this write.
       log.warn({ key, err }, 'failed to write the spare copy of a record');
+      this.#made.delete(key);
       await rm(path, { force: true });
       await unlessMissing(syncFolder(dir));
     }

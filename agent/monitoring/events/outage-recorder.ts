@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { dequal } from 'dequal';
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { replaceFile } from '../../../outside/replace.ts';
+import { overwriteDurably, replaceFile, SECTOR_BYTES } from '../../../outside/replace.ts';
 import { afterWrite, dueAbsences } from '../../../src/monitoring/events/outbox.ts';
 import { BEAT_MS } from '../../../src/ledger/events/absences.ts';
 import {
@@ -52,6 +52,8 @@ export class OutageRecorder implements Outages, AsyncDisposable {
   #saved: SavedOutages | null = null;
   #chore: KeptChore | undefined;
   #writeAt = 0;
+  /** The file fills exactly one sector, so that the beat of each minute can overwrite it. */
+  #isOneSector = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -120,7 +122,14 @@ export class OutageRecorder implements Outages, AsyncDisposable {
   }
 
   async #save(saved: SavedOutages): Promise<void> {
-    await replaceFile(this.#parts.path, JSON.stringify({ owner: this.#owner(), ...saved }));
+    const { path } = this.#parts;
+    const text = JSON.stringify({ owner: this.#owner(), ...saved }).padEnd(SECTOR_BYTES);
+    const [wasOneSector, isOneSector] = [this.#isOneSector, Buffer.byteLength(text) === SECTOR_BYTES];
+    this.#isOneSector = false;
+    const replace = (): Promise<void> => replaceFile(path, text);
+    if (wasOneSector && isOneSector) await overwriteDurably(path, text).catch(replace);
+    else await replace();
+    this.#isOneSector = isOneSector;
     this.#saved = saved;
   }
 

@@ -12,6 +12,7 @@ import { WriterSide } from '../../../agent/data/live-copy-engine/verification/wr
 import { WatchedDisk } from '../../helpers/watched-disk.ts';
 
 const DIR = '.mirrors/held/a/';
+const SQLITE_SYNCHRONOUS_NORMAL = 1;
 const SQLITE_SYNCHRONOUS_FULL = 2;
 const created = (id: number, kind: 'file' | 'symlink' = 'file'): Change[] => [
   { tag: 'create', id, kind, target: kind === 'file' ? '' : 'target' },
@@ -75,6 +76,21 @@ test('a sync of the file system reaches the kernel', () => {
 test('the index syncs each commit', () => {
   using database = new IndexDatabase(new WatchedDisk().dir);
   expect(database.all('PRAGMA synchronous')).toEqual([{ synchronous: SQLITE_SYNCHRONOUS_FULL }]);
+});
+
+test("a writer's index syncs its log after each commit with changes", async () => {
+  const disk = new WatchedDisk();
+  using index = new FileIndex(disk.dir, { commitsOften: true });
+  const commit = (token: string) =>
+    disk.steps(() => {
+      index.setFact('token', token);
+      index.commit();
+    });
+  expect(index.all('PRAGMA synchronous')).toEqual([{ synchronous: SQLITE_SYNCHRONOUS_NORMAL }]);
+  expect(await commit('a')).toEqual(['sync index.db-wal']);
+  expect(await commit('a')).toEqual([]);
+  disk.failing = 'index.db-wal';
+  await expect(commit('b')).rejects.toThrow('EIO');
 });
 
 test('the copy of a file is durable before an unclear change', async () => {

@@ -71,6 +71,29 @@ test.for([
   ]);
 });
 
+test('a later vote overwrites its spare file, and either copy alone restores it', async () => {
+  const disk = new WatchedDisk();
+  const open = async (name: string) =>
+    withSpareRecords(await openStore(disk.at(name), log), pathsOn(disk), log);
+  const read = async (name: string) => {
+    await using store = await open(name);
+    return await store.getRecord('votes/a');
+  };
+  {
+    await using store = await open('store');
+    await store.putRecord('votes/a', 'the first and longer vote');
+    expect(await disk.steps(() => store.putRecord('votes/a', 'second'))).toEqual([
+      'sync store: votes/a',
+      'write spare/votes+a',
+      'truncate spare/votes+a',
+      'sync spare/votes+a',
+    ]);
+  }
+  expect(await read('empty')).toBe('second');
+  writeFileSync(disk.at('spare/votes+a'), 'the old tail', { flag: 'a' });
+  expect(await read('store')).toBe('second');
+});
+
 test('a spare file that cannot be renewed is durably removed before the answer', async () => {
   const disk = new WatchedDisk();
   await using store = await withSpareRecords(await openStore(disk.at('store'), log), pathsOn(disk), log);

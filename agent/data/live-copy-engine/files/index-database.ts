@@ -1,13 +1,15 @@
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, rmSync } from 'node:fs';
+import { fdatasyncSync, mkdirSync, openSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SQLInputValue } from 'node:sqlite';
 import { Tables } from '../../lib/volume-files/tables.ts';
 import { ROOT } from './changes.ts';
+import { closing } from './inodes.ts';
 
+const MODES = `
+  PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL;
+  PRAGMA temp_store = MEMORY; PRAGMA journal_size_limit = 1048576; PRAGMA wal_autocheckpoint = 250;`;
 const SCHEMA = `
-  PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;
-  PRAGMA temp_store = MEMORY; PRAGMA journal_size_limit = 1048576; PRAGMA wal_autocheckpoint = 250;
   BEGIN;
   CREATE TABLE IF NOT EXISTS facts (name TEXT PRIMARY KEY, value TEXT) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS nodes (id INTEGER PRIMARY KEY, kind TEXT, target TEXT DEFAULT '',
@@ -27,11 +29,19 @@ const CORRUPT = [11, 26];
 export class IndexDatabase implements Disposable {
   readonly #dir: string;
   readonly #tables: Tables;
+  readonly #commitsOften: boolean;
+  #syncedChanges = 0;
 
-  constructor(dir: string) {
+  /**
+   * @param commitsOften syncs each commit with `fdatasync`. Node's SQLite uses `fsync`, which also commits the file
+   * system's journal just for the log's new time. A commit whose sync fails then stays visible, so this suits only a writer.
+   */
+  constructor(dir: string, { commitsOften = false }: { readonly commitsOften?: boolean } = {}) {
     mkdirSync(dir, { recursive: true, mode: 0o700 });
     this.#dir = dir;
-    this.#tables = this.#guard(() => new Tables(join(dir, 'index.db'), SCHEMA));
+    this.#commitsOften = commitsOften;
+    const schema = `${MODES} PRAGMA synchronous = ${commitsOften ? 'NORMAL' : 'FULL'}; ${SCHEMA}`;
+    this.#tables = this.#guard(() => new Tables(join(dir, 'index.db'), schema));
     try {
       this.run(
         "INSERT OR IGNORE INTO facts VALUES ('token', ?), ('key', ?)",
@@ -60,10 +70,21 @@ export class IndexDatabase implements Disposable {
   commit(): void {
     this.#tables.run('COMMIT');
     this.#tables.run('BEGIN');
+    if (this.#commitsOften) this.#syncLog();
   }
 
   [Symbol.dispose](): void {
     this.#tables[Symbol.dispose]();
+  }
+
+  /** With NORMAL, SQLite still syncs its checkpoints and the log's name. It holds no lock that closing the log would release. */
+  #syncLog(): void {
+    const changes = this.#tables.get<{ count: number }>('SELECT total_changes() AS count')?.count ?? 0;
+    if (changes === this.#syncedChanges) return;
+    const log = openSync(join(this.#dir, 'index.db-wal'), 'r');
+    using _ = closing(log);
+    fdatasyncSync(log);
+    this.#syncedChanges = changes;
   }
 
   /** A corrupt index is deleted, so that the next attempt builds it again. */

@@ -75,7 +75,7 @@ export class SourceFiles {
     this.#paths = paths;
     this.#former = new FormerIndex(paths.index);
     this.#spool = new Spool(paths.index);
-    this.#index = new FileIndex(paths.index);
+    this.#index = new FileIndex(paths.index, { commitsOften: true });
     this.#suspects = new Suspects(this.#index, true);
     this.#drainOften(true);
   }
@@ -90,7 +90,7 @@ export class SourceFiles {
     this.#release();
     this.#former.keep(isBlank);
     rmSync(this.#paths.index, { recursive: true, force: true });
-    this.#index = new FileIndex(this.#paths.index);
+    this.#index = new FileIndex(this.#paths.index, { commitsOften: true });
     this.#index.setFact('key', key);
     this.#suspects = new Suspects(this.#index, true);
   }
