@@ -259,7 +259,7 @@ test('limits the connections waiting for a dyno', async () => {
   for (const socket of sockets) socket.destroy();
 });
 
-test('applies backpressure to the dyno when a client does not read', async () => {
+test.each(['dyno', 'database'])('applies backpressure to a %s when a client does not read', async (kind) => {
   let written = 0;
   await using dyno = await rawDyno((socket) => {
     const block = Buffer.alloc(1024 * 1024);
@@ -271,7 +271,7 @@ test('applies backpressure to the dyno when a client does not read', async () =>
   });
   await using near = await startRouter();
   await using far = await startRouter();
-  const host = await linkPort(near, far, dyno);
+  const host = await linkPort(near, far, dyno, kind === 'database');
   const rss = (): number => Math.max(...[near, far].map(({ dir }) => rssMiB(routerPid(dir))));
   const before = rss();
   const socket = await dial(host);

@@ -10,8 +10,8 @@ import type { TestDyno } from './dynos.ts';
 import { APP, routeApp, startRouter, tableOf, target, type TestRouter } from './test-router.ts';
 
 export const NUMBER = 61_234;
-/** Whether the dyno runs on the router's peer or on another one. */
-export const WHERE = ['local', 'far'] as const;
+/** Whether the dyno runs on the router's peer or on another one. A database's bytes take another path in the router. */
+export const WHERE = ['local', 'far', 'local database', 'far database'] as const;
 
 /** Returns a random loopback address, like the private one that each peer has. */
 export function ownHost(): string {
@@ -53,19 +53,30 @@ export async function openInternalPort(
   dyno: TestDyno,
 ): Promise<string> {
   const near = parts.use(await startRouter());
-  if (where === 'far') return await linkPort(near, parts.use(await startRouter()), dyno);
+  const isDatabase = where.endsWith('database');
+  if (where.startsWith('far')) return await linkPort(near, parts.use(await startRouter()), dyno, isDatabase);
   const host = ownHost();
-  await listenAt(near, portTable(host, routePort([target({ port: dyno.port })])));
+  const local = target({ port: dyno.port });
+  await listenAt(near, portTable(host, routePort([local], isDatabase ? { writer: local.peer } : {})));
   return host;
 }
 
 /** Opens an internal port on `near` for a dyno on `far`. Returns the listen address. */
-export async function linkPort(near: TestRouter, far: TestRouter, dyno: TestDyno): Promise<string> {
+export async function linkPort(
+  near: TestRouter,
+  far: TestRouter,
+  dyno: TestDyno,
+  isDatabase = false,
+): Promise<string> {
   const members = [near.peer, far.peer];
   const host = ownHost();
-  const here = routePort([target({ port: dyno.port })]);
+  const fields = isDatabase ? { writer: far.peer } : {};
+  const here = routePort([target({ port: dyno.port })], fields);
   await far.handle.setTable(portTable(ownHost(), here, { self: far.peer, members }));
-  await listenAt(near, portTable(host, routePort([farTarget(far, dyno)]), { self: near.peer, members }));
+  await listenAt(
+    near,
+    portTable(host, routePort([farTarget(far, dyno)], fields), { self: near.peer, members }),
+  );
   return host;
 }
 
