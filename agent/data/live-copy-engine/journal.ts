@@ -138,6 +138,14 @@ export class Journal {
     });
   }
 
+  /** For a sync that has failed on another descriptor. A descriptor that is opened later would not hear of it. */
+  discardUnsynced(): Promise<void> {
+    return this.#inTurn(async () => {
+      this.#forgetFrom(this.#synced);
+      await this.#open();
+    });
+  }
+
   /** Notes that the batches up to this number are applied. Returns how many bytes at the file's start are now unused. */
   release(applied: number): Promise<number> {
     return this.#inTurn(async () => {
@@ -209,7 +217,11 @@ export class Journal {
     const file = (this.#file ??= await open(this.path, 'r+'));
     if (this.#hasDeadTail) {
       await file.truncate(this.#end);
-      await file.datasync();
+      await file.datasync().catch((error: unknown) => {
+        // This may be the only report that an earlier batch has not reached the disk.
+        this.#forgetFrom(this.#synced);
+        throw error;
+      });
       this.#hasDeadTail = false;
     }
     return file;

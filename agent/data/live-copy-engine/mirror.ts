@@ -454,8 +454,13 @@ export class Mirror {
       await needRoom(this.dir, before + data.length, 0);
     }
     if (isHurried(haste)) return this.journal.append(data, this.record.through);
-    for await (const slice of this.#pacedJournal.slices(data))
-      await this.journal.append(slice, this.record.through);
+    try {
+      for await (const slice of this.#pacedJournal.slices(data))
+        await this.journal.append(slice, this.record.through);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).syscall === 'fdatasync') await this.journal.discardUnsynced();
+      throw error;
+    }
   }
 
   #hasDue(): boolean {

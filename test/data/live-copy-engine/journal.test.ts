@@ -1,5 +1,5 @@
 import * as fs from 'node:fs';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { JournalPlace } from '../../../agent/data/live-copy-engine/held-records.ts';
 import { Journal } from '../../../agent/data/live-copy-engine/journal.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
@@ -126,4 +126,28 @@ test('a discarded batch does not return, and applied ones do not count again', a
   expect(journal().stored).toHaveLength(1);
   await journal().release(2);
   expect(await restart(image(), 2)).toMatchObject({ numbers: [], at: undefined });
+});
+
+test('forgets unsynced batches if a failed write is reported while a broken batch is dropped', async () => {
+  await using dir = await tempDir();
+  const { journal, round, store } = start(dir.path);
+  await round(1);
+  await store(2);
+  await journal().append(dataOf(3), 0);
+  await using file = await fs.promises.open(journal().path);
+  using datasync = vi.spyOn(Object.getPrototypeOf(file) as typeof file, 'datasync');
+  datasync.mockRejectedValueOnce(new Error('EIO'));
+  await expect(journal().discardAfter(Infinity)).rejects.toThrow('EIO');
+  await journal().sync(null);
+  expect(journal().stored.map(({ number }) => number)).toEqual([1]);
+});
+
+test('batches whose sync has failed elsewhere do not return after a restart', async () => {
+  await using dir = await tempDir();
+  const { journal, image, round, store, restart } = start(dir.path);
+  await round(1);
+  await store(2);
+  await journal().discardUnsynced();
+  expect(await restart(image())).toEqual(upTo(1, 1));
+  expect(journal().stored).toHaveLength(1);
 });
