@@ -41,9 +41,10 @@ export async function runRestic(
   args: readonly string[],
   { env, cwd, onLine, signal: cancelled }: ResticCall,
 ): Promise<void> {
-  using shed = sheddable();
-  const signal = AbortSignal.any([cancelled, shed.signal]);
   const [command = ''] = args;
+  // A restore may have run for days, and no schedule repeats it.
+  using shed = command === 'restore' ? null : sheddable();
+  const signal = shed === null ? cancelled : AbortSignal.any([cancelled, shed.signal]);
   const isReading = command === 'restore' || command === 'ls';
   const seen = { partLine: '', skipped: '' };
   const child = new Child('/bin/sh', ['-c', GUARDED, 'kith-restic', ...args], {
