@@ -76,10 +76,12 @@ function whyDisk(first: LoadSample, last: LoadSample): string | null {
 }
 
 function whyCpu(first: LoadSample, last: LoadSample): string | null {
+  const busy = 1 - (last.cpuTicks.idle - first.cpuTicks.idle) / (last.cpuTicks.all - first.cpuTicks.all);
+  // The pressure leaves out idle cores, so one container at its own limit can fill it.
+  if (busy < STALLED_SHARE.cpu) return null;
   const stalled = stalledShare(first, last, 'cpu');
   if (stalled !== null)
     return stalled >= STALLED_SHARE.cpu ? `programs waited for a core ${percent(stalled)} of the time` : null;
-  const busy = 1 - (last.cpuTicks.idle - first.cpuTicks.idle) / (last.cpuTicks.all - first.cpuTicks.all);
   return busy >= CPU_BUSY_SHARE ? `its cores were busy ${percent(busy)} of the time` : null;
 }
 

@@ -45,7 +45,8 @@ function sampleAt(at: number, changes: Partial<typeof CALM> = {}): LoadSample {
 test.each([
   ['an idle host', {}, undefined],
   ['busy cores that nothing waits for', { idle: 0 }, undefined],
-  ['programs that wait for a core', { cpu: 0.8 }, 'cpu'],
+  ['programs that wait for a core', { cpu: 0.8, idle: 0.1 }, 'cpu'],
+  ['a container at its own CPU limit', { cpu: 0.8, idle: 0.9 }, undefined],
   ['busy cores on a Pi', { idle: 0.01, hasPressure: false }, 'cpu'],
   ['a busy SSD', { busy: 1, disk: 0.9 }, undefined],
   ['a busy SD card', { busy: 1, waitMs: 300 }, 'disk'],
@@ -78,7 +79,7 @@ test('a shortage comes before its effects, and ends with the load', () => {
     crashes: 2,
   });
   const firstIds = Array.from({ length: 12 }, (_, look) => {
-    sample = { ...sampleAt(Math.min(look, 6) * 3_000, { cpu: 0.9 }), at: look * 3_000 };
+    sample = { ...sampleAt(Math.min(look, 6) * 3_000, { cpu: 0.9, idle: 0 }), at: look * 3_000 };
     watch.look();
     return causesFirst([crash, ...watch.problems()])[0]?.id;
   });
@@ -159,4 +160,8 @@ test('reads the pressure, or else the time of the cores', async () => {
       `some avg10=0.1 total=${name.length}000\nfull total=0\n`,
     );
   expect(readLoad(dir.path).stalledMs).toEqual({ cpu: 3, memory: 6, disk: 2 });
+  expect(readLoad(dir.path).cpuTicks).toEqual({ all: 100, idle: 80 });
+  // A host that is itself a container cannot use the machine's idle cores.
+  await writeFile(`${dir.path}/proc/pressure/cpu`, 'some total=9000\nfull total=8000\n');
+  expect(readLoad(dir.path).cpuTicks).toEqual({ all: 100, idle: 0 });
 });
