@@ -201,8 +201,10 @@ async function hungShare(stage: Stage): Promise<Load> {
   await home.ask('files', 'film', 1, 1, BACKUP_BYTES);
   props.defer(async () => {
     await Promise.all(commands);
+    // The policy's schedules follow the cluster's to the share, and leave with it.
     for (const each of await pc.api<readonly BackupScheduleResource[]>('GET', '/kith/backup-schedules'))
-      if (each.location.includes(nas.share)) await pc.api('DELETE', `/kith/backup-schedules/${each.id}`);
+      if (!each.inherited && each.location.includes(nas.share))
+        await pc.api('DELETE', `/kith/backup-schedules/${each.id}`);
   });
   let id = '';
   return {
