@@ -56,22 +56,26 @@ async function failsAfter(seconds: number, work: Promise<unknown>): Promise<void
   await expect(work).rejects.toThrow(/^The folder ".*nas" is not responding$/);
 }
 
-test('a write outlasts the reboot of a NAS, and its helper ends when idle', { tags: ['bindfs'] }, async () => {
-  const { server, storage, silent, helpers } = await openShare();
-  server.kill('SIGSTOP');
-  const written = storage.write('kith-a', [Buffer.from('data')]);
-  vi.advanceTimersByTime(45_000);
-  expect(silent.size).toBe(0);
-  vi.advanceTimersByTime(5 * 60_000);
-  expect(silent.size).toBe(1);
-  server.kill('SIGCONT');
-  await written;
-  await until(() => silent.size === 0);
-  expect(await text(storage.read('kith-a'))).toBe('data');
-  expect(helpers()).toBe(1);
-  vi.advanceTimersByTime(6 * 60_000);
-  await until(() => helpers() === 0);
-});
+test(
+  'a write outlasts the reboot of a NAS, and its helper ends when idle',
+  { tags: ['bindfs'] },
+  async () => {
+    const { server, storage, silent, helpers } = await openShare();
+    server.kill('SIGSTOP');
+    const written = storage.write('kith-a', [Buffer.from('data')]);
+    vi.advanceTimersByTime(45_000);
+    expect(silent.size).toBe(0);
+    vi.advanceTimersByTime(5 * 60_000);
+    expect(silent.size).toBe(1);
+    server.kill('SIGCONT');
+    await written;
+    await until(() => silent.size === 0);
+    expect(await text(storage.read('kith-a'))).toBe('data');
+    expect(helpers()).toBe(1);
+    vi.advanceTimersByTime(6 * 60_000);
+    await until(() => helpers() === 0);
+  },
+);
 
 test(
   'a hung share costs one process, blocks nothing else, and takes no write before a late deletion',
