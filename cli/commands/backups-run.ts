@@ -1,6 +1,7 @@
-import { backupSchedulePath } from '../lib/data/backups.ts';
+import { backupProgress, backupSchedulePath } from '../lib/data/backups.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { proofLine } from '../lib/data/proof-line.ts';
+import { whilePolling } from '../lib/data/volumes.ts';
 
 /** The longest timer. A first backup can take days, and the agent ends one that stalls. */
 const BACKUP_MS = 2 ** 31 - 1;
@@ -21,12 +22,19 @@ export default defineCommand({
       else for (const proof of proofs) screen.line(proofLine(proof));
       return proofs.every(({ outcome }) => outcome === 'passed') ? 0 : 1;
     }
+    const readProgress = async (signal: AbortSignal): Promise<string | null> => {
+      const running = await api.get('/kith/running-backups', { signal });
+      const own = running.find(({ schedule }) => schedule === args.schedule);
+      return own === undefined ? null : backupProgress(own);
+    };
     const backup = await screen.progress(
       'Backing up',
-      () =>
-        api.post(`${backupSchedulePath(args.schedule)}/backups`, undefined, {
-          timeoutMs: BACKUP_MS,
-        }),
+      (update) =>
+        whilePolling(readProgress, update, () =>
+          api.post(`${backupSchedulePath(args.schedule)}/backups`, undefined, {
+            timeoutMs: BACKUP_MS,
+          }),
+        ),
       ({ id, status }) => `${status}, ${id}`,
     );
     if (screen.isJson) screen.json(backup);

@@ -4,6 +4,7 @@ import { formatBytes } from '../lib/print/bytes.ts';
 import { formatMoment } from '../lib/print/time.ts';
 import type { RunningBackupResource } from '../../src/api/data/copy.ts';
 import { orAbsent } from '../lib/api/or-absent.ts';
+import { backupProgress } from '../lib/data/backups.ts';
 import { type ListedCopy, readCopies } from '../lib/data/copies.ts';
 import { FIND_FLAGS, findFiles } from '../lib/data/find-files.ts';
 import { proofLine } from '../lib/data/proof-line.ts';
@@ -99,10 +100,7 @@ function copyRow(
   return [id, subject, status, bytes === null ? '' : formatBytes(bytes), made, location, kind ?? ''];
 }
 
-function runningRow(
-  { subject, done_bytes, total_bytes, started_at, location }: RunningBackupResource,
-  now: number,
-): readonly string[] {
-  const progress = `${formatBytes(done_bytes)} ${total_bytes === null ? 'so far' : `of ${formatBytes(total_bytes)}`}`;
-  return ['-', subject, 'running', progress, formatMoment(started_at, now), location, ''];
+function runningRow(backup: RunningBackupResource, now: number): readonly string[] {
+  const { subject, started_at, location } = backup;
+  return ['-', subject, 'running', backupProgress(backup), formatMoment(started_at, now), location, ''];
 }

@@ -19,12 +19,17 @@ import {
   type ProblemSection,
 } from '../../src/api/monitoring/fold-effects.ts';
 
+/** A working agent gives the other hosts 3 s to answer. */
+const SLOW_MS = 10_000;
+const SLOW_NOTE = 'Still waiting for the agent. See `kith help docs/trouble/busy-host.md`';
+
 export default defineCommand({
   details:
     'Lists what visitors suffer from now, then other problems, then advice. Also shows, for each host, which apps would stop if it died now, and the newest copy of its data elsewhere. For each volume and database, it says whether that would survive a dead host, a deletion and a fire. In a cluster that spans places, it shows what would stop without each uplink. Exits with status 1 if it finds an error. Warnings do not change the status.',
   async run(context) {
     const { api, screen } = context;
     const { paint } = screen;
+    using _ = screen.isJson ? null : setTimeout(() => screen.note(SLOW_NOTE), SLOW_MS);
     const found = await api.get('/kith/doctor');
     const hasErrors = found.problems.some(({ severity }) => severity === 'error');
     if (screen.isJson) {

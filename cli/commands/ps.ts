@@ -71,6 +71,8 @@ export default defineCommand({
     for (const type of types) {
       const ofType = shown.filter((dyno) => dyno.type === type);
       const late = missing.filter(({ dyno }) => typeOf(dyno) === type);
+      // During a slow deploy, two dynos with the same name can both wait.
+      const isMixed = new Set(ofType.map((dyno) => dyno.release.version)).size > 1;
       screen.heading(headingOf(type, ofType, formation, late));
       screen.line();
       for (const dyno of ofType.filter((each) => !isWaiting(each, late))) {
@@ -86,7 +88,10 @@ export default defineCommand({
           screen.line(
             `  Runs until the next release is on its host: ${dyno.next_release.problem ?? 'downloading'}`,
           );
-        if (dyno.waiting_for !== undefined) screen.line(`  Waiting for ${describeDelay(dyno.waiting_for)}`);
+        if (dyno.waiting_for !== undefined)
+          screen.line(
+            `  Waiting for ${describeDelay(dyno.waiting_for)}${isMixed ? ` (v${dyno.release.version})` : ''}`,
+          );
         if (dyno.check_problem !== undefined) screen.line(`  Health check: ${dyno.check_problem}`);
       }
       for (const each of late)

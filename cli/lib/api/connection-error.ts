@@ -24,6 +24,14 @@ export function connectionError(error: unknown, endpoint: Endpoint): CliError {
     const hint = `${start}\nIf it is already starting, wait. Its log shows the progress`;
     return new CliError(`No agent is listening on this host at "${label}"`, { hint, cause });
   }
+  if (endpoint.kind === 'unix' && code === 'timeout') {
+    const hint =
+      'The agent is running, but it is busy or hangs. Try again, or see `kith help docs/trouble/busy-host.md`';
+    return new UnreachableError(`Cannot reach the peer at "${label}": the request timed out`, {
+      hint,
+      cause,
+    });
+  }
   if (code === 'EACCES') {
     const hint =
       'Run this command as the user that runs the agent, or log in with `kith login` and use --host';
@@ -61,7 +69,10 @@ export function connectionError(error: unknown, endpoint: Endpoint): CliError {
       "its certificate is not from your cluster's CA, so the token was not sent",
       `${replaced}\n${anew}`,
     ],
-    timeout: ['the request timed out', 'Try again, or use another peer with --host HOST'],
+    timeout: [
+      'the request timed out',
+      'Its host may be off or busy, or its agent may hang. Try again, or use another peer with --host HOST',
+    ],
   };
   const [said, hint] = hints[code] ?? [code, 'Try another peer with --host HOST or KITH_HOST'];
   return new UnreachableError(`Cannot reach the peer at "${label}": ${said}`, { hint, cause });

@@ -6,7 +6,7 @@ import {
   PASSPHRASE_HEADER,
   PASSPHRASE_LENGTH_MIN,
 } from '../../../src/api/data/backup.ts';
-import type { RecoveryPreviewResource } from '../../../src/api/data/copy.ts';
+import type { RecoveryPreviewResource, RunningBackupResource } from '../../../src/api/data/copy.ts';
 import { DOWNLOAD_HEADER } from '../../../src/api/data/download.ts';
 import type { Query } from '../../../src/api/client.ts';
 import type { RequestExtras } from '../api/client.ts';
@@ -50,6 +50,11 @@ export function passphraseHeaders(passphrase: string): Readonly<Record<string, s
 
 export function backupSchedulePath(id: string): `/kith/backup-schedules/${string}` {
   return `/kith/backup-schedules/${encodeURIComponent(id)}`;
+}
+
+/** `52 MB of 80 MB` */
+export function backupProgress({ done_bytes: done, total_bytes: total }: RunningBackupResource): string {
+  return `${formatBytes(done)} ${total === null ? 'so far' : `of ${formatBytes(total)}`}`;
 }
 
 export function parseAppAndName(flag: string, text: string): { readonly app: string; readonly name: string } {

@@ -62,9 +62,18 @@ export function parseMount(text: string): { readonly type: string; readonly path
 }
 
 /** Polls the volume's current activity and passes it to `update` while `work` runs. */
-export async function whileTold<T>(
+export function whileTold<T>(
   api: Client,
   path: VolumePath,
+  update: (status: string) => void,
+  work: () => Promise<T>,
+): Promise<T> {
+  return whilePolling(async (signal) => (await api.get(path, { signal })).doing, update, work);
+}
+
+/** Passes each status that `read` finds to `update` while `work` runs. */
+export async function whilePolling<T>(
+  read: (signal: AbortSignal) => Promise<string | null>,
   update: (status: string) => void,
   work: () => Promise<T>,
 ): Promise<T> {
@@ -72,7 +81,7 @@ export async function whileTold<T>(
   const tell = async (): Promise<void> => {
     while (!over.signal.aborted) {
       await sleep(LOOK_MS, undefined, { signal: over.signal });
-      const { doing } = await api.get(path, { signal: over.signal });
+      const doing = await read(over.signal);
       if (doing !== null) update(doing);
     }
   };
