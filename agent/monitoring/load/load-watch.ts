@@ -58,8 +58,15 @@ export class LoadWatch {
     if (shortage === null) return [];
     const { host, peer } = this.#parts;
     const user = this.#userAgeMs < 3 * USER_FRESH_MS ? (this.#found?.user ?? null) : null;
+    const isLooking = this.#finding !== undefined;
     return [
-      problem(shortage.resource === 'disk' ? 'disk_slow' : 'host_short', { ...shortage, host, peer, user }),
+      problem(shortage.resource === 'disk' ? 'disk_slow' : 'host_short', {
+        ...shortage,
+        host,
+        peer,
+        user,
+        isLooking,
+      }),
     ];
   }
 

@@ -86,6 +86,24 @@ test('a shortage comes before its effects, and ends with the load', () => {
   expect(firstIds.flatMap((id, look) => (id === 'host_short' ? look : []))).toEqual([5, 6, 7]);
 });
 
+test('says so while the search for the largest user goes on', async () => {
+  let at = 0;
+  const watch = new LoadWatch({
+    host: 'pi',
+    peer: 'peer' as PeerId,
+    read: () => sampleAt((at += 15_000), { cpu: 0.9, idle: 0 }),
+    owners: async () => new Map(),
+    closing: signal,
+    log: pino({ enabled: false }),
+  });
+  watch.look();
+  watch.look();
+  const finding = watch.findUser();
+  expect(watch.problems()[0]?.message).toContain('still looking');
+  await finding;
+  expect(watch.problems()[0]?.message).not.toContain('still looking');
+}, 60_000);
+
 test('a shortage is not blamed for what has another cause', () => {
   const short = problem('host_short', { host: 'pi', peer: 'p', resource: 'cpu', why: '', user: null });
   const crash = problem('dyno_crashing', {

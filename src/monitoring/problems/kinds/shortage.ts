@@ -15,12 +15,14 @@ export function shortageText({
   resource,
   why,
   user,
-}: Given<'host' | 'peer', Shortage & { user: LoadUser | null }>): Description {
+  isLooking = false,
+}: Given<'host' | 'peer', Shortage & { user: LoadUser | null; isLooking?: boolean }>): Description {
   const cure = `${user?.type === 'program' ? 'stop or limit that program, or ' : ''}${CURES[resource]}`;
+  const unknown = isLooking ? 'Kith is still looking for the largest user, so check again in a moment' : null;
   return {
     what: `Host "${host}" is short of ${NAMES[resource]}`,
     why,
-    detail: user && `The largest user is ${userText(user)}, with ${user.amount}`,
+    detail: user === null ? unknown : `The largest user is ${userText(user)}, with ${user.amount}`,
     hint: `A passing load needs no action. If it lasts, ${cure}. See \`kith help docs/trouble/busy-host.md\``,
   };
 }
