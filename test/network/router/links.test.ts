@@ -65,6 +65,20 @@ test('routes the current and later requests to another dyno when a link dies sil
   expect(await get()).toBe('far');
 });
 
+test('holds a POST for the next dyno while the last one is on a suspected peer that has died', async () => {
+  await using wire = await wireTo(far.handle.proxyPort);
+  await route(farAt(wire.port));
+  expect(await get()).toBe('far');
+  wire.cut();
+  const lost = { [far.peer]: [] };
+  await near.handle.setTable(tableOf(routeApp([farAt(wire.port)]), { self: near.peer, members, lost }));
+  const dials = wire.flights.length;
+  const held = get('/order', 'POST');
+  await eventually(() => wire.flights.length > dials);
+  await route(target({ port: other.port }));
+  expect(await held).toBe('other');
+});
+
 async function announce(coming: RouteTarget): Promise<void> {
   await near.handle.setTable(tableOf(routeApp([], { starting: true, coming }), { self: near.peer, members }));
 }

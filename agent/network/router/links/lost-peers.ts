@@ -38,6 +38,10 @@ export class LostPeers {
     this.#startRound(peer, ROUNDS);
   }
 
+  has(peer: PeerId): boolean {
+    return this.#lost?.[peer] !== undefined;
+  }
+
   follow({ lost }: RouteTable): void {
     this.#lost = lost;
     for (const peer of this.#rounds.keys()) if (lost?.[peer] === undefined) this.#stopRound(peer);

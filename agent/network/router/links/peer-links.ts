@@ -225,6 +225,9 @@ export class PeerLinks {
 
   /** Applies a new table. Forgets removed peers and stops probing peers that have no dynos to reach. */
   follow(table: RouteTable): void {
+    // A suspected peer keeps an app's last route. If it is dead, a POST on an old link would fail, but one that dials can wait.
+    for (const peer of this.#idle.keys())
+      if (table.lost?.[peer] !== undefined && !this.lost.has(peer)) this.dropIdle(peer);
     this.lost.follow(table);
     this.#distancesMs = table.distancesMs;
     const members = new Set(table.members);
