@@ -65,6 +65,20 @@ test('the router notices a process that a hung disk blocks', DISKS, async () => 
   expect(await once(child, 'exit')).toEqual([0, null]);
 });
 
+test('the router notices a process that waits for a hung disk through its child', DISKS, async () => {
+  const { sh, probe } = await watched();
+  sh('fsfreeze -f data/volumes');
+  const parent = spawn('sh', ['-c', 'touch "$0" & wait; echo; read -r _', probe]);
+  try {
+    await expect.poll(() => staysBlocked(parent.pid!), { timeout: 60_000 }).toBe(true);
+    sh('fsfreeze -u data/volumes');
+    await once(parent.stdout, 'data');
+    expect(await staysBlocked(parent.pid!)).toBe(false);
+  } finally {
+    parent.stdin.end();
+  }
+});
+
 const SIGHTS: Record<string, DiskSight> = {
   '.': { tag: 'sound' },
   b: { tag: 'busy' },

@@ -89,6 +89,16 @@ test.for<[string, (stage: FailoverStage, host: SimPeer) => unknown]>([
   }
 });
 
+test.for([31_500, 33_000, 35_000])(
+  'writes go on if the primary wakes after %i ms, around its failover',
+  (ms) => {
+    const stage = new FailoverStage(3, ms + 1);
+    stage.cast().primary.stall(ms, 'serving');
+    expect(stage.pauseIn(ms + 15_000)).toBeLessThan(1_000);
+    stage.untilSafe();
+  },
+);
+
 /** Holds up the follower's server until it is dropped. Returns how long it then takes to be in sync again. */
 function drop(stage: FailoverStage): number {
   const { clock } = stage.sim;
