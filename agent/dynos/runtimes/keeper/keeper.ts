@@ -8,6 +8,7 @@ import { listProcesses, type ProcessEntry } from '../../../lib/processes/process
 import { NOT_RUNNING, type AttachAnswer, type Greeting, type Launch, type Request } from './protocol.ts';
 import { readLine } from './read-line.ts';
 import { startOrphanKiller } from './orphan-killer.ts';
+import { QUIET_MS_MAX } from './watch-set-up.ts';
 
 const GREETING_BYTES_MAX = 4_096;
 const GREETING_MS_MAX = 5_000;
@@ -166,7 +167,8 @@ export class Keeper {
     this.#execs.set(exec.id, exec);
     link.follow(exec, null);
     try {
-      await exec.started();
+      // Its caller does not wait for long, and the command must not run after the caller has left.
+      await exec.started(QUIET_MS_MAX);
     } catch (error) {
       link.unfollow(exec.id);
       await this.#endExec(exec);

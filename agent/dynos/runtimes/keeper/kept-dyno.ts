@@ -15,13 +15,13 @@ import {
   signalAll,
   type ProcessEntry,
 } from '../../../lib/processes/process-tree.ts';
-import type { DynoRecord, Exit, Launch } from './protocol.ts';
+import { SET_UP_MS_MAX, type DynoRecord, type Exit, type Launch } from './protocol.ts';
 import { closeChildEnds, openStdio, type Stdio } from './stdio.ts';
+import { watchSetUp } from './watch-set-up.ts';
 
 /** Dynos share the host's network. */
 const LOOPBACK = ['127.0.0.1', '::1'];
 
-const READY_MS_MAX = 20_000;
 /** Maximum wait for the output to close, since an escaped process may hold it open. */
 const LAST_OUTPUT_MS = 1_000;
 const KILL_ROUNDS_MAX = 100;
@@ -145,21 +145,20 @@ export class KeptDyno {
   }
 
   /** Resolves when the wrapper writes a byte to descriptor 3. Otherwise rejects with the dyno's output. */
-  async started(): Promise<void> {
+  async started(msMax: number = SET_UP_MS_MAX): Promise<void> {
     const [, , , ready, secrets] = this.#child.stdio as unknown as [null, null, null, Readable, Writable];
     secrets.on('error', () => {});
     secrets.end(this.#launch.secrets);
-    const isReady = await new Promise<boolean>((resolve) => {
-      ready.once('data', () => resolve(true));
-      ready.once('close', () => resolve(false));
-      ready.on('error', () => resolve(false));
-      setTimeout(resolve, READY_MS_MAX, false).unref();
-    });
+    const { promise, resolve } = Promise.withResolvers<string | null>();
+    using _ = watchSetUp(this.#pid, msMax, (ms) => resolve(`it did not start within ${ms / 1000} s`));
+    ready.once('data', () => resolve(null));
+    for (const event of ['close', 'error']) ready.on(event, () => resolve('it ended before it had started'));
+    const failure = await promise;
     ready.destroy();
-    if (!isReady) {
+    if (failure !== null) {
       await this.kill();
       await this.#ended.promise;
-      throw new Error(this.#lastWords() || `it did not start within ${READY_MS_MAX / 1000} s`);
+      throw new Error(this.#lastWords() || failure);
     }
     this.#isStarted = true;
     this.#changed();

@@ -6,6 +6,9 @@ import type { Containment } from '../../../lib/processes/process-tree.ts';
  */
 export const KEEPER_PROTOCOL = 1;
 
+/** How long a busy host may take to set up a dyno's sandbox. */
+export const SET_UP_MS_MAX = 180_000;
+
 /** Paths of a dyno's cgroup files. A path is null if its controller is unavailable. */
 export type CgroupFiles = {
   /** One `cgroup.procs` file per hierarchy. Writing a pid to it moves that process into the cgroup. */

@@ -4,7 +4,13 @@ import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import { FRAME, framesOf } from '../../../../src/api/dynos/attach-frames.ts';
 import { onJsonLines, sendJson } from '../../../lib/processes/json-lines.ts';
 import { within } from '../../../lib/waiting/within.ts';
-import { KEEPER_PROTOCOL, type AttachAnswer, type KeeperRecord, type Request } from '../keeper/protocol.ts';
+import {
+  KEEPER_PROTOCOL,
+  SET_UP_MS_MAX,
+  type AttachAnswer,
+  type KeeperRecord,
+  type Request,
+} from '../keeper/protocol.ts';
 import { readLine } from '../keeper/read-line.ts';
 
 const ANSWER_MS_MAX = 30_000;
@@ -44,12 +50,13 @@ export class KeeperClient {
   async request(request: Request): Promise<unknown> {
     const id = (this.#lastId += 1);
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
-    const silent = (): Error => new Error(`the keeper did not respond within ${ANSWER_MS_MAX / 1000} s`);
+    const withinMs = ANSWER_MS_MAX + (request.tag === 'spawn' ? SET_UP_MS_MAX : 0);
+    const silent = (): Error => new Error(`the keeper did not respond within ${withinMs / 1000} s`);
     this.#waiting.set(id, { resolve, reject });
     if (this.#socket.destroyed) reject(new Error(LOST));
     else sendJson(this.#socket, { ...request, id });
     try {
-      return await within(promise, ANSWER_MS_MAX, silent);
+      return await within(promise, withinMs, silent);
     } finally {
       this.#waiting.delete(id);
     }
