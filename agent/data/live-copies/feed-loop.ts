@@ -14,6 +14,7 @@ const AGAIN = { firstMs: 500, maxMs: 15_000 };
 const LONG_MS = 3_000;
 /** The first attempt often fails because the holder has not seen the latest op yet. */
 const FAILURES_QUIET = 2;
+const LARGE_BYTES = 16 * 1024 ** 2;
 const MEASURE_EVERY_MS = 10 * 60_000;
 
 type Request = PromiseWithResolvers<void> & { readonly isStopped: boolean };
@@ -38,6 +39,8 @@ export class FeedLoop {
   #problem = '';
   #isAhead = false;
   #neededBytes: number | null = null;
+  /** Undefined until the measuring has begun. */
+  #totalBytes: number | null | undefined;
   #measuredAt = -Infinity;
   #mayHaveGrown = true;
 
@@ -61,6 +64,7 @@ export class FeedLoop {
   get fact(): Omit<MirrorFact, 'copy'> {
     return {
       ...(performance.now() - this.#startedAt >= LONG_MS && { sentBytes: this.#sentBytes }),
+      ...(this.#confirmedAt === null && this.#totalBytes != null && { totalBytes: this.#totalBytes }),
       ...(this.#neededBytes !== null && this.#isSizeFresh() && { neededBytes: this.#neededBytes }),
       ...(this.#failures > FAILURES_QUIET && {
         problem: this.#problem.slice(0, PROBLEM_LENGTH_MAX),
@@ -116,6 +120,14 @@ export class FeedLoop {
     this.#neededBytes = await this.#measure().catch(() => null);
   }
 
+  /** A first copy has no age, so only the total shows how far behind it is. */
+  async #onProgress(bytes: number): Promise<void> {
+    this.#sentBytes = bytes;
+    if (this.#confirmedAt !== null || this.#totalBytes !== undefined || bytes < LARGE_BYTES) return;
+    this.#totalBytes = null;
+    this.#totalBytes = await this.#measure().catch(() => null);
+  }
+
   #isSizeFresh(): boolean {
     return performance.now() - this.#measuredAt < 2 * MEASURE_EVERY_MS;
   }
@@ -130,7 +142,7 @@ export class FeedLoop {
         mayUseReserve: this.mayUseReserve,
         signal,
         ...(requests.length === 0 && { unlessIdle: () => Promise.resolve() }),
-        onProgress: (bytes) => (this.#sentBytes = bytes),
+        onProgress: (bytes) => void this.#onProgress(bytes),
       });
       this.#log.debug({ ...result, tookMs: Math.round(performance.now() - this.#startedAt) }, 'mirror round');
       [this.#confirmedAt, this.#failures] = [this.#startedAt, 0];

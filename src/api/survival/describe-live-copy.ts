@@ -8,11 +8,13 @@ export function describeLiveCopy({
   peer,
   age_seconds: age,
   sent_bytes: sent,
+  total_bytes: total,
 }: LiveCopyResource): string {
   if (peer === null) return 'waiting for a host';
   if (state === 'unreachable') return `on ${peer.name}, unreachable`;
   const progress = sent === null ? '' : `, ${Math.round(sent / 1_024 ** 2)} MB sent`;
-  if (age === null) return `copying to ${peer.name}${progress}`;
+  const whole = total === undefined ? '' : `, ${Math.round(total / 1_024 ** 2)} MB in all`;
+  if (age === null) return `copying to ${peer.name}${progress}${whole}`;
   return `on ${peer.name}, ${formatDuration(age * 1_000)} old${progress}`;
 }
 

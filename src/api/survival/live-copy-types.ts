@@ -14,6 +14,8 @@ export type LiveCopyResource = {
   readonly age_seconds: number | null;
   /** The progress of a long round. */
   readonly sent_bytes: number | null;
+  /** The size of the files, during a large first copy. A copy that resumes sends less. */
+  readonly total_bytes?: number;
   /** Why no host takes the copy, or why the last round failed. */
   readonly problem: string | null;
   /** Whether the copy would take over by itself if the volume's host died now. */

@@ -48,6 +48,7 @@ export function liveCopyOf(
     ...(volume.mirror.inherits === 'all' && { inherited: true }),
     age_seconds: status?.ageSeconds ?? null,
     sent_bytes: status?.sentBytes ?? null,
+    ...(status?.totalBytes !== undefined && { total_bytes: status.totalBytes }),
     problem: status === null ? whyWaiting(view, peers, owned) : status.problem,
     fails_over: failsOver(volume) && why === null,
     why_no_failover: why,

@@ -17,6 +17,7 @@ export type MirrorStatus = {
   readonly isCurrent: boolean;
   /** The progress of a long round. */
   readonly sentBytes: number | null;
+  readonly totalBytes?: number | undefined;
   readonly problem: string | null;
   /** The problem is that the mirror has newer files than the volume. */
   readonly isAhead: boolean;
@@ -39,7 +40,12 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
     ? mirrorOf(volume)?.peer
     : bestHolder(volume, [...live.keys()], factAt);
   if (peer === undefined) return null;
-  const { sentBytes = null, problem = null, verification = null } = factAt(writerOf(volume)) ?? {};
+  const {
+    sentBytes = null,
+    totalBytes,
+    problem = null,
+    verification = null,
+  } = factAt(writerOf(volume)) ?? {};
   const isTooOld = peers.some(
     ({ peer: each, facts }) =>
       [peer, writerOf(volume)].includes(each) &&
@@ -59,6 +65,7 @@ export function mirrorStatus(peers: readonly PeerStatus[], volume: Volume): Mirr
         ? isTooOld
         : verification.verifiedAt !== null && verification.damaged.length === 0,
     sentBytes,
+    totalBytes,
     problem,
     isAhead: factAt(writerOf(volume))?.isAhead ?? isOlderCopyAhead(problem),
   };

@@ -6,6 +6,8 @@ export type MirrorFact = {
   readonly ageSeconds?: number;
   /** From the writer, during a long round. */
   readonly sentBytes?: number;
+  /** From the writer, during a large first round: the size of the volumes that it covers. */
+  readonly totalBytes?: number;
   /** From the writer: why the last round failed. */
   readonly problem?: string;
   /** The problem is that the mirror has newer files than the volume. */

@@ -129,6 +129,7 @@ const mirror = z.object({
   isDamaged: z.boolean().exactOptional(),
   copy: z.string().max(64),
   ageSeconds: z.number().min(0).exactOptional(),
+  totalBytes: z.number().min(0).exactOptional(),
   sentBytes: z.number().min(0).exactOptional(),
   problem: z.string().max(PROBLEM_LENGTH_MAX).exactOptional(),
 });
