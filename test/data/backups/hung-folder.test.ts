@@ -130,3 +130,23 @@ test('a stopping agent does not wait for a hung share', { tags: ['bindfs'] }, as
   await failsAfter(3, checked);
   expect(silent.size).toBe(0);
 });
+
+test('a write whose helper is killed fails, and keeps the earlier file', async () => {
+  await using dir = await tempDir();
+  const closing = new AbortController();
+  onTestFinished(() => closing.abort());
+  superviseHelpers({ closing: closing.signal, setbacks: { failed() {}, succeeded() {} } });
+  const storage = new DirectoryStorage(dir.path);
+  await storage.prepare();
+  await storage.write('kith-a', [Buffer.from('old')]);
+  async function* cut() {
+    yield Buffer.alloc(2 * 1024 ** 2);
+    for (const pid of readdirSync('/proc'))
+      if (textOrEmpty(`/proc/${pid}/cmdline`).endsWith(`main.ts\0${dir.path}\0`))
+        process.kill(Number(pid), 'SIGKILL');
+    yield Buffer.from('rest');
+  }
+  await expect(storage.write('kith-a', cut())).rejects.toThrow(/process that works on|was interrupted/);
+  expect(await text(storage.read('kith-a'))).toBe('old');
+  expect(readdirSync(dir.path)).toEqual(['.kith-backups', 'kith-a']);
+});
