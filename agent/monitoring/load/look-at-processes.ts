@@ -4,6 +4,7 @@ import type { ProcessLook, ProcessUse } from '../../../src/monitoring/load/large
 
 const SCRIPT = readScript(import.meta.dirname, 'look-at-processes.sh');
 const LOOK_MS_MAX = 30_000;
+const KERNEL_THREAD = 0x20_0000;
 const TICKS_PER_SECOND = 100;
 
 /** Two looks, a second apart. A child takes them, because the files of a process that is stuck can block their reader. */
@@ -26,6 +27,8 @@ export function parseLook(text: string): ProcessLook {
     if (name === undefined) continue;
     const pid = Number.parseInt(file, 10);
     const fields = rest.split(' ').map(Number);
+    // It works for other processes, and nobody can stop it.
+    if (((fields[6] ?? 0) & KERNEL_THREAD) !== 0) continue;
     const [parent = 0, cgroup] = [fields[1], cgroupOf(pid)];
     let disk = files.get(`${pid}/io`)?.join(' ');
     // Only root sees the traffic of other users' processes. That of a container or service counts for its first one.

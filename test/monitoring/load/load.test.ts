@@ -152,6 +152,10 @@ test("without root, a container's disk traffic comes from its cgroup", () => {
   expect(largestUser('disk', [at(5), at(6)], OWNERS)).toMatchObject({ name: 'photos', amount: '9 MiB/s' });
 });
 
+test("leaves out the kernel's threads", () => {
+  expect(look(5, '7/stat:7 (kswapd0) S 2 0 0 0 -1 2131008 0 0 0 0 0 900 0 0').byPid.has(7)).toBe(false);
+});
+
 test('finds a real job that holds memory', async () => {
   using child = spawn(process.execPath, [
     '-e',
