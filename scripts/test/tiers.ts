@@ -26,7 +26,7 @@ const QUICK = [
 
 const CI = [
   'cluster/journeys/!(first-push)',
-  'docker/journeys/*',
+  'docker/journeys/!(rented-server)',
   'data/addons/addons',
   'api/{access,contract,fuzz,open-streams,resources/certificate}',
   'data/backups/{files,hung-folder,pack-transfers,proofs}',
@@ -102,7 +102,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'browser/network',
     'network/certificates/auto-certificates',
     'cluster/{acme,http2,https,ports,routing,shortcuts,tls}',
-    'docker/{firewall-check,homelab,network-modes,port-gate,service-names}',
+    'docker/{firewall-check,homelab,journeys/rented-server,network-modes,port-gate,service-names}',
     'heroku-cli/{certs,edge}',
     'network/network-helper/shortcuts',
     'network/router/{load-spread,peer-to-peer,port-faults,workers}',

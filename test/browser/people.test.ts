@@ -161,3 +161,21 @@ test("creates and revokes a token, changes a user's role, and removes the user",
   await ui.act(`Remove ${ADA}`, { [`Type ${ADA} to confirm`]: ADA }, 'Remove');
   expect(await ui.send('GET', '/kith/credentials')).toEqual([]);
 });
+
+test('the first visit asks for a name, which the command line and the history then show', async () => {
+  const link = (): Promise<string> => ui.ash.kith(['dashboard']);
+  await ui.page.goto((await link()).trim());
+  await ui.fillIn({ Name: 'Grace', 'New password': PASSWORD, 'Repeat the password': PASSWORD });
+  await ui.button('Save and sign in').click();
+  await ui.sees('grace', 'header');
+  for (const peer of ui.cluster.peers) {
+    expect(await peer.kith(['auth:whoami'])).toBe('grace\n');
+    expect(await peer.call('/account')).toMatchObject({ email: 'grace' });
+  }
+  const members: { email: string; internal?: true }[] = JSON.parse(await ui.ash.kith(['members', '--json']));
+  expect(members.filter(({ internal }) => !internal)).toMatchObject([{ email: 'grace', role: 'admin' }]);
+  await ui.ash.kith(['config:set', 'COLOUR=blue', '-a', 'diary']);
+  expect(await ui.ash.kith(['releases', '-n', '1', '-a', 'diary'])).toContain('grace');
+  await ui.page.goto((await link()).trim());
+  await ui.sees('hosts alive');
+});

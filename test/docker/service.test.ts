@@ -109,3 +109,26 @@ test('removing stops everything, and deletes the data only when asked', async ()
     await host.sh("sudo find /etc /opt /usr/local /var/lib -name '*kith*'; getent passwd kith || true"),
   ).toBe('');
 });
+
+test('on a rented server, a new install is private, and names the tunnel, the firewall and Docker', async () => {
+  await host.sh(`
+    sudo ip link add uplink type veth peer name rack
+    sudo ip address add 203.0.113.7/24 dev uplink
+    sudo ip link set uplink up && sudo ip link set rack up
+    sudo ip route add default via 203.0.113.1
+    sudo iptables -A INPUT -i lo -j ACCEPT && sudo iptables -P INPUT DROP`);
+  const output = await host.sh('sudo /checkout/cli/kith service:install');
+  expect(output).toMatch(/public address 203.0.113.7[^]*Docker is not installed[^]*--dports 80,443 /);
+  expect(output).toMatch(
+    /ssh -N -L 5001:localhost:5001 .* ada@203.0.113.7\n[^]*http:..localhost:5001.#.sign-in/,
+  );
+  expect(JSON.parse(await host.sh('kith cluster --json'))).toMatchObject({
+    home: [],
+    public_api: false,
+    safeguards: { 'local-names': false },
+  });
+  await host.sh('sudo kith service:install --public-api on');
+  expect(await host.sh('sudo kith service:install --json')).toContain(
+    '"dashboard": "http://203.0.113.7:5001/"',
+  );
+});

@@ -132,7 +132,7 @@ test('every guide has a test below, and the commands that cannot run here parse'
     'guides/app.md',
     'guides/homelab.md',
     'guides/leaving-heroku.md',
-    // This one needs Docker and a public address.
+    // `test/docker/journeys/rented-server.test.ts` runs this one.
     'guides/rented-server.md',
     'guides/sites.md',
   ]);

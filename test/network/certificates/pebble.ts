@@ -1,9 +1,12 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
+import { get } from 'node:https';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { freePort } from '../../helpers/free-port.ts';
 import { certificateFor } from '../../helpers/certificates.ts';
 import { eventually } from '../../helpers/eventually.ts';
@@ -21,6 +24,7 @@ export class Pebble implements AsyncDisposable {
   readonly #front: Server;
   readonly #held = new Set<Socket>();
   #dnsApi = 0;
+  #management = 0;
   /** `https://…/dir`. */
   directory = '';
   /** The CA certificate for the directory URL, as PEM and as a file. */
@@ -93,8 +97,21 @@ export class Pebble implements AsyncDisposable {
     this.ca = ca;
     this.caFile = caFile;
     this.#dnsApi = dnsApi;
+    this.#management = management;
     await this.#answers(api, child);
     await this.#answers(dnsApi, child);
+  }
+
+  /** The root of the certificates that it issues, as PEM. */
+  async issuingRoot(): Promise<string> {
+    const ask = async (): Promise<string> => {
+      const [response] = await once(
+        get(`https://127.0.0.1:${this.#management}/roots/0`, { ca: this.ca }),
+        'response',
+      );
+      return text(response as IncomingMessage);
+    };
+    return eventually(ask, { withinMs: 60_000 });
   }
 
   /** The DNS server's management API. */
