@@ -125,6 +125,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
   monitoring: [
     'browser/{events,frame,home,morning-after}',
     'cluster/{dashboard,drains,drains-tls,logs,monitoring,self-test}',
+    'docker/self-test',
     'sim/{incidents,notifications}',
   ],
   sites: [
