@@ -8,6 +8,8 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { copyLibraries } from '../cli/lib/hosts/service/pack-installation.ts';
+import { readManifest } from '../cli/lib/hosts/service/production-modules.ts';
 import { buildOf } from '../outside/build.ts';
 import { parseReleasesUrl } from '../src/lib/support/releases.ts';
 import { bundleCli } from './lib/bundle-cli.ts';
@@ -15,10 +17,10 @@ import { bundleProgram, programs } from './lib/bundle-program.ts';
 import { copyManual } from './lib/copy-manual.ts';
 import { licencesOf } from './lib/licences.ts';
 
-type Manifest = { readonly name: string; readonly type: string; readonly dependencies: object };
+type Manifest = { readonly name: string; readonly type: string };
 
-/** The agent reads files of these packages: native code, parts loaded on demand, npm for builds, and style sheets. */
-const NOT_BUNDLED = ['level', 'koffi', 'dockerode', 'npm', 'uplot', '@xterm/xterm'];
+/** The agent reads files of these packages: native code, parts loaded on demand, and style sheets. */
+const NOT_BUNDLED = ['level', 'koffi', 'dockerode', 'uplot', '@xterm/xterm'];
 /** The dashboard's scripts contain these, so their licences must ship too. */
 const OF_DASHBOARD = ['marked', 'minisearch', 'preact', '@xterm/addon-fit'];
 
@@ -70,11 +72,13 @@ for (const [former, path] of Object.entries(FORMER_PATHS)) {
   writeFileSync(join(dist, 'agent', former), `export * from '${relative(dirname(former), path)}';\n`);
 }
 
-const version = buildOf(root);
-const { name, type, dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest;
-// An installation gets only these. See cli/lib/hosts/service/pack-installation.ts.
-const needs = Object.keys(dependencies).filter((each) => ofCli.has(each) || NOT_BUNDLED.includes(each));
-writeFileSync(
-  join(dist, 'package.json'),
-  `${JSON.stringify({ name, version, type, needs, releases }, null, 2)}\n`,
+const { dependencies = {} } = readManifest(join(root, 'scripts', 'libraries'));
+const unbundled = Object.entries(dependencies).filter(
+  ([each]) => ofCli.has(each) || NOT_BUNDLED.includes(each),
 );
+// npm would install other versions than the locked ones, and run their scripts. It leaves a package's own files alone.
+copyLibraries(root, dist, Object.fromEntries(unbundled));
+
+const { name, type } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest;
+const manifest = { name, version: buildOf(root), type, releases };
+writeFileSync(join(dist, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);

@@ -32,7 +32,9 @@ test.for([
     'agent/network/lib/certificates/acme-transport.ts: all requests use the exported axios instance, and its interceptors do not retry our errors',
   ],
 ])('%s is the version whose internals were checked', ([name, version, checklist]) => {
-  const { dependencies } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
+  const { dependencies } = JSON.parse(
+    readFileSync(new URL('../scripts/libraries/package.json', import.meta.url), 'utf8'),
+  );
   expect(dependencies[name!], `Before you change this version, check ${checklist}`).toBe(version);
 });
 

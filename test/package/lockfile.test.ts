@@ -28,6 +28,23 @@ test("the lockfile has no peer conflict, which `npm ci` of Debian's npm 9 would 
   expect(conflicts).toEqual([]);
 });
 
+// The sources look for them at the top. npm would nest one whose name another package has taken there.
+test('the libraries are installed at the top, at their exact versions', () => {
+  const { dependencies } = JSON.parse(readFileSync('scripts/libraries/package.json', 'utf8')) as {
+    dependencies: Ranges;
+  };
+  const found = Object.keys(dependencies).map((name) => [name, versionSeenFrom('.', name)]);
+  expect(Object.fromEntries(found)).toEqual(dependencies);
+});
+
+// The build copies koffi without its binaries.
+test("package.json names koffi's binary for both architectures, at koffi's version", () => {
+  const version = versionSeenFrom('.', 'koffi');
+  expect(JSON.parse(readFileSync('package.json', 'utf8'))).toMatchObject({
+    optionalDependencies: { '@koromix/koffi-linux-arm64': version, '@koromix/koffi-linux-x64': version },
+  });
+});
+
 test('`npm ci --omit=dev` keeps the packages that npm bundles', () => {
   const bundled = Object.keys(packages).filter((folder) => folder.startsWith('node_modules/npm/'));
   expect(bundled.filter((folder) => packages[folder]?.dev)).toEqual([]);

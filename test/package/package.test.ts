@@ -60,6 +60,7 @@ test('the package contains exactly the files needed at run time', () => {
     'cli',
     'dashboard',
     'docs',
+    'node_modules',
     'outside',
     'package.json',
     'scripts',
@@ -67,11 +68,31 @@ test('the package contains exactly the files needed at run time', () => {
     'src',
   ]);
   // The bundler rewrites imports but not paths in strings. See `agent/network/router/agent-side/router-lifecycle.ts`.
-  const scripts = paths.filter((path) => path.endsWith('.js'));
+  const scripts = paths.filter((path) => /^dist\/(?!node_modules\/).*\.js$/.test(path));
   const lost = scripts.filter((path) =>
     /(?:main|supervisor)\.ts['"`]/.test(readFileSync(join(ROOT, path), 'utf8')),
   );
   expect(lost).toEqual([]);
+});
+
+test('the package contains its libraries at their locked versions, and npm adds only programs without dependencies', () => {
+  const read = (path: string) => JSON.parse(readFileSync(join(ROOT, path), 'utf8'));
+  const locked = Object.entries<{ version: string }>(read('package-lock.json').packages).map(
+    ([folder, { version }]) => `${folder.split('node_modules/').at(-1)}@${version}`,
+  );
+  const shipped = packed.files.flatMap(({ path }) => {
+    const name = /node_modules\/((?:@[^/]+\/)?[^/]+)\/package\.json$/.exec(path)?.[1];
+    return name === undefined ? [] : `${name}@${read(path).version}`;
+  });
+  expect(shipped.filter((each) => !locked.includes(each))).toEqual([]);
+  expect(shipped.filter((each) => /^(level|libp2p|cpu-features|@koromix.*)@/.test(each))).toEqual([
+    expect.stringMatching(/^level@/),
+  ]);
+  const { dependencies, optionalDependencies } = read('package.json');
+  for (const [name, version] of Object.entries<string>({ ...dependencies, ...optionalDependencies })) {
+    expect(name).toMatch(/^(npm|node-linux-\w+|@koromix\/koffi-linux-\w+)$/);
+    expect(locked).toContain(`${name}@${version}`);
+  }
 });
 
 test('a rebuild emits all files, including unchanged ones', LONG, async () => {
@@ -92,9 +113,7 @@ test('packing from a git URL produces the same package', LONG, async () => {
   }
   // Let npm install only what the build needs.
   const manifest = JSON.parse(readFileSync(join(repo, 'package.json'), 'utf8')) as Record<string, unknown>;
-  const all = Object.entries(manifest['dependencies'] as Record<string, string>);
-  const dependencies = Object.fromEntries(all.filter(([name]) => name !== 'npm'));
-  const without = { ...manifest, dependencies, devDependencies: {}, optionalDependencies: {} };
+  const without = { ...manifest, dependencies: {}, devDependencies: {}, optionalDependencies: {} };
   writeFileSync(join(repo, 'package.json'), JSON.stringify(without));
   const author = ['-c', 'user.name=Kith', '-c', 'user.email=kith@localhost'];
   for (const args of [
@@ -118,7 +137,9 @@ test('a fresh installation deploys, scales and survives a host crash', LONG, asy
   mkdirSync(to);
   writeFileSync(join(to, 'package.json'), '{"private":true}');
   const tarball = join(dir.path, 'packed', packed.filename);
-  must(await run('npm', ['install', '--ignore-scripts', tarball], { cwd: to, env, withinMs: WITHIN_MS }));
+  // Many hosts have no compiler.
+  const bare = { ...env, CC: 'false', CXX: 'false' };
+  must(await run('npm', ['install', tarball], { cwd: to, env: bare, withinMs: WITHIN_MS }));
   expect(readdirSync(join(to, 'node_modules', 'kith')).toSorted()).toEqual([
     'LICENSE',
     'README.md',

@@ -10,6 +10,7 @@ import {
   searchPaths,
   type Arch,
   type Manifest,
+  type Versions,
 } from './production-modules.ts';
 import { runProgram } from './program.ts';
 import { putFile } from './put-file.ts';
@@ -55,7 +56,7 @@ export async function packInstallation(to: string, options: PackOptions = {}): P
     });
   // The copy of a checkout has no git history to name its build.
   const manifest = {
-    ...withoutBundled(readManifest(from), to),
+    ...withNeeded(readManifest(from), to),
     ...(isBuilt ? {} : { version: buildOf(from) }),
   };
   putFile(join(to, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
@@ -66,6 +67,12 @@ export async function packInstallation(to: string, options: PackOptions = {}): P
   }
   // The service's user must be able to read the files, regardless of the umask that they were created with.
   await runProgram('chmod', ['-R', 'u=rwX,go=rX', to]);
+}
+
+/** Copies a checkout's installed libraries, and those that they require, to `node_modules` in `to`. They suit both architectures. */
+export function copyLibraries(checkout: string, to: string, dependencies: Versions): void {
+  for (const [path, source] of productionModules(checkout, null, { dependencies }))
+    if ('folder' in source) copyPackage(source.folder, join(to, path), UNUSED);
 }
 
 /** The folder of the running Kith. `dist/` has a `package.json` too, but that one lists no dependencies. */
@@ -96,8 +103,15 @@ async function build(checkout: string, dist: string): Promise<void> {
 }
 
 /** Any version of Kith may copy the installation again, and then looks for every dependency that it lists. */
-function withoutBundled(manifest: Manifest, home: string): Manifest {
+function withNeeded(manifest: Manifest, home: string): Manifest {
   const dist = join(home, 'dist');
+  // Without bundles, Kith runs from its sources, which import the checkout's other libraries too.
+  const libraries = join(home, 'scripts', 'libraries');
+  if (existsSync(libraries))
+    return {
+      ...manifest,
+      dependencies: { ...manifest.dependencies, ...readManifest(libraries).dependencies },
+    };
   const { needs } = existsSync(dist) ? readManifest(dist) : {};
   if (needs === undefined) return manifest;
   const kept = Object.entries(manifest.dependencies ?? {}).filter(([name]) => needs.includes(name));

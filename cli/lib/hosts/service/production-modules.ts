@@ -7,9 +7,9 @@ export type Arch = 'x64' | 'arm64';
 /** Where a package comes from: a folder on this computer, or `name@version` in the npm registry. */
 export type ModuleSource = { readonly folder: string } | { readonly spec: string };
 
-type Versions = Readonly<Record<string, string>>;
+export type Versions = Readonly<Record<string, string>>;
 export type Manifest = {
-  /** In `dist/package.json`: the dependencies that the bundles leave in `node_modules`. Older builds need all. */
+  /** In `dist/package.json` of some older builds: the only dependencies that they need. */
   readonly needs?: readonly string[];
   readonly dependencies?: Versions;
   readonly optionalDependencies?: Versions;
@@ -22,11 +22,12 @@ const PLATFORM = /(?:linux|darwin|win32)-\w+/;
 
 /**
  * Lays out the packages that `root` needs at run time, wherever npm has put them.
+ * @param arch null leaves out all optional packages, which include the binaries for one architecture
  * @returns sources by their path in the installation, such as `node_modules/zod`
  */
 export function productionModules(
   root: string,
-  arch: Arch,
+  arch: Arch | null,
   rootManifest: Manifest = readManifest(root),
 ): ReadonlyMap<string, ModuleSource> {
   const placed = new Map<string, ModuleSource>();
@@ -58,12 +59,12 @@ export function readManifest(folder: string): Manifest {
   return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
 }
 
-function neededBy(manifest: Manifest, arch: Arch): readonly (readonly [string, string])[] {
+function neededBy(manifest: Manifest, arch: Arch | null): readonly (readonly [string, string])[] {
   const peers = Object.entries(manifest.peerDependencies ?? {}).filter(
     ([name]) => manifest.peerDependenciesMeta?.[name]?.optional !== true,
   );
   const optional = Object.entries(manifest.optionalDependencies ?? {}).filter(
-    ([name]) => !PLATFORM.test(name) || new RegExp(`linux-${arch}(-gnu)?$`).test(name),
+    ([name]) => arch !== null && (!PLATFORM.test(name) || new RegExp(`linux-${arch}(-gnu)?$`).test(name)),
   );
   return [...Object.entries(manifest.dependencies ?? {}), ...peers, ...optional];
 }
