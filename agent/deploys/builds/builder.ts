@@ -34,7 +34,7 @@ import { nameApp } from '../../../src/lib/text/name-app.ts';
 import { sumPath } from '../../lib/files/folder-sum.ts';
 import type { BuilderOptions } from './builder-options.ts';
 import { BuildOutputs } from './build-outputs.ts';
-import { mustFindApp, runBuild, type BuildSite, type Running } from './run-build.ts';
+import { runBuild, type BuildSite, type Running } from './run-build.ts';
 import type { VariantBuilder, VariantJob } from '../../../src/interfaces/variants.ts';
 import type { SlugRef } from '../../../src/ledger/releases/release-types.ts';
 import { buildVariant } from './variants/build-variant.ts';
@@ -156,7 +156,8 @@ export class Builder implements Builds, VariantBuilder {
         status: 'pending' as const,
         commit: request.version,
         ...givenField(request.given),
-        buildpacks: mustFindApp(this.#site, app).buildpacks,
+        // A build can outlive its app.
+        buildpacks: this.#site.localPeer.view().apps.get(app)?.buildpacks ?? [],
         output: null,
         release: null,
         user: request.user,

@@ -333,7 +333,7 @@ test('queues builds and reports their position', async () => {
   expect(waits.filter((text) => text !== '').sort()).toEqual(['1', '2,1']);
 });
 
-test('cancels the running build when the agent stops', async () => {
+test('a build stays listed after its app is destroyed, and is cancelled when the agent stops', async () => {
   const peer = await openBuildPeer();
   await using packs = await tempDir();
   await writeFiles(packs.path, {
@@ -350,6 +350,8 @@ test('cancels the running build when the agent stops', async () => {
   let seen = '';
   live?.on('data', (data: Buffer) => (seen += data.toString()));
   await eventually(() => seen.includes('ready\n'));
+  peer.localPeer.destroyApp(app.id);
+  expect(peer.builds.pending(app.id)).toMatchObject([{ build: pending?.build }]);
   await peer[Symbol.asyncDispose]();
   expect((await building).outcome).toMatchObject({ status: 'failed' });
 });

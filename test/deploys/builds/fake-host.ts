@@ -69,6 +69,10 @@ export class FakeHost implements Host {
     this.#put({ ...this.app(id), buildpacks });
   }
 
+  destroyApp(id: AppId): void {
+    this.#put({ ...this.app(id), destroyed: true });
+  }
+
   peers(): readonly [] {
     return [];
   }
