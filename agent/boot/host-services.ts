@@ -11,6 +11,7 @@ import { openLogs } from '../monitoring/logs/logs.ts';
 import { OutputPositions } from '../peer/output-positions.ts';
 import { listenAddress } from '../peer/router-for-dynos.ts';
 import { openFolders, type FolderServices } from './host-folders.ts';
+import { closeDynoPorts } from '../network/published-ports/close-dyno-ports.ts';
 import { ForwardKeeper } from '../network/published-ports/forward-keeper.ts';
 import { openRouter } from '../network/router/agent-side/handle.ts';
 import { openRuntime } from '../dynos/runtimes/choose.ts';
@@ -60,6 +61,7 @@ export async function openHostServices(
   const hostFolders = await openFolders(parts, context, stacks.image);
   const whyWaiting = await prepareStack(context, stacks);
   const runtimeLog = log.child({ component: 'runtime' });
+  const networkHelper = parts.use(new NetworkHelper(dir.path));
   let dockerFailure: unknown = null;
   const runtime = parts.use(
     whyWaiting !== null
@@ -74,6 +76,8 @@ export async function openHostServices(
           // `openHostStacks` has waited.
           engineWaitMs: 0,
           folders: hostFolders.watch,
+          // A host that names its home shares its other networks with strangers.
+          ...(config.home != null && { closePorts: closeDynoPorts(networkHelper, context.chores) }),
           onFallback: (cause) => {
             dockerFailure = cause;
           },
@@ -81,7 +85,6 @@ export async function openHostServices(
   );
   const hostDocker = await openHostDocker(context, runtime.kind, dockerFailure, stacks);
   const router = parts.use(await openConfiguredRouter(context));
-  const networkHelper = parts.use(new NetworkHelper(dir.path));
   const addressHolder = parts.use(
     new HelperHolder(networkHelper, { host: config.host, port: router.httpPort }),
   );

@@ -7,7 +7,7 @@ import { findEngine } from '../../lib/docker/engine.ts';
 import type { DockerRuntimeOptions } from './docker/parts.ts';
 import { lastRuntime, noteRuntime } from './last-runtime.ts';
 import { countLeftRunning } from './process/left-running.ts';
-import { openProcessRuntime } from './process/process-runtime.ts';
+import { openProcessRuntime, type ProcessRuntimeOptions } from './process/process-runtime.ts';
 
 /** At boot the agent and the Engine start together, and an Engine with many containers starts slowly. */
 const ENGINE_WAIT_MS = 30_000;
@@ -20,7 +20,7 @@ export type RuntimeOptions = Omit<DockerRuntimeOptions, 'stackImage' | 'host' | 
   readonly engineWaitMs?: number;
   /** Receives the error that makes `auto` fall back to processes. */
   readonly onFallback?: (cause: unknown) => void;
-};
+} & Pick<ProcessRuntimeOptions, 'closePorts'>;
 
 /** Opens the requested runtime. `auto` picks Docker if an Engine responds and has the stack, otherwise processes. */
 export async function openRuntime(

@@ -14,6 +14,7 @@ import { listenPrivately } from '../../lib/processes/listen-privately.ts';
 import { Addresses } from './addresses/addresses.ts';
 import { isAnswered, reaches } from './addresses/neighbours.ts';
 import { Orphans } from './addresses/orphans.ts';
+import { setClosedPorts } from './forwards/closed-ports.ts';
 import { Forwards } from './forwards/forwards.ts';
 import { Shortcuts } from './forwards/shortcuts.ts';
 import { HelperServer } from './server.ts';
@@ -52,6 +53,7 @@ const server = new HelperServer({
     const [problem] = await Promise.all([forwards.set(wish), shortcuts.set(wanted)]);
     return problem;
   },
+  close: ({ ports }) => setClosedPorts(id, ports),
   announce: async ({ address }) => addresses.announce(address),
   standbys: async ({ address, standbys }) => orphans.setStandbys(address, standbys),
   agentAway: async ({ heir }) => orphans.lookNow(heir),

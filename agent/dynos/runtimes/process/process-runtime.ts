@@ -62,6 +62,8 @@ export type ProcessRuntimeOptions = {
   readonly setbacks?: Setbacks;
   readonly bubblewrap?: 'auto' | 'off';
   readonly cgroups?: 'auto' | 'off';
+  /** Keeps other computers away from exactly these ports. It does not reject. */
+  readonly closePorts?: (ports: ReadonlySet<number>) => Promise<void>;
 };
 
 /** Delay before replacing a slug's spare copy, so that its dynos can boot first. */
@@ -81,12 +83,15 @@ export async function openProcessRuntime(options: ProcessRuntimeOptions): Promis
   const users = isRoot ? new Users() : null;
   const cgroups = options.cgroups === 'off' ? null : await Cgroups.open(owner, isRoot);
   return await ProcessRuntime.open(
-    { dir, owner, dynosDir, sandbox, cgroups, slugs, users, log },
+    { dir, owner, dynosDir, sandbox, cgroups, slugs, users, log, closePorts: options.closePorts },
     new Tasks(log, options.setbacks),
   );
 }
 
-type Parts = ProcessParts & { readonly log: Logger };
+type Parts = ProcessParts & {
+  readonly log: Logger;
+  readonly closePorts: ProcessRuntimeOptions['closePorts'];
+};
 
 class ProcessRuntime implements Runtime {
   readonly kind = 'process';
@@ -165,6 +170,7 @@ class ProcessRuntime implements Runtime {
   async list(lastSeq: (dyno: DynoId) => number): Promise<readonly FoundDyno[]> {
     const records = await this.#link.list();
     for (const record of records) this.#dynos.adopt(record, lastSeq(record.dyno as DynoId));
+    await this.#closePorts();
     // Not awaited, so that the caller receives the list before any event about these dynos.
     this.#follow(this.#link);
     return records.map((record) => ({
@@ -193,6 +199,7 @@ class ProcessRuntime implements Runtime {
     const port = spec.web ? await this.#ports.take(this.#dynos.taken('port')) : null;
     this.#dynos.reserve(dyno, port, ownUid);
     try {
+      await this.#closePorts();
       const { sandbox, owner } = this.#parts;
       const devices = await findDevices(spec.devices ?? [], ownUid === null ? 'agent' : 'own');
       const made = await this.#places.make(spec, ownUid);
@@ -232,6 +239,7 @@ class ProcessRuntime implements Runtime {
     this.#dynos.forget(dyno);
     this.#split.delete(dyno);
     await this.#places.remove(dyno);
+    await this.#closePorts();
   }
 
   async collect(keepSlugs: ReadonlySet<string>): Promise<void> {
@@ -280,8 +288,10 @@ class ProcessRuntime implements Runtime {
   async shutdown(): Promise<void> {
     await this.#link.shutdown();
     await this[Symbol.asyncDispose]();
-    if ((await sparedDynos(this.#parts.dir)).size === 0)
+    if ((await sparedDynos(this.#parts.dir)).size === 0) {
+      await this.#parts.closePorts?.(new Set());
       await removeDynosDirs(this.#parts.dir, this.#parts.owner);
+    }
     await this.#parts.cgroups?.close();
   }
 
@@ -292,6 +302,10 @@ class ProcessRuntime implements Runtime {
     this.#inside.onLost();
     await this.#link[Symbol.asyncDispose]();
     await this.#tasks.settled();
+  }
+
+  async #closePorts(): Promise<void> {
+    await this.#parts.closePorts?.(this.#dynos.taken('port'));
   }
 
   #causeOf(dyno: string, { outOfMemory }: { readonly outOfMemory?: boolean }): { isHostFull?: true } {

@@ -64,6 +64,8 @@ export const REQUESTS = {
     /** Absent means none, so an older agent ends those of a newer one. */
     shortcuts: z.array(SHORTCUT).max(SHORTCUTS_MAX).optional(),
   }),
+  /** Replaces the ports that answer only the host itself. */
+  close: z.strictObject({ ports: z.array(PORT).max(65_535) }),
   /** Lets a root agent replace an older helper that it started. */
   exit: z.strictObject({}),
 } as const;
@@ -81,6 +83,7 @@ export type Results = {
   readonly agentAway: null;
   /** Why some forwards are missing. */
   readonly forward: string | null;
+  readonly close: null;
   readonly exit: never;
 };
 

@@ -116,13 +116,9 @@ function placeFindings(
   return [{ id: 'provider_nat', message, steps: [...steps, ...privacy] }];
 }
 
-function dockerFindings({ docker, hasApt, place }: HostFacts): readonly Finding[] {
+function dockerFindings({ docker, hasApt }: HostFacts): readonly Finding[] {
   if (docker === 'present') return [];
   const install = hasApt ? `sudo apt install docker.io && ${AGAIN}` : `install Docker Engine, then ${AGAIN}`;
-  const exposure =
-    place.tag === 'home'
-      ? []
-      : ['Until then, each app also answers everyone on its own high port, unless a firewall closes that'];
   if (docker === 'snap')
     return [
       {
@@ -131,7 +127,6 @@ function dockerFindings({ docker, hasApt, place }: HostFacts): readonly Finding[
         steps: [
           'Remove it, which also deletes its containers and volumes: sudo snap remove docker',
           `Then run: ${install}`,
-          ...exposure,
         ],
       },
     ];
@@ -140,7 +135,7 @@ function dockerFindings({ docker, hasApt, place }: HostFacts): readonly Finding[
       id: 'no_docker',
       message:
         'Docker is not installed, so apps run as processes, and images and the catalogue are not available',
-      steps: [`To get them, run: ${install}`, ...exposure],
+      steps: [`To get them, run: ${install}`],
     },
   ];
 }

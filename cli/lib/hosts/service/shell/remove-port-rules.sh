@@ -3,4 +3,4 @@
 . ./remove-chains.sh
 id=$(printf %s @STATE_DIR@ | sha256sum | cut -c1-8)
 remove_chains "$id" "KITH-PUB-$id-(IN|FW)"
-nft delete table inet "kith_ports_$id" 2>/dev/null || true
+for table in ports closed; do nft delete table inet "kith_${table}_$id" 2>/dev/null || true; done
