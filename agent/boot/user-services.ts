@@ -35,7 +35,7 @@ import type { HostServices } from './host-services.ts';
 import { createMonitoring, type Monitoring } from './monitoring.ts';
 import { apiVisitors } from './network/api-visitors.ts';
 import { openTls } from './network/tls.ts';
-import { plainUrl, webUrl } from '../../src/api/routing/web-url.ts';
+import { plainUrl, webUrl, type Ports } from '../../src/api/routing/web-url.ts';
 import { bestUrl } from '../../src/api/routing/best-url.ts';
 import type { VariantBuilder } from '../../src/interfaces/variants.ts';
 import { AgentRedisServers } from '../data/databases/redis/agent-redis-servers.ts';
@@ -101,13 +101,22 @@ export async function openUserServices(parts: AsyncDisposableStack, agent: Earli
       }),
     share: () => neighbours.share('all'),
   });
-  const urlOf = (app: App): string => webUrl(app, config.domain, localPeer.view(), router);
+  const ports = (): Ports => {
+    const { httpPort, httpsPort, webPorts } = router;
+    return { httpPort, httpsPort, webPorts, isTunnelled: config.home?.length === 0 };
+  };
+  const urlOf = (app: App): string => webUrl(app, config.domain, localPeer.view(), ports());
   const localUrl = (app: App): string | null => {
     const name = localNameOf(app.name);
     return name !== null && agent.localNames.answers(name) ? plainUrl(name, localPeer.view(), router) : null;
   };
   const bestUrlOf = (app: App): string =>
-    bestUrl(app, { view: localPeer.view(), peers: localPeer.peers(), router, hostDomain: config.domain });
+    bestUrl(app, {
+      view: localPeer.view(),
+      peers: localPeer.peers(),
+      router: ports(),
+      hostDomain: config.domain,
+    });
   const addons = new AgentAddons(localPeer, databaseProviders(localPeer, runtime.internalHost));
   const buildLog = log.child({ component: 'builds' });
   const builds = parts.use(

@@ -1,6 +1,7 @@
 import type { AppResource } from '../../src/api/app.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import type { Context } from '../lib/line/context.ts';
+import { tunnelTo } from '../lib/network/tunnel.ts';
 import { PRINT_FLAG, showUrl } from '../lib/open-browser.ts';
 import { isOnlyForHosts, urlToOpen } from '../../src/lib/names/app-urls.ts';
 
@@ -33,8 +34,15 @@ async function reachableUrl({ api, endpoint, screen, world }: Context, app: AppR
   const custom = domains.find(({ kind, hostname }) => kind === 'custom' && !hostname.startsWith('*.'));
   if (custom === undefined && app.local_url !== undefined) return new URL(app.local_url);
   if (custom === undefined) {
+    // Not every user may read these.
+    const tunnel = await Promise.all([api.get('/kith/cluster'), api.get('/kith/peers/~')]).then(
+      ([cluster, self]) => tunnelTo(cluster, self, world.env),
+      () => null,
+    );
     screen.warn(
-      'This URL works only on the host itself. To reach apps from other devices: kith certs:cluster:add home.lan',
+      tunnel === null
+        ? 'This URL works only on the host itself. To reach apps from other devices: kith certs:cluster:add home.lan'
+        : `The app is private until you add a domain. To reach it, keep this running on your own computer: ${tunnel.command}`,
     );
     return url;
   }

@@ -4,7 +4,10 @@ import type { RouterHandle } from '../../interfaces/router.ts';
 import { clusterDomain, pairInUse } from '../../ledger/https/cluster-domain.ts';
 import type { View } from '../../ledger/view.ts';
 
-export type Ports = Pick<RouterHandle, 'httpPort' | 'httpsPort' | 'webPorts'>;
+export type Ports = Pick<RouterHandle, 'httpPort' | 'httpsPort' | 'webPorts'> & {
+  /** Nobody is at home, so people reach `APP.localhost` through SSH, which cannot open port 80 on their computer. */
+  readonly isTunnelled?: boolean;
+};
 
 /** The ports for URLs and redirects: the cluster's where this host listens on them, and otherwise its own. */
 export function urlPorts(
@@ -35,6 +38,7 @@ export function secureUrl(host: string, view: View, router: Ports, chosenPort?: 
 }
 
 export function plainUrl(host: string, view: View, router: Ports): string {
+  if (router.isTunnelled === true && host.endsWith('.localhost')) return `http://${host}:${router.httpPort}/`;
   const { http } = urlPorts(view, router);
   // With only `--http 80`, the URL keeps its port, because apps may have stored it in that form.
   return http === 80 && view.webPorts !== null ? `http://${host}/` : `http://${host}:${http}/`;

@@ -124,7 +124,7 @@ test('the sign-in link works through the tunnel, and nobody else reaches the das
 
 test('a pushed app is private, has no local name, and shows who pushed it', async () => {
   const output = await guide.through('git push');
-  expect(output).toContain('http://blog.localhost/');
+  expect(output).toContain('http://blog.localhost:8001/');
   expect(output).not.toMatch(/\.local\b/);
   expect((await fetch('http://127.0.0.1:8001/')).status).toBe(404);
   expect(await server.request('blog')).toMatchObject({ status: 200 });

@@ -37,6 +37,13 @@ function urlOf(fields: object, sight: Partial<UrlSight> = {}, changes: Partial<V
   return bestUrl(app, { view, router, peers: [], hostDomain: null, ...sight });
 }
 
+test("behind a tunnel, only a private app's address has the host's own port", () => {
+  const webPorts = { listening: [80, 443], failed: [] };
+  const router = { httpPort: 8001, httpsPort: null, webPorts, isTunnelled: true };
+  expect(urlOf({}, { router }, { safeguards: new Set() })).toBe('http://blog.localhost:8001/');
+  expect(urlOf(domains('www.example.com'), { router })).toBe('http://www.example.com/');
+});
+
 test.each([
   ['no domain', {}, 'http://blog.local/'],
   ["the dashboard's name", { name: 'kith' }, 'http://kith.localhost/'],
