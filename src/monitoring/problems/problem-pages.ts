@@ -71,7 +71,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   health_check_failing: 'docs/dynos/health-checks.md',
   host_short: 'docs/trouble/busy-host.md#find-the-load',
   heartbeat_failing: 'docs/monitoring/alerts.md#heartbeats',
-  history_incomplete: 'docs/data/backups.md#gaps-in-the-rollback-history',
+  history_incomplete: 'docs/data/rollback-history.md#gaps-in-the-rollback-history',
   https_key_exposed: 'docs/network/https.md#the-root-and-its-certificates',
   internal_port_closed: 'docs/network/ports.md#the-address',
   issuer_removed: 'docs/hosts/people.md#when-a-host-or-user-leaves',
