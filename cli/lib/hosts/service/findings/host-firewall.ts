@@ -21,7 +21,7 @@ export async function readFirewallFacts(): Promise<FirewallFacts> {
   };
 }
 
-/** A port counts as open if any rule accepts it, even from only some addresses. */
+/** A port counts as open if any rule for incoming traffic accepts it, even from only some addresses. */
 export function closingFirewalls(facts: FirewallFacts, ports: readonly number[]): readonly Firewall[] {
   const found = [...ofIptables(facts.iptables), ...ofNftables(facts.nftables)];
   return found
@@ -43,16 +43,23 @@ type Rules = { readonly name: Firewall['name']; readonly accepted: readonly stri
 
 function ofIptables(text: string): readonly Rules[] {
   if (!/^(-P INPUT DROP|-A INPUT -j (DROP|REJECT)\b)/m.test(text)) return [];
-  const accepted = text
-    .split('\n')
-    .filter((line) =>
-      /^-A (?!OUTPUT|FORWARD|DOCKER|KITH|ufw-(?!user-input)).* -j (ACCEPT|ufw-user-limit-accept)$/.test(line),
-    )
+  const rules = rulesFrom('INPUT', text.split('\n'));
+  const accepted = rules
+    .filter((line) => /^-A (?!KITH).* -j (ACCEPT|ufw-user-limit-accept)$/.test(line))
     .filter((line) => !line.includes('-p udp'))
     .flatMap((line) =>
       /^-A \S+ -s \S+ -j /.test(line) ? '1:65535' : (/--dports? (\S+)/.exec(line)?.[1]?.split(',') ?? []),
     );
-  return [{ name: text.includes('-A INPUT -j ufw-') ? 'ufw' : 'iptables', accepted }];
+  return [{ name: rules.some((line) => line.startsWith('-A INPUT -j ufw-')) ? 'ufw' : 'iptables', accepted }];
+}
+
+/** The rules that a packet can reach from a chain. The kernel allows no loop among chains. */
+function rulesFrom(chain: string, lines: readonly string[]): readonly string[] {
+  const own = lines.filter((line) => line.startsWith(`-A ${chain} `));
+  const end = own.findIndex((line) => /^-A \S+ -j (DROP|REJECT)\b/.test(line));
+  const rules = end === -1 ? own : own.slice(0, end);
+  const targets = new Set(rules.flatMap((line) => / -[jg] (\S+)$/.exec(line)?.[1] ?? []));
+  return [...rules, ...[...targets].flatMap((target) => rulesFrom(target, lines))];
 }
 
 function ofNftables(text: string): readonly Rules[] {
@@ -61,7 +68,8 @@ function ofNftables(text: string): readonly Rules[] {
     // iptables keeps its rules in a table too.
     const isClosed = /hook input .*policy drop/.test(table) && !/^ip6? filter [^]*chain INPUT /.test(table);
     if (!isFirewalld && !isClosed) return [];
-    const lists = [...table.matchAll(/tcp dport (\{[^}]*\}|\S+).* accept/g)];
+    const inward = table.split(/^\tchain /m).filter((chain) => !/ hook (?:output|forward) /.test(chain));
+    const lists = [...inward.join('').matchAll(/tcp dport (\{[^}]*\}|\S+).* accept/g)];
     const accepted = lists.flatMap(([, list = '']) => list.match(/[\d-]+/g) ?? []);
     return [{ name: isFirewalld ? 'firewalld' : 'nftables', accepted }];
   });

@@ -13,13 +13,15 @@ export type HostPlace =
 export type PlaceFacts = {
   /** The addresses of the interface with the default route. IPv6 counts only without such a route for IPv4. */
   readonly uplink: readonly string[];
-  /** The vendor, product and asset tag that the firmware reports. */
+  /** The vendor, product, asset tag and version that the firmware reports. */
   readonly firmware: readonly string[];
 };
 
-/** How providers' virtual machines begin one of those texts. "Google" or "Microsoft" alone could be a laptop. */
-const PROVIDERS: readonly (readonly [start: string, name: string])[] = [
+/** What providers' virtual machines have in one of those texts. "Google" or "Microsoft" alone could be a laptop. */
+const PROVIDERS: readonly (readonly [sign: string, name: string])[] = [
   ['Amazon EC2', 'AWS'],
+  // Older types, such as t2, name Xen as their vendor.
+  ['.amazon', 'AWS'],
   ['Google Compute Engine', 'Google Cloud'],
   ['7783-7084-3265-9085-8269-3286-77', 'Azure'],
   ['OracleCloud.com', 'Oracle Cloud'],
@@ -36,7 +38,7 @@ export function judgePlace({ uplink, firmware }: PlaceFacts): HostPlace {
   const open = uplink.find(isPublicAddress);
   if (open !== undefined) return { tag: 'public', address: open };
   const [address] = uplink;
-  const provider = PROVIDERS.find(([start]) => firmware.some((text) => text.startsWith(start)))?.[1] ?? null;
+  const provider = PROVIDERS.find(([sign]) => firmware.some((text) => text.includes(sign)))?.[1] ?? null;
   if (address === undefined || (provider === null && !isInNetwork(address, CARRIER_NAT)))
     return { tag: 'home' };
   return { tag: 'nat', address, provider };
@@ -50,17 +52,25 @@ export function readPlaceFacts(): PlaceFacts {
   const ipv6 = defaultRoute('/proc/net/ipv6_route', ([, bits, , , , metric = '', , , , name]) =>
     bits === '00' && name !== 'lo' ? { name, metric: Number.parseInt(metric, 16) } : null,
   );
-  const addresses = networkInterfaces()[ipv4 ?? ipv6 ?? ''] ?? [];
   // A container shows its computer's firmware, but has a network that the computer's owner made.
   const fields = existsSync('/run/systemd/container')
     ? []
-    : ['sys_vendor', 'product_name', 'chassis_asset_tag'];
+    : ['sys_vendor', 'product_name', 'chassis_asset_tag', 'bios_version'];
   return {
-    uplink: addresses
-      .filter(({ family }) => family === (ipv4 === undefined ? 'IPv6' : 'IPv4'))
-      .map(({ address }) => address),
+    uplink: addressesOn(networkInterfaces(), ipv4 ?? ipv6, ipv4 === undefined ? 'IPv6' : 'IPv4'),
     firmware: fields.map((field) => textOf(`/sys/class/dmi/id/${field}`).trim()),
   };
+}
+
+/** Node lists an address under its label. OpenVZ puts the public one under `venet0:0`. */
+export function addressesOn(
+  interfaces: NodeJS.Dict<readonly { readonly address: string; readonly family: string }[]>,
+  name: string | undefined,
+  family: 'IPv4' | 'IPv6',
+): readonly string[] {
+  return Object.entries(interfaces)
+    .flatMap(([label, all = []]) => (label.split(':')[0] === name ? all : []))
+    .flatMap((each) => (each.family === family ? each.address : []));
 }
 
 type Route = { readonly name: string | undefined; readonly metric: number };
