@@ -32,6 +32,12 @@ describe('the report', () => {
       'connect ETIMEDOUT <address> or [<address>] or <address>',
     ],
     ['valid for *.example.org, not müller.example', 'valid for *.<domain>, not <domain>'],
+    ['x509: certificate is valid for smithnas, nas.lan, not hub', 'x509: certificate is valid for <name>'],
+    ["Host: minio. is not cert's CN: Smith Family NAS", "Host: <name> is not cert's CN: <name>"],
+    [
+      "Host: minio. is not in the cert's altnames: DNS:smithnas, DNS:nas",
+      "Host: <name> is not in the cert's altnames: <name>",
+    ],
     ['by bo@example.com for admin@cellar', 'by <name> for <name>'],
     ['Authorization: Bearer abcdefgh and password=hunter', 'Authorization: <secret> and password=<secret>'],
     ['peer 12D3KooWAbCdEfGhIjKlMn, key AKIAIOSFODNN7EXAMPLE', 'peer <id>, key <id>'],

@@ -25,6 +25,8 @@ type Rule = readonly [RegExp, string | ((found: string) => string)];
 /** In this order, so that the larger thing goes first. */
 const RULES: readonly Rule[] = [
   [/\b[a-z][a-z0-9+.-]*:\/\/[^\s"'`]*[^\s"'`.,:;)]/gi, '<url>'],
+  // Docker and Node list the names of a wrong certificate to the end of the line. They can be any text.
+  [/(?<=certificate is valid for |cert's (?:altnames|CN): ).+|(?<=\bHost: )\S+(?= is not )/g, '<name>'],
   // Kith and most programs quote the names in their messages.
   [/"[^"\n]*"|(?<!\w)'[^'\n]*'|‘[^’\n]*’|“[^”\n]*”/g, '"<name>"'],
   [
