@@ -34,7 +34,8 @@ main() {
   chmod -R a+rX "$work"
 
   apt-get update </dev/null || echo 'Continuing with the package lists that this host has' >&2
-  KITH_SKIP_SETUP=1 DEBIAN_FRONTEND=noninteractive apt-get install --yes "$work/$name" </dev/null
+  # A new server often installs its updates just now, and apt-get would not wait for that.
+  KITH_SKIP_SETUP=1 DEBIAN_FRONTEND=noninteractive apt-get install -oDPkg::Lock::Timeout=600 --yes "$work/$name" </dev/null
   # Another kith, such as npm's, may come first on the PATH.
   "$(dpkg --listfiles kith | grep '/usr/bin/kith$')" service:install "$@"
 }

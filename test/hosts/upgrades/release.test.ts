@@ -32,7 +32,7 @@ test('install.sh installs only an intact package, and passes its flags on', () =
   const programs = {
     id: 'echo 0',
     dpkg: `[ "$1" = --listfiles ] && echo ${bin}/kith || echo ${DEBIAN_ARCH}`,
-    'apt-get': 'echo apt-get $1 $KITH_SKIP_SETUP',
+    'apt-get': 'echo apt-get $1 $2 $KITH_SKIP_SETUP',
     kith: 'echo "$@"',
   };
   for (const [name, line] of Object.entries(programs))
@@ -44,7 +44,7 @@ test('install.sh installs only an intact package, and passes its flags on', () =
     });
   expect(install()).toMatchObject({
     status: 0,
-    stdout: 'apt-get update\napt-get install 1\nservice:install --join x\n',
+    stdout: 'apt-get update\napt-get install -oDPkg::Lock::Timeout=600 1\nservice:install --join x\n',
   });
   appendFileSync(file, '\n');
   expect(install()).toMatchObject({ status: 1, stdout: '', stderr: expect.stringContaining('checksum') });
