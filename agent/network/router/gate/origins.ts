@@ -2,6 +2,7 @@ import { networkInterfaces } from 'node:os';
 import { visitorOf, type Visitor } from '../../../../src/network/routing/gate/visitor.ts';
 import type { Header } from '../../../../src/network/routing/http1/http-syntax.ts';
 import type { RouteTable } from '../../../../src/network/routing/table.ts';
+import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
 import { isInside } from '../../../lib/inside-networks.ts';
 import { eventTime } from '../io/event-time.ts';
 import { Networks, NetworksWithoutDynos } from './networks.ts';
@@ -114,5 +115,13 @@ function ownNetworks(withLinks: boolean): Networks {
       return isWhole ? (cidr ?? address) : address;
     }),
   );
-  return new Networks(ranges);
+  return new Networks(withLinks ? ranges : [...ranges, ...localAddresses()]);
+}
+
+/**
+ * Node leaves out interfaces without a carrier, such as an unused `docker0`. But Docker masquerades the host's own
+ * connections to a bridge's gateway, and the kernel may pick such an address for them.
+ */
+function localAddresses(): readonly string[] {
+  return textOrEmpty('/proc/net/fib_trie').match(/[\d.]+(?=\s+\/32 host LOCAL)/g) ?? [];
 }
