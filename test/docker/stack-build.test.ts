@@ -27,7 +27,7 @@ import type { World } from '../../cli/lib/line/world.ts';
 
 // The tests follow one host without internet access from its first start to its removal.
 const STAND_IN =
-  '[ $5 != --helpers ] || exit 0; echo pmstatus:bash:42.0:Unpacking; until [ -e /tmp/go ]; do sleep 0.1; done';
+  '[ $6 != --helpers ] || exit 0; echo pmstatus:bash:42.0:Unpacking; until [ -e /tmp/go ]; do sleep 0.1; done';
 const PUSH =
   'git init -q $1 && cd $1 && git -c user.name=a -c user.email=a@example.com commit -qm a --allow-empty && ! git push $2 HEAD:refs/heads/main 2>&1';
 const SOON = { withinMs: 120_000, everyMs: 300 };
