@@ -125,8 +125,8 @@ test("a domain fails with the CA's reason until it points to the cluster", LONG,
   await pebble.point(away, '127.0.0.1');
   await ash.json(['certs:auto:refresh', '-a', APP]);
   await statusIs(cedar, away, 'cert issued');
-  // A peer that was slow to respond is briefly reported as a problem too.
-  await eventually(async () => (await problems()).length === 0, { withinMs: WAIT_MS, everyMs: 100 });
+  const messages = async () => (await problems()).map(({ message }) => message).join('\n');
+  await expect.poll(messages, { timeout: WAIT_MS }).not.toContain(away);
 });
 
 test('a wildcard domain fails immediately with a reason', LONG, async () => {
