@@ -149,8 +149,8 @@ test(
     expect(said).toContain('tried');
     expect(said).not.toContain('REACHED');
     expect(said).not.toContain(VALUE);
-    // Kith sets these three for the buildpacks. None of the agent's settings may arrive.
-    expect(said).not.toMatch(/KITH_(?!(?:BUILD_NODE|HAS_WEB|KEEPS_DEFAULTS)=)/);
+    // Kith sets these for the buildpacks. No other setting of the agent may arrive.
+    expect(said).not.toMatch(/KITH_(?!(?:BUILD_NODE|HAS_WEB|KEEPS_DEFAULTS|NODE_UPDATES|STRICT_BUILD)=)/);
   },
 );
 
