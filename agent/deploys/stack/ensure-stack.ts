@@ -25,7 +25,7 @@ export async function ensureStack(
   image: string,
   source: StackSource,
   signal: AbortSignal,
-  onStep?: (step: string) => void,
+  onStep?: (step: string, isFirst: boolean) => void,
 ): Promise<'ready' | (string & {})> {
   let found: EngineImage | null = null;
   try {
@@ -38,14 +38,15 @@ export async function ensureStack(
     // A manually added image is used until the cluster sets a stack.
     if (blob === null) return found === null ? `the stack image "${image}" is not on this host` : 'ready';
     if (found?.blob === blob) return 'ready';
+    const isFirst = found === null;
     if (!blobs.has(blob)) {
       const from = holders(blob);
       if (from.length === 0) return 'no live host has the stack';
-      onStep?.('copying it from other hosts');
+      onStep?.('copying it from other hosts', isFirst);
       await blobs.fetch(blob, from, signal);
     }
     await engine.import(image, blob, blobs.path(blob), signal, (percent) =>
-      onStep?.(`unpacking it, ${percent}%`),
+      onStep?.(`unpacking it, ${percent}%`, isFirst),
     );
     return 'ready';
   } catch (error) {

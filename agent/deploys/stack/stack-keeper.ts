@@ -60,6 +60,8 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
   #inEngine: string | null = null;
   #said = '';
   #step: string | null = null;
+  /** The Engine had no image of this name when the running installation began. */
+  #isFirst = false;
 
   constructor(parts: StackKeeperParts) {
     this.#parts = parts;
@@ -130,7 +132,9 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
   async status(): Promise<EngineStack> {
     const { image } = this.#parts;
     const engine = await this.#connect();
-    const found = (await engine?.image(image)) ?? null;
+    const shown = (await engine?.image(image)) ?? null;
+    // The containerd store shows an image while it still unpacks it. A restart of the agent would cancel that.
+    const found = this.#step !== null && this.#isFirst ? null : shown;
     return { engine: engine !== null, image, present: found !== null, blob: found?.blob ?? null };
   }
 
@@ -152,8 +156,9 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
       ? { from: 'cluster', blob, blobs, holders }
       : { from: 'registry' };
     const signal = AbortSignal.any([this.#abort.signal, AbortSignal.timeout(ENSURE_MS)]);
-    const found = await ensureStack(engine, image, source, signal, (step) => {
+    const found = await ensureStack(engine, image, source, signal, (step, isFirst) => {
       this.#step = step;
+      this.#isFirst = isFirst;
     });
     this.#step = null;
     if (found !== this.#said) log.info({ image, found }, 'checked the stack image');

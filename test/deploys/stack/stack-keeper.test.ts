@@ -42,6 +42,39 @@ test("imports the ledger's stack once and notifies the agent", async () => {
   expect(await keeper.status()).toEqual({ engine: true, image: STACK_IMAGE, present: true, blob: id });
 });
 
+test('a first image counts as present only once it is unpacked, and its replacement all the time', async () => {
+  await using dir = await tempDir('kith-stack-');
+  const blobs = new FileBlobs(dir.path);
+  const seen: boolean[] = [];
+  const engine = Object.assign(new MemoryEngine(), {
+    async import(
+      name: string,
+      blob: string,
+      _path: string,
+      _signal: AbortSignal,
+      onProgress?: (percent: number) => void,
+    ) {
+      onProgress?.(100);
+      engine.images.set(name, { blob });
+      seen.push((await keeper.status()).present);
+    },
+  });
+  const connect = async () => engine;
+  await using keeper: StackKeeper = new StackKeeper({
+    image: STACK_IMAGE,
+    arch: 'x64',
+    blobs,
+    holders: () => [],
+    log,
+    connect,
+  });
+  for (const text of ['first', 'patched']) {
+    await keeper.install((await blobs.write(Readable.from([text]))).id);
+    seen.push((await keeper.status()).present);
+  }
+  expect(seen).toEqual([false, true, true, true]);
+});
+
 test('skips a stack that is already installed or is for another architecture', async () => {
   await using dir = await tempDir('kith-stack-');
   const blobs = new FileBlobs(dir.path);
