@@ -52,7 +52,7 @@ export const imageStep: Step = {
     const build = async (): Promise<Finding> => {
       // Only BuildKit knows `--mount`, so the classic builder cannot hide its failure.
       const step = `RUN --mount=type=tmpfs,target=/kith-try-mount echo ${word} >/kith-try`;
-      const lines = [`FROM ${options.image}`, 'USER 0', step, 'CMD ["true"]', ''];
+      const lines = [`FROM ${options.image}`, 'USER 0:0', step, 'CMD ["true"]', ''];
       await bench.push('image', { Dockerfile: lines.join('\n') });
       return await mustPrint('cat /kith-try');
     };
