@@ -36,7 +36,7 @@ const IMAGE: ImageSpec = {
     Entrypoint: ['/init'],
     Cmd: ['httpd', '-f', '-p', '80', '-h', DATA],
     ExposedPorts: { '22/tcp': {}, '80/tcp': {} },
-    Volumes: { [DATA]: {}, '/cache': {} },
+    Volumes: { [DATA]: {}, '/notes': {} },
     StopSignal: 'SIGQUIT',
     Labels: { 'kith.attached': 'yes' },
   },
@@ -62,7 +62,7 @@ test("an admin's image starts as root and process 1, on its own port and a seede
   const deployed = await ash.tryKith(['deploy', await registry.push('wiki', IMAGE), '-a', APP]);
   expect(deployed.stdout + deployed.stderr).toContain('root');
   await answers(ash, APP, /^\.=999:999:700 seed=999:5:640 tool=70:71:4755 sesame$/m);
-  await logged('data in "/cache" is lost');
+  await logged('data in "/notes" is lost');
   expect((await stat(join(ash.dir, 'volumes'))).mode & 0o777).toBe(0o700);
 });
 
@@ -84,7 +84,7 @@ test('a restore keeps owners, and a stopped dyno leaves no Docker volume', SLOW,
   const [container] = await engine.listContainers({ filters: { label: [`kith.dyno=${dyno?.id}`] } });
   expect(container?.Labels['kith.attached']).toBe('');
   const temporary = container?.Mounts.filter(({ Type }) => Type === 'volume') ?? [];
-  expect(temporary).toMatchObject([{ Destination: '/cache' }]);
+  expect(temporary).toMatchObject([{ Destination: '/notes' }]);
   const archive = join(cluster.dir, 'data.tar.zst');
   await kith('volumes:backup', 'data', '--to', archive);
   await kith('volumes:restore', 'data', archive, '--confirm', 'data');
