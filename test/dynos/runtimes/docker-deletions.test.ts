@@ -10,6 +10,7 @@ import { LABEL, ownedBy } from '../../../agent/dynos/runtimes/docker/labels.ts';
 import { LaunchFiles } from '../../../agent/dynos/runtimes/docker/launch-files.ts';
 import { Sidecars } from '../../../agent/dynos/runtimes/docker/networks/sidecars.ts';
 import { leaveEngine } from '../../../agent/dynos/runtimes/docker/own-containers.ts';
+import { leftContainerFiles } from '../../../agent/dynos/runtimes/docker/own-files.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 import { testChores } from '../../helpers/chores.ts';
 import { eventually } from '../../helpers/eventually.ts';
@@ -168,4 +169,16 @@ test("a VPN's guard is removed only after its sidecar has stopped", async () => 
   const dynos = new Map([['vpn', { parts: { isLender: true } }]]);
   await new Sidecars({ engine } as never, dynos as never).stopAll('vpn' as never, 'now');
   expect(steps).toEqual(['stop web', 'remove guard', 'stop new guard']);
+});
+
+test("a stopped dyno's file counts as absent only if the Engine can open the container", async () => {
+  const notFound = Object.assign(new Error('no such file'), { statusCode: 404 });
+  const read = (...answers: unknown[]) => {
+    const next = async () => answers.shift() ?? Promise.reject(notFound);
+    return leftContainerFiles({ getArchive: next, infoArchive: next } as never)('/app/a.db', 'file');
+  };
+  const root = { resume: () => {} };
+  expect(await read(null, root, 'archive')).toBe('archive');
+  expect(await read(null, root, null)).toBeNull();
+  await expect(read(null, null, null)).rejects.toBe(notFound);
 });

@@ -38,8 +38,19 @@ export async function scanContainerFiles(dyno: EnteredDyno, tasks: Tasks): Promi
   };
 }
 
+/**
+ * The Engine also answers 404 if the source of one of the container's mounts is missing, such as a hosts file that is
+ * deleted just then. So a path counts as absent only if the Engine can read the root, and then still lacks the path.
+ */
 export function leftContainerFiles(container: Container): LeftFiles {
-  return (path, kind) => archiveOf(container, kind === 'folder' ? `${path}/.` : path);
+  return async (path, kind) => {
+    const read = (): Promise<Readable | null> => archiveOf(container, kind === 'folder' ? `${path}/.` : path);
+    const archive = await read();
+    if (archive !== null) return archive;
+    const root = container.infoArchive({ path: '/' }) as Promise<IncomingMessage>;
+    (await within(ASK_MS_MAX, 'a request about a file', root)).resume();
+    return await read();
+  };
 }
 
 /**
