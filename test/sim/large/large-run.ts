@@ -1,4 +1,4 @@
-import type { AppId } from '../../../src/ids.ts';
+import type { AppId, ReleaseId } from '../../../src/ids.ts';
 import { verdictOf } from '../../../src/hosts/membership/membership.ts';
 import { apart, differences, misrouted, unsettled } from '../invariants.ts';
 import type { SimPeer } from '../sim-peer.ts';
@@ -26,6 +26,8 @@ export type LargeReport = LargeOptions & {
 export const SECONDS_MIN = 30;
 const DEPLOY_AT_MS = 1_000;
 const LOSS_AT_MS = 8_000;
+/** The old dynos stand by until the release is live. An agent would judge that, and this run has no such worker. */
+const LIVE_AFTER_MS = 15_000;
 /** A route table or a view is as large as the cluster, so only this many peers have theirs compared. */
 const SAMPLE = 10;
 
@@ -51,12 +53,25 @@ export function playLarge(options: LargeOptions): LargeReport {
 }
 
 /** Only the building peer has the new slug. */
-function deploy({ random, workload }: Sim, at: SimPeer): void {
+function deploy({ random, workload, clock }: Sim, at: SimPeer): void {
   const command = deployOf(random.pick([...at.state.fold.view.names.values()]) as AppId, 'second');
+  const context = { user: 'kith', request: null };
   at.disk.blobs.add(command.slug.id);
   at.dispatch({ tag: 'blobs', held: [...at.disk.blobs].sort() });
   workload.asked.set('deploy', { id: 'deploy', command, at, run: at.run, result: null });
-  at.dispatch({ tag: 'command', id: 'deploy', command, context: { user: 'kith', request: null } });
+  at.dispatch({ tag: 'command', id: 'deploy', command, context });
+  clock.after(LIVE_AFTER_MS, () => {
+    const { app } = command;
+    const release = at.state.fold.view.apps.get(app)?.current as ReleaseId;
+    const live = {
+      type: 'release.outcome',
+      app,
+      release,
+      launch: { isCanary: false, failure: null },
+    } as const;
+    workload.asked.set('live', { id: 'live', command: live, at, run: at.run, result: null });
+    at.dispatch({ tag: 'command', id: 'live', command: live, context });
+  });
 }
 
 function check({ workload, provider }: Sim, live: readonly SimPeer[], lost: SimPeer): void {
