@@ -63,7 +63,9 @@ test('has nothing to say at home, with Docker and without a firewall', () => {
 test('says how to get Docker, unless the host is set to run processes', () => {
   expect(said({ ...AT_HOME, docker: 'absent' }, ALONE, {})).toContain('sudo apt install docker.io');
   expect(said({ ...AT_HOME, docker: 'snap' }, ALONE, {})).toContain('sudo snap remove docker');
-  expect(said({ ...AT_HOME, docker: 'absent', place: PUBLIC }, PRIVATE, {})).toContain('answers everyone');
+  const rented = { ...AT_HOME, docker: 'absent', place: PUBLIC } as const;
+  expect(said(rented, ALONE, {})).toContain('answers everyone');
+  expect(said(rented, PRIVATE, {})).not.toContain('answers everyone');
   expect(said({ ...AT_HOME, docker: 'absent' }, ALONE, { runtime: 'process' })).toBe('');
 });
 

@@ -51,7 +51,7 @@ export function listFindings(facts: HostFacts, cluster: Cluster, settings: Setti
   const ports = wantedPorts(facts.place, cluster, settings);
   return [
     ...placeFindings(facts.place, cluster, settings, ports),
-    ...(settings['runtime'] === 'process' ? [] : dockerFindings(facts)),
+    ...(settings['runtime'] === 'process' ? [] : dockerFindings(facts, cluster)),
     ...closingFirewalls(facts.firewall, ports).map((firewall): Finding => ({
       id: 'firewall',
       message: `This host's firewall (${firewall.name}) is on, and has no rule for TCP ${listed(firewall.closed)}`,
@@ -116,9 +116,14 @@ function placeFindings(
   return [{ id: 'provider_nat', message, steps: [...steps, ...privacy] }];
 }
 
-function dockerFindings({ docker, hasApt }: HostFacts): readonly Finding[] {
+function dockerFindings({ docker, hasApt, place }: HostFacts, { home }: Cluster): readonly Finding[] {
   if (docker === 'present') return [];
   const install = hasApt ? `sudo apt install docker.io && ${AGAIN}` : `install Docker Engine, then ${AGAIN}`;
+  // With `--home`, the agent closes those ports itself.
+  const exposure =
+    place.tag === 'home' || home != null
+      ? []
+      : ['Until then, each app also answers everyone on its own high port, unless a firewall closes that'];
   if (docker === 'snap')
     return [
       {
@@ -127,6 +132,7 @@ function dockerFindings({ docker, hasApt }: HostFacts): readonly Finding[] {
         steps: [
           'Remove it, which also deletes its containers and volumes: sudo snap remove docker',
           `Then run: ${install}`,
+          ...exposure,
         ],
       },
     ];
@@ -135,7 +141,7 @@ function dockerFindings({ docker, hasApt }: HostFacts): readonly Finding[] {
       id: 'no_docker',
       message:
         'Docker is not installed, so apps run as processes, and images and the catalogue are not available',
-      steps: [`To get them, run: ${install}`],
+      steps: [`To get them, run: ${install}`, ...exposure],
     },
   ];
 }
