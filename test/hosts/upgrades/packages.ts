@@ -47,9 +47,10 @@ export function packAgent(dir: string, version: string, main: string): string {
 
 /** A package that runs this checkout's build under another version. It needs no download. */
 export function packCheckout(dir: string, version: string): string {
-  const copy = join(dir, `checkout-${version}`);
+  const home = join(dir, `checkout-${version}`);
+  const copy = join(home, 'dist');
   cpSync(builtKith(), copy, { recursive: true });
-  symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
+  symlinkSync(join(ROOT, 'node_modules'), join(home, 'node_modules'));
   writeFileSync(join(copy, 'package.json'), JSON.stringify({ version, type: 'module' }));
   return packAgent(dir, version, `import ${JSON.stringify(join(copy, 'agent', 'main.js'))};`);
 }
