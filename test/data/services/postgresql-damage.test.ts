@@ -103,6 +103,20 @@ test.each([
   expect(kept(pair.follower)).toBe(before + count);
 });
 
+test('rewinds the old primary if its follower had confirmed only a part of a record', async () => {
+  const before = kept(pair.primary);
+  // Without a commit, PostgreSQL flushes and sends only whole pages.
+  const end = await pair.primary.sql(`SELECT pg_logical_emit_message(false, 'test', repeat('x', 20000))`);
+  const hasLastPage = `SELECT '${String(end)}' - restart_lsn < 8192 FROM pg_replication_slots WHERE active`;
+  await eventually(async () => (await pair.primary.sql(hasLastPage)) === true, { withinMs: 60_000 });
+  pair.split();
+  await pair.primary.sql(`BEGIN; SET synchronous_commit = local; INSERT INTO words VALUES ('late'); COMMIT`);
+  await pair.primary.idlePosition();
+  await pair.promote();
+  await pair.sync();
+  expect(kept(pair.follower)).toBe(before);
+});
+
 test('reports a suspended postmaster, and still steps down', async () => {
   process.kill(Number(inVolume(pair.primary, 'head -n 1 postgresql/postmaster.pid')), 'SIGSTOP');
   await eventually(async () => 'cannotWrite' in (await pair.primary.step(pair.lead())), { withinMs: 60_000 });
