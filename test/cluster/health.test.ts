@@ -2,13 +2,15 @@
 // @module-tag python
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { WITHOUT_DOCKER } from '../../scripts/lib/agent-process.ts';
 import { answers, LOGIN_APP } from './apps.ts';
 import { SOON, useCluster } from './cluster.ts';
 import { Repo } from './repo.ts';
 
 const APP = 'blog';
 const SLOW = { timeout: 300_000 };
-const cluster = useCluster(1);
+// `kith export` would otherwise pack the stack that the host's Docker has.
+const cluster = useCluster(1, WITHOUT_DOCKER);
 const ash = cluster.peer('ash');
 const kith = (command: string, ...args: readonly string[]): Promise<string> =>
   ash.kith([command, '-a', APP, ...args]);
