@@ -30,8 +30,8 @@ import { playYear } from './netlab/year/play.ts';
 
 /**
  * Runs real agents in network namespaces and injects one fault per round. `npm run netlab -- --rounds N --seed S` picks
- * rounds at random, and `npm run netlab -- NAME...` runs the named ones. Requires root, iproute2, nftables,
- * util-linux, e2fsprogs and xfsprogs.
+ * rounds at random, and `npm run netlab -- NAME...` runs the named ones. Requires root, bubblewrap, iproute2,
+ * nftables, util-linux, e2fsprogs and xfsprogs.
  *
  * Database rounds run only by name, or by the start of their names: `npm run netlab -- pg redis-two --labs 3`. They
  * also require PostgreSQL or Redis. The `files` rounds run likewise, and require Python, curl and restic.
