@@ -1,8 +1,12 @@
 // @module-tag ssh
+import { execFileSync, spawn } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { appendFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { appendFileSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { KITH } from '../../scripts/lib/agent-process.ts';
 import type { UpgradeResource } from '../../src/api/hosts/upgrade.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 import { packAgent } from '../hosts/upgrades/packages.ts';
@@ -22,6 +26,7 @@ beforeEach(async () => {
   [dir, releases, api] = await Promise.all([tempDir(), serveReleases(), StubApi.start()]);
   answer([process.arch], releases.url);
 });
+afterEach(() => void vi.unstubAllEnvs());
 afterEach(() => Promise.all([dir, releases, api].map((each) => each[Symbol.asyncDispose]())));
 
 function answer(archs: readonly string[], url: string | null): void {
@@ -153,4 +158,41 @@ test.for<[string, () => unknown, string, ...string[]]>([
   expect(stderr).toContain(message);
   expect(status).not.toBe(0);
   expect(api.asked.filter((route) => !route.startsWith('GET'))).toEqual([]);
+});
+
+test.for(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('leaves no temporary files after %s', async (signal) => {
+  await using silent = createServer((socket) => socket.on('error', () => {}).resume());
+  await once(silent.listen(0, '127.0.0.1'), 'listening');
+  answer([process.arch], `http://127.0.0.1:${(silent.address() as AddressInfo).port}`);
+  const temp = join(dir.path, 'temp');
+  mkdirSync(temp);
+  const env = { PATH: process.env['PATH'], HOME: dir.path, KITH_HOST: api.host, KITH_TOKEN: 'secret' };
+  const child = spawn(KITH, ['upgrade'], { env: { ...env, TMPDIR: temp }, stdio: 'ignore' });
+  await once(silent, 'connection');
+  child.kill(signal);
+  await once(child, 'exit');
+  expect(readdirSync(temp)).toEqual([]);
+});
+
+test('names a temporary folder that does not exist', async () => {
+  vi.stubEnv('TMPDIR', join(dir.path, 'gone'));
+  expect(await upgrade()).toMatchObject({ status: 1, stderr: expect.stringContaining('Set TMPDIR') });
+});
+
+test('names a temporary folder that fills up, in whichever step', { tags: ['disks'] }, async () => {
+  const tarball = packAgent(join(dir.path, 'npm'), '1.1.0', '');
+  publish('1.1.0');
+  const temp = join(dir.path, 'temp');
+  mkdirSync(temp);
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4k', 'tmpfs', temp]);
+  using _ = { [Symbol.dispose]: () => void execFileSync('umount', ['-l', temp]) };
+  vi.stubEnv('TMPDIR', temp);
+  for (const args of [[], [tarball]]) {
+    for (let kib = 4; ; kib += 8) {
+      execFileSync('mount', ['-o', `remount,size=${kib}k`, temp]);
+      const { status, stderr } = await upgrade(...args);
+      if (status === 0) break;
+      expect(stderr).toContain(`The temporary folder "${temp}" is full`);
+    }
+  }
 });

@@ -1,5 +1,5 @@
-import { rmSync, statSync } from 'node:fs';
-import { mkdtemp } from 'node:fs/promises';
+import { statSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import valid from 'semver/functions/valid.js';
@@ -14,6 +14,7 @@ import {
 import { CliError, UsageError } from '../../line/cli-error.ts';
 import { askYesOrNo } from '../../line/confirm.ts';
 import type { Context } from '../../line/context.ts';
+import { scratchFolder } from '../../scratch-folder.ts';
 import { downloadRelease, type PackageFile } from './download-release.ts';
 import { mustHaveIntegrity, openPackage } from './kith-package.ts';
 import { downloadPackage } from './npm.ts';
@@ -171,19 +172,26 @@ function mustNotBeOlder(version: string, hosts: readonly HostKind[]): void {
     );
 }
 
-/** The folder grows to hundreds of MB, so it is also removed after Ctrl-C. */
+/** The folder grows to hundreds of MB, and many systems keep it in memory. */
 async function inTempDir<T>(work: (dir: string) => Promise<T>): Promise<T> {
-  const dir = await mkdtemp(join(tmpdir(), 'kith-upgrade-'));
-  const remove = (): void => rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
-  const interrupt = (): void => {
-    remove();
-    process.exit(130);
-  };
-  process.once('SIGINT', interrupt);
+  using folder = scratchFolder(join(tmpdir(), 'kith-upgrade-'));
   try {
-    return await work(dir);
-  } finally {
-    process.off('SIGINT', interrupt);
-    remove();
+    return await work(folder.path);
+  } catch (cause) {
+    // dpkg-deb and tar give no error code, but they leave the disk full.
+    const room = await statfs(folder.path).catch(() => null);
+    const isFull = room !== null && room.blocks > 0 && room.bavail === 0;
+    if (!isFull && !isForLackOfSpace(cause)) throw cause;
+    throw new CliError(`The temporary folder "${tmpdir()}" is full`, {
+      hint: 'No host was changed. An upgrade needs about 600 MB there. Make room, or set TMPDIR to another folder',
+      cause,
+    });
   }
+}
+
+function isForLackOfSpace(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return (
+    ('code' in error && ['ENOSPC', 'EDQUOT'].includes(String(error.code))) || isForLackOfSpace(error.cause)
+  );
 }
