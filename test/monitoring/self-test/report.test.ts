@@ -47,6 +47,7 @@ describe('the report', () => {
 
   test.each([
     'exec /bin/sh: exec format error at 12:30:45',
+    'error:0A000086:SSL routines::certificate verify failed',
     'write /sys/fs/cgroup/memory.max: input/output error',
     'See `kith help docs/data/backups.md` about Node.js 24.1.0',
   ])('keeps what helps: %s', (text) => {

@@ -38,7 +38,8 @@ const RULES: readonly Rule[] = [
     /[^\s"'`(=]*\/[^\s"'`),;]*[^\s"'`),;:.]/g,
     (path) => (SYSTEM_PATH.test(path) || /^(?:I\/O|input\/output)$/i.test(path) ? path : '<path>'),
   ],
-  [/[\da-f]*:[\da-f]*:[\da-f:.]*(?:[\da-f]|(?<=:))(?:%\w+)?/gi, hideIpv6],
+  // OpenSSL writes "SSL routines::" before the reason of an error.
+  [/(?<!SSL routines)[\da-f]*:[\da-f]*:[\da-f:.]*(?:[\da-f]|(?<=:))(?:%\w+)?/gi, hideIpv6],
   [/\b\d{1,3}(?:\.\d{1,3}){3}\b/g, '<address>'],
   [
     /(?<![\p{L}\d_/-])[\p{L}\d_-]+(?:\.[\p{L}\d_-]+)*\.\p{L}[\p{L}\d-]+/gu,
