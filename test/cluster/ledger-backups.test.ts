@@ -48,7 +48,13 @@ async function backUp(note: string, peer = ash, id = schedule, folder = nas): Pr
 async function restored(name: string, source: string): Promise<unknown> {
   const peer = cluster.stranger(name);
   await peer.start();
-  await peer.kith(['cluster:restore', source, '--rehearsal'], SEALED);
+  await peer.call('/kith/first-admin', {
+    method: 'POST',
+    body: JSON.stringify({ user: 'cy', password: 'four quiet hosts' }),
+  });
+  expect(await peer.kith(['cluster:restore', source, '--rehearsal'], SEALED)).toContain(
+    'users and passwords have replaced those that you created on this host',
+  );
   return peer.call('/apps/shop/config-vars').finally(() => peer.kill());
 }
 

@@ -282,7 +282,7 @@ function mustBeEmpty({ localPeer }: BackupParts): void {
   });
 }
 
-function notesOn({ blobs }: BackupParts, { before, view }: RestoredLedger): readonly string[] {
+function notesOn({ blobs, localPeer }: BackupParts, { before, view }: RestoredLedger): readonly string[] {
   const apps = liveApps(view);
   const unusable = apps.filter((app) => essentialSlugs(app).some(({ id }) => !blobs.has(id)));
   const lost = allVolumes(view).filter(({ volume }) => lostWith(view, volume) !== null);
@@ -315,6 +315,9 @@ function notesOn({ blobs }: BackupParts, { before, view }: RestoredLedger): read
       ? [
           "The tokens in the former hosts' data directories have ended. If you or a script used one, run `kith tokens:create USER --role admin`",
         ]
+      : []),
+    ...(localPeer.view().credentials.length > 0
+      ? ["The backup's users and passwords have replaced those that you created on this host"]
       : []),
     ...issuedProblems(view, Date.now()).map(({ message, hint }) => `${message}. ${hint}`),
     'This is the only host. Check it with `kith doctor`. If you had more hosts, add them with `kith invite`',
