@@ -196,7 +196,7 @@ async function retry(request: ApiRequest): Promise<Reply<UpgradeResource>> {
   const { upgrade } = request.view();
   if (upgrade === null)
     throw new PlatformError('conflict', 'There is no upgrade to retry', {
-      hint: 'Start one with `kith upgrade FILE`',
+      hint: 'Start one with `kith upgrade`',
     });
   const { reports: _reports, ...target } = upgrade;
   return created(await setTarget(request, { ...target, id: request.freshId('upgrade') }));

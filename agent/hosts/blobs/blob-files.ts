@@ -65,7 +65,7 @@ export class BlobFiles {
     throw new PlatformError(
       'disk_full',
       `Cannot store ${mib(bytes) === 0 ? 'a file' : `${mib(bytes)} MiB`} in "${this.dir}": ${mib(free)} MiB are free, and ${mib(this.#freeBytesMin)} MiB must stay free`,
-      { hint: 'Free some space on this host, or deploy to another host' },
+      { hint: 'Free some space on this host, or send the command to another host' },
     );
   }
 

@@ -7,7 +7,8 @@ import type { OldInstallation } from '../../lib/settings/installation.ts';
 export type Renewal = { readonly command: string; readonly note: string };
 export type RenewalKind = Exclude<OldInstallation, 'copy'>;
 
-const WITH_FILE = 'Copy or download that package to the host, and run the command in its folder';
+const WITH_FILE =
+  'Get that package from the release or from your own build, put it on the host, and run the command in its folder';
 const IN_CHECKOUT = 'Run the command in a checkout of the commit that you upgraded to';
 const RESTART = 'Then stop the agent with SIGHUP, which keeps its apps running, and start it again';
 
