@@ -6,7 +6,7 @@ import type { Finding } from '../../report.ts';
 import { measureBackups } from './backups.ts';
 import { measurePlanned, measurePowerCuts } from './events.ts';
 import type { Figure } from './figure.ts';
-import { measureIdle, measureRounds } from './rounds.ts';
+import { measureIdle, measureRounds, startCopy } from './rounds.ts';
 
 const USUAL = { files: 10_000, databaseBytes: 200e6, backupBytes: 2e9, watchMs: 60_000, cuts: 3 };
 const LARGE = { files: 100_000, databaseBytes: 2e9, backupBytes: 4e9, watchMs: 180_000, cuts: 1 };
@@ -28,10 +28,11 @@ export async function benchSurviveFiles(options: {
     // The copy and each backup must start when their measurement does.
     await files.lab.first.kith('protection:set', 'off');
     await files.deploy({ ...size, isTied: false });
+    const extraDiskBytes = await startCopy(files);
     // After a move or a power cut, a former writer would still be tidying up.
     add(await measureIdle(files, size.watchMs / 2));
     const writers = files.startWriters();
-    add(await measureRounds(files, size.watchMs));
+    add(await measureRounds(files, size.watchMs, extraDiskBytes));
     add(await measurePlanned(files));
     add(await measurePowerCuts(files, size.cuts));
     writers[Symbol.dispose]();

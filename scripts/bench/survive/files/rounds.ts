@@ -20,14 +20,22 @@ const SAMPLE_MS = 500;
 /** Lets the last writes reach the copy, and their timestamps grow old. */
 const SETTLE_MS = 15_000;
 
-/** Turns the live copy on, and watches its rounds. */
-export async function measureRounds(files: FilesLab, watchMs: number): Promise<readonly Figure[]> {
+/** Turns the live copy on. @returns a function that tells how much more disk space the writer has used since */
+export async function startCopy(files: FilesLab): Promise<() => Promise<number>> {
   const { dir } = files.lab.first;
   const folder = await volumeFolder(files);
   const besides = (): Promise<number> => diskBytes(dir, folder, join(dir, 'logs'));
-  const diskBefore = await besides();
+  const before = await besides();
   await files.kith('volumes:replicate', 'data', '--failover', 'auto');
   await files.kith('ps:wait');
+  return async () => (await besides()) - before;
+}
+
+export async function measureRounds(
+  files: FilesLab,
+  watchMs: number,
+  extraDiskBytes: () => Promise<number>,
+): Promise<readonly Figure[]> {
   const { writer, holder } = await files.ready(COPY_MS);
   await files.written();
   const agents = [writer, holder].map(agentOf);
@@ -40,7 +48,7 @@ export async function measureRounds(files: FilesLab, watchMs: number): Promise<r
   };
   const [pauses, diskPeak] = await Promise.all([
     files.ask<Pause[]>('pauses', watchMs / 1_000),
-    peakOf(files, watchMs, besides),
+    peakOf(files, watchMs, extraDiskBytes),
   ]);
   const cpu = cpuShares(agents, before.cpu, watchMs);
   const writtenRate = (counterOf(dyno, 'io', 'wchar') - before.written) / watchMs;
@@ -52,7 +60,7 @@ export async function measureRounds(files: FilesLab, watchMs: number): Promise<r
   const ages = later.map(({ endedAt }, at) => (endedAt - startOf(rounds[at] ?? first)) / 1_000);
   const felt = rounds.map((round) => longestIn(round, pauses));
   const sentRate = later.reduce((sum, { sentBytes }) => sum + sentBytes, 0) / (last.endedAt - first.endedAt);
-  const extraShare = (diskPeak - diskBefore) / (await diskBytes(folder));
+  const extraShare = diskPeak / (await diskBytes(await volumeFolder(files)));
   return [
     { name: 'Load', found: `${digits((acks.length * 1_000) / watchMs)} commits/s, ${rounds.length} rounds` },
     { name: 'Age of the copy just before a round ends, s', found: spread(ages) },
