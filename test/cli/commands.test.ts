@@ -1045,6 +1045,16 @@ test('an unknown command exits with status 127 and a suggestion', async () => {
   expect(early).toMatchObject({ status: 127, stderr: expect.stringContaining('flags after the command') });
 });
 
+test.each([[['']], [['help', '']]])(
+  'an empty name, as from an unset variable, is shown: %j',
+  async (words) => {
+    expect(await runKith(words)).toMatchObject({
+      status: 127,
+      stderr: expect.stringContaining('"" is not a kith command'),
+    });
+  },
+);
+
 test.each(['tomorrow:set on', 'apps --tomorrow', 'help tomorrow', 'doctor', 'doctor --json'])(
   '`kith %s` says only on stderr that the cluster is newer',
   async (line) => {

@@ -24,7 +24,7 @@ export class UnknownFlagError extends UsageError {}
 
 export class UnknownCommandError extends CliError {
   constructor(name: string, hint: string) {
-    super(`${name} is not a kith command`, { hint, exit: 127 });
+    super(`${name.trim() === '' ? `"${name}"` : name} is not a kith command`, { hint, exit: 127 });
   }
 }
 
