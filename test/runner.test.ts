@@ -136,6 +136,17 @@ test.for([
   expect({ exit, isLeft: isRunning(pid) }).toEqual({ exit: status, isLeft: false });
 });
 
+test('test files that run at once never get the same free port', async () => {
+  const program = `
+    const { freePort } = await import('./test/helpers/free-port.ts');
+    console.log((await Promise.all(Array.from({ length: 100 }, freePort))).join(' '));
+    process.stdin.resume();`;
+  using first = spawn(process.execPath, ['-e', program], { cwd: ROOT });
+  using second = spawn(process.execPath, ['-e', program], { cwd: ROOT });
+  const lines = await Promise.all([first, second].map(({ stdout }) => once(stdout, 'data')));
+  expect(new Set(lines.join(' ').match(/\d+/g)).size).toBe(200);
+});
+
 test('no test decides by itself to be skipped, which would fail only on a host that lacks something', () => {
   const skipping = testFiles().filter((file) =>
     /\.(runIf|skipIf)\(/.test(readFileSync(join(ROOT, file), 'utf8')),

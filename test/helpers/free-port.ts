@@ -1,33 +1,33 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { createServer, type ListenOptions, type Server } from 'node:net';
 
-/** Below the kernel's ephemeral range, where another socket could take the port before the test uses it. */
-const PORTS = { first: 20_000, end: 30_000 } as const;
+/** Dynos and the kernel choose ports from 10,000 up, and could take one before the test uses it. `fetch` refuses 2,049. */
+const PORTS = { first: 2_100, end: 3_000 } as const;
 const TRIES_MAX = 100;
-const given = new Set<number>();
 
-/** Finds a free loopback port that the kernel will not assign automatically. */
+/** Finds a port that is free on all addresses. No other test gets it while this process runs. */
 export async function freePort(): Promise<number> {
-  for (let tries = 1; ; tries += 1) {
+  for (let tries = 0; tries < TRIES_MAX; tries += 1) {
     const port = randomInt(PORTS.first, PORTS.end);
-    if (!given.has(port) && (await isFree(port))) {
-      given.add(port);
-      return port;
-    }
-    if (tries === TRIES_MAX) throw new Error(`No port from ${PORTS.first} to ${PORTS.end} is free`);
+    // An abstract socket has one owner, and Linux frees it when that process ends.
+    const claim = await listen({ path: `\0kith-test-port-${port}` });
+    if (claim === null) continue;
+    claim.unref();
+    await using probe = await listen({ port });
+    if (probe !== null) return port;
   }
+  throw new Error(`No port from ${PORTS.first} to ${PORTS.end} is free`);
 }
 
-async function isFree(port: number): Promise<boolean> {
-  const server = createServer().listen(port, '127.0.0.1');
+/** Returns null if the address is in use. */
+async function listen(address: ListenOptions): Promise<Server | null> {
+  const server = createServer().listen(address);
   try {
     await once(server, 'listening');
+    return server;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') return false;
+    if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') return null;
     throw error;
   }
-  server.close();
-  await once(server, 'close');
-  return true;
 }

@@ -1,8 +1,7 @@
 import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { freePort } from '../../../test/helpers/free-port.ts';
 import { appRequest } from '../../lib/app-request.ts';
 import { waitFor } from '../cluster.ts';
 import {
@@ -93,10 +92,4 @@ export function waitUntilServing(dir: string, name: string, port: number): Promi
       `${name} does not serve: ${readFileSync(join(dir, `${name}.log`), 'utf8').slice(0, 1_000)}`,
     );
   });
-}
-
-export async function freePort(): Promise<number> {
-  await using server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  return (server.address() as AddressInfo).port;
 }

@@ -1,4 +1,5 @@
 /* Like Kith, each rival has one proxy beside the dyno, and one that reaches the first over mutual TLS. */
+import { freePort } from '../../../../test/helpers/free-port.ts';
 import {
   caddyProxy,
   CADDY_GLOBALS,
@@ -8,7 +9,7 @@ import {
   nginxUpstream,
 } from '../configs.ts';
 import { PROXY_CORE } from '../cores.ts';
-import { CADDY, freePort, NGINX, starterIn, waitUntilServing, type Entrance } from '../rivals.ts';
+import { CADDY, NGINX, starterIn, waitUntilServing, type Entrance } from '../rivals.ts';
 
 /** `far` counts the time of both proxies. */
 export type Pair = { readonly name: string; readonly local: Entrance; readonly far: Entrance };
