@@ -1,6 +1,5 @@
 // Serves a folder over HTTP, configured by static.json. The build writes the root and fallback page to `made.json`.
-import { readFileSync } from 'node:fs';
-import { realpath } from 'node:fs/promises';
+import { readFileSync, realpathSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -14,7 +13,8 @@ const app = join(here, '..', '..');
 const { env } = process;
 const made = JSON.parse(readFileSync(join(here, 'made.json'), 'utf8'));
 const site = readSite(join(app, 'static.json'), env);
-const files = new Files(await realpath(join(app, made.root)), site);
+// Right after an awaited `realpath`, Node 24.24 drops uncaught errors, so a failed `listen` would exit with 0 and no message.
+const files = new Files(realpathSync(join(app, made.root)), site);
 const isWelcome = site.basicAuth ? openPasswords(passwordLines()) : () => true;
 
 function passwordLines() {

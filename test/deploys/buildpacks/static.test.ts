@@ -35,12 +35,13 @@ async function serve(
   await writeFiles(dir.path, { ...files, '.kith/static/made.json': json({ root: 'dist', fallback }) });
   const port = await freePort();
   const server = spawn(process.execPath, [join(place, 'server.mjs')], {
-    env: { ...env, PORT: String(port) },
-    stdio: ['ignore', 'pipe', 'inherit'],
+    env: { PORT: String(port), ...env },
+    stdio: ['ignore', 'pipe', 'pipe'],
   });
   try {
-    const [line] = (await once(server.stdout, 'data')) as [Buffer];
-    expect(line.toString()).toBe(`Serving "dist" on port ${port}\n`);
+    // A server that cannot start fails the test with its own error message.
+    const line = await Promise.race([once(server.stdout, 'data'), text(server.stderr)]);
+    expect(String(line)).toBe(`Serving "dist" on port ${port}\n`);
     await use(async (path, headers = {}, method = 'GET') => {
       const asked = request({
         port,
@@ -212,6 +213,14 @@ test('serves a single-page app for page URLs but not for missing files', async (
     expect((await ask('/users/7', { accept: 'application/json' })).status).toBe(404);
   };
   await serve(files, use, {}, 'index.html');
+});
+
+test('says why it cannot start if its port is taken', async () => {
+  await using other = createServer().listen(0, '127.0.0.1');
+  await once(other, 'listening');
+  const env = { PORT: String((other.address() as AddressInfo).port) };
+  const serving = serve({ 'dist/index.html': 'home' }, () => Promise.resolve(), env);
+  await expect(serving).rejects.toMatchObject({ actual: expect.stringContaining('EADDRINUSE') });
 });
 
 test('reports the invalid key in static.json', async () => {
