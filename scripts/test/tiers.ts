@@ -94,7 +94,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
   dynos: [
     'browser/running',
     'cluster/{formation,health,inside,jobs,lifecycle,policies,run,sleep}',
-    'docker/{cluster,containers,disk-*,docker-runtime,engine-death*,health,isolation,outdated-helpers,run-in-container}',
+    'docker/{cluster,containers,disk-*,docker-runtime,engine-death*,health,isolation,run-in-container,toolbox}',
     'dynos/runtimes/{keeper,process-runtime}',
     'sim/{jobs,memory,near-database,patches,sleep}',
   ],

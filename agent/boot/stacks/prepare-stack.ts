@@ -1,13 +1,11 @@
 import { realpath } from 'node:fs/promises';
 import type { ContainerInfo } from 'dockerode';
-import type { EngineStack } from '../../../src/interfaces/stack.ts';
 import { planStackStart } from '../../../src/deploys/stack/plan-stack-start.ts';
 import { IMPORTING_STACK, NO_STACK } from '../../../src/deploys/stack/stack-order.ts';
 import { DEFAULT_STACK } from '../../../src/stacks.ts';
 import { readRestoreRecord } from '../../data/backups/cluster/restore-record.ts';
 import { isAlive } from '../../lib/docker/docker.ts';
 import { findEngine } from '../../lib/docker/engine.ts';
-import { findStackEngine } from '../../lib/docker/stack-engine.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
 import { LABEL, peerHash } from '../../dynos/runtimes/docker/labels.ts';
@@ -61,11 +59,9 @@ async function mustAwaitStack({ config, dir }: AgentContext, stack: StackKeeper)
  */
 async function install(context: AgentContext, stack: StackKeeper): Promise<'ready' | 'importing'> {
   const { config, dir, stopping, closing, tasks, log } = context;
-  const first = config.runtime === 'process' ? null : await stack.status().catch(() => null);
-  if (first?.engine !== true) return 'ready';
-  const containers = first.present ? [] : await liveContainers(dir.path);
-  const holder = containers?.find(({ Labels }) => Labels[LABEL.role] === 'berth');
-  const found = holder === undefined ? first : await recover(stack, first, holder.Id);
+  const found = config.runtime === 'process' ? null : await stack.status().catch(() => null);
+  if (found?.engine !== true) return 'ready';
+  const containers = found.present ? [] : await liveContainers(dir.path);
   const wanted = stack.wanted(context.view());
   // A damaged record must not stop the start. The restore's own chore reports it.
   const restore = await readRestoreRecord({ dir, localPeer: context }).catch(() => null);
@@ -107,15 +103,4 @@ async function liveContainers(dir: string): Promise<readonly ContainerInfo[] | n
   if (engine === null) return null;
   const own = await ownContainers({ engine, peer: peerHash(await realpath(dir)) }).catch(() => null);
   return own?.filter(({ State }) => isAlive(State)) ?? null;
-}
-
-/** Network holders run on the stack, so the Engine still has the image, and only its name is lost. */
-async function recover(stack: StackKeeper, found: EngineStack, holder: string): Promise<EngineStack> {
-  try {
-    await (await findStackEngine())?.restoreName(found.image, holder);
-    return await stack.status();
-  } catch {
-    // The image is then imported.
-    return found;
-  }
 }

@@ -1,8 +1,15 @@
-import { connectEngine } from '../../lib/docker/engine.ts';
-import { findStackEngine, HELPER_REPOSITORY, StackEngine } from '../../lib/docker/stack-engine.ts';
+import { connectEngine, within } from '../../lib/docker/engine.ts';
+import {
+  findStackEngine,
+  HELPER_LABEL,
+  HELPER_REPOSITORY,
+  StackEngine,
+} from '../../lib/docker/stack-engine.ts';
 import { BuildContainer, type BuildJob } from './build-container.ts';
 
-/** What this peer's helper containers run on until it has a stack. See `src/deploys/stack/plan-helpers.ts`. */
+const ASK_MS_MAX = 60_000;
+
+/** Stands in for the stack until this peer has one. The toolbox is cut from it. See `src/deploys/stack/plan-helpers.ts`. */
 export class HelperImage {
   readonly name: string;
   readonly #owner: string;
@@ -27,9 +34,15 @@ export class HelperImage {
     }
   }
 
-  /** New helpers then run on that image. Running ones keep theirs. */
+  /** Gives the name to that image, and removes Debian's base with `ip`. */
   async replaceWith(image: string): Promise<void> {
-    await new StackEngine(await connectEngine()).tag(image, this.name);
+    const engine = await connectEngine();
+    await new StackEngine(engine).tag(image, this.name);
+    await within(
+      ASK_MS_MAX,
+      'a request to remove images',
+      engine.pruneImages({ filters: { label: [HELPER_LABEL] } }),
+    );
   }
 
   async remove(): Promise<void> {

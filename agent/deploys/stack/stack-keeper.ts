@@ -12,7 +12,8 @@
  * 4. An image that exists only in an Engine is shared with the cluster, so that pruning the Engine cannot lose it
  *    (agent/peer/share-stack.ts).
  *
- * That named image serves builds and helper containers. If the cluster has only the newest stack (src/stacks.ts), a second
+ * That named image serves builds, and the image of helpers is cut from it (agent/lib/docker/toolbox.ts).
+ * If the cluster has only the newest stack (src/stacks.ts), a second
  * keeper takes it through steps 2 and 3 (agent/boot/stacks/host-stacks.ts). A dyno asks for its image by blob
  * (src/ledger/cluster/stack-image.ts). All of them go through `StackEngine.import`, so an Engine unpacks each blob once.
  *

@@ -5,7 +5,8 @@ import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { mountOf, parseMounts } from '../../../src/dynos/folders/mount-table.ts';
 import { connectEngine } from '../../lib/docker/engine.ts';
-import { replaceable, startLineHelper, type LineHelper } from '../../lib/docker/line-helper.ts';
+import { startLineHelper, type LineHelper } from '../../lib/docker/line-helper.ts';
+import { Toolbox, withToolbox } from '../../lib/docker/toolbox.ts';
 import { LOOK_ARGS, LOOK_ENV } from './look-script.ts';
 import { helperName } from '../../lib/docker/helper-name.ts';
 
@@ -20,13 +21,19 @@ export async function startLookHelper(stackImage: string): Promise<LineHelper> {
 }
 
 export async function lookInContainer(stackImage: string): Promise<LineHelper> {
-  return await startLineHelper(await connectEngine(), {
-    ...replaceable({ name: helperName('folder-watcher'), Image: stackImage }),
-    Entrypoint: ['/usr/sbin/chroot', '/host', '/bin/sh', ...LOOK_ARGS],
-    Env: Object.entries(LOOK_ENV).map((pair) => pair.join('=')),
-    // The Engine makes this mount `rslave`, because it contains the Engine's own folder.
-    HostConfig: { Binds: ['/:/host:ro'], CapAdd: ['SYS_CHROOT', 'DAC_READ_SEARCH'] },
-  });
+  const engine = await connectEngine();
+  const toolbox = new Toolbox(engine, stackImage);
+  await toolbox.ensure();
+  return await withToolbox({ toolbox }, () =>
+    startLineHelper(engine, {
+      name: helperName('folder-watcher'),
+      Image: toolbox.name,
+      Entrypoint: ['/usr/sbin/chroot', '/host', '/bin/sh', ...LOOK_ARGS],
+      Env: Object.entries(LOOK_ENV).map((pair) => pair.join('=')),
+      // The Engine makes this mount `rslave`, because it contains the Engine's own folder.
+      HostConfig: { Binds: ['/:/host:ro'], CapAdd: ['SYS_CHROOT', 'DAC_READ_SEARCH'] },
+    }),
+  );
 }
 
 export async function lookInProcess(): Promise<LineHelper> {

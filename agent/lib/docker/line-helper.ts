@@ -5,14 +5,6 @@ import { unlessGone, within, type Engine } from './engine.ts';
 
 const ASK_MS_MAX = 30_000;
 
-/** Holds the name of the container's image. */
-export const KEPT_LABEL = 'kith.kept-on';
-
-/** Marks a helper that its owner starts again when needed, so that it can be removed when its image is replaced. */
-export function replaceable(options: ContainerCreateOptions): ContainerCreateOptions {
-  return { ...options, Labels: { ...options.Labels, [KEPT_LABEL]: options.Image ?? '' } };
-}
-
 /** A program that answers lines with lines. It exits when its input is destroyed. */
 export type LineHelper = { readonly input: Writable; readonly lines: AsyncIterableIterator<string> };
 

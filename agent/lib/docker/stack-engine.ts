@@ -9,7 +9,7 @@ import { oneAtATime } from '../waiting/one-at-a-time.ts';
 import { unlessAborted } from '../waiting/unless-aborted.ts';
 import { LARGE_CHUNKS } from '../archives/zstd-files.ts';
 import { followAnswer } from './docker.ts';
-import { findEngine, inspectContainer, nullIfNotFound, within } from './engine.ts';
+import { findEngine, nullIfNotFound, within } from './engine.ts';
 import { helperName } from './helper-name.ts';
 import { sendArchive } from './send-archive.ts';
 
@@ -55,12 +55,6 @@ export class StackEngine {
     const inspecting = this.#docker.getImage(name).inspect().catch(nullIfNotFound);
     const found = await within(ASK_MS_MAX, 'a request to inspect the stack image', inspecting);
     return found === null ? null : { blob: found.Config.Labels?.[STACK_LABEL] ?? null };
-  }
-
-  /** Gives a container's image this name again, if the container was created from that name. */
-  async restoreName(name: string, container: string): Promise<void> {
-    const { Config, Image } = await inspectContainer(this.#docker.getContainer(container), ASK_MS_MAX);
-    if (Config.Image === name) await this.tag(Image, name);
   }
 
   /** Containers keep an image that they use. */

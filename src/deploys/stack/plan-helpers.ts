@@ -1,7 +1,6 @@
 /*
  * How a new cluster runs ready-made images before it has a stack. Such an app takes nothing from the stack. Only Kith's
- * helper containers do: network holders, guards, and those that reach the host's firewall, folders and processes. They
- * need bash, Perl, grep, coreutils and `ip`.
+ * helper containers need a few of its programs, which agent/lib/docker/toolbox.ts can also cut from a smaller image.
  *
  * 1. Each host makes a helper image, which is Debian's base image with `ip` (agent/deploys/stack/helper-image.ts). That takes the
  *    first steps of the stack's build, so a host without internet access or disk space stays on processes.

@@ -47,6 +47,7 @@ async function make(more: object, untilArmed = async () => {}) {
     groups: rules,
     hostAccess: rules,
     isolation: { disk: { diskMiB: null } },
+    toolbox: { name: 'toolbox', mend: async () => false },
     log: pino({ level: 'silent' }),
   };
   const slug = { id: 'slug', format: 'container' in more ? 'image' : 'slug' } as never;

@@ -280,8 +280,9 @@ class DockerRuntime implements Runtime {
   }
 
   async collect(keepSlugs: ReadonlySet<string>): Promise<void> {
-    await (await import('./outdated-helpers.ts')).removeOutdatedHelpers(this.#parts, this.#networkHolders);
+    await this.#networkHolders.collect();
     await this.#images.collect(keepSlugs);
+    await this.#parts.toolbox.collect();
   }
 
   async storage(): Promise<RuntimeStorage> {

@@ -2,12 +2,19 @@ import { text } from 'node:stream/consumers';
 import type { ContainerCreateOptions } from 'dockerode';
 import { run, RunError } from '../../../../outside/run.ts';
 import { reasonOf, unlessGone, within, type Engine } from '../../../lib/docker/engine.ts';
+import { withToolbox, type Toolbox } from '../../../lib/docker/toolbox.ts';
 import { helperContainer } from './labels.ts';
 
 const RUN_MS_MAX = 30_000;
 
 /** Lets a non-root agent run privileged commands in a helper container. */
-export type HostHelper = { readonly engine: Engine; readonly image: string; readonly peer: string };
+export type HostHelper = {
+  readonly engine: Engine;
+  readonly image: string;
+  readonly peer: string;
+  /** Makes `image` again after a failure. */
+  readonly toolbox?: Pick<Toolbox, 'mend'>;
+};
 
 /**
  * Runs a shell script that changes this host's networking: directly as root, otherwise in a helper container.
@@ -24,7 +31,9 @@ export async function runHostScript(
     if (process.getuid?.() === 0) {
       await run('/bin/sh', argv, { withinMs: RUN_MS_MAX });
     } else {
-      await within(RUN_MS_MAX, 'a request to update firewall rules', runInHelper(argv, helper));
+      await withToolbox(helper, () =>
+        within(RUN_MS_MAX, 'a request to update firewall rules', runInHelper(argv, helper)),
+      );
     }
   } catch (cause) {
     throw new Error(cause instanceof RunError ? cause.reason : reasonOf(cause), { cause });

@@ -1,6 +1,7 @@
 import type { ContainerCreateOptions } from 'dockerode';
 import { within } from '../../../lib/docker/engine.ts';
-import { replaceable, startLineHelper, type LineHelper } from '../../../lib/docker/line-helper.ts';
+import { startLineHelper, type LineHelper } from '../../../lib/docker/line-helper.ts';
+import { withToolbox } from '../../../lib/docker/toolbox.ts';
 import type { HostHelper } from './host-script.ts';
 
 export type HelperParts = { readonly helper: HostHelper; readonly closing: AbortSignal };
@@ -21,7 +22,9 @@ export class KeptHelper {
   /** Calls must not overlap. See `within` for `ms` and `what`. */
   ask(ms: number, what: string, request: string): Promise<string> {
     // Housekeeping may have removed the helper since the last request.
-    return this.#askOnce(ms, what, request).catch(() => this.#askOnce(ms, what, request));
+    return this.#askOnce(ms, what, request).catch(() =>
+      withToolbox(this.#parts.helper, () => this.#askOnce(ms, what, request)),
+    );
   }
 
   stop(): void {
@@ -32,10 +35,7 @@ export class KeptHelper {
   async #askOnce(ms: number, what: string, request: string): Promise<string> {
     const { helper, closing } = this.#parts;
     closing.throwIfAborted();
-    const { input, lines } = (this.#link ??= await startLineHelper(
-      helper.engine,
-      replaceable(this.#containerOf(helper)),
-    ));
+    const { input, lines } = (this.#link ??= await startLineHelper(helper.engine, this.#containerOf(helper)));
     try {
       closing.throwIfAborted();
       input.write(`${request}\n`);

@@ -8,7 +8,8 @@ import { DockerGroups } from './networks/docker-groups.ts';
 import { HostsFiles } from './networks/hosts-files.ts';
 import type { HostFolders } from '../../../../src/interfaces/host-folders.ts';
 import { isolationOf, type Isolation } from './isolation.ts';
-import { peerHash } from './labels.ts';
+import { LABEL, ownFilter, peerHash } from './labels.ts';
+import { Toolbox } from '../../../lib/docker/toolbox.ts';
 import { LaunchFiles } from './launch-files.ts';
 import { ensureNetwork, type DynoNetwork } from './networks/network.ts';
 import { PortGate } from './networks/port-gate.ts';
@@ -49,6 +50,7 @@ export type DockerParts = {
   readonly peer: string;
   readonly stackImage: string;
   readonly slugImage?: string | undefined;
+  readonly toolbox: Toolbox;
   readonly helper: HostHelper;
   readonly network: DynoNetwork;
   readonly sideEffects: SideEffects;
@@ -76,9 +78,16 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
   const peer = peerHash(dir);
   const log = options.log.child({ component: 'runtime' });
   const engine = await connectEngine(options.host);
-  await mustHaveImage(engine, stackImage);
+  // Pruning Docker removes the stack while dynos run. They must not start again as processes.
+  const filters = { label: [...ownFilter(peer).label, `${LABEL.role}=dyno`] };
+  const dynos = await within(ASK_MS_MAX, 'a request to list containers', engine.listContainers({ filters }));
+  if (dynos.length === 0) await mustHaveImage(engine, stackImage);
+  const toolbox = new Toolbox(engine, stackImage, log);
+  await toolbox.ensure();
+  // A guard with a damaged program would start, and fail only when it is needed.
+  await toolbox.mend().catch((err: unknown) => log.warn({ err }, 'could not check the image of helpers'));
   let network = await ensureNetwork(engine, networkName);
-  const helper = { engine, image: stackImage, peer };
+  const helper = { engine, image: toolbox.name, peer, toolbox };
   const sideEffects = new SideEffects(dir, network, helper, log);
   await sideEffects.repair();
   try {
@@ -89,7 +98,7 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
     throw remapsUsers(facts) ? cannotRunDynos(facts, cause) : cause;
   }
   const hostsFiles = await HostsFiles.open(dir);
-  const asked = { peer, image: stackImage, dynoDiskMiB, log };
+  const asked = { peer, image: toolbox.name, dynoDiskMiB, log };
   const isolation = await isolationOf(engine, network, asked);
   const files = await LaunchFiles.open(dir, peer);
   const closer = new AbortController();
@@ -102,6 +111,7 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
     peer,
     stackImage,
     slugImage: options.slugImage,
+    toolbox,
     helper,
     network,
     sideEffects,

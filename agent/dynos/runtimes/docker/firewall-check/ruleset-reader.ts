@@ -1,7 +1,8 @@
 import type { Duplex } from 'node:stream';
 import { run } from '../../../../../outside/run.ts';
 import { within } from '../../../../lib/docker/engine.ts';
-import { replaceable, startAttached } from '../../../../lib/docker/line-helper.ts';
+import { startAttached } from '../../../../lib/docker/line-helper.ts';
+import { withToolbox } from '../../../../lib/docker/toolbox.ts';
 import { Frames } from '../output/frames.ts';
 import { hostContainer, type HostHelper } from '../host-script.ts';
 import { END_OF_RULESET, parseRuleset, PRINT_RULESET, type Ruleset } from './ruleset.ts';
@@ -67,6 +68,8 @@ export class RulesetReader {
 
   async #start(): Promise<Duplex> {
     const plain = hostContainer(['-c', `while read -r _; do ${PRINT_RULESET} done`], this.#helper, 'ro');
-    return await startAttached(this.#helper.engine, { ...replaceable(plain), StopSignal: 'SIGKILL' });
+    return await withToolbox(this.#helper, () =>
+      startAttached(this.#helper.engine, { ...plain, StopSignal: 'SIGKILL' }),
+    );
   }
 }

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { addAbortSignal } from 'node:stream';
 import type { Logger } from 'pino';
 import { readScript } from '../../../../../outside/read-script.ts';
-import { replaceable, startAttached } from '../../../../lib/docker/line-helper.ts';
+import { startAttached } from '../../../../lib/docker/line-helper.ts';
+import { withToolbox } from '../../../../lib/docker/toolbox.ts';
 import { listenPrivately } from '../../../../lib/processes/listen-privately.ts';
 import type { HelperParts } from '../kept-helper.ts';
 import { Frames } from '../output/frames.ts';
@@ -39,8 +40,8 @@ export class FlowLookups {
   async #serve(router: Socket): Promise<void> {
     addAbortSignal(this.#parts.closing, router).on('error', () => {});
     try {
-      const helper = await startAttached(this.#parts.helper.engine, {
-        ...replaceable(helperContainer('udp-lookup', this.#parts.helper)),
+      const options = {
+        ...helperContainer('udp-lookup', this.#parts.helper),
         Entrypoint: ['/usr/bin/perl', '-e', LOOK_UP_FLOWS],
         Cmd: [],
         StopSignal: 'SIGKILL',
@@ -52,7 +53,10 @@ export class FlowLookups {
           CapAdd: ['NET_ADMIN'],
           ReadonlyRootfs: true,
         },
-      });
+      };
+      const helper = await withToolbox(this.#parts.helper, () =>
+        startAttached(this.#parts.helper.engine, options),
+      );
       this.#hasWarned = false;
       if (router.destroyed) return void helper.destroy();
       const frames = new Frames((bytes) => void router.write(bytes));

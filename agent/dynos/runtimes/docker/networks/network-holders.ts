@@ -3,6 +3,7 @@ import type { Logger } from 'pino';
 import { DYNO_UID } from '../../../../../src/dynos/containers/users.ts';
 import { nullIfNotFound, unlessGone, within, type Engine } from '../../../../lib/docker/engine.ts';
 import { withSelinuxLabels } from '../../../../lib/docker/selinux.ts';
+import { withToolbox, type Toolbox } from '../../../../lib/docker/toolbox.ts';
 import { LABEL, ownedBy } from '../labels.ts';
 import type { DynoNetwork } from './network.ts';
 import { guardingHolder, type GuardFiles } from './guarding-holder.ts';
@@ -41,7 +42,7 @@ export type HolderShape = (plain: ContainerCreateOptions) => ContainerCreateOpti
 type Options = {
   readonly engine: Engine;
   readonly peer: string;
-  readonly stackImage: string;
+  readonly toolbox: Pick<Toolbox, 'name' | 'mend'>;
   readonly network: DynoNetwork;
   readonly chores: Chores;
   readonly log: Logger;
@@ -96,6 +97,16 @@ export class NetworkHolders {
     this.fill();
   }
 
+  /** Replaces the spare holders that no dyno would take. */
+  async collect(): Promise<void> {
+    for (const spare of this.#spare.slice())
+      if (!(await this.#isUsable(spare)) && this.has(spare.id)) {
+        this.forget(spare.id);
+        await this.#discard(this.#options.engine.getContainer(spare.id));
+        this.fill();
+      }
+  }
+
   /** Whether the Engine may contain a holder that is still being created. */
   get isBusy(): boolean {
     return this.#isMaking;
@@ -130,10 +141,14 @@ export class NetworkHolders {
     }
   }
 
-  async #make(guard?: GuardFiles, shape?: HolderShape): Promise<NetworkHolder> {
-    const { engine, peer, stackImage, network } = this.#options;
+  #make(guard?: GuardFiles, shape?: HolderShape): Promise<NetworkHolder> {
+    return withToolbox(this.#options, () => this.#start(guard, shape));
+  }
+
+  async #start(guard?: GuardFiles, shape?: HolderShape): Promise<NetworkHolder> {
+    const { engine, peer, toolbox, network } = this.#options;
     const plain: ContainerCreateOptions = {
-      Image: stackImage,
+      Image: toolbox.name,
       Entrypoint: ['/bin/sleep', 'infinity'],
       Cmd: [],
       User: `${DYNO_UID}:${DYNO_UID}`,
@@ -174,13 +189,13 @@ export class NetworkHolders {
     );
   }
 
-  /** A holder from a replaced stack would keep that image in the Engine for as long as its dyno runs. */
+  /** An older agent's holder would keep a whole stack in the Engine for as long as its dyno runs. */
   async #isUsable({ id }: NetworkHolder): Promise<boolean> {
-    const { engine, stackImage } = this.#options;
+    const { engine, toolbox } = this.#options;
     try {
       const [{ State, Image }, current] = await Promise.all([
         engine.getContainer(id).inspect(),
-        engine.getImage(stackImage).inspect().catch(nullIfNotFound),
+        engine.getImage(toolbox.name).inspect().catch(nullIfNotFound),
       ]);
       return State.Running && (current === null || current.Id === Image);
     } catch {

@@ -1,10 +1,9 @@
 import type { ContainerCreateOptions } from 'dockerode';
 import { readScript } from '../../../../../outside/read-script.ts';
 import type { TunnelRule } from '../../../../../src/dynos/containers/tunnel-rule.ts';
-import { STACKS } from '../../../../../src/stacks.ts';
 import { LABEL } from '../labels.ts';
 import { guestHolder } from './holder-shapes.ts';
-import { HELPER_REPOSITORY } from '../../../../lib/docker/stack-engine.ts';
+import { isCustomToolbox } from '../../../../lib/docker/toolbox.ts';
 
 /** The running container whose network a sidecar joins. */
 export type Lending = {
@@ -37,9 +36,7 @@ export function sidecarGuard(holder: ContainerCreateOptions, lending: Lending): 
   const guest = guestHolder(holder, `container:${container}`, address);
   const script = `"$@" >/dev/null & exec perl -e "$0" ${pid} ${address} ${tunnel}`;
   // A custom stack may lack `ip`. The guard then runs the host's.
-  const isCustom =
-    !STACKS.some(({ image }) => image === holder.Image) &&
-    holder.Image?.startsWith(`${HELPER_REPOSITORY}:`) !== true;
+  const isCustom = isCustomToolbox(holder.Image ?? '');
   return {
     ...guest,
     Entrypoint: ['/bin/sh', '-c', script, WATCH, ...[holder.Entrypoint ?? []].flat()],

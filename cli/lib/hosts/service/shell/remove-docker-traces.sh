@@ -18,6 +18,7 @@ network=$(dock network ls -q --filter label=kith.network --filter 'name=^kith$')
 if [ -n "$network" ]; then
   others=$(dock ps -q --filter network=kith && dock ps -q --filter label=kith.peer)
   [ -z "$others" ] || { echo 'kept, because another agent or container uses them'; exit 0; }
+  for image in $(dock images -q --filter label=kith.toolbox); do dock rmi "$image" >/dev/null || true; done
   # shellcheck disable=SC2086 # Older Engines allow several networks with one name.
   dock network rm $network >/dev/null
 fi
