@@ -11,6 +11,7 @@ type Lack = Given<
 >;
 export type LimitController = 'memory' | 'pids' | 'cpu';
 type FirewallBlocksDynos = Given<'host' | 'ports' | 'steps', { blocksInternal: boolean }>;
+type NetworkOverlap = Given<'host' | 'name' | 'range' | 'route', { hasFreeRange: boolean }>;
 type FolderUnavailable = Given<'host' | 'name' | 'state', { isReadyElsewhere: boolean }>;
 
 const EFFECTS = {
@@ -130,6 +131,46 @@ export const RUNTIME_KINDS = {
       about: [host],
       what: `Host "${host}" cannot check its firewall, so it would not restore removed rules`,
       hint: `Search the agent's log there for "could not check the firewall"`,
+    }),
+  },
+  dyno_network_broken: {
+    subject: 'host',
+    severity: 'error',
+    alarm: HOST_ALARM,
+    describe: ({ host, name, reason }: Given<'host' | 'name' | 'reason'>) => ({
+      about: [host],
+      what: `Host "${host}" cannot rebuild its Docker network "${name}", so no dyno or build can start there`,
+      why: reason,
+      hint: `Kith keeps trying. On "${host}", remove any network of yours that is in the way, which \`docker network ls\` shows. Otherwise run: sudo systemctl restart docker`,
+    }),
+  },
+  dyno_network_overlaps: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: HOST_ALARM,
+    describe: ({ host, name, range, route, hasFreeRange }: NetworkOverlap) => ({
+      about: [host],
+      what: `The dynos' network ${range} on "${host}" overlaps the route to ${route}`,
+      why: 'the host cannot reach the same address in both',
+      hint: `${hasFreeRange ? '' : 'Name a free range as "default-address-pools" in /etc/docker/daemon.json, and restart Docker. '}To get another range, run on "${host}": sudo systemctl stop kith && sudo docker network rm ${name}; sudo systemctl start kith. This restarts its dynos`,
+    }),
+  },
+  dyno_packets_too_large: {
+    subject: 'host',
+    severity: 'warning',
+    describe: ({ host, mtu }: Given<'host', { mtu: number }>) => ({
+      what: `Downloads may hang in dynos and builds on "${host}"`,
+      why: `one of its networks has an MTU of ${mtu}, and its firewall refuses the rule that fits their packets to it`,
+      hint: `On "${host}", run: sudo modprobe -a xt_TCPMSS iptable_mangle. Then run \`kith doctor\` again`,
+    }),
+  },
+  dyno_name_servers_old: {
+    subject: 'host',
+    severity: 'warning',
+    describe: ({ host }: Given<'host'>) => ({
+      what: `Some dynos on "${host}" use name servers that the host no longer has`,
+      why: 'an older version of Kith started them',
+      hint: 'Restart each app there once, with `kith ps:restart -a APP`',
     }),
   },
   folder_unavailable: {
