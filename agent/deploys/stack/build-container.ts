@@ -141,6 +141,10 @@ export class BuildContainer {
 
   async #createFrom(image: string, label: string, args: readonly string[]): Promise<void> {
     const script = await readFile(SCRIPT, 'utf8');
+    // Docker's default bridge would ignore the uplink's MTU, and a name server on the host's loopback.
+    const { SecurityOptions } = (await ask(this.#engine.info())) as { SecurityOptions?: string[] | null };
+    const remapsUsers = SecurityOptions?.includes('name=userns') === true;
+    const network = remapsUsers ? {} : { NetworkMode: 'host', CapDrop: ['NET_RAW'] };
     await ask(
       this.#engine.createContainer({
         name: this.#name,
@@ -153,7 +157,12 @@ export class BuildContainer {
         // The log is then plain text instead of frames.
         Tty: true,
         Labels: { [LABEL]: label },
-        HostConfig: { Init: false, ...BULK_CONTAINER, LogConfig: { Type: 'json-file', Config: {} } },
+        HostConfig: {
+          ...network,
+          Init: false,
+          ...BULK_CONTAINER,
+          LogConfig: { Type: 'json-file', Config: {} },
+        },
       }),
     );
   }

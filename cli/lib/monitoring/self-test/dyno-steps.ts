@@ -15,7 +15,7 @@ const USUAL_PAGE_BYTES = 4_096;
 const OFFLINE = 'Without internet access, name a server of your own with --url, or add --skip download';
 const STALLED = [
   'The connection stalls or breaks. Large packets may be lost, as behind a VPN or PPPoE',
-  'Compare the MTU of the host\'s uplink with "mtu" in /etc/docker/daemon.json, and check any proxy',
+  'Dynos follow the MTU of their host. Try `sudo ip link set UPLINK mtu 1400` there, and check any proxy',
 ] as const;
 
 /** By curl's exit status. @see https://curl.se/libcurl/c/libcurl-errors.html */

@@ -16,6 +16,8 @@ export type FirewallFindings = {
   readonly gateway: string;
   /** See `SideEffects.bridges`. */
   readonly hostBridges?: readonly string[];
+  /** The host's smallest MTU, if the firewall cannot fit packets to it. */
+  readonly unclampedMtu?: number;
   /** Why Kith's rules could not be restored. Null if they are in place. */
   readonly failure: string | null;
   /** Open ports that a dyno could not connect to. */
@@ -23,16 +25,23 @@ export type FirewallFindings = {
 };
 
 const PORTS_SHOWN = 3;
+const BRIDGE_MTU = 1_500;
 const KEEP_IN_NFT = 'To keep this after a reboot, add the same to /etc/nftables.conf';
 
 export function firewallProblems(host: string, findings: FirewallFindings): readonly Problem[] {
-  return [unguarded, blockedInput, noWayOut, blockedBridge].flatMap((check) => check(host, findings) ?? []);
+  return [unguarded, blockedInput, noWayOut, blockedBridge, unclamped].flatMap(
+    (check) => check(host, findings) ?? [],
+  );
 }
 
 function unguarded(host: string, { failure }: FirewallFindings): Problem | null {
   if (failure === null) return null;
   // iptables calls a table "incompatible" if nft has written to it.
   return problem('firewall_rules_missing', { host, failure, hasNameClash: failure.includes('incompatible') });
+}
+
+function unclamped(host: string, { unclampedMtu: mtu = Infinity }: FirewallFindings): Problem | null {
+  return mtu < BRIDGE_MTU ? problem('dyno_packets_too_large', { host, mtu }) : null;
 }
 
 function blockedInput(host: string, findings: FirewallFindings): Problem | null {

@@ -4,7 +4,8 @@ import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Place } from '../../../../../src/place.ts';
 import { isAway, reasonOf } from '../../../../lib/docker/engine.ts';
-import { guardBridge, guardRules } from '../networks/firewall.ts';
+import { clampRules, guardBridge, guardRules } from '../networks/firewall.ts';
+import { smallestMtu } from '../networks/host-routes.ts';
 import type { NetworkHolders } from '../networks/network-holders.ts';
 import type { DockerParts } from '../parts.ts';
 import { bridgeRuleIn } from '../side-effects/side-effects.ts';
@@ -52,6 +53,8 @@ export class FirewallWatch {
   #loggedIds: readonly string[] = [];
   #waiting: Promise<void> | null = null;
   #failuresInRow = 0;
+  /** The kernel did not take `clampRules`. Only `examine` tries them again. */
+  #cannotClamp = false;
 
   constructor(options: Options) {
     const { helper, chores, sideEffects } = options.parts;
@@ -77,6 +80,7 @@ export class FirewallWatch {
   /** Checks now. A host that is too slow for that reports its previous check. */
   async examine(host: string): Promise<readonly Problem[]> {
     this.#goodHash = '';
+    this.#cannotClamp = false;
     await Promise.race([this.#checkSoon(), sleep(ANSWER_MS_MAX, null, { ref: false })]);
     return this.knownProblems(host);
   }
@@ -136,12 +140,13 @@ export class FirewallWatch {
     await sideEffects.repair(ruleset);
     this.#bridgeWatch.wake();
     const hostBridges = sideEffects.bridges;
+    const unclampedMtu = this.#cannotClamp ? smallestMtu() : Infinity;
     const hash = createHash('sha256')
-      .update(JSON.stringify([ruleset, hostBridges]))
+      .update(JSON.stringify([ruleset, hostBridges, unclampedMtu]))
       .digest('hex');
     if (failure === null && hash === this.#goodHash) return;
     const { internal, router } = portGate.openPlaces();
-    const findings = { ...network, ruleset, failure, hostBridges };
+    const findings = { ...network, ruleset, failure, hostBridges, unclampedMtu };
     // What the rules show is reported even if the test from a dyno fails.
     this.#findings = { ...findings, blocked: this.#findings?.blocked ?? { internal: [], router: [] } };
     const blocked = await this.#probe([internal, router].flatMap((all) => all.slice(0, PROBED_PORTS_MAX)));
@@ -165,7 +170,10 @@ export class FirewallWatch {
   async #readAndRestore(): Promise<Pick<FirewallFindings, 'ruleset' | 'failure'>> {
     const { network, portGate, groups, hostAccess, helper, log } = this.#options.parts;
     const found = await this.#read();
-    if (found.missing.length === 0) return { ruleset: found.ruleset, failure: null };
+    const lacksClamp = (ruleset: Ruleset): boolean => missingRules(ruleset, clampRules(network)).length > 0;
+    this.#cannotClamp &&= lacksClamp(found.ruleset);
+    if (found.missing.length === 0 && (this.#cannotClamp || !lacksClamp(found.ruleset)))
+      return { ruleset: found.ruleset, failure: null };
     try {
       await guardBridge(network, helper);
       await portGate.restore();
@@ -175,7 +183,9 @@ export class FirewallWatch {
       return { ruleset: found.ruleset, failure: reasonOf(error) };
     }
     const { ruleset, missing } = await this.#read();
+    this.#cannotClamp = lacksClamp(ruleset);
     if (missing.length > 0) return { ruleset, failure: `Still missing: ${missing[0]}` };
+    if (found.missing.length === 0 && this.#cannotClamp) return { ruleset, failure: null };
     const some = found.missing.slice(0, LOGGED_RULES_MAX);
     log.warn({ missing: some }, 'restored firewall rules that another program had removed');
     return { ruleset, failure: null };

@@ -9,10 +9,13 @@
 #
 # Metadata services hand out credentials at 169.254.169.254, or 100.100.100.200 on Alibaba Cloud. Google Cloud and
 # Oracle Cloud also serve DNS on port 53 of the first address.
+#
+# A container announces packets as large as its bridge allows, which a smaller uplink may lose without a word. So each
+# new TCP connection gets the size that the host's own route has at that moment. A kernel without TCPMSS still runs dynos.
 set -eu
 PATH=/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin
 bridge=$1 six=$2; shift 2
-in=KITH-IN-$bridge out=KITH-OUT-$bridge
+in=KITH-IN-$bridge out=KITH-OUT-$bridge mss=KITH-MSS-$bridge
 filters() { [ "$(cat "/proc/sys/net/bridge/$1")" = 1 ] || { echo "$1 is off" >&2; exit 1; }; }
 filters bridge-nf-call-iptables
 guard() {
@@ -23,7 +26,14 @@ guard() {
   first() { chain=$1; shift; has "$chain" "$@" || $ipt -w 10 -I "$chain" 1 "$@"; }
   $ipt -w 10 -n -L "$in" >/dev/null 2>&1 || $ipt -w 10 -N "$in"
   $ipt -w 10 -n -L "$out" >/dev/null 2>&1 || $ipt -w 10 -N "$out"
+  clamp || true
 }
+clamp() {
+  $ipt -w 10 -t mangle -n -L "$mss" >/dev/null 2>&1 || $ipt -w 10 -t mangle -N "$mss"
+  add "$mss" -t mangle -p tcp --tcp-flags SYN,RST SYN -j TCPMSS --clamp-mss-to-pmtu &&
+    first FORWARD -t mangle -i "$bridge" -j "$mss" &&
+    first FORWARD -t mangle -o "$bridge" -j "$mss"
+} 2>/dev/null
 guard iptables
 first "$in" -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT
 first "$in" -p icmp --icmp-type echo-request -j RETURN

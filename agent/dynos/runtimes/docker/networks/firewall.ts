@@ -31,6 +31,15 @@ export async function guardBridge(
   }
 }
 
+/** The rules that fit TCP packets to the host's routes. `guardBridge` adds them only if the kernel can. */
+export function clampRules({ bridge }: Guarded): readonly ExpectedRule[] {
+  const chain = `KITH-MSS-${bridge}`;
+  return [
+    ...['-i', '-o'].map((way) => ({ chain: 'FORWARD', words: [`${way} ${bridge}`, `-j ${chain}`] })),
+    { chain, words: ['-j TCPMSS'] },
+  ].map((rule) => ({ family: 'ipv4', ...rule }));
+}
+
 /** The rules that `guardBridge` leaves on a host that has `ruleset`, apart from those for name servers. */
 export function guardRules(
   { bridge, hasIpv6, hasLinkLocal = false }: Guarded,
