@@ -49,6 +49,7 @@ const BUILD_UID = 65_534;
 const PROBE_MS = 30_000;
 /** Tells apt which dependencies of an Aptfile the host has. */
 const INSTALLED_PACKAGES = '/var/lib/dpkg/status';
+const RESOLVER_FOLDERS = ['/run/systemd/resolve', '/run/NetworkManager', '/run/resolvconf', '/run/connman'];
 const SYSTEM_FOLDERS = [
   '/usr',
   '/bin',
@@ -168,7 +169,9 @@ function resolverFile(): readonly string[] {
   const path = '/etc/resolv.conf';
   if (!existsSync(path)) return [];
   const target = realpathSync(path);
-  return target.startsWith('/etc/') ? [] : ['--ro-bind', target, target];
+  // A mount of the file alone would keep the old one when that is replaced.
+  const shown = RESOLVER_FOLDERS.includes(dirname(target)) ? dirname(target) : target;
+  return target.startsWith('/etc/') ? [] : ['--ro-bind', shown, shown];
 }
 
 /** Every folder above these paths, outermost first. */

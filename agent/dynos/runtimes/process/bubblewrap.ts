@@ -20,7 +20,7 @@ const PROBE_UID = 65_534;
 
 /** Files in /etc that programs need to find hosts, certificates, libraries and the time zone. */
 const ETC_FILES =
-  'resolv.conf nsswitch.conf host.conf gai.conf services protocols mime.types ' +
+  'nsswitch.conf host.conf gai.conf services protocols mime.types ' +
   'ssl pki ca-certificates ca-certificates.conf crypto-policies ' +
   'ld.so.cache ld.so.conf ld.so.conf.d alternatives localtime timezone fonts magic';
 
@@ -120,7 +120,11 @@ function namespaceArgs(
 ): string[] {
   return [
     ...systemArgs(dyno, uid, sizedTmpfs),
-    ...words('passwd group hosts').flatMap((name) => ['--ro-bind', join(files.etc, name), `/etc/${name}`]),
+    ...words('passwd group hosts resolv.conf').flatMap((name) => [
+      '--ro-bind',
+      join(files.etc, name),
+      `/etc/${name}`,
+    ]),
     ...words('--dir /var --symlink /tmp /var/tmp --dir /run'),
     ...bind(files.tmp, '/tmp'),
     ...bind(files.app, '/app'),

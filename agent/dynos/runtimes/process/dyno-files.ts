@@ -2,13 +2,16 @@ import { chmod, chown, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run, UNTIL_STUCK } from '../../../../outside/run.ts';
 import { removeTree } from '../../../lib/files/remove-tree.ts';
+import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
+
+export const HOST_RESOLVER = '/etc/resolv.conf';
 
 /** Paths of a dyno's files, all of which are deleted when the dyno is removed. */
 export type DynoFiles = {
   readonly dir: string;
   /** The dyno's private copy of the slug. */ readonly app: string;
   readonly tmp: string;
-  /** passwd, group and hosts for its /etc. */ readonly etc: string;
+  /** passwd, group, hosts and resolv.conf for its /etc. */ readonly etc: string;
   readonly outPath: string;
   readonly inPath: string;
   readonly errPath: string;
@@ -60,7 +63,7 @@ export async function removeDynoFiles(files: DynoFiles): Promise<void> {
   await removeTree(files.dir).catch(() => rm(files.dir, { recursive: true, force: true, maxRetries: 3 }));
 }
 
-/** Writes the minimum that programs need to look up their user, group and hostname. */
+/** Writes the minimum that programs need to look up their user, their group and names. */
 async function writeEtc(dir: string, hostname: string, uid: number): Promise<void> {
   await mkdir(dir, { mode: 0o755 });
   const hosts = await readFile('/etc/hosts', 'utf8').catch(() => '127.0.0.1 localhost\n::1 localhost\n');
@@ -71,5 +74,6 @@ async function writeEtc(dir: string, hostname: string, uid: number): Promise<voi
     writeFile(join(dir, 'passwd'), passwd, { mode: 0o644 }),
     writeFile(join(dir, 'group'), group, { mode: 0o644 }),
     writeFile(join(dir, 'hosts'), `${hosts}\n127.0.0.1 ${hostname}\n`, { mode: 0o644 }),
+    writeFile(join(dir, 'resolv.conf'), textOrEmpty(HOST_RESOLVER), { mode: 0o644 }),
   ]);
 }

@@ -39,6 +39,10 @@ export class KnownDynos {
     return known?.record?.exited === null && !known.told.exited ? known.record : null;
   }
 
+  allRunning(): readonly DynoRecord[] {
+    return [...this.#known.keys()].flatMap((dyno) => this.running(dyno) ?? []);
+  }
+
   reserve(dyno: string, port: number | null, ownUid: number | null): void {
     this.#known.set(dyno, { port, ownUid, record: null, told: NOTHING_TOLD });
   }

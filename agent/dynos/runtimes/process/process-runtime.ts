@@ -54,6 +54,8 @@ import { runInIsolatedSandbox } from './run-isolated.ts';
 import type { FileScan } from '../../../../src/lib/reports/unkept-data.ts';
 import { sparedDynos } from '../../../lib/spared-dynos.ts';
 import { leftProcessFiles, scanProcessFiles } from './own-files.ts';
+import { Chores } from '../../../lib/chores/chores.ts';
+import { ResolverFiles } from './resolver-files.ts';
 import { setBulkGroup } from '../../../lib/processes/as-bulk.ts';
 
 export type ProcessRuntimeOptions = {
@@ -68,6 +70,7 @@ export type ProcessRuntimeOptions = {
 
 /** Delay before replacing a slug's spare copy, so that its dynos can boot first. */
 const RESPARE_MS = 3_000;
+const NO_SETBACKS: Setbacks = { failed: () => {}, succeeded: () => {} };
 
 /** Opens the process runtime with the strongest isolation that this host supports. */
 export async function openProcessRuntime(options: ProcessRuntimeOptions): Promise<Runtime> {
@@ -84,7 +87,7 @@ export async function openProcessRuntime(options: ProcessRuntimeOptions): Promis
   const cgroups = options.cgroups === 'off' ? null : await Cgroups.open(owner, isRoot);
   return await ProcessRuntime.open(
     { dir, owner, dynosDir, sandbox, cgroups, slugs, users, log, closePorts: options.closePorts },
-    new Tasks(log, options.setbacks),
+    options.setbacks,
   );
 }
 
@@ -104,12 +107,15 @@ class ProcessRuntime implements Runtime {
   readonly #link: KeeperLink;
   readonly #inside: Inside;
   readonly #places: DynoPlaces;
+  readonly #resolvers: ResolverFiles;
+  readonly #closer = new AbortController();
   /** Dynos whose client wants attach frames and has not attached yet. */
   readonly #split = new Set<DynoId>();
   readonly #respares = new Map<string, NodeJS.Timeout>();
   #handler: (event: RuntimeEvent) => void = () => {};
 
-  private constructor(parts: Parts, tasks: Tasks) {
+  private constructor(parts: Parts, setbacks: Setbacks | undefined) {
+    const tasks = new Tasks(parts.log, setbacks);
     this.#parts = parts;
     this.#tasks = tasks;
     this.#places = new DynoPlaces(parts);
@@ -126,10 +132,14 @@ class ProcessRuntime implements Runtime {
       log: parts.log,
     });
     this.#inside = new Inside(this.#link, parts.cgroups, tasks);
+    this.#resolvers = new ResolverFiles(
+      { running: () => this.#dynos.allRunning(), filesOf: (dyno) => this.#places.filesOf(dyno) },
+      new Chores({ log: parts.log, setbacks: setbacks ?? NO_SETBACKS, closing: this.#closer.signal }),
+    );
   }
 
-  static async open(parts: Parts, tasks: Tasks): Promise<ProcessRuntime> {
-    const runtime = new ProcessRuntime(parts, tasks);
+  static async open(parts: Parts, setbacks: Setbacks | undefined): Promise<ProcessRuntime> {
+    const runtime = new ProcessRuntime(parts, setbacks);
     const records = await runtime.#link.list();
     for (const record of records.filter(({ exited }) => exited === null)) {
       runtime.#addWriter(record, await foldersOf(record, runtime.#places.filesOf(record.dyno)));
@@ -278,8 +288,8 @@ class ProcessRuntime implements Runtime {
     return Promise.resolve(this.#dynos.running(dyno)?.pid ?? null);
   }
 
-  examine(host: string): Promise<readonly Problem[]> {
-    return examineCgroups(host, this.#parts.cgroups);
+  async examine(host: string): Promise<readonly Problem[]> {
+    return [...(await examineCgroups(host, this.#parts.cgroups)), ...this.#resolvers.examine(host)];
   }
 
   /** Nothing to open: dynos share the host's loopback. */
@@ -298,6 +308,7 @@ class ProcessRuntime implements Runtime {
   async [Symbol.asyncDispose](): Promise<void> {
     // The same process goes on with Docker once the stack has come.
     setBulkGroup(null);
+    this.#closer.abort();
     for (const timer of this.#respares.values()) clearTimeout(timer);
     this.#inside.onLost();
     await this.#link[Symbol.asyncDispose]();

@@ -1,8 +1,8 @@
-import { constants } from 'node:fs';
-import { mkdir, open, readdir, rm } from 'node:fs/promises';
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ContainerCreateOptions } from 'dockerode';
 import type { GroupLinks } from '../../../../../src/interfaces/group-network.ts';
+import { overwriteMounted } from '../../../../lib/files/overwrite-mounted.ts';
 import { bind } from '../bind.ts';
 import { splitExtraHost } from '../../../../../src/ledger/containers/extra-hosts.ts';
 
@@ -56,16 +56,11 @@ export class HostsFiles {
     return { path: join(this.#dir, named.dyno + EDITABLE), isReadOnly: false };
   }
 
-  /** Overwrites in place. A mount would not follow a rename, and a lookup must never find the file empty. */
   async write(named: NamedDyno, name: string = named.dyno): Promise<void> {
     const [own, apps] = [hostsText(named), this.#apps];
     const written = this.#texts.get(name);
     if (written?.own === own && written.apps === apps) return;
-    const text = own + withoutOverridden(apps, named);
-    await using file = await open(join(this.#dir, name), constants.O_WRONLY | constants.O_CREAT);
-    await file.chmod(0o644);
-    await file.writeFile(text.padEnd((await file.stat()).size, '\n'));
-    await file.truncate(text.length);
+    await overwriteMounted(join(this.#dir, name), own + withoutOverridden(apps, named));
     this.#texts.set(name, { own, apps });
   }
 
