@@ -76,6 +76,7 @@ export async function openHostServices(
           // `openHostStacks` has waited.
           engineWaitMs: 0,
           folders: hostFolders.watch,
+          startOver: () => context.startOver('stay'),
           // A host that names its home shares its other networks with strangers.
           ...(config.home != null && { closePorts: closeDynoPorts(networkHelper, context.chores) }),
           onFallback: (cause) => {

@@ -102,7 +102,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'browser/network',
     'network/certificates/auto-certificates',
     'cluster/{acme,http2,https,ports,routing,shortcuts,tls}',
-    'docker/{firewall-check,homelab,journeys/rented-server,network-modes,port-gate,service-names}',
+    'docker/{firewall-check,homelab,host-network,journeys/rented-server,network-modes,port-gate,service-names}',
     'heroku-cli/{certs,edge}',
     'network/network-helper/shortcuts',
     'network/router/{load-spread,peer-to-peer,port-faults,workers}',

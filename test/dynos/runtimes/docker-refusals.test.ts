@@ -16,7 +16,8 @@ test("the dynos' network forbids traffic between them", async () => {
   const createNetwork = vi.fn((_request: object) => Promise.reject(new Error('Recorded')));
   const engine = {
     createNetwork,
-    getNetwork: () => ({ inspect: () => Promise.reject({ statusCode: 404 }) }),
+    info: async () => ({}),
+    listNetworks: async () => [],
   };
   await expect(ensureNetwork(engine as never, 'kith')).rejects.toThrow('Recorded');
   expect(createNetwork.mock.lastCall).toMatchObject([
@@ -26,6 +27,7 @@ test("the dynos' network forbids traffic between them", async () => {
 
 test("dynos do not join someone else's network of the same name", async () => {
   const engine = {
+    listNetworks: async () => [{ Name: 'kith' }],
     getNetwork: () => ({ inspect: async () => ({ IPAM: { Config: [{ Gateway: '192.0.2.1' }] } }) }),
   };
   await expect(ensureNetwork(engine as never, 'kith')).rejects.toThrow('not created by Kith');

@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import {
   hostNameServers,
+  hostResolver,
   upstreamServers,
 } from '../../../agent/dynos/runtimes/docker/networks/name-servers.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
@@ -25,5 +26,7 @@ test.each([
   await using dir = await tempDir('kith-dns-');
   await writeFile(`${dir.path}/resolv.conf`, servers.replaceAll(/(\S+) ?/g, 'nameserver $1\n'));
   await writeFile(`${dir.path}/daemon.json`, JSON.stringify(settings));
-  expect(upstreamServers([`${dir.path}/resolv.conf`], `${dir.path}/daemon.json`)).toEqual(found);
+  expect(upstreamServers(hostResolver([`${dir.path}/resolv.conf`], `${dir.path}/daemon.json`))).toEqual(
+    found,
+  );
 });

@@ -6,7 +6,7 @@
  * 2. parts.ts sets up the shared network (network.ts) and the rules that isolate dynos from each other and from the
  *    host (firewall.ts). Internal ports and the router are the exception (port-gate.ts), as are service names
  *    (docker-groups.ts) and the ports in host-access/. firewall-check/ restores these rules, and finds other firewalls
- *    that are in the way.
+ *    that are in the way. network-keeper.ts rebuilds a damaged network, and follow-resolver.ts updates name servers.
  * 3. slug-images.ts builds an image from the stack, the shared layers and the slug, once per Engine. A release that
  *    is already an image is loaded unchanged (load-image.ts).
  * 4. dyno-maker.ts takes a spare network (network-holders.ts) and creates the container (container-spec.ts), with a
@@ -66,6 +66,8 @@ import { watchQuotas } from './quotas/quota-watch.ts';
 import { SlugImages } from './images/slug-images.ts';
 import { firstPidOf, measure } from './stats.ts';
 import { tryDyno } from './trial.ts';
+import { NetworkKeeper } from './networks/network-keeper.ts';
+import { followResolver } from './networks/follow-resolver.ts';
 import { Sidecars } from './networks/sidecars.ts';
 import type { Problem } from '../../../../src/monitoring/problems/problem-types.ts';
 import type { Place } from '../../../../src/place.ts';
@@ -98,6 +100,7 @@ class DockerRuntime implements Runtime {
   readonly #dynos = new KnownDynos();
   readonly #images: SlugImages;
   readonly #networkHolders: NetworkHolders;
+  readonly #network: NetworkKeeper;
   readonly #sidecars: Sidecars;
   readonly #maker: DynoMaker;
   readonly #housekeeping: Housekeeping;
@@ -109,7 +112,9 @@ class DockerRuntime implements Runtime {
 
   private constructor(parts: DockerParts) {
     const images = new SlugImages(parts);
-    const networkHolders = new NetworkHolders(parts);
+    this.#network = new NetworkKeeper(parts);
+    const networkHolders = new NetworkHolders({ ...parts, keeper: this.#network });
+    followResolver(parts, networkHolders);
     this.#parts = parts;
     this.takesDefaultStack = (parts.slugImage ?? parts.stackImage) === DEFAULT_STACK.image;
     this.#maps = new MapsHelper(parts);
@@ -129,6 +134,7 @@ class DockerRuntime implements Runtime {
       ...parts,
       onEvent: (event) => this.#onContainer(event),
       onConnected: async () => {
+        await this.#network.mend();
         await this.#housekeeping.reconcile();
         this.#firewall.tidy();
       },
@@ -148,7 +154,7 @@ class DockerRuntime implements Runtime {
       await within(START_MS_MAX, 'a request for events', runtime.#watch.connected);
       await runtime.#adoptWriters();
       parts.folders?.onFound((name, found) => stopOutdated(parts, name, found));
-      if (!isTried) await tryDyno(parts, dir, runtime.#networkHolders);
+      if (!isTried && !runtime.#network.isBroken) await tryDyno(parts, dir, runtime.#networkHolders);
       return runtime;
     } catch (error) {
       await runtime[Symbol.asyncDispose]();
@@ -338,12 +344,15 @@ class DockerRuntime implements Runtime {
     await this.#parts.groups.nameApps(names, address);
   }
 
-  examine(host: string): Promise<readonly Problem[]> {
-    return this.#firewall.examine(host);
+  async examine(host: string): Promise<readonly Problem[]> {
+    await Promise.all([this.#network.examine(), this.#firewall.examine(host)]);
+    return this.knownProblems(host);
   }
 
   knownProblems(host: string): readonly Problem[] {
-    return this.#firewall.knownProblems(host);
+    // Without the network, Docker's rules for it are missing too.
+    const ofFirewall = this.#network.isBroken ? [] : this.#firewall.knownProblems(host);
+    return [...this.#network.knownProblems(host), ...ofFirewall];
   }
 
   async shutdown(): Promise<void> {

@@ -5,7 +5,6 @@ import { dynoIdOf } from './adopt.ts';
 import type { NetworkHolders } from './networks/network-holders.ts';
 import { guardBridge } from './networks/firewall.ts';
 import type { KnownDynos } from './known-dynos.ts';
-import { hostNameServers } from './networks/name-servers.ts';
 import { ownContainers, removeContainer } from './own-containers.ts';
 import type { DockerParts } from './parts.ts';
 import type { SlugImages } from './images/slug-images.ts';
@@ -14,8 +13,6 @@ import type { KeptChore } from '../../../lib/chores/chore-types.ts';
 import { sparedDynos } from '../../../lib/spared-dynos.ts';
 
 const SWEEP_AGAIN_MS = 2_000;
-/** The files are polled, because they get replaced and are often symlinks. */
-const SERVERS_EVERY_MS = 15_000;
 const LIMITS = { retry: { firstMs: 1_000, maxMs: 60_000 }, withinMs: 600_000 };
 
 type Options = {
@@ -32,7 +29,6 @@ export class Housekeeping {
   readonly #sweeping: KeptChore;
   #lacksRules = false;
   #isSweepPutOff = false;
-  #servers = hostNameServers().join();
 
   constructor(options: Options) {
     this.#options = options;
@@ -51,12 +47,6 @@ export class Housekeeping {
       firstMs: SWEEP_AGAIN_MS,
       everyMs: SWEEP_AGAIN_MS,
       run: () => this.reconcile(),
-    });
-    chores.keep({
-      ...LIMITS,
-      name: 'update name servers',
-      everyMs: SERVERS_EVERY_MS,
-      run: () => this.#followServers(),
     });
   }
 
@@ -90,16 +80,6 @@ export class Housekeeping {
     const { portGate, groups, hostAccess } = this.#options.parts;
     for (const rules of [portGate, groups, hostAccess]) await rules.restore();
     this.#lacksRules = false;
-  }
-
-  /** Only dynos started from now on use the new name servers. */
-  async #followServers(): Promise<void> {
-    const servers = hostNameServers().join();
-    if (servers === this.#servers) return;
-    const { network, helper } = this.#options.parts;
-    await guardBridge(network, helper);
-    await this.#options.networkHolders.renew();
-    this.#servers = servers;
   }
 
   #tellEnded(infos: readonly ContainerInfo[]): void {

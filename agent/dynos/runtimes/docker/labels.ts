@@ -41,6 +41,8 @@ export const LABEL = {
   extraHosts: 'kith.extra-hosts',
   /** `yes` on the network holder of a dyno with the privilege `host_ports`. */
   hostPorts: 'kith.host-ports',
+  /** On a network holder: JSON of the host's name servers when it was created. */
+  resolver: 'kith.resolver',
   /** On a sidecar's network holder: the id of the dyno whose network it shares. */
   lender: 'kith.lender',
   /** `yes` on a dyno whose network is made for sidecars. */

@@ -11,7 +11,7 @@ import { isolationOf, type Isolation } from './isolation.ts';
 import { LABEL, ownFilter, peerHash } from './labels.ts';
 import { Toolbox } from '../../../lib/docker/toolbox.ts';
 import { LaunchFiles } from './launch-files.ts';
-import { ensureNetwork, type DynoNetwork } from './networks/network.ts';
+import { openNetwork, type DynoNetwork } from './networks/network.ts';
 import { PortGate } from './networks/port-gate.ts';
 import { FlowLookups } from './networks/flow-lookups.ts';
 import { HostAccess } from './host-access/host-access.ts';
@@ -39,6 +39,8 @@ export type DockerRuntimeOptions = {
   /** Disk limit per dyno, if the Engine can enforce one. 0 or absent means unlimited. */
   readonly dynoDiskMiB?: number;
   readonly folders?: HostFolders;
+  /** Restarts the agent, and leaves the dynos running. */
+  readonly startOver?: () => void;
 };
 
 /** Dependencies shared across the Docker runtime. */
@@ -60,6 +62,7 @@ export type DockerParts = {
   readonly isolation: Isolation;
   readonly files: LaunchFiles;
   readonly folders?: HostFolders | undefined;
+  readonly startOver?: (() => void) | undefined;
   readonly tasks: Tasks;
   readonly chores: Chores;
   /** Ends the chores, watches and helpers. A runtime that fails its trial closes long before the agent. */
@@ -86,7 +89,7 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
   await toolbox.ensure();
   // A guard with a damaged program would start, and fail only when it is needed.
   await toolbox.mend().catch((err: unknown) => log.warn({ err }, 'could not check the image of helpers'));
-  let network = await ensureNetwork(engine, networkName);
+  let network = await openNetwork(engine, networkName, dir, log);
   const helper = { engine, image: toolbox.name, peer, toolbox };
   const sideEffects = new SideEffects(dir, network, helper, log);
   await sideEffects.repair();
@@ -121,6 +124,7 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
     isolation,
     files,
     folders: options.folders,
+    startOver: options.startOver,
     tasks: new Tasks(log, setbacks),
     chores,
     closing,

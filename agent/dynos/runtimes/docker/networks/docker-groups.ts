@@ -31,6 +31,8 @@ export class DockerGroups implements GroupNetwork {
   #wanted: readonly GroupLinks[] | null = null;
   /** Identifies the rules in the firewall. Null if they are unknown. */
   #applied: string | null;
+  #relayRules: readonly string[] = [];
+  #forwardsAll = false;
   readonly #inTurn = oneAtATime();
 
   constructor(network: DynoNetwork, helper: HostHelper, files: HostsFiles, flows: FlowLookups) {
@@ -47,8 +49,21 @@ export class DockerGroups implements GroupNetwork {
   }
 
   lookups(): OpenLookups {
-    const { onHost: host } = upstreamServers();
+    const { onHost, reachable } = upstreamServers();
+    const host = onHost ?? (this.#forwardsAll ? (reachable[0] ?? null) : null);
     return { flowLookups: this.#flows.path, nameServer: host === null ? null : { host, port: 53 } };
+  }
+
+  /**
+   * Serves containers that started with other name servers than the host has now.
+   * @param relayRules see `NameRelay`
+   * @param forwardsAll whether the router also forwards to a name server that dynos can reach
+   */
+  passQueries(relayRules: readonly string[], forwardsAll: boolean): Promise<void> {
+    this.#relayRules = relayRules;
+    this.#forwardsAll = forwardsAll;
+    this.#watcher?.refresh();
+    return this.#inTurn(() => this.#apply());
   }
 
   /** The servers that Docker's DNS must ask for a dyno of this app. Undefined for the usual ones. */
@@ -119,6 +134,7 @@ export class DockerGroups implements GroupNetwork {
   /** Removes all rules and files. */
   clear(): Promise<void> {
     this.#dynos.clear();
+    this.#relayRules = [];
     return this.link([]);
   }
 
@@ -132,8 +148,11 @@ export class DockerGroups implements GroupNetwork {
     for (const other of this.#dynos.values())
       if (!inGroups.has(other.dyno) && this.#files.has(other.dyno))
         await this.#files.write(withoutGroup(other));
-    const rules = groups.flatMap((group) => groupRules(group, this.#network.gateway));
-    const mark = groups.length === 0 ? '' : JSON.stringify(rules);
+    const rules = [
+      ...groups.flatMap((group) => groupRules(group, this.#network.gateway)),
+      ...this.#relayRules,
+    ];
+    const mark = groups.length + rules.length === 0 ? '' : JSON.stringify(rules);
     if (mark !== this.#applied) {
       this.#applied = null;
       await setGroupRules(this.#network.bridge, rules, this.#helper);

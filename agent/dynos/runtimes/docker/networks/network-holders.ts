@@ -9,6 +9,7 @@ import type { DynoNetwork } from './network.ts';
 import { guardingHolder, type GuardFiles } from './guarding-holder.ts';
 import { helperName } from '../../../../lib/docker/helper-name.ts';
 import { linkLocalAddress, withLinkLocal } from './link-local.ts';
+import { hostResolver } from './name-servers.ts';
 import type { KeptChore } from '../../../../lib/chores/chore-types.ts';
 import type { Chores } from '../../../../lib/chores/chores.ts';
 
@@ -46,6 +47,8 @@ type Options = {
   readonly network: DynoNetwork;
   readonly chores: Chores;
   readonly log: Logger;
+  /** See `NetworkKeeper.withNetwork`. */
+  readonly keeper?: { withNetwork(start: () => Promise<NetworkHolder>): Promise<NetworkHolder> };
 };
 
 /**
@@ -142,7 +145,8 @@ export class NetworkHolders {
   }
 
   #make(guard?: GuardFiles, shape?: HolderShape): Promise<NetworkHolder> {
-    return withToolbox(this.#options, () => this.#start(guard, shape));
+    const start = (): Promise<NetworkHolder> => withToolbox(this.#options, () => this.#start(guard, shape));
+    return this.#options.keeper?.withNetwork(start) ?? start();
   }
 
   async #start(guard?: GuardFiles, shape?: HolderShape): Promise<NetworkHolder> {
@@ -156,7 +160,7 @@ export class NetworkHolders {
       // PID 1 ignores SIGTERM, which would delay the Engine's shutdown.
       StopSignal: 'SIGKILL',
       name: helperName('dyno-network'),
-      Labels: ownedBy(peer, 'berth'),
+      Labels: { ...ownedBy(peer, 'berth'), [LABEL.resolver]: JSON.stringify(hostResolver()) },
       HostConfig: {
         NetworkMode: network.name,
         CapDrop: ['ALL'],
@@ -175,6 +179,9 @@ export class NetworkHolders {
       await within(MADE_MS_MAX, 'a request to start a network holder', container.start());
       const { NetworkSettings } = await container.inspect();
       const own = NetworkSettings.Networks[network.name];
+      // Another network of the same name would not have the firewall's rules.
+      if (own?.Gateway && own.Gateway !== network.gateway)
+        throw new Error(`the Docker network "${network.name}" has been replaced`);
       return holderOf(container.id, options.Labels ?? {}, own);
     } catch (error) {
       await this.#discard(container);
@@ -193,11 +200,12 @@ export class NetworkHolders {
   async #isUsable({ id }: NetworkHolder): Promise<boolean> {
     const { engine, toolbox } = this.#options;
     try {
-      const [{ State, Image }, current] = await Promise.all([
+      const [{ State, Image, Config }, current] = await Promise.all([
         engine.getContainer(id).inspect(),
         engine.getImage(toolbox.name).inspect().catch(nullIfNotFound),
       ]);
-      return State.Running && (current === null || current.Id === Image);
+      const isCurrent = Config.Labels[LABEL.resolver] === JSON.stringify(hostResolver());
+      return State.Running && isCurrent && (current === null || current.Id === Image);
     } catch {
       return false;
     }
