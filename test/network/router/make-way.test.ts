@@ -18,13 +18,13 @@ import {
 } from './helpers/ports.ts';
 import { HOST, routeApp, startRouter, tableOf, target } from './helpers/test-router.ts';
 
-test('an urgent drain ends streams, repeats long polls and awaits a POST, through both routers', async () => {
+test('an urgent drain ends streams, repeats long polls and awaits slow requests, through both routers', async () => {
   const sockets = new WebSocketServer({ noServer: true });
   const posts: ServerResponse[] = [];
   const polls = new Set<ServerResponse>();
   await using old = await httpDyno(
     ({ url, method }, response) => {
-      if (method === 'POST') posts.push(response);
+      if (method === 'POST' || url === '/confirm') posts.push(response);
       else if (url === '/poll') polls.add(response.on('close', () => polls.delete(response)));
       else if (url === '/events')
         response.writeHead(200, { 'content-type': 'text/event-stream' }).write(':\n\n');
@@ -49,11 +49,16 @@ test('an urgent drain ends streams, repeats long polls and awaits a POST, throug
       IncomingMessage,
     ];
     ends.push(once(socket, 'close'), once(events.resume(), 'error'));
-    // Leaves a kept connection, so that the local poll can take the shortcut.
+    // Leaves a kept connection, so that the local request can take the shortcut.
+    await send(port);
+    const count = posts.length;
+    replies.push(send(port, { path: '/confirm' }));
+    // It is older than the poll, so it would be repeated first.
+    await eventually(() => posts.length > count);
     await send(port);
     replies.push(send(port, { path: '/poll' }), send(port, { method: 'POST', body: 'note' }));
   }
-  await eventually(() => posts.length === 2 && polls.size === 2);
+  await eventually(() => posts.length === 4 && polls.size === 2);
 
   const drained = far.handle.drained(local.dyno, AbortSignal.timeout(60_000), true);
   await Promise.all(ends);
@@ -64,7 +69,9 @@ test('an urgent drain ends streams, repeats long polls and awaits a POST, throug
   await near.handle.setTable(tableOf(routeApp([target({ port: young.port })]), { self: near.peer, members }));
   await far.handle.setTable(tableOf(routeApp([farTarget(near, young)]), { self: far.peer, members }));
   expect((await Promise.all(replies)).map(({ body }) => body)).toEqual([
+    'saved',
     'young',
+    'saved',
     'saved',
     'young',
     'saved',
@@ -96,9 +103,14 @@ test('an urgent drain closes idle TCP connections, through both routers', async 
 function post(type: string): OpenRequest['request'] {
   return {
     method: 'POST',
+    target: '/',
     body: 'chunked',
     headers: [{ name: 'Content-Type', key: 'content-type', value: type }],
   };
+}
+
+function asking(target: string, accept = '*/*'): Partial<OpenRequest> {
+  return { request: { method: 'GET', target, body: 0, headers: [{ name: 'Accept', key: 'accept', value: accept }] } };
 }
 
 function answer(type: string, body: number | 'chunked' = 'chunked', status = 200): OpenRequest['response'] {
@@ -106,7 +118,16 @@ function answer(type: string, body: number | 'chunked' = 'chunked', status = 200
 }
 
 test.each<[string, string, Partial<OpenRequest>]>([
-  ['a young GET', 'wait', { ageMs: 1_000 }],
+  ['a young long poll', 'wait', { ...asking('/poll'), ageMs: 1_000 }],
+  ['a slow GET', 'wait', { ...asking('/confirm?order=7'), ageMs: 25_000 }],
+  ['a slow job', 'wait', asking('/cron/sync')],
+  ['a slow list', 'wait', asking('/orders?since=2020')],
+  ['a vote', 'wait', asking('/poll/7/vote')],
+  ['a link to a poll', 'wait', asking('/poll?vote=3', 'text/html,*/*')],
+  ["Socket.IO's long poll", 'repeat', asking('/socket.io/?EIO=4&transport=polling&sid=a')],
+  ["Matrix's long poll", 'repeat', asking('/_matrix/client/v3/sync?timeout=30000')],
+  ["Syncthing's long poll", 'repeat', asking('/rest/events?since=5')],
+  ['an event stream without a head', 'repeat', asking('/live', 'text/event-stream')],
   ['a slow unary gRPC call', 'wait', { request: post('application/grpc') }],
   ["a gRPC client's stream", 'end', { request: post('application/grpc'), isSent: false }],
   [
@@ -152,7 +173,7 @@ test.each<[string, string, Partial<OpenRequest>]>([
   ['a followed log', 'end', { response: answer('text/plain'), ageMs: 60_000, quietMs: 0 }],
   ['a long export', 'wait', { response: answer('text/csv'), ageMs: 60_000, bytes: 1e8 }],
 ])('the rule for %s is to %s', (_name, way, fields) => {
-  const request = { method: 'GET', headers: [], body: 0 };
+  const request = { method: 'GET', target: '/', headers: [], body: 0 };
   const pace = { bytes: 100, isBlocked: false, ageMs: 5_000, quietMs: 5_000 };
   expect(makeWay({ request, response: null, isSent: true, ...pace, ...fields })).toBe(way);
 });

@@ -36,6 +36,8 @@ export class Attempt implements Timed, Unanswered {
   link: PeerLink | null = null;
   /** The connection to a local dyno may carry other requests. */
   isShared = false;
+  /** The far router has said that it got the request. */
+  hasArrived = false;
   connectMs: number | null = null;
   /** When the connection became ready for the request, in monotonic ms. */
   sentAt: number | null = null;
@@ -174,6 +176,7 @@ export class Attempt implements Timed, Unanswered {
     const { askMs, askAgainMs } = this.#core.settings;
     this.dueAt =
       eventTime() + (fate === null ? askMs : askAgainMs) + this.#core.links.travelMs(this.target.peer, 0);
+    if (fate === 'passed') this.hasArrived = true;
     if (fate === 'missed') return this.#fail('peer-missed');
     // The response may still be in transit after the first `gone`, so fail only on the second.
     if (fate === 'gone' && this.#isGone) this.#fail('peer-lost');

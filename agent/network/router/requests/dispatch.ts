@@ -181,6 +181,8 @@ export class Dispatch implements AttemptOwner, Waiter {
     if (phase === 'connecting' && this.#plan.elsewhere(attempt.target) !== null)
       return this.retry('peer-timeout');
     if (phase !== 'awaiting' || this.#hedge !== null || body !== 0 || upgrade !== null) return;
+    // A host that stalls for a moment, as when dynos boot, is still working on the request.
+    if (attempt.hasArrived) return;
     const target = this.#plan.mayRepeat ? this.#plan.elsewhere(attempt.target) : null;
     if (target === null) return;
     this.#hedge = new Hedge(

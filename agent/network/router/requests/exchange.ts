@@ -35,8 +35,9 @@ export class Exchange implements Responder, DispatchOwner, Timed {
   readonly #plan: Plan;
   readonly #request: RequestRelay;
   readonly #response: ResponseRelay;
-  readonly #startedAt: number;
   readonly #dispatch: Dispatch;
+  /** When the request first had no dyno. One that outlasts its dyno's drain is old by then. */
+  #heldAt: number | null = null;
   /** The dyno's response is delimited only by the connection closing. */
   #endsWithDyno = false;
   #openEnded: OpenEndedResponse | null = null;
@@ -50,7 +51,6 @@ export class Exchange implements Responder, DispatchOwner, Timed {
     plan: Plan,
     start: HeadStart | null = null,
   ) {
-    this.#startedAt = start?.sentAt ?? eventTime();
     this.#core = core;
     this.#inbound = inbound;
     this.#head = head;
@@ -197,7 +197,7 @@ export class Exchange implements Responder, DispatchOwner, Timed {
     this.phase = phase;
     this.#openEnded = null;
     // An attempt has its own connect timeout.
-    this.dueAt = phase === 'held' ? this.#startedAt + this.#core.settings.holdMs : Infinity;
+    this.dueAt = phase === 'held' ? (this.#heldAt ??= eventTime()) + this.#core.settings.holdMs : Infinity;
     if (phase === 'queued') this.dueAt = eventTime() + QUEUE_TIMEOUTS * this.#plan.firstByteMs;
     this.#touch();
   }
