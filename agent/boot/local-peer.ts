@@ -125,8 +125,8 @@ export function createLocalPeer(
     const looks = unlessLate(unkept.refresh(), LOOKS_MS);
     const user = unlessLate(load.findUser(), USER_MS);
     const [found] = await Promise.all([examineHost({ name, runtime }), looks, user]);
-    const { self, restoredAt, fold, own } = loop.state;
-    const restore = restoreProblem({ self, name, restoredAt }, fold.view, Date.now());
+    const { self, restoredAt, restored, fold, own } = loop.state;
+    const restore = restoreProblem({ name, restoredAt, restored }, peerStatusesIn(loop.state), Date.now());
     // Facts carry this too, but they may be what cannot be sent.
     const unsent = unsentProblems(fold.view, own);
     return [

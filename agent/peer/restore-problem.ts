@@ -1,22 +1,31 @@
-import { liveApps } from '../../src/api/app.ts';
-import type { PeerId } from '../../src/ids.ts';
-import type { View } from '../../src/ledger/view.ts';
-import { writerOf } from '../../src/ledger/volumes/holders.ts';
+import { mayLackWrites } from '../../src/data/volumes/restored-volumes.ts';
+import type { PeerStatus } from '../../src/interfaces/local-peer.ts';
+import { mirrorStatus } from '../../src/lib/reports/mirror-status.ts';
 import type { Problem } from '../../src/monitoring/problems/problem-types.ts';
 import { problem } from '../../src/monitoring/problems/problem.ts';
+import type { PeerState } from '../../src/peer/state.ts';
 
 const REPORTED_MS = 24 * 3_600_000;
 
-type Host = { readonly self: PeerId; readonly name: string; readonly restoredAt: number | null };
+type Host = Pick<PeerState, 'restoredAt' | 'restored'> & { readonly name: string };
 
 /**
  * Reports a start from an old backup, for one day. This is never an error, because the ledger catches up by itself.
- * Volumes do not. Times are in wall-clock ms.
+ * Volumes do so only from a copy. Times are in wall-clock ms.
  */
-export function restoreProblem({ self, name, restoredAt }: Host, view: View, now: number): Problem | null {
+export function restoreProblem(
+  { name, restoredAt, restored }: Host,
+  peers: readonly PeerStatus[],
+  now: number,
+): Problem | null {
   if (restoredAt === null || now - restoredAt >= REPORTED_MS) return null;
-  const apps = liveApps(view).filter((app) =>
-    [...app.volumes.values()].some((volume) => writerOf(volume) === self),
-  );
-  return problem('peer_restored', { host: name, app: apps[0]?.name, more: apps.length - 1 });
+  const doubts = (restored?.volumes ?? []).flatMap((each) => {
+    const app = restored?.view.apps.get(each.app);
+    if (app?.destroyed !== false || !mayLackWrites(each, peers)) return [];
+    return { app: app.name, hasNewerCopy: mirrorStatus(peers, each.volume)?.isAhead === true };
+  });
+  // A newer live copy has a problem of its own, so name an app without one.
+  const first = doubts.find(({ hasNewerCopy }) => !hasNewerCopy) ?? doubts[0];
+  const more = new Set(doubts.map(({ app }) => app)).size - 1;
+  return problem('peer_restored', { host: name, app: undefined, ...first, more });
 }

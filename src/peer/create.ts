@@ -149,6 +149,7 @@ export function restorePeer(
     bootedAt: now.mono,
     firstLinkAt: null,
     restoredAt: null,
+    restored: null,
     takeovers: new Map(),
     elders: [],
     copyOf: boot.copyOf ?? null,

@@ -3,6 +3,7 @@
  * before it sends them, so other peers can hold later ones only if this disk has lost them.
  */
 
+import { followVolumes, restoredVolumes } from '../data/volumes/restored-volumes.ts';
 import type { PeerFacts } from '../facts.ts';
 import type { StoredOp } from '../ledger/op.ts';
 import type { Work } from './work.ts';
@@ -18,7 +19,19 @@ export function checkOwnFacts(work: Work, facts: PeerFacts): void {
 
 /** Checks ops that this peer lacked. */
 export function checkNewOps(work: Work, ops: readonly StoredOp[]): void {
-  if (ops.some(({ op }) => op.author === work.state.self)) noteRestore(work);
+  if (!ops.some(({ op }) => op.author === work.state.self)) return;
+  noteRestore(work);
+  // These ops may tell of volumes that came or left after the backup.
+  work.state.restored = null;
+}
+
+export function followRestore({ state }: Work): void {
+  const { restoredAt, restored, self } = state;
+  const { view } = state.fold;
+  if (restoredAt === null || restored?.view === view) return;
+  const volumes =
+    restored === null ? restoredVolumes(view, self) : followVolumes(restored.volumes, view, self);
+  state.restored = { view, volumes };
 }
 
 function noteRestore({ state, now }: Work): void {

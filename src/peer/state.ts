@@ -1,3 +1,4 @@
+import type { RestoredVolume } from '../data/volumes/restored-volumes.ts';
 import type { Exchange } from '../hosts/deltas/exchange.ts';
 import type { ErrorRecord } from '../errors.ts';
 import type { DynoLife } from '../dynos/life/types.ts';
@@ -270,6 +271,8 @@ export type PeerState = {
   readonly firstLinkAt: number | null;
   /** When this agent found that it had started from an old backup, in wall ms; see `restore-part.ts`. */
   readonly restoredAt: number | null;
+  /** The volumes whose files may come from that backup, as of `view`. Null until the next look for them. */
+  readonly restored: { readonly view: View; readonly volumes: readonly RestoredVolume[] } | null;
   /** Evidence that two agents are running as the same peer; see `twins-part.ts`. */
   readonly takeovers: ReadonlyMap<PeerId, Takeovers>;
   readonly elders: readonly string[];

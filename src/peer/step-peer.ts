@@ -55,6 +55,7 @@ import type { PeerState } from './state.ts';
 import { beginWork, isMadeFrom, type Work } from './work.ts';
 import { onLeaseMessage, releaseExited, tendLeases } from './leases/leases-part.ts';
 import { onActivity, tendSleep } from './dynos/sleep-part.ts';
+import { followRestore } from './restore-part.ts';
 import { followBacklog } from './dynos/outdated-part.ts';
 import { onOneOffMounts } from './leases/guards-part.ts';
 import { nearnessWake, noteLink, tendNearness } from './nearness-part.ts';
@@ -307,6 +308,7 @@ function settle(work: Work): void {
   loseDynos(work);
   tendSleep(work);
   placeIfDue(work);
+  followRestore(work);
   shareDuties(work);
   syncIfDue(work);
   saveDatesIfDue(work);

@@ -14,6 +14,7 @@ import { diskTitle, spaceAdvice, type Crowded } from './disk-uses.ts';
 import type { DiskLevel } from '../../../lib/limits/disk-filling.ts';
 import { largeSize } from '../../../lib/text/large-size.ts';
 
+type PeerRestored = Given<'host', { app: string | undefined; more: number; hasNewerCopy?: boolean }>;
 type PeerCopied = Readonly<{ original: Given<'name' | 'api'>; copy: Given<'name' | 'api'> | 'self' }>;
 type CheckFailed = Given<'host', { check: Given<'name' | 'why'> | null; isLate: boolean }>;
 type UpgradeFailed = Given<'host' | 'peer' | 'id' | 'version', { why: string | null }>;
@@ -128,7 +129,7 @@ export const HOST_KINDS = {
   peer_restored: {
     subject: 'host',
     severity: 'info',
-    describe: ({ host, app, more }: Given<'host', { app: string | undefined; more: number }>) => ({
+    describe: ({ host, app, more, hasNewerCopy }: PeerRestored) => ({
       what: `"${host}" started from an old copy of its data directory, such as a backup`,
       hint: `No action is needed: it catches up from the other hosts. ${NOTICE_ENDS}`,
       ...(app !== undefined && {
@@ -136,6 +137,10 @@ export const HOST_KINDS = {
         why: `its volumes may be outdated (app "${app}"${andMore(more)})`,
         hint: `Look for a newer backup with \`kith backups -a ${app}\`. Everything else catches up from the other hosts. ${NOTICE_ENDS}`,
         remedy: { type: 'choose', app, what: 'backup' },
+      }),
+      ...(hasNewerCopy === true && {
+        hint: `The live copy is newer, so restore no backup. See \`kith volumes -a ${app}\`. ${NOTICE_ENDS}`,
+        remedy: undefined,
       }),
     }),
   },
