@@ -42,6 +42,8 @@ export type DynoFact = {
   readonly delay?: string;
   /** How a web dyno of an unproven release has answered its host's request for `/`. */
   readonly answer?: 'good' | 'bad';
+  /** The `Excuse` for which it keeps running although it fails its health check. Newer peers may report other values. */
+  readonly excuse?: string;
   /** An unsized dyno has these two, and a test dyno reserves nothing; see `src/lib/limits/memory-use.ts`. */
   readonly reservedMiB?: number;
   readonly usedMiB?: number;

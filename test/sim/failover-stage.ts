@@ -1,5 +1,7 @@
 import { REPLICATION_TYPE, SERVER_COMMAND } from '../../src/lib/databases/takes-orders.ts';
-import type { AppId, PeerId, VolumeId } from '../../src/ids.ts';
+import type { AddonId, AppId, AttachmentId, PeerId, VolumeId } from '../../src/ids.ts';
+import { currentSlug } from '../../src/ledger/releases/current-release.ts';
+import { uuidOf } from '../../src/lib/names/uuid-of.ts';
 import type { Command } from '../../src/ledger/command.ts';
 import type { Roles } from '../../src/ledger/volumes/roles-types.ts';
 import { firstRoles, isNewer } from '../../src/ledger/volumes/roles.ts';
@@ -139,6 +141,34 @@ export class FailoverStage extends Stage {
     host.suspend(ms);
     this.servers.frozen.set(host, this.sim.clock.now + ms);
   }
+}
+
+/** Deploys an app that has a database on the stage's server. */
+export function appWithDatabase(stage: FailoverStage, name: string, quantity = 1): AppId {
+  const at = stage.peer(0);
+  const app = stage.create(at, name);
+  stage.do(at, {
+    type: 'addon.create',
+    app,
+    addon: uuidOf('addon', name) as AddonId,
+    name: `${name}-data`,
+    service: 'kith-postgresql',
+    plan: 'basic',
+    prefix: 'DATABASE',
+    willSet: [],
+    options: new Uint8Array([3]),
+    attachment: { id: uuidOf('attachment', name) as AttachmentId, name: 'DATABASE' },
+    confirm: null,
+  });
+  stage.until('the add-on is attached', () => stage.app(at, app).attachments.size === 1, 120_000);
+  stage.deploy(at, app);
+  // The API answers only then.
+  const hasSlug = (peer: SimPeer): boolean => currentSlug(stage.app(peer, app)) !== null;
+  stage.until('all hosts know the release', () => stage.peers.every(hasSlug), 3_000);
+  stage.do(at, { type: 'formation.scale', app, updates: [{ type: 'web', quantity }] });
+  stage.until(`${name} is up`, () => stage.up(app).length === quantity, 10_000);
+  stage.run(2_000);
+  return app;
 }
 
 /** Aims faults at the three roles, on top of random ones. Returns how often the primary changed. */

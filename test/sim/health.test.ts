@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 import type { AppId } from '../../src/ids.ts';
+import { PASSWORD_VAR, PROVIDER_VAR } from '../../src/lib/databases/servers.ts';
+import { dynoProblems } from '../../src/monitoring/problems/checks/apps.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
+import { appWithDatabase, FailoverStage } from './failover-stage.ts';
+import { FallbackStage } from './fallback-stage.ts';
 import { Random } from './random.ts';
 import type { SimHealth } from './sim-health.ts';
 import { SleepStage } from './sleep-stage.ts';
@@ -22,6 +27,21 @@ function setCheck(stage: Stage, app: AppId): void {
 function checked(peers: number, seed = 1) {
   const stage = new Stage(peers, seed);
   const app = stage.deployed('blog', peers);
+  return withCheck(stage, app);
+}
+
+/** The app's release is live, and its successors are judged. */
+function live(peers: number, web: number, seed = 1) {
+  const stage = new FallbackStage(peers, { seed, web });
+  return withCheck(stage, stage.id);
+}
+
+function findings(stage: Stage): string[] {
+  const { state } = stage.peer(0);
+  return dynoProblems(state.fold.view, peerStatusesIn(state), [], 0).map(({ message }) => message);
+}
+
+function withCheck<S extends Stage>(stage: S, app: AppId) {
   setCheck(stage, app);
   const routed = () =>
     (routeTable(stage.peer(0).state, 0, { domain: null, internalHost: null }).apps[app]?.up ?? [])
@@ -86,13 +106,108 @@ test.each([
     stage.do(stage.peer(0), { type: 'check.set', app, process: 'web', setting: { ...CHECK, retries } });
     stage.run(45_000);
     for (const { runtime } of stage.peers)
-      Object.assign(runtime.health, { isSick: () => true, timesOut: true });
+      Object.assign(runtime.health, { isSick: () => true, fault: 'timeout' });
     stage.run(280_000);
     expect(stage.up(app)).toHaveLength(Math.floor(dynos / 2));
     stage.run(240_000);
     expect(stage.up(app)).toEqual([]);
   },
 );
+
+test.each(SEEDS)(
+  'dynos that all get errors keep serving, while they fail and recover in turn (seed %i)',
+  (seed) => {
+    const { stage, routed, sicken } = live(1 + (seed % 3), 3, seed);
+    const { clock } = stage.sim;
+    const random = new Random(seed);
+    const old = routed();
+    // No successor is on trial when the outage ends, since that would rightly replace a dyno.
+    const outages = [0, 1, 2, 3].map(() => ({
+      from: clock.now + random.between(0, 9_000),
+      until: clock.now + 560_000 + random.between(0, 25_000),
+    }));
+    sicken(({ slot }) => clock.now >= outages[slot.index]!.from && clock.now < outages[slot.index]!.until);
+    const starts = stage.starts();
+    stage.run(60_000);
+    expect(findings(stage)).toEqual(old.map(() => expect.stringContaining('like all dynos of its type')));
+    while (clock.now < outages[0]!.until + 90_000) {
+      if (clock.now < outages[0]!.from + 120_000) disturb(stage, random);
+      stage.run(1_000);
+      expect(routed()).toEqual(old);
+    }
+    expect(stage.starts() - starts).toBeLessThanOrEqual(2);
+    expect(findings(stage)).toEqual([]);
+  },
+);
+
+test('a dyno that gets errors restarts if another passes', () => {
+  const { stage, routed, sicken } = live(2, 2);
+  const [sick, sound] = routed();
+  sicken(({ dyno }) => dyno === sick);
+  stage.until('it is replaced', () => routed().length === 2 && !routed().includes(sick!), 25_000);
+  expect(routed()).toContain(sound);
+});
+
+test('dynos whose ports are all closed restart', () => {
+  const { stage, routed } = live(2, 2);
+  for (const { runtime } of stage.peers)
+    Object.assign(runtime.health, { isSick: () => true, fault: 'closed' });
+  stage.until('none is routed', () => routed().length === 0, 12_000);
+});
+
+test('a dyno keeps serving beside one that restarts, as on an older agent', () => {
+  const { stage, routed, sicken } = live(2, 2);
+  const old = routed();
+  stage.peer(1).runtime.health.fault = 'closed';
+  sicken(() => true);
+  stage.run(900_000);
+  expect(routed()).toEqual(old.filter((dyno) => stage.peer(0).state.dynos.has(dyno)));
+  expect(routed()).toHaveLength(1);
+});
+
+test('errors that a restart cures end by themselves, and some dyno always serves', () => {
+  const { stage, routed, sicken } = live(3, 3);
+  const old = routed();
+  sicken(({ dyno }) => old.includes(dyno));
+  stage.gapMsMax = 0;
+  stage.until('all are new', () => routed().filter((dyno) => !old.includes(dyno)).length === 3, 300_000);
+  expect(stage.gapMsMax).toBe(0);
+});
+
+test('a release that passes once and then gets errors on all dynos is held back', () => {
+  const { stage, sicken } = live(2, 2);
+  const [good] = stage.routed();
+  const bad = stage.ship('good');
+  sicken(
+    ({ slot, dyno }) =>
+      slot.command === bad && stage.peers.some(({ runtime }) => runtime.health.passed.has(dyno)),
+  );
+  stage.reach('held');
+  stage.until('the last live release serves', () => stage.routed().join() === `${good},${good}`, 60_000);
+});
+
+test('a lone dyno keeps serving while its database is down, and restarts if its errors outlast that', () => {
+  const stage = new FailoverStage(3);
+  for (const name of [PROVIDER_VAR, PASSWORD_VAR]) stage.set(stage.peer(0), stage.id, name, 1);
+  stage.run(30_000);
+  stage.untilSafe();
+  const { routed, sicken } = withCheck(stage, appWithDatabase(stage, 'blog'));
+  const scale = (quantity: number) =>
+    stage.do(stage.peer(0), {
+      type: 'formation.scale',
+      app: stage.id,
+      updates: [{ type: 'server', quantity }],
+    });
+  const old = routed();
+  sicken(({ dyno }) => old.includes(dyno));
+  scale(0);
+  stage.run(400_000);
+  expect(findings(stage)).toEqual([expect.stringContaining('while its database is down')]);
+  scale(1);
+  stage.run(20_000);
+  expect(routed()).toEqual(old);
+  stage.until('it is replaced', () => routed().some((dyno) => !old.includes(dyno)), 90_000);
+});
 
 test('a long stall of the agent or the Engine stops no dyno', () => {
   const { stage, routed } = checked(1);

@@ -1,40 +1,9 @@
 import { expect, test } from 'vitest';
 import { PASSWORD_VAR, PROVIDER_VAR } from '../../src/lib/databases/servers.ts';
-import type { AddonId, AppId, AttachmentId } from '../../src/ids.ts';
-import { currentSlug } from '../../src/ledger/releases/current-release.ts';
-import { uuidOf } from '../../src/lib/names/uuid-of.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
 import { planShortcuts } from '../../src/network/routing/ports/shortcuts.ts';
-import { FailoverStage, KINDS } from './failover-stage.ts';
+import { appWithDatabase, FailoverStage, KINDS } from './failover-stage.ts';
 import type { SimPeer } from './sim-peer.ts';
-
-/** Deploys an app that has a database on the stage's server. */
-function appWithDatabase(stage: FailoverStage, name: string, quantity = 1): AppId {
-  const at = stage.peer(0);
-  const app = stage.create(at, name);
-  stage.do(at, {
-    type: 'addon.create',
-    app,
-    addon: uuidOf('addon', name) as AddonId,
-    name: `${name}-data`,
-    service: 'kith-postgresql',
-    plan: 'basic',
-    prefix: 'DATABASE',
-    willSet: [],
-    options: new Uint8Array([3]),
-    attachment: { id: uuidOf('attachment', name) as AttachmentId, name: 'DATABASE' },
-    confirm: null,
-  });
-  stage.until('the add-on is attached', () => stage.app(at, app).attachments.size === 1, 120_000);
-  stage.deploy(at, app);
-  // The API answers only then.
-  const hasSlug = (peer: SimPeer): boolean => currentSlug(stage.app(peer, app)) !== null;
-  stage.until('all hosts know the release', () => stage.peers.every(hasSlug), 3_000);
-  stage.do(at, { type: 'formation.scale', app, updates: [{ type: 'web', quantity }] });
-  stage.until(`${name} is up`, () => stage.up(app).length === quantity, 10_000);
-  stage.run(2_000);
-  return app;
-}
 
 test("an app's only dyno starts beside the primary, stays, and follows the database off a lost host", () => {
   const stage = new FailoverStage(3);

@@ -8,7 +8,8 @@ import type { Random } from './random.ts';
 /** Answers a host's health checks, and asserts their invariants. */
 export class SimHealth {
   isSick: (life: DynoLife) => boolean = () => false;
-  timesOut = false;
+  /** How a sick dyno fails. */
+  fault: 'error' | 'timeout' | 'closed' = 'error';
   probes = 0;
   readonly unproven = new Set<DynoId>();
   readonly passed = new Set<DynoId>();
@@ -55,7 +56,13 @@ export class SimHealth {
   #examine(life: DynoLife): Outcome {
     const isSick = this.isSick(life);
     this.#failures.set(life.dyno, isSick ? (this.#failures.get(life.dyno) ?? 0) + 1 : 0);
-    if (isSick) return { tag: 'failed', why: 'sick', ...(this.timesOut && { isTimeout: true }) };
+    if (isSick)
+      return {
+        tag: 'failed',
+        why: 'sick',
+        ...(this.fault === 'timeout' && { isTimeout: true }),
+        ...(this.fault === 'error' && { hasAnswered: true }),
+      };
     this.passed.add(life.dyno);
     return { tag: 'passed' };
   }

@@ -5,7 +5,7 @@ import type { DynoId } from '../../../src/ids.ts';
 import type { ExecSession, Runtime } from '../../../src/interfaces/runtime.ts';
 import type { CommandProbe, Outcome } from '../../../src/ledger/health-checks/check-types.ts';
 import { within } from '../../lib/waiting/within.ts';
-import { failed, OUTPUT_LENGTH_MAX, unknown, timedOut } from './outcomes.ts';
+import { answered, failed, OUTPUT_LENGTH_MAX, unknown, timedOut } from './outcomes.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
 
 const BEGIN_MS_MAX = 90_000;
@@ -80,7 +80,9 @@ async function follow(session: ExecSession, timeoutMs: number, args: Args): Prom
   // Runtimes also report SIGKILL when they lose track of a command.
   if (status === null && (signal ?? 'SIGKILL') === 'SIGKILL') return unknown('the command was interrupted');
   await unlessLate(isRead, LAST_OUTPUT_MS);
-  return failed(`the command exited with ${status === null ? signal : `status ${status}`}`, output());
+  return status === null
+    ? failed(`the command exited with ${signal}`, output())
+    : answered(`the command exited with status ${status}`, output());
 }
 
 async function answerOf<T>(request: Promise<T>): Promise<T> {

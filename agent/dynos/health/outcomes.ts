@@ -14,6 +14,10 @@ export function failed(cause: string, output: string = ''): Exclude<Outcome, { t
   return { tag: 'failed', why: parts.filter((part) => part !== '').join(': ') };
 }
 
+export function answered(cause: string, output: string): Outcome {
+  return { ...failed(cause, output), hasAnswered: true };
+}
+
 export function timedOut(cause: string, output: string = ''): Outcome {
   return { ...failed(cause, output), isTimeout: true };
 }

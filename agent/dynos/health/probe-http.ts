@@ -7,7 +7,7 @@ import { forFirstRequest } from '../../../outside/for-first-request.ts';
 import type { DynoAddress } from '../../../src/interfaces/runtime.ts';
 import type { HttpProbe, Outcome } from '../../../src/ledger/health-checks/check-types.ts';
 import { isShortage } from '../../lib/processes/is-shortage.ts';
-import { failed, unknown, timedOut } from './outcomes.ts';
+import { answered, failed, unknown, timedOut } from './outcomes.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
 import type { PortProtocol } from '../../../src/ledger/traffic/rule-types.ts';
 import { hostName } from '../../../src/network/routing/match-hostname.ts';
@@ -43,6 +43,26 @@ export async function probeHttp(
     const cause = error as NodeJS.ErrnoException;
     return isShortage(cause) ? unknown(cause.message) : failed(`${what} failed`, cause.message);
   }
+}
+
+/** Whether the server answers a request that needs no database. Any status counts. */
+export async function answersAtAll(
+  target: HttpTarget,
+  timeoutMs: number,
+  closing: AbortSignal,
+): Promise<boolean> {
+  const probe = { tag: 'http', path: '/kith-health-check', content: '', headers: [] } as const;
+  const outcome = await probeHttp(probe, target, timeoutMs, closing);
+  return outcome.tag === 'passed' || outcome.hasAnswered === true;
+}
+
+export async function refusesConnections({ host, port }: DynoAddress, timeoutMs: number): Promise<boolean> {
+  const socket = connect({ host, port });
+  const isRefused = once(socket, 'connect').then(
+    () => false,
+    (error: unknown) => (error as NodeJS.ErrnoException).code === 'ECONNREFUSED',
+  );
+  return (await unlessLate(isRefused, timeoutMs).finally(() => socket.destroy())) === true;
 }
 
 /** Asks the dyno directly, so the request wakes no app and leaves no router log line. */
@@ -88,8 +108,8 @@ export async function readStart(body: Readable): Promise<string> {
 
 async function judge(what: string, { content }: HttpProbe, { status, body }: Answer): Promise<Outcome> {
   const text = await readStart(body);
-  if (status < 200 || status >= 400) return failed(`${what} returned ${status}`, text);
-  return text.includes(content) ? { tag: 'passed' } : failed(`${what} lacks the expected content`, text);
+  if (status < 200 || status >= 400) return answered(`${what} returned ${status}`, text);
+  return text.includes(content) ? { tag: 'passed' } : answered(`${what} lacks the expected content`, text);
 }
 
 async function askHttp1(socket: Socket, path: string, headers: Headers): Promise<Answer> {

@@ -3,10 +3,10 @@ import { argsOf, isSealed, type Args } from '../../../src/lib/settings/sealed-wo
 import type { DynoEffect, DynoLife } from '../../../src/dynos/life/types.ts';
 import type { Outcome } from '../../../src/ledger/health-checks/check-types.ts';
 import type { DynoId } from '../../../src/ids.ts';
-import type { Runtime } from '../../../src/interfaces/runtime.ts';
+import type { DynoAddress, Runtime } from '../../../src/interfaces/runtime.ts';
 import { CommandProber } from './command-prober.ts';
 import { unknown } from './outcomes.ts';
-import { probeHttp } from './probe-http.ts';
+import { answersAtAll, probeHttp, refusesConnections, type HttpTarget } from './probe-http.ts';
 import type { PortProtocol } from '../../../src/ledger/traffic/rule-types.ts';
 
 export type ProberParts = {
@@ -37,12 +37,39 @@ export class Prober {
     const outcome = await this.#probe(life, effect);
     // Short pauses excuse nothing, or a dyno with a live copy could hang for ever.
     const isExcused = outcome.tag === 'failed' && pausedMs() - before > effect.check.timeoutMs / 2;
-    return isExcused ? unknown('the dyno was paused to copy its volume') : outcome;
+    return isExcused
+      ? unknown('the dyno was paused to copy its volume')
+      : await this.#withSilence(life, effect, outcome);
+  }
+
+  /** Corrects `hasAnswered` where the check itself cannot tell. */
+  async #withSilence(
+    life: DynoLife,
+    { check, isDatabaseDown }: DynoEffect & { tag: 'probe' },
+    outcome: Outcome,
+  ): Promise<Outcome> {
+    if (outcome.tag !== 'failed' || life.address === null) return outcome;
+    const { hasAnswered, ...silent } = outcome;
+    // A command such as curl also exits with an error if the server is gone.
+    if (check.probe.tag === 'command' && hasAnswered === true && life.state.tag === 'up' && life.slot.listens)
+      return (await refusesConnections(life.address, check.timeoutMs)) ? silent : outcome;
+    // Routers hold connections to a database that may return, so a check that needs it times out.
+    if (outcome.isTimeout !== true || isDatabaseDown !== true) return outcome;
+    if (check.probe.tag !== 'http' && life.slot.type !== 'web') return outcome;
+    const closing = AbortSignal.any([this.#parts.closing]);
+    return (await answersAtAll(this.#targetOf(life, life.address), check.timeoutMs, closing))
+      ? { ...outcome, hasAnswered: true }
+      : outcome;
+  }
+
+  #targetOf(life: DynoLife, address: DynoAddress): HttpTarget {
+    const { speaksHttp2, protocolOf } = this.#parts;
+    return { ...address, isHttp2: speaksHttp2(life), protocol: protocolOf?.(life) ?? 'http' };
   }
 
   async #probe(life: DynoLife, { index, check }: DynoEffect & { tag: 'probe' }): Promise<Outcome> {
     const { probe, timeoutMs } = check;
-    const { speaksHttp2, protocolOf, closing, environment } = this.#parts;
+    const { closing, environment } = this.#parts;
     try {
       closing.throwIfAborted();
       if (probe.tag === 'uptime') return { tag: 'passed' };
@@ -54,7 +81,7 @@ export class Prober {
       // A derived signal, because Node warns about many listeners on one.
       return await probeHttp(
         probe,
-        { ...life.address, isHttp2: speaksHttp2(life), protocol: protocolOf?.(life) ?? 'http' },
+        this.#targetOf(life, life.address),
         timeoutMs,
         AbortSignal.any([closing]),
       );

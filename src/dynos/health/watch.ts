@@ -8,6 +8,7 @@
  */
 
 import type { HealthCheck, Outcome } from '../../ledger/health-checks/check-types.ts';
+import type { Reprieve } from './reprieve-types.ts';
 
 /** The pause between a new dyno's probes, as a share of the time that it has waited. */
 const PAUSE_SHARE = 0.1;
@@ -30,6 +31,10 @@ export type Watch = {
   /** When the first of these failures came, and whether the latest was a timeout. */
   readonly failingSince: number;
   readonly hasTimedOut: boolean;
+  /** How many of the latest failures in a row had no answer. */
+  readonly silences: number;
+  /** See `reprieve.ts`. Null after a pass. */
+  readonly reprieve: Reprieve | null;
   /** Failures before this time do not count. */
   readonly countsAt: number;
   /** The problem that users see. It changes rarely, because each change goes to all peers. */
@@ -46,6 +51,8 @@ export function beginWatch(check: HealthCheck, now: number): Watch {
     failures: 0,
     failingSince: now,
     hasTimedOut: false,
+    silences: 0,
+    reprieve: null,
     countsAt: now + check.startPeriodMs + check.intervalMs,
     problem: null,
     reportsAt: now + QUIET_MS,
@@ -58,7 +65,16 @@ export function stepWatch(watch: Watch, outcome: Outcome, now: number, unit: num
   const nextAt = now + check.intervalMs * (1 + JITTER * unit);
   if (outcome.tag === 'passed') {
     const dueAt = check.isStartOnly === true ? Infinity : nextAt;
-    return { ...watch, dueAt, hasPassed: true, failures: 0, countsAt: now, problem: null };
+    return {
+      ...watch,
+      dueAt,
+      hasPassed: true,
+      failures: 0,
+      silences: 0,
+      reprieve: null,
+      countsAt: now,
+      problem: null,
+    };
   }
   const counts = outcome.tag === 'failed' && now >= watch.countsAt;
   // A dyno may stay unhealthy for days, with a new time in each output.
@@ -68,6 +84,7 @@ export function stepWatch(watch: Watch, outcome: Outcome, now: number, unit: num
     dueAt: hasPassed || isUnhealthy(watch) ? nextAt : now + startPauseMs(watch, now),
     ...(counts ? { failures: watch.failures + 1, countsAt: now + check.intervalMs } : {}),
     ...(counts && { hasTimedOut: outcome.isTimeout === true }),
+    ...(counts && { silences: outcome.hasAnswered === true ? 0 : watch.silences + 1 }),
     ...(counts && watch.failures === 0 && { failingSince: now }),
     ...(isNews ? { problem: outcome.why, reportsAt: now + REPORT_EVERY_MS } : {}),
   };

@@ -14,8 +14,10 @@ export const CYCLE_AGAIN_MS = 60_000;
  * is already cycling, runs as in Docker, or must stop before its replacement starts: a database, for example,
  * should restart only on request.
  */
-export function cycleAt({ dyno, slot, launchedAt, isCycling, state }: DynoLife): number {
+export function cycleAt({ dyno, slot, launchedAt, isCycling, state, checkExcuse }: DynoLife): number {
   if (state.tag !== 'up' || isCycling || slot.volumes.length > 0 || runsAsInDocker(slot)) return Infinity;
+  // No successor would pass its health check.
+  if (checkExcuse != null) return Infinity;
   if (slot.singleton === true || (slot.pin?.devices.length ?? 0) > 0) return Infinity;
   if (slot.hasFixedPort === true || slot.network !== undefined) return Infinity;
   return launchedAt.mono + CYCLE_MS + Math.floor(unitOf(`${dyno} cycles`) * CYCLE_JITTER_MS);

@@ -2,7 +2,9 @@ import { NEVER_PASSED } from '../../ledger/health-checks/start-limit.ts';
 import type { Now } from '../../step.ts';
 import { log, stay, type LifeStep } from './life-step.ts';
 import { crash, terminate, toUp } from './transitions.ts';
-import type { DynoLife, DynoState } from './types.ts';
+import type { DynoEvent, DynoLife, DynoState } from './types.ts';
+
+const EXCUSES = { shared: 'no other dyno passes either', database: 'the database is down' } as const;
 
 /** The dyno runs and listens, but has not passed its health checks. They decide how long it may take. */
 export const CHECKING: DynoState = { tag: 'starting', deadline: Infinity, isChecking: true };
@@ -21,8 +23,17 @@ export function onHealthy(life: DynoLife, now: Now): LifeStep {
   return { state, effects: [{ tag: 'saveHealth', isHealthy: true }, log('Health check passed'), ...effects] };
 }
 
-export function onCheckProblem(life: DynoLife, problem: string | null): LifeStep {
-  const next = { ...life, checkProblem: problem };
+export function onCheckProblem(
+  life: DynoLife,
+  { problem, excuse }: DynoEvent & { tag: 'checkProblem' },
+): LifeStep {
+  const next = { ...life, checkProblem: problem, checkExcuse: excuse };
+  if (excuse !== null && excuse !== life.checkExcuse)
+    return stay(next, [
+      log(`Health check did not pass: ${problem}`),
+      log(`Not restarting, because ${EXCUSES[excuse]}`),
+    ]);
+  if (problem === life.checkProblem) return stay(next);
   if (problem?.startsWith(NEVER_PASSED)) return stay(next, [log(`Process ${problem}, but keeps running`)]);
   if (life.state.tag !== 'up')
     return stay(next, problem === null ? [] : [log(`Waiting for the health check: ${problem}`)]);
@@ -35,9 +46,12 @@ export function onCheckProblem(life: DynoLife, problem: string | null): LifeStep
 export function onUnhealthy(life: DynoLife, why: string, now: Now): LifeStep {
   if (!isChecked(life)) return stay(life);
   const text = life.state.tag === 'up' ? 'failed its health check' : NEVER_PASSED;
-  const crashed = crash({ ...life, checkProblem: null }, now, { kind: 'health', text, detail: why }, [
-    log(`Process ${text} (${why})`),
-  ]);
+  const crashed = crash(
+    { ...life, checkProblem: null, checkExcuse: null },
+    now,
+    { kind: 'health', text, detail: why },
+    [log(`Process ${text} (${why})`)],
+  );
   const { state, effects } = terminate(crashed.state, now, { isUnhealthy: true });
   return { state, effects: [{ tag: 'saveHealth', isHealthy: false }, ...crashed.effects, ...effects] };
 }

@@ -115,7 +115,7 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
     case 'probed':
       return stay(life);
     case 'checkProblem':
-      return onCheckProblem(life, event.problem);
+      return onCheckProblem(life, event);
     case 'healthy':
       return onHealthy(life, now);
     case 'unhealthy':

@@ -2,6 +2,7 @@ import type { Hlc } from '../../ledger/hlc.ts';
 import type { BlobId, DynoId } from '../../ids.ts';
 import type { DynoAddress } from '../../interfaces/runtime.ts';
 import type { HealthCheck, Outcome } from '../../ledger/health-checks/check-types.ts';
+import type { Excuse } from '../health/reprieve-types.ts';
 import type { Now } from '../../step.ts';
 import type { WantedSlot } from '../placement/types.ts';
 import type { ReplicaFact, ServerTrouble } from '../../lib/reports/replica.ts';
@@ -27,6 +28,8 @@ export type DynoLife = {
   readonly lastEnd?: string;
   /** Why a health check does not pass now. */
   readonly checkProblem?: string | null;
+  /** Why the dyno keeps running all the same. */
+  readonly checkExcuse?: Excuse | null;
   /** What the start waits for now, and how long it has waited for the CPU or the disk since its launch. */
   readonly delay?: StartDelay | null;
   readonly delayedMs?: number;
@@ -127,7 +130,7 @@ export type DynoEvent =
   | { readonly tag: 'leaseDenied'; readonly why: LeaseWait }
   /** The answer to a `probe` effect. `src/peer/dynos/health-part.ts` turns such answers into the next three events. */
   | { readonly tag: 'probed'; readonly index: number; readonly outcome: Outcome }
-  | { readonly tag: 'checkProblem'; readonly problem: string | null }
+  | { readonly tag: 'checkProblem'; readonly problem: string | null; readonly excuse: Excuse | null }
   | { readonly tag: 'healthy' }
   | { readonly tag: 'unhealthy'; readonly why: string }
   /** Placement waits for a good answer from the dyno. */
@@ -160,7 +163,12 @@ export type DynoEffect =
   | { readonly tag: 'guard'; readonly until: number }
   | { readonly tag: 'start' }
   /** Run a health check once, and answer with exactly one `probed` event. */
-  | { readonly tag: 'probe'; readonly index: number; readonly check: HealthCheck }
+  | {
+      readonly tag: 'probe';
+      readonly index: number;
+      readonly check: HealthCheck;
+      readonly isDatabaseDown?: true;
+    }
   /** Wait, ask the dyno for `/`, and answer with exactly one `answered` event. */
   | { readonly tag: 'ask'; readonly afterMs: number }
   /** Tell the next agent whether it may adopt the dyno as `up`. */

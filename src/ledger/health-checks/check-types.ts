@@ -14,10 +14,15 @@ export type CommandProbe = { readonly tag: 'command'; readonly command: string |
 /** What a health check tests. `uptime` passes once the dyno has run that long. */
 export type Probe = HttpProbe | CommandProbe | { readonly tag: 'uptime'; readonly ms: number };
 
-/** `unknown`: the probe could not run, which says nothing about the dyno. */
+/** `unknown`: the probe could not run, which says nothing about the dyno. `hasAnswered`: the dyno is not silent. */
 export type Outcome =
   | { readonly tag: 'passed' }
-  | { readonly tag: 'failed' | 'unknown'; readonly why: string; readonly isTimeout?: true };
+  | {
+      readonly tag: 'failed' | 'unknown';
+      readonly why: string;
+      readonly isTimeout?: true;
+      readonly hasAnswered?: true;
+    };
 
 export type HealthCheck = {
   readonly probe: Probe;

@@ -103,6 +103,7 @@ export function restartCrashed(work: Work): void {
     const {
       token: _token,
       checkProblem: _problem,
+      checkExcuse: _excuse,
       replica: _replica,
       trouble: _trouble,
       asks: _asks,
@@ -111,9 +112,13 @@ export function restartCrashed(work: Work): void {
       ...start
     } = withAttemptDue(life);
     const restart = restartOf(work.state, life, work.now.mono);
-    const old = life.trial && servingBeside(work.state, life.slot);
-    // No image works for a new dyno, so the old one stays.
-    if (old?.isCycling === true && restart.trial?.stage !== 'comparing') {
+    const old = servingBeside(work.state, life.slot);
+    // No image works for a new dyno, or it fails like all the others. So the old one stays.
+    const isFutile =
+      life.trial === undefined
+        ? old?.checkExcuse != null && old.slot.generation === life.slot.generation
+        : restart.trial?.stage !== 'comparing';
+    if (old?.isCycling === true && isFutile) {
       live(work, old, { tag: 'uncycle' });
       continue;
     }

@@ -11,6 +11,11 @@ import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';
 import { NEVER_PASSED } from '../../ledger/health-checks/start-limit.ts';
 import { mayRestart } from '../../dynos/health/may-restart.ts';
 import { dynoFacts } from '../facts/dyno-facts.ts';
+import { afterRenewal, nextReprieve } from '../../dynos/health/reprieve.ts';
+import { stopsFirst } from '../../dynos/placement/wanted.ts';
+import { quantityOf } from '../../ledger/apps/placement-rules.ts';
+import { mayCycle } from './cycling-part.ts';
+import { databaseOf, othersUp, surroundingsOf } from './surroundings.ts';
 
 const PASSED: Outcome = { tag: 'passed' };
 
@@ -42,9 +47,35 @@ export function onProbed(work: Work, dyno: DynoId, { index, outcome }: DynoEvent
   if (before === undefined || watch === undefined) return;
   // A stalled Engine stops reading a dyno's output, which can block a healthy server.
   const isExcused = outcome.tag === 'failed' && state.runtimeDown !== null;
-  const next = stepWatch(watch, isExcused ? { ...outcome, tag: 'unknown' } : outcome, now.mono, random(work));
+  const stepped = stepWatch(
+    watch,
+    isExcused ? { ...outcome, tag: 'unknown' } : outcome,
+    now.mono,
+    random(work),
+  );
+  const life = state.dynos.get(dyno);
+  const hasFailed = stepped.failures > watch.failures && life?.state.tag === 'up';
+  const next = hasFailed && !onlyReports(life, watch.check) ? afterFailure(work, life, stepped) : stepped;
   const watches = withEntry(state.health.watches, dyno, before.with(index, next));
   state.health = { ...state.health, watches, dueAt: now.mono };
+}
+
+function afterFailure(work: Work, life: DynoLife, before: Watch): Watch {
+  const { state, now } = work;
+  const reprieve = nextReprieve(before, surroundingsOf(state, life), now.mono);
+  const watch = { ...before, reprieve };
+  const isDue = reprieve?.excuse === 'shared' && now.mono >= reprieve.renewsAt && isUnhealthy(watch);
+  if (!isDue || life.isCycling || !mayCycle(work)) return watch;
+  const others = othersUp(state, life);
+  if (others.some(({ index }) => index < life.slot.index)) return watch;
+  if (!stopsFirst(life.slot)) {
+    onDyno(work, life.dyno, { tag: 'cycle', why: 'to see whether a new dyno passes the health check' });
+    return afterRenewal(watch, now.mono);
+  }
+  // This dyno must stop for its successor, so all the others have to serve meanwhile.
+  const app = state.fold.view.apps.get(life.slot.app);
+  const isCovered = app !== undefined && others.length >= Math.max(1, quantityOf(app, life.slot.type) - 1);
+  return isCovered ? { ...watch, reprieve: null } : watch;
 }
 
 /** A start's health checks get as much extra time as its boot timeout. */
@@ -74,15 +105,21 @@ function firstWatch(work: Work, { state, slot, launchedAt }: DynoLife, check: He
 
 function probeIfDue(work: Work, life: DynoLife, watch: Watch, index: number): Watch {
   if (work.now.mono < watch.dueAt) return watch;
-  work.effects.push({ tag: 'dyno', life, effect: { tag: 'probe', index, check: watch.check } });
+  const mayHang = life.state.tag === 'up' && databaseOf(work.state, life.slot.app) === 'down';
+  const effect = { tag: 'probe', index, check: watch.check } as const;
+  work.effects.push({ tag: 'dyno', life, effect: mayHang ? { ...effect, isDatabaseDown: true } : effect });
   return { ...watch, dueAt: Infinity };
 }
 
 /** What the checks mean for the dyno; null if nothing has changed. */
 function judge(work: Work, life: DynoLife, watches: readonly Watch[]): DynoEvent | null {
-  const { state, checkProblem = null } = life;
+  const { state, checkProblem = null, checkExcuse = null } = life;
   const failed = watches.find(
-    (watch) => isUnhealthy(watch) && !onlyReports(life, watch.check) && !awaitsOthers(work, life, watch),
+    (watch) =>
+      isUnhealthy(watch) &&
+      watch.reprieve === null &&
+      !onlyReports(life, watch.check) &&
+      !awaitsOthers(work, life, watch),
   );
   if (failed !== undefined) return { tag: 'unhealthy', why: failed.problem ?? '' };
   if (state.tag !== 'up' && watches.every(({ hasPassed, failures }) => hasPassed && failures === 0))
@@ -92,7 +129,8 @@ function judge(work: Work, life: DynoLife, watches: readonly Watch[]): DynoEvent
     overdue === undefined
       ? (watches.find((watch) => watch.problem !== null)?.problem ?? null)
       : `${NEVER_PASSED} (${overdue.problem ?? ''})`;
-  return problem === checkProblem ? null : { tag: 'checkProblem', problem };
+  const excuse = watches.find(isUnhealthy)?.reprieve?.excuse ?? null;
+  return problem === checkProblem && excuse === checkExcuse ? null : { tag: 'checkProblem', problem, excuse };
 }
 
 function awaitsOthers({ state, now }: Work, life: DynoLife, watch: Watch): boolean {

@@ -92,6 +92,7 @@ function dynoFact(life: DynoLife): DynoFact {
     ...(life.delay &&
       (life.state.tag === 'fetching' || life.state.tag === 'starting') && { delay: life.delay }),
     ...(life.asks?.answer && { answer: life.asks.answer }),
+    ...(life.checkExcuse && life.state.tag === 'up' && { excuse: life.checkExcuse }),
     ...(isTestDyno(life.slot) && { reservedMiB: 0 }),
     ...(life.slot.isUnsized && {
       reservedMiB: life.slot.memoryMiB,

@@ -7,6 +7,9 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { CommandProber } from '../../../agent/dynos/health/command-prober.ts';
 import { frontPageStatus } from '../../../agent/dynos/health/front-page.ts';
 import { probeHttp } from '../../../agent/dynos/health/probe-http.ts';
+import { Prober } from '../../../agent/dynos/health/prober.ts';
+import type { DynoLife } from '../../../src/dynos/life/types.ts';
+import type { Probe } from '../../../src/ledger/health-checks/check-types.ts';
 import type { DynoId } from '../../../src/ids.ts';
 import { SILENCE } from '../../../src/lib/reports/answer-status.ts';
 
@@ -29,12 +32,51 @@ test.each([false, true])('judges status, content and silence (HTTP/2: %s)', asyn
   const ask = (path: string, content = '', ms = 60_000) =>
     probeHttp({ tag: 'http', path, content, headers: [] }, target, ms, new AbortController().signal);
   expect(await ask('/302', 'two')).toEqual({ tag: 'passed' });
-  expect(await ask('/503')).toEqual({ tag: 'failed', why: 'GET /503 returned 503: two lines' });
-  expect(await ask('/200', 'three')).toMatchObject({ why: 'GET /200 lacks the expected content: two lines' });
+  expect(await ask('/503')).toEqual({
+    tag: 'failed',
+    why: 'GET /503 returned 503: two lines',
+    hasAnswered: true,
+  });
+  expect(await ask('/200', 'three')).toMatchObject({
+    why: 'GET /200 lacks the expected content: two lines',
+    hasAnswered: true,
+  });
   expect(await ask('/hang', '', 50)).toMatchObject({
     why: 'GET /hang timed out after 0.05 s',
     isTimeout: true,
   });
+});
+
+test('tells a dyno that answers from a silent one, also if the check cannot', async () => {
+  const server = createServer(({ url }, response) => url === '/hang' || response.writeHead(404).end());
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
+  const life = { address, state: { tag: 'up' }, slot: { type: 'web', listens: true } } as DynoLife;
+  const exec = async () => ({
+    stdio: Duplex.from({ readable: Readable.from([]), writable: new PassThrough() }),
+    ended: Promise.resolve({ status: 1, signal: null }),
+    resize: () => never,
+    isRunning: async () => false,
+  });
+  const closing = new AbortController().signal;
+  const prober = new Prober({
+    runtime: { exec },
+    closing,
+    speaksHttp2: () => false,
+    environment: () => ({}),
+  });
+  const answers = async (probe: Probe, more = {}) => {
+    const check = { probe, timeoutMs: 1_000, intervalMs: 1_000, retries: 1, startPeriodMs: 0 };
+    return 'hasAnswered' in (await prober.probe(life, { tag: 'probe', index: 0, check, ...more }));
+  };
+  const hang = { tag: 'http', path: '/hang', content: '', headers: [] } as const;
+  const command = { tag: 'command', command: 'curl' } as const;
+  expect(
+    await Promise.all([answers(hang), answers(hang, { isDatabaseDown: true }), answers(command)]),
+  ).toEqual([false, true, true]);
+  server.close();
+  expect([await answers(hang, { isDatabaseDown: true }), await answers(command)]).toEqual([false, false]);
 });
 
 test("a closed connection is the dyno's fault, unless the agent is stopping", async () => {
@@ -84,5 +126,9 @@ test('a sealed command gets its values, and its output does not show them', asyn
     { KITH_COMPOSE_ARG_PW: 'hunter2' },
   );
   expect(exec).toHaveBeenCalledWith('dyno', expect.objectContaining({ argv: ['ping', '-ahunter2'] }));
-  expect(outcome).toEqual({ tag: 'failed', why: 'the command exited with status 1: denied: ***' });
+  expect(outcome).toEqual({
+    tag: 'failed',
+    why: 'the command exited with status 1: denied: ***',
+    hasAnswered: true,
+  });
 });

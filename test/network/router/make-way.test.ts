@@ -110,7 +110,9 @@ function post(type: string): OpenRequest['request'] {
 }
 
 function asking(target: string, accept = '*/*'): Partial<OpenRequest> {
-  return { request: { method: 'GET', target, body: 0, headers: [{ name: 'Accept', key: 'accept', value: accept }] } };
+  return {
+    request: { method: 'GET', target, body: 0, headers: [{ name: 'Accept', key: 'accept', value: accept }] },
+  };
 }
 
 function answer(type: string, body: number | 'chunked' = 'chunked', status = 200): OpenRequest['response'] {

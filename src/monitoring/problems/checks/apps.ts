@@ -163,10 +163,10 @@ function* unreadyDynos(
   view: View,
   { name: host, dynos, checkProblems, slugWaits }: PeerFacts,
 ): Generator<Problem> {
-  for (const { slot, dyno } of dynos) {
+  for (const { slot, dyno, excuse } of dynos) {
     const [check, slug = ''] = [checkProblems?.[dyno], slugWaits?.[dyno]];
     if (check !== undefined)
-      yield problem('health_check_failing', { ...namedDyno(view, slot), host, why: check });
+      yield problem('health_check_failing', { ...namedDyno(view, slot), host, why: check, excuse });
     if (slug !== '') yield problem('release_not_fetched', { ...namedDyno(view, slot), host, why: slug });
   }
 }

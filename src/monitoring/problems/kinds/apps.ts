@@ -21,6 +21,7 @@ type DynoCrashing = Given<
   'app' | 'dyno' | 'process' | 'host',
   { crashes: number | 'moved'; end?: string | undefined }
 >;
+type CheckFailing = NamedDyno & Given<'host' | 'why', { excuse?: string | undefined }>;
 type DynoSlowStart = Given<'app' | 'dyno' | 'host', { isFetching: boolean; seconds: number }>;
 type LackedArch = Given<'app' | 'release' | 'arch' | 'why' | 'hint', { hasFailed: boolean }>;
 type RootDevice = Given<'app' | 'devices', { isLocked: boolean; advisesLock: boolean }>;
@@ -133,11 +134,18 @@ export const APP_KINDS = {
     severity: 'warning',
     alarm: { event: 'app.degraded', hidesOutput: true, holdMs: 5 * DOWN_MS },
     explainedBy: [...DYNO_CAUSES, ...SHORTAGES],
-    describe: ({ app, dyno, process, host, why }: Given<'app' | 'dyno' | 'process' | 'host' | 'why'>) => ({
+    describe: ({ app, dyno, process, host, why, excuse }: CheckFailing) => ({
       about: process,
       what: `${dyno} of "${app}" does not pass its health check on "${host}"`,
       why,
       hint: `See \`kith checks -a ${app}\` and \`kith logs -a ${app} --dyno ${dyno}\``,
+      ...(excuse === 'database' && {
+        what: `${dyno} of "${app}" keeps serving on "${host}", but fails its health check while its database is down`,
+      }),
+      ...(excuse === 'shared' && {
+        what: `${dyno} of "${app}" keeps serving on "${host}", but fails its health check like all dynos of its type`,
+        hint: `Something that they all need is probably down, such as a database. See \`kith logs -a ${app} --dyno ${dyno}\``,
+      }),
     }),
   },
   release_not_fetched: {
