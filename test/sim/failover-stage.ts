@@ -137,6 +137,13 @@ export class FailoverStage extends Stage {
     host.dispatch({ tag: 'resources', disk, memoryUsedMiB: 0 });
   }
 
+  /** The host's card stops its server for `ms` in every 15 s, while its agent goes on. */
+  stallCard(host: SimPeer, ms: number, times: number): void {
+    const { clock } = this.sim;
+    for (let count = 0; count < times; count += 1)
+      clock.after(count * 15_000, () => this.servers.frozen.set(host, clock.now + ms));
+  }
+
   freeze(host: SimPeer, ms: number): void {
     host.suspend(ms);
     this.servers.frozen.set(host, this.sim.clock.now + ms);
@@ -262,6 +269,7 @@ function strike(stage: FailoverStage): void {
     () => host.stall(ms, 'serving'),
     () => stage.freeze(host, ms),
     () => stage.servers.frozen.set(host, clock.now + ms),
+    () => stage.stallCard(follower, ms / 2, 4),
     () => (stage.keepers.full = host),
     () => stage.servers.broken.add(host),
     () => stage.restart(host),

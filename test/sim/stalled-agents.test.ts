@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
 import { verdictOf } from '../../src/hosts/membership/membership.ts';
 import { isRouterOn } from '../../src/hosts/membership/router-watch.ts';
+import { serverStatus } from '../../src/api/servers/server-status.ts';
+import { serverProblems } from '../../src/monitoring/problems/checks/databases.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
-import { FailoverStage } from './failover-stage.ts';
+import { FailoverStage, VOLUME } from './failover-stage.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
 
@@ -129,14 +132,75 @@ test('a slow follower stays out for longer each time, until it has kept up for a
 });
 
 test.for([false, true])(
-  'a follower moves at its fourth drop, unless a user chose its host: %s',
+  'a follower moves at its third drop, unless a user chose its host: %s',
   (isChosen) => {
     const stage = new FailoverStage(3);
     const { primary, follower, witness } = stage.cast();
     if (isChosen) stage.do(primary, stage.wish(true, follower.peer));
-    for (let count = 0; count < 3; count += 1) drop(stage);
+    for (let count = 0; count < 2; count += 1) drop(stage);
     expect(stage.cast().follower.name).toBe(follower.name);
     drop(stage);
     expect(stage.cast().follower.name).toBe((isChosen ? follower : witness).name);
   },
 );
+
+/** What `doctor` says about a slow follower, when it is asked on the witness's host. */
+function toldStalls(stage: FailoverStage): readonly string[] {
+  const { state } = stage.cast().witness;
+  const [{ view }, peers] = [state.fold, peerStatusesIn(state)];
+  const app = view.apps.get(stage.id)!;
+  const server = { engine: 'postgresql', app, volume: app.volumes.get(VOLUME)! } as const;
+  return serverProblems(view, peers, [{ ...server, status: serverStatus(view, peers, server), users: [] }])
+    .filter(({ id }) => id === 'database_follower_slow')
+    .map(({ message }) => message);
+}
+
+test.for(SEEDS)(
+  'a stalling card costs three pauses, and its host is named after the move (seed %i)',
+  (seed) => {
+    const stage = new FailoverStage(3, seed);
+    const { follower, witness } = stage.cast();
+    stage.stallCard(follower, 5_000, 6);
+    const pauses = Array.from({ length: 6 }, () => stage.pauseIn(15_000)).filter((ms) => ms > 1_500);
+    expect(pauses).toHaveLength(3);
+    expect(pauses[2]).toBeLessThan(3_000);
+    expect(stage.cast().follower.name).toBe(witness.name);
+    expect(toldStalls(stage)).toEqual([expect.stringContaining(`"${follower.name}" has stalled 3 times`)]);
+    stage.run(600_000);
+    expect(toldStalls(stage)).toEqual([]);
+  },
+);
+
+test('stalls that are too short for a drop change no role, but are told from the second on', () => {
+  const stage = new FailoverStage(3);
+  const { roles } = stage;
+  const told = [1, 2].map(() => {
+    stage.stallCard(stage.cast().follower, 3_000, 1);
+    stage.run(15_000);
+    return toldStalls(stage).length;
+  });
+  expect([told, stage.roles]).toEqual([[0, 1], roles]);
+});
+
+test.for<[string, (stage: FailoverStage) => unknown]>([
+  ["the primary's own card", (stage) => stage.stallCard(stage.cast().primary, 3_000, 1)],
+  ["a power cut of the follower's host", (stage) => stage.cast().follower.crash('power-off')],
+])('no follower is called slow for %s', ([, strike]) => {
+  const stage = new FailoverStage(3);
+  for (let count = 0; count < 3; count += 1) {
+    strike(stage);
+    stage.run(15_000);
+    for (const peer of stage.peers) peer.start();
+    stage.untilSafe();
+  }
+  expect(toldStalls(stage)).toEqual([]);
+});
+
+test('a follower that was dropped twice takes over as fast as any once it is in sync', () => {
+  const stage = new FailoverStage(3);
+  for (let count = 0; count < 2; count += 1) drop(stage);
+  const { primary, follower } = stage.cast();
+  primary.crash('power-off');
+  expect(stage.pauseIn(15_000)).toBeLessThan(8_000);
+  expect(stage.cast().primary.name).toBe(follower.name);
+});

@@ -6,7 +6,7 @@ import { confirmedOf } from './confirmed.ts';
 import { doubtAbout, failedOver, ownDoubt } from './doubt.ts';
 import type { FollowerLink, Order } from './replica-types.ts';
 import { hasData, isRunning, leads, type SeatDyno, type Server, type Turn } from './roles-state.ts';
-import { sitsOut } from './slow-follower.ts';
+import { mustDrop, sitsOut } from './slow-follower.ts';
 import * as timing from './timing.ts';
 import { chooseWitness } from './voting.ts';
 
@@ -191,8 +191,7 @@ function wishWhileLeading(turn: Turn, own: SeatDyno | null): Roles | null {
     enter(turn, 'yielding');
     return null;
   }
-  if (silentMs >= timing.DROP_MS) state.silentUnder = roles;
-  if (silentMs >= timing.DROP_MS || (follower !== null && !isRunning(follower))) {
+  if (mustDrop(turn, silentMs) || (follower !== null && !isRunning(follower))) {
     enter(turn, silentMs >= timing.FENCE_MS ? 'fenced' : 'leading');
     return outOfSync(roles);
   }

@@ -2,6 +2,7 @@ import { PROBLEM_LENGTH_MAX, type ReplicaFact } from '../../lib/reports/replica.
 import { restartsInPlace, soundLink } from './as-primary.ts';
 import { ownDoubt } from './doubt.ts';
 import { leads, type Server, type Turn } from './roles-state.ts';
+import { slowFollowerOf } from './slow-follower.ts';
 import { FAILED_MS, LAG_NEWS_MS } from './timing.ts';
 
 /** The lag is rounded down to this, so that a busy server in sync sends no news. */
@@ -21,6 +22,7 @@ export function replicaFact(turn: Turn): ReplicaFact {
   const doubt = state === 'streaming' && server.isWhole ? null : ownDoubt(turn.state);
   const hasFailed = failedAt !== null && turn.world.now - failedAt < FAILED_MS;
   const isSwitching = isPrimary && turn.state.target === turn.state.votes.roles.follower?.peer;
+  const slowFollower = isPrimary ? slowFollowerOf(turn) : undefined;
   return {
     role: isPrimary ? 'primary' : 'follower',
     epoch,
@@ -32,6 +34,7 @@ export function replicaFact(turn: Turn): ReplicaFact {
     ...(doubt !== null && { doubt }),
     ...(hasFailed && { hasFailed }),
     ...(isSwitching && { isSwitching }),
+    ...(slowFollower !== undefined && { slowFollower }),
     ...(mayRestart && { mayRestart }),
     ...(problem !== undefined && { problem: problem.slice(0, PROBLEM_LENGTH_MAX) }),
     ...(fault !== undefined && { fault }),

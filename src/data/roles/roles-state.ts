@@ -76,6 +76,10 @@ export type RolesState = VoterState & {
   readonly silentUnder?: Roles;
   /** How often this primary has dropped a follower's copy for slowness, and when it last did. */
   readonly drops?: { readonly copy: string; readonly count: number; readonly at: number };
+  /** The roles under which commits are waiting for a silent follower. */
+  readonly stalledUnder?: Roles | undefined;
+  /** How often a follower on this host has held up commits, whether or not it was dropped, and when it last did. */
+  readonly stalls?: { readonly peer: PeerId; readonly count: number; readonly at: number };
   readonly fact: ReplicaFact | null;
 };
 

@@ -32,6 +32,8 @@ export type ReplicaFact = {
   readonly mayRestart?: true;
   /** On a primary that was asked to hand over to its follower. */
   readonly isSwitching?: true;
+  /** On a primary whose commits have lately waited for a follower on this peer, again and again. */
+  readonly slowFollower?: { readonly peer: string; readonly stalls: number };
   readonly doubt?: Doubt;
   /** It has recently handed over because clients could not write. */
   readonly hasFailed?: true;

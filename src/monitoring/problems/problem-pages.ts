@@ -40,6 +40,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   database_damaged: 'docs/trouble/bad-disk.md',
   database_down: 'docs/data/failover.md#what-happens-when',
   database_follower_behind: 'docs/data/failover.md#database-failover',
+  database_follower_slow: 'docs/data/failover.md#database-failover',
   database_no_copy: 'docs/data/protection.md',
   database_no_follower: 'docs/data/failover.md#database-failover',
   database_no_witness: 'docs/trouble/dead-host.md#a-database-on-two-hosts',

@@ -34,6 +34,7 @@ const replica = z.object({
   doubt: z.enum(['restarted', 'behind']).exactOptional(),
   hasFailed: z.literal(true).exactOptional(),
   isSwitching: z.literal(true).exactOptional(),
+  slowFollower: z.object({ peer: z.string().max(128), stalls: z.number() }).exactOptional(),
   mayRestart: z.literal(true).exactOptional(),
   problem: z.string().max(PROBLEM_LENGTH_MAX).exactOptional(),
   fault: z.string().max(40).exactOptional(),

@@ -304,6 +304,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
     hasRoles: false,
   },
   database_follower_behind: { ...server, why, hosts: ['birch'], isDown: false, isAlone: false },
+  database_follower_slow: { ...server, stalls: 3, movedTo: null },
   database_problem: { app, host, title, topic, why },
   database_no_witness: { host, title, topic, why, hosts: [host] },
   database_scripts_unsafe: { app, provider },

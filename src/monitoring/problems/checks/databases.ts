@@ -32,6 +32,7 @@ export function serverProblems(
     ...leftoversOf(view, peers, server, scripts?.known(server) ?? null),
     ...outageOf(view, server, peers, looks),
     ...gapsOf(server, hostCount(view) <= 1),
+    ...stallsOf(view, server, peers),
   ]);
 }
 
@@ -143,6 +144,22 @@ function* gapsOf(server: WatchedServer, isAlone: boolean): Generator<Problem> {
     if (survives !== 'automatic')
       yield problem('database_no_witness', { ...given, hosts: witness ? [witness.peer.name] : [] });
   }
+}
+
+function* stallsOf(view: View, server: WatchedServer, peers: readonly PeerStatus[]): Generator<Problem> {
+  const { primary, follower } = server.status;
+  const dynos = liveFacts(peers.filter(({ peer }) => peer === primary.peer.id)).flatMap(
+    (facts) => dynosByApp(facts).get(server.app.id) ?? [],
+  );
+  const [slow] = dynos.flatMap(({ replica }) => replica?.slowFollower ?? []);
+  const host = peers.find(({ peer }) => peer === slow?.peer)?.peer;
+  if (slow === undefined || host === undefined || follower === null) return;
+  yield problem('database_follower_slow', {
+    ...named(server),
+    host: peerRef(view, host).name,
+    stalls: slow.stalls,
+    movedTo: follower.peer.id === host ? null : follower.peer.name,
+  });
 }
 
 function named({ app, engine, status }: WatchedServer): NamedServer {

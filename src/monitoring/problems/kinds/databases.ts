@@ -36,6 +36,8 @@ type Unprotected = NamedServer &
   Readonly<{ why: string | null; hosts: readonly string[]; isDown: boolean; isAlone: boolean }>;
 type DatabasePromoted = Given<'app' | 'host' | 'title' | 'topic' | 'id', { isForced: boolean }>;
 type DatabaseNoFollower = Unprotected & Readonly<{ follows: boolean; hasRoles: boolean }>;
+/** `host` is the follower's. */
+type SlowFollower = NamedServer & Readonly<{ stalls: number; movedTo: string | null }>;
 type DatabaseNoWitness = Given<
   'host' | 'title' | 'topic',
   Flagged & { why: string | null; hosts: readonly string[] }
@@ -108,6 +110,16 @@ export const DATABASE_KINDS = {
     alarm: UNPROTECTED,
     explainedBy: HOST_FAULTS,
     describe: unprotectedText,
+  },
+  database_follower_slow: {
+    subject: 'app',
+    severity: 'warning',
+    explainedBy: HOST_FAULTS,
+    describe: ({ host, title, topic, stalls, movedTo, flag = '' }: SlowFollower) => ({
+      what: `The follower of the ${title} server on "${host}" has stalled ${stalls} times, and clients waited for seconds each time`,
+      detail: movedTo === null ? null : `The follower is now on "${movedTo}"`,
+      hint: `Check the disk and the network link of "${host}". A worn SD card stalls like this. ${movedTo === null ? `To use another host, run \`kith ${topic}:follow${flag} --peer HOST\`. ` : ''}This warning ends ten minutes after the last stall`,
+    }),
   },
   database_problem: {
     subject: 'app',
