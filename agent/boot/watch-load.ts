@@ -1,5 +1,5 @@
 import type { LoadOwner } from '../../src/monitoring/load/largest-user.ts';
-import { memoryRoom } from '../dynos/lib/host-memory.ts';
+import { memoryRoom } from '../lib/processes/memory-room.ts';
 import { LoadWatch } from '../monitoring/load/load-watch.ts';
 import { readLoad } from '../monitoring/load/read-load.ts';
 import { routerPids } from '../network/router/agent-side/router-pids.ts';

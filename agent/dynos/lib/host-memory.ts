@@ -1,7 +1,7 @@
-import { existsSync, readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import type { OwnLimits } from '../../../src/lib/limits/own-limits.ts';
 import type { DynoSize } from '../../../src/dyno-sizes.ts';
+import { memoryRoom } from '../../lib/processes/memory-room.ts';
 
 export function hostMiB(): number {
   return Math.floor(totalmem() / 2 ** 20);
@@ -16,21 +16,4 @@ export function quotaMiBOf(limits: OwnLimits | null, size: DynoSize): number {
 export function availableMiB(proc: string = '/proc'): number {
   const { available, swap } = memoryRoom(proc);
   return available + swap;
-}
-
-/** In MiB. `available` leaves out the free `swap`. */
-export function memoryRoom(proc: string = '/proc'): Readonly<Record<'total' | 'available' | 'swap', number>> {
-  const text = readFileSync(`${proc}/meminfo`, 'utf8');
-  const mib = (name: string): number =>
-    Number(new RegExp(`^${name}: +(\\d+)`, 'm').exec(text)?.[1] ?? Infinity) / 1_024;
-  const available = mib('MemAvailable') + zfsCacheMiB(`${proc}/spl/kstat/zfs/arcstats`);
-  return { total: mib('MemTotal'), available, swap: mib('SwapFree') };
-}
-
-/** ZFS gives its cache back on demand, down to a minimum. The kernel counts it as used. */
-function zfsCacheMiB(file: string): number {
-  const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
-  const bytes = (name: string): number =>
-    Number(new RegExp(`^${name} +\\d+ +(\\d+)`, 'm').exec(text)?.[1] ?? 0);
-  return Math.max(0, bytes('size') - bytes('c_min')) / 2 ** 20;
 }

@@ -22,6 +22,8 @@ const SIGNATURES = {
   mallocTrim: 'int malloc_trim(size_t)',
   memset: 'uintptr_t memset(void *, int, size_t)',
   mkfifo: 'int mkfifo(const char *, uint32_t)',
+  mlock2: 'int mlock2(uintptr_t, size_t, unsigned int)',
+  munlockall: 'int munlockall()',
   readlinkat: 'long readlinkat(int, const char *, void *, size_t)',
   removexattr: 'int removexattr(const char *, void *)',
   renameat2: 'int renameat2(int, void *, int, void *, unsigned int)',

@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { watchRoom } from '../../../agent/deploys/builds/sandbox/build-room.ts';
 import { runInSandbox } from '../../../agent/deploys/builds/sandbox/run-in-sandbox.ts';
 import { HOST_FULL_LINE, probeSandbox } from '../../../agent/deploys/builds/sandbox/sandbox.ts';
 import { asBulk, bulkKillsFile, bulkUnitFiles, setBulkGroup } from '../../../agent/lib/processes/as-bulk.ts';
@@ -51,6 +52,7 @@ test.each([
 test('a new rank alone does not restart the service', () => {
   const unit = unitText({ hasDocker: true });
   expect(needsRestart(unit.replace(/CPUWeight=.*\nMemoryLow=.*/, 'CPUWeight=100'), unit)).toBe(false);
+  expect(needsRestart(unit.replace(/LimitMEMLOCK=.*\n/, ''), unit)).toBe(false);
   expect(needsRestart(unitText({ hasDocker: false }), unit)).toBe(true);
 });
 
@@ -107,6 +109,34 @@ test(
     expect((await runtime.stats(database.dyno))?.rssMiB).toBeGreaterThan(75);
   },
 );
+
+test('a build that needs nearly all the memory passes', { tags: ['cgroups', 'python'] }, async (context) => {
+  await using temp = await tempDir('kith-ranks-');
+  const runtime = await openProcessRuntime({ dir: `${temp.path}/data`, log });
+  await using _ = { [Symbol.asyncDispose]: () => runtime.shutdown() };
+  const bulk = dirname(bulkKillsFile() ?? context.skip('needs a memory cgroup'));
+  const limit = bulkKillsFile()?.endsWith('.events') ? 'memory.max' : 'memory.limit_in_bytes';
+  writeFileSync(join(bulk, '..', limit), '160M');
+  expect(watchRoom(bulk)().available).toBeCloseTo(160, -1);
+  const script = `python3 -c 'import time; x = [time.sleep(0.005) or b"x" * 2**20 for _ in range(125)]'`;
+  const build = { script, args: [], env: { PATH: '/usr/bin:/bin' }, writable: [], readable: [], shown: [] };
+  const ended = await runInSandbox(await probeSandbox(), build, () => {}, AbortSignal.timeout(60_000));
+  expect(ended.status).toBe(0);
+});
+
+test("locks Node within the service's limit, and can lend it", { tags: ['cgroups'] }, async () => {
+  const script = `import { readFileSync } from 'node:fs';
+    import { lendCode, lockCode } from '${import.meta.dirname}/../../../agent/lib/processes/lock-code.ts';
+    const locked = () => /VmLck:\\s+(\\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))[1];
+    console.log(lockCode(), locked(), (lendCode(), locked()));`;
+  const node = [process.execPath, '--input-type=module', '-e', script];
+  const options = { withinMs: 60_000, env: { PATH: process.env['PATH'] } };
+  const [isLocked, kib, lentKib] = (await run('env', node, options)).trim().split(' ');
+  expect([isLocked, lentKib]).toEqual(['true', '0']);
+  expect(Number(kib) / 1_024).toSatisfy((mib: number) => mib > 32 && mib < GIVE_WAY.kith.keptMiB);
+  const refused = ['--memlock=65536', 'setpriv', '--bounding-set=-ipc_lock', ...node];
+  expect(await run('prlimit', refused, options)).toMatch(/^false /);
+});
 
 test(
   'bulk programs leave the cgroup of a process runtime that has ended',

@@ -1,9 +1,13 @@
+import { dirname } from 'node:path';
 import { Child } from '../../../../outside/run.ts';
 import { eachLine } from '../each-line.ts';
+import { BuildBrake } from './build-brake.ts';
+import { watchRoom } from './build-room.ts';
 import { runInContainer } from './run-in-container.ts';
 import {
   HOST_FULL_LINE,
   sandboxArgv,
+  SLOWED_LINE,
   type Ended,
   type OnLine,
   type Sandbox,
@@ -46,13 +50,15 @@ export async function runInSandbox(
   });
   const { pid, stderr } = child.process;
   if (pid === undefined) await child.ended;
+  const readRoom = watchRoom(killsFile === null ? null : dirname(killsFile));
+  using brake = new BuildBrake(pid!, readRoom, () => onLine(SLOWED_LINE, 'stderr'));
   // Ends what the command left in the background.
   child.process.once('exit', () => child.kill());
   await Promise.all([
     eachLine(child.stdout, (line) => onLine(line, 'stdout')),
     eachLine(stderr!, (line) => onLine(line, 'stderr')),
   ]);
-  if (child.process.exitCode !== 0 && !signal.aborted && wasKilled())
-    onLine(killsFile === null ? SOME_KILL_LINE : HOST_FULL_LINE, 'stderr');
+  if (child.process.exitCode !== 0 && !signal.aborted && (brake.hasKilled || wasKilled()))
+    onLine(brake.hasKilled || killsFile !== null ? HOST_FULL_LINE : SOME_KILL_LINE, 'stderr');
   return { status: child.process.exitCode, signal: child.process.signalCode };
 }

@@ -42,6 +42,7 @@ export type ShownFolder = { readonly from: string; readonly at: string };
 
 export const HOST_FULL_LINE =
   ' !     The build was killed because its host ran out of memory. Free some, or push to another host';
+export const SLOWED_LINE = ' !     The host is nearly out of memory, so Kith slows this build';
 
 // The user `nobody`, which owns no sensitive files on a well-configured host.
 const BUILD_UID = 65_534;
