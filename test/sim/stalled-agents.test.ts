@@ -204,3 +204,17 @@ test('a follower that was dropped twice takes over as fast as any once it is in 
   expect(stage.pauseIn(15_000)).toBeLessThan(8_000);
   expect(stage.cast().primary.name).toBe(follower.name);
 });
+
+test('a follower that stalls again while commits wait for it to join counts as dropped', () => {
+  const stage = new FailoverStage(3);
+  const { primary, follower, witness } = stage.cast();
+  drop(stage);
+  stage.servers.unwritable.add(follower);
+  stage.until('it is dropped', () => !stage.roles.isInSync, 10_000);
+  stage.servers.unwritable.clear();
+  for (let ms = 0; ms < 20_000 && stage.keepers.stateAt(primary)?.server.stage !== 'joining'; ms += 5)
+    stage.run(5);
+  stage.servers.unwritable.add(follower);
+  stage.run(3_000);
+  expect([stage.roles.isInSync, stage.cast().follower.name]).toEqual([false, witness.name]);
+});

@@ -6,7 +6,7 @@ import { confirmedOf } from './confirmed.ts';
 import { doubtAbout, failedOver, ownDoubt } from './doubt.ts';
 import type { FollowerLink, Order } from './replica-types.ts';
 import { hasData, isRunning, leads, type SeatDyno, type Server, type Turn } from './roles-state.ts';
-import { mustDrop, sitsOut } from './slow-follower.ts';
+import { countFailedJoin, mustDrop, sitsOut } from './slow-follower.ts';
 import * as timing from './timing.ts';
 import { chooseWitness } from './voting.ts';
 
@@ -88,6 +88,7 @@ function wishToJoin(turn: Turn): Roles | null {
   const { server } = state;
   if (!leads(server)) return null;
   const link = server.isAnswering ? soundLink(turn) : null;
+  if (server.stage === 'joining' && server.isAnswering && link === null) countFailedJoin(turn);
   const linkedMs = span('linked', link !== null);
   const limit = Math.min(JOIN_LAG_BYTES + linkedMs * JOIN_LAG_BYTES_PER_MS, JOIN_LAG_BYTES_MAX);
   const isClose = link !== null && (server.stage === 'joining' || link.lagBytes <= limit);

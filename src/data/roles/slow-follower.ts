@@ -23,12 +23,16 @@ const TOLD_STALLS = 2;
 
 /** Call this when the roles have changed. A follower whose host or server was away was not slow. */
 export function countDrop(turn: Turn, before: Roles): void {
-  const { state, world } = turn;
+  const { state } = turn;
   const { follower, isInSync } = state.votes.roles;
   if (!before.isInSync || isInSync || follower === null || follower.copy !== before.follower?.copy) return;
-  if (state.silentUnder !== before || !isPresent(turn, follower)) return;
-  state.drops = { copy: follower.copy, count: dropsOf(turn) + 1, at: world.now };
-  countStall(turn, follower);
+  if (state.silentUnder === before) addDrop(turn, follower);
+}
+
+/** Commits already wait for a follower that joins, so a slow one that falls silent again then counts as dropped. */
+export function countFailedJoin(turn: Turn): void {
+  const { follower } = turn.state.votes.roles;
+  if (follower !== null && dropsOf(turn) > 0) addDrop(turn, follower);
 }
 
 /**
@@ -73,6 +77,12 @@ function isPresent({ world }: Turn, follower: Seat): boolean {
   return (
     isRunning(world.dynoOf(follower)) && ['alive', 'restarting'].includes(world.verdictOf(follower.peer))
   );
+}
+
+function addDrop(turn: Turn, follower: Seat): void {
+  if (!isPresent(turn, follower)) return;
+  turn.state.drops = { copy: follower.copy, count: dropsOf(turn) + 1, at: turn.world.now };
+  countStall(turn, follower);
 }
 
 function countStall({ state, world }: Turn, { peer }: Seat): void {
