@@ -10,6 +10,7 @@ import { isNoSpace } from '../../lib/files/no-space.ts';
 import { isBlobId } from '../../lib/peer-service/shapes.ts';
 import { freeBytesOf } from '../../lib/files/keep-room.ts';
 import { PacedFile } from '../../lib/files/paced-file.ts';
+import { unlessUnreadable } from '../../lib/files/unreadable.ts';
 
 const TEMP_PREFIX = 'tmp-';
 /** Names an empty file beside a damaged blob. */
@@ -38,8 +39,11 @@ export class BlobFiles {
     const names = new Set(await readdir(dir));
     // There may be tens of thousands, and handing each `stat` to a thread costs more than the call itself.
     for (const name of names) {
-      if (name.startsWith(TEMP_PREFIX)) await rm(join(dir, name), { force: true });
-      else if (isBlobId(name)) found.set(name, statSync(`${dir}/${name}`).size);
+      if (name.startsWith(TEMP_PREFIX)) await rm(join(dir, name)).catch(() => undefined);
+      else if (isBlobId(name)) {
+        const stats = unlessUnreadable(() => statSync(`${dir}/${name}`));
+        if (stats !== null) found.set(name, stats.size);
+      }
     }
     const damaged = new Set(found.keys().filter((id) => names.has(id + DAMAGED)));
     return { files: new BlobFiles(dir, freeBytesMin), found, damaged };

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { replaceFileSync, syncFolderSync } from '../../../outside/replace.ts';
-import { isUnreadable } from '../../lib/files/unreadable.ts';
+import { unlessUnreadable } from '../../lib/files/unreadable.ts';
 
 export function sparePath(dataDir: string, name: string): string {
   return join(dataDir, 'spare', name);
@@ -15,14 +15,9 @@ export function withChecksum(text: string): string {
 
 /** Null if the file is missing or damaged. */
 export function readSpare(path: string): string | null {
-  try {
-    const found = readFileSync(path, 'utf8');
-    const text = found.slice(found.indexOf('\n') + 1);
-    return found === withChecksum(text) ? text : null;
-  } catch (error) {
-    if (isUnreadable(error)) return null;
-    throw error;
-  }
+  const found = unlessUnreadable(() => readFileSync(path, 'utf8')) ?? '';
+  const text = found.slice(found.indexOf('\n') + 1);
+  return found === withChecksum(text) ? text : null;
 }
 
 export function keepSpare(path: string, text: string): void {

@@ -6,7 +6,7 @@ import type { LogPosition } from '../../../src/monitoring/logs/position.ts';
 import { BATCH_CHARS, BATCH_LINES } from '../../../src/sites/logs/log-service.ts';
 import { oneAtATime } from '../../lib/waiting/one-at-a-time.ts';
 import { packBatch, unpackBatch } from './batch.ts';
-import { hasCode } from '../../lib/files/system-calls.ts';
+import { isUnreadable } from '../../lib/files/unreadable.ts';
 
 const BYTES_MAX = 64 * 1024 * 1024;
 const NAME = /^\d+-\d+-\d+-\d+$/;
@@ -95,7 +95,7 @@ export class KeptLines {
     if (batch === undefined) return;
     const packed = await readFile(this.#pathOf(batch)).catch((error: unknown) => {
       // After other errors, such as too many open files, a later try can succeed.
-      if (hasCode(error, ['ENOENT', 'EIO', 'EBADMSG', 'EUCLEAN'])) return null;
+      if (isUnreadable(error)) return null;
       throw error;
     });
     const isWhole = packed !== null && unpackBatch(packed) !== null;
