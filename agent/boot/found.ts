@@ -51,14 +51,21 @@ export async function foundCluster(
  */
 export async function ensureToken(localPeer: LocalPeer, path: string, name: string): Promise<void> {
   let token = readSecretFile(path)?.trim() ?? '';
-  // An emptied or zeroed file must not become an admin's password.
-  if (!/^[ -~]+$/.test(token) || hasEnded(localPeer.view(), tokenHash(token))) {
+  const { user, description } = hostTokenNames(name);
+  // What is left of a damaged file must not become an admin's password. A user may choose any other text.
+  const isCutShort =
+    /^(?:k|ki|kit|kith|kith-[\w-]{0,42})$/.test(token) &&
+    findToken(localPeer.view(), tokenHash(token)) === undefined &&
+    localPeer
+      .view()
+      .tokens.values()
+      .some((each) => each.description === description);
+  if (!/^[ -~]+$/.test(token) || isCutShort || hasEnded(localPeer.view(), tokenHash(token))) {
     token = `kith-${randomBytes(32).toString('base64url')}`;
     replaceFileSync(path, `${token}\n`);
   }
   const hash = tokenHash(token);
   if (findToken(localPeer.view(), hash) !== undefined) return;
-  const { user, description } = hostTokenNames(name);
   await localPeer.command(
     {
       type: 'token.create',

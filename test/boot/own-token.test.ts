@@ -5,7 +5,7 @@ import { ensureToken } from '../../agent/boot/found.ts';
 import { LedgerPeer } from '../api/ledger-peer.ts';
 import { tempDir } from '../helpers/temp-dir.ts';
 
-test("replaces the agent's revoked, rotated, emptied or zeroed token at the next start", async () => {
+test("replaces the agent's revoked, rotated, emptied, zeroed or shortened token at the next start", async () => {
   await using dir = await tempDir();
   const path = join(dir.path, 'token');
   const localPeer = new LedgerPeer();
@@ -30,4 +30,6 @@ test("replaces the agent's revoked, rotated, emptied or zeroed token at the next
     await writeFile(path, damaged);
     expect(await start()).toMatch(/^kith-/);
   }
+  await writeFile(path, 'kith-a');
+  expect(await start()).toMatch(/^kith-.{43}\n$/);
 });
