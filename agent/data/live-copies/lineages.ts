@@ -1,10 +1,11 @@
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { dequal } from 'dequal';
 import type { Logger } from 'pino';
 import { z } from 'zod';
 import type { PeerId, VolumeId } from '../../../src/ids.ts';
 import { contains, extended, type Lineage } from '../../../src/data/live-copies/lineage.ts';
-import { readOrEmpty } from '../../lib/files/disk.ts';
+import { unlessMissing } from '../../lib/files/disk.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import type { FedFolder, LostFolders } from './lost-folders.ts';
 import { lineageShape, peerShape } from './mirror-service.ts';
@@ -101,7 +102,8 @@ export class Lineages {
     const path = join(dir, `${volume}.lineage`);
     return this.#turn.run(closing, async () => {
       const cached = this.#notes.get(volume);
-      const known = cached === undefined ? parseNote(await readOrEmpty(path)) : cached;
+      const known =
+        cached === undefined ? parseNote((await unlessMissing(readFile(path, 'utf8'))) ?? 'null') : cached;
       const note = await change(known);
       this.#notes.set(volume, note);
       if (this.#unsaved.delete(volume) || !dequal(note, known))
@@ -117,7 +119,7 @@ export class Lineages {
 /** No lineage contains a mirror whose note is damaged. */
 function parseNote(text: string): Note | null {
   try {
-    return noteShape.nullable().parse(JSON.parse(text || 'null'));
+    return noteShape.nullable().parse(JSON.parse(text));
   } catch {
     return { source: '', writer: '' as PeerId, holders: [], past: [] };
   }

@@ -35,6 +35,7 @@ export class LostFolders implements AsyncDisposable {
       if (name.endsWith('.new')) continue;
       try {
         const note = JSON.parse(await readOrEmpty(join(dir, name))) as Note;
+        if (nameOf(note) !== name) throw new Error('The note is damaged');
         this.#notes.set(name, note);
         await this.#look(note, false);
       } catch (err) {

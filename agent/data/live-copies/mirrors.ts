@@ -275,6 +275,7 @@ export class AgentMirrors implements Mirrors, MirrorMoves {
     const { localPeer, state, closing } = this.#parts;
     // A volume that came here without using the mirror came from a backup.
     if (place.peer === localPeer.self || this.#guard.isBehind(source ?? '')) return true;
+    if (await this.#guard.isUncounted(id)) return true;
     if ((state().facts.get(place.peer)?.format ?? Infinity) < FORMAT_WITH_VERIFIED_COPIES) return false;
     const count = source === place.copy ? await this.#guard.readHeld(id, place.peer) : 0;
     const signal = AbortSignal.any([closing, AbortSignal.timeout(VOTE_MS)]);

@@ -7,18 +7,21 @@
  * A writer that has lost its folder shows 0. The count is the position that voters confirm (src/data/roles/confirmed.ts).
  * Once the files have moved, their lineage carries the counts (src/data/live-copies/lineage.ts).
  */
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { dequal } from 'dequal';
 import { overwriteDurably } from '../../../outside/replace.ts';
+import { PlatformError } from '../../../src/errors.ts';
 import type { PeerId, VolumeId } from '../../../src/ids.ts';
 import type { MirrorEngine, MirrorFeed, MirrorPart } from '../../../src/interfaces/mirrors.ts';
 import type { Lineage } from '../../../src/data/live-copies/lineage.ts';
-import { readOrEmpty } from '../../lib/files/disk.ts';
+import { namesOf, unlessMissing } from '../../lib/files/disk.ts';
 import { hasCode } from '../../lib/files/system-calls.ts';
 import { Semaphore } from '../../lib/waiting/semaphore.ts';
 import { Lineages, type LineagesParts } from './lineages.ts';
 import type { FedFolder } from './lost-folders.ts';
 import type { FeedCount } from './mirror-service.ts';
+import { NEWER_COPY } from './feed-counts.ts';
 import { writeSmall } from './small-files.ts';
 
 type Shown = FedFolder & { readonly lineage: Lineage };
@@ -43,6 +46,8 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
   readonly #behind = new Map<string, number>();
   /** How often a count of each volume has risen, towards any holder. That changes its lineage. */
   readonly #raises = new Map<VolumeId, number>();
+  /** The holder's counts that could not be read. Null until they are needed. */
+  #damaged: Set<string> | null = null;
   readonly #turn = new Semaphore(1);
 
   constructor(parts: Parts) {
@@ -115,7 +120,10 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
   async findRollback(from: PeerId, counts: readonly FeedCount[]): Promise<VolumeId | null> {
     for (const { volume, source, count, lineage, isBeforeRound = false } of counts) {
       const held = this.#parts.engine.held().find((each) => each.volume === volume)?.instant?.source;
-      const isAtRisk = held === source;
+      const isUncounted = await this.isUncounted(volume);
+      if (isUncounted && held === source && count === 0) return volume;
+      if (isUncounted) await this.#keepUncounted(volume);
+      const isAtRisk = held === source && !isUncounted;
       if (!isAtRisk) await this.#keepIfAhead(volume, lineage);
       const seen = await this.#update(`${volume}.from.${from}`, (known) =>
         isAtRisk ? Math.max(known, isBeforeRound ? 0 : count) : count,
@@ -129,6 +137,11 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
       await (lineage ? this.lineages.receive(volume, source, from, lineage) : this.lineages.forget(volume));
     }
     return null;
+  }
+
+  /** On the holder: a count is damaged, so the mirror may be newer than any writer's files. */
+  async isUncounted(volume: VolumeId): Promise<boolean> {
+    return (await this.#damagedCounts(volume)).length > 0;
   }
 
   isBehind(source: string): boolean {
@@ -163,6 +176,21 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
 
   #raisesOf(folders: readonly FedFolder[]): number {
     return folders.reduce((sum, { volume }) => sum + (this.#raises.get(volume) ?? 0), 0);
+  }
+
+  async #damagedCounts(volume: VolumeId): Promise<readonly string[]> {
+    this.#damaged ??= await findDamagedCounts(this.#parts.dir);
+    return [...this.#damaged].filter((name) => name.startsWith(`${volume}.`));
+  }
+
+  async #keepUncounted(volume: VolumeId): Promise<void> {
+    const { dir, log, setAside } = this.#parts;
+    log.warn({ volume }, 'the count of a live copy is damaged, so its files become kept data');
+    await setAside(volume);
+    for (const name of await this.#damagedCounts(volume)) {
+      await writeSmall(join(dir, name), '0');
+      this.#damaged?.delete(name);
+    }
   }
 
   /** Before a round from other files than those of the mirror's instant. */
@@ -204,7 +232,7 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
       this.#raises.set(volume, (this.#raises.get(volume) ?? 0) + step);
       counts.push({ volume, source, count, isBeforeRound, lineage });
     }
-    await tell(to, counts, signal);
+    await tell(to, counts, signal).catch((error: unknown) => this.#explain(error, to, folders));
     for (const folder of lost) {
       await this.lineages.forgetPast(folder.volume);
       await lostFolders.accept(folder);
@@ -212,11 +240,28 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
     return counts.map(({ count }) => count);
   }
 
-  /** Returns the durable count. A full disk leaves it unchanged, because a move away from there must still work. */
+  /** The usual advice assumes that the copy is newer. */
+  async #explain(error: unknown, to: PeerId, folders: readonly FedFolder[]): Promise<never> {
+    if (!(error instanceof PlatformError) || error.resource !== NEWER_COPY) throw error;
+    for (const { volume } of folders) {
+      if ((await readCount(this.#parts.dir, `${volume}.to.${to}`)) !== null) continue;
+      throw new PlatformError(
+        'conflict',
+        'The record of what was copied is damaged, so Kith cannot tell which side is newer. If the app has its latest data, turn the copy off with `kith volumes:replicate NAME --off -a APP`, and then on again',
+        { resource: NEWER_COPY, cause: error },
+      );
+    }
+    throw error;
+  }
+
+  /**
+   * Returns the durable count. A full disk leaves it unchanged, because a move away from there must still work.
+   * A writer with a damaged count looks restored rather than empty, so that automatic failover gets a new mirror unattended.
+   */
   #update(name: string, change: (count: number) => number): Promise<number> {
     const { dir, closing, log } = this.#parts;
     return this.#turn.run(closing, async () => {
-      const known = this.#counts.get(name) ?? (Number.parseInt(await readOrEmpty(join(dir, name)), 10) || 0);
+      const known = this.#counts.get(name) ?? (await readCount(dir, name)) ?? (isOfHolder(name) ? 0 : 1);
       let count = change(known);
       try {
         const [path, text] = [join(dir, name), String(count)];
@@ -232,4 +277,21 @@ export class RollbackGuard implements Pick<MirrorEngine, 'feed'> {
       return count;
     });
   }
+}
+
+function isOfHolder(name: string): boolean {
+  return /^[^.]+\.from\.[^.]+$/.test(name);
+}
+
+/** 0 if the file is missing, and null if it is damaged. */
+async function readCount(dir: string, name: string): Promise<number | null> {
+  const text = (await unlessMissing(readFile(join(dir, name), 'utf8'))) ?? '0';
+  return /^\d{1,15}$/.test(text) ? Number(text) : null;
+}
+
+async function findDamagedCounts(dir: string): Promise<Set<string>> {
+  const damaged = new Set<string>();
+  for (const name of (await namesOf(dir)).filter(isOfHolder))
+    if ((await readCount(dir, name).catch(() => null)) === null) damaged.add(name);
+  return damaged;
 }

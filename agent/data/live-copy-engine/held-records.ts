@@ -1,8 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { z } from 'zod';
 import { replaceFile, syncFolder } from '../../../outside/replace.ts';
 import type { VolumeId } from '../../../src/ids.ts';
-import { unlessMissing } from '../../lib/files/disk.ts';
+import { jsonOrNull } from '../../../src/lib/text/json-or-null.ts';
+import { isUnreadable } from '../../lib/files/unreadable.ts';
 import { oneAtATime } from '../../lib/waiting/one-at-a-time.ts';
 
 export type JournalPlace = {
@@ -29,10 +31,21 @@ type StoredRecord = Omit<HeldRecord, 'journal'> & {
 };
 type Records = Map<VolumeId, HeldRecord>;
 
+const instantShape = z.object({ source: z.string(), at: z.number() }).nullable();
+const storedShape = z.object({
+  copy: z.string(),
+  through: z.number(),
+  instant: instantShape,
+  journal: z
+    .object({ id: z.string(), start: z.number(), applied: z.number(), instant: instantShape.optional() })
+    .optional(),
+});
+
 /** One file for all mirrors, so that one rename commits a round that has changed several volumes. */
 export class HeldRecords {
   readonly #path: string;
   #records: Records = new Map();
+  #wasWhole = true;
   readonly #noted = new Set<VolumeId>();
   readonly #inTurn = oneAtATime();
 
@@ -40,17 +53,22 @@ export class HeldRecords {
     this.#path = path;
   }
 
-  /** Without a readable file, no mirror has an instant. */
   async load(): Promise<void> {
-    const text = await unlessMissing(readFile(this.#path, 'utf8'));
+    const text = await readFile(this.#path, 'utf8').catch((error: unknown) =>
+      isUnreadable(error) ? null : Promise.reject(error),
+    );
     // The last agent may have died before it synced its rename. A broken disk must not keep this one from starting.
     if (text !== null) await syncFolder(dirname(this.#path)).catch(() => undefined);
-    try {
-      const stored = Object.entries(JSON.parse(text ?? '{}') as object) as [VolumeId, StoredRecord][];
-      this.#records = new Map(stored.map(([volume, record]) => [volume, fromStored(record)]));
-    } catch {
-      this.#records = new Map();
-    }
+    const found = z.record(z.string(), z.unknown()).safeParse(jsonOrNull(text ?? '')).data;
+    const stored = Object.entries(found ?? {}) as [VolumeId, StoredRecord][];
+    const whole = stored.filter(([, record]) => storedShape.safeParse(record).success);
+    this.#records = new Map(whole.map(([volume, record]) => [volume, fromStored(record)]));
+    this.#wasWhole = found !== undefined && whole.length === stored.length;
+  }
+
+  /** Whether `load` could read all records. Only then does the lack of one mean that its mirror has ended. */
+  get wasWhole(): boolean {
+    return this.#wasWhole;
   }
 
   get(volume: VolumeId): HeldRecord | undefined {

@@ -1,6 +1,6 @@
 import { appendFile, rename, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { syncFileSystem, syncFolder } from '../../../outside/replace.ts';
+import { makeFolderDurably, syncFileSystem, syncFolder } from '../../../outside/replace.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import type { BackupScope, HeldMirror, MirrorPart } from '../../../src/interfaces/mirrors.ts';
@@ -9,6 +9,9 @@ import { type Feeder, Mirror, type MirrorParts, now } from './mirror.ts';
 import { seedFiles } from './seed-files.ts';
 import { hurry } from './haste.ts';
 import { isPresent } from '../../lib/files/is-present.ts';
+
+/** No place in the ledger names this copy, so its folder never goes live by itself. */
+const NO_COPY = '0'.repeat(16);
 
 /** The mirrors on this peer. One exists if it has both a record and a folder of files. */
 export class Holder implements AsyncDisposable {
@@ -25,13 +28,28 @@ export class Holder implements AsyncDisposable {
   }
 
   async load(): Promise<void> {
+    const { records, log } = this.#parts;
+    const [ended, unknown]: [VolumeId[], VolumeId[]] = [[], []];
     for (const volume of (await namesOf(this.#dir)) as VolumeId[]) {
       const mirror = new Mirror(volume, join(this.#dir, volume), this.#parts);
-      if (this.#parts.records.get(volume) !== undefined && isPresent(join(mirror.dir, 'files'))) {
-        await mirror.load();
-        this.#mirrors.set(volume, mirror);
-      } else await this.#tidy(volume);
+      if (!isPresent(join(mirror.dir, 'files'))) ended.push(volume);
+      else if (records.get(volume) === undefined) (records.wasWhole ? ended : unknown).push(volume);
+      else
+        await mirror.load().then(
+          () => this.#mirrors.set(volume, mirror),
+          (err: unknown) => {
+            log.warn({ volume, err }, 'cannot read the journal of a live copy');
+            unknown.push(volume);
+          },
+        );
     }
+    // Tidying writes the records, after which the unknown files would pass for ended.
+    try {
+      for (const volume of unknown) await this.#keepUnknown(volume);
+    } catch (err) {
+      return log.error({ err }, 'failed to keep the files of a damaged live copy');
+    }
+    for (const volume of [...ended, ...unknown]) await this.#tidy(volume);
   }
 
   held(): readonly HeldMirror[] {
@@ -192,6 +210,16 @@ export class Holder implements AsyncDisposable {
     if (mirror === undefined)
       throw new PlatformError('unavailable', 'This host has no live copy of the volume');
     return mirror;
+  }
+
+  /** Without their record or journal, the files are no instant. But the writer may be gone, and they may be all that is left. */
+  async #keepUnknown(volume: VolumeId): Promise<void> {
+    const [dir, files] = [join(this.#dir, '../../.kept'), join(this.#dir, volume, 'files')];
+    const keptAt = join(dir, `${Date.now()}-${volume}.${NO_COPY}`);
+    await makeFolderDurably(dir);
+    await moveFolder(files, keptAt);
+    for (const each of [dir, dirname(files)]) await syncFolder(each);
+    this.#parts.log.warn({ volume, keptAt }, 'set the files of a damaged live copy aside');
   }
 
   /** Makes everything but the folder of files. */

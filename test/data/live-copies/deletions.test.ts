@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { askPeer } from '../../../agent/lib/peer-service/ask.ts';
 import { serve } from '../../../agent/lib/peer-service/serve.ts';
-import { tellCounts } from '../../../agent/data/live-copies/feed-counts.ts';
+import { rollbackError, tellCounts } from '../../../agent/data/live-copies/feed-counts.ts';
 import { FeedLoop } from '../../../agent/data/live-copies/feed-loop.ts';
 import { Lineages } from '../../../agent/data/live-copies/lineages.ts';
 import { LostFolders } from '../../../agent/data/live-copies/lost-folders.ts';
@@ -287,6 +287,31 @@ test('a live copy stays in place beside a writer without files, and is kept when
   expect(done).toEqual(['kept']);
 });
 
+test.for(['', '\0\0', 'null'])('a live copy whose count is %j is never overwritten', async (text) => {
+  const { parts, done } = await holder();
+  writeFileSync(join(parts.dir, `${VOLUME}.from.${A}`), text);
+  const guard = new RollbackGuard(parts as never);
+  expect(await guard.findRollback(A, [{ ...PART, count: 0 }])).toBe(VOLUME);
+  expect([done, guard.heldPosition(VOLUME, A)]).toEqual([[], 0]);
+  for (const count of [3, 4]) expect(await guard.findRollback(A, [{ ...PART, count }])).toBeNull();
+  expect([done, guard.heldPosition(VOLUME, A)]).toEqual([['kept'], 4]);
+});
+
+test('a writer with a damaged count does not claim that its files are older', async () => {
+  const { parts, guard, ledger } = await holder();
+  writeFileSync(join(parts.dir, `${VOLUME}.to.${B}`), '');
+  const writer = new RollbackGuard({
+    ...parts,
+    self: A,
+    engine: { feed: () => ({}) },
+    async tell(_to: PeerId, counts: never) {
+      if ((await guard.findRollback(A, counts)) !== null) throw rollbackError(ledger.view, A, VOLUME);
+    },
+  } as never);
+  const feed = writer.feed(B, [{ ...PART, copy: AT_B.copy, folder: parts.dir }]);
+  await expect(feed.round({ signal: parts.closing })).rejects.toThrow('cannot tell which side is newer');
+});
+
 test('a holder does not count a round before it has arrived', async () => {
   const { guard } = await holder();
   await guard.findRollback(A, [{ ...PART, count: 9, isBeforeRound: true }]);
@@ -311,8 +336,10 @@ test('a recovery inherits no rounds, a move freezes them, and a damaged note of 
     areCountsFrozen({ ...volume(), hold: 'move' }, AT_A.copy),
     areCountsFrozen(volume(), 'former'),
   ]).toEqual([true, true]);
-  writeFileSync(join(parts.dir, `${VOLUME}.lineage`), '{');
-  expect(await new Lineages(parts, async () => 5).isAhead(VOLUME, upTo(5))).toBe(true);
+  for (const text of ['{', '']) {
+    writeFileSync(join(parts.dir, `${VOLUME}.lineage`), text);
+    expect(await new Lineages(parts, async () => 5).isAhead(VOLUME, upTo(5))).toBe(true);
+  }
 });
 
 test.for<[string, (disk: string, image: string) => void, PeerId[]]>([

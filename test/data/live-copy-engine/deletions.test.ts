@@ -132,3 +132,20 @@ test.for(['gone', 'renewed'])('a failed drop is repeated, but spares a new copy:
   expect(cleanUp.isDue?.()).toBe(false);
   expect(readdirSync(held).includes(name)).toBe(name === 'renewed');
 });
+
+test.for(['', '{"unknown":null}'])(
+  'the files of a live copy are kept if the records are %j',
+  async (text) => {
+    const volume = `uncharted${text.length}`;
+    {
+      await using copy = mirrored(volume);
+      await copy.send('first');
+    }
+    await hosts.restart('b');
+    writeFileSync(join(hosts.dir, 'b/.mirrors/held.json'), text);
+    await hosts.restart('b');
+    expect(hosts.b.held()).toEqual([]);
+    const kept = readdirSync(join(hosts.dir, 'b/.kept')).find((name) => name.includes(volume));
+    expect(read(join(hosts.dir, 'b/.kept', `${kept}`))).toBe('first');
+  },
+);
