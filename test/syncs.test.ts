@@ -50,6 +50,9 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/boot/joining/finish-join.ts': 'await store.append',
     'agent/boot/joining/fresh-start.ts': 'replaceFileSync; await syncFolder; await syncFolder',
     'agent/boot/keep-leases.ts': 'await store.putRecord',
+    'agent/boot/mend-layout.ts': 'await makeFolderDurably; await replaceFile',
+    'agent/lib/files/set-aside.ts':
+      'await makeFolderDurably; await moveDurably; await replaceFile; await syncFolder; await replaceFile; syncFolder',
     'agent/boot/start-loop.ts': 'await store.append',
     'agent/deploys/builds/buildpacks/buildpack-store.ts': 'await replaceFolder',
     'agent/deploys/builds/buildpacks/layer-store.ts': 'await replaceFile',

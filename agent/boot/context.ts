@@ -20,6 +20,7 @@ import { loadSeed, openDataDir, type DataDir } from './data-dir.ts';
 import { describePeer } from './identity.ts';
 import { eraseIfDecided } from './joining/fresh-start.ts';
 import { takeNewIdentity } from './joining/join.ts';
+import { mendLayout } from './mend-layout.ts';
 import { OwnAddresses } from './network/own-addresses.ts';
 import { listenable } from './network/ports.ts';
 import { openStoreAndMesh, type StoreAndMesh } from './store-and-mesh.ts';
@@ -72,6 +73,7 @@ export async function openContext(
   const config = { ...options.config, host: await listenable(options.config.host) };
   const own = new OwnAddresses(config, log);
   const dir = await openDataDir(config.dir);
+  await mendLayout(dir.path, log);
   await eraseIfDecided(dir);
   await takeNewIdentity(dir);
   const setbacks = new HostSetbacks(join(dir.path, 'setbacks.json'), log);

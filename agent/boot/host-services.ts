@@ -21,6 +21,7 @@ import type { StackKeeper } from '../deploys/stack/stack-keeper.ts';
 import type { AgentContext } from './context.ts';
 import { feedRoutes, type RouteFeed } from './network/feed-routes.ts';
 import { openFloating, type Floating } from './network/floating-addresses.ts';
+import { replaceDamagedOrders } from './replace-damaged-orders.ts';
 import { prepareStack } from './stacks/prepare-stack.ts';
 import { openHostStacks, type HostStacks } from './stacks/host-stacks.ts';
 import { openHostDocker, type HostDocker } from './stacks/host-docker.ts';
@@ -86,6 +87,13 @@ export async function openHostServices(
   );
   const hostDocker = await openHostDocker(context, runtime.kind, dockerFailure, stacks);
   const router = parts.use(await openConfiguredRouter(context));
+  await replaceDamagedOrders({
+    dataDir: dir.path,
+    self: context.mesh.self,
+    view: context.view(),
+    orders: router.stopOrders,
+    log,
+  });
   const addressHolder = parts.use(
     new HelperHolder(networkHelper, { host: config.host, port: router.httpPort }),
   );

@@ -35,6 +35,9 @@ import { lastRouterPlaces } from '../../src/peer/routes/reach.ts';
 import type { UnkeptWatch } from '../data/volumes/unkept/unkept-watch.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
+import { setAsideProblems } from '../lib/files/set-aside.ts';
+import { keepOrderProblems } from '../data/volumes/unkept/keep-orders.ts';
+import { lostVoteProblems } from '../hosts/store/spare-records.ts';
 import { watchLoad } from './watch-load.ts';
 import { watchSystem } from '../monitoring/age/watch-system.ts';
 
@@ -110,6 +113,9 @@ export function createLocalPeer(
       ...knownProblems(),
       ...(await runChecks(name, {
         'old copies of databases': () => keptCopies(dir.path, name, fold.view),
+        'damaged files': () => setAsideProblems(dir.path, name),
+        'orders to keep data': () => keepOrderProblems(dir.path, name),
+        votes: () => lostVoteProblems(dir.spareRecords, name, fold.view),
         'unclear changes': () => unclearFiles(`${dir.path}/volumes`, name, fold.view),
         'damaged copies': () => damagedTakeovers(`${dir.path}/volumes`, name, fold.view),
       })),

@@ -8,6 +8,7 @@ import { Snapshots } from '../../hosts/snapshots/snapshots.ts';
 import { openStore } from '../../hosts/store/store.ts';
 import type { DataDir } from '../data-dir.ts';
 import { randomId } from '../past.ts';
+import { clearLeftovers } from '../../lib/files/set-aside.ts';
 
 const FOLDER = 'restore';
 
@@ -52,5 +53,5 @@ export async function useStagedLedger(dir: DataDir, name: string): Promise<void>
 
 /** Removes what an interrupted restore left behind. */
 export function removeStagedLedgers(dir: DataDir): Promise<void> {
-  return rm(join(dir.path, FOLDER), { recursive: true, force: true });
+  return clearLeftovers(dir.path, join(dir.path, FOLDER));
 }

@@ -1,5 +1,5 @@
 import { chmod, lstat, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { makeFolderDurably, moveDurably, syncFolder } from '../../../outside/replace.ts';
 import type { VolumeId } from '../../../src/ids.ts';
 import type { HeldCopy, TrashedCopy } from '../../../src/data/volumes/plan-volumes.ts';
@@ -10,6 +10,7 @@ import { folderBytes } from '../lib/folder-size.ts';
 import { finishSwaps } from './swap-entries.ts';
 import { deleteCopy, DELETING } from '../../lib/files/disk-copies.ts';
 import { isPresent } from '../../lib/files/is-present.ts';
+import { clearLeftovers } from '../../lib/files/set-aside.ts';
 
 /** Discarded copies can be recovered for this long. */
 const TRASH_KEPT_MS = 7 * 24 * 3_600_000;
@@ -44,7 +45,7 @@ export class VolumeFolders {
     const folders = new VolumeFolders(dir);
     const partial = join(dir, '.partial');
     if (isPresent(partial)) await finishSwaps(partial, onFailedRestore);
-    await rm(partial, { recursive: true, force: true });
+    await clearLeftovers(dirname(dir), partial);
     for (const name of ['.partial', '.arrived', '.trash']) {
       await makeFolderDurably(join(dir, name));
     }

@@ -3,7 +3,7 @@ import { chmod, lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { foreignError } from '../lib/foreign-files.ts';
 import type { Sandbox } from './sandbox/sandbox.ts';
-import { removeTree } from '../../lib/files/remove-tree.ts';
+import { clearLeftovers } from '../../lib/files/set-aside.ts';
 
 /** The folder for running builds. It is in the build root, next to the per-app caches. */
 export const WORK = '.work';
@@ -18,7 +18,7 @@ export async function openBuildRoot(dir: string, sandbox: Sandbox): Promise<stri
   // The build user must be able to traverse both folders, regardless of the umask.
   await chmod(root, 0o711);
   const work = join(root, WORK);
-  await removeTree(work);
+  await clearLeftovers(dir, work);
   await mkdir(work);
   await chmod(work, 0o711);
   return root;

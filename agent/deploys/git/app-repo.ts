@@ -75,7 +75,8 @@ async function forgetLocks(repo: string): Promise<void> {
 async function forgetTornRefs(repo: string): Promise<void> {
   for (const entry of await readdir(join(repo, 'refs'), { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name);
-    if (entry.isFile() && !/^[0-9a-f]{40}/.test(await readFile(path, 'utf8'))) await rm(path);
+    if (entry.isDirectory()) continue;
+    if (!entry.isFile() || !/^[0-9a-f]{40}/.test(await readFile(path, 'utf8'))) await rm(path);
   }
 }
 

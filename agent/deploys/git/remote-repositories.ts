@@ -22,6 +22,7 @@ import { mustGit, runGit, tryGit } from './git-process.ts';
 import type { Quarantine } from './git-process.ts';
 import type { PushParts } from './receive-push.ts';
 import { hostKeysIn, wayTo } from './remote-way.ts';
+import { clearLeftovers } from '../../lib/files/set-aside.ts';
 
 const CHECK_MS = 60_000;
 const FETCH_MS = 15 * 60_000;
@@ -44,7 +45,7 @@ export class RemoteRepositories implements Repositories {
 
   static async open(parts: PushParts, dir: string): Promise<RemoteRepositories> {
     const root = join(dir, 'git', 'incoming');
-    await rm(root, { recursive: true, force: true });
+    await clearLeftovers(dir, root);
     await mkdir(root, { recursive: true, mode: 0o700 });
     return new RemoteRepositories(parts, root);
   }

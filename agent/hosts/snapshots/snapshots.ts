@@ -117,7 +117,10 @@ export class Snapshots implements AsyncDisposable {
     await this.#current[Symbol.asyncDispose]();
     this.#current = snapshot;
     for (const name of await readdir(dir).catch(() => []))
-      if (name !== snapshot.name) await rm(join(dir, name), { recursive: true, force: true });
+      if (name !== snapshot.name)
+        await rm(join(dir, name), { recursive: true, force: true }).catch((err: unknown) =>
+          this.#parts.log.warn({ name, err }, 'failed to remove an old snapshot'),
+        );
   }
 
   async #catchUp(

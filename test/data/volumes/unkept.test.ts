@@ -11,7 +11,7 @@ import {
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { DataKeeper } from '../../../agent/data/volumes/unkept/data-keeper.ts';
-import { KeepOrders } from '../../../agent/data/volumes/unkept/keep-orders.ts';
+import { keepOrderProblems, KeepOrders } from '../../../agent/data/volumes/unkept/keep-orders.ts';
 import { VolumeFolders } from '../../../agent/data/volumes/volume-folders.ts';
 import { dynoFiles } from '../../../agent/dynos/runtimes/process/dyno-files.ts';
 import { leftProcessFiles, scanProcessFiles } from '../../../agent/dynos/runtimes/process/own-files.ts';
@@ -165,6 +165,20 @@ describe("keeping a dyno's files", () => {
     const orders = await KeepOrders.open(dir, () => {});
     await orders.set({ ...orders.of(DYNO)!, isMounted: true });
   }
+
+  test.for(['', 'null', '{"parts":7}'])(
+    'spares the dyno and holds its empty volume if the order is %j',
+    async (text) => {
+      const { dir, order, keeper, left } = await stage();
+      await (await keeper(null)).accept(order);
+      writeFileSync(join(dir, 'keeping', DYNO), text);
+      await expect((await keeper(left)).release(DYNO)).rejects.toThrow('its order is damaged');
+      const orders = await KeepOrders.open(dir, () => {});
+      const slots = [[{ volume: VOLUME }], []].map((volumes) => ({ ...order, volumes }) as never);
+      expect(slots.map((slot) => orders.holdsBack(slot))).toEqual([true, false]);
+      expect(await keepOrderProblems(dir, 'ash')).toMatchObject([{ id: 'keep_order_damaged' }]);
+    },
+  );
 
   test('spares the dyno until its files are in the volume, through failures and restarts', async () => {
     const { dir, order, keeper, left, live } = await stage();

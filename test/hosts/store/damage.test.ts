@@ -8,7 +8,7 @@ import { DataKeys } from '../../../agent/hosts/keys/data-keys.ts';
 import { mendLog } from '../../../agent/hosts/lib/level/log-file.ts';
 import { mendTable } from '../../../agent/hosts/lib/level/table-file.ts';
 import { mustBeComplete, storeProblems } from '../../../agent/hosts/store/damage-notes.ts';
-import { withSpareRecords } from '../../../agent/hosts/store/spare-records.ts';
+import { lostVoteProblems, withSpareRecords } from '../../../agent/hosts/store/spare-records.ts';
 import { openStore } from '../../../agent/hosts/store/store.ts';
 import type { Store } from '../../../src/interfaces/store.ts';
 import { emptyLedger, withStoredOps } from '../../../src/ledger/ledger.ts';
@@ -71,6 +71,27 @@ test('a flipped bit is corrected anywhere in a table, log or manifest', async ({
     });
     expect(wrong, kind).toEqual([]);
   }
+});
+
+test('a vote that both copies may have lost is never read, until the user says so', async ({ dir }) => {
+  const spare = join(dir.spareRecords, VOTE.replaceAll('/', '+'));
+  await truncate(spare);
+  expect(await contentOf(dir)).toMatchObject({ vote: 2 });
+  for (const path of [spare, await fileOf(dir, '.ldb')]) await truncate(path);
+  await expect(contentOf(dir)).rejects.toThrow('Both copies');
+  await rm(join(dir.store, 'INCOMPLETE'));
+  await expect(contentOf(dir)).rejects.toThrow('Both copies');
+  const view = { apps: new Map([['a', { name: 'shop', volumes: new Map([['volume', {}]]) }]]) };
+  expect(await lostVoteProblems(dir.spareRecords, 'ash', view as never)).toMatchObject([
+    { id: 'vote_lost', hint: expect.stringContaining(`${spare}.lost`) },
+  ]);
+  await rm(`${spare}.lost`);
+  await expect(contentOf(dir)).resolves.toBeDefined();
+});
+
+test('a damaged spare of the incarnation does not cost the votes', async ({ dir }) => {
+  for (const path of [join(dir.spareRecords, 'incarnation'), await fileOf(dir, '.log')]) await truncate(path);
+  expect(await contentOf(dir)).toMatchObject({ vote: 2 });
 });
 
 for (const [how, damage] of Object.entries(DAMAGES)) {

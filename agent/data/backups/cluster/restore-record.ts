@@ -5,6 +5,8 @@ import { replaceFile } from '../../../../outside/replace.ts';
 import { unlessMissing } from '../../../lib/files/disk.ts';
 import type { BackupParts } from '../parts.ts';
 import { hostsShape } from './unpack-cluster.ts';
+import { PlatformError } from '../../../../src/errors.ts';
+import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 
 const FILE = 'restored.json';
 const shape = z.object({
@@ -30,7 +32,12 @@ export async function writeRestoreRecord({ dir }: BackupParts, record: RestoreRe
 
 /** Null unless this host has restored its present cluster. */
 export async function readRestoreRecord({ dir, localPeer }: Reader): Promise<RestoreRecord | null> {
-  const text = await unlessMissing(readFile(join(dir.path, FILE), 'utf8'));
-  const record = text === null ? null : shape.parse(JSON.parse(text));
+  const path = join(dir.path, FILE);
+  const text = await unlessMissing(readFile(path, 'utf8'));
+  const record = text === null ? null : shape.safeParse(jsonOrNull(text)).data;
+  if (record === undefined)
+    throw new PlatformError('internal', `The record of the cluster's restore "${path}" is damaged`, {
+      hint: 'If the restore had finished, delete the file. Otherwise restore again into a new data directory',
+    });
   return record?.cluster === localPeer.view().cluster ? record : null;
 }

@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { PlatformError } from '../../../../src/errors.ts';
 import type { Store } from '../../../../src/interfaces/store.ts';
 import { isMadeFrom } from '../../../../src/peer/work.ts';
 import { freshVotes, type Votes } from '../../../../src/data/roles/ballot.ts';
@@ -11,6 +12,7 @@ import { votesShape } from './vote-shapes.ts';
 
 /** Fills only while the disk hangs. The oldest events are then dropped, and their senders repeat them. */
 const INBOX_MAX = 200;
+const READ_AGAIN_MS = 5_000;
 
 type Tick = { readonly tag: 'tick' };
 
@@ -70,8 +72,9 @@ export class VotesKeeper<
 
   /** Resolves when the world has ended. */
   async run(): Promise<void> {
-    const { key, store, world: worldOf, restore, perform, follow, log } = this.#parts;
-    const stored = votesShape.nullish().parse(await store.getRecord(key));
+    const { world: worldOf, restore, perform, follow, log } = this.#parts;
+    const stored = await this.#read();
+    if (stored === 'ended') return;
     try {
       for (let world = worldOf(); world !== null; world = worldOf()) {
         const before = this.#state ?? restore(stored ?? freshVotes(world.published), world.now);
@@ -92,6 +95,23 @@ export class VotesKeeper<
       this.#state = null;
       this.#changes.announce();
     }
+  }
+
+  /** Waits while the votes cannot be read, because a voter that began afresh could break its promises. */
+  async #read(): Promise<Votes | null | undefined | 'ended'> {
+    const { key, store, world, log } = this.#parts;
+    for (let isFirst = true; world() !== null; isFirst = false) {
+      try {
+        return votesShape.nullish().parse(await store.getRecord(key));
+      } catch (err) {
+        if (!(err instanceof PlatformError)) throw err;
+        if (isFirst) log.error({ key, err }, 'cannot read a vote');
+        await this.when(() => world() === null, { withinMs: READ_AGAIN_MS });
+        // Their senders have long given up.
+        this.#inbox.length = 0;
+      }
+    }
+    return 'ended';
   }
 
   async #rest(state: State, world: World, signs: readonly unknown[]): Promise<void> {

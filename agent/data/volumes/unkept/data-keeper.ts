@@ -103,6 +103,7 @@ export class DataKeeper {
 
   /** Call before a dyno is removed. Rejects while its files are still needed. */
   async release(dyno: DynoId): Promise<void> {
+    if (this.#parts.orders.isDamaged(dyno)) throw refusal('its order is damaged', 'See `kith doctor`');
     if (this.#parts.orders.of(dyno) === undefined || (await this.#save(dyno))) return;
     throw new PlatformError('unavailable', 'Cannot copy the data of a dyno that is still running');
   }

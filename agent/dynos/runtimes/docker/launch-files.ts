@@ -1,6 +1,8 @@
 import { accessSync, constants } from 'node:fs';
 import { chmod, chown, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { z } from 'zod';
+import { jsonOrNull } from '../../../../src/lib/text/json-or-null.ts';
 import { replaceFile } from '../../../../outside/replace.ts';
 import { DYNO_UID } from '../../../../src/dynos/containers/users.ts';
 import type { DynoFile, VolumeMount } from '../../../../src/interfaces/runtime.ts';
@@ -17,6 +19,8 @@ export type LogPosition = {
 };
 
 export const LOG_START: LogPosition = { seq: 0, since: '' };
+
+const positionsShape = z.array(z.object({ seq: z.number(), since: z.string() }));
 
 /** Enough history to cover the lines that a crashed agent had reported but not yet recorded. */
 const POSITIONS_MAX = 16;
@@ -109,12 +113,9 @@ export class LaunchFiles {
   }
 
   async #positions(dyno: string): Promise<readonly LogPosition[]> {
-    try {
-      return JSON.parse(await readFile(join(this.#positionsDir, dyno), 'utf8')) as readonly LogPosition[];
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT' || error instanceof SyntaxError) return [];
-      throw error;
-    }
+    // Without them, the log is read from its start.
+    const found = jsonOrNull(await readFile(join(this.#positionsDir, dyno), 'utf8').catch(() => ''));
+    return positionsShape.safeParse(found).success ? (found as readonly LogPosition[]) : [];
   }
 }
 

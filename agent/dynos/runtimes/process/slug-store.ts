@@ -172,8 +172,9 @@ export class SlugStore {
     return join(this.#dir, name);
   }
 
+  /** A damaged entry may refuse to go. Nothing uses an unfinished folder, and the next start tries again. */
   async #remove(name: string): Promise<void> {
-    await removeTree(this.#path(name));
+    await removeTree(this.#path(name)).catch(() => undefined);
   }
 }
 

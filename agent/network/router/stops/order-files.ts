@@ -15,17 +15,28 @@ export async function removeOrder(dir: string, id: string): Promise<void> {
   await syncFolder(join(dir, 'router'));
 }
 
-/** Skips a damaged file, which must not keep the agent from starting. */
+/** Skips the files that `damagedOrders` names. */
 export async function readOrders(dir: string): Promise<readonly StopOrder[]> {
-  const names = (await readdir(join(dir, 'router'))).filter((name) => NAME.test(name));
-  const read = await Promise.allSettled(
-    names.map(async (name) => JSON.parse(await readFile(join(dir, 'router', name), 'utf8')) as StopOrder),
-  );
-  return read.flatMap((each) => (each.status === 'fulfilled' && isWhole(each.value) ? each.value : []));
+  return (await readAll(dir)).flatMap(({ order }) => order ?? []);
 }
 
-function isWhole(order: Partial<StopOrder> | null): boolean {
-  return typeof order?.id === 'string' && (order.volumes === 'all' || Array.isArray(order.volumes));
+/** Returns paths from the data directory. */
+export async function damagedOrders(dir: string): Promise<readonly string[]> {
+  return (await readAll(dir)).flatMap(({ name, order }) => (order === null ? join('router', name) : []));
+}
+
+async function readAll(dir: string): Promise<readonly { name: string; order: StopOrder | null }[]> {
+  const names = (await readdir(join(dir, 'router'))).filter((name) => NAME.test(name));
+  return Array.fromAsync(names, async (name) => {
+    const order = await readFile(join(dir, 'router', name), 'utf8')
+      .then((text) => JSON.parse(text) as Partial<StopOrder> | null)
+      .catch(() => null);
+    return { name, order: isWhole(order) && name === `stop-${order.id}.json` ? order : null };
+  });
+}
+
+function isWhole(order: Partial<StopOrder> | null): order is StopOrder {
+  return typeof order?.by === 'string' && (order.volumes === 'all' || Array.isArray(order.volumes));
 }
 
 function pathOf(dir: string, id: string): string {

@@ -311,6 +311,34 @@ export const HOST_KINDS = {
       hint: `Check that host's disk. Then delete "${path}"`,
     }),
   },
+  files_set_aside: {
+    subject: 'host',
+    severity: 'info',
+    describe: ({ host, path, names }: Given<'host' | 'path'> & { readonly names: string }) => ({
+      what: `"${host}" found damaged files in its data directory, and has set them aside: ${names}`,
+      hint: `Check that host's disk. If its apps have their data, delete "${path}"`,
+    }),
+  },
+  vote_lost: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: HOST_ALARM,
+    describe: ({ host, app, path }: Given<'host' | 'app' | 'path'>) => ({
+      about: [host, app],
+      what: `"${host}" has lost its vote on which copy of the data of "${app}" may write, and takes no part in that`,
+      hint: `Check that host's disk. Once \`kith peers\` shows all hosts alive, delete "${path}"`,
+    }),
+  },
+  keep_order_damaged: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: HOST_ALARM,
+    describe: ({ host, id, path }: Given<'host' | 'id' | 'path'>) => ({
+      about: [host, id],
+      what: `"${host}" cannot read its order to move a dyno's data into a volume. It keeps that dyno's files, and starts no dyno on a volume that was empty`,
+      hint: `Copy the data to the volume from the container or the folder in keeper/dynos that has "${id}" in its name. Then delete "${path}", and restart the agent`,
+    }),
+  },
   link_cut: {
     subject: 'cluster',
     severity: 'warning',
