@@ -10,6 +10,7 @@ import type { HostServices } from './host-services.ts';
 import { portsOfSlot } from '../../src/peer/routes/route-dyno-ports.ts';
 import { pause } from '../lib/waiting/pause.ts';
 import { frontPageOf } from './front-page-of.ts';
+import { keepStandbyImages } from './keep-standby-images.ts';
 import { frontPageStatus } from '../dynos/health/front-page.ts';
 
 /** Divides the effects on formation dynos between the health checks and the dyno manager. */
@@ -55,6 +56,10 @@ export function performDynoEffects(agent: AgentContext & HostServices, dynos: Dy
     unproven.delete(dyno);
     dynos.remove(dyno);
   });
-  loop.perform('warm', ({ slot }) => dynos.warm(slot));
+  const keepImage = runtime.kind === 'docker' ? keepStandbyImages(agent, dynos) : null;
+  loop.perform('warm', ({ slot }) => {
+    dynos.warm(slot);
+    keepImage?.(slot);
+  });
   return unproven;
 }

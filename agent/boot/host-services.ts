@@ -80,6 +80,8 @@ export async function openHostServices(
           startOver: () => context.startOver('stay'),
           // A host that names its home shares its other networks with strangers.
           ...(config.home != null && { closePorts: closeDynoPorts(networkHelper, context.chores) }),
+          mendStack: async () =>
+            (await import('./stacks/mend-stack.ts')).mendStack(context, stacks.base, blobs),
           onFallback: (cause) => {
             dockerFailure = cause;
           },

@@ -225,7 +225,7 @@ export class DynoManager {
   /** Like `warm`, for a caller that waits. */
   prefetch(slot: WantedSlot): Promise<void> {
     // A derived signal, because Node warns about many listeners on one.
-    return this.#prefetches.prepare(this.#preparation(slot), AbortSignal.any([this.#parts.closing]));
+    return this.#prefetches.prepare(this.#preparation(slot, 'idle'), AbortSignal.any([this.#parts.closing]));
   }
 
   async #fetch(life: DynoLife, lane: Lane): Promise<void> {
@@ -267,10 +267,12 @@ export class DynoManager {
 
   async #prepareNext(dyno: DynoId, next: WantedSlot): Promise<void> {
     const { closing, report } = this.#parts;
-    const failure = await this.#starts.prepare(this.#preparation(next), AbortSignal.any([closing])).then(
-      () => ({}),
-      (error: unknown) => ({ problem: messageOf(error) }),
-    );
+    const failure = await this.#starts
+      .prepare(this.#preparation(next, 'idle'), AbortSignal.any([closing]))
+      .then(
+        () => ({}),
+        (error: unknown) => ({ problem: messageOf(error) }),
+      );
     if (!closing.aborted) report(dyno, { tag: 'nextPrepared', slug: filesKey(next), ...failure });
   }
 

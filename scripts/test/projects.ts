@@ -19,7 +19,8 @@ const CHANGES_GLOBALS =
   /process\.env\[[^\]]*\] \?*= |stubEnv|stubGlobal|useFakeTimers|trustedIdentity|process\.(chdir|umask)|spyOn\((process|Date|Math|performance|globalThis|\w+\.prototype)\b/;
 
 /** These start a separate Docker Engine, and run no dyno in the host's. */
-const STARTS_ENGINE = /^test\/docker\/(disk-|engine-death|firewall-check|network-modes|restore|stack-build)/;
+const STARTS_ENGINE =
+  /^test\/docker\/(damaged-|disk-|engine-death|firewall-check|network-modes|restore|stack-build)/;
 
 export function projectOf(file: string): Project {
   const text = textOf(file);

@@ -95,6 +95,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'browser/running',
     'cluster/{formation,health,inside,jobs,lifecycle,policies,run,sleep}',
     'docker/{cluster,containers,disk-*,docker-runtime,engine-death*,health,isolation,run-in-container,toolbox}',
+    'docker/damaged-images',
     'dynos/runtimes/{keeper,process-runtime}',
     'sim/{jobs,memory,near-database,patches,sleep}',
   ],

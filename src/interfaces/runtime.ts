@@ -259,8 +259,8 @@ export interface Runtime extends AsyncDisposable {
   shutdown(): Promise<void>;
 }
 
-/** A reason to check an unpacked slug for damage, or to unpack it again. */
-export type SlugDoubt = 'restart' | 'crashing';
+/** A reason to check an unpacked slug for damage. `idle`: no app is down meanwhile, but one will rely on the slug. */
+export type SlugDoubt = 'idle' | 'restart' | 'crashing';
 
 export type RuntimeStorage = {
   readonly folder: string;

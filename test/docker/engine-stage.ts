@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { pino } from 'pino';
 import { openDockerRuntime } from '../../agent/dynos/runtimes/docker/docker-runtime.ts';
+import type { EngineKind } from '../../scripts/lib/current-engine.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import type { BlobId } from '../../src/ids.ts';
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
@@ -15,6 +16,7 @@ import { OwnEngine, type OwnDisk } from './own-engine.ts';
 
 type StageOptions = {
   readonly disk?: OwnDisk;
+  readonly kind?: EngineKind;
   /** Disk limit per dyno. */
   readonly dynoDiskMiB?: number;
 };
@@ -36,10 +38,10 @@ export class EngineStage implements AsyncDisposable {
     this.#parts = parts;
   }
 
-  static async open({ disk, dynoDiskMiB }: StageOptions = {}): Promise<EngineStage> {
+  static async open({ disk, dynoDiskMiB, kind }: StageOptions = {}): Promise<EngineStage> {
     await using parts = new AsyncDisposableStack();
     const { path: dir } = parts.use(await tempDir('kith-engine-'));
-    const engine = parts.use(await OwnEngine.start(join(dir, 'engine'), disk));
+    const engine = parts.use(await OwnEngine.start(join(dir, 'engine'), disk, kind));
     const runtime = await openRuntimeOn(engine, join(dir, 'data'), dynoDiskMiB);
     parts.defer(() => runtime.shutdown());
     const stage = new EngineStage(dir, engine, runtime, parts.move());

@@ -16,6 +16,7 @@ import type { WantedSlot } from '../../../src/dynos/placement/types.ts';
 import { knownSlots } from '../../../src/dynos/placement/wanted.ts';
 import type { MirrorFact } from '../../../src/lib/reports/mirror.ts';
 import { UNTIL_STUCK, type KeptChore } from '../../lib/chores/chore-types.ts';
+import { STANDBY_LOOK_MS } from '../../lib/standby-look.ts';
 import type { Chores } from '../../lib/chores/chores.ts';
 import type { MirrorKeepers } from './mirror-keepers.ts';
 import type { Feeds, FeedsParts } from './feeds.ts';
@@ -114,7 +115,7 @@ export class MirrorUpkeep {
         `prepare ${type} of "${localPeer.view().apps.get(app)?.name}" for a failover`,
       inputsOf: ({ slug, app }) => [slug, stackImagesOf(localPeer.view(), app)],
       run: (slot) => this.#prepare(slot),
-      everyMs: ({ slug }) => (this.#awaited.has(slug) ? AGAIN_MS : Infinity),
+      everyMs: ({ slug }) => (this.#awaited.has(slug) ? AGAIN_MS : STANDBY_LOOK_MS),
       retry: AGAIN,
       withinMs: UNTIL_STUCK,
     });

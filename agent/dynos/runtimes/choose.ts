@@ -18,6 +18,8 @@ export type RuntimeOptions = Omit<DockerRuntimeOptions, 'stackImage' | 'host' | 
   readonly stackImage?: string;
   /** How long `auto` waits for the Engine if this peer last used Docker. */
   readonly engineWaitMs?: number;
+  /** Called once if Docker fails. Resolves to true if it has mended the stack, so that a second attempt may succeed. */
+  readonly mendStack?: () => Promise<boolean>;
   /** Receives the error that makes `auto` fall back to processes. */
   readonly onFallback?: (cause: unknown) => void;
 } & Pick<ProcessRuntimeOptions, 'closePorts'>;
@@ -48,7 +50,12 @@ async function openChosen(
   try {
     // Imported lazily, so that peers that do not use Docker spend no memory on its client library.
     const { openDockerRuntime } = await import('./docker/docker-runtime.ts');
-    const runtime = await openDockerRuntime({ ...options, stackImage, isTried: false });
+    const open = (): Promise<Runtime> => openDockerRuntime({ ...options, stackImage, isTried: false });
+    const runtime = await open().catch(async (error: unknown) => {
+      // The first error says more than a failure to mend.
+      if ((await options.mendStack?.().catch(() => false)) !== true) throw error;
+      return await open();
+    });
     log.info({ runtime: 'docker', isolation: runtime.isolation }, 'dynos run in containers');
     return runtime;
   } catch (cause) {

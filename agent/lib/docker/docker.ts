@@ -9,6 +9,11 @@ export function isAlive(state: string): boolean {
   return state === 'running' || state === 'paused';
 }
 
+/** A container's id as `docker ps` shows it. */
+export function shortId(id: string): string {
+  return id.slice(0, 12);
+}
+
 /** A progress message from a build, pull or import. */
 export type EngineMessage = {
   readonly stream?: string;

@@ -97,6 +97,11 @@ export function statusOf(error: unknown): number | null {
   return (error as { statusCode?: number } | null)?.statusCode ?? null;
 }
 
+/** Whether the Engine has answered with an error, so that the fault may lie with the one object that was named. */
+export function isRefusal(error: unknown): boolean {
+  return statusOf(error) !== null;
+}
+
 /** The Engine's error message without the text that the client library adds. */
 export function reasonOf(error: unknown): string {
   const { json, message, code } = error as { json?: { message?: string }; message?: string; code?: string };
@@ -155,6 +160,12 @@ export function inspectContainer(
 /** For `catch`: null if the Engine has no such object. */
 export function nullIfNotFound(error: unknown): null {
   if (statusOf(error) === 404) return null;
+  throw error;
+}
+
+/** For `catch`: null if the Engine lacks the object, or has a damaged one. */
+export function nullIfRefused(error: unknown): null {
+  if (isRefusal(error)) return null;
   throw error;
 }
 

@@ -66,7 +66,7 @@ export async function heldLayers(engine: Engine, diffs: readonly string[], excep
       .getImage(Id)
       .inspect()
       .catch(() => null);
-    const theirs = (await within(STALL_MS, 'a request to inspect an image', asking))?.RootFS.Layers ?? [];
+    const theirs = (await within(STALL_MS, 'a request to inspect an image', asking))?.RootFS?.Layers ?? [];
     const differing = diffs.findIndex((diff, at) => diff !== theirs[at]);
     held = Math.max(held, differing === -1 ? diffs.length : differing);
   }

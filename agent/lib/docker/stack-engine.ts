@@ -9,9 +9,11 @@ import { oneAtATime } from '../waiting/one-at-a-time.ts';
 import { unlessAborted } from '../waiting/unless-aborted.ts';
 import { LARGE_CHUNKS } from '../archives/zstd-files.ts';
 import { followAnswer } from './docker.ts';
-import { findEngine, nullIfNotFound, within } from './engine.ts';
+import { discardImages, whyUnusable, type TestLabels } from './damaged-images.ts';
+import { findEngine, isRefusal, nullIfNotFound, statusOf, within } from './engine.ts';
 import { helperName } from './helper-name.ts';
 import { sendArchive } from './send-archive.ts';
+import { madeUnique } from './unique-layer.ts';
 
 /** A Docker image. `blob` is the value of its `STACK_LABEL`. */
 export type EngineImage = { readonly blob: string | null };
@@ -31,6 +33,8 @@ const ASK_MS_MAX = 60_000;
 /** Dynos, builds and the stack keeper all want a new stack at once. The first imports it, and the others find it. */
 const inTurn = oneAtATime();
 let latest: { readonly blob: string; readonly unpacking: Promise<void> } | undefined;
+/** Blobs whose image was damaged. The Engine would reuse its layer for an ordinary import. */
+const damaged = new Set<string>();
 
 /** The containerd store shows an image while it is still unpacking it. Using it then would unpack it twice. */
 export async function endOfImport(blob: string): Promise<void> {
@@ -50,11 +54,45 @@ export class StackEngine {
     this.#docker = docker;
   }
 
-  /** Null when the Engine has no image of this name. */
+  /** Null when the Engine has no image of this name, or cannot read it. */
   async image(name: string): Promise<EngineImage | null> {
-    const inspecting = this.#docker.getImage(name).inspect().catch(nullIfNotFound);
-    const found = await within(ASK_MS_MAX, 'a request to inspect the stack image', inspecting);
-    return found === null ? null : { blob: found.Config.Labels?.[STACK_LABEL] ?? null };
+    const found = await this.#inspect(name);
+    return found === 'unreadable' ? null : found;
+  }
+
+  /** Takes Kith's names from a blob's damaged image, and from all images that are built on it. */
+  async discard(blob: string): Promise<void> {
+    damaged.add(blob);
+    const listing = this.#docker.listImages({ filters: { label: [`${STACK_LABEL}=${blob}`] } });
+    const images = await within(ASK_MS_MAX, 'a request to list images', listing);
+    const names = images.flatMap(({ RepoTags }) => RepoTags ?? []);
+    await discardImages(
+      this.#docker,
+      names.filter((name) => /^kith\/(?:stack|layer|slug):/.test(name)),
+    );
+  }
+
+  /** @returns why the Engine could not use the image, or null if it can or lacks it */
+  async discardIfUnusable(name: string, labels: TestLabels): Promise<string | null> {
+    // A test during an import would unpack the image a second time.
+    await Promise.allSettled([latest?.unpacking]);
+    const found = await this.image(name);
+    const why = found === null ? null : await whyUnusable(this.#docker, name, labels);
+    if (why === null) return null;
+    if (found?.blob != null) await this.discard(found.blob);
+    await discardImages(this.#docker, [name]);
+    return why;
+  }
+
+  async #inspect(name: string): Promise<EngineImage | 'unreadable' | null> {
+    try {
+      const inspecting = this.#docker.getImage(name).inspect();
+      const found = await within(ASK_MS_MAX, 'a request to inspect the stack image', inspecting);
+      return { blob: found.Config?.Labels?.[STACK_LABEL] ?? null };
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      return statusOf(error) === 404 ? null : 'unreadable';
+    }
   }
 
   /** Containers keep an image that they use. */
@@ -74,8 +112,9 @@ export class StackEngine {
     const listing = this.#docker.listImages({ filters: { reference } });
     const images = await within(ASK_MS_MAX, 'a request to list images', listing);
     const found = images.find(({ Labels }) => Labels?.[STACK_LABEL] === blob);
-    if (found !== undefined) await this.tag(found.Id, name);
-    return found !== undefined;
+    if (found === undefined || (await this.image(found.Id)) === null) return false;
+    await this.tag(found.Id, name);
+    return true;
   }
 
   /** Creates an image from a `.tar.zst` of a root file system, unless the Engine has it under another name. */
@@ -91,8 +130,13 @@ export class StackEngine {
       const former = (await this.image(name))?.blob ?? blob;
       if (former !== blob) await this.tag(name, rootName(FORMER, former));
       if (await this.reuse(name, blob)) return;
+      if ((await this.#inspect(name)) === 'unreadable') {
+        await this.discard(blob);
+        await discardImages(this.#docker, [name]);
+      }
       latest = { blob, unpacking: this.#unpack(name, blob, path, signal, onProgress) };
       await latest.unpacking;
+      damaged.delete(blob);
     });
     await unlessAborted(importing, signal);
   }
@@ -110,7 +154,8 @@ export class StackEngine {
     const tar = createZstdDecompress(LARGE_CHUNKS);
     file.on('error', (error) => tar.destroy(error));
     try {
-      await sendArchive(file.pipe(tar), async (body) => {
+      const open = (): Readable => file.pipe(tar);
+      await sendArchive((damaged.has(blob) ? await madeUnique(open) : open)(), async (body) => {
         const progress = await this.#docker.importImage(body, {
           ...splitName(name),
           changes: [`LABEL ${STACK_LABEL}=${blob}`, 'CMD ["bash"]'],

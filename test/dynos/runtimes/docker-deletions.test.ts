@@ -11,6 +11,7 @@ import { LaunchFiles } from '../../../agent/dynos/runtimes/docker/launch-files.t
 import { Sidecars } from '../../../agent/dynos/runtimes/docker/networks/sidecars.ts';
 import { leaveEngine } from '../../../agent/dynos/runtimes/docker/own-containers.ts';
 import { leftContainerFiles } from '../../../agent/dynos/runtimes/docker/own-files.ts';
+import { Removals } from '../../../agent/dynos/runtimes/docker/removals.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 import { testChores } from '../../helpers/chores.ts';
 import { eventually } from '../../helpers/eventually.ts';
@@ -59,7 +60,7 @@ function setUp() {
   const networkHolders = { isBusy: false, has: () => false, fill: () => {} };
   return {
     removed,
-    parts: { ...parts, helper: { engine: parts.engine } },
+    parts: { ...parts, helper: { engine: parts.engine }, removals: new Removals(parts as never) },
     networkHolders,
     dynos: new KnownDynos(),
     images: { isBusy: false },
@@ -96,6 +97,23 @@ test('housekeeping goes on without the rules for internal ports, and restores th
   await new Housekeeping(host as never).reconcile();
   expect(host.removed).toEqual(['unstarted']);
   await eventually(() => tries === 3);
+});
+
+test('a container that the Engine cannot remove holds up no other, and goes later', async () => {
+  using _ = asOrdinaryUser();
+  const host = setUp();
+  let isStuck = true;
+  host.parts.engine.getContainer = (id) => ({
+    async remove() {
+      if (id === 'web' && isStuck) throw Object.assign(new Error('device is busy'), { statusCode: 500 });
+      return host.removed.push(id);
+    },
+  });
+  host.dynos.adopt([]);
+  await new Housekeeping(host as never).reconcile();
+  expect(host.removed).toEqual(['guard', 'unstarted', 'files']);
+  isStuck = false;
+  await eventually(() => host.removed.includes('web'));
 });
 
 test('a peer that leaves the Engine removes nothing while it has dynos there', async () => {
@@ -175,10 +193,17 @@ test("a stopped dyno's file counts as absent only if the Engine can open the con
   const notFound = Object.assign(new Error('no such file'), { statusCode: 404 });
   const read = (...answers: unknown[]) => {
     const next = async () => answers.shift() ?? Promise.reject(notFound);
-    return leftContainerFiles({ getArchive: next, infoArchive: next } as never)('/app/a.db', 'file');
+    const container = { id: 'c0ffee', getArchive: next, infoArchive: next, inspect: async () => ({}) };
+    return leftContainerFiles(container as never)('/app/a.db', 'file');
   };
   const root = { resume: () => {} };
   expect(await read(null, root, 'archive')).toBe('archive');
   expect(await read(null, root, null)).toBeNull();
-  await expect(read(null, null, null)).rejects.toBe(notFound);
+  await expect(read(null, null, null)).rejects.toMatchObject({ cause: notFound });
+});
+
+test('a damaged container that shows only some of its files stays, and is named', async () => {
+  const inspect = () => Promise.reject(Object.assign(new Error('invalid argument'), { statusCode: 500 }));
+  const files = leftContainerFiles({ id: 'c0ffee', inspect, getArchive: async () => 'a part' } as never);
+  await expect(files('/data', 'folder')).rejects.toThrow('docker cp c0ffee:/data');
 });

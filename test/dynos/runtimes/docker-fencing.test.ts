@@ -6,6 +6,7 @@ import { LABEL } from '../../../agent/dynos/runtimes/docker/labels.ts';
 import { NetworkHolders } from '../../../agent/dynos/runtimes/docker/networks/network-holders.ts';
 import { DYNO_UID } from '../../../src/dynos/containers/users.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
+import { Removals } from '../../../agent/dynos/runtimes/docker/removals.ts';
 import { dynoSpec } from './dyno-spec.ts';
 import { testChores } from '../../helpers/chores.ts';
 
@@ -53,7 +54,7 @@ async function make(more: object, untilArmed = async () => {}) {
   const slug = { id: 'slug', format: 'container' in more ? 'image' : 'slug' } as never;
   const lending = 'lender' in more ? { container: 'vpn', hostname: 'vpn', hostsFile: '/hosts' } : null;
   const maker = new DynoMaker({
-    parts,
+    parts: { ...parts, removals: new Removals(parts as never) },
     images: { prepared: async () => 'image', withFolders: async () => 'image' },
     networkHolders: new NetworkHolders(parts as never),
     sidecars: { lendingFor: async () => lending, untilArmed },

@@ -7,7 +7,7 @@ import { pause } from '../../../lib/waiting/pause.ts';
 import type { HeldStdio } from './output/container-stdio.ts';
 import { AskAgain, DynoLog } from './output/dyno-log.ts';
 import { openLog } from './output/open-log.ts';
-import { inspectContainer, statusOf, within } from '../../../lib/docker/engine.ts';
+import { inspectContainer, isRefusal, statusOf, within } from '../../../lib/docker/engine.ts';
 import type { LogPosition } from './launch-files.ts';
 import { ALIVE_MS, watchAddress } from '../lib/watch-address.ts';
 import { watchHostKills } from '../../../lib/processes/memory-kills.ts';
@@ -20,7 +20,9 @@ const LAST_OUTPUT_WAITS_MAX = 6;
 const ASK_MS_MAX = 10_000;
 /** A container that still runs this long after a kill for memory has lost only a worker. */
 const SURVIVAL_MS = 5_000;
-const KILLED = 137;
+/** An Engine that shuts down answers with errors only briefly. One that goes on has a damaged container. */
+const REFUSALS_MAX = 6;
+export const KILLED = 137;
 
 type Exit = NonNullable<FoundDyno['exited']>;
 
@@ -245,13 +247,14 @@ export class DockerDyno {
   }
 
   async #exit(): Promise<Exit> {
-    while (!this.#closing.signal.aborted) {
+    for (let refusals = 0; refusals < REFUSALS_MAX && !this.#closing.signal.aborted;) {
       try {
         const { State } = await inspectContainer(this.parts.container, ASK_MS_MAX);
         const outOfMemory = (State.OOMKilled || this.#hadOom) && State.ExitCode !== 0;
         return { status: State.ExitCode, signal: null, outOfMemory };
       } catch (error) {
         if (statusOf(error) === 404) break;
+        if (isRefusal(error)) refusals += 1;
         await pause(FOLLOW_AGAIN_MS, this.#closing.signal);
       }
     }

@@ -8,7 +8,7 @@
  *    (docker-groups.ts) and the ports in host-access/. firewall-check/ restores these rules, and finds other firewalls
  *    that are in the way. network-keeper.ts rebuilds a damaged network, and follow-resolver.ts updates name servers.
  * 3. slug-images.ts builds an image from the stack, the shared layers and the slug, once per Engine. A release that
- *    is already an image is loaded unchanged (load-image.ts).
+ *    is already an image is loaded as it is (load-image.ts). A damaged image is made again (image-cache.ts).
  * 4. dyno-maker.ts takes a spare network (network-holders.ts) and creates the container (container-spec.ts), with a
  *    disk limit if the Engine supports one (disk-quota.ts, quota-watch.ts). Slugs read config vars from a file, hidden
  *    from `docker inspect` (wrapper.ts). Images have no wrapper and get them from the Engine.
@@ -39,7 +39,7 @@ import type {
 } from '../../../../src/interfaces/runtime.ts';
 import type { SlugFiles } from '../../../../src/interfaces/slug-files.ts';
 import { isAlive } from '../../../lib/docker/docker.ts';
-import { engineError, unlessGone, within } from '../../../lib/docker/engine.ts';
+import { engineError, isRefusal, unlessGone, within } from '../../../lib/docker/engine.ts';
 import { containerWriter, writableFolders } from '../freezing/container-writer.ts';
 import { DynoFreezer } from '../freezing/dyno-freezer.ts';
 import { MapsHelper } from '../freezing/maps-helper.ts';
@@ -58,7 +58,7 @@ import { Housekeeping } from './housekeeping.ts';
 import { signalInside } from './inside.ts';
 import { KnownDynos } from './known-dynos.ts';
 import { LABEL } from './labels.ts';
-import { discardDyno, leaveEngine, ownContainers, removeContainer } from './own-containers.ts';
+import { discardDyno, leaveEngine, ownContainers } from './own-containers.ts';
 import { countQuotas, hasLostCount } from './quotas/btrfs-quota.ts';
 import { describeIsolation } from './isolation.ts';
 import { openParts, type DockerParts, type DockerRuntimeOptions } from './parts.ts';
@@ -135,6 +135,7 @@ class DockerRuntime implements Runtime {
       onEvent: (event) => this.#onContainer(event),
       onConnected: async () => {
         await this.#network.mend();
+        images.distrust();
         await this.#housekeeping.reconcile();
         this.#firewall.tidy();
       },
@@ -210,7 +211,7 @@ class DockerRuntime implements Runtime {
   }
 
   async prepare(slug: SlugFiles, doubt?: SlugDoubt, mountPaths: readonly string[] = []): Promise<void> {
-    const image = await this.#images.prepare(slug, doubt === 'crashing');
+    const image = await this.#images.prepare(slug, doubt);
     await this.#images.withFolders(image, slug, mountPaths);
   }
 
@@ -230,7 +231,8 @@ class DockerRuntime implements Runtime {
         await mustHaveItsFolders(container, spec, this.#parts);
         this.freezer.add(dyno, folders, () => containerWriter(container, this.#maps));
       });
-      const { warnings = [] } = made.parts;
+      this.#images.onStart(spec.slug, true);
+      const warnings = [...this.#images.takeNote(spec.slug), ...(made.parts.warnings ?? [])];
       this.#emit({
         tag: 'started',
         dyno,
@@ -240,6 +242,7 @@ class DockerRuntime implements Runtime {
       this.#follow(made);
     } catch (cause) {
       this.#dynos.delete(dyno);
+      if (isRefusal(cause)) this.#images.onStart(spec.slug, false);
       if (made !== null) await this.#discard(made);
       const error = engineError(`Cannot start "${name}"`, cause);
       // The Engine quotes a program that it cannot find.
@@ -360,7 +363,7 @@ class DockerRuntime implements Runtime {
     const spared = await sparedDynos(this.#parts.dir);
     for (const { Id, Labels } of await ownContainers(this.#parts)) {
       if (spared.has(dynoIdOf(Labels))) await unlessGone(this.#parts.engine.getContainer(Id).kill());
-      else await removeContainer(this.#parts.engine, Id);
+      else await this.#parts.removals.remove(Id);
     }
     await this.#parts.files.removeOthers((dyno) => spared.has(dyno));
     await Promise.all([

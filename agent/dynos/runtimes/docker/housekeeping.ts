@@ -5,7 +5,7 @@ import { dynoIdOf } from './adopt.ts';
 import type { NetworkHolders } from './networks/network-holders.ts';
 import { guardBridge } from './networks/firewall.ts';
 import type { KnownDynos } from './known-dynos.ts';
-import { ownContainers, removeContainer } from './own-containers.ts';
+import { ownContainers } from './own-containers.ts';
 import type { DockerParts } from './parts.ts';
 import type { SlugImages } from './images/slug-images.ts';
 import { sortContainers, type SortedContainers } from './sort-containers.ts';
@@ -102,7 +102,7 @@ export class Housekeeping {
       ...strays.map(({ Id }) => Id),
       ...(dynos.hasListed ? idleNetworkHolders.map(({ id }) => id) : []),
     ];
-    for (const id of left) await removeContainer(parts.engine, id);
+    for (const id of left) await parts.removals.remove(id);
     this.#isSweepPutOff = false;
   }
 

@@ -36,14 +36,14 @@ export async function leaveEngine(parts: Pick<DockerParts, 'engine' | 'peer' | '
  * returns.
  */
 export async function discardDyno(
-  { engine, files, groups, hostAccess, log }: DockerParts,
+  { removals, files, groups, hostAccess, log }: DockerParts,
   dyno: DynoId,
   containers: readonly (string | undefined)[],
 ): Promise<void> {
   groups.leave(dyno);
   await hostAccess.leave(dyno);
   try {
-    for (const id of containers) if (id !== undefined) await removeContainer(engine, id);
+    for (const id of containers) if (id !== undefined) await removals.remove(id);
     await files.remove(dyno);
   } catch (err) {
     log.warn({ dyno, err }, "could not remove the dyno's containers yet");

@@ -3,6 +3,7 @@ import { pipeline, type Readable } from 'node:stream';
 import type { Container } from 'dockerode';
 import { extract, pack } from 'tar-stream';
 import { unkeptData } from '../../../../src/dynos/containers/image-defaults.ts';
+import { PlatformError } from '../../../../src/errors.ts';
 import type { LeftFiles, VolumeMount } from '../../../../src/interfaces/runtime.ts';
 import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
 import {
@@ -12,7 +13,8 @@ import {
   pathIn,
   type FileScan,
 } from '../../../../src/lib/reports/unkept-data.ts';
-import { inspectContainer, statusOf, within } from '../../../lib/docker/engine.ts';
+import { inspectContainer, isRefusal, statusOf, within } from '../../../lib/docker/engine.ts';
+import { shortId } from '../../../lib/docker/docker.ts';
 import type { Tasks } from '../../../lib/waiting/tasks.ts';
 import { parseScan, SCAN_BYTES_MAX, SCAN_MS_MAX, SCAN_SCRIPT } from '../lib/scan-files.ts';
 import { runIn, type EnteredDyno } from './exec.ts';
@@ -43,7 +45,9 @@ export async function scanContainerFiles(dyno: EnteredDyno, tasks: Tasks): Promi
  * deleted just then. So a path counts as absent only if the Engine can read the root, and then still lacks the path.
  */
 export function leftContainerFiles(container: Container): LeftFiles {
-  return async (path, kind) => {
+  const open: LeftFiles = async (path, kind) => {
+    // A damaged container can show a part of its files, but the Engine then cannot describe it.
+    await inspectContainer(container, ASK_MS_MAX);
     const read = (): Promise<Readable | null> => archiveOf(container, kind === 'folder' ? `${path}/.` : path);
     const archive = await read();
     if (archive !== null) return archive;
@@ -51,6 +55,15 @@ export function leftContainerFiles(container: Container): LeftFiles {
     (await within(ASK_MS_MAX, 'a request about a file', root)).resume();
     return await read();
   };
+  return (path, kind) =>
+    open(path, kind).catch((cause: unknown) => {
+      if (!isRefusal(cause)) throw cause;
+      const id = shortId(container.id);
+      const message =
+        `Docker cannot open the container ${id}, which may have the only copy of "${path}", so Kith keeps it. ` +
+        `Save what you can with \`docker cp ${id}:${path} .\`. To start the app without it, run \`docker rm ${id}\``;
+      throw new PlatformError('unavailable', message, { cause });
+    });
 }
 
 /**

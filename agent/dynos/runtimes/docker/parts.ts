@@ -14,6 +14,7 @@ import { LaunchFiles } from './launch-files.ts';
 import { openNetwork, type DynoNetwork } from './networks/network.ts';
 import { PortGate } from './networks/port-gate.ts';
 import { FlowLookups } from './networks/flow-lookups.ts';
+import { Removals } from './removals.ts';
 import { HostAccess } from './host-access/host-access.ts';
 import { SideEffects } from './side-effects/side-effects.ts';
 import type { HostHelper } from './host-script.ts';
@@ -61,6 +62,7 @@ export type DockerParts = {
   readonly hostAccess: HostAccess;
   readonly isolation: Isolation;
   readonly files: LaunchFiles;
+  readonly removals: Removals;
   readonly folders?: HostFolders | undefined;
   readonly startOver?: (() => void) | undefined;
   readonly tasks: Tasks;
@@ -123,6 +125,7 @@ export async function openParts(options: DockerRuntimeOptions): Promise<DockerPa
     hostAccess: new HostAccess({ network, helper, chores, closing }),
     isolation,
     files,
+    removals: new Removals({ engine, chores, log }),
     folders: options.folders,
     startOver: options.startOver,
     tasks: new Tasks(log, setbacks),

@@ -196,7 +196,7 @@ class ProcessRuntime implements Runtime {
   }
 
   async prepare(slug: SlugFiles, doubt?: SlugDoubt): Promise<void> {
-    await this.#parts.slugs.prepare(mustBeSlug(slug), doubt !== undefined);
+    await this.#parts.slugs.prepare(mustBeSlug(slug), doubt === 'restart' || doubt === 'crashing');
   }
 
   async start(spec: DynoSpec): Promise<void> {

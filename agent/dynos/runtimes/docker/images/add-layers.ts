@@ -3,6 +3,7 @@ import { addAbortSignal, type Readable } from 'node:stream';
 import { within, type Engine } from '../../../../lib/docker/engine.ts';
 import { loadArchive, type ArchiveLayer } from '../../../../lib/docker/image-archive.ts';
 import { STALL_MS } from '../../../../lib/docker/send-archive.ts';
+import { madeUnique } from '../../../../lib/docker/unique-layer.ts';
 
 export type Addition = {
   readonly base: string;
@@ -25,7 +26,7 @@ export async function addLayers(
   const below = found.RootFS.Layers ?? [];
   if (below.length === 0) throw new Error(`the Engine lists no layers for the image ${base}`);
   const added: ArchiveLayer[] = [];
-  for (const open of tars) added.push(await measured(open, signal));
+  for (const open of tars) added.push(await measured(await madeUnique(open), signal));
   const config = JSON.stringify({
     architecture: found.Architecture,
     os: found.Os,

@@ -36,6 +36,13 @@ export class ImageFiles implements AsyncDisposable {
     return this.#archive(`${path}/.`);
   }
 
+  /** A tar of all files, or of a folder at the top under its name. */
+  async pack(folder?: string): Promise<Readable> {
+    const container = await this.#open();
+    const packing = folder === undefined ? container.export() : container.getArchive({ path: folder });
+    return (await within(STALL_MS, 'a request to copy files', packing)) as Readable;
+  }
+
   /** Describes a file, folder or link. Null if the image lacks it. */
   async header(path: string): Promise<Header | null> {
     const archive = await this.#archive(path);

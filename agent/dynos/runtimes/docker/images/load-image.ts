@@ -5,34 +5,45 @@ import { PlatformError } from '../../../../../src/errors.ts';
 import { readZstd } from '../../../../lib/archives/zstd-files.ts';
 import type { Engine } from '../../../../lib/docker/engine.ts';
 import { heldLayers, loadArchive, type ArchiveLayer } from '../../../../lib/docker/image-archive.ts';
+import { storeFactsOf, usesContainerdStore } from '../../../../lib/docker/image-folder.ts';
+import { uniqueLayer } from '../../../../lib/docker/unique-layer.ts';
 import { measureLayer, mustFitEngine, type LayerSize } from './image-room.ts';
 
 type Load = {
   readonly engine: Engine;
   readonly slug: SlugFiles;
   readonly tag: string;
+  /** Makes the Engine unpack all layers again, because those that it has may be damaged. */
+  readonly isAfresh?: boolean;
   readonly signal: AbortSignal;
 };
 
+/** Where the image gets a layer of its own. See agent/lib/docker/unique-layer.ts. */
+type OwnLayer = 'top' | 'bottom' | null;
+
 /**
  * Loads an image, without the layers that the Engine already has. If the Engine rejects that, as after a prune at the
- * same moment, it gets all of them.
+ * same moment, it gets all of them afresh.
  * @returns how many layers were left out
  */
 export async function loadImage(load: Load): Promise<number> {
   const { engine, slug, signal } = load;
   const config = await readFile(slug.path);
   const diffs = parseImageConfig(config.toString()).rootfs.diff_ids;
-  const held = await heldLayers(engine, diffs);
-  try {
-    await send(load, config, diffs, held);
-    return held;
-  } catch (error) {
-    // A full disk or a stalled Engine would fail again.
-    if (held === 0 || signal.aborted || error instanceof PlatformError) throw error;
-    await send(load, config, diffs, 0);
-    return 0;
+  if (load.isAfresh !== true) {
+    const held = await heldLayers(engine, diffs);
+    // A Dockerfile that changes only its CMD makes such an image.
+    const ownsNone = held === diffs.length && usesContainerdStore(await storeFactsOf(engine));
+    try {
+      await send(load, config, diffs, held, ownsNone ? 'top' : null);
+      return held;
+    } catch (error) {
+      // A full disk or a stalled Engine would fail again.
+      if (signal.aborted || error instanceof PlatformError) throw error;
+    }
   }
+  await send(load, config, diffs, 0, 'bottom');
+  return 0;
 }
 
 async function send(
@@ -40,6 +51,7 @@ async function send(
   config: Buffer,
   diffs: readonly string[],
   held: number,
+  own: OwnLayer,
 ): Promise<void> {
   const sizes: LayerSize[] = [];
   const layers: (ArchiveLayer | null)[] = Array.from({ length: held }, () => null);
@@ -49,5 +61,15 @@ async function send(
     layers.push({ digest: diffs[layers.length] ?? id, size: size.tarBytes, open: () => readZstd(path) });
   }
   await mustFitEngine(engine, sizes);
-  await loadArchive(engine, { config, layers, tag }, signal);
+  if (own === null) return await loadArchive(engine, { config, layers, tag }, signal);
+  const layer = await uniqueLayer();
+  const add = <Item>(items: readonly Item[], item: Item): Item[] =>
+    own === 'top' ? [...items, item] : [item, ...items];
+  const fields = JSON.parse(config.toString()) as { readonly history?: unknown };
+  const changed = JSON.stringify({
+    ...fields,
+    rootfs: { type: 'layers', diff_ids: add(diffs, layer.digest) },
+    ...(Array.isArray(fields.history) && { history: add(fields.history, { created_by: 'kith' }) }),
+  });
+  await loadArchive(engine, { config: Buffer.from(changed), layers: add(layers, layer), tag }, signal);
 }

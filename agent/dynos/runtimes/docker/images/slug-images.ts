@@ -1,8 +1,9 @@
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { access } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 import type { ImageInfo, ImageInspectInfo } from 'dockerode';
 import { PlatformError } from '../../../../../src/errors.ts';
+import type { SlugDoubt } from '../../../../../src/interfaces/runtime.ts';
 import type { SlugFile, SlugFiles } from '../../../../../src/interfaces/slug-files.ts';
 import {
   endOfImport,
@@ -13,21 +14,27 @@ import {
   STACK_LABEL,
   StackEngine,
 } from '../../../../lib/docker/stack-engine.ts';
-import { appTar, folderTar } from '../../../../../src/dynos/containers/app-tar.ts';
+import { appTar, folderTar, type Folder } from '../../../../../src/dynos/containers/app-tar.ts';
 import {
   engineError,
+  isRefusal,
   nullIfNotFound,
   statusOf,
   unlessGone,
   within,
   type Engine,
 } from '../../../../lib/docker/engine.ts';
+import { removeDiscarded } from '../../../../lib/docker/damaged-images.ts';
 import { UnpackError } from '../../../../lib/docker/image-archive.ts';
-import { matchesId, mustMatchId } from '../../../../lib/files/blob-hash.ts';
+import { mustMatchId } from '../../../../lib/files/blob-hash.ts';
 import { unlessAborted } from '../../../../lib/waiting/unless-aborted.ts';
+import { unlessLate } from '../../../../lib/waiting/unless-late.ts';
 import { LABEL, ownedBy } from '../labels.ts';
 import { readZstd } from '../../../../lib/archives/zstd-files.ts';
 import { addLayers, type Addition } from './add-layers.ts';
+import { ImageCache, UNREADABLE } from './image-cache.ts';
+import { ImageComparer } from './image-comparer.ts';
+import { measureLayer, mustFitEngine } from './image-room.ts';
 import { ImageFiles } from './image-files.ts';
 import { mountFolders } from './mount-folders.ts';
 import { loadImage } from './load-image.ts';
@@ -39,32 +46,54 @@ type Kind = 'slug' | 'layer' | 'image';
 type Labels = Readonly<Record<string, string>>;
 type Prepared<Image> = { readonly slug: SlugFiles; readonly image: Image };
 
-type Options = Pick<DockerParts, 'engine' | 'peer' | 'stackImage' | 'slugImage' | 'closing'>;
+/** A slug's image, the stack below it, and the tags of what lies above that stack. */
+type Assembled = { readonly base?: string; readonly image: string; readonly tags: readonly string[] };
+
+type Options = Pick<DockerParts, 'engine' | 'peer' | 'stackImage' | 'slugImage' | 'closing' | 'log'>;
+
+/** How long a crashing dyno waits for the comparison of its image. A longer one serves a later start. */
+const COMPARE_WAIT_MS = 10_000;
+/** A new slug that crashes is most likely at fault itself, which is no reason to read the whole stack. */
+const NEW_SLUG_MS = 600_000;
+const DAMAGED = 'an image in Docker is damaged; rebuilding it';
 
 /**
  * Builds images from slugs: the stack, then shared layers, then the slug. Each image is built once per Engine. Every
  * peer that needs it adds its own tag, so no peer can remove an image that another uses.
  *
  * Only a tag tells what an image is. Labels pass to every image that is built on top, and pulled images bring their own.
+ *
+ * An ordinary start trusts the tags. Images are tested when nobody waits for them, and after a failure (image-cache.ts).
+ * Those of a dyno that keeps crashing are also compared with their blobs (image-comparer.ts). A damaged one is made again.
  */
 export class SlugImages {
   readonly #engine: Engine;
   readonly #peer: string;
   readonly #stackImage: string;
   readonly #slugImage: string;
-  /** This and the next two are keyed by `keyOf`, since a slug can run on two roots side by side. */
+  /** This and the next four are keyed by `keyOf`, since a slug can run on two roots side by side. */
   readonly #making = new Map<string, Prepared<Promise<string>>>();
   readonly #latest = new Map<string, Prepared<string>>();
-  /** Slugs that this agent has unpacked, so no power cut came after. */
-  readonly #fresh = new Set<string>();
-  /** Images in progress, by tag. Several slugs may want the same layer at once. */
-  readonly #adding = new Map<string, Promise<string>>();
+  /** When this agent unpacked each slug. */
+  readonly #unpackedAt = new Map<string, number>();
+  /** Slugs whose latest start has failed. */
+  readonly #suspects = new Set<string>();
+  /** What to tell the next dyno of a slug about its image. */
+  readonly #notes = new Map<string, string>();
+  readonly #cache: ImageCache;
+  readonly #comparer: ImageComparer;
+  readonly #log: Options['log'];
+  #readers = 0;
   /** Hashes of an image and mount paths that need no further layer, each with the slug's key. */
   readonly #mountable = new Map<string, string>();
   /** Gives up on images in progress, which can take many minutes. The next agent makes them again. */
   readonly #closing: AbortSignal;
 
-  constructor({ engine, peer, stackImage, slugImage = stackImage, closing }: Options) {
+  constructor(options: Options) {
+    const { engine, peer, stackImage, slugImage = stackImage, closing, log } = options;
+    this.#cache = new ImageCache(options);
+    this.#comparer = new ImageComparer(options);
+    this.#log = log;
     this.#engine = engine;
     this.#peer = peer;
     this.#stackImage = stackImage;
@@ -74,13 +103,13 @@ export class SlugImages {
 
   /** Whether the Engine may contain temporary containers for an image being built. */
   get isBusy(): boolean {
-    return this.#making.size > 0 || this.#adding.size > 0;
+    return this.#making.size > 0 || this.#cache.isBusy || this.#comparer.isBusy || this.#readers > 0;
   }
 
   /** Returns the id of a slug's image, building it if necessary. */
-  async prepare(slug: SlugFiles, isDoubted: boolean = false): Promise<string> {
+  async prepare(slug: SlugFiles, doubt?: SlugDoubt): Promise<string> {
     const key = keyOf(slug);
-    const running = this.#making.get(key)?.image ?? this.#make(slug, isDoubted);
+    const running = this.#making.get(key)?.image ?? this.#make(slug, doubt);
     this.#making.set(key, { slug, image: running });
     try {
       const image = await unlessAborted(running, this.#closing);
@@ -100,8 +129,37 @@ export class SlugImages {
   async prepared(slug: SlugFiles): Promise<string> {
     const latest = this.#latest.get(keyOf(slug))?.image;
     // If the Engine fails, `prepare` reports why.
-    const found = latest === undefined ? null : await this.#idOf(latest).catch(() => null);
-    return found ?? (await this.prepare(slug));
+    const found = latest === undefined ? null : await this.#cache.idOf(latest).catch(() => null);
+    return found === null || found === UNREADABLE ? await this.prepare(slug) : found;
+  }
+
+  /** Call when a dyno has started, or the Engine has failed to start it. */
+  onStart(slug: SlugFiles, isStarted: boolean): void {
+    if (isStarted) return void this.#suspects.delete(keyOf(slug));
+    this.#suspects.add(keyOf(slug));
+    this.#cache.distrust();
+  }
+
+  /** A line for the app's log, once, if the slug's image was made again. */
+  takeNote(slug: SlugFiles): readonly string[] {
+    const note = this.#notes.get(keyOf(slug));
+    this.#notes.delete(keyOf(slug));
+    return note === undefined ? [] : [note];
+  }
+
+  /** Earlier tests and comparisons no longer count. */
+  distrust(): void {
+    this.#cache.distrust();
+    this.#comparer.distrust();
+  }
+
+  /** Discards the stacks that the Engine cannot use. The stack's keeper then imports them again. */
+  async testStacks(): Promise<void> {
+    const [stacks, labels] = [new StackEngine(this.#engine), ownedBy(this.#peer, 'image')];
+    for (const name of new Set([this.#stackImage, this.#slugImage])) {
+      const why = await this.#busyWith(() => stacks.discardIfUnusable(name, labels));
+      if (why !== null) this.#log.warn({ image: name, why }, DAMAGED);
+    }
   }
 
   /** Returns an image in which a volume can be mounted at each path, regardless of what the slug has there. */
@@ -110,17 +168,25 @@ export class SlugImages {
     const made = hashOf([image, ...paths.toSorted()]);
     if (this.#mountable.has(made)) return image;
     const tag = this.#tag('slug', made);
-    return await this.#once(tag, async () => {
+    const foldersIn = async (): Promise<readonly Folder[]> => {
       await using files = new ImageFiles({ engine: this.#engine, peer: this.#peer }, image);
-      const folders = await mountFolders(files, paths);
-      const labels = labelsOf(slug, slug, made);
-      if (folders.length > 0)
-        return await this.#add({ base: image, tars: [() => folderTar(folders)], labels, tag });
-      this.#mountable.set(made, keyOf(slug));
-      return image;
-    }).catch((cause: unknown) => {
+      return await mountFolders(files, paths);
+    };
+    try {
+      const lacking = (await this.#cache.idOf(tag)) === null ? await this.#busyWith(foldersIn) : null;
+      if (lacking?.length === 0) {
+        this.#mountable.set(made, keyOf(slug));
+        return image;
+      }
+      return await this.#get(slug, tag, this.#suspects.has(keyOf(slug)), async () => {
+        const folders = lacking ?? (await foldersIn());
+        const labels = labelsOf(slug, slug, made);
+        await this.#add({ base: image, tars: [() => folderTar(folders)], labels, tag });
+      });
+    } catch (cause) {
+      this.onStart(slug, false);
       throw slugError(slug, cause);
-    });
+    }
   }
 
   /**
@@ -136,7 +202,7 @@ export class SlugImages {
     const isKept = (id: string | undefined): boolean =>
       id !== undefined &&
       (keep.has(id) || this.#making.values().some(({ slug }) => slug.id === id || slug.root?.id === id));
-    for (const keys of [this.#fresh, this.#latest])
+    for (const keys of [this.#unpackedAt, this.#suspects, this.#notes, this.#latest])
       for (const key of keys.keys()) if (!key.split(' ').every(isKept)) keys.delete(key);
     for (const [made, key] of this.#mountable) if (!this.#latest.has(key)) this.#mountable.delete(made);
     const isUsed = (image: ImageInfo): boolean => {
@@ -156,10 +222,16 @@ export class SlugImages {
       const id = image.Labels?.[LABEL.slug] ?? image.Labels?.[STACK_LABEL] ?? '';
       return this.isBusy || (tag === rootName(owner, id) && isKept(id)) || isBelowUsed(image, id);
     };
+    const failures: PlatformError[] = [];
     for (const image of images)
       for (const tag of image.RepoTags ?? [])
         if (prefixes.some((prefix) => tag.startsWith(prefix)) && !isNeeded(image, tag))
-          await this.#untag(tag);
+          await this.#untag(tag).catch((cause: unknown) => {
+            if (!isRefusal(cause)) throw cause;
+            failures.push(engineError(`Cannot remove the image "${tag}"`, cause));
+          });
+    await removeDiscarded(this.#engine);
+    if (failures[0] !== undefined) throw failures[0];
   }
 
   /** An image that names no root, as those of older agents, would otherwise keep its stack for as long as its slug. */
@@ -172,37 +244,65 @@ export class SlugImages {
     );
   }
 
-  async #make(slug: SlugFiles, isDoubted: boolean): Promise<string> {
-    if (slug.format === 'image') return await this.#load(slug);
-    let base = await this.#baseOf(slug);
-    for (const layer of slug.layers) base = await this.#onTop(base, slug, layer);
-    const image = await this.#onTop(base, slug, slug);
-    return isDoubted && !this.#fresh.has(keyOf(slug)) ? await this.#remake(base, slug, image) : image;
+  async #make(slug: SlugFiles, doubt?: SlugDoubt): Promise<string> {
+    const isTested = doubt === 'idle' || doubt === 'crashing' || this.#suspects.has(keyOf(slug));
+    const made = await this.#assemble(slug, isTested).catch((error: unknown) => {
+      // The Engine cannot build on a damaged image.
+      if (slug.format === 'image' || !(isRefusal(error) || error instanceof UnpackError)) throw error;
+      this.#cache.distrust();
+      return this.#assemble(slug, true);
+    });
+    if (doubt !== 'crashing') return made.image;
+    const mending = this.#mendAltered(slug, made).catch((err: unknown) => {
+      if (!this.#closing.aborted)
+        this.#log.warn({ slug: slug.id, err }, 'cannot check the files of an image');
+      return null;
+    });
+    const mended = await unlessLate(mending, COMPARE_WAIT_MS);
+    return mended === 'late' || mended === null ? made.image : mended;
   }
 
-  /** Unpacks the slug and its layers again, because the Engine never checks the files of an image that it has. */
-  async #remake(base: string, slug: SlugFiles, old: string): Promise<string> {
-    this.#fresh.add(keyOf(slug));
-    const files = [...slug.layers, slug];
-    for (const file of files) if (!(await matchesId(file))) return old;
-    const made = hashOf([base, slug.id]);
-    const labels = labelsOf(slug, slug, made);
-    // Containers may still use the old image. Collection finds it by this tag.
-    await this.#engine.getImage(old).tag(splitName(this.#tag('slug', hashOf([old]))));
-    // The Engine would reuse the damaged layers, unless a new one lies below them.
-    const name = `/.kith-${randomUUID()}`;
-    const tars = [(): Readable => folderTar([{ name }]), ...files.map(tarOf)];
-    // A load that fails removes its tag.
-    const draft = this.#tag('slug', hashOf([old, 'draft']));
-    const image = await this.#add({ base, tars, labels, tag: draft });
-    await this.#engine.getImage(image).tag(splitName(this.#tag('slug', made)));
-    await this.#untag(draft);
-    return image;
+  async #assemble(slug: SlugFiles, isTested: boolean): Promise<Assembled> {
+    if (slug.format === 'image') return await this.#load(slug, isTested);
+    const base = await this.#baseOf(slug, isTested);
+    const tags: string[] = [];
+    let image = base;
+    for (const file of [...slug.layers, slug]) {
+      tags.push(this.#tag(file === slug ? 'slug' : 'layer', hashOf([image, file.id])));
+      image = await this.#onTop(image, slug, file, isTested);
+    }
+    return { base, image, tags };
+  }
+
+  /** @returns the new image, or null if the files are as they should be */
+  async #mendAltered(slug: SlugFiles, { base, image, tags }: Assembled): Promise<string | null> {
+    const { root, layers } = slug;
+    const asStored = (file: SlugFile) => (): Readable => readZstd(file.path);
+    const own = await this.#comparer.whyAltered(
+      slug.format === 'image'
+        ? { image, blobs: layers, tarOf: asStored }
+        : { image, blobs: [...layers, slug], tarOf, folder: '/app' },
+    );
+    if (own !== null) {
+      this.#onDamage(slug, image, own);
+      await this.#cache.discard(tags);
+    } else {
+      const isNew = performance.now() - (this.#unpackedAt.get(keyOf(slug)) ?? -Infinity) < NEW_SLUG_MS;
+      if (root === undefined || base === undefined || isNew) return null;
+      const why = await this.#comparer.whyAltered({ image: base, blobs: [root], tarOf: asStored });
+      if (why === null) return null;
+      // Other apps may do well on this stack, and must not lose it unless a new one fits.
+      await mustFitEngine(this.#engine, [await measureLayer(root.path, this.#closing)]);
+      this.#onDamage(slug, base, why);
+      await new StackEngine(this.#engine).discard(root.id);
+    }
+    return (await this.#assemble(slug, false)).image;
   }
 
   /** A slug's base image: the root file system shipped with the slug, or else this host's stack image. */
-  async #baseOf({ root }: SlugFiles): Promise<string> {
-    if (root !== undefined) return await this.#import(root);
+  async #baseOf(slug: SlugFiles, isTested: boolean): Promise<string> {
+    if (slug.root !== undefined) return await this.#import(slug, slug.root, isTested);
+    if (isTested && this.#suspects.has(keyOf(slug))) await this.testStacks();
     return await this.stackId(this.#slugImage);
   }
 
@@ -222,49 +322,58 @@ export class SlugImages {
   }
 
   /** Imports a root file system as an image, once for all slugs that use it. */
-  async #import(root: SlugFile): Promise<string> {
+  async #import(slug: SlugFiles, root: SlugFile, isTested: boolean): Promise<string> {
     await endOfImport(root.id);
     const tag = rootName(this.#peer, root.id);
-    const found = await this.#idOf(tag);
-    if (found !== null) return found;
     const stacks = new StackEngine(this.#engine);
-    if (!(await stacks.reuse(tag, root.id))) {
+    const make = async (): Promise<void> => {
+      if (await stacks.reuse(tag, root.id)) return;
       await mustMatchId(root);
       await stacks.import(tag, root.id, root.path, AbortSignal.any([this.#closing]));
-    }
-    return await this.#loaded(tag);
+    };
+    return await this.#get(slug, tag, isTested, make, () => stacks.discard(root.id));
   }
 
   /** @param file the slug, or one of its layers */
-  async #onTop(base: string, slug: SlugFiles, file: SlugFile): Promise<string> {
+  async #onTop(base: string, slug: SlugFiles, file: SlugFile, isTested: boolean): Promise<string> {
     const kind = file === slug ? 'slug' : 'layer';
     const made = hashOf([base, file.id]);
     const tag = this.#tag(kind, made);
-    return await this.#once(tag, async () => {
+    return await this.#get(slug, tag, isTested, async (isAfresh) => {
       const [twin] = await this.#engine.listImages({ filters: { reference: [`kith/${kind}:*.${made}`] } });
-      if (twin !== undefined) {
-        await this.#engine.getImage(twin.Id).tag(splitName(tag));
-        return twin.Id;
-      }
+      if (twin !== undefined && !isAfresh) return await this.#engine.getImage(twin.Id).tag(splitName(tag));
       await mustMatchId(file);
-      if (file === slug) this.#fresh.add(keyOf(slug));
-      const labels = labelsOf(slug, file, made);
-      return await this.#add({ base, tars: [tarOf(file)], labels, tag });
+      if (file === slug) this.#unpackedAt.set(keyOf(slug), performance.now());
+      return await this.#add({ base, tars: [tarOf(file)], labels: labelsOf(slug, file, made), tag });
     });
   }
 
-  /** Returns the image with this tag, or else the result of `make`. */
-  #once(tag: string, make: () => Promise<string>): Promise<string> {
-    const running =
-      this.#adding.get(tag) ??
-      this.#idOf(tag)
-        .then((found) => found ?? make())
-        .finally(() => this.#adding.delete(tag));
-    this.#adding.set(tag, running);
-    return running;
+  #get(
+    slug: SlugFiles,
+    tag: string,
+    isTested: boolean,
+    make: (isAfresh: boolean) => Promise<unknown>,
+    discardOthers?: () => Promise<void>,
+  ): Promise<string> {
+    const onDamage = (why: string): void => this.#onDamage(slug, tag, why);
+    return this.#cache.get({ tag, isTested, make, onDamage, ...(discardOthers && { discardOthers }) });
   }
 
-  async #add(addition: Addition): Promise<string> {
+  /** Keeps housekeeping from the temporary containers of `work`. */
+  async #busyWith<T>(work: () => Promise<T>): Promise<T> {
+    this.#readers += 1;
+    return await work().finally(() => (this.#readers -= 1));
+  }
+
+  #onDamage(slug: SlugFiles, image: string, why: string): void {
+    this.#log.warn({ slug: slug.id, image, why }, DAMAGED);
+    this.#notes.set(
+      keyOf(slug),
+      `Docker's copy of this release was damaged, and Kith has rebuilt it: ${why}`,
+    );
+  }
+
+  async #add(addition: Addition): Promise<void> {
     const labels = { ...ownedBy(this.#peer, 'image'), ...addition.labels };
     const add = (): Promise<void> =>
       addLayers(this.#engine, { ...addition, labels }, AbortSignal.any([this.#closing]));
@@ -274,31 +383,20 @@ export class SlugImages {
       await base.unpack();
       await add();
     });
-    return await this.#loaded(addition.tag);
   }
 
-  async #load(slug: SlugFiles): Promise<string> {
+  async #load(slug: SlugFiles, isTested: boolean): Promise<Assembled> {
     const tag = this.#tag('image', slug.id);
-    const found = await this.#idOf(tag);
-    if (found !== null) return found;
-    await Promise.all([slug, ...slug.layers].map(({ path }) => access(path)));
-
-    await loadImage({ engine: this.#engine, slug, tag, signal: AbortSignal.any([this.#closing]) });
-    return await this.#loaded(tag);
-  }
-
-  async #loaded(tag: string): Promise<string> {
-    const loaded = await this.#idOf(tag);
-    if (loaded === null) throw new Error('the image is missing after it was loaded');
-    return loaded;
+    const image = await this.#get(slug, tag, isTested, async (isAfresh) => {
+      await Promise.all([slug, ...slug.layers].map(({ path }) => access(path)));
+      const signal = AbortSignal.any([this.#closing]);
+      await loadImage({ engine: this.#engine, slug, tag, isAfresh, signal });
+    });
+    return { image, tags: [tag] };
   }
 
   #tag(kind: Kind, name: string): string {
     return `kith/${kind}:${this.#peer}.${name}`;
-  }
-
-  async #idOf(name: string): Promise<string | null> {
-    return (await this.#inspect(name))?.Id ?? null;
   }
 
   async #inspect(name: string): Promise<ImageInspectInfo | null> {
