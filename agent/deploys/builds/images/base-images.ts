@@ -9,7 +9,7 @@ import type Docker from 'dockerode';
 import type { BaseImage } from '../../../../src/deploys/builds/dockerfile.ts';
 import { DOCKER_HUB } from '../../../../src/lib/names/image-name.ts';
 import { followAnswer } from '../../../lib/docker/docker.ts';
-import { nullIfNotFound, reasonOf } from '../../../lib/docker/engine.ts';
+import { nullIfRefused, reasonOf } from '../../../lib/docker/engine.ts';
 import { removeUnlessUsed } from './cached-steps.ts';
 
 export type BaseLogin = { readonly username: string; readonly password: string; readonly isShared: boolean };
@@ -75,7 +75,10 @@ export async function provideBases(
 
 export async function hideLentImages(docker: Docker, owner: string): Promise<void> {
   for (const { Id } of await docker.listImages({ filters: { reference: [`${LENT}:${owner}.*`] } })) {
-    const { RepoTags, RepoDigests } = await docker.getImage(Id).inspect();
+    const found = await docker.getImage(Id).inspect().catch(nullIfRefused);
+    // No build can use an image that the Engine cannot read.
+    if (found === null) continue;
+    const { RepoTags, RepoDigests } = found;
     const marks = RepoTags.filter((tag) => tag.startsWith(`${LENT}:${owner}.`));
     const names = [...RepoTags, ...RepoDigests].filter((name) =>
       marks.includes(`${LENT}:${lentTag(owner, name)}`),
@@ -84,8 +87,9 @@ export async function hideLentImages(docker: Docker, owner: string): Promise<voi
   }
 }
 
+/** Null if the Engine lacks the image, or cannot read it. */
 export async function idOf(docker: Docker, name: string): Promise<string | null> {
-  return (await docker.getImage(name).inspect().catch(nullIfNotFound))?.Id ?? null;
+  return (await docker.getImage(name).inspect().catch(nullIfRefused))?.Id ?? null;
 }
 
 function lentTag(owner: string, name: string): string {

@@ -31,6 +31,8 @@ export type ImageJob = {
   readonly hide: (text: string) => string;
   /** Whether to leave the ids of images out of the output, because another app could build on them. */
   readonly isPrivate: boolean;
+  /** Uses no cached step. */
+  readonly isAfresh?: true;
   readonly print: (line: string) => void;
   readonly signal: AbortSignal;
 };
@@ -54,7 +56,8 @@ export async function buildImage(job: ImageJob): Promise<BuiltImage> {
   const steps: Steps = { stages: [], last: null };
   using scores = tag === 'classic' ? new StepScores(engine) : null;
   try {
-    const what = { t: name, dockerfile: plan.dockerfile, buildargs: { ...proxiesIn(env), ...plan.args } };
+    const buildargs = { ...proxiesIn(env), ...plan.args };
+    const what = { t: name, dockerfile: plan.dockerfile, buildargs, ...(job.isAfresh && { nocache: true }) };
     const apart = { ...what.buildargs, BUILDKIT_CACHE_MOUNT_NS: job.mountNamespace };
     // To a confined Engine, the host is its container.
     const network = tag === 'confined' && { networkmode: 'host' };

@@ -23,8 +23,9 @@ import type { BuildRequest } from '../../../../src/interfaces/builds.ts';
 import { readAppFile } from '../app-tree.ts';
 import { buildContext } from './build-context.ts';
 import { buildImageName, type BuildEngine } from '../sandbox/build-engine.ts';
-import { buildImage, type BuiltImage } from './build-image.ts';
-import { checkReferences } from './check-references.ts';
+import { buildImage, type BuiltImage, type ImageJob } from './build-image.ts';
+import { checkReferences, isOfApps } from './check-references.ts';
+import { discardDamagedCache, type Attempt } from './damaged-cache.ts';
 import { storeImage } from './image-blobs.ts';
 import type { ImagePlan } from './image-plan.ts';
 import type { ImageChoices } from './image-choices.ts';
@@ -67,8 +68,18 @@ export async function makeImage(job: MakeImageJob): Promise<SlugRef> {
     wasFull ||= NO_SPACE.test(line);
     job.print(line);
   };
+  const attempt: Attempt = { bases: [], isBuilt: false };
   try {
-    return await buildAndStore({ ...job, print }, engine);
+    return await buildAndStore({ ...job, print }, engine, attempt).catch(async (cause: unknown) => {
+      const mayHelp = !wasFull && !job.signal.aborted;
+      if (
+        !mayHelp ||
+        !(await discardDamagedCache(engine, job.request.app, attempt, cause).catch(() => false))
+      )
+        throw cause;
+      print(` !     An image in Docker's build cache is damaged, so Kith builds again without that cache`);
+      return await buildAndStore({ ...job, print, isAfresh: true }, engine, attempt);
+    });
   } catch (cause) {
     if (!wasFull && !NO_SPACE.test(reasonOf(cause))) throw cause;
     // The cache would keep the disk full for dynos and later builds, and its mounts may hold half-written files.
@@ -81,7 +92,11 @@ export async function makeImage(job: MakeImageJob): Promise<SlugRef> {
   }
 }
 
-async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<SlugRef> {
+async function buildAndStore(
+  job: MakeImageJob & Pick<ImageJob, 'isAfresh'>,
+  engine: BuildEngine,
+  attempt: Attempt,
+): Promise<SlugRef> {
   const { plan, request, appDir, print, signal } = job;
   const context = join(appDir, plan.contextDir);
   if (!(await realpath(join(context, plan.dockerfile))).startsWith(`${await realpath(appDir)}/`))
@@ -93,6 +108,7 @@ async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<Sl
   const args = { ...plan.args, ...passed.args };
   const { Arch: arch } = await engine.docker.version();
   const { bases, ports } = namesIn(file, args, arch);
+  attempt.bases = bases.map(({ name }) => name.text).filter((name) => !isOfApps(name));
   const app = request.app;
   const hide = hideArgs(passed.args);
   const printHidden = (line: string): void => print(hide(line));
@@ -116,6 +132,7 @@ async function buildAndStore(job: MakeImageJob, engine: BuildEngine): Promise<Sl
   const build = async (mountNamespace: string): Promise<BuiltImage> =>
     await buildImage({ ...common, builder, context: await pack(), mountNamespace, needs, isPrivate });
   const { name, info } = await (hasMounts ? withCacheMounts(common, await pack(), build) : build(app));
+  attempt.isBuilt = true;
   print('-----> Build succeeded!');
   const types = processTypes(commandsOf(plan, job.procfile), commandOfImage(info, plan.main));
   print('-----> Discovering process types');

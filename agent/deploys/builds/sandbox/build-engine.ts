@@ -4,7 +4,7 @@ import { totalmem } from 'node:os';
 import type Docker from 'dockerode';
 import type { AppId } from '../../../../src/ids.ts';
 import { isGone } from '../../../lib/docker/docker.ts';
-import { findEngine } from '../../../lib/docker/engine.ts';
+import { findEngine, isRefusal } from '../../../lib/docker/engine.ts';
 import { certificateFiles } from './build-certificates.ts';
 import { hideLentImages } from '../images/base-images.ts';
 import { cachedApps, removeCache } from '../images/engine-caches.ts';
@@ -44,7 +44,10 @@ export async function openBuildEngine(dir: string, image: string): Promise<Build
   const owner = createHash('sha256').update(dir).digest('hex').slice(0, 16);
   const memoryMiB = Math.min(MEMORY_MIB_MAX, Math.floor(totalmem() / MIB / 2));
   const engine = { docker, image, network: NETWORK, owner, memoryMiB };
-  await removeLeftovers(engine);
+  // The clean-up after each build tries again, and logs the failure.
+  await removeLeftovers(engine).catch((error: unknown) => {
+    if (!isRefusal(error)) throw error;
+  });
   return engine;
 }
 
@@ -63,10 +66,11 @@ export function proxiesIn(env: Readonly<Record<string, string>>): Readonly<Recor
 /** Removes all of this peer's build containers, and the names of private base images. Call it only while no build is running. */
 export async function removeLeftovers({ docker, owner }: BuildEngine): Promise<void> {
   const filters = { label: [`${BUILD_LABEL}=${owner}`] };
-  for (const { Id } of await docker.listContainers({ all: true, filters })) {
-    await removeContainer(docker.getContainer(Id));
-  }
+  const containers = await docker.listContainers({ all: true, filters });
+  const removals = containers.map(({ Id }) => removeContainer(docker.getContainer(Id)));
+  await Promise.allSettled(removals);
   await hideLentImages(docker, owner);
+  await Promise.all(removals);
 }
 
 export async function removeContainer(container: Docker.Container): Promise<void> {

@@ -14,6 +14,8 @@ import { eachLine } from '../each-line.ts';
 import { withSelinuxLabels } from '../../../lib/docker/selinux.ts';
 import { dynoHomeOf, HOST_FULL_LINE, type Ended, type OnLine, type SandboxCommand } from './sandbox.ts';
 import { createWithVisible } from './visible-mounts.ts';
+import { isRefusal } from '../../../lib/docker/engine.ts';
+import { StackEngine } from '../../../lib/docker/stack-engine.ts';
 import { helperName } from '../../../lib/docker/helper-name.ts';
 import { watchCount, watchHostKills } from '../../../lib/processes/memory-kills.ts';
 
@@ -32,6 +34,28 @@ const SIGKILL_STATUS = 137;
  * their host paths. The container is killed when `signal` aborts, and removed before this settles.
  */
 export async function runInContainer(
+  engine: BuildEngine,
+  uid: number | null,
+  command: SandboxCommand,
+  onLine: OnLine,
+  signal: AbortSignal,
+): Promise<Ended> {
+  try {
+    return await runOnce(engine, uid, command, onLine, signal);
+  } catch (cause) {
+    const { docker, image, owner } = engine;
+    if (!isRefusal(cause)) throw cause;
+    const discarding = new StackEngine(docker).discardIfUnusable(image, { [BUILD_LABEL]: owner });
+    const why = await discarding.catch(() => null);
+    if (why === null) throw cause;
+    throw new PlatformError('build_failed', `Docker's copy of the stack was damaged: ${why}`, {
+      hint: 'Kith unpacks it again. Run `kith stack --wait`, then deploy again',
+      cause,
+    });
+  }
+}
+
+async function runOnce(
   engine: BuildEngine,
   uid: number | null,
   command: SandboxCommand,
