@@ -10,11 +10,11 @@ export function makeSmallStack(name: string): Promise<void> {
 }
 
 /** Writes the same files for `kith stack:import`. */
-export function writeSmallStack(file: string): Promise<void> {
-  return packInto('zstd -1 -o', file);
+export function writeSmallStack(file: string, image?: string): Promise<void> {
+  return packInto('zstd -1 -o', file, image);
 }
 
-async function packInto(command: string, target: string): Promise<void> {
+async function packInto(command: string, target: string, image: string = DEFAULT_STACK.image): Promise<void> {
   const script = `docker run --rm --log-driver=none --network=none "$0" bash -c "$1" | ${command} "$2"`;
-  must(await run('bash', ['-o', 'pipefail', '-c', script, DEFAULT_STACK.image, PACK, target]));
+  must(await run('bash', ['-o', 'pipefail', '-c', script, image, PACK, target]));
 }

@@ -27,6 +27,8 @@ export class LabEngine {
   hasStack = true;
   /** Set this before the first boot. */
   kind: EngineKind = 'installed';
+  /** What `launcher` runs, if not the build that users get. */
+  program: string | null = null;
   #mounts: string | null = null;
 
   constructor(dir: string, network: string) {
@@ -61,9 +63,13 @@ export class LabEngine {
       detached: true,
     });
     this.#mounts = `--mount=/proc/${child.pid}/ns/mnt`;
-    writeFileSync(this.launcher, `#!/bin/sh\nexec nsenter ${this.#mounts} '${builtLauncher()}' "$@"\n`, {
-      mode: 0o755,
-    });
+    writeFileSync(
+      this.launcher,
+      `#!/bin/sh\nexec nsenter ${this.#mounts} '${this.program ?? builtLauncher()}' "$@"\n`,
+      {
+        mode: 0o755,
+      },
+    );
     await until('the Docker Engine', () => this.docker('version'), 500);
     if (!this.hasStack) return;
     const source =

@@ -26,7 +26,7 @@ const QUICK = [
 
 const CI = [
   'cluster/journeys/!(first-push)',
-  'docker/journeys/!(rented-server)',
+  'docker/journeys/!(damage|rented-server)',
   'data/addons/addons',
   'api/{access,contract,fuzz,open-streams,resources/certificate}',
   'data/backups/{files,hung-folder,pack-transfers,proofs}',
@@ -95,7 +95,7 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
     'browser/running',
     'cluster/{formation,health,inside,jobs,lifecycle,policies,run,sleep}',
     'docker/{cluster,containers,disk-*,docker-runtime,engine-death*,health,isolation,run-in-container,toolbox}',
-    'docker/damaged-images',
+    'docker/{damaged-images,journeys/damage}',
     'dynos/runtimes/{keeper,process-runtime}',
     'sim/{jobs,memory,near-database,patches,sleep}',
   ],
