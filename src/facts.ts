@@ -243,6 +243,10 @@ export type DockerFact = {
   readonly helpersFailedFor?: string;
   /** How far the host is with renewing a stack. Nothing waits for that, so `state` does not show it. */
   readonly renewing?: string;
+  /** Stack images that wait for disk space here. `former` is the one that Docker has instead. */
+  readonly awaitsRoom?: readonly { readonly image: BlobId; readonly former?: BlobId }[];
+  /** Docker's images are not on the disk of the data directory. */
+  readonly hasOwnDisk?: boolean;
 };
 
 /** A peer's advertised addresses: the facts that change when its host gets a new address. */

@@ -9,6 +9,8 @@ import { whyUnleased } from '../../src/peer/leases/guards-part.ts';
 import { OneOffLeases } from '../dynos/one-offs/one-off-leases.ts';
 import { OneOffs } from '../dynos/one-offs/one-offs.ts';
 import { dynoContainer, slotContainer } from '../peer/dyno-container.ts';
+import { blobsOfSlot } from '../../src/dynos/placement/slot-on.ts';
+import { slugsInUse } from '../../src/peer/dynos/slugs-in-use.ts';
 import { DynoManager } from '../peer/dyno-manager.ts';
 import { dynoEnvironment, lifeEnvironment } from '../peer/environment.ts';
 import { mayRemove } from '../deploys/release-phase/may-remove.ts';
@@ -238,6 +240,8 @@ function createDynoManager(
     ...agent,
     tails,
     mountOf: volumeMounts(view, (volume, copy) => folders.path(volume, copy)),
+    isInUse: (slot) => new Set(blobsOfSlot(slot)).isSubsetOf(slugsInUse(loop.state)),
+    onStackRoom: agent.hostDocker.noteRoom,
     onUnmounted: () => loop.changes.announce(),
     releaseFiles: (dyno) => dataKeeper.release(dyno),
     awaitsData: (slot) => orders.holdsBack(slot),

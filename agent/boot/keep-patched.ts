@@ -45,7 +45,7 @@ export function keepPatched(
           ...agent,
           jobs,
           ask: (dyno) => askFrontPage(mesh.self, dyno),
-          prepare: (slot) => dynos.prefetch(slot),
+          prepare: (slot) => dynos.prepareAhead(slot),
         },
         signal,
       ),

@@ -125,11 +125,13 @@ export class Collector {
     const inReach = blobsInReach(loop.state.fold.view, this.#trashTime, undefined, hasOlderAgents);
     const stacks =
       runtime.kind === 'docker' ? newestHeldImages(loop.state.fold.view, (id) => blobs.has(id)) : [];
+    // Dynos start on these until the newest ones fit.
+    const formers = loop.state.identity.docker?.awaitsRoom?.flatMap(({ former }) => former ?? []) ?? [];
     const gone = new Set(
       blobsToRemove({
         me: loop.state.self,
         held,
-        inReach: new Set([...inReach, ...stacks]),
+        inReach: new Set([...inReach, ...stacks, ...formers]),
         successors: successorsOf(loop.state.fold.view, now - UNKNOWN_KEPT_MS),
         inUse,
         holders,
@@ -139,7 +141,7 @@ export class Collector {
     );
     for (const id of gone) await blobs.remove(id);
     await this.#collectOthers(this.#trashTime);
-    await runtime.collect(inUse);
+    await runtime.collect(inUse.union(new Set(formers)));
     const bytesOf = (list: readonly HeldBlob[]): number => list.reduce((sum, { bytes }) => sum + bytes, 0);
     const collected = {
       removed: gone.size,

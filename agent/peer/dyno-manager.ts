@@ -21,7 +21,6 @@ import type {
 } from '../../src/interfaces/runtime.ts';
 import type { MountOf } from '../../src/data/volumes/mount-of.ts';
 import { UNTIL_STUCK, type KeptChore } from '../lib/chores/chore-types.ts';
-import type { Chores } from '../lib/chores/chores.ts';
 import { removeIfDamaged } from '../lib/files/remove-if-damaged.ts';
 import { fetchSlug, slugBlobs, slugFiles, type SlugBlobs } from '../lib/files/slug-files.ts';
 import type { Tasks } from '../lib/waiting/tasks.ts';
@@ -37,6 +36,8 @@ import type { DynoTails } from './dyno-tails.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
 import { filesKey } from '../../src/lib/names/files-key.ts';
 import { laneOf, type Lane } from '../../src/dynos/starts/turns.ts';
+import { Prefetches, type PrefetchParts } from './prefetches.ts';
+import { NoRoom } from '../../src/lib/limits/no-room.ts';
 import { StartTurns } from './start-turns.ts';
 
 /** Other routers may still send requests until they learn that a dyno is stopping. */
@@ -46,7 +47,7 @@ const LAST_OUTPUT_MS = 10_000;
 const KILLED = 137;
 const PREFETCHES_AT_ONCE = 2;
 
-export type DynoManagerParts = {
+export type DynoManagerParts = PrefetchParts & {
   readonly runtime: Runtime;
   readonly blobs: Blobs;
   readonly appName?: (app: AppId) => string | undefined;
@@ -57,7 +58,6 @@ export type DynoManagerParts = {
   readonly positions: OutputPositions;
   readonly leaseFiles: LeaseFiles;
   readonly tasks: Tasks;
-  readonly chores: Chores;
   readonly log: Logger;
   readonly closing: AbortSignal;
   readonly report: (dyno: DynoId, event: DynoEvent) => void;
@@ -102,6 +102,7 @@ export class DynoManager {
   readonly #databases = new StartQueue();
   readonly #starts = new StartQueue();
   readonly #prefetches = new StartQueue(PREFETCHES_AT_ONCE);
+  readonly #ahead: Prefetches;
   readonly #turns: StartTurns;
   readonly #lastSlugs = new Map<SlotKey, BlobId>();
   readonly #warming = new Set<string>();
@@ -119,6 +120,9 @@ export class DynoManager {
 
   constructor(parts: DynoManagerParts) {
     this.#parts = parts;
+    this.#ahead = new Prefetches(parts, (slot) =>
+      this.#prefetches.prepare(this.#preparation(slot, undefined, true), AbortSignal.any([parts.closing])),
+    );
     this.#turns = new StartTurns(parts);
     this.#removals = parts.chores.keepEach({
       name: 'remove dynos',
@@ -212,7 +216,7 @@ export class DynoManager {
     this.#warming.add(filesKey(slot));
     this.#parts.tasks.run('warm slug', async () => {
       try {
-        await this.prefetch(slot);
+        await this.prepareAhead(slot);
       } catch (err) {
         if (!this.#parts.closing.aborted)
           this.#parts.log.info({ slug: slug.id, err }, 'failed to prefetch slug');
@@ -222,7 +226,12 @@ export class DynoManager {
     });
   }
 
-  /** Like `warm`, for a caller that waits. */
+  /** Like `warm`, for a chore that needs the outcome. */
+  prepareAhead(slot: WantedSlot): Promise<void> {
+    return this.#ahead.run(slot);
+  }
+
+  /** For a dyno that is about to start here. This may use the disk's reserve. */
   prefetch(slot: WantedSlot): Promise<void> {
     // A derived signal, because Node warns about many listeners on one.
     return this.#prefetches.prepare(this.#preparation(slot, 'idle'), AbortSignal.any([this.#parts.closing]));
@@ -285,17 +294,22 @@ export class DynoManager {
     return crashes > 0 || (isRestart && !isWake) ? 'restart' : undefined;
   }
 
-  #preparation(slot: WantedSlot, doubt?: SlugDoubt): Preparation {
+  #preparation(slot: WantedSlot, doubt?: SlugDoubt, isChore: boolean = false): Preparation {
     const { blobs, runtime } = this.#parts;
     const slug = slugOf(slot);
     const mountPaths = slot.container === undefined ? slot.volumes.map(({ path }) => path) : [];
     const parts = new Set([slug.id, slug.root ?? slug.id, ...slug.layers]);
     const isHere = parts.values().every((blob) => blobs.has(blob));
+    const unpack = (): Promise<void> =>
+      runtime.prepare({ ...slugFiles(blobs, slug), ...(isChore && { isChore }) }, doubt, mountPaths);
     return {
-      download: isHere ? null : (signal) => fetchSlug(this.#parts, slug, signal),
+      download: isHere ? null : (signal) => fetchSlug(this.#parts, slug, signal, isChore),
       unpack: () =>
-        runtime.prepare(slugFiles(blobs, slug), doubt, mountPaths).catch(async (error: unknown) => {
+        unpack().catch(async (error: unknown) => {
           this.#parts.closing.throwIfAborted();
+          // A start may have joined a chore's work on the same files.
+          if (error instanceof NoRoom && error.need.isChore && !isChore) return await unpack();
+          if (error instanceof NoRoom) throw error;
           // The next attempt then fetches a good copy.
           for (const blob of parts) await removeIfDamaged(blobs, blob);
           throw error;

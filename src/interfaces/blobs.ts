@@ -15,8 +15,15 @@ export interface Blobs {
   /**
    * Fetches and verifies a blob unless it is already local. Several peers send at once. Fails when none of them makes
    * progress, so callers need no time limit.
+   * @param isChore rejects with `NoRoom` instead of using the disk's reserve
    */
-  fetch(id: BlobId, from: readonly PeerId[], signal?: AbortSignal, pacing?: Pacing): Promise<void>;
+  fetch(
+    id: BlobId,
+    from: readonly PeerId[],
+    signal?: AbortSignal,
+    pacing?: Pacing,
+    isChore?: boolean,
+  ): Promise<void>;
   /** Reads a blob, and returns whether it is here and whole. The next `fetch` tries to replace a damaged one. */
   verify(id: BlobId): Promise<boolean>;
   /**

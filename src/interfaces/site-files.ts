@@ -34,6 +34,8 @@ export interface SiteFiles {
    * @param app the site's app, whose earlier releases supply the unchanged parts
    */
   fetchSlug(site: SiteId, shipment: Shipment, app: App | null, signal: AbortSignal): Promise<ArrivedSlug>;
+  /** @throws NoRoom if fetching the file would take the disk's reserve */
+  mustHaveRoomFor(file: SiteFile, action: string): Promise<void>;
   /** Like `fetchSlug`. @param similar packed blobs of this cluster that may share content with the file */
   fetchBlob(
     site: SiteId,

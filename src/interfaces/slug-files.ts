@@ -13,4 +13,6 @@ export type SlugFiles = SlugFile & {
   readonly root?: SlugFile;
   /** `slug`: a `.tar.zst` of `/app` on top of the stack. `image`: a container image's configuration, and its layers. */
   readonly format: 'slug' | 'image';
+  /** No dyno waits for the slug yet, so unpacking it must leave the disk's reserve. */
+  readonly isChore?: boolean;
 };

@@ -15,6 +15,7 @@ import { digestOf, OWN_ARCHITECTURE } from '../helpers/images.ts';
 import { dynoSpec } from '../dynos/runtimes/dyno-spec.ts';
 import type { Recorder } from '../dynos/runtimes/recorder.ts';
 import { keepBlob, makeLayer, makeSlug } from '../dynos/runtimes/slug.ts';
+import { NoRoom } from '../../src/lib/limits/no-room.ts';
 import { EngineStage } from './engine-stage.ts';
 import type { OwnEngine } from './own-engine.ts';
 
@@ -124,16 +125,32 @@ test('when a dyno fills the disk, new dynos fail with a reason until it frees sp
   await runtime.remove(again.dyno);
 }, 300_000);
 
-test("a stack that does not fit leaves no image and reports the Engine's message", async () => {
+test('a stack that does not fit is not unpacked, and the error names the need', async () => {
   const stack = new StackEngine(await connectEngine(engine.host));
   const { id, path } = await keepBlob(dir, await tarOf(noise(SMALL_MIB * 2)));
   const imported = (): Promise<void> =>
     stack.import('kith/test-stack:full', id, path, AbortSignal.timeout(120_000));
-  await expect(imported()).rejects.toThrow('no space left');
+  await expect(imported()).rejects.toThrow(/it needs \d+ MiB/);
   expect(await stack.image('kith/test-stack:full')).toBeNull();
   await engine.resizeDisk(LARGE_MIB);
   await imported();
   expect(await stack.image('kith/test-stack:full')).toEqual({ blob: id });
   await engine.docker('rmi', 'kith/test-stack:full');
   await engine.resizeDisk(SMALL_MIB);
+}, 300_000);
+
+test("a chore unpacks no stack, slug or image into the disk's reserve, but a start does", async () => {
+  // Its reserve is 300 MiB.
+  await engine.resizeDisk(900);
+  engine.beside('fallocate', ['-l', `${(await engine.freeMiB()) - 310}M`, join(dir, 'engine/data/photos')]);
+  await eventually(async () => expect(await engine.freeMiB()).toBeLessThan(312));
+  const plain = await makeSlug(dir, { zeros: '\0'.repeat(20 * MIB) });
+  const root = await keepBlob(dir, await tarOf('\0'.repeat(20 * MIB)));
+  const image = await stage.image({ files: { zeros: '\0'.repeat(20 * MIB) } });
+  const before = await imagesAndContainers();
+  for (const slug of [plain, { ...plain, root }, image])
+    await expect(runtime.prepare({ ...slug, isChore: true })).rejects.toThrow(NoRoom);
+  expect(await imagesAndContainers()).toEqual(before);
+  for (const slug of [plain, { ...plain, root }, image]) await runtime.prepare(slug);
+  for (const slug of [plain, { ...plain, root }, image]) await runtime.prepare({ ...slug, isChore: true });
 }, 300_000);

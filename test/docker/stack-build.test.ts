@@ -80,7 +80,7 @@ test('gives up without a base image, and remembers why after a restart', async (
   );
   expect(open().fact).toMatchObject({
     state: 'failed',
-    detail: expect.stringMatching(/cannot fetch|needs 4 GB/),
+    detail: expect.stringMatching(/cannot fetch|MiB free/),
   });
 });
 
@@ -97,7 +97,7 @@ test('the installer orders the stack, which fails on a small disk', async () => 
     runtime: { state: 'pending', runtime: 'process' },
     sign_in: expect.stringContaining(`${ash.api}/#/sign-in/`),
   });
-  await eventually(async () => (await ash.kith(['stack'])).includes('needs 4 GB'), SOON);
+  await eventually(async () => (await ash.kith(['stack'])).includes('MiB free'), SOON);
   expect(await ash.kith(['stack:cancel'])).toContain('although it has Docker');
 });
 

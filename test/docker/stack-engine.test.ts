@@ -38,7 +38,9 @@ test('imports a root file system as an image labelled with its source blob', asy
   const engine = await mustConnect();
   expect(await engine.image(NAME)).toBeNull();
   const percents: number[] = [];
-  await engine.import(NAME, BLOB, path, AbortSignal.timeout(60_000), (percent) => percents.push(percent));
+  await engine.import(NAME, BLOB, path, AbortSignal.timeout(60_000), {
+    onProgress: (percent) => percents.push(percent),
+  });
   expect(percents.at(-1)).toBe(100);
   expect(await engine.image(NAME)).toEqual({ blob: BLOB });
 });

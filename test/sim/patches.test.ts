@@ -51,6 +51,25 @@ test('dynos take a new image one at a time, and then release the former one', ()
   expect(patches.starts).toHaveLength(4);
 });
 
+test.for([true, false])(
+  'a host without room for a new image restarts dynos on the former (patches: %s)',
+  (isOn) => {
+    const { stage, patches, id } = shop(1, 1, isOn);
+    patches.cramp(stage.at, { image: 'second', former: 'first' });
+    patches.publish('second');
+    stage.run(10 * MINUTE);
+    expect(patches.starts).toEqual([]);
+    restart(stage);
+    stage.run(2 * MINUTE);
+    expect(patches.starts.toSorted()).toEqual(['web.1 first', 'worker.1 first']);
+
+    patches.cramp(stage.at, null);
+    if (!isOn) restart(stage);
+    patches.reach(id, 'current');
+    expect([stage.gapMsMax, ...patches.images()]).toEqual([0, 'second', 'second']);
+  },
+);
+
 test('the apps of one host take turns', () => {
   const { stage, patches, id } = shop(1);
   const blog = stage.deployed('blog', 1);

@@ -79,6 +79,13 @@ export class SimPatches {
     this.#stage.run(1_000);
   }
 
+  /** The image does not fit on the host, whose Docker has `former`. Null gives the host room again. */
+  cramp(peer: SimPeer, wait: { image: string; former: string } | null): void {
+    const idOf = (name: string): BlobId => hash('sha256', name) as BlobId;
+    const lack = wait && { awaitsRoom: [{ image: idOf(wait.image), former: idOf(wait.former) }] };
+    peer.dispatch({ tag: 'docker', fact: { state: 'usable', detail: '', ...lack } });
+  }
+
   /** Moves the hour of a policy that is otherwise off. */
   setHour(inMs: number): void {
     const at = new Date(this.#at.now().wall + inMs);
@@ -141,6 +148,8 @@ export class SimPatches {
       if (!peer.isRunning()) return;
       if (effect.type === 'stack.footing') this.#stage.ask(peer, effect);
       else if (effect.type === 'jobs') replies.push({ id: effect.id, jobs: this.jobs });
+      else if (effect.type === 'prepare' && peer.state.identity.docker?.awaitsRoom !== undefined)
+        replies.push({ id: effect.id });
       else if (effect.type === 'prepare')
         peer.warm(effect.slots.at(-1) ?? assert.fail(), (ok) =>
           replies.push({ id: effect.id, ...(ok && { isPrepared: true }) }),

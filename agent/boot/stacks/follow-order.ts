@@ -9,6 +9,10 @@ import {
 } from '../../../src/deploys/stack/stack-order.ts';
 import { needsDefault } from '../../../src/deploys/stack/host-stack.ts';
 import { DEFAULT_STACK, stackKey, type StackSpec } from '../../../src/stacks.ts';
+import type { BlobId } from '../../../src/ids.ts';
+import type { RoomNeed } from '../../../src/lib/limits/no-room.ts';
+import { BY_KITH } from '../../lib/by-kith.ts';
+import { mustFit } from '../../lib/files/keep-room.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { isWorking, restartWithContainers } from './follow-stack.ts';
 import { publishStack } from '../../peer/share-stack.ts';
@@ -47,6 +51,26 @@ export function followOrder(agent: AllServices): void {
       isRestarting = maySwitch() && (await switchIfReady(agent));
     },
   });
+  chores.keep({
+    name: 'build the stack once there is room',
+    isDue: () =>
+      hostDocker.builder.lacked !== undefined &&
+      hostDocker.builder.fact?.state === 'failed' &&
+      builderOf(view(), agent.localPeer.peers(), process.arch) === undefined,
+    everyMs: AFTER_ERROR_MS,
+    async run() {
+      const { lacked } = hostDocker.builder;
+      // The failed build is the problem, and names the need.
+      if (
+        lacked !== undefined &&
+        (await mustFit(lacked).then(
+          () => true,
+          () => false,
+        ))
+      )
+        await hostDocker.builder.clear();
+    },
+  });
   if (isUsable) followRenewals(agent);
 }
 
@@ -60,13 +84,37 @@ function followRenewals(agent: AllServices): void {
       .some((stack) => isRenewalDue(view(), stack, Date.now()) && isOwnJob(stack))
       ? planRenewals(view(), localPeer.peers(), localPeer.self, Date.now()).filter(isOwnJob)
       : [];
+  // After a restart, the next attempt finds out again.
+  const lacking = new Map<string, { readonly blob: BlobId; readonly need: RoomNeed }>();
+  const awaiting = chores.keepEach({
+    name: 'update the stack once there is room',
+    due: () =>
+      [...lacking].filter(([arch, { blob }]) => {
+        const stack = view().stacks.get(arch);
+        return (
+          view().safeguards.has('patch-stacks') && stack?.blob === blob && (stack.check?.failures ?? 0) > 0
+        );
+      }),
+    workOf: ([arch]) => `update the stack for ${arch}`,
+    retry: { firstMs: AFTER_ERROR_MS, maxMs: AFTER_ERROR_MS },
+    async run([arch, { blob, need }]) {
+      await mustFit({ ...need, isChore: true });
+      await localPeer.command({ type: 'stack.check', arch, blob, event: { tag: 'asked' } }, BY_KITH);
+      lacking.delete(arch);
+    },
+  });
+  const onTried = ({ arch, blob }: Stack, need: RoomNeed | undefined): void => {
+    if (need === undefined) lacking.delete(arch);
+    else lacking.set(arch, { blob, need });
+    awaiting.wake();
+  };
   chores.keep({
     name: 'renew the stack',
     watch: () => [due().map(attemptOf).join()],
     isDue: () => hostDocker.renewer.fact !== null || due().length > 0,
     everyMs: LOOK_MS,
     withinMs: UNTIL_STUCK,
-    run: async () => (await import('./renew-stack.ts')).renewStack(agent, due),
+    run: async () => (await import('./renew-stack.ts')).renewStack(agent, due, onTried),
   });
 }
 

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { realpath } from 'node:fs/promises';
+import { realpath, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { dequal } from 'dequal';
 import { PlatformError } from '../../../src/errors.ts';
@@ -7,6 +7,8 @@ import type { DockerFact } from '../../../src/facts.ts';
 import { DEFAULT_STACK } from '../../../src/stacks.ts';
 import { plainLine } from '../../../src/lib/text/plain-text.ts';
 import { connectEngine, reasonOf } from '../../lib/docker/engine.ts';
+import { imageFolderOf, storeFactsOf } from '../../lib/docker/image-folder.ts';
+import type { BlobId } from '../../../src/ids.ts';
 import { lxcObstacle } from '../../dynos/lib/lxc-obstacle.ts';
 import { peerHash } from '../../dynos/runtimes/docker/labels.ts';
 import { BuildContainer } from '../../deploys/stack/build-container.ts';
@@ -23,6 +25,8 @@ export type HostDocker = {
   /** Tells the other peers if the fact has changed. */
   readonly publish: () => void;
   readonly noteHelpers: (state: HelperState) => void;
+  /** Records whether a stack waits for room, and which one Docker has meanwhile. */
+  readonly noteRoom: (image: BlobId, isLacking: boolean, former?: BlobId) => void;
 };
 
 const DETAIL_CHARS_MAX = 400;
@@ -37,6 +41,8 @@ export async function openHostDocker(
   const { dir, loop, log } = context;
   const atStart = await examine(context, runtime, failure);
   let helpers: HelperState = runtime === 'docker' && stacks.opensWithHelpers ? { lacksStack: true } : {};
+  const hasOwnDisk = runtime === 'docker' && (await isOnOtherDisk(dir.path).catch(() => false));
+  let awaitsRoom: NonNullable<DockerFact['awaitsRoom']> = [];
   const fact = (): DockerFact => {
     if (atStart.state !== 'usable') return atStart;
     const step =
@@ -46,6 +52,8 @@ export async function openHostDocker(
       ...(step !== null && { installing: step }),
       ...(renewer.fact?.state === 'building' && { renewing: renewer.fact.detail }),
       ...helpers,
+      ...(awaitsRoom.length > 0 && { awaitsRoom }),
+      ...(hasOwnDisk && { hasOwnDisk }),
     };
   };
   const publish = (): void => {
@@ -70,7 +78,29 @@ export async function openHostDocker(
     helpers = state;
     publish();
   };
-  return { builder, renewer, fact, publish, noteHelpers };
+  const noteRoom: HostDocker['noteRoom'] = (image, isLacking, given) => {
+    if (!isLacking && awaitsRoom.length === 0) return;
+    const former = given ?? awaitsRoom.find((each) => each.image === image)?.former;
+    const current = new Set(
+      context
+        .view()
+        .stacks.values()
+        .map(({ blob }) => blob),
+    );
+    awaitsRoom = awaitsRoom
+      .filter((each) => each.image !== image)
+      .concat(isLacking ? { image, ...(former !== undefined && { former }) } : [])
+      .filter((each) => current.has(each.image))
+      .sort((a, b) => (a.image < b.image ? -1 : 1));
+    publish();
+  };
+  return { builder, renewer, fact, publish, noteHelpers, noteRoom };
+}
+
+async function isOnOtherDisk(dir: string): Promise<boolean> {
+  const images = await imageFolderOf(await storeFactsOf(await connectEngine()));
+  // The subvolumes of one btrfs have different device numbers.
+  return (await statfs(images)).blocks !== (await statfs(dir)).blocks;
 }
 
 async function examine(

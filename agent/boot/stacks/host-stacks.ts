@@ -18,6 +18,7 @@ export type HostStacks = {
   readonly base: StackKeeper;
   /** The `base` of an agent that starts with this view. */
   readonly baseIn: (view: View) => StackKeeper;
+  readonly all: readonly StackKeeper[];
   /** The keepers whose image this host needs. */
   readonly neededIn: (view: View) => readonly StackKeeper[];
   readonly helpers: HelperImage;
@@ -43,6 +44,7 @@ export async function openHostStacks(
       stack,
       base: stack,
       baseIn: () => stack,
+      all: [stack],
       neededIn: () => [stack],
       helpers,
       opensWithHelpers: false,
@@ -71,6 +73,7 @@ export async function openHostStacks(
     opensWithHelpers,
     image: opensWithHelpers ? helpers.name : base.image,
     baseIn,
+    all: [stack, newest],
     neededIn: (view) => (baseIn(view) === newest ? [stack, newest] : [stack]),
   };
 }

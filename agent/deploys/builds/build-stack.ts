@@ -1,6 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId, PeerId } from '../../../src/ids.ts';
+import { isBlobId } from '../../lib/peer-service/shapes.ts';
+import { NoRoom } from '../../../src/lib/limits/no-room.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import type { Blobs } from '../../../src/interfaces/blobs.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
@@ -73,8 +75,15 @@ export async function stackOf(
     [blob, bytes] = [standIn, (await stat(blobs.path(standIn))).size];
   if (installed !== blob) {
     print(`-----> Fetching the stack ${name} (first use on this peer)`);
-    await blobs.fetch(blob, others(), signal);
-    await engine.import(image, blob, blobs.path(blob), signal);
+    const former = isBlobId(installed) && blobs.has(installed) ? installed : null;
+    try {
+      await blobs.fetch(blob, others(), signal, 'none', former !== null);
+      await engine.import(image, blob, blobs.path(blob), signal, { isChore: former !== null });
+    } catch (error) {
+      if (former === null || !(error instanceof NoRoom)) throw error;
+      print(` !     Building on the former stack. ${error.message}`);
+      [blob, bytes] = [former, (await stat(blobs.path(former))).size];
+    }
   }
   return { name, sandbox: containerSandbox({ ...sandbox.engine, image }), root: { id: blob, bytes } };
 }

@@ -7,6 +7,8 @@ import { isLocalUser } from '../../../src/ledger/access/permissions.ts';
 import { mustRunImage } from '../../../src/api/deploys/image.ts';
 import { parseImageName } from '../../../src/lib/names/image-name.ts';
 import { canJudgeUpdates } from '../../../src/peer/updates/judge-update.ts';
+import { mustFitUpdate } from '../../../src/deploys/images/update-room.ts';
+import { NoRoom } from '../../../src/lib/limits/no-room.ts';
 import { mayUpdate } from '../../../src/deploys/images/may-update.ts';
 import type { Builds, ClusterBuilds } from '../../../src/interfaces/builds.ts';
 import type { Images } from '../../../src/interfaces/images.ts';
@@ -23,7 +25,7 @@ import { variantsOf } from '../../../src/ledger/releases/variants.ts';
 import { mayBeMigrating } from '../../../src/peer/dynos/long-starts.ts';
 
 export type FollowTagParts = {
-  readonly localPeer: Pick<LocalPeer, 'view' | 'peers'>;
+  readonly localPeer: Pick<LocalPeer, 'view' | 'peers' | 'self'>;
   readonly images: Pick<Images, 'check' | 'pull'>;
   readonly builds: Pick<Builds, 'run' | 'stop'>;
   readonly clusterBuilds: Pick<ClusterBuilds, 'underWay'>;
@@ -38,6 +40,9 @@ const STARTING_MS = 5 * 60_000;
 const ANSWER_MS = 5 * 60_000;
 /** A second check soon tells a registry's hiccup from lasting trouble. */
 const CONFIRM_MS = 60_000;
+
+/** Each check asks the registry. */
+const ROOM_MS = 15 * 60_000;
 
 class BuildFailed extends Error {}
 
@@ -73,6 +78,11 @@ export function tagFollower(
         setbacks.succeeded(duty);
       } catch (error) {
         if (signal.aborted) return;
+        if (error instanceof NoRoom) {
+          waitMs = ROOM_MS;
+          setbacks.failed(duty, error);
+          continue;
+        }
         failures += 1;
         const isInDoubt = failures === 1 && !(error instanceof BuildFailed);
         waitMs = isInDoubt ? CONFIRM_MS : backOffMs(RETRY, failures, Math.random());
@@ -111,6 +121,7 @@ export async function updateImage(
     now?.current !== app.current || now.heldBack !== app.heldBack;
   if (isOvertaken()) return;
   const slug = mustRunImage(app);
+  mustFitUpdate(app, slug, localPeer.peers(), localPeer.self);
   const { origin, isOneArch } = slug;
   // Two peers that both have the duty create one release.
   const request = uuidOf('image update', `${app.heldBack ?? app.current} ${digest}`);

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Container, ContainerInspectInfo } from 'dockerode';
@@ -13,7 +13,9 @@ import type { PackageList, Stack } from '../../../src/ledger/cluster/cluster-typ
 import { nullIfNotFound, reasonOf, unlessGone, within, type Engine } from '../../lib/docker/engine.ts';
 import { imageFolderOf, storeFactsOf } from '../../lib/docker/image-folder.ts';
 import { HELPER_LABEL, HELPER_REPOSITORY, STACK_LABEL, StackEngine } from '../../lib/docker/stack-engine.ts';
-import { freeBytesOf } from '../../lib/files/keep-room.ts';
+import { measureTar } from '../../lib/archives/measure-tar.ts';
+import { roomToImport } from '../../lib/docker/image-room.ts';
+import { mustFit } from '../../lib/files/keep-room.ts';
 import { createSteadyZstd } from '../../lib/archives/steady-zstd.ts';
 import { BULK_CONTAINER, GIVE_WAY } from '../../../src/lib/limits/give-way.ts';
 import { sheddable } from '../../lib/processes/shed-bulk.ts';
@@ -25,10 +27,8 @@ const LOOK_MS = 1_000;
 const HELPERS_LOOK_MS = 250;
 /** Removing the container deletes 50,000 files, perhaps on an SD card. */
 const ASK_MS = 5 * 60_000;
-/** The files (1.5 GB), the tar that the Engine keeps while it imports them, and the blob. */
-const ROOM_GB = 4;
-/** The same, as a multiple of the blob's size. */
-const ROOM_PER_BYTE = 9;
+/** The files (1.5 GB), their packages, and the blob. The import comes after the container is removed. */
+const BUILD_BYTES = 2.7e9;
 const PROXY_KEY = /^(?:https?|no)_proxy$/i;
 
 export type BuildJob = {
@@ -68,16 +68,20 @@ export class BuildContainer {
     return await this.pack(report, signal);
   }
 
-  /** Updates the packages of a stack that the Engine has. A container of the same attempt is continued. */
+  /**
+   * Updates the packages of a stack that the Engine has. A container of the same attempt is continued.
+   * @param path of the stack's blob
+   */
   async renew(
     attempt: string,
-    { name, blob, bytes }: Stack,
+    { name, blob, check }: Stack,
+    path: string,
     report: (step: string) => void,
     signal: AbortSignal,
   ): Promise<{ readonly changes: PackageList; readonly held: PackageList }> {
     if ((await this.#inspect())?.Config.Labels[LABEL] !== attempt) {
       await this.remove();
-      await this.#mustHaveRoom(Math.min(ROOM_GB, Math.ceil((ROOM_PER_BYTE * bytes) / 1e8) / 10));
+      await this.#mustFitRenewal(path, !(check?.state === 'due' && check.isAsked), signal);
       await this.#createFrom(name, attempt, ['--renew']);
     }
     if ((await this.#inspect())?.Config.Labels[STACK_LABEL] !== blob)
@@ -119,12 +123,19 @@ export class BuildContainer {
     await ask(unlessGone(this.#container.remove({ force: true, v: true })));
   }
 
-  async #mustHaveRoom(roomGB = ROOM_GB): Promise<void> {
+  async #mustHaveRoom(): Promise<void> {
     const dir = await imageFolderOf(await storeFactsOf(this.#engine));
-    // The folder may be hidden from this user.
-    const freeGB = (await freeBytesOf(dir).catch(() => Infinity)) / 1e9;
-    if (freeGB < roomGB)
-      throw new Error(`it needs ${roomGB} GB in "${dir}", which has ${freeGB.toFixed(1)} GB free`);
+    await mustFit({ action: 'build the stack', dir, bytes: BUILD_BYTES, isChore: true });
+  }
+
+  /** The host should also be able to use the result. */
+  async #mustFitRenewal(path: string, isChore: boolean, signal: AbortSignal): Promise<void> {
+    const size = await measureTar(path, signal);
+    const { dir, bytes } = await roomToImport(this.#engine, size);
+    const action = 'update the stack';
+    // The new packages may replace half of the files.
+    await mustFit({ action, dir, bytes: bytes + size.diskBytes / 2 + size.packedBytes, isChore });
+    await mustFit({ action, dir: dirname(path), bytes: size.packedBytes, isChore });
   }
 
   async #create(job: BuildJob, mode: '--in-container' | '--helpers', signal: AbortSignal): Promise<void> {

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { replaceFileSync } from '../../../outside/replace.ts';
 import { backOffMs, type BackOff } from '../../../src/back-off.ts';
 import type { DockerFact } from '../../../src/facts.ts';
+import { NoRoom, type RoomNeed } from '../../../src/lib/limits/no-room.ts';
 import { hideUrlSecrets } from '../../../src/lib/names/secret-url.ts';
 import { plainLine } from '../../../src/lib/text/plain-text.ts';
 import { reasonOf } from '../../lib/docker/engine.ts';
@@ -19,7 +20,15 @@ const RETRY: BackOff = { firstMs: 15_000, maxMs: 60_000 };
 const ATTEMPT_HOURS = 4;
 const CAUSE_CHARS_MAX = 300;
 
-const attempts = z.object({ order: z.string(), since: z.number(), failures: z.number(), cause: z.string() });
+const attempts = z.object({
+  order: z.string(),
+  since: z.number(),
+  failures: z.number(),
+  cause: z.string(),
+  lacked: z
+    .object({ action: z.string(), dir: z.string(), bytes: z.number(), isChore: z.boolean() })
+    .optional(),
+});
 type Attempts = z.infer<typeof attempts>;
 
 export type StackBuilderParts = {
@@ -62,6 +71,11 @@ export class StackBuilder {
       : { state: 'building', detail: this.#step, order, since };
   }
 
+  /** The room that the last attempt did not find. */
+  get lacked(): RoomNeed | undefined {
+    return this.#attempts?.lacked;
+  }
+
   async build(job: BuildJob, store: (packed: Readable) => Promise<void>, signal: AbortSignal): Promise<void> {
     await this.attempt(
       job.order,
@@ -73,7 +87,7 @@ export class StackBuilder {
   /** Ends when `work` has succeeded, no attempt is left, or `signal` aborts. An abort leaves the container running. */
   async attempt(order: string, work: Attempt, signal: AbortSignal): Promise<void> {
     const { container, log, retry = RETRY, attemptsMax = ATTEMPTS } = this.#parts;
-    let made =
+    let made: Attempts =
       this.#attempts?.order === order ? this.#attempts : { order, since: Date.now(), failures: 0, cause: '' };
     this.#save(made);
     while (made.failures < attemptsMax && !signal.aborted) {
@@ -87,11 +101,16 @@ export class StackBuilder {
         await this.removeContainer().catch((cause: unknown) =>
           log.info({ err: cause }, 'cannot remove the failed build'),
         );
-        const reason = late.aborted ? `it took more than ${ATTEMPT_HOURS} hours` : reasonOf(err);
+        const reason = late.aborted
+          ? `it took more than ${ATTEMPT_HOURS} hours`
+          : err instanceof NoRoom
+            ? err.clause
+            : reasonOf(err);
         made = {
           ...made,
           failures: made.failures + 1,
           cause: plainLine(hideUrlSecrets(reason), CAUSE_CHARS_MAX),
+          lacked: err instanceof NoRoom ? err.need : undefined,
         };
         this.#save(made);
       }

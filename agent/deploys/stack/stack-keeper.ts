@@ -101,11 +101,12 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
   /**
    * Fetches and imports the blob, unless the Engine has it or there is no Engine.
    * @returns whether the image is new to this agent
+   * @throws NoRoom
    */
-  install(blob: BlobId): Promise<boolean> {
+  install(blob: BlobId, isChore: boolean = false): Promise<boolean> {
     return this.#inTurn(async () => {
       const before = this.#inEngine;
-      const failure = await this.#ensure(blob, this.#parts.holders);
+      const failure = await this.#ensure(blob, this.#parts.holders, isChore);
       if (failure !== null) throw new PlatformError('unavailable', failure);
       return before !== blob && this.#inEngine === blob;
     });
@@ -149,19 +150,22 @@ export class StackKeeper implements LocalStack, AsyncDisposable {
   }
 
   /** @returns why the Engine's image does not match the blob, or null */
-  async #ensure(blob: BlobId | null, holders: StackKeeperParts['holders']): Promise<string | null> {
+  async #ensure(
+    blob: BlobId | null,
+    holders: StackKeeperParts['holders'],
+    isChore: boolean = false,
+  ): Promise<string | null> {
     const { image, blobs, log } = this.#parts;
     const engine = await this.#connect();
     if (engine === null) return null;
     const source: StackSource = this.#isOwn
-      ? { from: 'cluster', blob, blobs, holders }
+      ? { from: 'cluster', blob, blobs, holders, isChore }
       : { from: 'registry' };
     const signal = AbortSignal.any([this.#abort.signal, AbortSignal.timeout(ENSURE_MS)]);
     const found = await ensureStack(engine, image, source, signal, (step, isFirst) => {
       this.#step = step;
       this.#isFirst = isFirst;
-    });
-    this.#step = null;
+    }).finally(() => (this.#step = null));
     if (found !== this.#said) log.info({ image, found }, 'checked the stack image');
     this.#said = found;
     if (found === 'ready' && this.#inEngine === blob) return null;

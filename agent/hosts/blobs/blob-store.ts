@@ -59,7 +59,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
   readonly #log: Logger;
   readonly #tasks: Tasks;
   readonly #downloads = new Map<BlobId, BlobDownload>();
-  readonly #fetches = new Set<{ readonly id: BlobId; readonly pacing: Pacing }>();
+  readonly #fetches = new Set<{ readonly id: BlobId; readonly pacing: Pacing; readonly isChore: boolean }>();
   readonly #changes = new Changes();
   readonly #paused: PausedDownloads;
   readonly #surroundings: Surroundings;
@@ -159,8 +159,9 @@ export class BlobStore implements Blobs, AsyncDisposable {
     from: readonly PeerId[],
     signal?: AbortSignal,
     pacing: Pacing = 'none',
+    isChore: boolean = false,
   ): Promise<void> {
-    if (!this.has(id)) await this.#fetch(id, from, signal, pacing);
+    if (!this.has(id)) await this.#fetch(id, from, signal, pacing, isChore);
     else if (this.#damaged.has(id) && from.length > 0)
       await this.#fetch(id, from, signal, pacing).catch(() => signal?.throwIfAborted());
   }
@@ -169,7 +170,9 @@ export class BlobStore implements Blobs, AsyncDisposable {
   async #take({ id, hasShortcut }: Offer, from: readonly PeerId[], signal: AbortSignal): Promise<void> {
     if (hasShortcut === true) await this.#shortcut?.untilKnown(id, signal);
     if ((this.#held.get(id) ?? 0) <= OFFER_CHECK_BYTES_MAX) await this.verify(id);
-    if (!this.has(id) || this.#damaged.has(id)) await this.#fetch(id, from, signal, 'disk');
+    // A stack that replaces another can wait.
+    const isChore = this.#shortcut?.knows(id) === true;
+    if (!this.has(id) || this.#damaged.has(id)) await this.#fetch(id, from, signal, 'disk', isChore);
   }
 
   async #fetch(
@@ -177,8 +180,9 @@ export class BlobStore implements Blobs, AsyncDisposable {
     from: readonly PeerId[],
     signal: AbortSignal | undefined,
     pacing: Pacing,
+    isChore: boolean = false,
   ): Promise<void> {
-    const fetch = { id, pacing };
+    const fetch = { id, pacing, isChore };
     using _ = pacing === 'all' ? setTimeout(() => (fetch.pacing = 'disk'), GIVE_WAY_MS).unref() : null;
     this.#fetches.add(fetch);
     await this.#uplink.fetch(id, from, signal).finally(() => this.#fetches.delete(fetch));
@@ -206,6 +210,7 @@ export class BlobStore implements Blobs, AsyncDisposable {
       log: this.#log,
       paused: this.#paused,
       pacing: () => this.#pacingOf(id),
+      isChore: () => this.#fetches.values().every((each) => each.id !== id || each.isChore),
       tryShortcut: (peers, stop) => this.#tryShortcut(id, peers, stop),
     });
     this.#downloads.set(id, download);

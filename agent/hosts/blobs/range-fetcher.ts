@@ -2,6 +2,7 @@ import type { Logger } from 'pino';
 import { messageOf } from '../../../src/errors.ts';
 import type { BlobId, PeerId } from '../../../src/ids.ts';
 import type { Pacing } from '../../../src/interfaces/blobs.ts';
+import { mustFit } from '../../lib/files/keep-room.ts';
 import { openStream, type AskingMesh } from '../../lib/peer-service/ask.ts';
 import type { BlobFiles } from './blob-files.ts';
 import { blobService } from './blob-service.ts';
@@ -19,6 +20,8 @@ export type FetchParts = {
   readonly log: Logger;
   /** Changes when a caller joins who is in more of a hurry. */
   readonly pacing: () => Pacing;
+  /** Whether all callers can wait for room. */
+  readonly isChore: () => boolean;
 };
 
 export type FetchJob = {
@@ -103,6 +106,8 @@ export class RangeFetcher {
     const { reply, channel } = await openStream(mesh, peer, blobService, request, { withinMs, signal });
     try {
       blob.learnSize(reply.size, peer);
+      const need = { action: 'download a stack or slug', dir: files.dir, bytes: blob.missingBytes, blob: id };
+      if (this.#parts.isChore()) await this.#onDisk(mustFit({ ...need, isChore: true }));
       await this.#onDisk(files.mustHaveRoom(blob.missingBytes));
       this.#assign();
       for await (const chunk of failWhenStalled(withinMs)(channel)) {

@@ -11,12 +11,18 @@ import { LARGE_CHUNKS } from '../archives/zstd-files.ts';
 import { followAnswer } from './docker.ts';
 import { discardImages, whyUnusable, type TestLabels } from './damaged-images.ts';
 import { findEngine, isRefusal, nullIfNotFound, statusOf, within } from './engine.ts';
+import { roomToImport } from './image-room.ts';
+import { measureTar } from '../archives/measure-tar.ts';
+import { withRoom } from '../files/keep-room.ts';
+import type { RoomNeed } from '../../../src/lib/limits/no-room.ts';
 import { helperName } from './helper-name.ts';
 import { sendArchive } from './send-archive.ts';
 import { madeUnique } from './unique-layer.ts';
 
 /** A Docker image. `blob` is the value of its `STACK_LABEL`. */
 export type EngineImage = { readonly blob: string | null };
+
+type ImportOptions = { readonly isChore?: boolean; readonly onProgress?: (percent: number) => void };
 
 /** The label that records which blob a stack image was imported from. */
 export const STACK_LABEL = 'kith.stack';
@@ -117,13 +123,16 @@ export class StackEngine {
     return true;
   }
 
-  /** Creates an image from a `.tar.zst` of a root file system, unless the Engine has it under another name. */
+  /**
+   * Creates an image from a `.tar.zst` of a root file system, unless the Engine has it under another name.
+   * @throws NoRoom before it writes anything
+   */
   async import(
     name: string,
     blob: string,
     path: string,
     signal: AbortSignal,
-    onProgress?: (percent: number) => void,
+    { isChore = false, onProgress }: ImportOptions = {},
   ): Promise<void> {
     const importing = inTurn(async () => {
       signal.throwIfAborted();
@@ -134,11 +143,19 @@ export class StackEngine {
         await this.discard(blob);
         await discardImages(this.#docker, [name]);
       }
-      latest = { blob, unpacking: this.#unpack(name, blob, path, signal, onProgress) };
-      await latest.unpacking;
+      await withRoom(await this.needOf(blob, path, isChore, signal), () => {
+        latest = { blob, unpacking: this.#unpack(name, blob, path, signal, onProgress) };
+        return latest.unpacking;
+      });
       damaged.delete(blob);
     });
     await unlessAborted(importing, signal);
+  }
+
+  /** What the import of a blob takes. */
+  async needOf(blob: string, path: string, isChore: boolean, signal: AbortSignal): Promise<RoomNeed> {
+    const room = await roomToImport(this.#docker, await measureTar(path, signal));
+    return { ...room, action: 'unpack the stack', isChore, blob };
   }
 
   async #unpack(

@@ -3,6 +3,7 @@ import { Transform } from 'node:stream';
 import { callbackify } from 'node:util';
 import { PlatformError } from '../../../src/errors.ts';
 import { reserveMiB } from '../../../src/lib/limits/disk-reserve.ts';
+import { NoRoom, type RoomNeed } from '../../../src/lib/limits/no-room.ts';
 
 const MIB = 1024 ** 2;
 /** What unpacking leaves to the ledger and to running dynos. It is below `FLOOR_MIB`, so that a stored slug can still start. */
@@ -22,6 +23,39 @@ export async function reserveOf(dir: string): Promise<{ readonly mib: number; re
   const { blocks, bavail, bsize } = await statfs(dir);
   const mib = reserveMiB((blocks * bsize) / MIB);
   return { mib, roomBytes: bavail * bsize - mib * MIB };
+}
+
+/** @throws NoRoom if the work would not fit */
+export async function mustFit(need: RoomNeed, claimedBytes: number = 0): Promise<void> {
+  // Docker's folder may be hidden from this user, or belong to a virtual machine.
+  const disk = need.bytes === 0 ? null : await statfs(need.dir).catch(() => null);
+  if (disk === null) return;
+  const choreMiB = need.isChore ? reserveMiB((disk.blocks * disk.bsize) / MIB) : 0;
+  const keptMiB = Math.max(choreMiB, UNPACK_RESERVE_MIB);
+  const freeBytes = disk.bavail * disk.bsize;
+  if (need.bytes + claimedBytes + keptMiB * MIB > freeBytes) throw new NoRoom(need, keptMiB, freeBytes);
+}
+
+/** Work that has passed its check, and may not have written its bytes yet. */
+const claims = new Set<{ readonly bytes: number; readonly ended: Promise<void> }>();
+
+/** Runs the work if it fits. A chore that does not fit beside other such work checks again after that. */
+export async function withRoom<T>(need: RoomNeed, work: () => Promise<T>): Promise<T> {
+  const earlier = need.isChore ? [...claims] : [];
+  const { promise: ended, resolve } = Promise.withResolvers<void>();
+  const claim = { bytes: need.bytes, ended };
+  claims.add(claim);
+  try {
+    const claimedBytes = earlier.reduce((sum, { bytes }) => sum + bytes, 0);
+    await mustFit(need, claimedBytes).catch(async () => {
+      await Promise.all(earlier.map((each) => each.ended));
+      await mustFit(need);
+    });
+    return await work();
+  } finally {
+    claims.delete(claim);
+    resolve();
+  }
 }
 
 /** Stops an archive from filling a disk. An archive's own size does not tell how much it unpacks to. */

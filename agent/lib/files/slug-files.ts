@@ -63,11 +63,12 @@ export async function fetchSlug(
   { blobs, holders, when }: SlugSources,
   slug: SlugBlobs,
   signal: AbortSignal = new AbortController().signal,
+  isChore: boolean = false,
 ): Promise<SlugFiles> {
   for (const id of [...(slug.root === undefined ? [] : [slug.root]), ...slug.layers, slug.id]) {
     await when(() => blobs.has(id) || holders(id).length > 0, { withinMs: HOLDERS_MS, signal });
     if (id === slug.root && slug.hasSpareRoot === true && holders(id).length === 0) continue;
-    await blobs.fetch(id, holders(id), signal);
+    await blobs.fetch(id, holders(id), signal, 'none', isChore);
   }
   return slugFiles(blobs, slug);
 }

@@ -4,7 +4,7 @@ import { CHORE_KINDS, type Setbacks, type Work } from '../../../src/interfaces/s
 import type { Duty } from '../../../src/ledger/duty.ts';
 import type { View } from '../../../src/ledger/view.ts';
 import { readSecretFile } from '../../lib/files/secret-file.ts';
-import { workProblem } from '../../../src/monitoring/problems/checks/failing-work.ts';
+import { roomProblems, workProblem } from '../../../src/monitoring/problems/checks/failing-work.ts';
 import {
   isForgotten,
   isReported,
@@ -32,7 +32,9 @@ const savedKind = z.enum([
   'task',
   'volume',
 ]);
-const saved = z.array(z.object({ kind: savedKind, key: z.string(), cause: z.string() }));
+const saved = z.array(
+  z.object({ kind: savedKind, key: z.string(), cause: z.string(), lacksBytes: z.number().optional() }),
+);
 
 /** This host's failing work. Lasting failures are saved, so that a restart does not announce their end. */
 export class HostSetbacks implements Setbacks {
@@ -46,7 +48,7 @@ export class HostSetbacks implements Setbacks {
     this.#now = now;
     try {
       for (const each of saved.parse(JSON.parse(readSecretFile(path) ?? '[]')))
-        this.#all.set(idOf(each), savedFailure(each, each.cause, now()));
+        this.#all.set(idOf(each), { ...savedFailure(each, each.cause, now()), lacksBytes: each.lacksBytes });
     } catch (err) {
       log.info({ err }, 'cannot read the failing work');
     }
@@ -70,18 +72,24 @@ export class HostSetbacks implements Setbacks {
   resumed(work: Work): string | null {
     const before = this.#all.get(idOf(work));
     if (before?.kind !== 'task' || before.forgetAt === Infinity) return null;
-    this.#all.set(idOf(work), savedFailure(work, before.cause, this.#now(), true));
+    this.#all.set(idOf(work), {
+      ...savedFailure(work, before.cause, this.#now(), true),
+      lacksBytes: before.lacksBytes,
+    });
     return before.cause;
   }
 
   /** @param duties those that this peer has now */
   problems(view: View, host: string, duties: readonly Duty[]): readonly Problem[] {
     for (const each of this.#all.values()) if (isForgotten(each, this.#now())) this.succeeded(each);
-    return [...this.#all.values()]
+    const shown = [...this.#all.values()]
       .filter((each) => isReported(each, this.#now()))
-      .filter(({ kind, key }) => isChore(kind) || duties.some((duty) => duty.key === key))
-      .flatMap((each) => workProblem(view, host, each, each.cause) ?? [])
-      .slice(0, PROBLEMS_MAX);
+      .filter(({ kind, key }) => isChore(kind) || duties.some((duty) => duty.key === key));
+    const failing = shown.filter(({ lacksBytes }) => lacksBytes === undefined);
+    return [
+      ...roomProblems(host, shown),
+      ...failing.flatMap((each) => workProblem(view, host, each, each.cause) ?? []),
+    ].slice(0, PROBLEMS_MAX);
   }
 
   saved(): Promise<void> {

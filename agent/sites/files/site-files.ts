@@ -1,4 +1,7 @@
 import { existsSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { unlessMissing } from '../../lib/files/disk.ts';
+import { mustFit } from '../../lib/files/keep-room.ts';
 import { PlatformError } from '../../../src/errors.ts';
 import type { BlobId } from '../../../src/ids.ts';
 import type { ArrivedSlug, LocalBlob, SiteFiles } from '../../../src/interfaces/site-files.ts';
@@ -80,6 +83,15 @@ export class AgentSiteFiles implements SiteFiles {
     const { fetcher } = await this.open();
     const local = await fetcher.fetch({ links: this.#parts.siteLinks, site }, [file], similar, signal);
     return local.get(file.blob) as LocalBlob;
+  }
+
+  async mustHaveRoomFor(file: SiteFile, action: string): Promise<void> {
+    const { cache } = await this.open();
+    if ((await cache.renew(file)) !== null) return;
+    const draft = await unlessMissing(stat(cache.path(file.sum, 'draft')));
+    // The content is stored whole, and then packed to at most half its size.
+    const bytes = Math.max(0, file.contentBytes * (file.isPacked ? 1.5 : 2) - (draft?.blocks ?? 0) * 512);
+    await mustFit({ action, dir: this.#parts.folder, bytes, isChore: true });
   }
 
   async collect(): Promise<void> {

@@ -97,6 +97,14 @@ export class StackChanges implements BlobShortcut {
       const file = await this.#ask(holder, id, signal).catch(() => null);
       if (file === null) continue;
       sum = file.sum;
+      // The whole download takes less room.
+      if (
+        await this.#files.mustHaveRoomFor(file, 'rebuild the stack').then(
+          () => false,
+          () => true,
+        )
+      )
+        break;
       const office: Sender = (request, until) =>
         openStream(mesh, holder, chunksService, { id, request }, { withinMs: ASK_MS, signal: until });
       try {

@@ -59,6 +59,7 @@ async function take(
     .flatMap(latestSlugs)
     .find((each) => keyBelow(each) === key);
   const similar = stacks.get(key)?.blob ?? (slug && builtOn(slug)?.id) ?? [];
+  if (stacks.has(key)) await siteFiles.mustHaveRoomFor(file, 'fetch the stack from the office');
   const { id, bytes } = await siteFiles.fetchBlob(site, file, [similar].flat(), signal);
   // During the download, the order may have changed, or a newer image may have arrived.
   if (!dueAt(parts, site).some((due) => due.key === key && due.madeAt === madeAt)) return;

@@ -1,5 +1,6 @@
 import { PlatformError } from '../../errors.ts';
 import type { Work } from '../../interfaces/setbacks.ts';
+import { NoRoom } from '../../lib/limits/no-room.ts';
 import { hideUrlSecrets } from '../../lib/names/secret-url.ts';
 import { plainLine } from '../../lib/text/plain-text.ts';
 
@@ -9,6 +10,8 @@ export type FailureStreak = Work & {
   readonly firstAt: number;
   readonly forgetAt: number;
   readonly isLasting: boolean;
+  /** The bytes that the work waits for. */
+  readonly lacksBytes?: number | undefined;
 };
 
 type MsByKind = Partial<Record<Work['kind'], number>>;
@@ -45,7 +48,10 @@ export function withFailure(
   const run = before === undefined || isForgotten(before, now) ? undefined : before;
   const firstAt = run?.firstAt ?? now;
   const isLasting =
-    isFinal || run?.isLasting === true || now - firstAt >= (PATIENCE_MS[kind] ?? USUAL_PATIENCE_MS);
+    isFinal ||
+    cause instanceof NoRoom ||
+    run?.isLasting === true ||
+    now - firstAt >= (PATIENCE_MS[kind] ?? USUAL_PATIENCE_MS);
   return {
     kind,
     key,
@@ -53,6 +59,7 @@ export function withFailure(
     firstAt,
     forgetAt: now + (SHOWN_MS[kind] ?? Infinity),
     isLasting,
+    ...(cause instanceof NoRoom && { lacksBytes: cause.need.bytes }),
   };
 }
 

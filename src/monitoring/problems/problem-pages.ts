@@ -186,6 +186,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   way_past_rules: 'docs/network/who-may-visit.md#other-ways-in',
   web_port_closed: 'docs/network/names.md#ports-80-and-443',
   web_ports_differ: 'docs/network/names.md#ports-80-and-443',
+  work_awaits_room: 'docs/trouble/bad-disk.md#a-full-disk',
   work_failing: 'docs/reference/problems.md#unattended-work',
 };
 

@@ -154,6 +154,11 @@ const facts = z.looseObject({
       detail: z.string().max(1_000),
       lacksStack: z.boolean().exactOptional(),
       helpersFailedFor: z.string().max(64).exactOptional(),
+      awaitsRoom: z
+        .array(z.object({ image: z.string().max(64), former: z.string().max(64).exactOptional() }))
+        .max(32)
+        .exactOptional(),
+      hasOwnDisk: z.boolean().exactOptional(),
       renewing: z.string().max(1_000).exactOptional(),
       installing: z.string().max(200).exactOptional(),
       order: z.string().max(64).exactOptional(),

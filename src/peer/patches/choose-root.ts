@@ -163,6 +163,11 @@ function rootOf(state: PeerState, slot: WantedSlot, choice: StackChoice, isPlann
     app !== undefined &&
     (readyFallback(app)?.id === slot.release || awaitsFollower(state, app, slot));
   if (mustStay && isAvailable(state, former.id)) return former.id;
+  const wait = state.identity.docker?.awaitsRoom?.find(({ image }) => image === wanted.id);
+  const instead = (wait === undefined ? [] : [former?.id, wait.former]).find(
+    (id) => id !== undefined && id !== footing.held?.image && state.blobs.includes(id),
+  );
+  if (instead !== undefined) return instead;
   if (isPlanned && isAvailable(state, wanted.id)) return wanted.id;
   // Nothing would serve during a trial now, and a planned one will follow.
   const prefersFormer = isPatching(view, key) && built !== wanted.id;

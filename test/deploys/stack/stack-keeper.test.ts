@@ -52,7 +52,7 @@ test('a first image counts as present only once it is unpacked, and its replacem
       blob: string,
       _path: string,
       _signal: AbortSignal,
-      onProgress?: (percent: number) => void,
+      { onProgress }: { onProgress?: (percent: number) => void } = {},
     ) {
       onProgress?.(100);
       engine.images.set(name, { blob });

@@ -32,7 +32,7 @@ async function host() {
   const parts = {
     ...stage.parts,
     blobs,
-    loop: { state: { self: A, fold: stage.ledger.fold, dynos } },
+    loop: { state: { self: A, fold: stage.ledger.fold, dynos, identity: {} } },
     runtime: { collect: vi.fn() },
     holders: () => [],
     peers: (): unknown[] => [],
@@ -57,6 +57,16 @@ test('a collection keeps the blobs that are needed, running or new, even after t
   await collector.collect();
   expect(gone()).toEqual(['unused']);
   expect(parts.runtime.collect).toHaveBeenLastCalledWith(new Set([blobId('running')]));
+});
+
+test('a host keeps the stack that it runs on while the next one waits for room', async () => {
+  const { parts, collector, gone } = await host();
+  parts.loop.state.identity = {
+    docker: { awaitsRoom: [{ image: blobId('next'), former: blobId('unused') }] },
+  };
+  await collector.collect();
+  expect(gone()).toEqual([]);
+  expect(parts.runtime.collect).toHaveBeenLastCalledWith(new Set([blobId('running'), blobId('unused')]));
 });
 
 test('the trash lasts for a week of running, whatever the date at the start', async () => {

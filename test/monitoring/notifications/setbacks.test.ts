@@ -9,6 +9,7 @@ import { PlatformError } from '../../../src/errors.ts';
 import type { Duty } from '../../../src/ledger/duty.ts';
 import { emptyFold } from '../../../src/ledger/fold.ts';
 import { TOLD_CHARS_MAX } from '../../../src/ledger/notifications/notify-bodies.ts';
+import { NoRoom } from '../../../src/lib/limits/no-room.ts';
 import { MemoryMesh } from '../../hosts/blobs/memory-mesh.ts';
 import { tempDir } from '../../helpers/temp-dir.ts';
 import { withHint } from '../../../src/monitoring/problems/alarms.ts';
@@ -34,6 +35,25 @@ test('reports a task that fails once, without the text of an unexpected error', 
   tasks.run('sweep', () => Promise.resolve());
   await tasks.settled();
   expect(messages(setbacks)).toEqual([]);
+});
+
+test('all work that waits for room is one problem at once, also after a restart', async () => {
+  await using dir = await tempDir();
+  const start = () => new HostSetbacks(join(dir.path, 'file'), log, () => 0);
+  const lack = (action: string, mib: number) =>
+    new NoRoom({ action, dir: '/docker', bytes: mib * 2 ** 20, isChore: true }, 1_024, 0);
+  const [before, slug] = [start(), { kind: 'task', key: 'prepare' } as const];
+  before.failed(slug, lack('unpack a slug', 10));
+  before.failed(STACK, lack('unpack the stack', 900));
+  await before.saved();
+  const after = start();
+  for (const each of [before, after])
+    expect(messages(each)).toEqual([
+      expect.stringContaining('unpack the stack: it needs 1924 MiB in "/docker"'),
+    ]);
+  for (const work of [slug, STACK]) after.succeeded(work);
+  expect(messages(after)).toEqual([]);
+  await after.saved();
 });
 
 test('drops a saved failure whose work the new agent never tries', async () => {

@@ -213,6 +213,7 @@ export const EXAMPLES: { readonly [Id in ProblemId]: GivenFor<Id> } = {
   update_undone: { app, id, why, isPast: false },
   update_unfinished: { app, id, why, to: null, state: 'stopped' },
   work_failing: { host, work: 'stack ', why, text: { action: 'install the stack' } },
+  work_awaits_room: { host, why },
   update_failing: { host, work: 'image 1', why, app },
   page_failing: { host, work: 'page page/1/ERROR_PAGE_URL', why, app, page: 'ERROR_PAGE_URL' },
   internal_port_closed: { host, work: 'port 61500', why, port: '61500' },

@@ -9,6 +9,8 @@ import { unpackTar } from '../../../lib/archives/unpack-tar.ts';
 import { Counter } from '../../../lib/counter.ts';
 import { mustMatchId } from '../../../lib/files/blob-hash.ts';
 import { SUM_PREFIX, matchesSum, recordSum } from '../../../lib/files/folder-sum.ts';
+import { measureTar } from '../../../lib/archives/measure-tar.ts';
+import { withRoom } from '../../../lib/files/keep-room.ts';
 import { unlessMissing } from '../../../lib/files/disk.ts';
 import { removeTree } from '../../../lib/files/remove-tree.ts';
 
@@ -17,7 +19,7 @@ const UNFINISHED = '.unfinished-';
 const SPARE = '.spare-';
 
 /** The fields needed to unpack a slug. */
-type Tree = Pick<SlugFiles, 'id' | 'path' | 'layers'>;
+type Tree = Pick<SlugFiles, 'id' | 'path' | 'layers' | 'isChore'>;
 
 /**
  * Unpacked slugs in DIR/slugs/ID. They are never modified: each dyno gets a copy. A prepared slug also has a spare
@@ -53,8 +55,24 @@ export class SlugStore {
   async prepare(slug: Tree, isDoubted: boolean = false): Promise<void> {
     if (isDoubted) this.#trusted.delete(slug.id);
     using _ = this.#inUse.hold(slug.id);
-    await this.#unpackOnce(slug);
-    await this.#makeSpare(slug.id);
+    const prepare = async (): Promise<void> => {
+      await this.#unpackOnce(slug);
+      await this.#makeSpare(slug.id);
+    };
+    if (slug.isChore !== true) return await prepare();
+    const bytes = await this.#bytesToPrepare(slug);
+    await withRoom({ action: "unpack an app's slug", dir: this.#dir, bytes, isChore: true }, prepare);
+  }
+
+  /** The spare copy shares no file with the slug and its layers. */
+  async #bytesToPrepare(slug: Tree): Promise<number> {
+    const lacks = (name: string): boolean => !existsSync(this.#path(name));
+    let bytes = 0;
+    for (const { id, path } of [...slug.layers, slug]) {
+      const copies = Number(lacks(slug.id) && lacks(id)) + Number(lacks(SPARE + slug.id));
+      if (copies > 0) bytes += copies * (await measureTar(path)).diskBytes;
+    }
+    return bytes;
   }
 
   /** Replaces the spare copy after a dyno has taken it. */

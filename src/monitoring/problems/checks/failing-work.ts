@@ -8,6 +8,7 @@ import { backupSubjectText } from '../../../ledger/backups/describe-backup.ts';
 import { findLogDrain } from '../../../ledger/log-drains/drain-duties.ts';
 import { ORDER_USER } from '../../../ledger/ordered-apps/ordered-types.ts';
 import type { View } from '../../../ledger/view.ts';
+import type { FailureStreak } from '../failure-streak.ts';
 import type { WorkText } from '../kinds/work.ts';
 import type { Given, Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
@@ -107,6 +108,14 @@ export function workProblem(view: View, host: string, { kind, key }: Work, why: 
       return failing({ action: actions[kind] });
     }
   }
+}
+
+/** All work that waits for room is one problem, which names the largest need. */
+export function roomProblems(host: string, failures: readonly FailureStreak[]): readonly Problem[] {
+  const [largest] = failures
+    .filter(({ lacksBytes }) => lacksBytes !== undefined)
+    .toSorted((a, b) => (b.lacksBytes ?? 0) - (a.lacksBytes ?? 0));
+  return largest === undefined ? [] : [problem('work_awaits_room', { host, why: largest.cause })];
 }
 
 /** A task's key has ids, so that it stays the same work after a rename. Users know the names. */

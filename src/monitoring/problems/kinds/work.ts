@@ -184,6 +184,18 @@ export const WORK_KINDS = {
     explainedBy: DISK_FAULTS,
     describe: (given: Failure<never, { text: WorkText }>) => workText(given, given.text),
   },
+  work_awaits_room: {
+    subject: 'host',
+    severity: 'warning',
+    alarm: { ...WORK, holdMs: REPAIR_MS },
+    explainedBy: [...DISK_FAULTS, 'disk_nearly_full'],
+    describe: ({ host, why }: Given<'host' | 'why'>) => ({
+      about: 'room',
+      what: `Host "${host}" has put off work for lack of disk space`,
+      why,
+      hint: 'Apps run as before, and Kith goes on by itself once there is room. To free some, see `kith help docs/trouble/bad-disk.md`',
+    }),
+  },
   update_failing: {
     subject: 'app',
     severity: 'warning',

@@ -7,7 +7,9 @@ import type { Engine } from '../../../../lib/docker/engine.ts';
 import { heldLayers, loadArchive, type ArchiveLayer } from '../../../../lib/docker/image-archive.ts';
 import { storeFactsOf, usesContainerdStore } from '../../../../lib/docker/image-folder.ts';
 import { uniqueLayer } from '../../../../lib/docker/unique-layer.ts';
-import { measureLayer, mustFitEngine, type LayerSize } from './image-room.ts';
+import { measureTar, type TarSize } from '../../../../lib/archives/measure-tar.ts';
+import { roomToLoad } from '../../../../lib/docker/image-room.ts';
+import { withRoom } from '../../../../lib/files/keep-room.ts';
 
 type Load = {
   readonly engine: Engine;
@@ -53,15 +55,19 @@ async function send(
   held: number,
   own: OwnLayer,
 ): Promise<void> {
-  const sizes: LayerSize[] = [];
+  const sizes: TarSize[] = [];
   const layers: (ArchiveLayer | null)[] = Array.from({ length: held }, () => null);
   for (const { id, path } of slug.layers.slice(held)) {
-    const size = await measureLayer(path, signal);
+    const size = await measureTar(path, signal);
     sizes.push(size);
     layers.push({ digest: diffs[layers.length] ?? id, size: size.tarBytes, open: () => readZstd(path) });
   }
-  await mustFitEngine(engine, sizes);
-  if (own === null) return await loadArchive(engine, { config, layers, tag }, signal);
+  const need = {
+    ...(await roomToLoad(engine, sizes)),
+    action: 'unpack the image',
+    isChore: slug.isChore === true,
+  };
+  if (own === null) return await withRoom(need, () => loadArchive(engine, { config, layers, tag }, signal));
   const layer = await uniqueLayer();
   const add = <Item>(items: readonly Item[], item: Item): Item[] =>
     own === 'top' ? [...items, item] : [item, ...items];
@@ -71,5 +77,6 @@ async function send(
     rootfs: { type: 'layers', diff_ids: add(diffs, layer.digest) },
     ...(Array.isArray(fields.history) && { history: add(fields.history, { created_by: 'kith' }) }),
   });
-  await loadArchive(engine, { config: Buffer.from(changed), layers: add(layers, layer), tag }, signal);
+  const image = { config: Buffer.from(changed), layers: add(layers, layer), tag };
+  await withRoom(need, () => loadArchive(engine, image, signal));
 }

@@ -26,6 +26,9 @@ import {
 } from '../../../../lib/docker/engine.ts';
 import { removeDiscarded } from '../../../../lib/docker/damaged-images.ts';
 import { UnpackError } from '../../../../lib/docker/image-archive.ts';
+import { measureTar } from '../../../../lib/archives/measure-tar.ts';
+import { roomToLoad } from '../../../../lib/docker/image-room.ts';
+import { mustFit, withRoom } from '../../../../lib/files/keep-room.ts';
 import { mustMatchId } from '../../../../lib/files/blob-hash.ts';
 import { unlessAborted } from '../../../../lib/waiting/unless-aborted.ts';
 import { unlessLate } from '../../../../lib/waiting/unless-late.ts';
@@ -34,7 +37,6 @@ import { readZstd } from '../../../../lib/archives/zstd-files.ts';
 import { addLayers, type Addition } from './add-layers.ts';
 import { ImageCache, UNREADABLE } from './image-cache.ts';
 import { ImageComparer } from './image-comparer.ts';
-import { measureLayer, mustFitEngine } from './image-room.ts';
 import { ImageFiles } from './image-files.ts';
 import { mountFolders } from './mount-folders.ts';
 import { loadImage } from './load-image.ts';
@@ -292,9 +294,10 @@ export class SlugImages {
       const why = await this.#comparer.whyAltered({ image: base, blobs: [root], tarOf: asStored });
       if (why === null) return null;
       // Other apps may do well on this stack, and must not lose it unless a new one fits.
-      await mustFitEngine(this.#engine, [await measureLayer(root.path, this.#closing)]);
+      const stacks = new StackEngine(this.#engine);
+      await mustFit(await stacks.needOf(root.id, root.path, false, AbortSignal.any([this.#closing])));
       this.#onDamage(slug, base, why);
-      await new StackEngine(this.#engine).discard(root.id);
+      await stacks.discard(root.id);
     }
     return (await this.#assemble(slug, false)).image;
   }
@@ -328,8 +331,11 @@ export class SlugImages {
     const stacks = new StackEngine(this.#engine);
     const make = async (): Promise<void> => {
       if (await stacks.reuse(tag, root.id)) return;
+      const [signal, isChore] = [AbortSignal.any([this.#closing]), slug.isChore === true];
+      // Work that waits for room should not hash the stack at each attempt.
+      if (isChore) await mustFit(await stacks.needOf(root.id, root.path, isChore, signal));
       await mustMatchId(root);
-      await stacks.import(tag, root.id, root.path, AbortSignal.any([this.#closing]));
+      await stacks.import(tag, root.id, root.path, signal, { isChore });
     };
     return await this.#get(slug, tag, isTested, make, () => stacks.discard(root.id));
   }
@@ -342,9 +348,15 @@ export class SlugImages {
     return await this.#get(slug, tag, isTested, async (isAfresh) => {
       const [twin] = await this.#engine.listImages({ filters: { reference: [`kith/${kind}:*.${made}`] } });
       if (twin !== undefined && !isAfresh) return await this.#engine.getImage(twin.Id).tag(splitName(tag));
-      await mustMatchId(file);
-      if (file === slug) this.#unpackedAt.set(keyOf(slug), performance.now());
-      return await this.#add({ base, tars: [tarOf(file)], labels: labelsOf(slug, file, made), tag });
+      const add = async (): Promise<void> => {
+        await mustMatchId(file);
+        if (file === slug) this.#unpackedAt.set(keyOf(slug), performance.now());
+        await this.#add({ base, tars: [tarOf(file)], labels: labelsOf(slug, file, made), tag });
+      };
+      // Measuring the slug would delay a dyno's start.
+      if (slug.isChore !== true) return await add();
+      const room = await roomToLoad(this.#engine, [await measureTar(file.path)]);
+      return await withRoom({ ...room, action: "unpack an app's slug", isChore: true }, add);
     });
   }
 
