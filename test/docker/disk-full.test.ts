@@ -1,10 +1,12 @@
 // @module-tag docker
 import { randomBytes } from 'node:crypto';
+import { promises } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { connectEngine } from '../../agent/lib/docker/engine.ts';
 import { StackEngine } from '../../agent/lib/docker/stack-engine.ts';
 import type { BlobId } from '../../src/ids.ts';
@@ -125,12 +127,12 @@ test('when a dyno fills the disk, new dynos fail with a reason until it frees sp
   await runtime.remove(again.dyno);
 }, 300_000);
 
-test('a stack that does not fit is not unpacked, and the error names the need', async () => {
+test("a stack that does not fit leaves no image and reports the Engine's message", async () => {
   const stack = new StackEngine(await connectEngine(engine.host));
   const { id, path } = await keepBlob(dir, await tarOf(noise(SMALL_MIB * 2)));
   const imported = (): Promise<void> =>
     stack.import('kith/test-stack:full', id, path, AbortSignal.timeout(120_000));
-  await expect(imported()).rejects.toThrow(/it needs \d+ MiB/);
+  await expect(imported()).rejects.toThrow('no space left');
   expect(await stack.image('kith/test-stack:full')).toBeNull();
   await engine.resizeDisk(LARGE_MIB);
   await imported();
@@ -140,6 +142,15 @@ test('a stack that does not fit is not unpacked, and the error names the need', 
 }, 300_000);
 
 test("a chore unpacks no stack, slug or image into the disk's reserve, but a start does", async () => {
+  // The Engine's disk is mounted only in its own namespace.
+  const inside = `${/\/proc\/\d+/.exec(engine.namespace().join())?.[0]}/root`;
+  const { statfs } = promises;
+  const spy = vi.spyOn(promises, 'statfs').mockImplementation((path) => statfs(inside + String(path)));
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
   // Its reserve is 300 MiB.
   await engine.resizeDisk(900);
   engine.beside('fallocate', ['-l', `${(await engine.freeMiB()) - 310}M`, join(dir, 'engine/data/photos')]);

@@ -1,10 +1,13 @@
 // @module-tag docker
+import { statfs } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { KeptHelper } from '../../agent/dynos/runtimes/docker/kept-helper.ts';
 import { NetworkHolders } from '../../agent/dynos/runtimes/docker/networks/network-holders.ts';
 import { connectEngine, type Engine } from '../../agent/lib/docker/engine.ts';
+import { engineDisk } from '../../agent/lib/docker/engine-disk.ts';
 import { splitName } from '../../agent/lib/docker/stack-engine.ts';
 import { Toolbox } from '../../agent/lib/docker/toolbox.ts';
 import { run } from '../../outside/run.ts';
@@ -25,7 +28,7 @@ beforeAll(async () => {
   const dir = join(parts.use(await tempDir('kith-toolbox-')).path, 'engine');
   own = parts.use(await OwnEngine.start(dir));
   engine = await connectEngine(own.host);
-  const files = TINY_STACK.replace('grep sed', 'grep sed chmod cp find ip ldd ln md5sum');
+  const files = TINY_STACK.replace('grep sed', 'grep sed chmod cp find ip ldd ln md5sum stat');
   const copy = 'docker run --rm --network none "$1" sh -c "$2" | docker -H "$3" import - "$1"';
   await run('sh', ['-c', copy, 'sh', STACK, files, own.host], { withinMs: LIMIT.timeout });
   toolbox = new Toolbox(engine, STACK);
@@ -82,6 +85,12 @@ test("an older agent's spare holder is replaced, and one in use stays", LIMIT, a
   holders.adopt(await older.take());
   expect(await imageOf((await holders.take()).id)).toBe(await idOf(toolbox.name));
   await removeContainers();
+});
+
+test("a helper measures Docker's disk for an agent that cannot see it", LIMIT, async () => {
+  const { blocks, bsize } = await statfs(tmpdir());
+  expect(await engineDisk(own.host)).toMatchObject({ blocks, bsize });
+  await eventually(async () => (await engine.listContainers({ all: true })).length === 0);
 });
 
 test('a removed image is made again for the next helper', LIMIT, async () => {

@@ -125,7 +125,7 @@ export class BuildContainer {
 
   async #mustHaveRoom(): Promise<void> {
     const dir = await imageFolderOf(await storeFactsOf(this.#engine));
-    await mustFit({ action: 'build the stack', dir, bytes: BUILD_BYTES, isChore: true });
+    await mustFit({ action: 'build the stack', dir, isInDocker: true, bytes: BUILD_BYTES, isChore: true });
   }
 
   /** The host should also be able to use the result. */
@@ -134,7 +134,13 @@ export class BuildContainer {
     const { dir, bytes } = await roomToImport(this.#engine, size);
     const action = 'update the stack';
     // The new packages may replace half of the files.
-    await mustFit({ action, dir, bytes: bytes + size.diskBytes / 2 + size.packedBytes, isChore });
+    await mustFit({
+      action,
+      dir,
+      isInDocker: true,
+      bytes: bytes + size.diskBytes / 2 + size.packedBytes,
+      isChore,
+    });
     await mustFit({ action, dir: dirname(path), bytes: size.packedBytes, isChore });
   }
 

@@ -26,7 +26,13 @@ const attempts = z.object({
   failures: z.number(),
   cause: z.string(),
   lacked: z
-    .object({ action: z.string(), dir: z.string(), bytes: z.number(), isChore: z.boolean() })
+    .object({
+      action: z.string(),
+      dir: z.string(),
+      isInDocker: z.boolean().optional(),
+      bytes: z.number(),
+      isChore: z.boolean(),
+    })
     .optional(),
 });
 type Attempts = z.infer<typeof attempts>;

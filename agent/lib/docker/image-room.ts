@@ -5,12 +5,12 @@ import type { Engine } from './engine.ts';
 import { imageFolderOf, storeFactsOf, usesContainerdStore } from './image-folder.ts';
 
 /** The part of a need that depends on the Engine. */
-export type EngineNeed = Pick<RoomNeed, 'dir' | 'bytes'>;
+export type EngineNeed = Pick<RoomNeed, 'dir' | 'isInDocker' | 'bytes'>;
 
 /** Both stores keep each layer's tar before they unpack it, and the containerd store keeps it for good. */
 export async function roomToLoad(engine: Engine, layers: readonly TarSize[]): Promise<EngineNeed> {
   const bytes = layers.reduce((sum, { tarBytes, diskBytes }) => sum + tarBytes + diskBytes, 0);
-  return { dir: await imageFolderOf(await storeFactsOf(engine)), bytes };
+  return { dir: await imageFolderOf(await storeFactsOf(engine)), isInDocker: true, bytes };
 }
 
 /** The older store unpacks an import as it arrives. The containerd store also keeps it, packed with gzip. */
@@ -21,5 +21,5 @@ export async function roomToImport(
   const facts = await storeFactsOf(engine);
   // gzip's result is larger than zstd's, above all for long runs of zeros.
   const keptBytes = usesContainerdStore(facts) ? Math.min(tarBytes, 1.5 * packedBytes + tarBytes / 100) : 0;
-  return { dir: await imageFolderOf(facts), bytes: diskBytes + keptBytes };
+  return { dir: await imageFolderOf(facts), isInDocker: true, bytes: diskBytes + keptBytes };
 }

@@ -14,16 +14,17 @@ import { STACKS } from '../../../src/stacks.ts';
 import { oneAtATime } from '../waiting/one-at-a-time.ts';
 import { followAnswer, isGone } from './docker.ts';
 import { createContainer, nullIfNotFound, statusOf, unlessGone, within, type Engine } from './engine.ts';
+import { TOOLBOX_LABEL } from './engine-disk.ts';
 import { helperName } from './helper-name.ts';
 import { sendArchive } from './send-archive.ts';
 import { HELPER_REPOSITORY, splitName, StackEngine } from './stack-engine.ts';
 
 /** All that a helper can run, unless it enters the host's files. Perl has the modules of Debian's `perl-base`. */
-const PROGRAMS = ['bash', 'cat', 'chroot', 'grep', 'ip', 'md5sum', 'perl', 'sh', 'sleep', 'true'];
+const PROGRAMS = ['bash', 'cat', 'chroot', 'grep', 'ip', 'md5sum', 'perl', 'sh', 'sleep', 'stat', 'true'];
 
 const REPOSITORY = 'kith/toolbox';
 /** Holds `WHOLE`, or the id of the stack that lacked a program. */
-const LABEL = 'kith.toolbox';
+const LABEL = TOOLBOX_LABEL;
 const WHOLE = 'whole';
 /** On the containers that cut and check the image. */
 const MAKING_LABEL = 'kith.toolbox-work';

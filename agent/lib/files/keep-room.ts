@@ -4,6 +4,7 @@ import { callbackify } from 'node:util';
 import { PlatformError } from '../../../src/errors.ts';
 import { reserveMiB } from '../../../src/lib/limits/disk-reserve.ts';
 import { NoRoom, type RoomNeed } from '../../../src/lib/limits/no-room.ts';
+import type { DiskBlocks } from '../docker/engine-disk.ts';
 
 const MIB = 1024 ** 2;
 /** What unpacking leaves to the ledger and to running dynos. It is below `FLOOR_MIB`, so that a stored slug can still start. */
@@ -27,13 +28,19 @@ export async function reserveOf(dir: string): Promise<{ readonly mib: number; re
 
 /** @throws NoRoom if the work would not fit */
 export async function mustFit(need: RoomNeed, claimedBytes: number = 0): Promise<void> {
-  // Docker's folder may be hidden from this user, or belong to a virtual machine.
-  const disk = need.bytes === 0 ? null : await statfs(need.dir).catch(() => null);
+  const disk = need.bytes === 0 ? null : await diskOf(need).catch(() => null);
   if (disk === null) return;
   const choreMiB = need.isChore ? reserveMiB((disk.blocks * disk.bsize) / MIB) : 0;
   const keptMiB = Math.max(choreMiB, UNPACK_RESERVE_MIB);
   const freeBytes = disk.bavail * disk.bsize;
   if (need.bytes + claimedBytes + keptMiB * MIB > freeBytes) throw new NoRoom(need, keptMiB, freeBytes);
+}
+
+/** Docker's folder may be hidden from this user. */
+function diskOf({ dir, isInDocker }: RoomNeed): Promise<DiskBlocks | null> {
+  return statfs(dir).catch(async () =>
+    isInDocker === true ? (await import('../docker/engine-disk.ts')).engineDisk() : null,
+  );
 }
 
 /** Work that has passed its check, and may not have written its bytes yet. */

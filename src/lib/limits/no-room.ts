@@ -7,6 +7,8 @@ export type RoomNeed = {
   /** As in "unpack the stack". */
   readonly action: string;
   readonly dir: string;
+  /** The folder is Docker's. */
+  readonly isInDocker?: boolean | undefined;
   readonly bytes: number;
   /** Nothing waits for a chore, so it leaves the disk's reserve. Other work leaves only what the ledger needs. */
   readonly isChore: boolean;
