@@ -4,6 +4,7 @@
 // @module-tag python
 // @module-tag restic
 /* Walks a real data directory, so that the files of later features are damaged too. */
+import { execFileSync } from 'node:child_process';
 import {
   globSync,
   mkdirSync,
@@ -131,4 +132,41 @@ test.for([4, 3, 2, 1])('all apps run after each folder at depth %i is a file', T
   for (const each of found) replacing((path) => writeFileSync(path, 'x'))(join(ash.dir, each.name));
   await hostRecovers(`depth ${depth}`);
   await doctorSays('has set them aside');
+});
+
+test('all apps run although each folder has a file that cannot be deleted', TEST, async () => {
+  ash.kill();
+  const found = [...walk()].filter(({ entry, depth }) => entry.isDirectory() && depth <= 2);
+  const stuck = found.map(({ name }) => join(ash.dir, name, 'tmp-stuck'));
+  for (const path of stuck) writeFileSync(path, '');
+  // Some of them move.
+  cleanUp.defer(() =>
+    execFileSync('find', [ash.dir, '-name', 'tmp-stuck*', '-exec', 'chattr', '-i', '{}', '+']),
+  );
+  execFileSync('chattr', ['+i', ...stuck]);
+  await hostRecovers('stuck');
+});
+
+test('votes that both copies have lost wait for the user, and other apps run', TEST, async () => {
+  ash.kill();
+  for (const name of globSync(['store/*.{ldb,log}', 'spare/records/votes+*'], { cwd: ash.dir }))
+    truncateSync(join(ash.dir, name));
+  await ash.start();
+  await answers(ash, 'blog', /hello$/);
+  await doctorSays(/has lost its vote .* of "kith-postgresql"/);
+  for (const name of globSync('spare/records/*.lost', { cwd: ash.dir })) rmSync(join(ash.dir, name));
+  await appsRun();
+  await liveCopyCatchesUp(birch, 'notes');
+});
+
+test("a file in place of a volume's folder costs only that app, and spares its live copy", TEST, async () => {
+  const [{ id } = { id: '' }] = await ash.call<{ id: string }[]>('/kith/apps/notes/volumes');
+  ash.kill();
+  for (const name of globSync(`volumes/${id}.*`, { cwd: ash.dir }))
+    replacing((path) => writeFileSync(path, 'x'))(join(ash.dir, name));
+  await ash.start();
+  await answers(ash, 'blog', /hello$/);
+  await answers(ash, 'shop', /^\d+$/);
+  await doctorSays(/kith volumes:recover data -a notes/);
+  expect(readdirSync(join(birch.dir, 'volumes/.mirrors/held', id, 'files')).length).toBeGreaterThan(1);
 });
