@@ -71,6 +71,8 @@ test('a file that syncs has a test of its order, or keeps the calls listed here'
     'agent/peer/self-test/borrowed-image.ts': 'await replaceFile',
     'agent/network/router/agent-side/certificate.ts': 'await replaceFile',
     'agent/dynos/runtimes/docker/launch-files.ts': 'await replaceFile',
+    'agent/dynos/runtimes/docker/networks/follow-resolver.ts': 'await replaceFile',
+    'agent/dynos/runtimes/docker/networks/network.ts': 'replaceFile',
     'agent/sites/files/file-cache.ts': 'return replaceFile',
     'agent/sites/files/pack.ts': 'await replaceFile',
     'agent/sites/link/notebook.ts': 'await replaceFile',
