@@ -77,7 +77,7 @@ async function main(): Promise<void> {
     log.info({ peer: agent.ready.peer, isolation: agent.ready.isolation }, 'ready');
     // Save the cache now. A killed agent cannot save it on exit, and the next would start slowly and use more memory.
     flushCompileCache();
-    log.debug({ isLocked: lockCode() }, 'tried to lock the code in memory');
+    if (isFirst) log.debug({ isLocked: lockCode() }, 'tried to lock the code in memory');
     const end = stop.then((how) => ({ how, isLast: true }));
     const rejoin = agent.rejoin.then((how) => ({ how, isLast: false }));
     const { how, isLast } = await Promise.race([end, rejoin]);

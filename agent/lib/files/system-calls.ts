@@ -19,6 +19,7 @@ const SIGNATURES = {
   ioctl: 'int ioctl(int, unsigned long, void *)',
   listxattr: 'long listxattr(const char *, void *, size_t)',
   lseek: 'int64_t lseek(int, int64_t, int)',
+  madvise: 'int madvise(uintptr_t, size_t, int)',
   mallocTrim: 'int malloc_trim(size_t)',
   memset: 'uintptr_t memset(void *, int, size_t)',
   mkfifo: 'int mkfifo(const char *, uint32_t)',

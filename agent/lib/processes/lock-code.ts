@@ -6,49 +6,44 @@
 import { systemCall } from '../files/system-calls.ts';
 import { textOrEmpty } from '../files/text-or-empty.ts';
 
-/** Locks only the pages that are used, about 40 MiB. All of Kith's processes share them. */
 const MLOCK_ONFAULT = 1;
-/** A line of /proc/PID/maps for a private mapping of a file: start, end, rights and path. */
-const MAPPING = /^([\da-f]+)-([\da-f]+) (r..)p \S+ \S+ [1-9]\d* +(.+)$/gm;
-/** A build that still needs the memory then asks again. */
-const LENT_MS = 10_000;
+const MADV_DONTNEED = 4;
+/** An entry of /proc/PID/smaps for a read-only mapping of a file: start, end, rights, path and details. */
+const MAPPING = /^([\da-f]+)-([\da-f]+) (r-.)p \S+ \S+ [1-9]\d* +(.+)\n((?:\w+:.*\n)+)/gm;
+/** Changed pages, such as the linker's tables, would be lost. The flag `ac` marks a mapping that was ever writable. */
+const MAY_BE_CHANGED = /^(?:Anonymous|Swap): +[1-9]|^VmFlags:.* ac\b/m;
+/** Locked pages are lost to apps and builds, so code that ran only once must not stay. */
+const RENEW_MS = 3_600_000;
 
-const lendings = new EventTarget();
-let isLocked = false;
-let relock: NodeJS.Timeout | undefined;
+/** The address ranges of programs and libraries whose pages can all be read again from their files. */
+export function codeRanges(smaps: string): readonly { readonly from: bigint; readonly bytes: bigint }[] {
+  const mappings = [...smaps.matchAll(MAPPING)].filter((match) => !MAY_BE_CHANGED.test(match[5] ?? ''));
+  const programs = new Set(mappings.filter((match) => match[3] === 'r-x').map((match) => match[4]));
+  return mappings
+    .filter((match) => programs.has(match[4]))
+    .map(([, start, end]) => ({
+      from: BigInt(`0x${start}`),
+      bytes: BigInt(`0x${end}`) - BigInt(`0x${start}`),
+    }));
+}
 
 /**
- * Keeps the used parts of Node and its libraries in memory. Children do not inherit the locks.
+ * Keeps the parts of Node and its libraries in memory that are used from now on. Call it after the start, which uses
+ * far more. All of Kith's processes share those pages, and children do not inherit the locks.
  * @returns false if the host refuses. Users other than root need a `RLIMIT_MEMLOCK` above the size of those files
  */
 export function lockCode(): boolean {
-  const mappings = [...textOrEmpty('/proc/self/maps').matchAll(MAPPING)];
-  const programs = new Set(
-    mappings.filter(([, , , rights]) => rights === 'r-x').map(([, , , , path]) => path),
-  );
+  const ranges = codeRanges(textOrEmpty('/proc/self/smaps'));
   try {
-    for (const [, start, end, , path] of mappings) {
-      if (!programs.has(path)) continue;
-      const [from, to] = [BigInt(`0x${start}`), BigInt(`0x${end}`)];
-      systemCall('mlock2', from, to - from, MLOCK_ONFAULT);
-      isLocked = true;
+    systemCall('munlockall');
+    for (const { from, bytes } of ranges) {
+      // This only unmaps the pages. They stay in the cache, and each is locked when it is next used.
+      systemCall('madvise', from, bytes, MADV_DONTNEED);
+      systemCall('mlock2', from, bytes, MLOCK_ONFAULT);
     }
-    return programs.size > 0;
   } catch {
     return false;
   }
-}
-
-/** Ends the locks for a short time, because a build would fail without that memory. */
-export function lendCode(): void {
-  lendings.dispatchEvent(new Event('lend'));
-  if (!isLocked) return;
-  systemCall('munlockall');
-  clearTimeout(relock);
-  relock = setTimeout(lockCode, LENT_MS).unref();
-}
-
-/** A page stays locked while any process locks it, so the router must lend its code too. */
-export function onLendCode(listener: () => void, signal: AbortSignal): void {
-  lendings.addEventListener('lend', listener, { signal });
+  setTimeout(lockCode, RENEW_MS).unref();
+  return ranges.length > 0;
 }

@@ -1,5 +1,4 @@
 import { messageOf, PlatformError } from '../../../src/errors.ts';
-import { lendCode } from '../../lib/processes/lock-code.ts';
 import type { PortReport } from '../../../src/interfaces/router.ts';
 import {
   isState,
@@ -325,9 +324,6 @@ export class RouterProcess {
         this.#agentPid = message.pid;
         clearInterval(this.#agentWatch);
         this.#agentWatch = watchAgent(message.pid, () => this.#onAgentBlocked());
-        return;
-      case 'lend-code':
-        lendCode();
         return;
       case 'end-order':
         this.#stops?.orders.delete(message.id);

@@ -12,7 +12,6 @@ import {
   type Room,
 } from '../../../../src/deploys/builds/brake.ts';
 import { textOrEmpty } from '../../../lib/files/text-or-empty.ts';
-import { lendCode } from '../../../lib/processes/lock-code.ts';
 import { familyOf, listProcesses, signalAll } from '../../../lib/processes/process-tree.ts';
 
 const RESUME = readScript(import.meta.dirname, 'resume-build.sh');
@@ -51,11 +50,9 @@ export class BuildBrake implements Disposable {
     try {
       const room = this.#readRoom();
       const { brake, mustKill } = stepBrake(this.#brake, room, performance.now());
-      const hasFilled = brake.fullAt !== null && this.#brake.fullAt === null;
       this.#brake = brake;
       if (brake.isPaused) this.#pause();
       else this.#resume();
-      if (hasFilled) lendCode();
       if (mustKill) this.#kill();
       if (brake.pausedMs >= NOTICED_MS) {
         this.#onSlowed?.();

@@ -17,7 +17,6 @@ import { openLogServer } from './log-server.ts';
 import type { PageTable } from '../../../../src/network/routing/custom-pages.ts';
 import { HeldOrders } from './held-orders.ts';
 import { HUNG_MS, LOOK_MS } from '../../../../src/network/routing/hang.ts';
-import { onLendCode } from '../../../lib/processes/lock-code.ts';
 import { every } from '../../../lib/waiting/timers.ts';
 import { HangWatch } from './hang-watch.ts';
 import { routerPids, vitalsOf } from './router-pids.ts';
@@ -57,7 +56,6 @@ export class RouterClient extends RouterNews implements RouterHandle {
     this.#outbox = new RouterOutbox(options.log);
     this.#outbox.set({ t: 'proxies', ranges: options.trustProxy });
     this.stopOrders = new HeldOrders(options.dir, (id) => this.#outbox.send({ t: 'end-order', id }));
-    onLendCode(() => this.#outbox.send({ t: 'lend-code' }), this.#closed.signal);
     this.httpPort = options.port;
     this.httpsPort = options.httpsPort;
     this.proxyPort = options.proxyPort;

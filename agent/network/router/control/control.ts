@@ -39,8 +39,6 @@ export type AgentMessage =
   /** See `Proxies`. */
   | { readonly t: 'proxies'; readonly ranges: readonly string[] | null }
   | { readonly t: 'count' }
-  /** See lock-code.ts. Older routers ignore it. */
-  | { readonly t: 'lend-code' }
   | { readonly t: 'end-order'; readonly id: string }
   /** From now on, log lines may come as in packed-lines.ts instead of as `logs` messages. */
   | { readonly t: 'pack-logs' }
