@@ -18,7 +18,7 @@ export class LabEngine {
   readonly host: string;
   /** Starts Kith in the Engine's mount namespace. */
   readonly launcher: string;
-  readonly #dir: string;
+  readonly dir: string;
   readonly #network: string;
   readonly #cgroup: string;
   /** A tar of a root file system, to use instead of the real host's stack. */
@@ -34,7 +34,7 @@ export class LabEngine {
   constructor(dir: string, network: string) {
     this.host = `unix://${dir}/run/docker.sock`;
     this.launcher = join(dir, 'kith');
-    this.#dir = dir;
+    this.dir = dir;
     this.#network = network;
     this.#cgroup = `${basename(dirname(dir))}-${basename(dir)}`;
   }
@@ -46,17 +46,17 @@ export class LabEngine {
   }
 
   get processes(): readonly number[] {
-    return hostProcesses(this.#dir);
+    return hostProcesses(this.dir);
   }
 
   /** Does nothing if the Engine runs. The stack comes from the real host's Engine. */
   async boot(): Promise<void> {
     if (this.#mounts !== null) return;
-    rmSync(join(this.#dir, 'run'), { recursive: true, force: true });
-    mkdirSync(join(this.#dir, 'run'), { recursive: true });
+    rmSync(join(this.dir, 'run'), { recursive: true, force: true });
+    mkdirSync(join(this.dir, 'run'), { recursive: true });
     const [command, ...front] = inNetwork(this.#network, 'unshare');
     const { prefix, dockerdFlags } = await setUpEngine(this.kind);
-    const boot = ['sh', '-c', BOOT, this.#dir, this.#cgroup, ...dockerdFlags];
+    const boot = ['sh', '-c', BOOT, this.dir, this.#cgroup, ...dockerdFlags];
     const child = spawn(command, [...front, '--mount', ...prefix, ...boot], {
       stdio: 'ignore',
       // Linux shares the CPU by session, so an Engine needs one, as an agent has.
@@ -98,7 +98,7 @@ export class LabEngine {
     // With cgroup v1, a paused process cannot die.
     for (const file of globSync(`/sys/fs/cgroup/freezer/${this.#cgroup}/*/freezer.state`))
       writeFileSync(file, 'THAWED');
-    killHost(this.#dir);
+    killHost(this.dir);
   }
 
   async removeCgroups(): Promise<void> {

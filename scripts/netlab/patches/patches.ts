@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { existsSync, statSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { cp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { StacksResource } from '../../../src/api/hosts/kith-stack.ts';
 import type { HostLoss } from '../../../src/api/survival/loss-types.ts';
 import { inNetwork, ROOT } from '../../lib/agent-process.ts';
 import { must, run } from '../../lib/kith.ts';
@@ -17,6 +18,7 @@ import { runIn } from '../sites/segment.ts';
 import { megabytes, type Steps } from '../sites/steps.ts';
 import type { Uplink } from '../sites/uplink.ts';
 import type { World } from '../sites/world.ts';
+import { describeUse, diskUseOf, type DiskUse } from './disk-use.ts';
 import { until } from '../until.ts';
 
 type Firm = {
@@ -26,6 +28,10 @@ type Firm = {
   readonly hosts: readonly Box[];
   readonly shop: Box;
   readonly uplink: Uplink;
+  /** The container of each program, which must never change. */
+  readonly programs: Map<string, string>;
+  /** Each host's stack at the end of each week. */
+  readonly stacks: Map<Box, string[]>;
 };
 
 const HERE = import.meta.dirname;
@@ -37,16 +43,28 @@ const DAY_MS = 24 * HOUR_MS;
 const [NIGHT, NOON] = [3, 12];
 const WITHIN_MS = 900_000;
 /** Long enough for a dyno to restart, if it were going to. */
-const WATCH_MS = 20_000;
+const WATCH_MS = 10_000;
+const WEEKS = 10;
+/** How long a dyno must work on a new stack. The default of 20 s would double the lab's time. */
+const STEADY_SECONDS = '5';
 /** These need the program that the broken patch removes. */
 const FRAGILE = { crasher: { AT_START: 'greet' }, failer: { PER_REQUEST: 'greet' } };
 const WITHOUT_DATA = ['blog', ...Object.keys(FRAGILE)];
 
 export const PATCH_STEPS: Steps<Firm> = {
-  'an office and a shop run apps, PostgreSQL and Redis': furnish,
-  'a patch reaches apps at once, and databases at night, also at the shop': (firm) => underLoad(firm, patch),
-  'a patch is held back from the two apps that it breaks': (firm) => underLoad(firm, patchBadly),
-  'the next patch reaches those apps too': (firm) => underLoad(firm, patchAgain),
+  'an office and a shop run apps, PostgreSQL, Redis and a program from an image': furnish,
+  'week 1: a patch reaches apps at once, and databases at night, also at the shop': (firm) =>
+    underLoad(firm, patch),
+  'week 2: a patch is held back from the two apps that it breaks': (firm) => underLoad(firm, patchBadly),
+  'week 3: the next patch reaches those apps too': (firm) => underLoad(firm, patchAgain),
+  ...Object.fromEntries(
+    Array.from({ length: WEEKS - 3 }, (_, at) => at + 4).map((week) => [
+      `week ${week}: another patch`,
+      (firm: Firm) => patchQuietly(firm, week),
+    ]),
+  ),
+  'each host holds only the last stack and at most the one before, and no program has restarted':
+    holdFewStacks,
 };
 
 export async function openFirm(world: World): Promise<Firm> {
@@ -61,7 +79,7 @@ export async function openFirm(world: World): Promise<Firm> {
 
   const clock = new ShiftedClock(join(world.dir, 'clock'));
   await goTo(clock, NOON);
-  const kit = { env: { ...clock.env, TZ: 'UTC' }, hasDocker: true };
+  const kit = { env: { ...clock.env, TZ: 'UTC', KITH_STEADY_SECONDS: STEADY_SECONDS }, hasDocker: true };
   const office = await world.addBox(world.internet, 1, kit);
   const hosts = [
     office,
@@ -74,10 +92,11 @@ export async function openFirm(world: World): Promise<Firm> {
     engine.kind = 'current';
     engine.hasStack = false;
   }
-  return { world, clock, office, hosts, shop, uplink };
+  return { world, clock, office, hosts, shop, uplink, programs: new Map(), stacks: new Map() };
 }
 
-async function furnish({ office, hosts, shop }: Firm): Promise<void> {
+async function furnish(firm: Firm): Promise<string> {
+  const { office, hosts, shop } = firm;
   await office.boot();
   await office.kith('stack:import', STACK);
   for (const host of hosts.slice(1)) await host.boot('--join', await office.invite('invite'));
@@ -100,6 +119,92 @@ async function furnish({ office, hosts, shop }: Firm): Promise<void> {
   });
   for (const box of [office, shop])
     await soon(`a sale at ${box.name}`, async () => assert.match(await sales(box, '0'), /^[01]$/));
+  await startProgram(firm, 'wiki');
+  return `Disk use in MB (and stacks), as Docker + data directory of ${[...hosts, shop].map(({ name }) => name).join(', ')}:\n${await endWeek(firm)}`;
+}
+
+/** An image takes nothing from the stack, so no patch restarts it. */
+async function startProgram({ world, office, hosts, programs }: Firm, name: string): Promise<void> {
+  const source = join(world.dir, name);
+  await cp(join(HERE, 'program'), source, { recursive: true });
+  await cp(must(await run('sh', ['-c', 'command -v busybox'])).stdout.trim(), join(source, 'busybox'), {
+    dereference: true,
+  });
+  await office.api('POST', '/apps', { name });
+  await office.kith('builds:create', '--source', source, '-a', name);
+  programs.set(
+    name,
+    await until(`the program ${name}`, async () => (await containersOf(hosts, name)) || false, 1_000),
+  );
+}
+
+async function containersOf(boxes: readonly Box[], app: string): Promise<string> {
+  const found: string[] = [];
+  for (const box of boxes) found.push(...(await dynosAt(box, app)));
+  return found.join();
+}
+
+async function dynosAt(box: Box, app: string): Promise<readonly string[]> {
+  const engine = box.engine ?? assert.fail(`${box.name} has no Docker`);
+  const { id } = await box.api<{ id: string }>('GET', `/apps/${app}`);
+  return (
+    (await engine.docker('ps', '-qf', 'label=kith.role=dyno', '-f', `label=kith.app=${id}`)).match(/\w+/g) ??
+    []
+  );
+}
+
+/** Here the week also counts as running time, because Kith deletes no blob after a mere change of the date. */
+async function patchQuietly(firm: Firm, week: number): Promise<string> {
+  if (week === 4) await startProgram(firm, 'notes');
+  await publish(firm.world, week + 1);
+  await firm.clock.pass(7 * DAY_MS);
+  await reaches(firm.hosts, WITHOUT_DATA, week + 1);
+  return await endWeek(firm);
+}
+
+async function holdFewStacks(firm: Firm): Promise<string> {
+  const { clock, office, hosts, shop, programs, stacks } = firm;
+  await goTo(clock, NIGHT);
+  await reaches(hosts, ['till', ...(await serversAt(office))], WEEKS + 1);
+  await goTo(clock, NOON);
+  await reaches([shop], ['till'], WEEKS + 1);
+  await goTo(clock, NIGHT);
+  await reaches([shop], await serversAt(shop), WEEKS + 1);
+  // The next check finds no patch.
+  await clock.pass(7 * DAY_MS);
+  for (const box of [...hosts, shop]) {
+    const allowed = new Set([...new Set([...(stacks.get(box) ?? []), await stackAt(box)])].slice(-2));
+    await soon(`${box.name} to drop its old stacks`, async () => {
+      const { inDocker, blobs, files } = await collected(box);
+      assert.ok(inDocker.size > 0 && blobs.size > 0, 'The lab finds no stack');
+      assert.deepEqual([...inDocker.union(blobs).difference(allowed)], []);
+      // A holder may keep the last one packed for others to download.
+      assert.ok(files.length <= 1, `It has ${files.join(', ')}`);
+    });
+  }
+  for (const [name, container] of programs)
+    assert.equal(await containersOf(hosts, name), container, `${name} restarted`);
+  return await endWeek(firm);
+}
+
+/** @returns a row of the table of disk use */
+async function endWeek({ hosts, shop, stacks }: Firm): Promise<string> {
+  const cells = [...hosts, shop].map(async (box) => {
+    stacks.set(box, [...(stacks.get(box) ?? []), await stackAt(box)]);
+    return describeUse(await collected(box));
+  });
+  return (await Promise.all(cells)).join(' |');
+}
+
+/** An agent collects every ten minutes, which the lab does not wait for. */
+async function collected(box: Box): Promise<DiskUse> {
+  await box.api('POST', '/kith/collections');
+  return await diskUseOf(box, statSync(STACK).size);
+}
+
+async function stackAt(box: Box): Promise<string> {
+  const { stacks } = await box.api<StacksResource>('GET', '/kith/stacks');
+  return stacks[0]?.blob ?? assert.fail(`${box.name} has no stack`);
 }
 
 async function patch(firm: Firm): Promise<string> {
@@ -172,7 +277,7 @@ async function underLoad(firm: Firm, event: (firm: Firm) => Promise<string>): Pr
     assert.deepEqual([...new Set(sold).difference(new Set(kept))], []);
   }
   const confirmed = tills.flatMap(({ sold }) => sold).length;
-  return `${said} None of ${answers.length} requests failed. All ${confirmed} confirmed sales are kept, and ${refused} were refused`;
+  return `${said} None of ${answers.length} requests failed. All ${confirmed} confirmed sales are kept, and ${refused} were refused\n${await endWeek(firm)}`;
 }
 
 async function weekWith({ world, clock }: Firm, level: number, ...flaws: readonly string[]): Promise<void> {
@@ -205,9 +310,7 @@ async function levelsOf(boxes: readonly Box[], apps: readonly string[]): Promise
   for (const box of boxes) {
     const engine = box.engine ?? assert.fail(`${box.name} has no Docker`);
     for (const app of apps) {
-      const { id } = await box.api<{ id: string }>('GET', `/apps/${app}`);
-      const dynos = await engine.docker('ps', '-qf', 'label=kith.role=dyno', '-f', `label=kith.app=${id}`);
-      for (const dyno of dynos.match(/\w+/g) ?? []) {
+      for (const dyno of await dynosAt(box, app)) {
         const pid = await engine.docker('inspect', '-f', '{{.State.Pid}}', dyno);
         levels.add(Number(await readFile(`/proc/${pid}/root/usr/share/lab-patch/level`, 'utf8')));
       }
@@ -237,5 +340,5 @@ function sales({ network }: Box, number: string): Promise<string> {
 }
 
 async function soon(what: string, check: () => Promise<unknown>): Promise<void> {
-  await until(what, () => check().then(() => true), 3_000, WITHIN_MS);
+  await until(what, () => check().then(() => true), 1_000, WITHIN_MS);
 }

@@ -37,7 +37,7 @@ export const SITES_ROUNDS: readonly Entry[] = [
   {
     name: 'patches',
     hosts: 4,
-    round: { about: "apt's patches reach apps, databases and a shop, and a bad one is held back" },
+    round: { about: "ten weeks of apt's patches reach apps, databases and a shop, and fill no disk" },
     play: (options) => playSteps('patches', openFirm, PATCH_STEPS, options),
   },
 ];
@@ -65,7 +65,7 @@ async function playSteps<Cast>(
     );
     if (logs !== undefined) world.saveLogs(join(logs, name));
     const summary = `${name}: ${what} (${seconds(performance.now() - since)})`;
-    if (!print(isOk, summary, typeof detail === 'string' ? [detail] : [])) return false;
+    if (!print(isOk, summary, typeof detail === 'string' ? detail.split('\n') : [])) return false;
   }
   return true;
 }
