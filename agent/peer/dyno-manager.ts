@@ -121,7 +121,7 @@ export class DynoManager {
   constructor(parts: DynoManagerParts) {
     this.#parts = parts;
     this.#ahead = new Prefetches(parts, (slot) =>
-      this.#prefetches.prepare(this.#preparation(slot, undefined, true), AbortSignal.any([parts.closing])),
+      this.#prefetches.prepare(this.#preparation(slot, 'idle', true), AbortSignal.any([parts.closing])),
     );
     this.#turns = new StartTurns(parts);
     this.#removals = parts.chores.keepEach({
