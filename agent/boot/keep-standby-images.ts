@@ -34,7 +34,7 @@ export function keepStandbyImages(
     everyMs: STANDBY_LOOK_MS,
     atOnce: 1,
     withinMs: UNTIL_STUCK,
-    run: (slot) => dynos.prefetch(slot),
+    run: (slot) => dynos.prepareAhead(slot),
   });
   return (slot) => {
     slots.set(filesKey(slot), slot);
