@@ -186,7 +186,7 @@ test('a release that passes once and then gets errors on all dynos is held back'
   stage.until('the last live release serves', () => stage.routed().join() === `${good},${good}`, 60_000);
 });
 
-test('a lone dyno keeps serving while its database is down, and restarts if its errors outlast that', () => {
+function loneWithDatabase() {
   const stage = new FailoverStage(3);
   for (const name of [PROVIDER_VAR, PASSWORD_VAR]) stage.set(stage.peer(0), stage.id, name, 1);
   stage.run(30_000);
@@ -198,6 +198,20 @@ test('a lone dyno keeps serving while its database is down, and restarts if its 
       app: stage.id,
       updates: [{ type: 'server', quantity }],
     });
+  return { stage, routed, sicken, scale };
+}
+
+test('a database that has long been down without harm to the check is no excuse', () => {
+  const { stage, routed, sicken, scale } = loneWithDatabase();
+  const old = routed();
+  scale(0);
+  stage.run(120_000);
+  sicken(({ dyno }) => old.includes(dyno));
+  stage.until('it is replaced', () => routed().some((dyno) => !old.includes(dyno)), 60_000);
+});
+
+test('a lone dyno keeps serving while its database is down, and restarts if its errors outlast that', () => {
+  const { stage, routed, sicken, scale } = loneWithDatabase();
   const old = routed();
   sicken(({ dyno }) => old.includes(dyno));
   scale(0);

@@ -9,12 +9,15 @@
  * - A restart may be the cure after all, as for a connection that the app never opens again. One dyno therefore gets a
  *   successor from time to time. If that passes, the others have lost their excuse.
  */
+import type { AppId } from '../../ids.ts';
 import type { Reprieve } from './reprieve-types.ts';
 import type { Watch } from './watch.ts';
 
 /** How much later than one dyno another may begin to fail, or to pass. Apps reconnect with a back-off. */
 const SPREAD_MS = { failing: 10_000, recovering: 30_000 } as const;
 const RENEW_MS = { first: 3 * 60_000, max: 15 * 60_000 } as const;
+/** An app may cache its check's result, or may not have noticed an outage yet. */
+const UNNEEDED_MS = 60_000;
 
 export type Surroundings = {
   /** The type has other dynos, whose failure would excuse this one. */
@@ -22,6 +25,16 @@ export type Surroundings = {
   readonly doesOtherPass: boolean;
   readonly database: 'none' | 'up' | 'down';
 };
+
+/** Call after each pass, with the database servers that are down. */
+export function afterPass(watch: Watch, down: readonly AppId[]): Watch {
+  return { ...watch, passesWithout: new Map(down.map((id) => [id, (watch.passesWithout.get(id) ?? 0) + 1])) };
+}
+
+/** A server that the check has long done without, such as one that its owner has retired, would excuse it for ever. */
+export function mayNeed({ check, passesWithout }: Watch, server: AppId): boolean {
+  return ((passesWithout.get(server) ?? 0) - 1) * check.intervalMs < UNNEEDED_MS;
+}
 
 /** Call after each failure. Null lets the dyno restart. */
 export function nextReprieve(

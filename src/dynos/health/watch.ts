@@ -7,6 +7,7 @@
  * - The next probe is planned when the last one has ended, so probes never overlap.
  */
 
+import type { AppId } from '../../ids.ts';
 import type { HealthCheck, Outcome } from '../../ledger/health-checks/check-types.ts';
 import type { Reprieve } from './reprieve-types.ts';
 
@@ -35,6 +36,8 @@ export type Watch = {
   readonly silences: number;
   /** See `reprieve.ts`. Null after a pass. */
   readonly reprieve: Reprieve | null;
+  /** How often in a row the check has passed while each of these database servers was down. */
+  readonly passesWithout: ReadonlyMap<AppId, number>;
   /** Failures before this time do not count. */
   readonly countsAt: number;
   /** The problem that users see. It changes rarely, because each change goes to all peers. */
@@ -53,6 +56,7 @@ export function beginWatch(check: HealthCheck, now: number): Watch {
     hasTimedOut: false,
     silences: 0,
     reprieve: null,
+    passesWithout: new Map(),
     countsAt: now + check.startPeriodMs + check.intervalMs,
     problem: null,
     reportsAt: now + QUIET_MS,

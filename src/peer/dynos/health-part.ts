@@ -11,11 +11,11 @@ import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';
 import { NEVER_PASSED } from '../../ledger/health-checks/start-limit.ts';
 import { mayRestart } from '../../dynos/health/may-restart.ts';
 import { dynoFacts } from '../facts/dyno-facts.ts';
-import { afterRenewal, nextReprieve } from '../../dynos/health/reprieve.ts';
+import { afterPass, afterRenewal, nextReprieve } from '../../dynos/health/reprieve.ts';
 import { stopsFirst } from '../../dynos/placement/wanted.ts';
 import { quantityOf } from '../../ledger/apps/placement-rules.ts';
 import { mayCycle } from './cycling-part.ts';
-import { databaseOf, othersUp, surroundingsOf } from './surroundings.ts';
+import { databaseOf, downServers, othersUp, surroundingsOf } from './surroundings.ts';
 
 const PASSED: Outcome = { tag: 'passed' };
 
@@ -54,15 +54,18 @@ export function onProbed(work: Work, dyno: DynoId, { index, outcome }: DynoEvent
     random(work),
   );
   const life = state.dynos.get(dyno);
-  const hasFailed = stepped.failures > watch.failures && life?.state.tag === 'up';
-  const next = hasFailed && !onlyReports(life, watch.check) ? afterFailure(work, life, stepped) : stepped;
+  let next = stepped;
+  if (life?.state.tag === 'up' && !onlyReports(life, watch.check)) {
+    if (outcome.tag === 'passed') next = afterPass(stepped, downServers(state, life.slot.app));
+    if (stepped.failures > watch.failures) next = afterFailure(work, life, stepped);
+  }
   const watches = withEntry(state.health.watches, dyno, before.with(index, next));
   state.health = { ...state.health, watches, dueAt: now.mono };
 }
 
 function afterFailure(work: Work, life: DynoLife, before: Watch): Watch {
   const { state, now } = work;
-  const reprieve = nextReprieve(before, surroundingsOf(state, life), now.mono);
+  const reprieve = nextReprieve(before, surroundingsOf(state, life, before), now.mono);
   const watch = { ...before, reprieve };
   const isDue = reprieve?.excuse === 'shared' && now.mono >= reprieve.renewsAt && isUnhealthy(watch);
   if (!isDue || life.isCycling || !mayCycle(work)) return watch;
@@ -105,7 +108,7 @@ function firstWatch(work: Work, { state, slot, launchedAt }: DynoLife, check: He
 
 function probeIfDue(work: Work, life: DynoLife, watch: Watch, index: number): Watch {
   if (work.now.mono < watch.dueAt) return watch;
-  const mayHang = life.state.tag === 'up' && databaseOf(work.state, life.slot.app) === 'down';
+  const mayHang = life.state.tag === 'up' && databaseOf(work.state, life.slot.app, watch) === 'down';
   const effect = { tag: 'probe', index, check: watch.check } as const;
   work.effects.push({ tag: 'dyno', life, effect: mayHang ? { ...effect, isDatabaseDown: true } : effect });
   return { ...watch, dueAt: Infinity };

@@ -1,5 +1,6 @@
 import { extraServerOf, isExtraServer } from '../../data/databases/redis/extra-servers.ts';
-import type { Surroundings } from '../../dynos/health/reprieve.ts';
+import { mayNeed, type Surroundings } from '../../dynos/health/reprieve.ts';
+import type { Watch } from '../../dynos/health/watch.ts';
 import type { DynoLife } from '../../dynos/life/types.ts';
 import type { DynoFact } from '../../facts.ts';
 import type { AppId } from '../../ids.ts';
@@ -25,7 +26,7 @@ const DATABASE_PORTS = [1433, 3306, 5432, 6379, 27_017];
 const kithServers = valuesWhere((app: App) => !app.destroyed && isKithServer(app));
 
 /** What may excuse the errors of a running dyno's check. */
-export function surroundingsOf(state: PeerState, life: DynoLife): Surroundings {
+export function surroundingsOf(state: PeerState, life: DynoLife, watch: Watch): Surroundings {
   const { slot } = life;
   const app = state.fold.view.apps.get(slot.app);
   // Only a restart brings back a VPN's tunnel.
@@ -35,7 +36,7 @@ export function surroundingsOf(state: PeerState, life: DynoLife): Surroundings {
   return {
     hasOthers: (others.length > 0 || quantityOf(app, slot.type) > 1) && !isOnTrial(app, life),
     doesOtherPass: others.some(({ isPassing }) => isPassing),
-    database: databaseOf(state, slot.app),
+    database: databaseOf(state, slot.app, watch),
   };
 }
 
@@ -64,12 +65,18 @@ function isOnTrial(app: App, { slot, trial }: DynoLife): boolean {
   return state === 'pending' || state === 'failed';
 }
 
-export function databaseOf(state: PeerState, id: AppId): Surroundings['database'] {
-  const app = state.fold.view.apps.get(id);
-  const servers = app === undefined ? [] : serversOf(state.fold.view, app);
+export function databaseOf(state: PeerState, id: AppId, watch: Watch): Surroundings['database'] {
+  const servers = serversOf(state.fold.view, id).filter((server) => mayNeed(watch, server.id));
   if (servers.length === 0) return 'none';
-  const peers = peerStatusesIn(state);
-  return servers.every((server) => liveDynos(server, peers).some(takesClients)) ? 'up' : 'down';
+  return servers.some((server) => isDown(state, server)) ? 'down' : 'up';
+}
+
+export function downServers(state: PeerState, id: AppId): readonly AppId[] {
+  return serversOf(state.fold.view, id).flatMap((server) => (isDown(state, server) ? server.id : []));
+}
+
+function isDown(state: PeerState, server: App): boolean {
+  return !liveDynos(server, peerStatusesIn(state)).some(takesClients);
 }
 
 function takesClients(dyno: DynoFact): boolean {
@@ -78,7 +85,9 @@ function takesClients(dyno: DynoFact): boolean {
 }
 
 /** The servers of the app's add-ons, and the databases of its project. */
-function serversOf(view: View, app: App): readonly App[] {
+function serversOf(view: View, appId: AppId): readonly App[] {
+  const app = view.apps.get(appId);
+  if (app === undefined) return [];
   const ofAddons = [...app.attachments.values()].flatMap(({ addon, plan }) => {
     const kind = serverKind(plan.split(':')[0] ?? null);
     if (kind === null) return [];
