@@ -167,6 +167,14 @@ describe.for([
     expect(await call('exited')).toEqual([]);
   });
 
+  test('a running dyno reaches a name server that refuses all clients but the host', async () => {
+    const rule = `FORWARD -i kith0 -d ${OLD} -p udp --dport 53 -j REJECT`;
+    await onHost(`iptables -w 10 -I ${rule}`);
+    await setResolver(`nameserver ${OLD}`);
+    await untilAsks(dyno, OLD);
+    await onHost(`iptables -w 10 -D ${rule}`);
+  });
+
   test('a bridge that is down and has no address gets both back, and its dynos keep running', async () => {
     await onHost('ip link set kith0 down; ip -4 address flush kith0');
     await untilLogged("restored the address of the dynos' bridge");

@@ -82,7 +82,9 @@ function serversFor(
   // musl asks all servers at once, so one that the host does not ask could deny a name that the host finds.
   const direct = now.reachable.filter((server) => now.servers.includes(server));
   if (kind === 'open') return { servers: [DOCKER_DNS, ...direct], through: 'router' };
-  if (direct[0] === now.servers[0]) return { servers: direct, through: null };
+  // A server may refuse the bridge's addresses. Since version 28, Docker asks it from the host, and so does the relay.
+  if (direct[0] === now.servers[0])
+    return { servers: [...direct.slice(0, SERVERS_MAX - 1), RELAY], through: 'agent' };
   // The others answer while the agent restarts.
   return { servers: [RELAY, ...now.reachable], through: 'agent' };
 }

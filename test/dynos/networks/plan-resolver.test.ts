@@ -17,9 +17,10 @@ const host = (servers: string[], reachable = servers): Resolver => ({
 });
 
 test.for<[string, NetworkKind, Resolver | null, Resolver, string[], string | null]>([
-  ['a new server', 'plain', host([OLD]), host([NEW]), [NEW], null],
-  ['a first server', 'plain', host([]), host([NEW]), [NEW], null],
-  ['an unknown start', 'plain', null, host([NEW]), [NEW], null],
+  ['a new server', 'plain', host([OLD]), host([NEW]), [NEW, RELAY], 'agent'],
+  ['a first server', 'plain', host([]), host([NEW]), [NEW, RELAY], 'agent'],
+  ['an unknown start', 'plain', null, host([NEW]), [NEW, RELAY], 'agent'],
+  ['three servers', 'plain', null, host([NEW, OLD, TAILSCALE]), [NEW, OLD, RELAY], 'agent'],
   ['the server that it started with', 'plain', host([OLD]), host([OLD]), [DOCKER_DNS], null],
   ['another upstream of the stub', 'plain', host([STUB], [OLD]), host([STUB], [NEW]), [DOCKER_DNS], null],
   ['a new stub', 'plain', host([OLD]), host([STUB], [NEW]), [RELAY, NEW], 'agent'],
@@ -29,8 +30,8 @@ test.for<[string, NetworkKind, Resolver | null, Resolver, string[], string | nul
     'plain',
     host([STUB], [OLD]),
     host([TAILSCALE], [TAILSCALE, OLD]),
-    [TAILSCALE],
-    null,
+    [TAILSCALE, RELAY],
+    'agent',
   ],
   ['a new server', 'open', host([OLD]), host([NEW]), [DOCKER_DNS, NEW], 'router'],
   ['a new stub', 'host', host([OLD]), host([STUB], [NEW]), [STUB], null],
