@@ -16,7 +16,7 @@ const FIRST_MS = 30_000;
  */
 export function keepStandbyImages(
   { loop, blobs, chores }: AgentContext & HostServices,
-  dynos: DynoManager,
+  dynos: Pick<DynoManager, 'prepareAhead'>,
 ): (slot: WantedSlot) => void {
   const slots = new Map<string, WantedSlot>();
   const chore = chores.keepEach({

@@ -1,6 +1,8 @@
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { keepStandbyImages } from '../../agent/boot/keep-standby-images.ts';
+import { BuildContainer } from '../../agent/deploys/stack/build-container.ts';
 import { SlugStore } from '../../agent/dynos/runtimes/process/slug-store.ts';
 import { measureTar } from '../../agent/lib/archives/measure-tar.ts';
 import { roomToImport } from '../../agent/lib/docker/image-room.ts';
@@ -85,6 +87,30 @@ test('a prefetch that lacks room is repeated unasked, and reports its stack mean
   });
   await expect(prefetches.run({ app: 'blog', slug: 'slug', root: 'new' } as never)).rejects.toThrow(NoRoom);
   await eventually(() => expect(seen).toEqual([true, false]));
+});
+
+test("a standby's lost image is made again only as a chore", async () => {
+  const [keepEach, prepareAhead, slot] = [vi.fn(), vi.fn(), { slug: 'slug' }];
+  keepStandbyImages({ chores: { keepEach } } as never, { prepareAhead });
+  const [chore] = keepEach.mock.lastCall as [{ run: (slot: object) => Promise<void> }];
+  await chore.run(slot);
+  expect(prepareAhead).toHaveBeenCalledWith(slot);
+});
+
+test('a stack that a user has ordered is built with 4 GB free, whatever the reserve', async () => {
+  const missing = () => Promise.reject(Object.assign(new Error('no such object'), { statusCode: 404 }));
+  const engine = {
+    info: async () => ({ DockerRootDir: '/docker', DriverStatus: [] }),
+    getContainer: () => ({ inspect: missing, remove: missing }),
+    getImage: () => ({ inspect: missing }),
+    pull: missing,
+  };
+  const job = { order: 'order', suite: 'trixie', base: 'debian' };
+  const build = () => new BuildContainer(engine as never, 'ash').run(job, () => {}, AbortSignal.any([]));
+  disk.freeMiB = 3_820;
+  await expect(build()).rejects.toThrow('cannot fetch "debian:trixie"');
+  disk.freeMiB = 3_800;
+  await expect(build()).rejects.toThrow(NoRoom);
 });
 
 test('an automatic update waits for the host that runs the app', () => {

@@ -15,7 +15,7 @@ import { imageFolderOf, storeFactsOf } from '../../lib/docker/image-folder.ts';
 import { HELPER_LABEL, HELPER_REPOSITORY, STACK_LABEL, StackEngine } from '../../lib/docker/stack-engine.ts';
 import { measureTar } from '../../lib/archives/measure-tar.ts';
 import { roomToImport } from '../../lib/docker/image-room.ts';
-import { mustFit } from '../../lib/files/keep-room.ts';
+import { mustFit, UNPACK_RESERVE_MIB } from '../../lib/files/keep-room.ts';
 import { createSteadyZstd } from '../../lib/archives/steady-zstd.ts';
 import { BULK_CONTAINER, GIVE_WAY } from '../../../src/lib/limits/give-way.ts';
 import { sheddable } from '../../lib/processes/shed-bulk.ts';
@@ -27,8 +27,8 @@ const LOOK_MS = 1_000;
 const HELPERS_LOOK_MS = 250;
 /** Removing the container deletes 50,000 files, perhaps on an SD card. */
 const ASK_MS = 5 * 60_000;
-/** The files (1.5 GB), their packages, and the blob. The import comes after the container is removed. */
-const BUILD_BYTES = 2.7e9;
+/** The files (1.5 GB), their packages, the blob, and room for apps meanwhile. With what `mustFit` adds, that is 4 GB. */
+const BUILD_BYTES = 4e9 - UNPACK_RESERVE_MIB * 2 ** 20;
 const PROXY_KEY = /^(?:https?|no)_proxy$/i;
 
 export type BuildJob = {
@@ -125,7 +125,8 @@ export class BuildContainer {
 
   async #mustHaveRoom(): Promise<void> {
     const dir = await imageFolderOf(await storeFactsOf(this.#engine));
-    await mustFit({ action: 'build the stack', dir, isInDocker: true, bytes: BUILD_BYTES, isChore: true });
+    // A user has ordered the stack, and pushes wait for it.
+    await mustFit({ action: 'build the stack', dir, isInDocker: true, bytes: BUILD_BYTES, isChore: false });
   }
 
   /** The host should also be able to use the result. */
