@@ -11,6 +11,7 @@ import { readZstd } from '../../lib/archives/zstd-files.ts';
 import { findEngine } from '../../lib/docker/engine.ts';
 import { StackEngine } from '../../lib/docker/stack-engine.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
+import { thisMoment } from '../../monitoring/lib/this-moment.ts';
 import type { AgentContext } from '../context.ts';
 
 /**
@@ -29,7 +30,9 @@ export async function mendStack(context: AgentContext, stack: StackKeeper, blobs
     const file = { id: blob as BlobId, path: blobs.path(blob as BlobId) };
     const comparison = { image, blobs: [file], tarOf: () => (): Readable => readZstd(file.path) };
     why = await new ImageComparer({ engine, peer, closing: stopping }).whyAltered(comparison);
-    await (why === null ? writeFile(recordOf(dir.path), blob) : stacks.discard(blob));
+    await (why === null
+      ? writeFile(recordOf(dir.path), `${blob} ${thisMoment().boot}`)
+      : stacks.discard(blob));
   }
   if (why === null) return false;
   log.warn({ image, why }, 'the stack in Docker is damaged; unpacking it again');
@@ -40,7 +43,8 @@ export async function mendStack(context: AgentContext, stack: StackKeeper, blobs
 /** An Engine that never works for another reason must not cost a reading of the whole stack at each start. */
 async function isSuspect(dir: string, blob: string): Promise<boolean> {
   const compared = await readFile(recordOf(dir), 'utf8').catch(() => '');
-  return compared !== blob || (await lastRuntime(dir)) === 'docker';
+  if (!compared.startsWith(`${blob} `)) return true;
+  return compared !== `${blob} ${thisMoment().boot}` && (await lastRuntime(dir)) === 'docker';
 }
 
 function recordOf(dir: string): string {

@@ -6,6 +6,8 @@ import { DEFAULT_STACK } from '../../../src/stacks.ts';
 import { readRestoreRecord } from '../../data/backups/cluster/restore-record.ts';
 import { isAlive } from '../../lib/docker/docker.ts';
 import { findEngine } from '../../lib/docker/engine.ts';
+import { StackEngine } from '../../lib/docker/stack-engine.ts';
+import { Toolbox } from '../../lib/docker/toolbox.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import { unlessAborted } from '../../lib/waiting/unless-aborted.ts';
 import { LABEL, peerHash } from '../../dynos/runtimes/docker/labels.ts';
@@ -71,6 +73,7 @@ async function install(context: AgentContext, stack: StackKeeper): Promise<'read
     usedProcesses: config.runtime === 'auto' && (await lastRuntime(dir.path)) === 'process',
     isRestoring: restore?.isFinished === false,
     hasDynos: await hasDynos(dir.path, containers),
+    hasToolbox: !found.present && (await hasToolbox(found.image)),
     hasRestarted: restarted.has(dir.path),
   });
   if (plan === 'skip') return 'ready';
@@ -88,6 +91,13 @@ async function install(context: AgentContext, stack: StackKeeper): Promise<'read
     context.startOver('stay');
   });
   return 'importing';
+}
+
+async function hasToolbox(stack: string): Promise<boolean> {
+  const engine = await findEngine();
+  if (engine === null) return false;
+  const looking = new StackEngine(engine).image(new Toolbox(engine, stack).name);
+  return (await looking.catch(() => null)) !== null;
 }
 
 async function hasDynos(dir: string, containers: readonly ContainerInfo[] | null): Promise<boolean> {

@@ -9,13 +9,15 @@ export type StackAtStart = {
   readonly isRestoring?: boolean;
   /** Dynos have outlived the last agent. */
   readonly hasDynos: boolean;
+  /** Docker has the image for helper containers, which is all that running dynos need. */
+  readonly hasToolbox?: boolean;
   /** The agent has restarted after an import. If that import failed, it must not restart for ever. */
   readonly hasRestarted: boolean;
 };
 
 /**
  * - `skip`: start at once; the running agent imports the image if necessary.
- * - `background`: start at once, and install the image for a later start.
+ * - `background`: start at once, and install the image meanwhile.
  * - `wait`: install the image first.
  * - `without-dynos`: if the import is slow, serve without dynos and restart when it ends.
  */
@@ -27,5 +29,5 @@ export function planStackStart(found: StackAtStart): StackStart {
   if (hasRestarted || (isOutdated && usedProcesses && !isRestoring)) return 'skip';
   if (!hasDynos) return 'without-dynos';
   // An agent that cannot see its dynos would report them gone, and they would run twice. Their router still serves.
-  return usedProcesses ? 'background' : 'wait';
+  return usedProcesses || found.hasToolbox === true ? 'background' : 'wait';
 }

@@ -24,6 +24,7 @@ test.each<[string, Partial<StackAtStart>, StackStart]>([
     { usedProcesses: true, hasDynos: true, isOutdated: false },
     'background',
   ],
+  ['adopts its containers at once after a prune', { hasDynos: true, hasToolbox: true }, 'background'],
   ['never starts without its surviving containers', { hasDynos: true }, 'wait'],
 ])('a starting agent %s', (_name, found, plan) => {
   expect(planStackStart({ ...PRUNED, ...found })).toBe(plan);

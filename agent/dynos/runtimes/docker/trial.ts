@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { DEFAULT_SIZE } from '../../../../src/dyno-sizes.ts';
 import type { AppId, BlobId, DynoId } from '../../../../src/ids.ts';
 import { createContainer, socketPathOf, unlessGone, within } from '../../../lib/docker/engine.ts';
+import { StackEngine } from '../../../lib/docker/stack-engine.ts';
 import { launchText } from '../lib/launch-text.ts';
 import type { NetworkHolder, NetworkHolders } from './networks/network-holders.ts';
 import { containerOf } from './container-spec.ts';
@@ -38,6 +39,8 @@ export async function tryDyno(
   // All agents that run as root share one result, until the host reboots.
   const record = process.getuid?.() === 0 ? `/run/kith-tried-${engine}` : join(dir, 'docker', 'tried');
   if ((await readFile(record, 'utf8').catch(() => '')) === tried) return;
+  // The runtime opens without the stack only while dynos run, which is proof enough.
+  if ((await new StackEngine(parts.engine).image(parts.stackImage)) === null) return;
   try {
     const networkHolder = await networkHolders.take();
     await runOne(parts, networkHolder);
