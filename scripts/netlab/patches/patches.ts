@@ -63,7 +63,7 @@ export const PATCH_STEPS: Steps<Firm> = {
       (firm: Firm) => patchQuietly(firm, week),
     ]),
   ),
-  'each host holds only the last stack and at most the one before, and no program has restarted':
+  'each host holds only the stacks that apps use and at most one more, and no program has restarted':
     holdFewStacks,
 };
 
@@ -173,11 +173,14 @@ async function holdFewStacks(firm: Firm): Promise<string> {
   // The next check finds no patch.
   await clock.pass(7 * DAY_MS);
   for (const box of [...hosts, shop]) {
-    const allowed = new Set([...new Set([...(stacks.get(box) ?? []), await stackAt(box)])].slice(-2));
+    const current = await stackAt(box);
+    // A new shop would download the stack that the office's release of "till" lists.
+    const shipped = new Set(box === shop ? [] : stacks.get(box)?.slice(0, 1));
     await soon(`${box.name} to drop its old stacks`, async () => {
       const { inDocker, blobs, files } = await collected(box);
-      assert.ok(inDocker.size > 0 && blobs.size > 0, 'The lab finds no stack');
-      assert.deepEqual([...inDocker.union(blobs).difference(allowed)], []);
+      assert.ok(inDocker.has(current) && blobs.has(current), 'It lacks the current stack');
+      const held = inDocker.union(blobs.difference(shipped));
+      assert.ok(held.size <= 2, `It holds ${[...held].join(', ')}`);
       // A holder may keep the last one packed for others to download.
       assert.ok(files.length <= 1, `It has ${files.join(', ')}`);
     });
