@@ -14,7 +14,6 @@ import type { CloseMode } from './boot/context.ts';
 import { greeting, readableLog } from './boot/terminal.ts';
 import { explainDenied } from './deploys/lib/foreign-files.ts';
 import { explainNoSpace } from './lib/files/no-space.ts';
-import { lockCode } from './lib/processes/lock-code.ts';
 import { keepReturningMemory } from './lib/processes/return-memory.ts';
 import { AGENT_USAGE, findDataDir, flagWarnings, defaultDataDir, readConfig } from './boot/config/config.ts';
 import { startChosenVersion, switchVersion } from './hosts/upgrades/launch.ts';
@@ -77,7 +76,6 @@ async function main(): Promise<void> {
     log.info({ peer: agent.ready.peer, isolation: agent.ready.isolation }, 'ready');
     // Save the cache now. A killed agent cannot save it on exit, and the next would start slowly and use more memory.
     flushCompileCache();
-    if (isFirst) log.debug({ isLocked: lockCode() }, 'tried to lock the code in memory');
     const end = stop.then((how) => ({ how, isLast: true }));
     const rejoin = agent.rejoin.then((how) => ({ how, isLast: false }));
     const { how, isLast } = await Promise.race([end, rejoin]);

@@ -81,7 +81,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { PlatformError } from '../../../src/errors.ts';
-import { lockCode } from '../../lib/processes/lock-code.ts';
 import { keepReturningMemory } from '../../lib/processes/return-memory.ts';
 import type { ListenOptions } from './control/control.ts';
 import { RouterProcess } from './router-process.ts';
@@ -114,8 +113,6 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const)
   process.on(signal, () => router.ending.shutdown(GRACE_MS));
 // Steady requests make the heap grow again at once, so each look would collect.
 keepReturningMemory({ collectingCpuShareMax: 0.02 });
-// Workers share these pages.
-if (!process.argv.includes(WORKER_FLAG)) lockCode();
 // Keep running when the agent's terminal closes.
 process.on('SIGHUP', () => {});
 // The log's disk may be full or read-only.

@@ -5,7 +5,6 @@ import { watchRoom } from '../../../agent/deploys/builds/sandbox/build-room.ts';
 import { runInSandbox } from '../../../agent/deploys/builds/sandbox/run-in-sandbox.ts';
 import { HOST_FULL_LINE, probeSandbox } from '../../../agent/deploys/builds/sandbox/sandbox.ts';
 import { asBulk, bulkKillsFile, bulkUnitFiles, setBulkGroup } from '../../../agent/lib/processes/as-bulk.ts';
-import { codeRanges } from '../../../agent/lib/processes/lock-code.ts';
 import { watchHostKills } from '../../../agent/lib/processes/memory-kills.ts';
 import { needsRestart, unitText } from '../../../cli/lib/hosts/service/unit.ts';
 import { run } from '../../../outside/run.ts';
@@ -53,7 +52,6 @@ test.each([
 test('a new rank alone does not restart the service', () => {
   const unit = unitText({ hasDocker: true });
   expect(needsRestart(unit.replace(/CPUWeight=.*\nMemoryLow=.*/, 'CPUWeight=100'), unit)).toBe(false);
-  expect(needsRestart(unit.replace(/LimitMEMLOCK=.*\n/, ''), unit)).toBe(false);
   expect(needsRestart(unitText({ hasDocker: false }), unit)).toBe(true);
 });
 
@@ -123,36 +121,6 @@ test('a build that needs nearly all the memory passes', { tags: ['cgroups', 'pyt
   const build = { script, args: [], env: { PATH: '/usr/bin:/bin' }, writable: [], readable: [], shown: [] };
   const ended = await runInSandbox(await probeSandbox(), build, () => {}, AbortSignal.timeout(60_000));
   expect(ended.status).toBe(0);
-});
-
-test('unmaps no page that a program has changed, even if it is in swap', () => {
-  const entry = (page: number, rights: string, details: string, path = '/bin/node') =>
-    `${page}000-${page + 1}000 ${rights}p 00000000 fe:00 77     ${path}\nSize:   4 kB\n${details}\n`;
-  const clean = 'Anonymous:   0 kB\nSwap:   0 kB\nVmFlags: rd mr mw me';
-  const smaps = [
-    entry(1, 'r-x', clean),
-    entry(2, 'r--', clean),
-    entry(3, 'r--', 'Anonymous:   4 kB'),
-    entry(4, 'r--', 'Anonymous:   0 kB\nSwap:   4 kB'),
-    entry(5, 'r--', `${clean} ac`),
-    entry(6, 'rw-', clean),
-    entry(7, 'r--', clean, '/data/table.ldb'),
-  ];
-  expect(codeRanges(smaps.join(''))).toEqual([0x1000n, 0x2000n].map((from) => ({ from, bytes: 0x1000n })));
-});
-
-test("locks Node within the service's limit, and goes on if it may not", { tags: ['cgroups'] }, async () => {
-  const script = `import { readFileSync } from 'node:fs';
-    import { lockCode } from '${import.meta.dirname}/../../../agent/lib/processes/lock-code.ts';
-    const locked = () => /VmLck:\\s+(\\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))[1];
-    console.log(lockCode(), locked());`;
-  const node = [process.execPath, '--input-type=module', '-e', script];
-  const options = { withinMs: 60_000, env: { PATH: process.env['PATH'] } };
-  const [isLocked, kib] = (await run('env', node, options)).trim().split(' ');
-  expect(isLocked).toBe('true');
-  expect(Number(kib) / 1_024).toSatisfy((mib: number) => mib > 32 && mib < GIVE_WAY.kith.keptMiB);
-  const refused = ['--memlock=65536', 'setpriv', '--bounding-set=-ipc_lock', ...node];
-  expect(await run('prlimit', refused, options)).toMatch(/^false /);
 });
 
 test(

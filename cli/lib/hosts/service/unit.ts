@@ -24,9 +24,9 @@ CapabilityBoundingSet=CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER CAP_FSETID
 /** Without Docker, the service also holds dynos and builds, which must not outrank the host's other programs. */
 const USUAL_WEIGHT = 100;
 
-/** A new rank alone must not restart the dynos. systemd applies it at once, but `LimitMEMLOCK` only at the next start. */
+/** systemd applies a new rank to a running service, so that alone must not restart the dynos. */
 export function needsRestart(oldUnit: string, newUnit: string): boolean {
-  const rank = /^(?:CPUWeight|MemoryLow|LimitMEMLOCK)=.*\n/gm;
+  const rank = /^(?:CPUWeight|MemoryLow)=.*\n/gm;
   return oldUnit.replaceAll(rank, '') !== newUnit.replaceAll(rank, '');
 }
 
@@ -61,7 +61,6 @@ MemoryAccounting=yes
 TasksMax=infinity
 OOMPolicy=continue
 LimitNOFILE=524288
-LimitMEMLOCK=${GIVE_WAY.kith.keptMiB}M
 
 # bubblewrap needs namespaces and an uncovered /proc. That rules out RestrictNamespaces, ProtectKernelTunables,
 # ProtectKernelLogs and ProtectHostname.
