@@ -105,6 +105,14 @@ test('a removed image is made again for the next helper', LIMIT, async () => {
   await eventually(async () => (await engine.listContainers({ all: true })).length === 0);
 });
 
+test('all holders that miss the image at once start after it is made again', LIMIT, async () => {
+  await engine.getImage(toolbox.name).remove();
+  const holders = holdersOn(toolbox);
+  const taken = await Promise.all([holders.take(), holders.take(), holders.take()]);
+  expect(new Set(taken.map(({ id }) => id)).size).toBe(3);
+  await removeContainers();
+});
+
 test.for(['sleep', 'sh', 'md5sum', 'perl'])(
   'an image whose %s is empty is made again',
   LIMIT,

@@ -39,6 +39,8 @@ const ASK_MS_MAX = 120_000;
 const LEFT_OVER_MS = 10 * ASK_MS_MAX;
 
 const inTurn = oneAtATime();
+/** When this process last made the image, in monotonic ms. */
+let madeAt = -Infinity;
 
 export class Toolbox {
   /** A version of Kith that needs other programs uses another name. */
@@ -68,9 +70,14 @@ export class Toolbox {
     });
   }
 
-  /** Reads all of the image, and makes it again if it is missing or damaged. @returns whether it did */
-  mend(): Promise<boolean> {
+  /**
+   * Reads all of the image, and makes it again if it is missing or damaged.
+   * @param since when the failed start began, in monotonic ms. Many starts fail together, and the first mends for all
+   * @returns whether the image is new
+   */
+  mend(since: number = Infinity): Promise<boolean> {
     return inTurn(async () => {
+      if (madeAt > since) return true;
       const found = await this.#inspect(this.name);
       // Without the label, the image is the stack itself, which may have been replaced for damage of its own.
       const isGood =
@@ -79,6 +86,7 @@ export class Toolbox {
           : await this.#isIntact();
       if (isGood) return false;
       await this.#make();
+      madeAt = performance.now();
       this.#log?.warn('the image of helper containers was missing or damaged; made it again');
       return true;
     });
@@ -86,7 +94,8 @@ export class Toolbox {
 
   /** Removes damaged images and those of other versions, once no container uses them. */
   async collect(): Promise<void> {
-    await this.ensure();
+    // After a prune, the stack must come back first.
+    if ((await this.#inspect(this.#stack)) !== null) await this.ensure();
     const left = await ask(this.#engine.listContainers({ all: true, filters: { label: [MAKING_LABEL] } }));
     for (const { Id, Created } of left)
       if (Math.abs(Date.now() - Created * 1_000) > LEFT_OVER_MS)
@@ -169,11 +178,12 @@ export async function withToolbox<T>(
   { toolbox }: { readonly toolbox?: Pick<Toolbox, 'mend'> },
   start: () => Promise<T>,
 ): Promise<T> {
+  const since = performance.now();
   try {
     return await start();
   } catch (error) {
     // The first error says more than a failure to mend.
-    if ((await toolbox?.mend().catch(() => false)) !== true) throw error;
+    if ((await toolbox?.mend(since).catch(() => false)) !== true) throw error;
     return await start();
   }
 }
