@@ -1,3 +1,4 @@
+import { DamagedContainer } from '../../dynos/containers/damaged-container.ts';
 import { PlatformError } from '../../errors.ts';
 import type { Work } from '../../interfaces/setbacks.ts';
 import { NoRoom } from '../../lib/limits/no-room.ts';
@@ -50,6 +51,7 @@ export function withFailure(
   const isLasting =
     isFinal ||
     cause instanceof NoRoom ||
+    cause instanceof DamagedContainer ||
     run?.isLasting === true ||
     now - firstAt >= (PATIENCE_MS[kind] ?? USUAL_PATIENCE_MS);
   return {

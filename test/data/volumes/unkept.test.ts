@@ -136,6 +136,7 @@ describe("keeping a dyno's files", () => {
     /** As after a start of the agent. */
     const keeper = async (left: LeftFiles | null, bytes = 1_024) =>
       new DataKeeper({
+        closing: new AbortController().signal,
         folders,
         orders: await KeepOrders.open(dir, () => {}),
         runtime: { leftFiles: async () => left },

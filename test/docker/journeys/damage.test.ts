@@ -231,8 +231,8 @@ test('a damaged container with the only copy of some data stays, and is named', 
   await expectServing(ash, birch);
   const doctor = async () => JSON.stringify(await host.api('GET', '/kith/doctor'));
   await expect.poll(doctor, PATIENT).toContain(`docker cp ${container}:/app/data`);
-  expect((await doctor()).split(`docker rm ${container}`)).toHaveLength(2);
   await host.kith('peers:collect');
+  expect((await doctor()).split(`docker rm ${container}`)).toHaveLength(2);
   await host.engine!.docker('rm', container);
   await expect.poll(() => dynosOf(ash, 'diary'), PATIENT).toMatchObject([{ state: 'up' }]);
 });

@@ -199,7 +199,7 @@ test("a stopped dyno's file counts as absent only if the Engine can open the con
   const root = { resume: () => {} };
   expect(await read(null, root, 'archive')).toBe('archive');
   expect(await read(null, root, null)).toBeNull();
-  await expect(read(null, null, null)).rejects.toMatchObject({ cause: notFound });
+  await expect(read(null, null, null)).rejects.toBe(notFound);
 });
 
 test('a damaged container that shows only some of its files stays, and is named', async () => {

@@ -12,6 +12,7 @@
 import { chmod, chown, lstat, readdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { moveDurably } from '../../../../outside/replace.ts';
+import { DamagedContainer } from '../../../../src/dynos/containers/damaged-container.ts';
 import { messageOf, PlatformError } from '../../../../src/errors.ts';
 import type { AppId, DynoId, VolumeId } from '../../../../src/ids.ts';
 import type { LocalPeer } from '../../../../src/interfaces/local-peer.ts';
@@ -43,6 +44,7 @@ export type DataKeeperParts = {
   readonly runtime: Pick<Runtime, 'leftFiles'>;
   readonly folders: VolumeFolders;
   readonly orders: KeepOrders;
+  readonly closing: AbortSignal;
   /** Whether the dyno is still meant to run. */
   readonly isRunning: (dyno: DynoId) => boolean;
   /** The known size of a dyno's data at these paths. */
@@ -104,7 +106,15 @@ export class DataKeeper {
   /** Call before a dyno is removed. Rejects while its files are still needed. */
   async release(dyno: DynoId): Promise<void> {
     if (this.#parts.orders.isDamaged(dyno)) throw refusal('its order is damaged', 'See `kith doctor`');
-    if (this.#parts.orders.of(dyno) === undefined || (await this.#save(dyno))) return;
+    const { orders, localPeer, closing } = this.#parts;
+    const isSaved = (): boolean => orders.of(dyno)?.isSaved !== false;
+    if (isSaved()) return;
+    const saving = this.#save(dyno).catch((error: unknown) => {
+      if (!(error instanceof DamagedContainer)) throw error;
+      // The order's own chore reports it.
+      return localPeer.when(isSaved, { withinMs: Infinity, signal: AbortSignal.any([closing]) });
+    });
+    if (await saving) return;
     throw new PlatformError('unavailable', 'Cannot copy the data of a dyno that is still running');
   }
 

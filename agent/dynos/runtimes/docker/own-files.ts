@@ -3,7 +3,7 @@ import { pipeline, type Readable } from 'node:stream';
 import type { Container } from 'dockerode';
 import { extract, pack } from 'tar-stream';
 import { unkeptData } from '../../../../src/dynos/containers/image-defaults.ts';
-import { PlatformError } from '../../../../src/errors.ts';
+import { DamagedContainer } from '../../../../src/dynos/containers/damaged-container.ts';
 import type { LeftFiles, VolumeMount } from '../../../../src/interfaces/runtime.ts';
 import { isWithin } from '../../../../src/lib/limits/mount-paths.ts';
 import {
@@ -13,7 +13,7 @@ import {
   pathIn,
   type FileScan,
 } from '../../../../src/lib/reports/unkept-data.ts';
-import { inspectContainer, isRefusal, statusOf, within } from '../../../lib/docker/engine.ts';
+import { inspectContainer, statusOf, within } from '../../../lib/docker/engine.ts';
 import { shortId } from '../../../lib/docker/docker.ts';
 import type { Tasks } from '../../../lib/waiting/tasks.ts';
 import { parseScan, SCAN_BYTES_MAX, SCAN_MS_MAX, SCAN_SCRIPT } from '../lib/scan-files.ts';
@@ -57,12 +57,8 @@ export function leftContainerFiles(container: Container): LeftFiles {
   };
   return (path, kind) =>
     open(path, kind).catch((cause: unknown) => {
-      if (!isRefusal(cause)) throw cause;
-      const id = shortId(container.id);
-      const message =
-        `Docker cannot open the container ${id}, which may have the only copy of "${path}", so Kith keeps it. ` +
-        `Save what you can with \`docker cp ${id}:${path} .\`. To start the app without it, run \`docker rm ${id}\``;
-      throw new PlatformError('unavailable', message, { cause });
+      // A 404 may only mean that the source of a mount is missing for a moment.
+      throw statusOf(cause) === 500 ? new DamagedContainer(shortId(container.id), path, cause) : cause;
     });
 }
 
