@@ -225,7 +225,9 @@ test('rebuilds a slug image that was removed from the Engine', async () => {
   const slug = await makeSlug(dir.path, { file: randomUUID() });
   await runtime.prepare(slug);
   await run('docker', ['rmi', '-f', ...(await imagesOf(slug))]);
-  expect(await linesOf(dynoSpec(slug, 'test -f file && echo here'))).toEqual(['here']);
+  const spec = dynoSpec(slug, 'test -f file && echo here');
+  expect(await linesOf(spec)).toEqual(['here']);
+  expect(events.of(spec.dyno)[0]).toMatchObject({ warnings: [expect.stringContaining('has rebuilt it')] });
 });
 
 test('rejects a damaged slug and leaves no image or container', async () => {

@@ -1,3 +1,4 @@
+import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { SlugImages } from '../../../agent/dynos/runtimes/docker/images/slug-images.ts';
 import type { SlugFiles } from '../../../src/interfaces/slug-files.ts';
@@ -20,6 +21,7 @@ async function afterNewStack() {
     peer: 'self',
     stackImage: 'stack',
     closing,
+    log: pino({ level: 'silent' }),
   } as never);
   const old = await images.prepare(slug);
   stack = 'new';

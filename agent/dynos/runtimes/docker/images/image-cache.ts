@@ -10,10 +10,12 @@ const REBUILD_AGAIN_MS = 3_600_000;
 /** A test writes a container to the disk. */
 const TEST_AGAIN_MS = 24 * 3_600_000;
 
+/** Whether the Engine must show that it can use an image. With `none`, the tag is enough. */
+export type ImageTest = 'none' | 'unless-passed' | 'now';
+
 export type WantedImage = {
   readonly tag: string;
-  /** Whether the Engine must show that it can use the image. Otherwise the tag is enough. */
-  readonly isTested: boolean;
+  readonly test: ImageTest;
   /** @param isAfresh the Engine must not reuse what it has, because that may be damaged */
   readonly make: (isAfresh: boolean) => Promise<unknown>;
   /** Discards further images that have the same damage. */
@@ -45,7 +47,7 @@ export class ImageCache {
   async get(wanted: WantedImage): Promise<string> {
     const { tag } = wanted;
     const earlier = this.#getting.get(tag);
-    if (earlier !== undefined && !wanted.isTested) return await earlier;
+    if (earlier !== undefined && wanted.test === 'none') return await earlier;
     const getting = Promise.allSettled([earlier]).then(() => this.#get(wanted));
     this.#getting.set(tag, getting);
     try {
@@ -79,7 +81,8 @@ export class ImageCache {
   async #get(wanted: WantedImage): Promise<string> {
     const { tag } = wanted;
     const found = (await this.idOf(tag)) ?? (await this.#make(wanted));
-    if (found !== UNREADABLE && !wanted.isTested) return found;
+    if (found !== UNREADABLE && wanted.test === 'none') return found;
+    if (wanted.test === 'now') this.#passedAt.delete(found);
     const why = await this.#whyUnusable(tag, found);
     if (why === null) return found === UNREADABLE ? tag : found;
     if (isWithin(this.#spoiledAt.get(tag), REBUILD_AGAIN_MS)) throw spoiled(tag, why);

@@ -35,7 +35,7 @@ import { unlessLate } from '../../../../lib/waiting/unless-late.ts';
 import { LABEL, ownedBy } from '../labels.ts';
 import { readZstd } from '../../../../lib/archives/zstd-files.ts';
 import { addLayers, type Addition } from './add-layers.ts';
-import { ImageCache, UNREADABLE } from './image-cache.ts';
+import { ImageCache, UNREADABLE, type ImageTest } from './image-cache.ts';
 import { ImageComparer } from './image-comparer.ts';
 import { ImageFiles } from './image-files.ts';
 import { mountFolders } from './mount-folders.ts';
@@ -57,7 +57,7 @@ type Options = Pick<DockerParts, 'engine' | 'peer' | 'stackImage' | 'slugImage' 
 const COMPARE_WAIT_MS = 10_000;
 /** A new slug that crashes is most likely at fault itself, which is no reason to read the whole stack. */
 const NEW_SLUG_MS = 600_000;
-const DAMAGED = 'an image in Docker is damaged; rebuilding it';
+const DAMAGED = 'an image in Docker is lost or damaged; rebuilding it';
 
 /**
  * Builds images from slugs: the stack, then shared layers, then the slug. Each image is built once per Engine. Every
@@ -137,9 +137,8 @@ export class SlugImages {
 
   /** Call when a dyno has started, or the Engine has failed to start it. */
   onStart(slug: SlugFiles, isStarted: boolean): void {
-    if (isStarted) return void this.#suspects.delete(keyOf(slug));
-    this.#suspects.add(keyOf(slug));
-    this.#cache.distrust();
+    if (isStarted) this.#suspects.delete(keyOf(slug));
+    else this.#suspects.add(keyOf(slug));
   }
 
   /** A line for the app's log, once, if the slug's image was made again. */
@@ -156,7 +155,7 @@ export class SlugImages {
   }
 
   /** Discards the stacks that the Engine cannot use. The stack's keeper then imports them again. */
-  async testStacks(): Promise<void> {
+  async #testStacks(): Promise<void> {
     const [stacks, labels] = [new StackEngine(this.#engine), ownedBy(this.#peer, 'image')];
     for (const name of new Set([this.#stackImage, this.#slugImage])) {
       const why = await this.#busyWith(() => stacks.discardIfUnusable(name, labels));
@@ -180,7 +179,7 @@ export class SlugImages {
         this.#mountable.set(made, keyOf(slug));
         return image;
       }
-      return await this.#get(slug, tag, this.#suspects.has(keyOf(slug)), async () => {
+      return await this.#get(slug, tag, this.#testFor(slug), async () => {
         const folders = lacking ?? (await foldersIn());
         const labels = labelsOf(slug, slug, made);
         await this.#add({ base: image, tars: [() => folderTar(folders)], labels, tag });
@@ -247,13 +246,14 @@ export class SlugImages {
   }
 
   async #make(slug: SlugFiles, doubt?: SlugDoubt): Promise<string> {
-    const isTested = doubt === 'idle' || doubt === 'crashing' || this.#suspects.has(keyOf(slug));
-    const made = await this.#assemble(slug, isTested).catch((error: unknown) => {
+    const before = this.#latest.get(keyOf(slug))?.image;
+    const wasLost = before !== undefined && (await this.#cache.idOf(before)) === null;
+    const made = await this.#assemble(slug, this.#testFor(slug, doubt)).catch((error: unknown) => {
       // The Engine cannot build on a damaged image.
       if (slug.format === 'image' || !(isRefusal(error) || error instanceof UnpackError)) throw error;
-      this.#cache.distrust();
-      return this.#assemble(slug, true);
+      return this.#assemble(slug, 'now');
     });
+    if (wasLost && !this.#notes.has(keyOf(slug))) this.#onDamage(slug, before, 'the image was gone');
     if (doubt !== 'crashing') return made.image;
     const mending = this.#mendAltered(slug, made).catch((err: unknown) => {
       if (!this.#closing.aborted)
@@ -264,14 +264,19 @@ export class SlugImages {
     return mended === 'late' || mended === null ? made.image : mended;
   }
 
-  async #assemble(slug: SlugFiles, isTested: boolean): Promise<Assembled> {
-    if (slug.format === 'image') return await this.#load(slug, isTested);
-    const base = await this.#baseOf(slug, isTested);
+  #testFor(slug: SlugFiles, doubt?: SlugDoubt): ImageTest {
+    if (this.#suspects.has(keyOf(slug))) return 'now';
+    return doubt === 'idle' || doubt === 'crashing' ? 'unless-passed' : 'none';
+  }
+
+  async #assemble(slug: SlugFiles, test: ImageTest): Promise<Assembled> {
+    if (slug.format === 'image') return await this.#load(slug, test);
+    const base = await this.#baseOf(slug, test);
     const tags: string[] = [];
     let image = base;
     for (const file of [...slug.layers, slug]) {
       tags.push(this.#tag(file === slug ? 'slug' : 'layer', hashOf([image, file.id])));
-      image = await this.#onTop(image, slug, file, isTested);
+      image = await this.#onTop(image, slug, file, test);
     }
     return { base, image, tags };
   }
@@ -299,13 +304,13 @@ export class SlugImages {
       this.#onDamage(slug, base, why);
       await stacks.discard(root.id);
     }
-    return (await this.#assemble(slug, false)).image;
+    return (await this.#assemble(slug, 'none')).image;
   }
 
   /** A slug's base image: the root file system shipped with the slug, or else this host's stack image. */
-  async #baseOf(slug: SlugFiles, isTested: boolean): Promise<string> {
-    if (slug.root !== undefined) return await this.#import(slug, slug.root, isTested);
-    if (isTested && this.#suspects.has(keyOf(slug))) await this.testStacks();
+  async #baseOf(slug: SlugFiles, test: ImageTest): Promise<string> {
+    if (slug.root !== undefined) return await this.#import(slug, slug.root, test);
+    if (test === 'now') await this.#testStacks();
     return await this.stackId(this.#slugImage);
   }
 
@@ -325,7 +330,7 @@ export class SlugImages {
   }
 
   /** Imports a root file system as an image, once for all slugs that use it. */
-  async #import(slug: SlugFiles, root: SlugFile, isTested: boolean): Promise<string> {
+  async #import(slug: SlugFiles, root: SlugFile, test: ImageTest): Promise<string> {
     await endOfImport(root.id);
     const tag = rootName(this.#peer, root.id);
     const stacks = new StackEngine(this.#engine);
@@ -337,15 +342,15 @@ export class SlugImages {
       await mustMatchId(root);
       await stacks.import(tag, root.id, root.path, signal, { isChore });
     };
-    return await this.#get(slug, tag, isTested, make, () => stacks.discard(root.id));
+    return await this.#get(slug, tag, test, make, () => stacks.discard(root.id));
   }
 
   /** @param file the slug, or one of its layers */
-  async #onTop(base: string, slug: SlugFiles, file: SlugFile, isTested: boolean): Promise<string> {
+  async #onTop(base: string, slug: SlugFiles, file: SlugFile, test: ImageTest): Promise<string> {
     const kind = file === slug ? 'slug' : 'layer';
     const made = hashOf([base, file.id]);
     const tag = this.#tag(kind, made);
-    return await this.#get(slug, tag, isTested, async (isAfresh) => {
+    return await this.#get(slug, tag, test, async (isAfresh) => {
       const [twin] = await this.#engine.listImages({ filters: { reference: [`kith/${kind}:*.${made}`] } });
       if (twin !== undefined && !isAfresh) return await this.#engine.getImage(twin.Id).tag(splitName(tag));
       const add = async (): Promise<void> => {
@@ -363,12 +368,12 @@ export class SlugImages {
   #get(
     slug: SlugFiles,
     tag: string,
-    isTested: boolean,
+    test: ImageTest,
     make: (isAfresh: boolean) => Promise<unknown>,
     discardOthers?: () => Promise<void>,
   ): Promise<string> {
     const onDamage = (why: string): void => this.#onDamage(slug, tag, why);
-    return this.#cache.get({ tag, isTested, make, onDamage, ...(discardOthers && { discardOthers }) });
+    return this.#cache.get({ tag, test, make, onDamage, ...(discardOthers && { discardOthers }) });
   }
 
   /** Keeps housekeeping from the temporary containers of `work`. */
@@ -381,7 +386,7 @@ export class SlugImages {
     this.#log.warn({ slug: slug.id, image, why }, DAMAGED);
     this.#notes.set(
       keyOf(slug),
-      `Docker's copy of this release was damaged, and Kith has rebuilt it: ${why}`,
+      `Docker's copy of this release was lost or damaged, and Kith has rebuilt it: ${why}`,
     );
   }
 
@@ -397,9 +402,9 @@ export class SlugImages {
     });
   }
 
-  async #load(slug: SlugFiles, isTested: boolean): Promise<Assembled> {
+  async #load(slug: SlugFiles, test: ImageTest): Promise<Assembled> {
     const tag = this.#tag('image', slug.id);
-    const image = await this.#get(slug, tag, isTested, async (isAfresh) => {
+    const image = await this.#get(slug, tag, test, async (isAfresh) => {
       await Promise.all([slug, ...slug.layers].map(({ path }) => access(path)));
       const signal = AbortSignal.any([this.#closing]);
       await loadImage({ engine: this.#engine, slug, tag, isAfresh, signal });
