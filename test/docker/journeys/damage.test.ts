@@ -128,6 +128,15 @@ beforeAll(async () => {
   chmodSync(lab.dir, 0o755);
   [ash, birch] = [lab.host(0), lab.host(1)];
   for (const { engine } of lab.hosts) Object.assign(engine!, { kind: 'current', hasStack: false, program });
+});
+afterEach(({ task }) => {
+  if (task.result?.state !== 'fail') return;
+  lab.saveLogs(`${lab.dir}-logs`);
+  process.stderr.write(`The agents' logs are in ${lab.dir}-logs\n`);
+});
+afterAll(() => lab[Symbol.asyncDispose]());
+
+test('both hosts get the images of all apps', async () => {
   const stack = join(lab.dir, 'stack.tar.zst');
   await writeSmallStack(stack, NEWEST_STACK.image);
   await start(ash);
@@ -138,12 +147,6 @@ beforeAll(async () => {
   await expectContainers();
   await expectStandbys();
 });
-afterEach(({ task }) => {
-  if (task.result?.state !== 'fail') return;
-  lab.saveLogs(`${lab.dir}-logs`);
-  process.stderr.write(`The agents' logs are in ${lab.dir}-logs\n`);
-});
-afterAll(() => lab[Symbol.asyncDispose]());
 
 test('an image with only a new last line outlives the clean-up of the former one', async () => {
   const before = await imagesOf(ash, 'kith/image');
