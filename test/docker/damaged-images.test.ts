@@ -5,6 +5,8 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { connectEngine } from '../../agent/lib/docker/engine.ts';
+import { rootName, StackEngine } from '../../agent/lib/docker/stack-engine.ts';
 import { STACK_IMAGE } from '../../src/api/stack.ts';
 import type { SlugFiles } from '../../src/interfaces/slug-files.ts';
 import { dynoSpec } from '../dynos/runtimes/dyno-spec.ts';
@@ -116,6 +118,17 @@ describe.for(['installed', 'current'] as const)('on the %s Engine', (kind) => {
     expect(await runUntilWhole(release, 0)).toContain('Kith has rebuilt it');
   });
 
+  test.for(['slug', 'image'])('rebuilds the %s after a reboot, although nothing crashes', async (part) => {
+    const release = await RELEASES[part]!(`mark-${randomUUID()}`);
+    await stage.runtime.prepare(release.slug);
+    await damage.emptyFile(release.name);
+    const images = () => stage.engine.docker('images', '-q', '--filter', `reference=kith/${part}`);
+    const before = await images();
+    await stage.runtime.prepare(release.slug, 'restart');
+    await expect.poll(images, { timeout: 120_000 }).not.toBe(before);
+    expect(await runUntilWhole(release, 1)).toContain('Kith has rebuilt it');
+  });
+
   test('a dyno that crashes or cannot start for its own reasons keeps its image', async () => {
     const release = await unpacked('image');
     const images = async () => new Set((await stage.engine.docker('images', '-q')).split('\n'));
@@ -159,6 +172,53 @@ describe.for(['installed', 'current'] as const)('on the %s Engine', (kind) => {
       );
       expect(await runUntilWhole(release)).toContain('Kith has rebuilt it');
     });
+
+  if (kind === 'installed')
+    test.for(['kept', 'lost'])(
+      'unpacks a stack with a damaged record once, if its name is %s',
+      async (fate) => {
+        const release = await RELEASES['stack']!(`mark-${randomUUID()}`);
+        const { id, path } = release.slug.root!;
+        const stacks = new StackEngine(await connectEngine(stage.engine.host));
+        const name = rootName('other', id);
+        const unpack = () => stacks.import(name, id, path, AbortSignal.timeout(200_000));
+        await (fate === 'kept' ? stage.runtime.prepare(release.slug) : unpack());
+        await stage.engine.kill();
+        await damage.emptyEntryOf(release.name);
+        await stage.engine.startDaemon();
+        if (fate === 'lost') await stacks.untag(name).catch(() => undefined);
+        await unpack();
+        await runUntilWhole(release);
+        expect(await stacks.image(name)).toEqual({ blob: id });
+      },
+    );
+
+  test('a collection removes the images that have lost their names, but not those of others', async () => {
+    const { runtime, engine } = stage;
+    const ids = async (label: string) =>
+      (await engine.docker('images', '-aq', '--filter', `label=${label}`)).split('\n').filter(Boolean);
+    const { slug } = await RELEASES['stack']!(`mark-${randomUUID()}`);
+    const label = `kith.stack=${slug.root!.id}`;
+    await runtime.prepare(slug);
+    const made = await ids(label);
+    expect(made).toHaveLength(2);
+    const container = (await engine.docker('create', engine.image, 'true')).trim();
+    const foreign = (await engine.docker('commit', '-c', 'LABEL kith.stack=other', container)).trim();
+    await engine.docker('rm', container);
+    for (const id of made) {
+      const user = (await engine.docker('run', '-d', '--network=none', id, 'sleep', '999')).trim();
+      await engine.docker(
+        'rmi',
+        '-f',
+        (await engine.docker('inspect', '-f', '{{index .RepoTags 0}}', id)).trim(),
+      );
+      await engine.docker('rm', '-f', user);
+    }
+    expect(await ids(label)).toHaveLength(2);
+    await runtime.collect(new Set());
+    expect(await ids(label)).toEqual([]);
+    await engine.docker('rmi', foreign);
+  });
 
   test('a collection removes what was discarded', async () => {
     await stage.runtime.collect(new Set());

@@ -1,7 +1,7 @@
 /* What a power cut or a bad card does to the files of a Docker Engine. */
 import assert from 'node:assert/strict';
-import { readFile, rm, truncate } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { glob, readFile, rm, truncate } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import { run } from '../../scripts/lib/kith.ts';
 
 /** Layers are found by a file with a name that no other layer has. */
@@ -28,6 +28,14 @@ export class EngineDamage {
   /** overlay2 keeps a layer's short name in `link`, and those of the layers below in `lower`. */
   async emptyRecordOf(name: string, record: 'link' | 'lower'): Promise<void> {
     for (const layer of await this.#layersOf(name)) await truncate(join(layer, record));
+  }
+
+  /** The Engine reads which folder belongs to a layer only at its start. */
+  async emptyEntryOf(name: string): Promise<void> {
+    const folders = (await this.#layersOf(name)).map((layer) => basename(layer));
+    for await (const path of glob(join(this.#dir, '*/image/overlay2/layerdb/sha256/*/cache-id')))
+      if (folders.includes(await readFile(path, 'utf8'))) return await truncate(path);
+    assert.fail(`No entry leads to "${name}"`);
   }
 
   /** On the containerd store, an image's id is the hash of its manifest. */

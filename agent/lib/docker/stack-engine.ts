@@ -10,7 +10,7 @@ import { unlessAborted } from '../waiting/unless-aborted.ts';
 import { LARGE_CHUNKS } from '../archives/zstd-files.ts';
 import { followAnswer } from './docker.ts';
 import { discardImages, whyUnusable, type TestLabels } from './damaged-images.ts';
-import { findEngine, isRefusal, nullIfNotFound, statusOf, within } from './engine.ts';
+import { findEngine, isRefusal, nullIfNotFound, reasonOf, statusOf, within } from './engine.ts';
 import { roomToImport } from './image-room.ts';
 import { measureTar } from '../archives/measure-tar.ts';
 import { withRoom } from '../files/keep-room.ts';
@@ -36,6 +36,8 @@ export const HELPER_LABEL = 'kith.helpers';
 export const FORMER = 'former';
 
 const ASK_MS_MAX = 60_000;
+/** At its start, overlay2 forgets a layer whose record is damaged. The record stays, and blocks the same layer for good. */
+const LAYER_IN_THE_WAY = /layerdb.*(?:file exists|directory not empty)/;
 /** Dynos, builds and the stack keeper all want a new stack at once. The first imports it, and the others find it. */
 const inTurn = oneAtATime();
 let latest: { readonly blob: string; readonly unpacking: Promise<void> } | undefined;
@@ -113,14 +115,25 @@ export class StackEngine {
 
   /** Gives this name to the image of a blob. False if the Engine has none. */
   async reuse(name: string, blob: string): Promise<boolean> {
+    const [found] = await this.#imagesOf(blob);
+    if (found === undefined || (await this.image(found)) === null) return false;
+    await this.tag(found, name);
+    return true;
+  }
+
+  /** For a damaged name of a blob's image. Another name may already lead to a new image, which must stay. */
+  async discardUnlessReplaced(blob: string, labels: TestLabels): Promise<void> {
+    const [found] = await this.#imagesOf(blob);
+    if (found === undefined || (await whyUnusable(this.#docker, found, labels)) !== null)
+      await this.discard(blob);
+  }
+
+  async #imagesOf(blob: string): Promise<readonly string[]> {
     // The label alone proves nothing, since every image on top of a stack inherits it.
     const reference = [rootName('*', blob), ...STACKS.map(({ image }) => image)];
     const listing = this.#docker.listImages({ filters: { reference } });
     const images = await within(ASK_MS_MAX, 'a request to list images', listing);
-    const found = images.find(({ Labels }) => Labels?.[STACK_LABEL] === blob);
-    if (found === undefined || (await this.image(found.Id)) === null) return false;
-    await this.tag(found.Id, name);
-    return true;
+    return images.filter(({ Labels }) => Labels?.[STACK_LABEL] === blob).map(({ Id }) => Id);
   }
 
   /**
@@ -144,8 +157,14 @@ export class StackEngine {
         await discardImages(this.#docker, [name]);
       }
       await withRoom(await this.needOf(blob, path, isChore, signal), () => {
-        latest = { blob, unpacking: this.#unpack(name, blob, path, signal, onProgress) };
-        return latest.unpacking;
+        const unpack = (): Promise<void> => this.#unpack(name, blob, path, signal, onProgress);
+        const unpacking = unpack().catch((error: unknown) => {
+          if (damaged.has(blob) || !LAYER_IN_THE_WAY.test(reasonOf(error))) throw error;
+          damaged.add(blob);
+          return unpack();
+        });
+        latest = { blob, unpacking };
+        return unpacking;
       });
       damaged.delete(blob);
     });

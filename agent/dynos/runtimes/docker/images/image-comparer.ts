@@ -17,6 +17,8 @@ export type Comparison = {
   readonly tarOf: (blob: SlugFile) => () => Readable;
   /** The blobs fill only this folder. By default, they are the whole image. */
   readonly folder?: string;
+  /** Nothing has failed, so a later crash still gets its own comparison. */
+  readonly isPrecaution?: boolean;
 };
 
 /** Compares images with the blobs that they were made from, one at a time. */
@@ -47,7 +49,7 @@ export class ImageComparer {
     for (const [each, at] of this.#comparedAt)
       if (performance.now() - at > COMPARE_AGAIN_MS) this.#comparedAt.delete(each);
     if (this.#comparedAt.has(image)) return null;
-    this.#comparedAt.set(image, performance.now());
+    if (comparison.isPrecaution !== true) this.#comparedAt.set(image, performance.now());
     this.#waiting += 1;
     const path = await this.#inTurn(() => this.#compare(comparison)).finally(() => (this.#waiting -= 1));
     const top = blobs.at(-1)?.id ?? '';

@@ -39,6 +39,7 @@ import { ImageCache, UNREADABLE, type ImageTest } from './image-cache.ts';
 import { ImageComparer } from './image-comparer.ts';
 import { ImageFiles } from './image-files.ts';
 import { mountFolders } from './mount-folders.ts';
+import { removeNameless } from './nameless-images.ts';
 import { loadImage } from './load-image.ts';
 import { STALL_MS } from '../../../../lib/docker/send-archive.ts';
 import type { DockerParts } from '../parts.ts';
@@ -55,6 +56,8 @@ type Options = Pick<DockerParts, 'engine' | 'peer' | 'stackImage' | 'slugImage' 
 
 /** How long a crashing dyno waits for the comparison of its image. A longer one serves a later start. */
 const COMPARE_WAIT_MS = 10_000;
+/** After a reboot, most images are whole, and their apps are down. */
+const PRECAUTION_WAIT_MS = 3_000;
 /** A new slug that crashes is most likely at fault itself, which is no reason to read the whole stack. */
 const NEW_SLUG_MS = 600_000;
 const DAMAGED = 'an image in Docker is lost or damaged; rebuilding it';
@@ -66,20 +69,23 @@ const DAMAGED = 'an image in Docker is lost or damaged; rebuilding it';
  * Only a tag tells what an image is. Labels pass to every image that is built on top, and pulled images bring their own.
  *
  * An ordinary start trusts the tags. Images are tested when nobody waits for them, and after a failure (image-cache.ts).
- * Those of a dyno that keeps crashing are also compared with their blobs (image-comparer.ts). A damaged one is made again.
+ * Those of a dyno that keeps crashing, or that went down with the Engine, are also compared with their blobs
+ * (image-comparer.ts). A damaged one is made again.
  */
 export class SlugImages {
   readonly #engine: Engine;
   readonly #peer: string;
   readonly #stackImage: string;
   readonly #slugImage: string;
-  /** This and the next four are keyed by `keyOf`, since a slug can run on two roots side by side. */
+  /** This and the next five are keyed by `keyOf`, since a slug can run on two roots side by side. */
   readonly #making = new Map<string, Prepared<Promise<string>>>();
   readonly #latest = new Map<string, Prepared<string>>();
   /** When this agent unpacked each slug. */
   readonly #unpackedAt = new Map<string, number>();
   /** Slugs whose latest start has failed. */
   readonly #suspects = new Set<string>();
+  /** Slugs that have started or been compared since this agent last connected to the Engine. */
+  readonly #familiar = new Set<string>();
   /** What to tell the next dyno of a slug about its image. */
   readonly #notes = new Map<string, string>();
   readonly #cache: ImageCache;
@@ -137,6 +143,7 @@ export class SlugImages {
 
   /** Call when a dyno has started, or the Engine has failed to start it. */
   onStart(slug: SlugFiles, isStarted: boolean): void {
+    if (isStarted) this.#familiar.add(keyOf(slug));
     if (isStarted) this.#suspects.delete(keyOf(slug));
     else this.#suspects.add(keyOf(slug));
   }
@@ -152,6 +159,7 @@ export class SlugImages {
   distrust(): void {
     this.#cache.distrust();
     this.#comparer.distrust();
+    this.#familiar.clear();
   }
 
   /** Discards the stacks that the Engine cannot use. The stack's keeper then imports them again. */
@@ -203,7 +211,7 @@ export class SlugImages {
     const isKept = (id: string | undefined): boolean =>
       id !== undefined &&
       (keep.has(id) || this.#making.values().some(({ slug }) => slug.id === id || slug.root?.id === id));
-    for (const keys of [this.#unpackedAt, this.#suspects, this.#notes, this.#latest])
+    for (const keys of [this.#unpackedAt, this.#suspects, this.#familiar, this.#notes, this.#latest])
       for (const key of keys.keys()) if (!key.split(' ').every(isKept)) keys.delete(key);
     for (const [made, key] of this.#mountable) if (!this.#latest.has(key)) this.#mountable.delete(made);
     const isUsed = (image: ImageInfo): boolean => {
@@ -232,6 +240,7 @@ export class SlugImages {
             failures.push(engineError(`Cannot remove the image "${tag}"`, cause));
           });
     await removeDiscarded(this.#engine);
+    if (!this.isBusy) await removeNameless(this.#engine, this.#peer);
     if (failures[0] !== undefined) throw failures[0];
   }
 
@@ -254,13 +263,16 @@ export class SlugImages {
       return this.#assemble(slug, 'now');
     });
     if (wasLost && !this.#notes.has(keyOf(slug))) this.#onDamage(slug, before, 'the image was gone');
-    if (doubt !== 'crashing') return made.image;
-    const mending = this.#mendAltered(slug, made).catch((err: unknown) => {
+    // A power cut empties files that were just unpacked. An app may serve those without crashing, and new deploys reuse them.
+    const isPrecaution = doubt === 'restart' && !this.#familiar.has(keyOf(slug));
+    if (doubt !== 'crashing' && !isPrecaution) return made.image;
+    this.#familiar.add(keyOf(slug));
+    const mending = this.#mendAltered(slug, made, isPrecaution).catch((err: unknown) => {
       if (!this.#closing.aborted)
         this.#log.warn({ slug: slug.id, err }, 'cannot check the files of an image');
       return null;
     });
-    const mended = await unlessLate(mending, COMPARE_WAIT_MS);
+    const mended = await unlessLate(mending, isPrecaution ? PRECAUTION_WAIT_MS : COMPARE_WAIT_MS);
     return mended === 'late' || mended === null ? made.image : mended;
   }
 
@@ -282,20 +294,24 @@ export class SlugImages {
   }
 
   /** @returns the new image, or null if the files are as they should be */
-  async #mendAltered(slug: SlugFiles, { base, image, tags }: Assembled): Promise<string | null> {
+  async #mendAltered(
+    slug: SlugFiles,
+    { base, image, tags }: Assembled,
+    isPrecaution: boolean,
+  ): Promise<string | null> {
     const { root, layers } = slug;
     const asStored = (file: SlugFile) => (): Readable => readZstd(file.path);
     const own = await this.#comparer.whyAltered(
       slug.format === 'image'
-        ? { image, blobs: layers, tarOf: asStored }
-        : { image, blobs: [...layers, slug], tarOf, folder: '/app' },
+        ? { image, blobs: layers, tarOf: asStored, isPrecaution }
+        : { image, blobs: [...layers, slug], tarOf, folder: '/app', isPrecaution },
     );
     if (own !== null) {
       this.#onDamage(slug, image, own);
       await this.#cache.discard(tags);
     } else {
       const isNew = performance.now() - (this.#unpackedAt.get(keyOf(slug)) ?? -Infinity) < NEW_SLUG_MS;
-      if (root === undefined || base === undefined || isNew) return null;
+      if (root === undefined || base === undefined || isNew || isPrecaution) return null;
       const why = await this.#comparer.whyAltered({ image: base, blobs: [root], tarOf: asStored });
       if (why === null) return null;
       // Other apps may do well on this stack, and must not lose it unless a new one fits.
@@ -342,7 +358,8 @@ export class SlugImages {
       await mustMatchId(root);
       await stacks.import(tag, root.id, root.path, signal, { isChore });
     };
-    return await this.#get(slug, tag, test, make, () => stacks.discard(root.id));
+    const discard = (): Promise<void> => stacks.discardUnlessReplaced(root.id, ownedBy(this.#peer, 'image'));
+    return await this.#get(slug, tag, test, make, discard);
   }
 
   /** @param file the slug, or one of its layers */
