@@ -1,5 +1,10 @@
 /** An IPv4 route of the host, from any table. `range` is a CIDR, and `via` is its gateway. */
-export type HostRoute = { readonly range: string; readonly device: string; readonly via?: string };
+export type HostRoute = {
+  readonly range: string;
+  readonly device: string;
+  readonly via?: string;
+  readonly mtu?: number;
+};
 
 /** An entry of Docker's `default-address-pools`: `base` is divided into ranges with a prefix of `size` bits. */
 export type AddressPool = { readonly base: string; readonly size: number };

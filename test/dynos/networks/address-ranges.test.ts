@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseRoutes } from '../../../agent/dynos/runtimes/docker/networks/host-routes.ts';
+import { parseRoutes, smallestMtu } from '../../../agent/dynos/runtimes/docker/networks/host-routes.ts';
 import {
   chooseRange,
   gatewayOf,
@@ -63,4 +63,11 @@ local 172.18.9.9 dev lo table local proto kernel scope host src 172.18.9.9
     { range: '172.18.0.0/16', device: 'eth0', via: '192.168.1.1' },
     { range: '172.18.9.9', device: 'lo' },
   ]);
+});
+
+test.for([
+  ['default via 192.168.1.1 dev absent0 mtu 1400', 1_400],
+  ['10.0.0.0/8 dev absent0 table 51820 mtu lock 1280', 1_280],
+] as const)('finds the MTU of the route "%s"', ([route, mtu]) => {
+  expect(smallestMtu(parseRoutes(`192.168.1.0/24 dev lo\n${route}`))).toBe(mtu);
 });

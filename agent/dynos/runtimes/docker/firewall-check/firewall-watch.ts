@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Place } from '../../../../../src/place.ts';
 import { isAway, reasonOf } from '../../../../lib/docker/engine.ts';
 import { clampRules, guardBridge, guardRules } from '../networks/firewall.ts';
-import { smallestMtu } from '../networks/host-routes.ts';
+import { hostRoutes, smallestMtu } from '../networks/host-routes.ts';
 import type { NetworkHolders } from '../networks/network-holders.ts';
 import type { DockerParts } from '../parts.ts';
 import { bridgeRuleIn } from '../side-effects/side-effects.ts';
@@ -140,7 +140,7 @@ export class FirewallWatch {
     await sideEffects.repair(ruleset);
     this.#bridgeWatch.wake();
     const hostBridges = sideEffects.bridges;
-    const unclampedMtu = this.#cannotClamp ? smallestMtu() : Infinity;
+    const unclampedMtu = this.#cannotClamp ? smallestMtu(await hostRoutes()) : Infinity;
     const hash = createHash('sha256')
       .update(JSON.stringify([ruleset, hostBridges, unclampedMtu]))
       .digest('hex');

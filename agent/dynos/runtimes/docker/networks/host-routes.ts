@@ -19,9 +19,13 @@ export async function hostRoutes(): Promise<readonly HostRoute[]> {
 /** Reads the output of `ip -o route`. Leaves out the types that lead nowhere, such as `blackhole` and `throw`. */
 export function parseRoutes(printed: string): readonly HostRoute[] {
   return printed.split('\n').flatMap((line) => {
-    const [, range] = /^(?:local |unicast )?(\d\S+) /.exec(line) ?? [];
+    const [, range] = /^(?:local |unicast )?(\d\S+) /.exec(line.replace(/^default /, '0.0.0.0/0 ')) ?? [];
     const [device = '', via] = [/ dev (\S+)/.exec(line)?.[1], / via (\d\S+)/.exec(line)?.[1]];
-    return range === undefined ? [] : [{ range, device, ...(via !== undefined && { via }) }];
+    const [, mtu] = / mtu (?:lock )?(\d+)/.exec(line) ?? [];
+    if (range === undefined) return [];
+    return [
+      { range, device, ...(via !== undefined && { via }), ...(mtu !== undefined && { mtu: Number(mtu) }) },
+    ];
   });
 }
 
@@ -38,10 +42,9 @@ export function mainRoutes(): readonly HostRoute[] {
   });
 }
 
-/** The smallest MTU of an interface that the main table uses. */
-export function smallestMtu(): number {
-  const devices = new Set(mainRoutes().map(({ device }) => device));
-  return Math.min(
-    ...[...devices].map((name) => Number(textOrEmpty(`/sys/class/net/${name}/mtu`)) || Infinity),
-  );
+/** A route can have a smaller MTU than its interface, and a VPN often has its routes in another table. */
+export function smallestMtu(routes: readonly HostRoute[]): number {
+  const devices = [...new Set(routes.map(({ device }) => device))];
+  const ofDevices = devices.map((name) => Number(textOrEmpty(`/sys/class/net/${name}/mtu`)) || Infinity);
+  return routes.reduce((least, { mtu = Infinity }) => Math.min(least, mtu), Math.min(...ofDevices));
 }
