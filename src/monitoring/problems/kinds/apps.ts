@@ -141,6 +141,7 @@ export const APP_KINDS = {
       hint: `See \`kith checks -a ${app}\` and \`kith logs -a ${app} --dyno ${dyno}\``,
       ...(excuse === 'database' && {
         what: `${dyno} of "${app}" keeps serving on "${host}", but fails its health check while its database is down`,
+        hint: `Start or repair the database. If the database runs, see \`kith logs -a ${app} --dyno ${dyno}\``,
       }),
       ...(excuse === 'shared' && {
         what: `${dyno} of "${app}" keeps serving on "${host}", but fails its health check like all dynos of its type`,
