@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
+import type { DynoId } from '../../src/ids.ts';
 import type { Runtime } from '../../src/interfaces/runtime.ts';
 import { connectEngine } from '../lib/docker/engine.ts';
 import { unlessLate } from '../lib/waiting/unless-late.ts';
@@ -16,7 +17,12 @@ const REASON_LENGTH_MAX = 500;
 const USERNS_SETTING = '/proc/sys/kernel/apparmor_restrict_unprivileged_userns';
 
 type Check = () => Promise<Problem | readonly Problem[] | null>;
-export type HostParts = { readonly name: string; readonly runtime: Runtime };
+export type HostParts = {
+  readonly name: string;
+  readonly runtime: Runtime;
+  /** Names the app of a formation dyno. */
+  readonly appOf?: (dyno: DynoId) => string | undefined;
+};
 
 /** Finds problems that can only be detected on the host itself. */
 export async function examineHost(host: HostParts): Promise<readonly Problem[]> {
@@ -25,7 +31,7 @@ export async function examineHost(host: HostParts): Promise<readonly Problem[]> 
     ...(runtime.kind === 'docker'
       ? { "Docker's limits": () => engineLimits(host) }
       : { 'the sandbox': () => sandbox(host) }),
-    'the runtime': async () => (await runtime.examine?.(name)) ?? null,
+    'the runtime': async () => (await runtime.examine?.(name, host.appOf)) ?? null,
   });
 }
 

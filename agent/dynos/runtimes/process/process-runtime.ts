@@ -288,8 +288,11 @@ class ProcessRuntime implements Runtime {
     return Promise.resolve(this.#dynos.running(dyno)?.pid ?? null);
   }
 
-  async examine(host: string): Promise<readonly Problem[]> {
-    return [...(await examineCgroups(host, this.#parts.cgroups)), ...this.#resolvers.examine(host)];
+  async examine(
+    host: string,
+    appOf: (dyno: DynoId) => string | undefined = () => undefined,
+  ): Promise<readonly Problem[]> {
+    return [...(await examineCgroups(host, this.#parts.cgroups)), ...this.#resolvers.examine(host, appOf)];
   }
 
   /** Nothing to open: dynos share the host's loopback. */

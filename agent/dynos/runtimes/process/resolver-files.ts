@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseResolvConf } from '../../../../src/dynos/networks/plan-resolver.ts';
+import type { DynoId } from '../../../../src/ids.ts';
 import type { Problem } from '../../../../src/monitoring/problems/problem-types.ts';
 import { problem } from '../../../../src/monitoring/problems/problem.ts';
 import type { Chores } from '../../../lib/chores/chores.ts';
@@ -30,8 +31,8 @@ export class ResolverFiles {
     chores.keep({ name: 'update name servers', everyMs: EVERY_MS, run: () => this.#follow() });
   }
 
-  /** Finds dynos of an older agent, which mount the host's file itself. */
-  examine(host: string): readonly Problem[] {
+  /** Finds dynos of an older agent, which mount the host's file itself. One-off dynos end by themselves. */
+  examine(host: string, appOf: (dyno: DynoId) => string | undefined): readonly Problem[] {
     const older = this.#dynos
       .running()
       .filter(({ dyno, containment }) => containment.tag === 'namespace' && !existsSync(this.#pathOf(dyno)));
@@ -44,7 +45,8 @@ export class ResolverFiles {
       const text = textOrEmpty(`/proc/${init}/root${HOST_RESOLVER}`);
       return text !== '' && settingsIn(text) !== current;
     });
-    return stale.length === 0 ? [] : [problem('dyno_name_servers_old', { host })];
+    const apps = [...new Set(stale.flatMap(({ dyno }) => appOf(dyno as DynoId) ?? []))].toSorted();
+    return apps.length === 0 ? [] : [problem('dyno_name_servers_old', { host, apps })];
   }
 
   async #follow(): Promise<void> {

@@ -1,6 +1,7 @@
 import { EXPECTED_MS, HOST_ALARM } from '../alarm-rules.ts';
 import { DISK_FAULTS } from './shared.ts';
 import type { Description, Given, Kinds } from '../problem-types.ts';
+import { listSome } from '../../../lib/text/list-some.ts';
 import { stateText } from '../../../lib/reports/folder-state.ts';
 
 type Runtime = Given<'host' | 'message' | 'hint', { canBuild: boolean }>;
@@ -14,6 +15,7 @@ type FirewallBlocksDynos = Given<'host' | 'ports' | 'steps', { blocksInternal: b
 type NetworkOverlap = Given<'host' | 'name' | 'range' | 'route', { hasFreeRange: boolean }>;
 type FolderUnavailable = Given<'host' | 'name' | 'state', { isReadyElsewhere: boolean }>;
 
+const APPS_SHOWN = 5;
 const EFFECTS = {
   docker: {
     memory: 'Docker cannot limit memory, so one dyno can use up all of it',
@@ -167,10 +169,16 @@ export const RUNTIME_KINDS = {
   dyno_name_servers_old: {
     subject: 'host',
     severity: 'warning',
-    describe: ({ host }: Given<'host'>) => ({
-      what: `Some dynos on "${host}" use name servers that the host no longer has`,
+    describe: ({ host, apps }: Given<'host', { apps: readonly string[] }>) => ({
+      what: `Dynos of ${listSome(
+        apps.map((app) => `"${app}"`),
+        APPS_SHOWN,
+      )} on "${host}" use name servers that the host no longer has`,
       why: 'an older version of Kith started them',
-      hint: 'Restart each app there once, with `kith ps:restart -a APP`',
+      hint: `Restart them once: ${apps
+        .slice(0, APPS_SHOWN)
+        .map((app) => `kith ps:restart -a ${app}`)
+        .join(' && ')}`,
     }),
   },
   folder_unavailable: {
