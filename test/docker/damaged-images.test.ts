@@ -124,7 +124,11 @@ describe.for(['installed', 'current'] as const)('on the %s Engine', (kind) => {
     await damage.emptyFile(release.name);
     const images = () => stage.engine.docker('images', '-q', '--filter', `reference=kith/${part}`);
     const before = await images();
-    await stage.runtime.prepare(release.slug, 'restart');
+    await stage.engine.kill();
+    await expect.poll(() => stage.events.availability.at(-1)?.on, { timeout: 60_000 }).toBe(false);
+    await stage.engine.startDaemon();
+    await expect.poll(() => stage.events.availability.at(-1)?.on, { timeout: 60_000 }).toBe(true);
+    await stage.runtime.prepare(release.slug);
     await expect.poll(images, { timeout: 120_000 }).not.toBe(before);
     expect(await runUntilWhole(release, 1)).toContain('Kith has rebuilt it');
   });
@@ -145,6 +149,16 @@ describe.for(['installed', 'current'] as const)('on the %s Engine', (kind) => {
     expect(await images()).toEqual(before);
   });
 
+  test('an image with odd settings is not taken for damaged', async () => {
+    const config = {
+      Volumes: { '/odd': {}, '/etc/': {}, relative: {} },
+      WorkingDir: '/odd',
+      User: 'unknown',
+    };
+    const slug = await stage.image({ files: { odd: 'a file' }, config });
+    await expect(stage.runtime.prepare(slug, 'idle')).resolves.toBeUndefined();
+  });
+
   test('an image that only changes the configuration of another outlives that one', async () => {
     const name = `mark-${randomUUID()}`;
     const first = await stage.image({ files: { [name]: 'whole' } });
@@ -152,7 +166,7 @@ describe.for(['installed', 'current'] as const)('on the %s Engine', (kind) => {
     const slug = await stage.image({ files: { [name]: 'whole' }, config: { Cmd: ['other'] } });
     await stage.runtime.prepare(slug);
     await stage.runtime.collect(new Set([slug.id]));
-    await stage.engine.docker('rmi', '-f', ...(await othersThan(slug)));
+    for (const other of await othersThan(slug)) await stage.engine.docker('rmi', '-f', other);
     expect(await runUntilWhole({ slug, name, path: `/${name}` }, 0)).not.toContain('rebuilt');
   });
 

@@ -193,7 +193,7 @@ test('on the containerd store, a slug, its layer and its mount points do not rea
   await using own = await OwnEngine.start(join(dir.path, 'engine'), null, 'current');
   const engine = await connectEngine(own.host);
   const closing = new AbortController().signal;
-  const images = new SlugImages({ engine, peer: 'self', stackImage: own.image, closing, log });
+  const images = new SlugImages({ engine, peer: 'self', stackImage: own.image, closing, log, dir: dir.path });
   const stackBytes = 20_000_000;
   const root = await makeRoot(randomBytes(stackBytes / 2).toString('hex'));
   await images.prepare({ ...(await makeSlug(dir.path, { line: 'one' })), root });
@@ -215,7 +215,7 @@ test('builds on a stack whose import ended before containerd had unpacked it', a
   const [layer = ''] = (await engine.getImage(own.image).inspect()).RootFS.Layers ?? [];
   await run('ctr', ['-a', join(folder, 'containerd.sock'), '-n', 'moby', 'snapshots', 'rm', layer]);
   const closing = new AbortController().signal;
-  const images = new SlugImages({ engine, peer: 'self', stackImage: own.image, closing, log });
+  const images = new SlugImages({ engine, peer: 'self', stackImage: own.image, closing, log, dir: dir.path });
   const image = await images.prepare(await makeSlug(dir.path, { line: 'one' }));
   expect(await engine.listContainers({ all: true })).toEqual([]);
   expect(await own.docker('run', '--rm', '--network=none', image, 'cat', '/app/line')).toBe('one');

@@ -3,7 +3,6 @@
  * checks an image, and its errors do not say what is at fault. So Kith tries the image, and compares that with a new one.
  */
 import { hash, randomUUID } from 'node:crypto';
-import type { IncomingMessage } from 'node:http';
 import { dockerArch } from '../../../src/lib/images/manifest.ts';
 import {
   createContainer,
@@ -62,24 +61,31 @@ export async function removeDiscarded(engine: Engine): Promise<void> {
     if (name.startsWith(`${DISCARDED}:`)) await unlessRefused(engine.getImage(name).remove());
 }
 
-/** Mounts the image's layers without running any of its programs. */
+/** The Engine mounts the image's layers to create a container. None of its programs runs. */
 async function tryImage(engine: Engine, image: string, labels: TestLabels): Promise<void> {
+  const found = await within(STALL_MS, 'a request to inspect an image', engine.getImage(image).inspect());
+  const volumes = Object.keys(found.Config?.Volumes ?? {});
   const request = {
     name: helperName('image-test'),
     Image: image,
     Labels: labels,
     Cmd: ['true'],
     NetworkDisabled: true,
+    // The image's own settings must not fail the test, as a `VOLUME` does that names a file.
+    WorkingDir: '/',
+    HostConfig: { Tmpfs: Object.fromEntries(volumes.filter(isMountable).map((path) => [path, ''])) },
   };
   const container = await createContainer(engine, request, STALL_MS);
   try {
     await inspectContainer(container, STALL_MS);
-    const root = container.infoArchive({ path: '/' }) as Promise<IncomingMessage>;
-    (await within(STALL_MS, 'a request about a file', root)).resume();
   } finally {
     const removing = unlessGone(container.remove({ force: true, v: true }));
     await within(STALL_MS, 'a request to remove a container', removing);
   }
+}
+
+function isMountable(path: string): boolean {
+  return path.startsWith('/') && path !== '/';
 }
 
 async function tryNewImage(engine: Engine, labels: TestLabels): Promise<void> {

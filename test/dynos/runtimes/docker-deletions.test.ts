@@ -134,7 +134,9 @@ test("a collection removes only this peer's tags of unneeded images, and never b
     remove: async (options?: object) => removed.push({ tag, ...options }),
   });
   const engine = { listImages: async () => images, getImage };
-  await new SlugImages({ engine, peer: 'self' } as never).collect(new Set(['kept', 'pulled']));
+  await new SlugImages({ engine, peer: 'self', dir: '/no/such/folder' } as never).collect(
+    new Set(['kept', 'pulled']),
+  );
   expect(removed).toEqual([{ tag: 'kith/slug:self.c' }]);
 });
 

@@ -21,6 +21,7 @@ async function afterNewStack() {
     peer: 'self',
     stackImage: 'stack',
     closing,
+    dir: '/no/such/folder',
     log: pino({ level: 'silent' }),
   } as never);
   const old = await images.prepare(slug);

@@ -26,7 +26,9 @@ type ReferenceJob = {
   readonly hide: (text: string) => string;
 };
 
-const APP_REPOSITORIES = ['build', 'slug', 'image', 'layer', 'lent'].map((kind) => `kith/${kind}:`);
+const APP_REPOSITORIES = ['build', 'slug', 'image', 'layer', 'lent', 'discarded'].map(
+  (kind) => `kith/${kind}:`,
+);
 const HUB_PREFIXES = ['', 'docker.io/', 'index.docker.io/'];
 const ID = /^(?:sha256:)?([0-9a-f]+)$/;
 /** Docker shows this much of an id. Less can be guessed. */

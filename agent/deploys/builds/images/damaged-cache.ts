@@ -1,4 +1,5 @@
 import type { AppId } from '../../../../src/ids.ts';
+import { nodeArch } from '../../../../src/lib/images/manifest.ts';
 import { discardImages, whyUnusable } from '../../../lib/docker/damaged-images.ts';
 import { nullIfRefused, statusOf } from '../../../lib/docker/engine.ts';
 import { BUILD_LABEL, buildImageName, type BuildEngine } from '../sandbox/build-engine.ts';
@@ -26,7 +27,8 @@ export async function discardDamagedCache(
   const images = await docker.listImages({ filters: { reference: [name, `${name}.*`] } });
   const steps = images.flatMap(({ RepoTags }) => RepoTags ?? []).filter((tag) => tag.startsWith(name));
   const isDamaged = async (image: string): Promise<boolean> =>
-    (await exists(engine, image)) && (await whyUnusable(docker, image, { [BUILD_LABEL]: owner })) !== null;
+    (await isTestable(engine, image)) &&
+    (await whyUnusable(docker, image, { [BUILD_LABEL]: owner })) !== null;
   const damaged: string[] = [];
   for (const image of [...bases, ...steps]) if (await isDamaged(image)) damaged.push(image);
   // The Engine notices a file with other content only when it exports the image.
@@ -36,13 +38,13 @@ export async function discardDamagedCache(
   return true;
 }
 
-/** An image that the Engine cannot read exists too. */
-function exists({ docker }: BuildEngine, image: string): Promise<boolean> {
+/** The Engine may refuse a container for a sound image of another architecture. */
+function isTestable({ docker }: BuildEngine, image: string): Promise<boolean> {
   return docker
     .getImage(image)
     .inspect()
     .then(
-      () => true,
+      ({ Architecture }) => nodeArch(Architecture ?? '') === process.arch,
       (error: unknown) => statusOf(error) === 500,
     );
 }

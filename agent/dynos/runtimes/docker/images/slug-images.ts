@@ -40,6 +40,7 @@ import { ImageComparer } from './image-comparer.ts';
 import { ImageFiles } from './image-files.ts';
 import { mountFolders } from './mount-folders.ts';
 import { removeNameless } from './nameless-images.ts';
+import { RecentUnpacks } from './recent-unpacks.ts';
 import { loadImage } from './load-image.ts';
 import { STALL_MS } from '../../../../lib/docker/send-archive.ts';
 import type { DockerParts } from '../parts.ts';
@@ -52,14 +53,12 @@ type Prepared<Image> = { readonly slug: SlugFiles; readonly image: Image };
 /** A slug's image, the stack below it, and the tags of what lies above that stack. */
 type Assembled = { readonly base?: string; readonly image: string; readonly tags: readonly string[] };
 
-type Options = Pick<DockerParts, 'engine' | 'peer' | 'stackImage' | 'slugImage' | 'closing' | 'log'>;
+type Options = Pick<DockerParts, 'engine' | 'dir' | 'peer' | 'stackImage' | 'slugImage' | 'closing' | 'log'>;
 
 /** How long a crashing dyno waits for the comparison of its image. A longer one serves a later start. */
 const COMPARE_WAIT_MS = 10_000;
 /** After a reboot, most images are whole, and their apps are down. */
 const PRECAUTION_WAIT_MS = 3_000;
-/** A new slug that crashes is most likely at fault itself, which is no reason to read the whole stack. */
-const NEW_SLUG_MS = 600_000;
 const DAMAGED = 'an image in Docker is lost or damaged; rebuilding it';
 
 /**
@@ -69,25 +68,22 @@ const DAMAGED = 'an image in Docker is lost or damaged; rebuilding it';
  * Only a tag tells what an image is. Labels pass to every image that is built on top, and pulled images bring their own.
  *
  * An ordinary start trusts the tags. Images are tested when nobody waits for them, and after a failure (image-cache.ts).
- * Those of a dyno that keeps crashing, or that went down with the Engine, are also compared with their blobs
- * (image-comparer.ts). A damaged one is made again.
+ * Those of a dyno that keeps crashing, or that were unpacked just before a power cut (recent-unpacks.ts), are also
+ * compared with their blobs (image-comparer.ts). A damaged one is made again.
  */
 export class SlugImages {
   readonly #engine: Engine;
   readonly #peer: string;
   readonly #stackImage: string;
   readonly #slugImage: string;
-  /** This and the next five are keyed by `keyOf`, since a slug can run on two roots side by side. */
+  /** This and the next three are keyed by `keyOf`, since a slug can run on two roots side by side. */
   readonly #making = new Map<string, Prepared<Promise<string>>>();
   readonly #latest = new Map<string, Prepared<string>>();
-  /** When this agent unpacked each slug. */
-  readonly #unpackedAt = new Map<string, number>();
   /** Slugs whose latest start has failed. */
   readonly #suspects = new Set<string>();
-  /** Slugs that have started or been compared since this agent last connected to the Engine. */
-  readonly #familiar = new Set<string>();
   /** What to tell the next dyno of a slug about its image. */
   readonly #notes = new Map<string, string>();
+  readonly #recent: RecentUnpacks;
   readonly #cache: ImageCache;
   readonly #comparer: ImageComparer;
   readonly #log: Options['log'];
@@ -99,6 +95,7 @@ export class SlugImages {
 
   constructor(options: Options) {
     const { engine, peer, stackImage, slugImage = stackImage, closing, log } = options;
+    this.#recent = new RecentUnpacks(options.dir, log);
     this.#cache = new ImageCache(options);
     this.#comparer = new ImageComparer(options);
     this.#log = log;
@@ -143,7 +140,6 @@ export class SlugImages {
 
   /** Call when a dyno has started, or the Engine has failed to start it. */
   onStart(slug: SlugFiles, isStarted: boolean): void {
-    if (isStarted) this.#familiar.add(keyOf(slug));
     if (isStarted) this.#suspects.delete(keyOf(slug));
     else this.#suspects.add(keyOf(slug));
   }
@@ -159,7 +155,7 @@ export class SlugImages {
   distrust(): void {
     this.#cache.distrust();
     this.#comparer.distrust();
-    this.#familiar.clear();
+    this.#recent.distrust();
   }
 
   /** Discards the stacks that the Engine cannot use. The stack's keeper then imports them again. */
@@ -211,7 +207,8 @@ export class SlugImages {
     const isKept = (id: string | undefined): boolean =>
       id !== undefined &&
       (keep.has(id) || this.#making.values().some(({ slug }) => slug.id === id || slug.root?.id === id));
-    for (const keys of [this.#unpackedAt, this.#suspects, this.#familiar, this.#notes, this.#latest])
+    await this.#recent.collect((key) => key.split(' ').every(isKept));
+    for (const keys of [this.#suspects, this.#notes, this.#latest])
       for (const key of keys.keys()) if (!key.split(' ').every(isKept)) keys.delete(key);
     for (const [made, key] of this.#mountable) if (!this.#latest.has(key)) this.#mountable.delete(made);
     const isUsed = (image: ImageInfo): boolean => {
@@ -263,10 +260,8 @@ export class SlugImages {
       return this.#assemble(slug, 'now');
     });
     if (wasLost && !this.#notes.has(keyOf(slug))) this.#onDamage(slug, before, 'the image was gone');
-    // A power cut empties files that were just unpacked. An app may serve those without crashing, and new deploys reuse them.
-    const isPrecaution = doubt === 'restart' && !this.#familiar.has(keyOf(slug));
+    const isPrecaution = this.#recent.takeDoubt(keyOf(slug)) && doubt !== 'crashing';
     if (doubt !== 'crashing' && !isPrecaution) return made.image;
-    this.#familiar.add(keyOf(slug));
     const mending = this.#mendAltered(slug, made, isPrecaution).catch((err: unknown) => {
       if (!this.#closing.aborted)
         this.#log.warn({ slug: slug.id, err }, 'cannot check the files of an image');
@@ -310,7 +305,8 @@ export class SlugImages {
       this.#onDamage(slug, image, own);
       await this.#cache.discard(tags);
     } else {
-      const isNew = performance.now() - (this.#unpackedAt.get(keyOf(slug)) ?? -Infinity) < NEW_SLUG_MS;
+      // A new slug that crashes is most likely at fault itself, which is no reason to read the whole stack.
+      const isNew = this.#recent.isRecent(keyOf(slug));
       if (root === undefined || base === undefined || isNew || isPrecaution) return null;
       const why = await this.#comparer.whyAltered({ image: base, blobs: [root], tarOf: asStored });
       if (why === null) return null;
@@ -372,8 +368,8 @@ export class SlugImages {
       if (twin !== undefined && !isAfresh) return await this.#engine.getImage(twin.Id).tag(splitName(tag));
       const add = async (): Promise<void> => {
         await mustMatchId(file);
-        if (file === slug) this.#unpackedAt.set(keyOf(slug), performance.now());
-        await this.#add({ base, tars: [tarOf(file)], labels: labelsOf(slug, file, made), tag });
+        const addition = { base, tars: [tarOf(file)], labels: labelsOf(slug, file, made), tag };
+        await this.#recent.during(keyOf(slug), () => this.#add(addition));
       };
       // Measuring the slug would delay a dyno's start.
       if (slug.isChore !== true) return await add();
@@ -424,7 +420,8 @@ export class SlugImages {
     const image = await this.#get(slug, tag, test, async (isAfresh) => {
       await Promise.all([slug, ...slug.layers].map(({ path }) => access(path)));
       const signal = AbortSignal.any([this.#closing]);
-      await loadImage({ engine: this.#engine, slug, tag, isAfresh, signal });
+      const load = { engine: this.#engine, slug, tag, isAfresh, signal };
+      await this.#recent.during(keyOf(slug), async () => void (await loadImage(load)));
     });
     return { image, tags: [tag] };
   }
