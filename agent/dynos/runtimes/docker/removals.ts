@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { PlatformError } from '../../../../src/errors.ts';
 import type { Chores } from '../../../lib/chores/chores.ts';
 import type { KeptChore } from '../../../lib/chores/chore-types.ts';
 import { shortId } from '../../../lib/docker/docker.ts';
@@ -22,7 +23,9 @@ export class Removals {
       workOf: (id) => `remove the Docker container ${shortId(id)}`,
       run: (id) =>
         this.#remove(id).catch((cause: unknown) => {
-          throw engineError('Nothing needs it any more, but Docker refuses', cause);
+          const { code, message } = engineError('Nothing needs it any more, but Docker refuses', cause);
+          const hint = `Restart Docker or the host, or see why with \`docker rm -f ${shortId(id)}\``;
+          throw new PlatformError(code, message, { hint, cause });
         }),
     });
   }

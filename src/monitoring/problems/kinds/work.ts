@@ -193,7 +193,7 @@ export const WORK_KINDS = {
       about: 'room',
       what: `Host "${host}" has put off work for lack of disk space`,
       why,
-      hint: 'Apps run as before, and Kith goes on by itself once there is room. To free some, see `kith help docs/trouble/bad-disk.md`',
+      hint: 'Kith goes on by itself once there is room. To free some, see `kith help docs/trouble/bad-disk.md`',
     }),
   },
   update_failing: {
