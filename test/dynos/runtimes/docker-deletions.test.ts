@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { setImmediate as turn } from 'node:timers/promises';
 import { pino } from 'pino';
@@ -139,6 +140,34 @@ test("a collection removes only this peer's tags of unneeded images, and never b
   );
   expect(removed).toEqual([{ tag: 'kith/slug:self.c' }]);
 });
+
+test.for([
+  ['on a new stack', { id: 'new' }, ['kith/layer:former.a', 'kith/layer:self.b']],
+  ['that names no stack', undefined, []],
+] as const)(
+  'while a slug %s is prepared, a collection removes what it cannot need',
+  async ([, root, gone]) => {
+    const images = [
+      { RepoTags: ['kith/layer:former.a'], Labels: { 'kith.stack': 'old' } },
+      { RepoTags: ['kith/layer:self.b'], Labels: { 'kith.stack': 'old', [LABEL.slug]: 'node' } },
+      { RepoTags: ['kith/layer:self.c'], Labels: { 'kith.stack': 'new', [LABEL.slug]: 'node' } },
+    ];
+    const removed: string[] = [];
+    const closing = new AbortController();
+    const getImage = (tag: string) => ({
+      inspect: () => once(closing.signal, 'abort').then(() => Promise.reject(new Error('closed'))),
+      remove: async () => removed.push(tag),
+    });
+    const engine = { listImages: async () => images, getImage };
+    const parts = { engine, peer: 'self', dir: '/no/such/folder', closing: closing.signal };
+    const slugs = new SlugImages(parts as never);
+    const preparing = slugs.prepare({ id: 'blog', format: 'slug', layers: [], root } as never).catch(String);
+    await slugs.collect(new Set());
+    closing.abort();
+    await preparing;
+    expect(removed).toEqual(gone);
+  },
+);
 
 test('only a dyno that is gone loses its files', async () => {
   using _ = asOrdinaryUser();

@@ -222,11 +222,15 @@ export class SlugImages {
           above.Labels?.[LABEL.layers]?.split(',').includes(id) === true &&
           isUsed(above),
       );
+    // A slug that names no root may be on any stack. Otherwise, work on one stack must not keep all the older ones.
+    const mayBeBuiltOn = ({ Labels }: ImageInfo): boolean =>
+      this.#making.values().some(({ slug }) => slug.format === 'slug' && slug.root === undefined) ||
+      (this.isBusy && isKept(Labels?.[STACK_LABEL]));
     const isNeeded = (image: ImageInfo, tag: string): boolean => {
       const [, kind, owner = '', name] = /^kith\/(\w+):(\w+)\.(\w+)$/.exec(tag) ?? [];
       if (kind !== 'layer') return kind === 'image' ? isKept(name) : isUsed(image);
       const id = image.Labels?.[LABEL.slug] ?? image.Labels?.[STACK_LABEL] ?? '';
-      return this.isBusy || (tag === rootName(owner, id) && isKept(id)) || isBelowUsed(image, id);
+      return mayBeBuiltOn(image) || (tag === rootName(owner, id) && isKept(id)) || isBelowUsed(image, id);
     };
     const failures: PlatformError[] = [];
     for (const image of images)
