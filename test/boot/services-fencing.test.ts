@@ -49,6 +49,7 @@ async function openServices() {
   const tasks = new Map<string, () => Promise<void>>();
   const services = await openDynoServices(opened, {
     ...parts,
+    hostDocker: { noteRoom: () => {} },
     loop,
     view: () => ledger.view,
     config: { name: 'ash' },
