@@ -96,8 +96,14 @@ export class LabEngine {
   powerOff(): void {
     this.#mounts = null;
     // With cgroup v1, a paused process cannot die.
-    for (const file of globSync(`/sys/fs/cgroup/freezer/${this.#cgroup}/*/freezer.state`))
-      writeFileSync(file, 'THAWED');
+    for (const file of globSync(`/sys/fs/cgroup/freezer/${this.#cgroup}/*/freezer.state`)) {
+      try {
+        writeFileSync(file, 'THAWED');
+      } catch (error) {
+        // The container has ended meanwhile.
+        if (!['ENOENT', 'ENODEV'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+      }
+    }
     killHost(this.dir);
   }
 
