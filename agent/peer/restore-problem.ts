@@ -24,7 +24,7 @@ export function restoreProblem(
     if (app?.destroyed !== false || !mayLackWrites(each, peers)) return [];
     return { app: app.name, hasNewerCopy: mirrorStatus(peers, each.volume)?.isAhead === true };
   });
-  // A newer live copy has a problem of its own, so name an app without one.
+  // Another problem reports a newer live copy, so name an app without one.
   const first = doubts.find(({ hasNewerCopy }) => !hasNewerCopy) ?? doubts[0];
   const more = new Set(doubts.map(({ app }) => app)).size - 1;
   return problem('peer_restored', { host: name, app: undefined, ...first, more });

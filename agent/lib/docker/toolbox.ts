@@ -79,7 +79,7 @@ export class Toolbox {
     return inTurn(async () => {
       if (madeAt > since) return true;
       const found = await this.#inspect(this.name);
-      // Without the label, the image is the stack itself, which may have been replaced for damage of its own.
+      // Without the label, the image is the stack itself, which Kith may have rebuilt since.
       const isGood =
         found?.Config.Labels?.[LABEL] === undefined
           ? found !== null && found.Id === (await this.#inspect(this.#stack))?.Id

@@ -20,7 +20,7 @@ type Load = {
   readonly signal: AbortSignal;
 };
 
-/** Where the image gets a layer of its own. See agent/lib/docker/unique-layer.ts. */
+/** Where the image gets an extra, unique layer. See agent/lib/docker/unique-layer.ts. */
 type OwnLayer = 'top' | 'bottom' | null;
 
 /**

@@ -309,7 +309,7 @@ export class SlugImages {
       this.#onDamage(slug, image, own);
       await this.#cache.discard(tags);
     } else {
-      // A new slug that crashes is most likely at fault itself, which is no reason to read the whole stack.
+      // A new slug most likely crashes through its own code, so skip reading the whole stack.
       const isNew = this.#recent.isRecent(keyOf(slug));
       if (root === undefined || base === undefined || isNew || isPrecaution) return null;
       const why = await this.#comparer.whyAltered({ image: base, blobs: [root], tarOf: asStored });
