@@ -170,7 +170,7 @@ test('a domain uses only the domains below it', () => {
 });
 
 test.each([
-  ['src', ['api', 'interfaces', 'ledger', 'lib', 'peer']],
+  ['src', ['api', 'interfaces', 'ledger', 'lib', 'outcomes', 'peer']],
   ['agent', ['api', 'boot', 'lib', 'peer']],
 ])('a folder of %s is a domain, or serves them all', (top, shared) => {
   const folders = new Set(globSync(`${top}/*/**/*.ts`, { cwd: root }).map(domainOf));
@@ -201,6 +201,7 @@ test('within the core, only the folders that combine the others may import them 
   const isShared = (folder: string): boolean => shared.includes(folder.slice('src/'.length));
   const wiring = new Set([
     'src/peer',
+    'src/outcomes',
     'src/interfaces',
     'src/monitoring/problems',
     'src/data/backup-sites',
@@ -211,6 +212,7 @@ test('within the core, only the folders that combine the others may import them 
   const open = new Set([
     'src/monitoring/problems',
     'src/ledger',
+    'src/outcomes',
     'src/interfaces',
     'src/dynos/schedule',
     'src/network/floating',
@@ -218,12 +220,14 @@ test('within the core, only the folders that combine the others may import them 
     'src/deploys/stack',
     'src/deploys/variants',
   ]);
+  const isRecord = (file: string): boolean => /^src\/outcomes\/(?:records\/|limits\.ts)/.test(file);
   // An office stores these parts of its orders in ops.
   const stored = /^src\/sites\/(?:apps\/app-settings|files\/shipment|upgrades\/upgrade-part)\.ts$/;
   const wrong = ownImports('src/**/*.ts').filter(([from, to]) => {
-    const [a, b] = [folderOf(from), folderOf(to)];
+    // The fold uses the records of outcomes, so they count as a part of the ledger.
+    const [a, b] = [isRecord(from) ? 'src/ledger' : folderOf(from), folderOf(to)];
     if (a === b || wiring.has(a) || b.endsWith('.ts') || isShared(b)) return false;
-    return a === 'src/ledger' ? !stored.test(to) : !open.has(b);
+    return a === 'src/ledger' ? !stored.test(to) && !isRecord(to) : !open.has(b);
   });
   expect(wrong.filter(([, to]) => !to.endsWith('types.ts') && !to.endsWith('/ip-address.ts'))).toEqual([]);
 });

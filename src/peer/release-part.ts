@@ -21,7 +21,7 @@ import { withEntry, withoutEntry, type Work } from './work.ts';
 import { fromValues } from '../lib/collections/from-values.ts';
 import { nameApp } from '../lib/text/name-app.ts';
 import { dataDiskTrouble } from '../lib/limits/disk-need.ts';
-import { isVariantComing } from './outcomes/is-variant-coming.ts';
+import { isVariantComing } from '../outcomes/judge/is-variant-coming.ts';
 import { peerStatusesIn } from './peer-statuses.ts';
 import { slugOn } from '../ledger/releases/variants.ts';
 import { bestFirst } from '../hosts/nearness/best-first.ts';

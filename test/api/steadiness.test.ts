@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { DynoResource } from '../../src/api/dynos/dyno.ts';
-import { stepSteadiness, UNSEEN } from '../../src/api/deploys/steadiness.ts';
+import { stepSteadiness, UNSEEN } from '../../src/outcomes/judge/steadiness.ts';
 
 const GOAL = { release: 'new', formation: [{ type: 'db', quantity: 1 }], steadyMs: 10, isPatient: true };
 const UP = { id: 'a', name: 'db.1', type: 'db', state: 'up', release: { id: 'new' }, created_at: '1' };

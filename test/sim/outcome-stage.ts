@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
-import { STEADY_MS } from '../../src/api/deploys/steadiness.ts';
+import { STEADY_MS } from '../../src/outcomes/limits.ts';
 import type { AppId } from '../../src/ids.ts';
-import { releaseOfDuty } from '../../src/ledger/releases/outcomes/launch-duties.ts';
-import { outcomeOf } from '../../src/ledger/releases/outcomes/outcome-of.ts';
+import { releaseOfDuty } from '../../src/outcomes/records/launch-duties.ts';
+import { outcomeOf } from '../../src/outcomes/records/outcome-of.ts';
 import { newestReleases } from '../../src/ledger/releases/release-history.ts';
 import type { Release } from '../../src/ledger/releases/release-types.ts';
 import {
@@ -10,13 +10,13 @@ import {
   keepsWatching,
   stepLaunch,
   type LaunchWatch,
-} from '../../src/peer/outcomes/step-launch.ts';
+} from '../../src/outcomes/judge/step-launch.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import type { SimPeer } from './sim-peer.ts';
 import { Stage } from './stage.ts';
 import type { Duty } from '../../src/ledger/duty.ts';
-import type { Question, Reply } from '../../src/peer/outcomes/step-answers.ts';
-import { VISITS_PER_READ, type RouterLine } from '../../src/peer/outcomes/visits.ts';
+import type { Question, Reply } from '../../src/outcomes/judge/step-answers.ts';
+import { VISITS_PER_READ, type RouterLine } from '../../src/outcomes/judge/visits.ts';
 import { routerLogLine } from '../../src/network/routing/log-line.ts';
 
 const VISIT = {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Random } from './random.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
-import { judgeAnswers, NO_ANSWERS } from '../../src/peer/outcomes/step-answers.ts';
+import { judgeAnswers, NO_ANSWERS } from '../../src/outcomes/judge/step-answers.ts';
 import { OutcomeStage } from './outcome-stage.ts';
 import { SILENCE } from '../../src/lib/reports/answer-status.ts';
 

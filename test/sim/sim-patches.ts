@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
-import { STEADY_MS } from '../../src/api/deploys/steadiness.ts';
+import { STEADY_MS } from '../../src/outcomes/limits.ts';
 import type { DynoLife } from '../../src/dynos/life/types.ts';
 import type { AppId, BlobId } from '../../src/ids.ts';
 import { stackStanding } from '../../src/ledger/cluster/stack-image.ts';

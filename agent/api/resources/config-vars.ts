@@ -12,11 +12,11 @@ import type { Reply } from '../reply.ts';
 import { route } from '../router.ts';
 import { unusedChanges, type ConfigInUseResource } from '../../../src/api/deploys/config-in-use.ts';
 import { releaseUuid } from '../../../src/api/ids.ts';
-import { readyFallback } from '../../../src/ledger/releases/outcomes/fallback.ts';
+import { readyFallback } from '../../../src/outcomes/records/fallback.ts';
 import { runningConfig } from '../../../src/ledger/traffic/addon-changes.ts';
 import { canaryRelease } from '../../../src/ledger/traffic/canary-dynos.ts';
-import { liveDynos } from '../../../src/peer/outcomes/live-dynos.ts';
-import { withoutStandbys } from '../../../src/peer/routes/serving-dynos.ts';
+import { liveDynos } from '../../../src/peer/dynos/live-dynos.ts';
+import { withoutStandbys } from '../../../src/outcomes/serving-dynos.ts';
 
 export const configVarRoutes = [
   route(configVarEndpoints.show, (request) => ok(currentVars(request.api, request.app()))),

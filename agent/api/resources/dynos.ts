@@ -12,7 +12,7 @@ import { route } from '../router.ts';
 import { listedDynos } from '../../../src/api/dynos/autosleep.ts';
 import { canaryIndexes } from '../../../src/ledger/traffic/canary-dynos.ts';
 import { isFollowerIndex } from '../../../src/ledger/volumes/roles.ts';
-import { shownDynos } from '../../../src/peer/outcomes/shown-dynos.ts';
+import { shownDynos } from '../../../src/peer/dynos/shown-dynos.ts';
 import type { Empty } from '../../../src/api/endpoint.ts';
 
 export const dynoRoutes = [

@@ -14,7 +14,7 @@ import {
   parseUpgrades,
   parseWebPorts,
 } from '../../../src/lib/settings/host-settings.ts';
-import { STEADY_MS } from '../../../src/api/deploys/steadiness.ts';
+import { STEADY_MS } from '../../../src/outcomes/limits.ts';
 import { overridden } from '../../../src/lib/text/overridden.ts';
 
 export const DYNO_DISK_MIB = 20_480;

@@ -20,7 +20,7 @@ import { releaseSlug } from './release-slug.ts';
 import { matchesSum, recordSum } from '../../lib/files/folder-sum.ts';
 import type { BuilderOptions } from './builder-options.ts';
 import { makeSlugWithRecipe } from './variants/with-recipe.ts';
-import { isVariantComing } from '../../../src/peer/outcomes/is-variant-coming.ts';
+import { isVariantComing } from '../../../src/outcomes/judge/is-variant-coming.ts';
 import { removeTree } from '../../lib/files/remove-tree.ts';
 import { mustKeepWeb } from '../../../src/deploys/builds/must-keep-web.ts';
 import { idleInBuild } from '../../../src/api/idle-settings.ts';

@@ -2,16 +2,16 @@ import type { AppId, DynoId, PeerId } from '../../../src/ids.ts';
 import type { LocalPeer } from '../../../src/interfaces/local-peer.ts';
 import type { Logs } from '../../../src/interfaces/logs.ts';
 import type { Duty } from '../../../src/ledger/duty.ts';
-import { releaseOfDuty } from '../../../src/ledger/releases/outcomes/launch-duties.ts';
-import { outcomeOf } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
-import { awaitsVisitors, type Question, type Reply } from '../../../src/peer/outcomes/step-answers.ts';
+import { releaseOfDuty } from '../../../src/outcomes/records/launch-duties.ts';
+import { outcomeOf } from '../../../src/outcomes/records/outcome-of.ts';
+import { awaitsVisitors, type Question, type Reply } from '../../../src/outcomes/judge/step-answers.ts';
 import {
   beginWatch,
   keepsWatching,
   stepLaunch,
   type LaunchWatch,
-} from '../../../src/peer/outcomes/step-launch.ts';
-import { VISITS_PER_READ } from '../../../src/peer/outcomes/visits.ts';
+} from '../../../src/outcomes/judge/step-launch.ts';
+import { VISITS_PER_READ } from '../../../src/outcomes/judge/visits.ts';
 import { BY_KITH } from '../../lib/by-kith.ts';
 import { pause } from '../../lib/waiting/pause.ts';
 import type { VisitorWatch } from './visitor-watch.ts';

@@ -1,10 +1,10 @@
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { currentRelease } from '../../../src/ledger/releases/current-release.ts';
-import { hasAnswered, isChecked } from '../../../src/ledger/releases/outcomes/must-answer.ts';
-import { outcomeOf } from '../../../src/ledger/releases/outcomes/outcome-of.ts';
+import { hasAnswered, isChecked } from '../../../src/outcomes/records/must-answer.ts';
+import { outcomeOf } from '../../../src/outcomes/records/outcome-of.ts';
 import { writeAll, type OrderParts } from './parts.ts';
 import { isGoodAnswer } from '../../../src/lib/reports/answer-status.ts';
-import { liveDynos } from '../../../src/peer/outcomes/live-dynos.ts';
+import { liveDynos } from '../../../src/peer/dynos/live-dynos.ts';
 
 /** Errors count only after a good answer, and a release from before `check-releases` was never asked for one. */
 export async function askOldRelease(parts: OrderParts, app: App, signal: AbortSignal): Promise<void> {

@@ -4,7 +4,7 @@ import type { AppId } from '../../../src/ids.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';
 import { FORMAT_WITH_SITE_REPAIRS } from '../../../src/ledger/format.ts';
 import type { SiteId } from '../../../src/ledger/sites/site-types.ts';
-import { shownDynos } from '../../../src/peer/outcomes/shown-dynos.ts';
+import { shownDynos } from '../../../src/peer/dynos/shown-dynos.ts';
 import { APPS_PART, SITE_APPS_MAX, type AppsReport } from '../../../src/sites/apps/apps-part.ts';
 import { localAppsOf } from '../../../src/ledger/ordered-apps/local-app.ts';
 import type { AppSight } from '../../../src/sites/apps/plan-app.ts';

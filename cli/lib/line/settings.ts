@@ -1,4 +1,4 @@
-import { STEADY_MS } from '../../../src/api/deploys/steadiness.ts';
+import { STEADY_MS } from '../../../src/outcomes/limits.ts';
 
 /** `help` ends with the default in brackets, as for the agent's settings. */
 export type Setting = { readonly flag?: string; readonly env?: string; readonly help: string };

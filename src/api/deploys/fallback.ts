@@ -1,9 +1,9 @@
 import type { App } from '../../ledger/apps/app-types.ts';
-import { endangersData, fallbackOf, retriedRelease } from '../../ledger/releases/outcomes/fallback.ts';
-import { standingOf } from '../../ledger/releases/outcomes/standing.ts';
+import { endangersData, fallbackOf, retriedRelease } from '../../outcomes/records/fallback.ts';
+import { standingOf } from '../../outcomes/records/standing.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import { releaseUuid } from '../ids.ts';
-import { isUndeployed } from '../../ledger/releases/outcomes/is-undeployed.ts';
+import { isUndeployed } from '../../outcomes/records/is-undeployed.ts';
 
 export type FallbackResource = {
   readonly id: string;

@@ -28,14 +28,10 @@ import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
 import { SERVER_TYPE, servesOneAddon, soleReservationMiB } from '../../lib/databases/servers.ts';
 import { awaitsData } from '../../ledger/apps/trash/awaited-data.ts';
-import {
-  readyFallback,
-  retriedRelease,
-  withFallbackCurrent,
-} from '../../ledger/releases/outcomes/fallback.ts';
-import { holdOf } from '../../ledger/releases/outcomes/standing.ts';
+import { readyFallback, retriedRelease, withFallbackCurrent } from '../../outcomes/records/fallback.ts';
+import { holdOf } from '../../outcomes/records/standing.ts';
 import { TEST_INDEX } from '../../lib/names/test-dyno.ts';
-import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
+import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
 import { slugTimeoutsOf } from '../../ledger/containers/slug-timeouts.ts';
 
 type Made = { readonly members: View['members']; readonly slots: readonly WantedSlot[] };

@@ -47,7 +47,7 @@ import { NO_GROUP, toGroup, type GroupState } from '../groups/fold-group.ts';
 import type { Layout } from './layout.ts';
 import { fateOf, NEVER_DESTROYED, type TrashState } from './trash/trash-state.ts';
 import { lastHeir } from './trash/heirs.ts';
-import { runInstead } from '../releases/outcomes/standing.ts';
+import { runInstead } from '../../outcomes/records/standing.ts';
 import { givenField } from '../given.ts';
 import { sharingEmpties } from '../sharing-empties.ts';
 import type { Footing } from './footing.ts';

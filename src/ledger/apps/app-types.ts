@@ -201,7 +201,7 @@ export type App = Traffic & {
    * A canary keeps an earlier one current, and so does `heldBack`. Null only before the first release.
    */
   readonly current: ReleaseId | null;
-  /** The release that would be current if it had not failed; see `src/ledger/releases/outcomes/fallback.ts`. */
+  /** The release that would be current if it had not failed; see `src/outcomes/records/fallback.ts`. */
   readonly heldBack?: ReleaseId;
   /** The latest config, which the next release starts from. The running release may not have it yet. */
   readonly config: ReadonlyMap<string, ConfigWrite>;

@@ -29,7 +29,7 @@ import { isKithServer, PASSWORD_VAR, SERVER_KINDS } from '../../lib/databases/se
 import { isExposed } from '../thefts/exposed.ts';
 import { runningJob } from '../restore-points/points.ts';
 import { isRestoring } from '../images/image-trial.ts';
-import { servesInstead } from './outcomes/fallback.ts';
+import { servesInstead } from '../../outcomes/records/fallback.ts';
 
 type ConfigPatch = Readonly<Record<string, Sealed | null>>;
 

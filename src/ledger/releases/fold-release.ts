@@ -9,7 +9,7 @@ import { NO_PHASE, attemptsOf, isAllOrNothing, settlementOf, statusOf } from './
 import type { ReleasePhase } from './release-status.ts';
 import type { Release } from './release-types.ts';
 import { jobsSince } from '../jobs/jobs-of.ts';
-import { inheritedFallback, standingOf } from './outcomes/standing.ts';
+import { inheritedFallback, standingOf } from '../../outcomes/records/standing.ts';
 
 type ReleaseOp = Pick<OpOf<'release'>, 'id' | 'hlc' | 'parents' | 'body'>;
 type PhaseOp<Kind extends 'release.attempt' | 'release.settle' | 'release.outcome'> = Pick<

@@ -10,7 +10,7 @@ import {
   otherCodeSince,
   readyFallback,
   withFallbackCurrent,
-} from '../../ledger/releases/outcomes/fallback.ts';
+} from '../../outcomes/records/fallback.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
 import { neededBlobsOf } from '../../ledger/releases/slug-stack.ts';
 import { filesKey } from '../../lib/names/files-key.ts';

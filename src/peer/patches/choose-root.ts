@@ -5,12 +5,12 @@ import { stopsFirst } from '../../dynos/placement/wanted.ts';
 import type { BlobId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { choiceOf, isPatching, type StackChoice } from '../../ledger/cluster/stack-image.ts';
-import { readyFallback } from '../../ledger/releases/outcomes/fallback.ts';
+import { readyFallback } from '../../outcomes/records/fallback.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
 import type { View } from '../../ledger/view.ts';
 import type { adoptLife } from '../../dynos/life/life.ts';
 import { factsOf } from '../facts/ask-facts.ts';
-import { liveDynos, type LiveDyno } from '../outcomes/live-dynos.ts';
+import { liveDynos, type LiveDyno } from '../dynos/live-dynos.ts';
 import { peerStatusesIn } from '../peer-statuses.ts';
 import type { PeerState } from '../state.ts';
 

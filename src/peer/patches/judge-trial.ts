@@ -3,13 +3,13 @@ import { knownSlots } from '../../dynos/placement/wanted.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { HOLD_REASON_LENGTH_MAX } from '../../ledger/apps/footing.ts';
 import { isPatching, retryMark, type StackChoice } from '../../ledger/cluster/stack-image.ts';
-import { hasAnswered, isChecked, mustAnswer } from '../../ledger/releases/outcomes/must-answer.ts';
+import { hasAnswered, isChecked, mustAnswer } from '../../outcomes/records/must-answer.ts';
 import { describeAnswer, isGoodAnswer } from '../../lib/reports/answer-status.ts';
-import { NOT_READY } from '../outcomes/step-answers.ts';
+import { NOT_READY } from '../../outcomes/judge/step-answers.ts';
 import { choiceHere, servingBeside } from './choose-root.ts';
 import { lastedMs, record, replyTo, tell, type PatchWork } from './patch-work.ts';
 import { bootMs } from '../../dynos/life/boot-limit.ts';
-import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
+import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
 
 /** In multiples of the steady time: until a dyno passes, and until a crash no longer counts. */
 const STEADY = { passed: 2, proven: 6 } as const;

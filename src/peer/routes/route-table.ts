@@ -25,7 +25,7 @@ import { dynoPortFields } from './route-dyno-ports.ts';
 import { bufferingFields } from './buffered-dynos.ts';
 import { compresses } from '../../ledger/traffic/routing-rules.ts';
 import { dateFields } from './route-dates.ts';
-import { withoutStandbys } from './serving-dynos.ts';
+import { withoutStandbys } from '../../outcomes/serving-dynos.ts';
 import { residentsOf, rivalsOf } from '../leases/stop-orders.ts';
 
 const WEB = 'web' as ProcessType;

@@ -5,7 +5,7 @@ import type { PeerId } from '../../ids.ts';
 import type { RouteTarget } from '../../network/routing/table.ts';
 import type { Place } from '../../place.ts';
 import { isCanaryIndex } from '../../ledger/traffic/canary-dynos.ts';
-import type { WebDyno } from './serving-dynos.ts';
+import type { WebDyno } from '../../outcomes/serving-dynos.ts';
 
 /** A dyno that may receive traffic, depending on its phase. */
 export type RouteCandidate = WebDyno & {

@@ -1,7 +1,8 @@
 import { dynoResource, runningDynos } from '../../api/dynos/dyno.ts';
 import { releaseUuid } from '../../api/ids.ts';
-import { checkFailure, describeCrash } from '../../api/outcomes/hopeless-dynos.ts';
-import { failedDynos, STEADY_MS } from '../../api/deploys/steadiness.ts';
+import { checkFailure, describeCrash } from '../../outcomes/judge/hopeless-dynos.ts';
+import { failedDynos } from '../../outcomes/judge/steadiness.ts';
+import { STEADY_MS } from '../../outcomes/limits.ts';
 import type { OpId, ProcessType } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -24,15 +25,15 @@ import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
 import { dynosByApp } from '../../lib/reports/dynos-by-app.ts';
 import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
 import { obstacleTo } from '../../api/updates/point-data.ts';
-import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
+import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
 import { outsideDatabase, type VarOpener } from './outside-database.ts';
 import { mayHaveData, othersOf, savedData, whyNotReturn } from './return-guards.ts';
 import type { RestorePoint } from '../../ledger/restore-points/point-types.ts';
 import { findPoint } from '../../ledger/restore-points/points.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { longStarts } from '../dynos/long-starts.ts';
-import { isExcused } from '../../ledger/releases/outcomes/fallback.ts';
-import { holdOf } from '../../ledger/releases/outcomes/standing.ts';
+import { isExcused } from '../../outcomes/records/fallback.ts';
+import { holdOf } from '../../outcomes/records/standing.ts';
 
 /** `ageMs` is that of the update's release. */
 type Sight = {

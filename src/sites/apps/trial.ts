@@ -1,14 +1,14 @@
 /* Judges the dynos of a release after its launch. */
-import { failedDynos } from '../../api/deploys/steadiness.ts';
+import { failedDynos } from '../../outcomes/judge/steadiness.ts';
 import type { DynoResource } from '../../api/dynos/dyno.ts';
 import {
   countCrashes,
   NO_CRASHES,
   withEarlierCrashes,
   type CrashCount,
-} from '../../api/outcomes/crash-count.ts';
-import { hopelessDynos } from '../../api/outcomes/hopeless-dynos.ts';
-import { crashFailure } from '../../peer/outcomes/step-launch.ts';
+} from '../../outcomes/judge/crash-count.ts';
+import { hopelessDynos } from '../../outcomes/judge/hopeless-dynos.ts';
+import { crashFailure } from '../../outcomes/judge/step-launch.ts';
 
 /** As long as the office watches its first sites. */
 const TRIAL_MS = 10 * 60_000;

@@ -5,7 +5,7 @@ import { releaseUuid } from '../../../src/api/ids.ts';
 import { lookAtLaunch } from '../../../src/api/deploys/launch.ts';
 import { dynoOf, releaseOf } from '../../cli/resources.ts';
 import { app, release, slugOf } from './builders.ts';
-import { hopelessDynos } from '../../../src/api/outcomes/hopeless-dynos.ts';
+import { hopelessDynos } from '../../../src/outcomes/judge/hopeless-dynos.ts';
 import { releaseResource } from '../../../src/api/deploys/release.ts';
 import { awaitsStandby, OUTCOME_MS_MAX, verdictOn } from '../../../src/api/deploys/verdict.ts';
 import type { App } from '../../../src/ledger/apps/app-types.ts';

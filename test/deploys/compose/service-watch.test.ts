@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { UNSEEN } from '../../../src/api/deploys/steadiness.ts';
+import { UNSEEN } from '../../../src/outcomes/judge/steadiness.ts';
 import { isRepeating, SUCCESS } from '../../../cli/lib/deploys/compose/apply/service-watch.ts';
 import type { DynoResource } from '../../../src/api/dynos/dyno.ts';
 

@@ -1,5 +1,5 @@
 import type { DynoResource } from '../../../../src/api/dynos/dyno.ts';
-import { describeCrash, hopelessDynos } from '../../../../src/api/outcomes/hopeless-dynos.ts';
+import { describeCrash, hopelessDynos } from '../../../../src/outcomes/judge/hopeless-dynos.ts';
 import { DEFAULT_SIZE, DYNO_SIZES, parseSize } from '../../../../src/dyno-sizes.ts';
 import { poll } from '../../api/poll.ts';
 import { CliError } from '../../line/cli-error.ts';

@@ -1,5 +1,6 @@
 import type { DynoResource } from '../../../../src/api/dynos/dyno.ts';
-import { STEADY_MS, UNSEEN, type Steadiness } from '../../../../src/api/deploys/steadiness.ts';
+import { UNSEEN, type Steadiness } from '../../../../src/outcomes/judge/steadiness.ts';
+import { STEADY_MS } from '../../../../src/outcomes/limits.ts';
 import type { Context } from '../../line/context.ts';
 
 /** How long dynos must stay up before a command reports success. */

@@ -1,6 +1,6 @@
 import type { DynoResource } from '../../../../src/api/dynos/dyno.ts';
 import type { FormationResource } from '../../../../src/api/dynos/formation.ts';
-import { describeCrash } from '../../../../src/api/outcomes/hopeless-dynos.ts';
+import { describeCrash } from '../../../../src/outcomes/judge/hopeless-dynos.ts';
 import { CliError, UsageError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { poll } from '../../api/poll.ts';
@@ -13,10 +13,10 @@ import {
   UNSEEN,
   type Steadiness,
   type SteadyGoal,
-} from '../../../../src/api/deploys/steadiness.ts';
+} from '../../../../src/outcomes/judge/steadiness.ts';
 import { steadyMsOf, withUptimes } from './steady-time.ts';
 import { isStuck } from '../../dynos/all-dynos.ts';
-import { hasErrors } from '../../../../src/ledger/releases/outcomes/has-errors.ts';
+import { hasErrors } from '../../../../src/outcomes/records/has-errors.ts';
 import { VERDICT_RELEASES } from '../../../../src/api/deploys/verdict.ts';
 import { confirmRelease, mustStillRun, recovers } from './wait-for-release.ts';
 import { unkeptLines } from '../../../../src/api/data/unkept.ts';

@@ -11,7 +11,7 @@ import {
   verdictOn,
   type Verdict,
 } from '../../../../src/api/deploys/verdict.ts';
-import { hasErrors } from '../../../../src/ledger/releases/outcomes/has-errors.ts';
+import { hasErrors } from '../../../../src/outcomes/records/has-errors.ts';
 import { CliError } from '../../line/cli-error.ts';
 import type { Context } from '../../line/context.ts';
 import { newestReleases } from '../releases.ts';

@@ -3,13 +3,13 @@ import { channelName, lastMessage } from '../../../api/monitoring/channel.ts';
 import { peerRef } from '../../../api/peer-names.ts';
 import type { App } from '../../../ledger/apps/app-types.ts';
 import type { Setup } from '../../../ledger/pipelines/setup-types.ts';
-import { newestOutcome } from '../../../ledger/releases/outcomes/outcome-of.ts';
+import { newestOutcome } from '../../../outcomes/records/outcome-of.ts';
 import type { View } from '../../../ledger/view.ts';
 import { hideUrlSecrets } from '../../../lib/names/secret-url.ts';
 import type { Problem } from '../problem-types.ts';
 import { problem } from '../problem.ts';
 import { plainLine } from '../../../lib/text/plain-text.ts';
-import { hasErrors, wayBack } from '../../../ledger/releases/outcomes/has-errors.ts';
+import { hasErrors, wayBack } from '../../../outcomes/records/has-errors.ts';
 import { storyOf } from '../../../api/deploys/story-of.ts';
 
 const CAUSE_CHARS_MAX = 500;

@@ -1,5 +1,5 @@
 import type { DynoResource } from '../../../../../src/api/dynos/dyno.ts';
-import { failedDynos } from '../../../../../src/api/deploys/steadiness.ts';
+import { failedDynos } from '../../../../../src/outcomes/judge/steadiness.ts';
 import { poll } from '../../../api/poll.ts';
 import type { Context } from '../../../line/context.ts';
 import { newestReleases } from '../../releases.ts';

@@ -5,7 +5,7 @@ import {
   stepSteadiness,
   type Steadiness,
   type SteadyGoal,
-} from '../../../../../src/api/deploys/steadiness.ts';
+} from '../../../../../src/outcomes/judge/steadiness.ts';
 import { plainLine } from '../../../../../src/lib/text/plain-text.ts';
 import type { Context } from '../../../line/context.ts';
 import { newestReleases } from '../../releases.ts';

@@ -1,5 +1,5 @@
-import { describeCrash } from '../../../../../src/api/outcomes/hopeless-dynos.ts';
-import { fillsGoal } from '../../../../../src/api/deploys/steadiness.ts';
+import { describeCrash } from '../../../../../src/outcomes/judge/hopeless-dynos.ts';
+import { fillsGoal } from '../../../../../src/outcomes/judge/steadiness.ts';
 import { poll } from '../../../api/poll.ts';
 import { CliError } from '../../../line/cli-error.ts';
 import type { Context } from '../../../line/context.ts';

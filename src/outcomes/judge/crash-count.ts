@@ -1,4 +1,4 @@
-import type { DynoResource } from '../dynos/dyno.ts';
+import type { DynoResource } from '../../api/dynos/dyno.ts';
 
 /**
  * A dyno that crashes a few seconds after each start moves from host to host, and each host counts from zero. Only an

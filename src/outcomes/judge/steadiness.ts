@@ -1,13 +1,8 @@
-import type { DynoResource } from '../dynos/dyno.ts';
-import { checkFailure, hopelessDynos, isReplaced } from '../outcomes/hopeless-dynos.ts';
-import { countCrashes, NO_CRASHES, withEarlierCrashes, type CrashCount } from '../outcomes/crash-count.ts';
+import type { DynoResource } from '../../api/dynos/dyno.ts';
+import { checkFailure, hopelessDynos, isReplaced } from './hopeless-dynos.ts';
+import { countCrashes, NO_CRASHES, withEarlierCrashes, type CrashCount } from './crash-count.ts';
+import { CRASHES_FINAL, DOUBT_FACTOR } from '../limits.ts';
 
-/** A program that rejects its settings or its data usually exits within this time. */
-export const STEADY_MS = 10_000;
-/** A dyno that has crashed before must stay up this many times as long. */
-export const DOUBT_FACTOR = 3;
-/** About a minute of restarts. Many programs exit until their database has set itself up. */
-const CRASHES_MAX = 8;
 const PATIENT_MS = 60_000;
 
 export type SteadyGoal = {
@@ -63,7 +58,7 @@ export function isServing({ state, unreachable, role, closed }: DynoResource): b
 /** The dynos of a release that are not worth waiting for, one per name. */
 export function failedDynos(dynos: readonly DynoResource[], release: string): readonly DynoResource[] {
   return hopelessDynos(dynos, release).filter(
-    (dyno) => (dyno.crashes ?? 0) >= CRASHES_MAX || checkFailure(dyno) !== null,
+    (dyno) => (dyno.crashes ?? 0) >= CRASHES_FINAL.inProject || checkFailure(dyno) !== null,
   );
 }
 

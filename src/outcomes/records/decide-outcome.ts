@@ -1,16 +1,16 @@
-import { mustApp, mustRelease } from '../../apps/decide-app.ts';
-import type { CommandContext, CommandOf } from '../../command.ts';
-import type { Fold } from '../../fold-state.ts';
-import type { OpDraft } from '../../op.ts';
-import type { Release } from '../release-types.ts';
+import { mustApp, mustRelease } from '../../ledger/apps/decide-app.ts';
+import type { CommandContext, CommandOf } from '../../ledger/command.ts';
+import type { Fold } from '../../ledger/fold-state.ts';
+import type { OpDraft } from '../../ledger/op.ts';
+import type { Release } from '../../ledger/releases/release-types.ts';
 import type { Launch } from './outcome-types.ts';
 import { hasAnswered } from './must-answer.ts';
 import { fallbackOf } from './fallback.ts';
 import { holdOf, holdRank, rankOf, standingOf } from './standing.ts';
-import { formationAfterDeploy, formationOfFallback } from '../../apps/decide-formation.ts';
-import type { App } from '../../apps/app-types.ts';
-import type { AppState } from '../../apps/app-state.ts';
-import type { UserEmail } from '../../values.ts';
+import { formationAfterDeploy, formationOfFallback } from '../../ledger/apps/decide-formation.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import type { AppState } from '../../ledger/apps/app-state.ts';
+import type { UserEmail } from '../../ledger/values.ts';
 
 export function recordOutcome(
   fold: Fold,

@@ -1,7 +1,7 @@
 /* What a release's own records say about whether it may serve. The fold uses this, so it reads nothing else. */
-import type { ReleaseId } from '../../../ids.ts';
-import { compareReleases } from '../release-history.ts';
-import type { Release } from '../release-types.ts';
+import type { ReleaseId } from '../../ids.ts';
+import { compareReleases } from '../../ledger/releases/release-history.ts';
+import type { Release } from '../../ledger/releases/release-types.ts';
 import { HOLD_STAGES, type Hold, type Launch } from './outcome-types.ts';
 
 /**

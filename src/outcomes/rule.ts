@@ -1,22 +1,22 @@
-/* Decides what follows from a release's failure. `src/ledger/releases/outcomes/fallback.ts` has the whole rule. */
-import { misfitOf } from '../../dynos/placement/eligible.ts';
-import type { WantedSlot } from '../../dynos/placement/types.ts';
-import { knownSlots } from '../../dynos/placement/wanted.ts';
-import { FORMAT_WITH_FALLBACKS } from '../../ledger/format.ts';
-import { isInReach } from '../../ledger/reach.ts';
-import { endangersData, fallbackOf, withFallbackCurrent } from '../../ledger/releases/outcomes/fallback.ts';
-import { isHeldForErrors, servesWeb } from '../../ledger/releases/outcomes/must-answer.ts';
-import { wantedFormation, outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
-import type { Failure, Hold } from '../../ledger/releases/outcomes/outcome-types.ts';
-import { holdOf, standingOf } from '../../ledger/releases/outcomes/standing.ts';
-import type { Release } from '../../ledger/releases/release-types.ts';
-import { haveUpgraded } from '../../upgraded.ts';
-import { isSound } from '../routes/serving-dynos.ts';
-import { liveDynos, type LiveDyno } from './live-dynos.ts';
-import type { AnswerSight } from './step-answers.ts';
-import { longStarts } from '../dynos/long-starts.ts';
-import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
-import { DOUBT_FACTOR } from '../../api/deploys/steadiness.ts';
+/* Decides what follows from a release's failure. `src/outcomes/records/fallback.ts` has the whole rule. */
+import { misfitOf } from '../dynos/placement/eligible.ts';
+import type { WantedSlot } from '../dynos/placement/types.ts';
+import { knownSlots } from '../dynos/placement/wanted.ts';
+import { FORMAT_WITH_FALLBACKS } from '../ledger/format.ts';
+import { isInReach } from '../ledger/reach.ts';
+import { endangersData, fallbackOf, withFallbackCurrent } from './records/fallback.ts';
+import { isHeldForErrors, servesWeb } from './records/must-answer.ts';
+import { wantedFormation, outcomeOf } from './records/outcome-of.ts';
+import type { Failure, Hold } from './records/outcome-types.ts';
+import { holdOf, standingOf } from './records/standing.ts';
+import type { Release } from '../ledger/releases/release-types.ts';
+import { haveUpgraded } from '../upgraded.ts';
+import { isSound } from './serving-dynos.ts';
+import { liveDynos, type LiveDyno } from '../peer/dynos/live-dynos.ts';
+import type { AnswerSight } from './judge/step-answers.ts';
+import { longStarts } from '../peer/dynos/long-starts.ts';
+import { LONG_START_MS } from '../dynos/life/timeouts.ts';
+import { DOUBT_FACTOR } from './limits.ts';
 
 /** A release that passes as a test dyno but fails with visitors must not come back for ever. */
 const ROUNDS_MAX = 3;

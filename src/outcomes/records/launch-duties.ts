@@ -1,10 +1,10 @@
-import { fromValues } from '../../../lib/collections/from-values.ts';
-import type { AppId, ReleaseId } from '../../../ids.ts';
-import type { App } from '../../apps/app-types.ts';
-import type { Duty } from '../../duty.ts';
-import { FORMAT_WITH_OUTCOMES, FORMAT_WITH_WAYS_BACK, FORMAT_WITH_FALLBACKS } from '../../format.ts';
-import type { View } from '../../view.ts';
-import type { Release } from '../release-types.ts';
+import { fromValues } from '../../lib/collections/from-values.ts';
+import type { AppId, ReleaseId } from '../../ids.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import type { Duty } from '../../ledger/duty.ts';
+import { FORMAT_WITH_OUTCOMES, FORMAT_WITH_WAYS_BACK, FORMAT_WITH_FALLBACKS } from '../../ledger/format.ts';
+import type { View } from '../../ledger/view.ts';
+import type { Release } from '../../ledger/releases/release-types.ts';
 import { outcomeOf, wantedFormation } from './outcome-of.ts';
 import { hasErrors } from './has-errors.ts';
 import { holdOf } from './standing.ts';

@@ -5,19 +5,19 @@
  * therefore tried again once something else that was broken has recovered. If no visitor would notice, it gets one
  * attempt without that.
  */
-import { DOUBT_FACTOR } from '../../api/deploys/steadiness.ts';
+import { DOUBT_FACTOR } from '../limits.ts';
 import { knownSlots } from '../../dynos/placement/wanted.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { isHeldForErrors } from '../../ledger/releases/outcomes/must-answer.ts';
-import type { Hold } from '../../ledger/releases/outcomes/outcome-types.ts';
+import { isHeldForErrors } from '../records/must-answer.ts';
+import type { Hold } from '../records/outcome-types.ts';
 import { valuesWhere } from '../../lib/collections/from-values.ts';
 import { isKithServer, isOpen } from '../../lib/databases/servers.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { isGoodAnswer } from '../../lib/reports/answer-status.ts';
-import { othersOf } from '../updates/return-guards.ts';
-import { liveDynos, type LiveDyno } from './live-dynos.ts';
+import { othersOf } from '../../peer/updates/return-guards.ts';
+import { liveDynos, type LiveDyno } from '../../peer/dynos/live-dynos.ts';
 import type { AnswerSight, Question, Reply } from './step-answers.ts';
-import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
+import { outcomeOf } from '../records/outcome-of.ts';
 import { listens } from '../../ledger/apps/generation.ts';
 import type { ProcessType } from '../../ids.ts';
 

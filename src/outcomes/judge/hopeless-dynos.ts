@@ -1,11 +1,6 @@
 import { NEVER_PASSED } from '../../ledger/health-checks/start-limit.ts';
-import type { DynoResource } from '../dynos/dyno.ts';
-
-/**
- * Consecutive crashes after which another start is unlikely to succeed. Other peers take over after three, so by then
- * every eligible peer has tried.
- */
-const CRASHES_HOPELESS = 4;
+import type { DynoResource } from '../../api/dynos/dyno.ts';
+import { CRASHES_FINAL } from '../limits.ts';
 
 type LaunchDyno = Pick<
   DynoResource,
@@ -56,6 +51,6 @@ export function isReplaced(old: LaunchDyno, dynos: readonly LaunchDyno[]): boole
 function isHopeless({ state, crashes = 0, last_end: end, check_problem: problem }: LaunchDyno): boolean {
   // A health check has its own retries.
   if (state === 'starting' && problem?.startsWith(NEVER_PASSED)) return true;
-  const limit = end?.startsWith(NEVER_PASSED) ? 1 : CRASHES_HOPELESS;
+  const limit = end?.startsWith(NEVER_PASSED) ? 1 : CRASHES_FINAL.release;
   return state !== 'up' && crashes >= limit;
 }

@@ -3,7 +3,7 @@
  *
  * 1. With `check-releases`, Kith asks a web dyno for `/` until it gets one status below 500. If an earlier release gave
  *    such an answer, errors keep this one pending, and fail it once they have lasted.
- * 2. The router's log shows what visitors get (`src/peer/outcomes/visits.ts`). That never delays a release.
+ * 2. The router's log shows what visitors get (`src/outcomes/judge/visits.ts`). That never delays a release.
  */
 import { usesData } from '../../api/updates/point-data.ts';
 import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
@@ -11,9 +11,9 @@ import type { DynoId, PeerId } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { FORMAT_WITH_WAYS_BACK } from '../../ledger/format.ts';
-import { hasAnswered, isChecked, mustAnswer, servesWeb } from '../../ledger/releases/outcomes/must-answer.ts';
-import { outcomeOf } from '../../ledger/releases/outcomes/outcome-of.ts';
-import type { Failure } from '../../ledger/releases/outcomes/outcome-types.ts';
+import { hasAnswered, isChecked, mustAnswer, servesWeb } from '../records/must-answer.ts';
+import { outcomeOf } from '../records/outcome-of.ts';
+import type { Failure } from '../records/outcome-types.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { Step } from '../../step.ts';
@@ -28,9 +28,9 @@ import {
   type Visits,
 } from './visits.ts';
 import { describeAnswer, isGoodAnswer, SILENCE } from '../../lib/reports/answer-status.ts';
-import { liveDynos } from './live-dynos.ts';
-import { withoutStandbys } from '../routes/serving-dynos.ts';
-import { standingOf } from '../../ledger/releases/outcomes/standing.ts';
+import { liveDynos } from '../../peer/dynos/live-dynos.ts';
+import { withoutStandbys } from '../serving-dynos.ts';
+import { standingOf } from '../records/standing.ts';
 
 /** Programs say this while they warm up or migrate, and so does a proxy in front of them. */
 export const NOT_READY: readonly number[] = [SILENCE, 502, 503, 504];

@@ -3,20 +3,20 @@
  *
  * 1. A new release is current at once. While it is unproven, each web slot keeps a dyno of the fallback ready, or starts
  *    one at the first trouble (`src/dynos/placement/renew-unproven.ts`). Routers choose between the two
- *    (`src/peer/routes/serving-dynos.ts`). Neither needs an op.
- * 2. If the release fails, the op of its outcome also holds it back (`src/peer/outcomes/plan-hold.ts`). The fold then
+ *    (`src/outcomes/serving-dynos.ts`). Neither needs an op.
+ * 2. If the release fails, the op of its outcome also holds it back (`src/outcomes/rule.ts`). The fold then
  *    makes the fallback `current`, so every later start of any process type uses it.
  * 3. One test dyno without visitors keeps trying the failed release. Once that stays up, step 1 begins again.
  *
  * Invariant: the fallback never becomes current on files that other code may have opened since.
  */
-import { isKithServer } from '../../../lib/databases/servers.ts';
-import type { App } from '../../apps/app-types.ts';
-import { writesHostFolder } from '../../containers/writes-host-folder.ts';
-import { currentRelease } from '../current-release.ts';
-import { newestReleases } from '../release-history.ts';
-import type { Release } from '../release-types.ts';
-import { slugKey } from '../type-images.ts';
+import { isKithServer } from '../../lib/databases/servers.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import { writesHostFolder } from '../../ledger/containers/writes-host-folder.ts';
+import { currentRelease } from '../../ledger/releases/current-release.ts';
+import { newestReleases } from '../../ledger/releases/release-history.ts';
+import type { Release } from '../../ledger/releases/release-types.ts';
+import { slugKey } from '../../ledger/releases/type-images.ts';
 import { holdOf, standingOf } from './standing.ts';
 
 export function fallbackOf({ releases }: Pick<App, 'releases'>, { fallback }: Release): Release | undefined {

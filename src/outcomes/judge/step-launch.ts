@@ -1,25 +1,25 @@
 import { listedDynos } from '../../api/dynos/autosleep.ts';
 import { releaseUuid } from '../../api/ids.ts';
 import type { DynoResource } from '../../api/dynos/dyno.ts';
-import { checkFailure, describeCrash } from '../../api/outcomes/hopeless-dynos.ts';
+import { checkFailure, describeCrash } from './hopeless-dynos.ts';
 import { describeUnplaced } from '../../api/dynos/slot-dyno.ts';
-import { stepSteadiness, UNSEEN, type Steadiness } from '../../api/deploys/steadiness.ts';
+import { stepSteadiness, UNSEEN, type Steadiness } from './steadiness.ts';
 import type { LocalPeer } from '../../interfaces/local-peer.ts';
 import type { CommandOf } from '../../ledger/command.ts';
 import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
-import { isNews } from '../../ledger/releases/outcomes/decide-outcome.ts';
-import { outcomeOf, wantedFormation } from '../../ledger/releases/outcomes/outcome-of.ts';
-import type { Failure, Launch } from '../../ledger/releases/outcomes/outcome-types.ts';
+import { isNews } from '../records/decide-outcome.ts';
+import { outcomeOf, wantedFormation } from '../records/outcome-of.ts';
+import type { Failure, Launch } from '../records/outcome-types.ts';
 import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import type { Step } from '../../step.ts';
 import { nameApp } from '../../lib/text/name-app.ts';
-import { shownDynos } from './shown-dynos.ts';
+import { shownDynos } from '../../peer/dynos/shown-dynos.ts';
 import { DOWN_MS, EXPECTED_MS } from '../../monitoring/problems/alarm-rules.ts';
 import { isVariantComing } from './is-variant-coming.ts';
 import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
-import { awaitingPort, longStarts } from '../dynos/long-starts.ts';
+import { awaitingPort, longStarts } from '../../peer/dynos/long-starts.ts';
 import type { DynoFact } from '../../facts.ts';
-import { hasErrors } from '../../ledger/releases/outcomes/has-errors.ts';
+import { hasErrors } from '../records/has-errors.ts';
 import {
   isUnproven,
   judgeAnswers,
@@ -30,11 +30,11 @@ import {
   type Question,
   type Reply,
 } from './step-answers.ts';
-import { holdOf, lastLaunch } from '../../ledger/releases/outcomes/standing.ts';
-import { readyFallback } from '../../ledger/releases/outcomes/fallback.ts';
-import { asksNewDynos } from '../../ledger/releases/outcomes/must-answer.ts';
-import { planHold } from './plan-hold.ts';
-import { liveDynos } from './live-dynos.ts';
+import { holdOf, lastLaunch } from '../records/standing.ts';
+import { readyFallback } from '../records/fallback.ts';
+import { asksNewDynos } from '../records/must-answer.ts';
+import { planHold } from '../rule.ts';
+import { liveDynos } from '../../peer/dynos/live-dynos.ts';
 import { beginRetry, lacksService, stepRetry, type Retry } from './step-retry.ts';
 import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';
