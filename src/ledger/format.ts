@@ -1,5 +1,5 @@
 /** The version of the data that this agent writes: see `docs/internals/formats.md`. */
-export const FORMAT = 22;
+export const FORMAT = 23;
 /** The first version that dumps and restores the data of destroyed add-ons. */
 export const FORMAT_WITH_DUMPS = 2;
 /** The first version that deploys apps from connected repositories. */
@@ -131,3 +131,5 @@ export const FORMAT_WITH_MONITORS = 22;
 export const FORMAT_WITH_KNOCKS = 22;
 /** The first version that starts every dyno on the cluster's current stack, and renews that stack. */
 export const FORMAT_WITH_PATCHES = 22;
+/** The first version in which vars and scaling overrule the last live release, and a live release can have a warning. */
+export const FORMAT_WITH_LAST_WORD = 23;
