@@ -21,6 +21,7 @@ import type { Chores } from '../lib/chores/chores.ts';
 import { comingEnds, dueEnds } from '../../src/ledger/apps/trash/due-ends.ts';
 import type { AppEnd } from '../../src/ledger/apps/trash/trash-types.ts';
 import { haveUpgraded } from '../../src/upgraded.ts';
+import { imagesToReturnTo } from '../../src/ledger/cluster/stack-image.ts';
 import { FORMAT_WITH_PATCHES } from '../../src/ledger/format.ts';
 
 const COLLECT_EVERY_MS = 10 * 60_000;
@@ -131,7 +132,7 @@ export class Collector {
       blobsToRemove({
         me: loop.state.self,
         held,
-        inReach: new Set([...inReach, ...stacks, ...formers]),
+        inReach: new Set([...inReach, ...stacks, ...formers, ...imagesToReturnTo(loop.state.fold.view)]),
         successors: successorsOf(loop.state.fold.view, now - UNKNOWN_KEPT_MS),
         inUse,
         holders,

@@ -3,7 +3,7 @@ import { DEFAULT_STACK, NEWEST_STACK } from '../../src/stacks.ts';
 import { defineCommand } from '../lib/line/command.ts';
 import { formatAgo } from '../lib/print/time.ts';
 import { awaitStacks, printRuntimes } from '../lib/deploys/host-runtimes.ts';
-import { describeAppsBehind, describeUpdate } from '../lib/deploys/stack-updates.ts';
+import { describeAppBehind, describeAppsBehind, describeUpdate } from '../lib/deploys/stack-updates.ts';
 import type { Screen } from '../lib/print/screen.ts';
 
 export default defineCommand({
@@ -12,13 +12,18 @@ export default defineCommand({
     wait: { kind: 'boolean', summary: 'follow a build to its end; exit with 1 if it fails' },
   },
   details:
-    'On peers with Docker, dynos and builds run in containers based on the stack image. Build an image with `kith stack:build`, or upload one with `kith stack:import`. Peers then fetch it from each other. `kith stack:update` installs security fixes.',
+    'On peers with Docker, dynos and builds run in containers based on the stack image. Build an image with `kith stack:build`, or upload one with `kith stack:import`. Peers then fetch it from each other. `kith stack:update` installs security fixes, and `kith stack:hold` takes them back for one app.',
   async run({ api, screen, flags }) {
     if (flags.app !== undefined) {
       const { name, stack, build_stack } = await api.get(`/apps/${encodeURIComponent(flags.app)}`);
       const next = build_stack.name === stack.name ? '' : ` Its next build uses ${build_stack.name}.`;
       if (screen.isJson) screen.json({ stack, build_stack });
-      else screen.line(`⬢ ${name} has the stack ${stack.name}.${next}`);
+      else {
+        screen.line(`⬢ ${name} has the stack ${stack.name}.${next}`);
+        // Older agents lack this path.
+        const hold = await api.get(`/kith/apps/${name}/stack-hold`).catch(() => null);
+        if (hold?.behind?.state === 'held') screen.line(describeAppBehind(hold.behind));
+      }
       return 0;
     }
     const found = flags.wait ? await awaitStacks(api, screen) : await api.get('/kith/stacks');

@@ -121,6 +121,21 @@ export function appStep(remedy: AppRemedy): Step | null {
         needs: 'operate',
         run: () => api.delete(`/kith/apps/${app}/formation/${remedy.process}/pin`),
       };
+    case 'hold_stack':
+      return {
+        label: 'Go back to the former stack',
+        outcome: 'The dynos are being replaced. The tab Dynos shows how far that is.',
+        effect: `Kith replaces the dynos of ${app}, and one with a volume is down for a restart. The app then gets no security fixes until you end the hold.`,
+        needs: 'operate',
+        run: () => api.put(`/kith/apps/${app}/stack-hold`),
+      };
+    case 'end_stack_hold':
+      return {
+        label: 'End the hold',
+        effect: `${app} tries the current stack again. You can go back once more if it still does not work there.`,
+        needs: 'operate',
+        run: () => api.delete(`/kith/apps/${app}/stack-hold`),
+      };
     case 'reuse_connections':
       return {
         label: 'Reuse connections',

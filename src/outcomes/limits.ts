@@ -29,3 +29,6 @@ export const WORKER_PROVEN_MS = 5 * 60_000;
 export const AFTERMATH_MS = 3_600_000;
 /** A release that passes as a test dyno but fails in earnest must not come back for ever. */
 export const ROUNDS_MAX = 3;
+
+/** For how long new trouble is told with the stack that the app took before. Stacks move at night, and visitors come by day. */
+export const SUSPECTED_MS = 12 * 3_600_000;

@@ -405,6 +405,9 @@ admin          global          POST   /kith/stacks/order
 admin          global          POST   /kith/stacks/update
 admin          global          DELETE /kith/stacks/order
 deploy         read            GET    /kith/apps/:app/stacks/:stack/:arch
+view           read            GET    /kith/apps/:app/stack-hold
+operate        write           PUT    /kith/apps/:app/stack-hold
+operate        write           DELETE /kith/apps/:app/stack-hold
 admin          global          DELETE /kith/upgrade
 admin          global          GET    /kith/upgrade
 admin          global          PATCH  /kith/upgrade

@@ -5,6 +5,9 @@ import { runKith } from '../cli/run-kith.ts';
 import { tokenFor } from './callers.ts';
 import { at, startApi, type Harness } from './harness.ts';
 import { SLUG } from './slug.ts';
+import type { DynoFact } from '../../src/facts.ts';
+import type { BlobId } from '../../src/ids.ts';
+import { FORMAT_WITH_LAST_WORD } from '../../src/ledger/format.ts';
 import { FakeStack } from './fake-stack.ts';
 
 test("shows an uploaded stack with its size, its peers and the Docker Engine's state", async () => {
@@ -186,4 +189,71 @@ test('upgrade:finish warns that a named safeguard stays off', async () => {
   };
   expect(await warningWhen('on')).toBe('');
   expect(await warningWhen('off')).toContain('kith cluster:set patch-stacks=on');
+});
+
+const [FORMER, CURRENT] = ['a', 'b'].map((digit) => ({ id: digit.repeat(64) as BlobId, bytes: 1 }));
+
+/** An app with one web dyno, which has moved to the current image. */
+async function movedApp(api: Harness) {
+  const app = await api.deployedApp();
+  const write = (command: Parameters<typeof api.localPeer.write>[0]) =>
+    api.localPeer.write(command, { user: 'kith', request: null });
+  const stand = (footing: object) => {
+    const from = api.localPeer.view().apps.get(app)?.footings?.get('x64') ?? {};
+    write({ type: 'stack.footing', app, key: 'x64', from, footing });
+  };
+  const runOn = (root: BlobId | undefined, more: Parameters<typeof api.localPeer.announce>[0] = {}) => {
+    const dyno = { app, slot: `${app}/web.1`, type: 'web', index: 1, phase: 'up', crashes: 0, root };
+    api.localPeer.statuses.length = 0;
+    api.localPeer.announce({
+      runtime: 'docker',
+      format: FORMAT_WITH_LAST_WORD,
+      blobs: [FORMER!.id],
+      dynos: [dyno as DynoFact],
+      ...more,
+    });
+  };
+  write({ type: 'formation.scale', app, updates: [{ type: 'web', quantity: 1 }] });
+  write({ type: 'stack.set', name: 'kith/stack:bookworm', arch: 'x64', blob: CURRENT!.id, bytes: 1 });
+  stand({ proven: CURRENT, move: { from: FORMER, to: CURRENT!.id, at: 1, doneAt: 2 } });
+  runOn(CURRENT!.id);
+  return { app, write, stand, runOn };
+}
+
+test('stack:hold is done only once the dynos run on the former stack, and --off ends it', async () => {
+  await using api = await startApi({ stack: new FakeStack() });
+  const { runOn } = await movedApp(api);
+  const env = { KITH_HOST: api.url, KITH_TOKEN: tokenFor(api, 'ann@example.com') };
+  const kith = (line: string) => runKith(`${line} -a blog`.split(' '), { env });
+  const late = await kith('stack:hold --timeout 1s');
+  expect(late).toMatchObject({ status: 1, stderr: expect.stringContaining('The hold stays') });
+  expect(late.stderr).not.toContain('done');
+  runOn(FORMER!.id);
+  expect(await kith('stack:hold')).toMatchObject({
+    status: 0,
+    stderr: expect.stringMatching(/done[^]*no security fixes/),
+  });
+  expect((await kith('stack')).stdout).toContain('kith stack:hold --off -a blog');
+  expect((await kith('stack:hold --off')).stdout).toContain('takes the new stack at its next restart');
+  const events = (await kith('events')).stdout;
+  for (const line of ['Put the app on hold', 'Ended the hold']) expect(events).toContain(line);
+});
+
+test('a hold is refused with its reason if there is no stack to go back to', async () => {
+  await using api = await startApi({ stack: new FakeStack() });
+  const { app, write, stand, runOn } = await movedApp(api);
+  const refusal = async () => {
+    const { status, body } = await api.call('PUT', '/kith/apps/blog/stack-hold');
+    return `${status} ${at(body, 'message')}`;
+  };
+  runOn(CURRENT!.id, { format: FORMAT_WITH_LAST_WORD - 1 });
+  expect(await refusal()).toMatch(/^409 .*older agent/);
+  runOn(CURRENT!.id, { blobs: [] });
+  expect(await refusal()).toMatch(/^409 .*no host that is up has that image/);
+  stand({ proven: CURRENT });
+  expect(await refusal()).toMatch(/^409 .*no earlier stack/);
+  runOn(undefined, { runtime: 'process' });
+  expect(await refusal()).toMatch(/^409 .*do not run on one of the cluster's stack images/);
+  write({ type: 'release.deploy', app, slug: { ...SLUG, format: 'image' }, description: '' });
+  expect(await refusal()).toMatch(/^409 .*container image/);
 });

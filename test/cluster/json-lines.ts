@@ -312,6 +312,7 @@ export const WITHOUT_JSON: Readonly<Record<string, readonly string[]>> = {
     'volumes:unshare',
     'stack:build',
     'stack:cancel',
+    'stack:hold',
     'stack:import',
     'stack:update',
   ],

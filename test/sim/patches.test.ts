@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { AppId, ProcessType, VolumeId } from '../../src/ids.ts';
-import { formerStackImages } from '../../src/ledger/cluster/stack-image.ts';
+import { formerStackImages, imagesToReturnTo } from '../../src/ledger/cluster/stack-image.ts';
 import { FORMAT_WITH_PATCHES } from '../../src/ledger/format.ts';
 import { isOverdue, isStopHour } from '../../src/peer/patches/when-to-stop.ts';
 import { emptyFold } from '../../src/ledger/fold.ts';
@@ -11,6 +11,9 @@ import { IMAGE_FLAWS, SimPatches } from './sim-patches.ts';
 import { appsBehind } from '../../src/api/hosts/kith-stack.ts';
 import { heldStacks } from '../../src/monitoring/problems/checks/held-stacks.ts';
 import { alarmsIn } from '../../src/monitoring/problems/alarms.ts';
+import { listEvents } from '../../src/api/events/list-events.ts';
+import { vitalProblems } from '../../src/monitoring/problems/diagnose.ts';
+import { SUSPECTED_MS } from '../../src/outcomes/limits.ts';
 import { sightOf } from '../monitoring/problems/sights.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 
@@ -337,6 +340,175 @@ test.each(['crash', 'late', 'deaf'])(
     expect([patches.standing(stage.id), ...patches.images()]).toEqual(['held', 'first', 'first']);
   },
 );
+
+/** An app that is proven on `second`. */
+function moved(peers: number, web = 1, isOn = true): Shop {
+  const { stage, patches, id } = shop(peers, web, isOn);
+  patches.publish('second');
+  if (!isOn) restart(stage);
+  patches.reach(id, 'current');
+  patches.starts.length = 0;
+  return { stage, patches, id };
+}
+
+test('hosts keep one image to go back to', () => {
+  const { stage, patches, id } = moved(1);
+  const kept = () => new Set(imagesToReturnTo(stage.at.state.fold.view));
+  const first = kept();
+  patches.publish('third');
+  patches.reach(id, 'current');
+  expect([first.size, kept().size, first.isDisjointFrom(kept())]).toEqual([1, 1, true]);
+});
+
+test.for([true, false])("a person's hold lasts until a person ends it (patches: %s)", (isOn) => {
+  const { stage, patches, id } = moved(3, 2, isOn);
+  patches.hold(id);
+  expect([stage.gapMsMax, ...patches.images()]).toEqual([0, 'first', 'first', 'first']);
+  patches.publish('third');
+  for (const step of [
+    () => restart(stage),
+    () => stage.ship('good'),
+    () => reboot(stage, 'power-off'),
+    () => stage.hostOfWeb().crash('power-off'),
+  ]) {
+    step();
+    stage.run(2 * MINUTE);
+  }
+  expect(patches.starts.filter((start) => !start.endsWith('first'))).toEqual([]);
+  expect(stage.running()).toEqual(['web.1 good 2', 'web.2 good 2', 'worker.1 good 2']);
+  expect(heldStacks(stage.at.state.fold.view, stage.shop)).toMatchObject([
+    { message: expect.stringContaining('no security fixes'), remedy: { type: 'end_stack_hold' } },
+  ]);
+
+  for (const peer of stage.peers) if (!peer.isRunning()) peer.start();
+  stage.run(MINUTE);
+  stage.do(stage.at, { type: 'stack.hold', app: id, isOn: false });
+  if (!isOn) restart(stage);
+  patches.reach(id, 'current');
+  expect(patches.images()).toEqual(['third', 'third', 'third']);
+});
+
+test.each([5_000, 30_000])('a hold ends a trial that is under way (after %i ms)', (ms) => {
+  const { stage, patches, id } = shop(1);
+  patches.publish('second');
+  stage.run(ms);
+  const hadVisitors = patches.visited.has('second');
+  patches.hold(id, 20_000);
+  stage.run(5 * MINUTE);
+  expect([stage.gapMsMax, patches.visited.has('second')]).toEqual([0, hadVisitors]);
+  expect(patches.images()).toEqual(['first', 'first']);
+});
+
+test("a hold does not wait for the policy's hour", () => {
+  const { patches, id } = tryWithVolume('second');
+  patches.reach(id, 'current');
+  patches.hold(id);
+  expect(patches.images()).toEqual(['first']);
+});
+
+test('a hold does not wait while another app starts', () => {
+  const { stage, patches, id } = moved(1);
+  const blog = stage.deployed('blog', 1);
+  stage.run(MINUTE);
+  patches.flaw = 'deaf';
+  stage.do(stage.at, { type: 'formation.restart', app: blog, process: null, index: null });
+  stage.run(2_000);
+  patches.starts.length = 0;
+  stage.do(stage.at, { type: 'stack.hold', app: id, isOn: true });
+  stage.run(10_000);
+  expect(patches.starts).toEqual(['web.1 first']);
+});
+
+test('a database on hold goes back follower first, with one switch', () => {
+  const { stage, patches } = database();
+  patches.publish('second');
+  patches.reach(stage.id, 'current');
+  stage.untilSafe();
+  patches.starts.length = 0;
+  patches.hold(stage.id, 10 * MINUTE);
+  stage.untilSafe();
+  expect(patches.starts).toEqual(['server.2 first', 'server.2 first']);
+});
+
+test('trouble that begins soon after a move offers the hold, in the doctor, notifications and the timeline', () => {
+  const { stage, patches, id } = moved(1);
+  const offer = expect.stringContaining('`kith stack:hold -a shop`');
+  const sight = (laterMs = 0) =>
+    sightOf(stage.at.state.fold.view, peerStatusesIn(stage.at.state), {
+      now: stage.at.now().wall + laterMs,
+      errorRates: new Map([[id, { tag: 'failing', all: 20, errors: 20 }]]),
+    });
+  const remedy = (laterMs = 0) =>
+    vitalProblems(sight(laterMs)).find((each) => each.id === 'app_errors')?.remedy;
+  const begin = (from: number, number: number) => {
+    const about = { subject: `errors/${id}`, problem: 'app_errors', title: 'Errors', isError: true };
+    const where = { app: id, process: 'web', host: null, away: null };
+    const incident = { ...about, ...where, number, serial: 1, from, latestFrom: from, to: null, times: 1 };
+    stage.do(stage.at, { type: 'incident.record', incidents: [incident] });
+  };
+  const told = () =>
+    listEvents(
+      sight().view,
+      { reports: [], away: [] },
+      { user: 'ann@example.com', role: 'admin' },
+      { type: 'incident', limit: 1 },
+      sight().now,
+    )[0]?.message;
+
+  expect([remedy(), remedy(SUSPECTED_MS)]).toEqual([{ type: 'hold_stack', app: 'shop' }, undefined]);
+  expect(alarmsIn(sight(), null).find(({ subject }) => subject === `errors/${id}`)).toMatchObject({
+    notice: { text: offer },
+  });
+  begin(sight().now - HOUR, 1);
+  expect([remedy(), told()], 'it began before the move').toEqual([undefined, 'Errors']);
+  begin(sight().now, 2);
+  expect([remedy(SUSPECTED_MS)?.type, told()], 'it goes on').toEqual(['hold_stack', offer]);
+  stage.ship('good');
+  stage.reach('live');
+  begin(sight().now, 3);
+  expect(remedy(), 'it began after a release').toBeUndefined();
+  patches.hold(id);
+  expect(told()).toBe('Errors');
+});
+
+test("a person's hold wins over a record from the other side of a split", () => {
+  const { stage, patches, id } = shop(2);
+  patches.publish('second', stage.peers);
+  stage.run(30_000);
+  stage.split([stage.peer(0)]);
+  stage.run(MINUTE);
+  stage.do(stage.peer(0), { type: 'stack.hold', app: id, isOn: true });
+  stage.run(5 * MINUTE);
+  stage.heal();
+  stage.run(5 * MINUTE);
+  expect([patches.standing(id), ...patches.images()]).toEqual(['held', 'first', 'first']);
+});
+
+test.each(SEEDS)('an app on hold stays on its image through new images and faults (seed %i)', (seed) => {
+  const random = new Random(seed);
+  const stage = new FallbackStage(random.int(1, 3), {
+    seed,
+    web: 2,
+    kinds: KINDS.filter(() => random.chance(0.2)),
+  });
+  const patches = new SimPatches(stage);
+  patches.publish('second');
+  stage.run(random.between(1_000, 3 * MINUTE));
+  stage.do(stage.at, { type: 'stack.hold', app: stage.id, isOn: true });
+  stage.run(5_000);
+  stage.sim.faults.run(15_000);
+  for (let count = 0; count < 3; count += 1) {
+    if (stage.at.isRunning()) patches.publish(`good ${count}`);
+    stage.run(random.between(5_000, 2 * MINUTE));
+  }
+  stage.sim.faults.end();
+  stage.until(
+    'the dynos are back',
+    () => stage.running().length === 3 && patches.images().join() === 'first,first,first',
+    30 * MINUTE,
+  );
+  expect(patches.standing(stage.id)).toBe('held');
+});
 
 test.each(SEEDS)('an app ends on a good image after any bad images and faults (seed %i)', (seed) => {
   const random = new Random(seed);

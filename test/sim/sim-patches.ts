@@ -9,6 +9,8 @@ import { choiceHere } from '../../src/peer/patches/choose-root.ts';
 import { hasPatchWork } from '../../src/peer/patches/has-patch-work.ts';
 import { NO_PATCHES, type PatchMemory, type PatchReply } from '../../src/peer/patches/patch-work.ts';
 import { stepPatches } from '../../src/peer/patches/step-patches.ts';
+import { mustHaveWayBack, stackHoldResource } from '../../src/api/hosts/stack-hold.ts';
+import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
 import type { SimPeer } from './sim-peer.ts';
 import type { Stage } from './stage.ts';
@@ -94,6 +96,19 @@ export class SimPatches {
     this.#stage.do(this.#at, { type: 'protection.set', policy });
   }
 
+  /** Holds the app on its former image as a person does, and waits as `kith stack:hold` does. */
+  hold(app: AppId, withinMs = 120_000): void {
+    const look = () =>
+      [this.#at.state.fold.view, peerStatusesIn(this.#at.state), this.#stage.app(this.#at, app)] as const;
+    mustHaveWayBack(...look());
+    this.#stage.do(this.#at, { type: 'stack.hold', app, isOn: true });
+    const isBack = (): boolean => {
+      const { on_hold: isOn, waits_for: left } = stackHoldResource(...look());
+      return isOn && left.length === 0;
+    };
+    this.#stage.until('the dynos are back', isBack, withinMs);
+  }
+
   standing(app: AppId): string {
     return stackStanding(this.#at.state.fold.view, this.#stage.app(this.#at, app));
   }
@@ -174,10 +189,12 @@ export class SimPatches {
     const lives = [...state.dynos.values()];
     const holds = lives.flatMap(({ dyno, slot }) => {
       const hold = choiceHere(state, slot)?.hold;
-      const key = `${name} ${run} ${slot.app} ${hold?.image} ${hold?.mark}`;
+      const key = `${name} ${run} ${slot.app} ${hold?.image} ${hold?.mark} ${choiceHere(state, slot)?.wanted.id}`;
       const isNew = this.#seen.has(key) && !this.#seen.has(dyno);
       assert(
-        !isNew || hold === undefined || hold.image !== slot.root,
+        !isNew ||
+          hold === undefined ||
+          (hold.isAsked ? slot.root === choiceHere(state, slot)?.wanted.id : hold.image !== slot.root),
         `${name} chose an image that is held back`,
       );
       return [key, dyno];

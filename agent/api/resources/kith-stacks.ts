@@ -32,7 +32,12 @@ import {
   neededStack,
 } from '../../../src/deploys/stack/stack-order.ts';
 import { isRenewalDue, renewerOf } from '../../../src/deploys/stack/plan-renewal.ts';
-import { FORMAT_WITH_PATCHES } from '../../../src/ledger/format.ts';
+import {
+  mustHaveWayBack,
+  stackHoldResource,
+  type StackHoldResource,
+} from '../../../src/api/hosts/stack-hold.ts';
+import { FORMAT_WITH_LAST_WORD, FORMAT_WITH_PATCHES } from '../../../src/ledger/format.ts';
 import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';
 import { replicate } from './slugs.ts';
@@ -50,6 +55,9 @@ export const stackRoutes = [
     await cancelUpdates(request);
     return ok(await resource(request));
   }),
+  route(stackEndpoints.holdInfo, (request) => ok(holdResource(request))),
+  route(stackEndpoints.hold, (request) => setHold(request, true)),
+  route(stackEndpoints.endHold, (request) => setHold(request, false)),
 ];
 
 /** Detect the architecture from the file. */
@@ -93,6 +101,18 @@ async function update(
   for (const { arch, blob } of images)
     await request.command({ type: 'stack.check', arch, blob, event: { tag: 'asked' } });
   return accepted(await resource(request));
+}
+
+async function setHold(request: ApiRequest, isOn: boolean): Promise<Reply<StackHoldResource>> {
+  const app = request.app();
+  request.mustHaveUpgraded(FORMAT_WITH_LAST_WORD, 'holds on a former stack');
+  if (isOn) mustHaveWayBack(request.view(), request.peers(), app);
+  await request.command({ type: 'stack.hold', app: app.id, isOn });
+  return accepted(holdResource(request));
+}
+
+function holdResource(request: ApiRequest): StackHoldResource {
+  return stackHoldResource(request.view(), request.peers(), request.app());
 }
 
 async function cancelUpdates(request: ApiRequest): Promise<void> {

@@ -1,4 +1,4 @@
-import type { StacksResource } from '../../../src/api/hosts/kith-stack.ts';
+import type { AppBehind, StacksResource } from '../../../src/api/hosts/kith-stack.ts';
 import type { PackageList } from '../../../src/ledger/cluster/cluster-types.ts';
 import { STACKS } from '../../../src/stacks.ts';
 
@@ -31,11 +31,15 @@ function listOf({ count, first }: PackageList): string {
 }
 
 export function describeAppsBehind({ apps_behind = [] }: StacksResource): readonly string[] {
-  return apps_behind.map(({ name, state, reason }) => {
-    const restart = `kith ps:restart -a ${name}`;
-    if (state === 'held') return `⬢ ${name} stays on the former stack: ${reason}. To try again: ${restart}`;
-    if (state === 'updating') return `⬢ ${name} is taking the new stack.`;
-    const when = state === 'manual' ? 'its next restart' : "the protection policy's hour";
-    return `⬢ ${name} takes the new stack at ${when}. To do it now: ${restart}`;
-  });
+  return apps_behind.map(describeAppBehind);
+}
+
+export function describeAppBehind({ name, state, reason, on_hold: isOnHold }: AppBehind): string {
+  const restart = `kith ps:restart -a ${name}`;
+  if (isOnHold)
+    return `⬢ ${name} is on hold on a former stack, and gets no security fixes. To end that: kith stack:hold --off -a ${name}`;
+  if (state === 'held') return `⬢ ${name} stays on the former stack: ${reason}. To try again: ${restart}`;
+  if (state === 'updating') return `⬢ ${name} is taking the new stack.`;
+  const when = state === 'manual' ? 'its next restart' : "the protection policy's hour";
+  return `⬢ ${name} takes the new stack at ${when}. To do it now: ${restart}`;
 }

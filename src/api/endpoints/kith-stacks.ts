@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { del, get, json, post, put } from '../endpoint.ts';
 import type { StacksResource } from '../hosts/kith-stack.ts';
+import type { StackHoldResource } from '../hosts/stack-hold.ts';
 
 export const stackEndpoints = {
   list: get('/kith/stacks', { title: 'List stack images', needs: 'user', result: json<StacksResource>() }),
@@ -35,6 +36,23 @@ export const stackEndpoints = {
     title: 'Stop building the stack',
     needs: 'admin',
     result: json<StacksResource>(),
+  }),
+  holdInfo: get('/kith/apps/:app/stack-hold', {
+    title: 'Show whether an app is on hold on its former stack',
+    needs: 'view',
+    result: json<StackHoldResource>(),
+  }),
+  hold: put('/kith/apps/:app/stack-hold', {
+    title: 'Put an app back on its former stack, and hold it there',
+    needs: 'operate',
+    status: 202,
+    result: json<StackHoldResource>(),
+  }),
+  endHold: del('/kith/apps/:app/stack-hold', {
+    title: 'Let an app take the current stack again',
+    needs: 'operate',
+    status: 202,
+    result: json<StackHoldResource>(),
   }),
   /** A `.tar.zst` of the root file system. The app's dynos can read the same files. */
   archive: get('/kith/apps/:app/stacks/:stack/:arch', {

@@ -6,6 +6,7 @@ import { digest } from '../../ledger/codec.ts';
 import type { Incident } from '../../ledger/events/event-types.ts';
 import { incidentKey } from '../../ledger/events/incidents-in.ts';
 import type { View } from '../../ledger/view.ts';
+import { newStackNote } from '../../monitoring/problems/after-new-stack.ts';
 import type { Clue } from '../../monitoring/problems/problem-types.ts';
 import type { EventResource } from '../monitoring/event.ts';
 import { peerRef } from '../peer-names.ts';
@@ -53,6 +54,10 @@ export function tellIncident(
 ): ToldIncident {
   const { problem, title, isError, host, from, latestFrom, to, times } = incident;
   const app = appRef(view, incident.app);
+  const note =
+    incident.app === null || incident.away !== null
+      ? ''
+      : newStackNote(view, view.apps.get(incident.app), problem, from);
   const addons = problem === 'database_down' && incident.app !== null ? databases.get(incident.app) : [];
   return {
     ...incident,
@@ -65,7 +70,7 @@ export function tellIncident(
       at: isoTime(from),
       type: 'incident',
       level: isError ? 'error' : 'warning',
-      message: title,
+      message: title + note,
       app,
       user: null,
       incident: { problem, ended_at: to === null ? null : isoTime(to), times },
@@ -83,6 +88,7 @@ export function tellFailure(view: View, failure: Failure): ToldIncident {
   const host = job !== undefined && process === type ? null : failure.host;
   const where = host === null ? '' : ` on ${peerRef(view, host).name}`;
   const atFirst = first === undefined || first.text === text ? '' : `. The first time, it ${first.text}`;
+  const note = newStackNote(view, view.apps.get(app), problem, firstAt);
   const loopFrom = steadyFrom(firstAt, lastAt, count);
   return {
     problem,
@@ -100,7 +106,7 @@ export function tellFailure(view: View, failure: Failure): ToldIncident {
       at: isoTime(firstAt),
       type: 'incident',
       level: isOfDatabase ? 'warning' : 'error',
-      message: isOfDatabase ? `Its database ${text}` : `${name}${where} ${text}${atFirst}`,
+      message: isOfDatabase ? `Its database ${text}` : `${name}${where} ${text}${atFirst}${note}`,
       app: appRef(view, app),
       user: null,
       incident: {

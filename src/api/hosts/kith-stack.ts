@@ -28,6 +28,8 @@ export type AppBehind = {
   readonly state: 'updating' | 'scheduled' | 'manual' | 'held';
   /** How it failed on the image that is held back. */
   readonly reason: string | null;
+  /** Present if a person has asked for the hold. Only a person ends it. */
+  readonly on_hold?: true;
 };
 
 /** The stack images in the ledger, and the state of the responding peer's Docker Engine. */
@@ -109,8 +111,9 @@ export function appsBehind(
     .map((app): AppBehind => {
       const { name } = app;
       const choices = choicesOf(view, app);
-      const [reason = null] = choices.flatMap(({ hold }) => hold?.reason ?? []);
-      if (reason !== null) return { name, state: 'held', reason };
+      const [hold] = choices.flatMap((each) => each.hold ?? []);
+      const reason = hold?.reason ?? null;
+      if (hold !== undefined) return { name, state: 'held', reason, ...(hold.isAsked && { on_hold: true }) };
       const dynos = peers.flatMap(
         ({ verdict, facts }) => (verdict === 'alive' && facts && dynosByApp(facts).get(app.id)) || [],
       );

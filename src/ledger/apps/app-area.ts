@@ -5,7 +5,7 @@ import type { AppBody, AppCommand } from './app-types.ts';
 import { createApp, setBuildpacks, setGiven, setLayout, updateApp } from './decide-app.ts';
 import { restartFormation, scaleFormation, setAutosleep } from './decide-formation.ts';
 import { appFolds } from './fold-app.ts';
-import { setFooting, setPin, setSingleton } from './decide-placement.ts';
+import { holdStack, setFooting, setPin, setSingleton } from './decide-placement.ts';
 import { destroyApp, destroyProject, purgeApps, recordEnds, restoreApps } from './trash/decide-trash.ts';
 
 export const appArea: Area<AppBody, AppCommand> = {
@@ -36,6 +36,7 @@ export const appArea: Area<AppBody, AppCommand> = {
     'formation.singleton': { home: atApp, decide: setSingleton },
     'formation.pin': { home: atApp, decide: setPin },
     'stack.footing': { home: atApp, decide: setFooting },
+    'stack.hold': { home: atApp, decide: holdStack },
     'layout.set': { home: atApp, decide: setLayout },
     'buildpacks.set': { home: atApp, decide: setBuildpacks },
   },

@@ -67,7 +67,22 @@ export const appBodies: BodySchemas<AppBody> = {
     footing: z.object({
       proven: z.object({ id: blob, bytes: count }).exactOptional(),
       earlier: blob.exactOptional(),
-      held: z.object({ image: blob, mark: text(64), reason: text(1_000) }).exactOptional(),
+      held: z
+        .object({
+          image: blob,
+          mark: text(64),
+          reason: text(1_000),
+          isAsked: z.literal(true).exactOptional(),
+        })
+        .exactOptional(),
+      move: z
+        .object({
+          from: z.object({ id: blob, bytes: count }),
+          to: blob,
+          at: z.number(),
+          doneAt: z.number().exactOptional(),
+        })
+        .exactOptional(),
       waitsSince: z.number().exactOptional(),
       missed: blob.exactOptional(),
     }),

@@ -41,7 +41,7 @@ import type { Recent } from '../releases/recent.ts';
 import type { Layout } from './layout.ts';
 import type { Fate, TrashBody, TrashCommand } from './trash/trash-types.ts';
 import type { Given, GivenChanges } from '../given.ts';
-import type { Footing, FootingBody, FootingCommand } from './footing.ts';
+import type { Footing, FootingBody, FootingCommand, StackHoldCommand } from './footing.ts';
 
 /** Ops for an app's own settings and its formation. */
 export type AppBody =
@@ -133,6 +133,7 @@ export type AppCommand =
   | { readonly type: 'app.given'; readonly app: AppId; readonly given: GivenChanges }
   | TrashCommand
   | FootingCommand
+  | StackHoldCommand
   /** Changes the app's owner. The previous owner becomes a collaborator. */
   | { readonly type: 'app.transfer'; readonly app: AppId; readonly to: UserEmail }
   | {

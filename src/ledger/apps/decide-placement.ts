@@ -9,6 +9,8 @@ import { mustMember } from '../volumes/decide-volume.ts';
 import { mustApp } from './decide-app.ts';
 import { mountedBy } from '../volumes/shares.ts';
 import { writerOf } from '../volumes/holders.ts';
+import { choicesOf, wayBack } from '../cluster/stack-image.ts';
+import type { Footing } from './footing.ts';
 
 export function setSingleton(
   fold: Fold,
@@ -57,6 +59,23 @@ export function setPin(
 export function mustHaveDynos(type: string, what: string): void {
   if (type === RELEASE_TYPE)
     throw new PlatformError('invalid_params', `${what}: it runs once, before each release`);
+}
+
+export function holdStack(fold: Fold, { app: id, isOn }: CommandOf<'stack.hold'>): readonly OpDraft[] {
+  const { app } = mustApp(fold, id);
+  const set = (key: string, from: Footing, footing: Footing): readonly OpDraft[] =>
+    setFooting(fold, { type: 'stack.footing', app: id, key, from, footing });
+  if (!isOn)
+    return [...(app.footings ?? [])].flatMap(([key, from]) =>
+      from.held === undefined ? [] : set(key, from, { ...(from.proven && { proven: from.proven }) }),
+    );
+  return choicesOf(fold.view, app).flatMap((choice) => {
+    const { key, current, hold, footing } = choice;
+    const proven = wayBack(choice);
+    if (proven === undefined || hold?.isAsked === true) return [];
+    const held = { image: current.id, mark: '', reason: 'it is on hold', isAsked: true } as const;
+    return set(key, footing, { proven, held });
+  });
 }
 
 export function setFooting(

@@ -52,7 +52,12 @@ export const appFolds: Folds<AppBody> = {
   'formation.singleton': (app, op, { type, on }) =>
     app.change('singletons', type, (before) => writtenBy(op, before, on)),
   'stack.footing': (app, op, { key, footing }) =>
-    app.change('footings', key, (before) => writtenBy(op, before, footing)),
+    // A person's hold wins over what a host has recorded without having seen it.
+    app.change('footings', key, (before) =>
+      writtenBy(op, before, footing).toSorted(
+        (a, b) => Number(b.value.held?.isAsked ?? false) - Number(a.value.held?.isAsked ?? false),
+      ),
+    ),
   'formation.pin': (app, op, { type, pin }) =>
     app.change('pins', type, (before) => writtenBy(op, before, pin)),
   'buildpacks.set': (app, op, { buildpacks }) =>

@@ -4,7 +4,7 @@ import { archOfKey, DEFAULT_STACK, findStack, isOwnStack, stackKey } from '../..
 import type { App } from '../apps/app-types.ts';
 import type { Release, SlugRef } from '../releases/release-types.ts';
 import type { View } from '../view.ts';
-import type { Footing, StackHold } from '../apps/footing.ts';
+import type { Footing, StackHold, StackMove } from '../apps/footing.ts';
 import { currentRelease } from '../releases/current-release.ts';
 import { releasesInUse } from '../releases/releases-in-use.ts';
 import { slugOn } from '../releases/variants.ts';
@@ -47,7 +47,8 @@ export function choiceOf(view: View, app: App, slug: StackedSlug, arch: string):
   const { held, proven = builtOn(slug) } = footing;
   const former =
     proven === undefined || proven.id === current.id ? undefined : { id: proven.id, bytes: proven.bytes };
-  const hold = former && held?.image === current.id && held.mark === retryMark(app) ? held : undefined;
+  const isHeld = held?.isAsked ?? (held?.image === current.id && held.mark === retryMark(app));
+  const hold = former && isHeld ? held : undefined;
   const wanted = (hold && former) ?? current;
   const isSettled = proven?.id === wanted.id && footing.waitsSince === undefined;
   return { key, current, setAt: stack.setAt, former, hold, wanted, footing, isSettled };
@@ -67,6 +68,23 @@ export function choicesOf(
   });
 }
 
+/** The app's move to the current image, once it has begun. */
+export function moveOf({ footing: { move }, current }: StackChoice): StackMove | undefined {
+  return move?.to === current.id ? move : undefined;
+}
+
+/** The image that a person's hold puts the app on. */
+export function wayBack(choice: StackChoice): StackImage | undefined {
+  return choice.former ?? moveOf(choice)?.from;
+}
+
+/** Hosts keep the files of these images, but do not keep them unpacked, and no backup has them. */
+export function imagesToReturnTo(view: View): readonly BlobId[] {
+  return [...view.apps.values()]
+    .flatMap((app) => choicesOf(view, app))
+    .flatMap((choice) => moveOf(choice)?.from.id ?? []);
+}
+
 /** Changes whenever a start of the app may get another image. */
 export function stackImagesOf(view: View, id: AppId): string {
   const app = view.apps.get(id);
@@ -81,6 +99,11 @@ export function retryMark(app: App): string {
 /** Whether Kith replaces dynos only to give them the stack's current image. */
 export function isPatching(view: View, key: string): boolean {
   return view.safeguards.has('patch-stacks') || view.stacks.get(key)?.check?.isAsked === true;
+}
+
+/** Whether Kith replaces a dyno that does not run on the wanted image. */
+export function isEnforced(view: View, { key, hold }: StackChoice): boolean {
+  return hold?.isAsked === true || isPatching(view, key);
 }
 
 /**

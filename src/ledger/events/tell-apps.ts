@@ -110,8 +110,13 @@ export const APP_TELLERS = {
     change`Restarted ${type ?? 'all dynos'}${index === null ? '' : `.${index}`}`,
   'formation.autosleep': () => change`Changed when the app sleeps`,
   'formation.singleton': ({ type, on }) => change`${turned(on)} the singleton rule for ${type}`,
-  'stack.footing': ({ footing: { held, earlier, waitsSince, missed } }) => {
-    if (waitsSince !== undefined || missed !== undefined) return null;
+  'stack.footing': ({ footing: { held, earlier, move, waitsSince, missed } }, { actor }) => {
+    if (actor !== undefined)
+      return held === undefined
+        ? change`Ended the hold on the former stack`
+        : tell('change', 'warning')`Put the app on hold on its former stack`;
+    if (waitsSince !== undefined || missed !== undefined || held?.isAsked === true) return null;
+    if (move !== undefined && move.doneAt === undefined) return null;
     if (held !== undefined) return tell('update', 'warning')`Held the new stack back`;
     return earlier === undefined ? null : tell('update')`Took the new stack`;
   },

@@ -1,6 +1,7 @@
 import { liveApps } from '../../api/app.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { View } from '../../ledger/view.ts';
+import { withNewStacks } from './after-new-stack.ts';
 import { causesFirst } from './causes.ts';
 import { linkProblems } from './checks/access.ts';
 import { appOutages, dynoProblems } from './checks/apps.ts';
@@ -69,7 +70,7 @@ export function diagnose(sight: OwnSight, examinations: readonly Examination[]):
     ...examinedProblems(view, statuses, examinations),
     ...runtimeProblems(view, hostRuntimes(view, statuses)),
     ...addressProblems(view, statuses),
-    ...dynoProblems(view, statuses, sight.unplaced, now, sight.looks),
+    ...withNewStacks(sight, dynoProblems(view, statuses, sight.unplaced, now, sight.looks)),
     ...variantProblems(view, statuses),
     ...rolloutProblems(view, statuses, now),
     ...ignoredFeatures(view, statuses),
@@ -118,7 +119,10 @@ export function vitalProblems(sight: OwnSight): readonly Problem[] {
     ...serverProblems(view, statuses, servers, sight.scripts, sight.looks),
     ...liveCopyProblems(view, statuses),
     ...backupProblems(view, statuses, servers),
-    ...liveApps(view).flatMap((app) => [...appOutages(sight, app), ...releaseProblems(app)]),
+    ...liveApps(view).flatMap((app) => [
+      ...withNewStacks(sight, [...appOutages(sight, app)]),
+      ...releaseProblems(app),
+    ]),
     ...liveApps(view).flatMap((app) => [...unfinishedUpdates(sight, app), ...heldStacks(view, app)]),
     ...recordedEvents(view, statuses),
   ]);
@@ -135,7 +139,7 @@ export function problemsByApp(sight: OwnSight): ReadonlyMap<string | undefined, 
   const { view, statuses, unplaced, now } = sight;
   const all = [
     ...vitalProblems(sight),
-    ...dynoProblems(view, statuses, unplaced, now),
+    ...withNewStacks(sight, dynoProblems(view, statuses, unplaced, now)),
     ...routingProblems(view),
   ];
   return Map.groupBy(markHarm(all), ({ app, involves }) => app ?? involves?.app);

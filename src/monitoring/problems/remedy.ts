@@ -34,6 +34,8 @@ export type AppRemedy = { readonly app: string } & (
         | 'update_image'
         | 'add_address'
         | 'reuse_connections'
+        | 'hold_stack'
+        | 'end_stack_hold'
         | 'leave_group';
     }
   | { readonly type: 'start_process' | 'unpin' | 'close_port'; readonly process: string }

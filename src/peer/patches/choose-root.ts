@@ -118,7 +118,7 @@ export function awaitsFollower(state: PeerState, app: App, slot: WantedSlot): bo
     const choice = choiceAt(state, dyno);
     return (
       choice !== undefined &&
-      (dyno.root !== choice.current.id || dyno.phase !== 'up' || dyno.trial === 'trying')
+      (dyno.root !== choice.wanted.id || dyno.phase !== 'up' || dyno.trial === 'trying')
     );
   });
 }
@@ -156,6 +156,8 @@ export function withRoot(
 function rootOf(state: PeerState, slot: WantedSlot, choice: StackChoice, isPlanned: boolean): BlobId {
   const { view } = state.fold;
   const { wanted, former, footing, key } = choice;
+  // A start waits for the download, because any other image may be one that the person has ruled out.
+  if (choice.hold?.isAsked === true) return wanted.id;
   const app = view.apps.get(slot.app);
   const built = slot.stack === undefined ? undefined : slot.layers[0];
   const mustStay =

@@ -1,4 +1,4 @@
-import { choicesOf, isPatching, type StackChoice } from '../../ledger/cluster/stack-image.ts';
+import { choicesOf, isEnforced, type StackChoice } from '../../ledger/cluster/stack-image.ts';
 import type { View } from '../../ledger/view.ts';
 import { remembered } from '../../lib/collections/remembered.ts';
 import type { PeerState } from '../state.ts';
@@ -23,7 +23,7 @@ export function hasPatchWork(state: PeerState): boolean {
       if (trial !== undefined) return true;
       const choice = choiceHere(state, slot);
       if (choice === undefined) return false;
-      return slot.root === choice.wanted.id ? !choice.isSettled : isPatching(view, choice.key);
+      return slot.root === choice.wanted.id ? !choice.isSettled : isEnforced(view, choice);
     })
   );
 }

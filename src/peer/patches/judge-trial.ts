@@ -24,6 +24,10 @@ export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): 
   const { state, steadyMs } = work;
   const app = state.fold.view.apps.get(life.slot.app);
   const choice = choiceHere(state, life.slot);
+  if (choice?.hold?.isAsked === true && life.slot.root !== choice.wanted.id) {
+    if (life.state.tag !== 'up' && life.state.tag !== 'starting') return;
+    return tell(work, life, trial.isHidden === true ? { tag: 'stop' } : { tag: 'trial', trial: null });
+  }
   if (life.state.tag === 'starting' && trial.stage === 'trying' && app !== undefined)
     limitStart(work, app, life);
   if (life.state.tag !== 'up') return;

@@ -8,7 +8,8 @@
  *    dyno serves, the new one counts as starting until it has passed (`judge-trial.ts`).
  * 3. After a failure, the slot starts on the former image. If it works there, the app's footing holds the new image back.
  *    Otherwise nothing is blamed.
- * 4. Once all dynos have passed, the footing names the new image, and the former one may be removed.
+ * 4. Once all dynos have passed, the footing names the new image. Only the former one's file stays, until the next image.
+ * 5. A person may hold the app on the former image. Its dynos then return at once, and before those of other apps move.
  *
  * The way back in step 3 needs no op and no other host.
  */
@@ -19,8 +20,8 @@ import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import { isClockSet } from '../../dynos/schedule/schedule.ts';
 import type { DynoFact } from '../../facts.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
-import { choicesOf, isPatching, type StackChoice } from '../../ledger/cluster/stack-image.ts';
-import { FORMAT_WITH_PATCHES } from '../../ledger/format.ts';
+import { choicesOf, isEnforced, moveOf, type StackChoice } from '../../ledger/cluster/stack-image.ts';
+import { FORMAT_WITH_LAST_WORD, FORMAT_WITH_PATCHES } from '../../ledger/format.ts';
 import { replicatedFor } from '../../ledger/volumes/roles.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { isGoodAnswer } from '../../lib/reports/answer-status.ts';
@@ -93,7 +94,7 @@ export function stepPatches(
 
 /** Records that the app has proven the image. An app that misses two images in a row gives up its former one too. */
 function settle(work: PatchWork, app: App, choice: StackChoice): void {
-  const { state, peers } = work;
+  const { state, peers, now } = work;
   const { key, current, wanted, former, hold, footing } = choice;
   const all = dynosOf(work, app);
   const rooted = all
@@ -108,13 +109,22 @@ function settle(work: PatchWork, app: App, choice: StackChoice): void {
     hold === undefined
       ? { proven: current, ...(former && { earlier: former.id }) }
       : { proven: wanted, held: hold };
+  const move =
+    former !== undefined && hold === undefined && haveUpgraded(peers, FORMAT_WITH_LAST_WORD)
+      ? (moveOf(choice) ?? { from: former, to: current.id, at: now.wall })
+      : undefined;
   // A dyno from an older agent may wait for its hour without naming an image.
   if (footing.waitsSince !== undefined && former === undefined && all.some(({ root }) => root === undefined))
     return;
   if (isComplete && rooted.length > 0 && rooted.every(isDone)) {
-    if (rooted.some(({ peer }) => peer === state.self)) record(work, app.id, choice, proven);
+    if (rooted.some(({ peer }) => peer === state.self))
+      record(work, app.id, choice, { ...proven, ...(move && { move: { ...move, doneAt: now.wall } }) });
     return;
   }
+  const hasMoved = ({ peer, root, phase }: LiveDyno): boolean =>
+    peer === state.self && root === current.id && phase === 'up';
+  if (move !== undefined && move !== footing.move && rooted.some(hasMoved))
+    return record(work, app.id, choice, { ...footing, move });
   if (former === undefined || hold !== undefined || footing.missed === current.id) return;
   if (rooted.some((dyno) => dyno.crashes < BROKEN_CRASHES && !isDone(dyno))) return;
   // Its dynos may be on a host that is away.
@@ -126,9 +136,13 @@ function settle(work: PatchWork, app: App, choice: StackChoice): void {
 function cycleNext(work: PatchWork): void {
   const { state, now } = work;
   const due = outdatedHere(work).filter((each) => isDue(work, each) && hasTurn(work, each));
-  if (due.length === 0 || holdsUp(work, dynoFacts(state.dynos).dynos)) return;
-  for (const outdated of due) {
-    const { life, choice } = outdated;
+  for (const outdated of due.sort((a, b) => Number(isAsked(b)) - Number(isAsked(a)))) {
+    const { life, app, choice } = outdated;
+    const before = dynoFacts(state.dynos).dynos.filter((dyno) => !isAsked(outdated) || dyno.app === app.id);
+    if (holdsUp(work, before)) {
+      if (isAsked(outdated)) continue;
+      return;
+    }
     const image = choice.wanted.id;
     // The way back must be ready too.
     const slots = onEachRoot(state, life.slot).filter(
@@ -165,7 +179,7 @@ function outdatedHere({ state }: PatchWork): readonly Outdated[] {
       app === undefined ||
       choice === undefined ||
       slot.root === choice.wanted.id ||
-      !isPatching(view, choice.key)
+      !isEnforced(view, choice)
     )
       return [];
     if (life.state.tag !== 'up' || life.isCycling || life.trial !== undefined || isTestDyno(slot)) return [];
@@ -180,15 +194,21 @@ function outdatedHere({ state }: PatchWork): readonly Outdated[] {
   });
 }
 
-function isDue(work: PatchWork, { life, app, choice }: Outdated): boolean {
+function isAsked({ choice }: Outdated): boolean {
+  return choice.hold?.isAsked === true;
+}
+
+function isDue(work: PatchWork, outdated: Outdated): boolean {
+  const { life, app, choice } = outdated;
   const { state, now } = work;
   const { view } = state.fold;
   const attempt = work.before.attempts.get(life.slot.slot);
   const last = attempt?.image === choice.wanted.id ? attempt : undefined;
+  const hasPaused = last === undefined || now.mono - last.at >= backOffMs(AGAIN, last.count, NO_JITTER);
+  if (isAsked(outdated)) return hasPaused && mayLeaveSeat(work, outdated, true);
   // A dyno that keeps crashing would do so on the new image too.
   if (life.crashes > 1 && now.mono - life.launchedAt.mono < AGAIN.firstMs) return false;
-  if (!stopsFirst(life.slot))
-    return last === undefined || now.mono - last.at >= backOffMs(AGAIN, last.count, NO_JITTER);
+  if (!stopsFirst(life.slot)) return hasPaused;
   const { waitsSince = 0 } = choice.footing;
   // The record only moves back, so that two clocks cannot fight over it.
   if (isClockSet(now.wall) && (!isClockSet(waitsSince) || waitsSince > now.wall + AGAIN.maxMs))
@@ -198,11 +218,21 @@ function isDue(work: PatchWork, { life, app, choice }: Outdated): boolean {
   const isLate = isOverdue(view, since, now.wall);
   if (!isStopHour(view, Math.min(since, choice.setAt), now.wall) && !(isLate && last === undefined))
     return false;
+  return mayLeaveSeat(work, outdated, isLate);
+}
+
+/**
+ * A database's follower goes first. True for any other dyno.
+ * @param isLate a primary no longer waits for a follower that is away
+ */
+function mayLeaveSeat(work: PatchWork, outdated: Outdated, isLate: boolean): boolean {
+  const { life, app, choice } = outdated;
+  const { state } = work;
   const roles = replicatedFor(app, life.slot.type)?.roles;
   if (roles?.follower == null) return true;
-  work.next.isBusy = !isLate || work.next.isBusy;
+  work.next.isBusy = !isLate || isAsked(outdated) || work.next.isBusy;
   if (roles.primary.peer !== state.self) return life.replica?.state === 'streaming';
-  if (choice.hold === undefined && awaitsFollower(state, app, life.slot)) return false;
+  if ((choice.hold === undefined || isAsked(outdated)) && awaitsFollower(state, app, life.slot)) return false;
   const follower = dynosOf(work, app).find(({ peer }) => peer === roles.follower?.peer);
   return follower === undefined ? isLate : roles.isInSync && follower.trial === undefined;
 }

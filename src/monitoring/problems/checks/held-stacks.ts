@@ -6,6 +6,7 @@ import { problem } from '../problem.ts';
 
 export function heldStacks(view: View, app: App): readonly Problem[] {
   if (app.footings === undefined || stackStanding(view, app) !== 'held') return [];
-  const [why = ''] = choicesOf(view, app).flatMap(({ hold }) => hold?.reason ?? []);
-  return [problem('stack_held_back', { app: app.name, id: app.id, why })];
+  const [hold] = choicesOf(view, app).flatMap((choice) => choice.hold ?? []);
+  const given = { app: app.name, id: app.id, why: hold?.reason ?? '', isAsked: hold?.isAsked === true };
+  return [problem('stack_held_back', given)];
 }

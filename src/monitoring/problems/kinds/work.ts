@@ -76,11 +76,17 @@ export const WORK_KINDS = {
     subject: 'app',
     severity: 'warning',
     alarm: { event: 'update.failed', topic: 'held-stack', holdMs: 0 },
-    describe: ({ app, id, why }: Given<'app' | 'id' | 'why'>) => ({
+    describe: ({ app, id, why, isAsked }: Given<'app' | 'id' | 'why', { isAsked?: boolean }>) => ({
       about: id,
       what: `"${app}" failed on the new stack, and stays on the former one`,
       why,
       hint: `It lacks the newest security fixes. See \`kith logs -a ${app}\`. The next stack or deploy tries again, and so does \`kith ps:restart -a ${app}\``,
+      ...(isAsked === true && {
+        what: `"${app}" is on hold on a former stack`,
+        why: 'it gets no security fixes',
+        hint: `A deploy, a restart or a newer stack does not end the hold. Once the app is ready for the current stack, run \`kith stack:hold --off -a ${app}\``,
+        remedy: { type: 'end_stack_hold', app },
+      }),
     }),
   },
   repository_failing: {
