@@ -32,6 +32,8 @@ export type DynoFact = {
   readonly port: number | null;
   /** Consecutive crashes of this slot on this peer. */
   readonly crashes: number;
+  /** The last of them was an exit with status 0. Absent for web dynos, which must keep running. */
+  readonly hasEnded?: true;
   /** The dyno is a day old or on an old stack image, and is being replaced by a new one of the same generation. */
   readonly cycling?: true;
   /** The stack image that it runs on. Absent if the host supplies the system, or the image is unknown. */
@@ -40,7 +42,7 @@ export type DynoFact = {
   readonly trial?: string;
   /** The `StartDelay` of a dyno that is not up yet. Newer peers may report other values. */
   readonly delay?: string;
-  /** How a web dyno of an unproven release has answered its host's request for `/`. */
+  /** Whether a web dyno of an unproven release has answered its host's request for `/` well enough for visitors. */
   readonly answer?: 'good' | 'bad';
   /** The `Excuse` for which it keeps running although it fails its health check. Newer peers may report other values. */
   readonly excuse?: string;

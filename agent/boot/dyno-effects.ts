@@ -1,5 +1,7 @@
 import { join } from 'node:path';
 import type { DynoEffect, DynoLife } from '../../src/dynos/life/types.ts';
+import type { DynoId } from '../../src/ids.ts';
+import { isGoodAnswer } from '../../src/lib/reports/answer-status.ts';
 import { Prober } from '../dynos/health/prober.ts';
 import { UnprovenDynos } from '../dynos/health/unproven-dynos.ts';
 import type { DynoManager } from '../peer/dyno-manager.ts';
@@ -29,21 +31,28 @@ export function performDynoEffects(agent: AgentContext & HostServices, dynos: Dy
     if (closing.aborted) return;
     loop.dispatch({ tag: 'dyno', dyno: life.dyno, event: { tag: 'probed', index: effect.index, outcome } });
   };
-  const ask = async ({ dyno }: DynoLife, afterMs: number): Promise<void> => {
+  const ask = async ({ dyno }: DynoLife, { afterMs, old }: DynoEffect & { tag: 'ask' }): Promise<void> => {
     // A derived signal, because Node warns about many listeners on one.
     const signal = AbortSignal.any([closing]);
+    const statusOf = async (id: DynoId | undefined): Promise<number | null> => {
+      const page = id === undefined ? null : frontPageOf(agent, id);
+      return page && (await frontPageStatus(page, signal));
+    };
     let status: number | null = null;
+    let oldStatus: number | null = null;
     try {
       await pause(afterMs, signal);
-      const page = frontPageOf(agent, dyno);
-      status = page && (await frontPageStatus(page, signal));
+      const ofOld = statusOf(old).catch(() => null);
+      status = await statusOf(dyno);
+      if (status !== null && !isGoodAnswer(status)) oldStatus = await ofOld;
     } finally {
-      if (!closing.aborted) loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'answered', status } });
+      if (!closing.aborted)
+        loop.dispatch({ tag: 'dyno', dyno, event: { tag: 'answered', status, oldStatus } });
     }
   };
   loop.perform('dyno', ({ life, effect }) => {
     if (effect.tag === 'probe') tasks.run('run health check', () => probe(life, effect));
-    else if (effect.tag === 'ask') tasks.run('ask new dyno', () => ask(life, effect.afterMs));
+    else if (effect.tag === 'ask') tasks.run('ask new dyno', () => ask(life, effect));
     else if (effect.tag !== 'saveHealth') dynos.perform(life, effect);
     else if (effect.isHealthy) {
       unproven.delete(life.dyno);

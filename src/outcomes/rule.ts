@@ -1,10 +1,28 @@
-/* Decides what follows from a release's failure. `src/outcomes/records/fallback.ts` has the whole rule. */
+/*
+ * The rule for a release that does not work. The owner's last word wins.
+ *
+ * 1. Bad code. If new code cannot stay up, or fails where the old code answers well, the last live code runs again
+ *    (`records/fallback.ts`). It never runs on files that newer code may have changed. A process type that the owner
+ *    has scaled to zero comes back only with the newest release (`records/resumed.ts`).
+ * 2. A var reaches the code that serves, without that code's release command. Code that is held back still gets its
+ *    try with the var (`records/stand-in.ts`).
+ * 3. Web decides about new config. In an app without it, any type that stays up does. If it cannot stay up, or fails
+ *    where the old config answers well, the old config serves on. If it works, no type goes back. A 503 after a change
+ *    of config is the owner's order, except in a rollout to sites (`answers.ts`). Add-ons' vars are always current.
+ * 4. Evidence is from now. Kith asks the old dyno too (`judge/old-answers.ts`), and time without visitors proves
+ *    nothing. A new worker that crashes at every start goes back, even after the release was live
+ *    (`judge/late-crashes.ts`). One that ends with status 0, as the old one did, has not failed (`judge/habits.ts`).
+ * 5. Kith tells the rest, with the command that overrules it or goes back (`judge/aftermath.ts`).
+ *
+ * One peer gathers the evidence (`judge/step-launch.ts`), this file decides what follows from a failure, and `records/`
+ * reads the result from the ledger. `limits.ts` has the numbers, also for stack patches, updates and sites.
+ */
 import { misfitOf } from '../dynos/placement/eligible.ts';
 import type { WantedSlot } from '../dynos/placement/types.ts';
 import { knownSlots } from '../dynos/placement/wanted.ts';
 import { FORMAT_WITH_FALLBACKS } from '../ledger/format.ts';
 import { isInReach } from '../ledger/reach.ts';
-import { endangersData, fallbackOf, withFallbackCurrent } from './records/fallback.ts';
+import { endangersData, fallbackOf, isConfigChange, withFallbackCurrent } from './records/fallback.ts';
 import { isHeldForErrors, servesWeb } from './records/must-answer.ts';
 import { wantedFormation, outcomeOf } from './records/outcome-of.ts';
 import type { Failure, Hold } from './records/outcome-types.ts';
@@ -16,10 +34,11 @@ import { liveDynos, type LiveDyno } from '../peer/dynos/live-dynos.ts';
 import type { AnswerSight } from './judge/step-answers.ts';
 import { longStarts } from '../peer/dynos/long-starts.ts';
 import { LONG_START_MS } from '../dynos/life/timeouts.ts';
-import { DOUBT_FACTOR } from './limits.ts';
+import { DOUBT_FACTOR, ROUNDS_MAX } from './limits.ts';
+import type { Habits } from './judge/habits.ts';
+import { isBarred } from './records/resumed.ts';
 
-/** A release that passes as a test dyno but fails with visitors must not come back for ever. */
-const ROUNDS_MAX = 3;
+/** How long a failed worker's record waits for the web dynos to show whether they work. */
 const WAIT_MS_MAX = 5 * 60_000;
 
 export type Evidence = {
@@ -28,6 +47,7 @@ export type Evidence = {
   readonly crashed: string | undefined;
   /** Whether something that the app needs was away meanwhile. */
   readonly isExcused: boolean;
+  readonly habits: Habits;
   readonly watchedMs: number;
   /** For how long each dyno of the release has been up, by its id. */
   readonly upMs: (dyno: string) => number;
@@ -67,9 +87,13 @@ export function planHold(sight: AnswerSight, evidence: Evidence): Hold | 'wait' 
   if (isErring && !isHeldForErrors(view, app, release)) return { round, stage: 'accepted', type: 'web' };
   const type = isErring ? 'web' : (crashed ?? (serves ? undefined : stuckType(sight, fallback, failure)));
   if (type === undefined) return stay;
-  if (type !== 'web' && servesWeb(app, release) && (serves || mayServe) && isNoBetter(sight, fallback, type))
+  const hasWeb = servesWeb(app, release);
+  const othersDecide = isConfigChange(release, fallback)
+    ? hasWeb || serves || mayServe
+    : hasWeb && (serves || mayServe) && isNoBetter(sight, evidence, fallback, type);
+  if (type !== 'web' && othersDecide)
     return serves || watchedMs > WAIT_MS_MAX ? { ...stay, isTolerated: true } : 'wait';
-  if (endangersData(app, fallback)) return stay;
+  if (endangersData(app, fallback) || isBarred(app, type, fallback)) return stay;
   if (failure.cause !== 'crash' && mayFinishStart(sight, type, watchedMs))
     return { round, stage: 'trying', type };
   if (round >= ROUNDS_MAX) return { round, stage: 'ended', type };
@@ -92,7 +116,7 @@ function lookAtTypes({ view, app, release, peers, steadyMs }: AnswerSight, { upM
   const isSteady = (dyno: LiveDyno): boolean =>
     dyno.release === release.id &&
     upMs(dyno.dyno) >= steadyMs * (dyno.crashes > 0 ? DOUBT_FACTOR : 1) &&
-    (dyno.type !== 'web' || isSound(view, app, { ...dyno, crashes: 0 }));
+    (dyno.type !== 'web' || isSound(view, app, dyno));
   const all = liveDynos(app, peers);
   const main = servesWeb(app, release) ? all.filter(({ type }) => type === 'web') : all;
   return {
@@ -106,12 +130,18 @@ function lookAtTypes({ view, app, release, peers, steadyMs }: AnswerSight, { upM
 }
 
 /** Whether a return would gain nothing for this type, or send visitors to what is broken or was rolled back from. */
-function isNoBetter({ app, release }: AnswerSight, fallback: Release, type: string): boolean {
+function isNoBetter(
+  { app, release }: AnswerSight,
+  { habits, isExcused }: Evidence,
+  fallback: Release,
+  type: string,
+): boolean {
   const cause = outcomeOf(app, fallback)?.cause;
   return (
     release.cause === 'rollback' ||
     holdOf(release)?.isTolerated === true ||
     cause === 'errors' ||
+    (habits.get(type) === 'crashes' && !isExcused) ||
     ((cause === 'crash' || cause === 'health_check') && holdOf(fallback)?.type === type)
   );
 }

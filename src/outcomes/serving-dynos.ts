@@ -37,13 +37,15 @@ export function withoutStandbys<Dyno extends WebDyno>(
   return web.filter((dyno) => !isJudged(dyno) || (sound.includes(dyno) && isNewest(dyno)));
 }
 
-/** Whether nothing speaks against a web dyno. One of an unproven release must not have crashed, and may have to answer. */
-export function isSound(view: View, app: App, { release, crashes, answer }: WebDyno): boolean {
+/**
+ * Whether nothing speaks against a web dyno. One of an unproven release may have to answer first. A crash
+ * does not keep visitors away, because they may have caused it, and a dyno without them would pass.
+ */
+export function isSound(view: View, app: App, { release, answer }: WebDyno): boolean {
   const own = app.releases.get(release);
   // Its host may know of a release before this one does.
   if (own === undefined) return answer === 'good';
   if (own.number <= (provenRelease(app)?.number ?? Infinity)) return true;
-  if (crashes > 0) return false;
   // A worker's failure says nothing against the web dynos, which serve until they are replaced.
   if (standingOf(own) === 'held') return holdOf(own)?.type !== 'web' && answer !== 'bad';
   return answer === undefined ? !isAsked(view, app) : answer === 'good';

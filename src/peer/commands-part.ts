@@ -17,7 +17,9 @@ import { vectorOf, type Vector } from '../ledger/author-logs.ts';
 import { digest } from '../ledger/codec.ts';
 import type { Command, CommandContext, CommandResult } from '../ledger/command.ts';
 import { decide } from '../ledger/decide.ts';
-import { FORMAT, FORMAT_WITH_NEARNESS } from '../ledger/format.ts';
+import { FORMAT, FORMAT_WITH_LAST_WORD, FORMAT_WITH_NEARNESS } from '../ledger/format.ts';
+import { haveUpgraded } from '../upgraded.ts';
+import { peerStatusesIn } from './peer-statuses.ts';
 import { homeKey } from '../ledger/home.ts';
 import { copyText, REMOVED } from '../lib/reports/removed.ts';
 import { mayBelong, STANDING_WAIT_MS } from './boot-part.ts';
@@ -122,7 +124,8 @@ function commit(work: Work, { id, command, context }: Pick<Write, 'id' | 'comman
 export function write(work: Work, command: Command, context: CommandContext): CommandResult {
   const outdated = whyOutdated(work.state);
   if (outdated !== null) return { ok: false, error: outdated };
-  const decision = decide(work.state.fold, work.state.logs, command, context);
+  const hasLastWord = haveUpgraded(peerStatusesIn(work.state), FORMAT_WITH_LAST_WORD);
+  const decision = decide(work.state.fold, work.state.logs, command, { ...context, hasLastWord });
   if (!decision.ok) return decision;
   if (decision.repeats !== null) return { ok: true, ops: [decision.repeats] };
   if (decision.drafts.length === 0) return { ok: true, ops: [] };

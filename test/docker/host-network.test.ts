@@ -274,6 +274,7 @@ describe.for([
   if (user === 'root')
     test('a process dyno follows a replaced file and a symlink', async () => {
       await call('shutdown');
+      await setResolver(`nameserver ${NEW}`);
       await call('open', 'process');
       dyno = await start();
       await untilAsks(dyno, NEW);

@@ -148,7 +148,7 @@ export class FallbackStage extends Stage {
   #reply(question: Question): Reply {
     if (question.type === 'read') return { type: 'read', lines: [] };
     const life = this.#processOf(question.dyno);
-    return { type: 'ask', status: life === undefined ? null : this.#statusOf(life) };
+    return { type: question.type, status: life === undefined ? null : this.#statusOf(life) };
   }
 
   #look(peer: SimPeer, before: Parameters<typeof judgeLaunches>[2], gapMs: number): void {

@@ -142,7 +142,7 @@ test('Kith stops trying after an hour, and has written two ops', () => {
   expect([stage.lives().length, stage.at.duties]).toEqual([2, []]);
 });
 
-test('a release that passes only as a test dyno is tried three more times', () => {
+test('a release that passes only as a test dyno is not tried again', () => {
   const stage = new FallbackStage(1);
   stage.at.runtime.onStart = ({ slot, dyno }) => {
     if (slot.command === 'late 2' && slot.type === 'web' && !isTestDyno(slot))
@@ -150,7 +150,7 @@ test('a release that passes only as a test dyno is tried three more times', () =
   };
   stage.ship('late');
   stage.reach('ended');
-  expect([holdOf(stage.newest)?.round, stage.running()]).toEqual([3, FIRST]);
+  expect([holdOf(stage.newest)?.round, stage.running()]).toEqual([0, FIRST]);
 });
 
 test('an app sleeps after a bad release, and wakes with the last live one', () => {
@@ -179,7 +179,7 @@ test('the daily restart keeps the last live release', () => {
   expect([stage.running(), stage.lives().filter(({ dyno }) => old.includes(dyno))]).toEqual([FIRST, []]);
 });
 
-test('a singleton goes back without a twin, and gets one more attempt, and another after a fault', () => {
+test('a singleton goes back without a twin, and gets another attempt only after a fault', () => {
   const stage = new FallbackStage(3);
   stage.do(stage.at, { type: 'formation.singleton', app: stage.id, process: WORKER, on: true });
   stage.run(60_000);
@@ -200,7 +200,7 @@ test('a singleton goes back without a twin, and gets one more attempt, and anoth
   stage.run(300_000);
   stage.isMended = true;
   stage.run(300_000);
-  expect([stage.running(), holdOf(stage.newest)?.round]).toEqual([FIRST, 1]);
+  expect([stage.running(), holdOf(stage.newest)?.round]).toEqual([FIRST, 0]);
   for (let crashes = 0; crashes < 2; crashes += 1) {
     for (const { runtime, life } of workers()) runtime.crash(life.dyno);
     stage.run(3_000);

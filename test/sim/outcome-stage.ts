@@ -40,7 +40,8 @@ export class OutcomeStage extends Stage {
   lookEveryMs = 100;
   /** What Kith's own requests get. */
   status: number | null = 200;
-  readonly questions = { ask: 0, read: 0 };
+  oldStatus: number | null = 200;
+  readonly questions = { ask: 0, askOld: 0, read: 0 };
   readonly #lines: RouterLine[] = [];
   readonly #live = new Set<string>();
 
@@ -77,7 +78,7 @@ export class OutcomeStage extends Stage {
   #reply(question: Question): Reply {
     this.questions[question.type] += 1;
     if (question.type === 'read') return { type: 'read', lines: this.#lines.slice(-VISITS_PER_READ) };
-    return { type: 'ask', status: this.status };
+    return { type: question.type, status: question.type === 'ask' ? this.status : this.oldStatus };
   }
 
   #outcome(peer: SimPeer): string {
@@ -109,7 +110,7 @@ export class OutcomeStage extends Stage {
 type Watched = { readonly duty: Duty; readonly watch: LaunchWatch; readonly replies: readonly Reply[] };
 
 const answerWell = ({ type }: Question): Reply =>
-  type === 'ask' ? { type, status: 200 } : { type, lines: [] };
+  type === 'read' ? { type, lines: [] } : { type, status: 200 };
 
 /** Performs the peer's duties to watch releases. Returns the watches for the next call. */
 export function judgeLaunches(

@@ -2,6 +2,8 @@ import { expect, test } from 'vitest';
 import { Random } from './random.ts';
 import type { App } from '../../src/ledger/apps/app-types.ts';
 import { judgeAnswers, NO_ANSWERS } from '../../src/outcomes/judge/step-answers.ts';
+import { releaseProblems } from '../../src/monitoring/problems/checks/work.ts';
+import { warningOf } from '../../src/outcomes/records/outcome-of.ts';
 import { OutcomeStage } from './outcome-stage.ts';
 import { SILENCE } from '../../src/lib/reports/answer-status.ts';
 
@@ -124,14 +126,14 @@ function answering(first: number | null, { peers = 1, seed = 1, isChecked = true
   stage.do(peer, { type: 'safeguard.set', changes: { 'check-releases': isChecked } });
   stage.reach('live', 15_000);
   const change = (status: number | null): void => {
-    stage.status = status;
-    stage.set(peer, stage.id, 'VERSION', stage.release(peer).number);
+    [stage.oldStatus, stage.status] = [stage.status, status];
+    stage.deploy(peer, stage.id, stage.release(peer).label);
     stage.reach('pending', 5_000);
   };
   return { stage, peer, change };
 }
 
-test('a healthy release costs one request and one op, and is then left alone', () => {
+test('a healthy release costs one request to each dyno and one op, and is then left alone', () => {
   const { stage, peer, change } = answering(200, { peers: 3 });
   stage.visit({ '/': 200 }, 3);
   stage.questions.ask = 0;
@@ -140,7 +142,7 @@ test('a healthy release costs one request and one op, and is then left alone', (
   expect(stage.outcomes()).toEqual(['live']);
   const { read } = stage.questions;
   stage.visit({ '/': 500 }, 60);
-  expect(stage.questions).toEqual({ ask: 1, read });
+  expect(stage.questions).toEqual({ ask: 1, askOld: 1, read });
   expect(stage.release(peer).launches).toHaveLength(1);
 });
 
@@ -225,16 +227,62 @@ test.each([true, false])(
   },
 );
 
-test.each<Record<string, number>>([{ '/a': 500, '/a?b': 500 }, { '/old': 500, '/new': 500 }, { '/': 503 }])(
-  'visits like %o cause nothing',
-  (pages) => {
-    const { stage, peer, change } = answering(200, { isChecked: false });
-    stage.visit({ '/': 200, '/a': 200, '/a?b': 200, '/old': 500 }, 1);
-    change(200);
-    stage.visit(pages, 90);
-    expect(stage.release(peer).launches).toEqual([{ isCanary: false, failure: null }]);
-  },
-);
+test.each<[Record<string, number>, string | undefined]>([
+  [{ '/a': 500, '/a?b': 500 }, 'Visitors get 500 from /a, which worked before'],
+  [{ '/': 503 }, 'Visitors get 503 from /, which worked before'],
+  [{ '/a': 404, '/': 200 }, 'Visitors get 404 from /a, which worked before'],
+  [{ '/reset/k3y': 500 }, 'Visitors get 500 from /reset/*, which worked before'],
+  [{ '/old': 500, '/new': 500 }, undefined],
+  [{ '/app.js': 404, '/reset/k3y': 404, '/scan': 404 }, undefined],
+])('visits like %o fail nothing, and the warning is: %s', (pages, reason) => {
+  const { stage, peer, change } = answering(200, { isChecked: false });
+  const warning = () => warningOf(stage.app(peer, stage.id), stage.release(peer))?.reason;
+  const before = { '/': 200, '/a': 200, '/a?b': 200, '/app.js': 200, '/reset/k3y': 200 };
+  stage.visit({ ...before, '/old': 500 }, 1);
+  change(200);
+  stage.visit(pages, 90);
+  expect([stage.outcomes(), warning()]).toEqual([['live'], reason]);
+  stage.visit(before, 60);
+  expect([warning(), peer.duties]).toEqual([undefined, []]);
+});
+
+test('a front page that turns into a 404 is told, also after a change of config, until a day has passed', () => {
+  const { stage, peer, change } = answering(200);
+  const problems = () => releaseProblems(stage.app(peer, stage.id));
+  change(404);
+  stage.reach('live', 15_000);
+  expect(problems()).toMatchObject([
+    { id: 'release_suspect', hint: expect.stringContaining('kith rollback') },
+  ]);
+  stage.oldStatus = 404;
+  stage.set(peer, stage.id, 'OTHER', 1);
+  stage.run(15_000);
+  expect(problems()).toHaveLength(1);
+  stage.lookEveryMs = 600_000;
+  stage.run(25 * 3_600_000);
+  expect(problems()).toEqual([]);
+});
+
+test.each([
+  [500, 500, 'live'],
+  [500, 503, 'live'],
+  [503, 503, 'live'],
+  [503, 500, 'failed errors'],
+])('if the old dyno now gives %i and the new one %i, the release is %s', (old, status, outcome) => {
+  const { stage, change } = answering(200);
+  stage.status = old;
+  change(status);
+  stage.reach(outcome, 40_000);
+  expect(stage.outcomes()).toEqual([outcome]);
+});
+
+test("if the old dyno has stopped first, its last visitor's answer counts", () => {
+  const { stage, change } = answering(200);
+  stage.visit({ '/': 500 }, 1);
+  stage.status = null;
+  change(500);
+  expect(stage.reach('live', 15_000)).toBeGreaterThan(0);
+});
 
 test('connections that a dyno closes count as errors of visitors, after the time to warm up', () => {
   const { stage, change } = answering(200, { isChecked: false });

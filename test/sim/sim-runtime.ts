@@ -102,6 +102,11 @@ export class SimRuntime {
     }));
   }
 
+  #oldStatus(dyno: DynoId | undefined): number | null {
+    const life = dyno && this.processes.get(dyno)?.life;
+    return life ? this.statusOf(life) : null;
+  }
+
   perform(life: DynoLife, effect: DynoEffect, holders: readonly PeerId[]): void {
     switch (effect.tag) {
       case 'fetchSlug':
@@ -115,7 +120,11 @@ export class SimRuntime {
         break;
       case 'ask':
         this.#clock.after(effect.afterMs + 20, () =>
-          this.#report(life.dyno, { tag: 'answered', status: this.statusOf(life) }),
+          this.#report(life.dyno, {
+            tag: 'answered',
+            status: this.statusOf(life),
+            oldStatus: this.#oldStatus(effect.old),
+          }),
         );
         break;
       case 'saveHealth':

@@ -4,10 +4,11 @@ import type { Logs } from '../../../src/interfaces/logs.ts';
 import type { Duty } from '../../../src/ledger/duty.ts';
 import { releaseOfDuty } from '../../../src/outcomes/records/launch-duties.ts';
 import { outcomeOf } from '../../../src/outcomes/records/outcome-of.ts';
-import { awaitsVisitors, type Question, type Reply } from '../../../src/outcomes/judge/step-answers.ts';
+import type { Question, Reply } from '../../../src/outcomes/judge/step-answers.ts';
 import {
   beginWatch,
   keepsWatching,
+  mayRest,
   stepLaunch,
   type LaunchWatch,
 } from '../../../src/outcomes/judge/step-launch.ts';
@@ -28,7 +29,7 @@ type Parts = {
   readonly closing: AbortSignal;
 };
 
-/** The worker of a `launch` duty. It outlasts the duty while a live release has yet to show that it answers. */
+/** The worker of a `launch` duty. It outlasts the duty while a live release has yet to show that it answers and stays up. */
 export async function judgeLaunch(parts: Parts, duty: Duty, signal: AbortSignal): Promise<void> {
   const {
     localPeer,
@@ -52,14 +53,15 @@ export async function judgeLaunch(parts: Parts, duty: Duty, signal: AbortSignal)
       if (effect.type === 'release.outcome') await localPeer.command(effect, BY_KITH);
       else void replyTo(parts, found.app.id, effect).then((reply) => replies.push(reply));
     }
-    const waitMs = pauseMs({ ...watch, beganAt }, signal.aborted);
+    const isLive = signal.aborted || outcomeOf(found.app, found.release)?.state === 'live';
+    const waitMs = pauseMs({ ...watch, beganAt }, isLive);
     // The log is read between two rests, so that the visit which ended the first one counts.
     const reads = watch.answers.reads?.count;
-    const mayRest = waitMs === LOOKS.liveMs && effects.length === 0 && reads !== readsAtRest;
-    if (mayRest && keepsWatching(watch, sight) && awaitsVisitors(watch.answers, sight)) {
+    const isQuiet = waitMs === LOOKS.liveMs && effects.length === 0 && reads !== readsAtRest;
+    if (isQuiet && mayRest(watch, sight)) {
       readsAtRest = reads;
       await restWhileLive(parts, duty, (over) => parts.visitors.untilNews(found.app, over));
-    } else if (signal.aborted) await restWhileLive(parts, duty, (over) => pause(waitMs, over));
+    } else if (isLive) await restWhileLive(parts, duty, (over) => pause(waitMs, over));
     else await pause(waitMs, closing);
   }
 }
@@ -92,8 +94,8 @@ function pauseMs({ beganAt, launchingAt, lookedAt }: LaunchWatch, isLive: boolea
 
 /** Never rejects. */
 async function replyTo({ logs, askFrontPage }: Parts, app: AppId, question: Question): Promise<Reply> {
-  if (question.type === 'ask')
-    return { type: 'ask', status: await askFrontPage(question.peer, question.dyno) };
+  if (question.type !== 'read')
+    return { type: question.type, status: await askFrontPage(question.peer, question.dyno) };
   const found = await logs
     .recent(app, VISITS_PER_READ, { source: 'heroku', process: 'router' })
     .catch(() => null);

@@ -7,14 +7,14 @@ import { serve } from '../../lib/peer-service/serve.ts';
 import type { PeerService } from '../../lib/peer-service/service.ts';
 import { askDyno, readStart, type HttpTarget } from './probe-http.ts';
 import { unlessLate } from '../../lib/waiting/unless-late.ts';
-import { SILENCE } from '../../../src/lib/reports/answer-status.ts';
+import { REDIRECT_LOOP, SILENCE } from '../../../src/lib/reports/answer-status.ts';
 
 /** As long as the router waits, because an error often follows a timeout inside the app. */
 const ANSWER_MS = 30_000;
 const TRAVEL_MS = 5_000;
 /** The body may be an endless stream. */
 const BODY_MS = 500;
-const REDIRECTS_MAX = 3;
+const REDIRECTS_MAX = 6;
 
 const service: PeerService<{ readonly dyno: string }, { readonly status: number | null }> = {
   name: 'front-page',
@@ -23,7 +23,12 @@ const service: PeerService<{ readonly dyno: string }, { readonly status: number 
 };
 
 /** `url` is the app's address for visitors, because many programs refuse other hostnames. */
-export type FrontPage = { readonly target: HttpTarget; readonly url: string };
+export type FrontPage = {
+  readonly target: HttpTarget;
+  readonly url: string;
+  /** Whether visitors reach the app at this hostname too. */
+  readonly isOwn?: (hostname: string) => boolean;
+};
 
 /** Lets all peers ask this host's web dynos for `/`. Returns the way to ask any dyno, which gives null if it cannot ask. */
 export function shareFrontPages(
@@ -46,9 +51,9 @@ export function shareFrontPages(
     );
 }
 
-/** Follows redirects within the app, such as to a login page. It connects only to the dyno. */
+/** Follows redirects within the app, such as to `www` or to a login page. It connects only to the dyno. */
 export async function frontPageStatus(
-  { target, url }: FrontPage,
+  { target, url, isOwn }: FrontPage,
   closing: AbortSignal,
 ): Promise<number | null> {
   const deadline = performance.now() + ANSWER_MS;
@@ -80,8 +85,8 @@ export async function frontPageStatus(
     const { status, location } = answer;
     const next =
       status >= 300 && status < 400 && location !== undefined ? URL.parse(location, page.href) : null;
-    if (next?.hostname !== page.hostname || next.href === page.href || redirects === REDIRECTS_MAX)
-      return status;
+    if (next === null || (next.hostname !== page.hostname && isOwn?.(next.hostname) !== true)) return status;
+    if (next.href === page.href || redirects === REDIRECTS_MAX) return REDIRECT_LOOP;
     page = next;
   }
 }

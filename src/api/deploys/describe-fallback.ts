@@ -60,8 +60,15 @@ export function fallbackStory(release: FailedRelease): FallbackStory | null {
       ),
       step('rollback', `To run ${former} on the files as they are`, `rollback ${former} --code-only`),
     );
+  const resumed = (fallback.except ?? []).map(
+    (type) => `${type} was scaled to zero, so it does not go back to ${former} by itself`,
+  );
   if (fallback.state === 'ready')
-    return tell([`Kith is still trying ${label}. The last live release is ${former}`], logs, rollback);
+    return tell(
+      [`Kith is still trying ${label}. The last live release is ${former}`, ...resumed],
+      logs,
+      rollback,
+    );
   const serves = fallback.current ? [`${former} still serves`] : [];
   if (outcome.cause === 'release_command')
     return tell(serves, step('output', 'See why', `releases:output ${label}`), retry);
@@ -69,6 +76,7 @@ export function fallbackStory(release: FailedRelease): FallbackStory | null {
   return tell(
     [
       `${former} still serves, and ${label} is held back`,
+      ...resumed,
       fallback.may_retry
         ? `Kith may try ${label} again by itself, in case the fault passes`
         : `Kith has stopped trying ${label}`,

@@ -1,6 +1,8 @@
 import type { App } from '../../ledger/apps/app-types.ts';
-import { endangersData, fallbackOf, retriedRelease } from '../../outcomes/records/fallback.ts';
-import { standingOf } from '../../outcomes/records/standing.ts';
+import { endangersData, fallbackOf, hasSameCode, heldRelease } from '../../outcomes/records/fallback.ts';
+import { currentRelease } from '../../ledger/releases/current-release.ts';
+import { barredTypes } from '../../outcomes/records/resumed.ts';
+import { holdOf, standingOf } from '../../outcomes/records/standing.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import { releaseUuid } from '../ids.ts';
 import { isUndeployed } from '../../outcomes/records/is-undeployed.ts';
@@ -18,6 +20,8 @@ export type FallbackResource = {
   readonly current?: true;
   /** Present with `kept` while Kith may still try the new release again by itself. */
   readonly may_retry?: true;
+  /** The process types that do not return to this release, because they were scaled to zero since. */
+  readonly except?: readonly string[];
 };
 
 export function fallbackFields(app: App, release: Release): { readonly fallback?: FallbackResource } {
@@ -25,12 +29,23 @@ export function fallbackFields(app: App, release: Release): { readonly fallback?
   const isKept = standing === 'held' || release.status === 'failed';
   // A release stays in spite of a crash if the app has a volume.
   const isOpen = standing === 'unproven' || isUndeployed(app, release);
-  const isTried = isOpen && (release.id === app.current || release.status === 'pending');
-  const found = isKept || isTried ? fallbackOf(app, release) : undefined;
+  const isTried =
+    isOpen && ([app.current, app.heldBack].includes(release.id) || release.status === 'pending');
+  // A stand-in carries the fallback's code on, and the release after it the held code.
+  const isRepeated = standing === 'held' && hasSameCode(release, heldRelease(app));
+  const standIn = isRepeated && currentRelease(app)?.standsIn !== undefined ? currentRelease(app) : undefined;
+  const found = isKept || isTried ? (standIn ?? fallbackOf(app, release)) : undefined;
   if (found === undefined) return {};
-  const ref = { id: releaseUuid(found.id), version: found.number, label: found.label };
+  const except = release.status === 'succeeded' ? barredTypes(app, found) : [];
+  const ref = {
+    id: releaseUuid(found.id),
+    version: found.number,
+    label: found.label,
+    ...(except.length > 0 && { except }),
+  };
   if (!isKept) return { fallback: { ...ref, state: endangersData(app, found) ? 'unsafe' : 'ready' } };
-  const mayRetry = retriedRelease(app)?.id === release.id;
+  const last = standIn === undefined ? release : (heldRelease(app) ?? release);
+  const mayRetry = last.id === app.heldBack && holdOf(last)?.stage !== 'ended';
   return {
     fallback: {
       ...ref,

@@ -11,8 +11,8 @@ import { releaseUuid } from '../ids.ts';
 import { slugIdOf } from './slug.ts';
 import { isoTime } from '../time.ts';
 import { compareReleases, newestReleases } from '../../ledger/releases/release-history.ts';
-import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
-import type { Outcome } from '../../outcomes/records/outcome-types.ts';
+import { outcomeOf, warningOf } from '../../outcomes/records/outcome-of.ts';
+import type { Outcome, Warning } from '../../outcomes/records/outcome-types.ts';
 import { awaitsAnswer } from '../../outcomes/records/must-answer.ts';
 import { officeLabelsOf } from '../../sites/apps/deployed.ts';
 import { fallbackFields, type FallbackResource } from './fallback.ts';
@@ -47,6 +47,10 @@ export type ReleaseResource = {
   readonly inherits_code?: true;
   /** Kith extension, present if the release has failed and has never taken over from the last live one. */
   readonly never_served?: true;
+  /** Kith extension, present if the release gives new config vars to the serving code while newer code is held back. */
+  readonly stands_in?: true;
+  /** Kith extension, present while a live release looks broken in a way that Kith leaves to its owner. */
+  readonly warning?: Pick<Warning, 'cause' | 'reason'>;
   readonly current: boolean;
   /** Kith extension, present while the release is on trial. */
   readonly canary?: { readonly percent: number };
@@ -79,6 +83,7 @@ export function releaseResource(
   outputUrl: (release: Release) => string,
   isStrict = false,
 ): ReleaseResource {
+  const warning = warningOf(app, release);
   return {
     id: releaseUuid(release.id),
     version: release.number,
@@ -95,6 +100,8 @@ export function releaseResource(
     ...(isStrict && isUndeployed(app, release) && { undeployed: true }),
     ...(release.slug !== null && !isAllOrNothing(release.cause) && { inherits_code: true }),
     ...(holdOf(release) !== undefined && standingOf(release) !== 'proven' && { never_served: true }),
+    ...(release.standsIn !== undefined && { stands_in: true }),
+    ...(warning && { warning: { cause: warning.cause, reason: warning.reason } }),
     current: release.id === app.current,
     ...(app.canary?.release === release.id ? { canary: { percent: app.canary.percent } } : {}),
     user: userResource(release.user),

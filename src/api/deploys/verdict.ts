@@ -2,7 +2,7 @@
  * Reads the recorded outcome for everything that waits for a release. A push looks at each change of the ledger
  * (`agent/deploys/release-phase/watch-launch.ts`), and the CLI polls (`cli/lib/deploys/push/wait-for-release.ts`).
  */
-import { describeErrors, hasErrors } from '../../outcomes/records/has-errors.ts';
+import { describeErrors, hasErrors, wayBack } from '../../outcomes/records/has-errors.ts';
 import type { DynoResource } from '../dynos/dyno.ts';
 import { describeFallback } from './describe-fallback.ts';
 import type { ReleaseResource } from './release.ts';
@@ -40,10 +40,14 @@ export function verdictOn(awaited: ReleaseResource, releases: readonly ReleaseRe
   const release = releases.find(({ id }) => id === awaited.id) ?? awaited;
   if (release.status === 'pending' || release.status === 'failed') return { tag: release.status, release };
   const tag = TAGS[release.outcome?.state ?? 'live'];
-  const next = releases.find(({ status }) => status === 'succeeded') ?? release;
+  const next = releases.find((each) => each.status === 'succeeded' && each.stands_in !== true) ?? release;
   const isWanted = releases.includes(release) && (release.current || release.canary !== undefined);
   if (isWanted || next === release || next.version < release.version) return { tag, release };
-  if (next.slug?.id === release.slug?.id) return verdictOn(next, releases);
+  // Kith repeats a failed release by itself when the serving code needs its vars.
+  if (next.slug?.id === release.slug?.id)
+    return tag === 'failed' && next.outcome?.state === 'failed'
+      ? { tag, release }
+      : verdictOn(next, releases);
   return { tag: tag === 'pending' ? 'replaced' : tag, release, by: next };
 }
 
@@ -70,6 +74,16 @@ export function describeVerdict({ tag, release, by }: Verdict): readonly string[
     ];
   if (hasErrors(outcome)) return describeErrors(app, label, outcome.reason, canary !== undefined);
   return [`${label} failed: ${outcome?.reason}`, `See why: kith logs -a ${app}`];
+}
+
+/** The lines about a live release that looks broken. Empty if it has no warning. */
+export function describeWarning({ warning, label, app }: ReleaseResource): readonly string[] {
+  if (warning === undefined) return [];
+  return [
+    `${label} is live, but may be broken: ${warning.reason}`,
+    `See why: kith logs -a ${app.name}`,
+    `To go back: ${wayBack(app.name, false)}`,
+  ];
 }
 
 /** The end of one dyno's output. */

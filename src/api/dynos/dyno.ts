@@ -29,6 +29,8 @@ export type DynoResource = {
   /** Kith extensions: consecutive crashes, and the last exit (`exited with status 1`). Older agents omit both. */
   readonly crashes?: number;
   readonly last_end?: string | null;
+  /** Kith extension, present if the last exit of a dyno other than web had the status 0. */
+  readonly ended?: true;
   /** Kith extension, present while a health check does not pass: the cause and the check's output. */
   readonly check_problem?: string;
   /** Kith extension, present while a busy host delays the start: `turn`, `cpu` or `disk`. */
@@ -69,6 +71,7 @@ export type RunningDyno = {
   readonly peer: PeerId;
   readonly crashes: number;
   readonly lastEnd: string | null;
+  readonly hasEnded?: true | undefined;
   readonly port?: number | null;
   readonly isUnreachable?: boolean;
   readonly checkProblem?: string | undefined;
@@ -106,6 +109,7 @@ export function runningDynos(app: App, peers: readonly PeerStatus[]): readonly R
         checkProblem: facts.checkProblems?.[fact.dyno],
         replica: fact.replica,
         delay: fact.delay,
+        hasEnded: fact.hasEnded,
         port: fact.port,
         isUnreachable: verdict === 'unreachable',
       });
@@ -140,6 +144,7 @@ export function dynoResource(
     peer: peerRef(view, dyno.peer),
     crashes: dyno.crashes,
     last_end: dyno.lastEnd,
+    ...(dyno.hasEnded && { ended: true }),
     ...(dyno.slugWait === undefined ? {} : { next_release: { problem: dyno.slugWait || null } }),
     ...(dyno.checkProblem === undefined ? {} : { check_problem: dyno.checkProblem }),
     ...(dyno.delay === undefined ? {} : { waiting_for: dyno.delay }),

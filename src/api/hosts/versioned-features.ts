@@ -3,6 +3,7 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import { isSingleton } from '../../ledger/apps/placement-rules.ts';
 import type { ContainerSettings } from '../../ledger/containers/container-types.ts';
 import { hasSealedWords } from '../../ledger/containers/sealed-settings.ts';
+import { currentRelease } from '../../ledger/releases/current-release.ts';
 import * as formats from '../../ledger/format.ts';
 import { runningImage } from '../../ledger/images/running-image.ts';
 import { PER_TYPE_ARCH } from '../../ledger/releases/type-images.ts';
@@ -303,6 +304,13 @@ export const VERSIONED_FEATURES: readonly Feature[] = [
     name: 'releases that are held back',
     effect: ', and runs the failed release',
     isUsed: inApps(({ heldBack }) => heldBack !== undefined),
+    harm: 'own-dynos',
+  },
+  {
+    format: formats.FORMAT_WITH_LAST_WORD,
+    name: 'new config vars for the last live code',
+    effect: ', and runs the failed code or the old vars',
+    isUsed: inApps((app) => currentRelease(app)?.standsIn !== undefined),
     harm: 'own-dynos',
   },
   {

@@ -121,9 +121,9 @@ export function stepDyno(life: DynoLife, event: DynoEvent, now: Now): LifeStep {
     case 'unhealthy':
       return onUnhealthy(life, event.why, now);
     case 'ask':
-      return onAsk(life);
+      return onAsk(life, event);
     case 'answered':
-      return onAnswered(life, event.status);
+      return onAnswered(life, event);
     case 'exited':
       return onExited(life, event, now);
     case 'failed':
@@ -260,12 +260,15 @@ function onExited(life: DynoLife, end: DynoEvent & { tag: 'exited' }, now: Now):
           log(`Process ${KILLED_BY_HOST}`),
           exited,
         ]);
-      return end.outOfMemory
-        ? crash(life, now, { kind: 'memory', text: 'was killed for lack of memory' }, [
-            ...killedLines(life),
-            exited,
-          ])
-        : crash(life, now, { kind: 'exit', text: `exited with status ${status}` }, [exited]);
+      if (end.outOfMemory)
+        return crash(life, now, { kind: 'memory', text: 'was killed for lack of memory' }, [
+          ...killedLines(life),
+          exited,
+        ]);
+      return withEnd(
+        crash(life, now, { kind: 'exit', text: `exited with status ${status}` }, [exited]),
+        status,
+      );
     case 'draining':
     case 'stopping':
       return phaseOf(life) === 'crashed'
@@ -276,6 +279,10 @@ function onExited(life: DynoLife, end: DynoEvent & { tag: 'exited' }, now: Now):
     default:
       return assertNever(life.state);
   }
+}
+
+function withEnd({ state, effects }: LifeStep, status: number): LifeStep {
+  return { state: status === 0 ? { ...state, hasEnded: true } : state, effects };
 }
 
 function onFailed(life: DynoLife, reason: string, now: Now): LifeStep {

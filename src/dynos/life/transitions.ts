@@ -24,7 +24,8 @@ export function crash(life: DynoLife, now: Now, cause: Crash, effects: readonly 
   const crashes = (forgiven ? 0 : life.crashes) + 1;
   const from = life.state.tag === 'up' ? 'up' : 'starting';
   const lastEnd = cause.detail === undefined ? cause.text : `${cause.text} (${cause.detail})`;
-  return backOff({ ...life, crashes, lastEnd }, now, [
+  const { hasEnded: _hasEnded, ...rest } = life;
+  return backOff({ ...rest, crashes, lastEnd }, now, [
     ...effects,
     log(`State changed from ${from} to crashed`),
     { tag: 'crashed', ...cause },

@@ -26,6 +26,8 @@ export type DynoLife = {
   readonly crashes: number;
   /** The cause of the last crash, such as `exited with status 1`; absent before the first crash. */
   readonly lastEnd?: string;
+  /** That crash was an exit with status 0. */
+  readonly hasEnded?: true;
   /** Why a health check does not pass now. */
   readonly checkProblem?: string | null;
   /** Why the dyno keeps running all the same. */
@@ -43,7 +45,12 @@ export type DynoLife = {
   readonly next?: NextSlug;
   readonly trial?: StackTrial | undefined;
   /** See `first-answer.ts`. */
-  readonly asks?: { readonly count: number; readonly isOut: boolean; readonly answer?: 'good' | 'bad' };
+  readonly asks?: {
+    readonly count: number;
+    readonly isOut: boolean;
+    readonly mayBeClosed: boolean;
+    readonly answer?: 'good' | 'bad';
+  };
   readonly trouble?: ServerTrouble | null;
   readonly unkept?: readonly UnkeptData[];
   readonly state: DynoState;
@@ -133,10 +140,10 @@ export type DynoEvent =
   | { readonly tag: 'checkProblem'; readonly problem: string | null; readonly excuse: Excuse | null }
   | { readonly tag: 'healthy' }
   | { readonly tag: 'unhealthy'; readonly why: string }
-  /** Placement waits for a good answer from the dyno. */
-  | { readonly tag: 'ask' }
+  /** Placement waits for a good answer from the dyno. `old` serves the slot meanwhile. */
+  | { readonly tag: 'ask'; readonly old?: DynoId | undefined; readonly mayBeClosed?: boolean }
   /** Null if the host could not ask. */
-  | { readonly tag: 'answered'; readonly status: number | null }
+  | { readonly tag: 'answered'; readonly status: number | null; readonly oldStatus?: number | null }
   | { readonly tag: 'measured'; readonly memoryMiB: number }
   | { readonly tag: 'replica'; readonly fact: ReplicaFact | null }
   | { readonly tag: 'trouble'; readonly trouble: ServerTrouble | null }
@@ -169,8 +176,8 @@ export type DynoEffect =
       readonly check: HealthCheck;
       readonly isDatabaseDown?: true;
     }
-  /** Wait, ask the dyno for `/`, and answer with exactly one `answered` event. */
-  | { readonly tag: 'ask'; readonly afterMs: number }
+  /** Wait, ask the dyno and any old one for `/`, and answer with exactly one `answered` event. */
+  | { readonly tag: 'ask'; readonly afterMs: number; readonly old?: DynoId }
   /** Tell the next agent whether it may adopt the dyno as `up`. */
   | { readonly tag: 'saveHealth'; readonly isHealthy: boolean }
   /** Ask the router to report when the last request has finished. With `isUrgent`, it ends streams. */

@@ -22,10 +22,10 @@ export function untilAnswered(
   const owes = ({ release, phase, answer }: DynoFact): boolean =>
     release !== fallback?.release && phase === 'up' && answer !== 'good';
   // A dyno that was up before the asking began may be the only one that serves.
-  const isCovered = own.some((fact) => fact.phase === 'up' && !owes(fact));
+  const old = own.findLast((fact) => fact.phase === 'up' && !owes(fact))?.dyno;
   return {
-    facts: own.map((fact) => (owes(fact) && isCovered ? { ...fact, phase: 'starting' } : fact)),
-    actions: own.filter(owes).map(({ dyno }) => ({ tag: 'ask', dyno, slot })),
+    facts: own.map((fact) => (owes(fact) && old !== undefined ? { ...fact, phase: 'starting' } : fact)),
+    actions: own.filter(owes).map(({ dyno }) => ({ tag: 'ask', dyno, slot, ...(old && { old }) })),
   };
 }
 

@@ -143,7 +143,7 @@ export type PlacementAction =
       readonly why: 'unwanted' | 'replaced' | 'duplicate' | 'moved';
     }
   /** Ask a local dyno for `/`. */
-  | { readonly tag: 'ask'; readonly dyno: DynoId; readonly slot: SlotKey }
+  | { readonly tag: 'ask'; readonly dyno: DynoId; readonly slot: SlotKey; readonly old?: DynoId }
   /** Prefetch the slot's slug, because this peer is next in line to take the slot over. */
   | { readonly tag: 'warm'; readonly slot: WantedSlot };
 

@@ -24,7 +24,7 @@ import { replicatedFor } from '../../ledger/volumes/roles.ts';
 import { seatSlots } from './seat-slots.ts';
 import { sidecarsOf, withNetwork } from './shared-networks.ts';
 import { sidecarTypes } from '../../ledger/containers/network-mode.ts';
-import { currentRelease } from '../../ledger/releases/current-release.ts';
+import { releaseOfType } from '../../outcomes/records/resumed.ts';
 import { variantsOf } from '../../ledger/releases/variants.ts';
 import { SERVER_TYPE, servesOneAddon, soleReservationMiB } from '../../lib/databases/servers.ts';
 import { awaitsData } from '../../ledger/apps/trash/awaited-data.ts';
@@ -132,12 +132,12 @@ function isSameList(a: readonly unknown[], b: readonly unknown[]): boolean {
 }
 
 function slotsOfApp(view: View, app: App): readonly WantedSlot[] {
-  const release = currentRelease(app);
-  if (app.destroyed || awaitsData(app) || release === undefined || isRestoring(app) || isHeldByJob(app))
-    return [];
+  if (app.destroyed || awaitsData(app) || isRestoring(app) || isHeldByJob(app)) return [];
   const canary = canaryRelease(app);
   const slots: WantedSlot[] = [];
   for (const entry of app.formation.values()) {
+    const release = releaseOfType(app, entry.type);
+    if (release === undefined) continue;
     const indexes = Array.from({ length: quantityOf(app, entry.type) }, (_, at) => at + 1);
     const replicated = replicatedFor(app, entry.type);
     if (replicated !== undefined) {

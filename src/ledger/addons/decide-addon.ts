@@ -7,7 +7,7 @@ import { draftRef } from '../draft-ref.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
-import { releaseDraft } from '../releases/decide-release.ts';
+import { releaseDraft } from '../releases/release-draft.ts';
 import { attachDescription } from '../releases/release-text.ts';
 import { isSameSealed } from '../same-sealed.ts';
 import type { Addon, SealedConfig } from './addon-types.ts';

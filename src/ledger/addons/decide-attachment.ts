@@ -5,7 +5,7 @@ import { mustApp } from '../apps/decide-app.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
-import { releaseDraft } from '../releases/decide-release.ts';
+import { releaseDraft } from '../releases/release-draft.ts';
 import {
   attachDescription,
   detachDescription,

@@ -51,6 +51,7 @@ export const appBodies: BodySchemas<AppBody> = {
     sleeps: z.literal(true).exactOptional(),
     stopped: count.min(1).max(100_000).exactOptional(),
     beforeDeploy: z.object({ quantity: count.max(100_000), release: count }).exactOptional(),
+    resumedAt: count.exactOptional(),
     user,
   }),
   'formation.autosleep': z.object({ app, after: z.union([count.min(1), z.enum(['off', 'auto'])]) }),

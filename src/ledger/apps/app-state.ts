@@ -48,6 +48,7 @@ import type { Layout } from './layout.ts';
 import { fateOf, NEVER_DESTROYED, type TrashState } from './trash/trash-state.ts';
 import { lastHeir } from './trash/heirs.ts';
 import { runInstead } from '../../outcomes/records/standing.ts';
+import { canRun, type Scaled } from '../../outcomes/records/resumed.ts';
 import { givenField } from '../given.ts';
 import { sharingEmpties } from '../sharing-empties.ts';
 import type { Footing } from './footing.ts';
@@ -198,6 +199,12 @@ export function toApp(
   const fate = fateOf(state.trash);
   const canary = toCanary(state);
   const snapshot = snapshotOfHeads(releases);
+  const heads = [...releases.heads].sort();
+  const formation = latest(state.formation, ({ value, hlc }, type) => ({
+    type,
+    ...value,
+    updatedAt: hlc.ms,
+  }));
   const app: App = {
     id,
     wantedName: state.name[0]?.value ?? name,
@@ -218,14 +225,16 @@ export function toApp(
     releaseIds: releases.byOp,
     releasesSucceeded: releases.succeeded,
     recent: state.recent,
-    heads: [...releases.heads].sort(),
-    ...(canary === null ? toCurrent(releases) : { current: canary.stable }),
+    heads,
+    ...(canary === null
+      ? toCurrent(releases, { heads, formation, releases: releases.releases })
+      : { current: canary.stable }),
     canary,
     redirect: state.redirect[0]?.value ?? null,
     hsts: state.hsts[0]?.value ?? null,
     routing: latest(state.routing, ({ value }) => value),
     config: snapshot.config,
-    formation: latest(state.formation, ({ value, hlc }, type) => ({ type, ...value, updatedAt: hlc.ms })),
+    formation,
     formationChanges: state.formationChanges,
     autosleep: state.autosleep[0]?.value ?? null,
     containers: toContainers(state.containers),
@@ -283,11 +292,12 @@ function toEnded(app: App, { whole, config }: NonNullable<AppState['ended']>): A
   };
 }
 
-function toCurrent(graph: ReleaseGraph): Pick<App, 'current' | 'heldBack'> {
+function toCurrent(graph: ReleaseGraph, app: Scaled): Pick<App, 'current' | 'heldBack'> {
   const id = currentOf(graph);
   const newest = id === null ? undefined : graph.releases.get(id);
   if (newest === undefined) return { current: null };
-  const current = runInstead(newest);
+  const standIn = newest.waitsFor === undefined ? undefined : graph.releases.get(newest.waitsFor);
+  const current = standIn !== undefined && canRun(app, standIn) ? standIn.id : runInstead(newest);
   return { current, ...(current !== newest.id && { heldBack: newest.id }) };
 }
 

@@ -82,6 +82,8 @@ export type AppBody =
       /** See `FormationEntry.stopped`. */
       readonly stopped?: number;
       readonly beforeDeploy?: BeforeDeploy;
+      /** See `FormationEntry.resumedAt`. */
+      readonly resumedAt?: number;
       readonly user: UserEmail;
     }
   | { readonly kind: 'formation.autosleep'; readonly app: AppId; readonly after: Autosleep }
@@ -202,7 +204,7 @@ export type App = Traffic & {
    * A canary keeps an earlier one current, and so does `heldBack`. Null only before the first release.
    */
   readonly current: ReleaseId | null;
-  /** The release that would be current if it had not failed; see `src/outcomes/records/fallback.ts`. */
+  /** The release that would be current, but has failed or waits for a stand-in; see `src/outcomes/records/fallback.ts`. */
   readonly heldBack?: ReleaseId;
   /** The latest config, which the next release starts from. The running release may not have it yet. */
   readonly config: ReadonlyMap<string, ConfigWrite>;
@@ -285,6 +287,8 @@ export type FormationEntry = {
   /** The quantity before the request that scaled the whole app to zero. */
   readonly stopped?: number;
   readonly beforeDeploy?: BeforeDeploy;
+  /** The number of the newest release when the type was last scaled up from zero. */
+  readonly resumedAt?: number;
   readonly updatedAt: number;
 };
 

@@ -17,14 +17,15 @@ import { isSingleton, QUANTITY_MAX } from './placement-rules.ts';
 import { canaryIndexes } from '../traffic/canary-dynos.ts';
 import { isFollowerIndex } from '../volumes/roles.ts';
 import { currentSlug, currentRelease } from '../releases/current-release.ts';
+import { endOfHold, newestNumber, resumedTypes } from '../../outcomes/records/resumed.ts';
 
-type Scale = Pick<FormationEntry, 'quantity' | 'size' | 'stopped' | 'beforeDeploy'>;
+type Scale = Pick<FormationEntry, 'quantity' | 'size' | 'stopped' | 'beforeDeploy' | 'resumedAt'>;
 
 /** Writes one op for each process type that changes. */
 export function scaleFormation(
   fold: Fold,
   command: CommandOf<'formation.scale'>,
-  { user }: CommandContext,
+  { user, hasLastWord }: CommandContext,
 ): readonly OpDraft[] {
   const { state, app } = mustApp(fold, command.app);
   const wanted = new Map<ProcessType, Scale>();
@@ -53,12 +54,17 @@ export function scaleFormation(
     }
     wanted.set(type, { quantity, size: update.size === undefined ? before.size : mustSize(update.size) });
   }
-  return [...withEarlierScale(app, wanted)]
+  const resumed = hasLastWord === true ? resumedTypes(app, wanted) : [];
+  const resumedAt = newestNumber(app);
+  const drafts = [...withEarlierScale(app, wanted)]
     .filter(([type, { quantity, size, stopped }]) => {
       const entry = app.formation.get(type);
       return entry?.quantity !== quantity || entry.size !== size || entry.stopped !== stopped;
     })
-    .map(([type, scale]) => scaleDraft(state, type, scale, user));
+    .map(([type, scale]) =>
+      scaleDraft(state, type, { ...scale, ...(resumed.includes(type) && { resumedAt }) }, user),
+    );
+  return [...endOfHold(app, resumed), ...drafts];
 }
 
 /** A change that stops the whole app records what ran, and forgets what an earlier stop recorded. */
@@ -182,12 +188,20 @@ export function setAutosleep(
 export function scaleDraft(state: AppState, type: ProcessType, scale: Scale, user: UserEmail): OpDraft {
   const parents = headsOf(state.formation.get(type));
   const before = state.formation.get(type)?.[0]?.value;
-  const { size } = scale;
+  const { size, resumedAt = before?.resumedAt } = scale;
   const sleeps =
     type === 'web' && size === SLEEPING_SIZE && (before?.size !== size || before.sleeps === true);
   return {
     parents,
-    body: { kind: 'formation.scale', app: state.id, type, ...scale, ...(sleeps && { sleeps }), user },
+    body: {
+      kind: 'formation.scale',
+      app: state.id,
+      type,
+      ...scale,
+      ...(sleeps && { sleeps }),
+      ...(resumedAt !== undefined && { resumedAt }),
+      user,
+    },
   };
 }
 

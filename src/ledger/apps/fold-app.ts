@@ -29,7 +29,7 @@ export const appFolds: Folds<AppBody> = {
       app.change('given', key, (before) => writtenBy(op, before, value));
   },
   ...trashFolds,
-  'formation.scale': (app, op, { type, quantity, size, sleeps, stopped, beforeDeploy }) => {
+  'formation.scale': (app, op, { type, quantity, size, sleeps, stopped, beforeDeploy, resumedAt }) => {
     app.change('formation', type, (before) =>
       writtenBy(op, before, {
         quantity,
@@ -37,6 +37,7 @@ export const appFolds: Folds<AppBody> = {
         ...(sleeps && { sleeps }),
         ...(stopped !== undefined && { stopped }),
         ...(beforeDeploy && { beforeDeploy }),
+        ...(resumedAt !== undefined && { resumedAt }),
       }),
     );
     countChange(app);

@@ -6,6 +6,7 @@ import { settingMark } from '../health-checks/checks-of.ts';
 import { publishesOwnPort } from '../published-ports/inside-port.ts';
 import { addonMarks } from '../traffic/addon-changes.ts';
 import { isCanaryIndex } from '../traffic/canary-dynos.ts';
+import { releaseOfType } from '../../outcomes/records/resumed.ts';
 
 /**
  * Identifies what a slot should run. It combines the slot's release, the latest restart requests (for app, type and
@@ -13,7 +14,9 @@ import { isCanaryIndex } from '../traffic/canary-dynos.ts';
  * Null if the app has no release.
  */
 export function generationOf(app: App, type: ProcessType, index: number): string | null {
-  const release = isCanaryIndex(index) ? (app.canary?.release ?? null) : app.current;
+  const release = isCanaryIndex(index)
+    ? (app.canary?.release ?? null)
+    : (releaseOfType(app, type)?.id ?? null);
   if (release === null) return null;
   const restarts = ['', type, `${type}.${index}`].flatMap(
     (scope) => app.restarts.get(scope)?.slice(0, 8) ?? [],

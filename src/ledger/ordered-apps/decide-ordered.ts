@@ -5,7 +5,8 @@ import { draftRef } from '../draft-ref.ts';
 import type { Fold } from '../fold-state.ts';
 import type { OpDraft } from '../op.ts';
 import { headsOf } from '../register.ts';
-import { mustAcceptConfig, releaseDraft } from '../releases/decide-release.ts';
+import { mustAcceptConfig } from '../releases/decide-release.ts';
+import { releaseDraft } from '../releases/release-draft.ts';
 import { releaseCommandOf } from '../releases/release-status.ts';
 import type { OrderedCommand } from './ordered-types.ts';
 

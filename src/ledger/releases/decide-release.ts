@@ -1,6 +1,6 @@
 import { mustSuitData } from '../addons/must-suit-data.ts';
 import { PlatformError } from '../../errors.ts';
-import { CONFIG_KEY_PATTERN, type OpId } from '../../ids.ts';
+import { CONFIG_KEY_PATTERN } from '../../ids.ts';
 import { attachmentVars, hasSameAttachments } from '../addons/attachments.ts';
 import type { AppState } from '../apps/app-state.ts';
 import type { App } from '../apps/app-types.ts';
@@ -8,22 +8,17 @@ import { mustApp, mustRelease } from '../apps/decide-app.ts';
 import { formationAfterDeploy } from '../apps/decide-formation.ts';
 import type { CommandContext, CommandOf } from '../command.ts';
 import type { Fold } from '../fold-state.ts';
-import type { OpBodyOf, OpDraft } from '../op.ts';
+import type { OpDraft } from '../op.ts';
 import type { Sealed } from '../values.ts';
 import { isInReach } from '../reach.ts';
 import { isSameSealed } from '../same-sealed.ts';
 import type { Snapshot } from './config-snapshot.ts';
 import { snapshotOfHeads } from './fold-release.ts';
 import { releaseCommandOf } from './release-status.ts';
-import {
-  configDescription,
-  deployDescription,
-  mergeDescription,
-  rollbackDescription,
-} from './release-text.ts';
+import { deployDescription, mergeDescription, rollbackDescription } from './release-text.ts';
 import type { Release, SlugRef } from './release-types.ts';
-import { headsOf } from '../register.ts';
-import { toCanary } from '../traffic/fold-traffic.ts';
+import { releaseDraft } from './release-draft.ts';
+import { configDrafts } from '../../outcomes/records/stand-in.ts';
 import { SLUGS_IN_REACH } from './recent.ts';
 import { isKithServer, PASSWORD_VAR, SERVER_KINDS } from '../../lib/databases/servers.ts';
 import { isExposed } from '../thefts/exposed.ts';
@@ -51,9 +46,7 @@ export function patchConfig(
   if (changes.length === 0) return [];
   const config = Object.fromEntries(changes);
   mustAcceptConfig(fold, app, config);
-  return [
-    releaseDraft(state, by, { cause: 'config', description: configDescription(config), slug: null, config }),
-  ];
+  return configDrafts({ state, app }, config, by);
 }
 
 export function mustAcceptConfig(fold: Fold, app: App, config: ConfigPatch): void {
@@ -198,35 +191,6 @@ export function mergeReleases(
   }
   const description = mergeDescription(heads);
   return [releaseDraft(state, by, { cause: 'merge', description, slug: null, config: {} })];
-}
-
-/** Drafts a release with all heads as parents, so any release after a partition joins both sides. */
-export function releaseDraft(
-  state: AppState,
-  { user, request }: CommandContext,
-  what: Omit<OpBodyOf<'release'>, 'kind' | 'app' | 'user' | 'request'>,
-): OpDraft {
-  return {
-    // A peer that saw this release before the canary order would run it on all its dynos.
-    parents: [...headOps(state), ...(toCanary(state) === null ? [] : headsOf(state.canary))],
-    body: {
-      kind: 'release',
-      app: state.id,
-      ...what,
-      isWatched: true,
-      user,
-      request: what.cause === 'merge' ? null : request,
-    },
-  };
-}
-
-/**
- * The ops of the head releases and of their results, so that a peer that applies the new release knows whether its
- * parents succeeded.
- */
-export function headOps({ releases }: AppState): readonly OpId[] {
-  const heads = [...releases.heads].sort().flatMap((id) => releases.releases.get(id) ?? []);
-  return heads.flatMap(({ op, settled }) => (settled === null ? [op] : [op, settled.id]));
 }
 
 /**

@@ -203,18 +203,21 @@ export class ReleaseEdit {
     const op = lookup.source(id);
     const { body } = op;
     const inherited = mergeSnapshots(parents, lookup);
-    const snapshot = withWrites(inherited, id, body);
+    const passedOn = withWrites(inherited, id, body);
+    const snapshot = body.standsIn === undefined ? passedOn : { ...passedOn, slug: body.standsIn.slug };
     const number = 1 + Math.max(0, ...parents.map((parent) => lookup.release(parent).number));
     const phase = phases.get(id) ?? NO_PHASE;
     const settled = settlementOf(phase, snapshot.slug);
     const before = parents.map((parent) => lookup.release(parent).status);
     const status = statusOf(body, snapshot.slug, before, settled);
-    bases.set(id, status !== 'succeeded' && isAllOrNothing(body.cause) ? inherited : snapshot);
+    bases.set(id, status !== 'succeeded' && isAllOrNothing(body.cause) ? inherited : passedOn);
     // A provider changes its vars unasked, which must not bring back code that is held back.
-    const isOfProvider = body.cause === 'addon' && body.runsCommand !== true && parents.length === 1;
-    const held = (isOfProvider ? parents.map((parent) => lookup.release(parent)) : []).flatMap((parent) =>
-      standingOf(parent) === 'held' ? (parent.launches ?? []) : [],
-    );
+    const isOfProvider = body.cause === 'addon' && body.runsCommand !== true;
+    const parent = parents.length === 1 ? parents.map((each) => lookup.release(each))[0] : undefined;
+    const held = isOfProvider && parent && standingOf(parent) === 'held' ? (parent.launches ?? []) : [];
+    const born = body.heldAs === undefined ? held : [body.heldAs];
+    const isParentOpen = parent?.standsIn !== undefined && parent.launches?.length === 0;
+    const waitsFor = isParentOpen ? parent.id : isOfProvider ? parent?.waitsFor : undefined;
     // A forced release whose command fails never runs, so it must pass the fallback on.
     const isForced = body.isForced === true && status === 'succeeded';
     const release: Release = {
@@ -235,8 +238,10 @@ export class ReleaseEdit {
       status,
       attempts: attemptsOf(phase, snapshot.slug),
       settled,
-      ...(body.isWatched && { launches: [...held, ...phase.outcomes.map((each) => each.body.launch)] }),
+      ...(body.isWatched && { launches: [...born, ...phase.outcomes.map((each) => each.body.launch)] }),
       ...(isForced ? { isForced } : inheritedFallback(parents, (each) => releases.get(each))),
+      ...(body.standsIn && { standsIn: body.standsIn.origin }),
+      ...(waitsFor !== undefined && { waitsFor }),
       ...(body.returnsTo !== undefined && { returnsTo: body.returnsTo }),
       ...jobsSince(
         { status, slug: snapshot.slug, hlc: op.hlc },

@@ -98,6 +98,30 @@ export const slug: z.ZodType<SlugRef> = z.object({
   isOneArch: z.literal(true).exactOptional(),
 });
 
+const launch = z.object({
+  isCanary: z.boolean(),
+  failure: z.object({ cause: text(64), reason: text(2_000) }).nullable(),
+  hasAnswered: z.literal(true).exactOptional(),
+  isAboutErrors: z.literal(true).exactOptional(),
+  hold: z
+    .object({
+      round: count,
+      stage: z.enum(HOLD_STAGES),
+      type: text(128),
+      isTolerated: z.literal(true).exactOptional(),
+    })
+    .exactOptional(),
+  aftermath: z
+    .object({
+      turn: count,
+      warning: z
+        .object({ cause: text(64), reason: text(2_000), status: count.exactOptional() })
+        .exactOptional(),
+      workers: z.array(processType).exactOptional(),
+    })
+    .exactOptional(),
+});
+
 export const releaseBodies: BodySchemas<ReleaseBody> = {
   release: z
     .object({
@@ -113,6 +137,8 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
       isWatched: z.literal(true).exactOptional(),
       returnsTo: releaseId.exactOptional(),
       isForced: z.literal(true).exactOptional(),
+      standsIn: z.object({ slug, origin: count }).exactOptional(),
+      heldAs: launch.exactOptional(),
       request,
     })
     // A merge is identified only by its parents, so that two peers write the same one. It must therefore carry no
@@ -131,24 +157,7 @@ export const releaseBodies: BodySchemas<ReleaseBody> = {
     output: blob.nullable(),
     reason: text(2_000).nullable(),
   }),
-  'release.outcome': z.object({
-    app,
-    release: opId,
-    launch: z.object({
-      isCanary: z.boolean(),
-      failure: z.object({ cause: text(64), reason: text(2_000) }).nullable(),
-      hasAnswered: z.literal(true).exactOptional(),
-      isAboutErrors: z.literal(true).exactOptional(),
-      hold: z
-        .object({
-          round: count,
-          stage: z.enum(HOLD_STAGES),
-          type: text(128),
-          isTolerated: z.literal(true).exactOptional(),
-        })
-        .exactOptional(),
-    }),
-  }),
+  'release.outcome': z.object({ app, release: opId, launch }),
   'variant.set': z.object({
     app,
     key: text(64),

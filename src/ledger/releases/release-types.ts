@@ -123,6 +123,9 @@ export type SlugSetup = {
   readonly postdeploy: string | null;
 };
 
+/** The code that serves, and the number of the last ordinary release that had it. */
+export type StandIn = { readonly slug: SlugRef; readonly origin: number };
+
 /** Ops for releases, slugs and builds. */
 export type ReleaseBody =
   | {
@@ -140,7 +143,7 @@ export type ReleaseBody =
       readonly attachments?: Readonly<Record<AttachmentId, Attached | null>>;
       /** Set when an add-on is attached or detached. Without it, an `addon` release skips the release command. */
       readonly runsCommand?: true;
-      /** Set when a site returns to its last live release, which must not depend on the release command. */
+      /** Set if the command has run already, or if newer code may have migrated the data since. */
       readonly skipsCommand?: true;
       /** Requests a `release.outcome`. Without this mark, an upgrade would judge releases that are months old. */
       readonly isWatched?: true;
@@ -148,6 +151,10 @@ export type ReleaseBody =
       readonly returnsTo?: ReleaseId;
       /** The release runs even if its dynos fail. */
       readonly isForced?: true;
+      /** The release runs this code, and passes the inherited slug on; see `src/outcomes/records/stand-in.ts`. */
+      readonly standsIn?: StandIn;
+      /** The release has the code and config of one that has just failed, so it is held back without a try. */
+      readonly heldAs?: Launch;
       readonly request: string | null;
     }
   /** Records that `peer` runs this release's command with this slug. */
@@ -296,6 +303,10 @@ export type Release = {
   /** The target of a rollback. */
   readonly returnsTo?: ReleaseId;
   readonly isForced?: true;
+  /** Set on a stand-in: its `origin`. */
+  readonly standsIn?: number;
+  /** The stand-in before this release, until that has an outcome. */
+  readonly waitsFor?: ReleaseId;
   /** Since when successful releases have had each job of app.json, in wall ms by `jobKey`. */
   readonly jobsSince?: ReadonlyMap<string, number>;
 };

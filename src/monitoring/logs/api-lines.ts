@@ -52,7 +52,12 @@ export function apiLogLines(
     case 'release.outcome': {
       const app = view.apps.get(command.app);
       const release = app?.releases.get(command.release);
-      return app === undefined || release === undefined ? [] : outcomeLines(app, release, command.launch);
+      return app === undefined || release === undefined
+        ? []
+        : [
+            ...outcomeLines(app, release, command.launch),
+            ...releasesOfOps(app, ops).flatMap((made) => releaseTexts(made, user)),
+          ];
     }
     case 'canary.set': {
       const release =

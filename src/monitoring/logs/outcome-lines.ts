@@ -5,11 +5,21 @@ import { holdOf, holdRank, lastLaunch } from '../../outcomes/records/standing.ts
 import type { Release } from '../../ledger/releases/release-types.ts';
 
 /** The log lines for a launch that was just recorded. Each stage of a hold repeats the failure, so they tell only news. */
-export function outcomeLines(app: App, release: Release, { failure, hold }: Launch): readonly string[] {
+export function outcomeLines(
+  app: App,
+  release: Release,
+  { failure, hold, aftermath }: Launch,
+): readonly string[] {
   const { label, launches = [] } = release;
   if (failure === null) {
     const isFirst = launches.filter((each) => each.failure === null && !each.isCanary).length === 1;
-    return isFirst && holdOf(release) !== undefined ? [`Release ${label} is live`] : [];
+    const told = launches.find((each) => each.aftermath?.turn === (aftermath?.turn ?? 0) - 1)?.aftermath
+      ?.warning;
+    const warning = aftermath?.warning?.cause === told?.cause ? undefined : aftermath?.warning;
+    return [
+      ...(isFirst && holdOf(release) !== undefined ? [`Release ${label} is live`] : []),
+      ...(warning === undefined ? [] : [`Release ${label} may be broken: ${warning.reason}`]),
+    ];
   }
   const failed = `Release ${label} failed: ${failure.reason}`;
   const fallback = fallbackOf(app, release);

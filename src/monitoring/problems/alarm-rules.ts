@@ -37,6 +37,7 @@ export const RECOVERIES = {
   'job.failed': 'job.ok',
   'message.unsent': 'message.ok',
   'release.failed': 'release.ok',
+  'release.suspect': 'release.cleared',
   'repository.failed': 'repository.ok',
   'rollout.halted': null,
   'setup.failed': null,

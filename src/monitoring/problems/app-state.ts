@@ -10,6 +10,7 @@ const OWN_KINDS = new Set([
   'app_errors',
   'requests_failing',
   'release_failed',
+  'release_suspect',
   'job_failed',
   'certificate_expired',
   'routing_app_gone',
@@ -36,6 +37,7 @@ export function appState(
   if (has('release_failed')) return 'release failed';
   if (app.idle === true) return 'idle';
   if (processes.some(({ up, wanted }) => up < wanted)) return isStarting ? 'starting' : 'degraded';
+  if (has('release_suspect')) return 'degraded';
   if (problems.some((each) => isAboutDynos(each) && each.severity !== 'info')) return 'degraded';
   return app.awaits_answer === true ? 'starting' : 'up';
 }

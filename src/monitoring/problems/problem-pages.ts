@@ -130,6 +130,7 @@ export const PROBLEM_PAGES: Readonly<Record<ProblemId, string>> = {
   release_failed: 'docs/deploys/failed-releases.md#when-a-release-fails',
   release_lacks_architecture: 'docs/hosts/architectures.md#if-a-variant-is-missing',
   release_not_fetched: 'docs/trouble/symptoms.md#a-release-that-has-not-arrived',
+  release_suspect: 'docs/deploys/failed-releases.md#what-kith-only-tells',
   releases_unmerged: 'docs/start/concepts.md#writes-and-network-splits',
   removed_host_token: 'docs/hosts/people.md#when-a-host-or-user-leaves',
   repository_failing: 'docs/deploys/repositories.md',

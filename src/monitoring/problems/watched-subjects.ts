@@ -92,6 +92,12 @@ function* subjectsOfApp(
       outcome.state === 'live',
       `Release ${release?.label} of "${name}" is live`,
     );
+  if (release?.fallback !== undefined)
+    yield watched(
+      `suspect/${id}`,
+      outcome?.state !== 'pending',
+      `The warning about the release of "${name}" has ended`,
+    );
   if (app.footings !== undefined)
     yield watched(
       `held-stack/${id}`,

@@ -37,12 +37,15 @@ export function stepSteadiness(
 ): Steadiness {
   const own = dynosOfGoal(dynos, goal);
   const up = own.filter((dyno) => isServing(dyno) && !isReplaced(dyno, own));
-  const upSince = new Map(up.map(({ id }) => [id, before.upSince.get(id) ?? now]));
+  // Time without visitors proves nothing.
+  const upSince = new Map(
+    up.filter(({ standby }) => standby !== true).map(({ id }) => [id, before.upSince.get(id) ?? now]),
+  );
   const seen = { upSince, crashes: countCrashes(before.crashes, own, now) };
   const hasStayed = ({ id, state, crashes = 0, check_problem: problem }: DynoResource): boolean =>
     state === 'idle' ||
     (problem === undefined &&
-      now - (upSince.get(id) ?? now) >= goal.steadyMs * (crashes > 0 ? DOUBT_FACTOR : 1));
+      now - (upSince.get(id) ?? Infinity) >= goal.steadyMs * (crashes > 0 ? DOUBT_FACTOR : 1));
   if (fillsGoal(up, goal)) return { ...seen, tag: fillsGoal(up.filter(hasStayed), goal) ? 'steady' : 'up' };
   // A move to another host skips the back-off, so those crashes add up within seconds.
   const isEarly = goal.isPatient && now - (seen.crashes.firstAt ?? now) < PATIENT_MS;

@@ -1,9 +1,9 @@
 /*
  * Judges whether a release answers as well as those before it. There are two kinds of evidence:
  *
- * 1. With `check-releases`, Kith asks a web dyno for `/` until it gets one status below 500. If an earlier release gave
- *    such an answer, errors keep this one pending, and fail it once they have lasted.
- * 2. The router's log shows what visitors get (`src/outcomes/judge/visits.ts`). That never delays a release.
+ * 1. With `check-releases`, Kith asks a web dyno for `/` until it gets one status below 500. Errors keep the release
+ *    pending, and fail it once they have lasted, if the old code answers better (`old-answers.ts`).
+ * 2. The router's log shows what visitors get (`visits.ts`). That never delays a release.
  */
 import { usesData } from '../../api/updates/point-data.ts';
 import { LONG_START_MS } from '../../dynos/life/timeouts.ts';
@@ -13,12 +13,13 @@ import type { App } from '../../ledger/apps/app-types.ts';
 import { FORMAT_WITH_WAYS_BACK } from '../../ledger/format.ts';
 import { hasAnswered, isChecked, mustAnswer, servesWeb } from '../records/must-answer.ts';
 import { outcomeOf } from '../records/outcome-of.ts';
-import type { Failure } from '../records/outcome-types.ts';
+import type { Failure, Warning } from '../records/outcome-types.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import type { View } from '../../ledger/view.ts';
 import type { Step } from '../../step.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import {
+  brokenPages,
   brokenStatus,
   canBreak,
   haveRecovered,
@@ -27,20 +28,33 @@ import {
   type RouterLine,
   type Visits,
 } from './visits.ts';
-import { describeAnswer, isGoodAnswer, SILENCE } from '../../lib/reports/answer-status.ts';
+import { describeAnswer, isGoodAnswer } from '../../lib/reports/answer-status.ts';
 import { liveDynos } from '../../peer/dynos/live-dynos.ts';
+import { plainLine } from '../../lib/text/plain-text.ts';
 import { withoutStandbys } from '../serving-dynos.ts';
-import { standingOf } from '../records/standing.ts';
+import { aftermathOf, standingOf } from '../records/standing.ts';
+import { CLOSED, LOST, mayBeClosed, NOT_READY } from '../answers.ts';
+import { WARM_UP_MS } from '../limits.ts';
+import {
+  isExcusedByOld,
+  lastOldStatus,
+  NO_OLD_ANSWERS,
+  oldDynoOf,
+  withLoggedAnswer,
+  withOldAnswer,
+  type OldAnswers,
+} from './old-answers.ts';
+import { fallbackOf } from '../records/fallback.ts';
 
-/** Programs say this while they warm up or migrate, and so does a proxy in front of them. */
-export const NOT_READY: readonly number[] = [SILENCE, 502, 503, 504];
-const NOT_READY_MS_MAX = 10 * 60_000;
 const ERRORS_MIN = 5;
 /** In multiples of the steady time. A project's database may start after its web service. */
 const PATIENCE = { alone: 2, inProject: 6 } as const;
 const PAUSE_MS = { min: 1_000, max: 60_000 } as const;
 /** Covers the last answers of the old dynos, and the delay of routes and log lines. */
 const SWITCH_MS = 2_000;
+/** Times since the switch: until pages that are not ready cause a warning, and until good answers may end the watch. */
+const PAGES_MS = { warmUp: 30_000, early: 120_000 } as const;
+const PATH_CHARS_MAX = 100;
 
 export type AnswerSight = {
   readonly view: View;
@@ -52,11 +66,11 @@ export type AnswerSight = {
 
 /** The shell must reply to each question, also if it fails. */
 export type Question =
-  | { readonly type: 'ask'; readonly peer: PeerId; readonly dyno: DynoId }
+  | { readonly type: 'ask' | 'askOld'; readonly peer: PeerId; readonly dyno: DynoId }
   | { readonly type: 'read' };
 export type Reply =
   /** Null proves nothing: the dyno has ended, or its host could not ask it. */
-  | { readonly type: 'ask'; readonly status: number | null }
+  | { readonly type: 'ask' | 'askOld'; readonly status: number | null }
   | { readonly type: 'read'; readonly lines: readonly RouterLine[] };
 
 /** `open` keeps the outcome as it is. */
@@ -82,7 +96,10 @@ export type Answers = {
   /** Null until it is looked up, which may read from disk. */
   readonly mustAnswer: boolean | null;
   readonly hasAnswered: boolean;
+  /** The latest answer to Kith's request. */
+  readonly status: number | null;
   readonly errors: Errors | null;
+  readonly old: OldAnswers;
   readonly asks: Turns | null;
   readonly reads: Turns | null;
   /** Since when only this release serves. */
@@ -93,7 +110,9 @@ export type Answers = {
 export const NO_ANSWERS: Answers = {
   mustAnswer: null,
   hasAnswered: false,
+  status: null,
   errors: null,
+  old: NO_OLD_ANSWERS,
   asks: null,
   reads: null,
   switchedAt: null,
@@ -116,16 +135,24 @@ export function stepAnswers(
   const hasSwitched = routed.length > 0 && routed.every((dyno) => own.includes(dyno));
   const state = {
     ...heard,
-    mustAnswer: heard.mustAnswer ?? mustAnswer(app, release),
-    hasAnswered: heard.hasAnswered || hasAnswered(release) || own.some(({ answer }) => answer === 'good'),
+    mustAnswer: (heard.mustAnswer ?? mustAnswer(app, release)) || heard.old.statuses.some(isGoodAnswer),
+    hasAnswered: heard.hasAnswered || hasAnswered(release),
     errors: heard.errors !== null && now - heard.errors.lastAt < 2 * PAUSE_MS.max ? heard.errors : null,
     switchedAt: heard.switchedAt ?? (hasSwitched ? now : null),
   };
   const effects: Question[] = [];
   const asked = own[(state.asks?.count ?? 0) % own.length];
-  if (asked !== undefined && wantsAnswer(state, sight) && isAskDue(state, sight, now)) {
+  const isAsked = asked !== undefined && wantsAsk(state, sight) && isAskDue(state, sight, now);
+  if (isAsked) {
     effects.push({ type: 'ask', peer: asked.peer, dyno: asked.dyno });
     state.asks = nextTurn(state.asks, now);
+  }
+  // A dyno that stops first can be asked only now.
+  const isOldDue = !state.old.isAsked || (isAsked && state.errors !== null && !state.old.isOut);
+  const old = isOldDue && isChecked(view, app) ? oldDynoOf(app, release, peers) : undefined;
+  if (old !== undefined) {
+    effects.push({ type: 'askOld', peer: old.peer, dyno: old.dyno });
+    state.old = { ...state.old, isAsked: true, isOut: true };
   }
   if (
     state.reads === null ||
@@ -150,7 +177,8 @@ export function judgeAnswers(answers: Answers, sight: AnswerSight, now: number):
   // Without a duty to answer, the short wait only saves a second op.
   if (asks?.count === 1 && asks.isOut && (answers.mustAnswer === true || now - asks.firstAt < PAUSE_MS.min))
     return { tag: 'open' };
-  if (errors !== null && answers.mustAnswer === true && wantsAnswer(answers, sight)) {
+  const isOwed = answers.mustAnswer === true && wantsAnswer(answers, sight);
+  if (errors !== null && isOwed && !isExcused(errors.status, answers, sight)) {
     const patienceMs = steadyMs * (app.group === null ? PATIENCE.alone : PATIENCE.inProject);
     const reason = `${describeAnswer(errors.status)}, although it worked before`;
     return hasLasted(app, errors, patienceMs)
@@ -163,14 +191,59 @@ export function judgeAnswers(answers: Answers, sight: AnswerSight, now: number):
   return { tag: 'failing', failure: { cause: 'visitor_errors', reason } };
 }
 
+function isExcused(status: number, { old }: Answers, { app, release, peers }: AnswerSight): boolean {
+  return (status === CLOSED && mayBeClosed(app, release)) || isExcusedByOld(status, old, app, release, peers);
+}
+
+/** What to tell about `/`. Null if all is well, and undefined while that is not known. */
+export function frontPageWarning(answers: Answers, sight: AnswerSight): Warning | null | undefined {
+  const { app, release } = sight;
+  const { status } = answers;
+  if (status === null) return undefined;
+  const warn = (more: string): Warning => ({
+    cause: 'front_page',
+    reason: describeAnswer(status) + more,
+    status,
+  });
+  if (LOST.includes(status)) return hadFrontPage(answers, sight) ? warn(', although it worked before') : null;
+  if (isGoodAnswer(status) || answers.mustAnswer !== true) return null;
+  if (!isExcused(status, answers, sight)) return undefined;
+  const isOrdered = status === CLOSED && mayBeClosed(app, release);
+  return warn(isOrdered ? ' since a change of config' : ', as it did just before this release');
+}
+
+/** Whether `/` had a page before this release, or had lost it only just. */
+function hadFrontPage({ old }: Answers, { app, release }: AnswerSight): boolean {
+  const wasTold = [release, fallbackOf(app, release) ?? release].some(
+    (each) => aftermathOf(each)?.warning?.cause === 'front_page',
+  );
+  const status = lastOldStatus(old, app, release);
+  return wasTold || (status !== undefined && isGoodAnswer(status) && !LOST.includes(status));
+}
+
+/** What to tell about other pages, like `frontPageWarning`. */
+export function pagesWarning({ visits }: Answers, hasTold: boolean): Warning | null | undefined {
+  const broken = brokenPages(visits);
+  // A watch that began after the warning does not know its pages.
+  if (broken === null) return hasTold ? null : undefined;
+  const [path, { status }] = [plainLine(hideIds(broken.path), PATH_CHARS_MAX), broken];
+  const others = visits.failures.values().some((each) => each.path !== broken.path) ? ' and other pages' : '';
+  return { cause: 'pages', reason: `Visitors get ${status} from ${path}${others}, which worked before` };
+}
+
+/** A path may hold a token. */
+function hideIds(path: string): string {
+  return path.replace(/[^/]*\d[^/]*|[^/]{24,}/g, '*');
+}
+
 /** Whether more evidence could matter. */
 export function isUnproven(answers: Answers, sight: AnswerSight): boolean {
-  return isJudged(sight) && (wantsAnswer(answers, sight) || wantsVisits(answers, sight));
+  return isJudged(sight) && (wantsAsk(answers, sight) || wantsVisits(answers, sight));
 }
 
 /** Whether only a visit can bring new evidence. */
 export function awaitsVisitors(answers: Answers, sight: AnswerSight): boolean {
-  return answers.reads?.isOut === false && answers.visits.hasSwitched && !wantsAnswer(answers, sight);
+  return answers.reads?.isOut === false && answers.visits.hasSwitched && !wantsAsk(answers, sight);
 }
 
 /** An older agent would take such a failure for a crash. */
@@ -182,9 +255,20 @@ function wantsAnswer(answers: Answers, { view, app }: AnswerSight): boolean {
   return !answers.hasAnswered && isChecked(view, app);
 }
 
-function wantsVisits({ visits }: Answers, { app, release }: AnswerSight): boolean {
+/** A warning about `/` ends with a better answer. */
+function wantsAsk(answers: Answers, sight: AnswerSight): boolean {
+  const isTold = aftermathOf(sight.release)?.warning?.cause === 'front_page';
+  return wantsAnswer(answers, sight) || (isTold && isChecked(sight.view, sight.app));
+}
+
+function wantsVisits({ visits, reads, switchedAt }: Answers, { app, release }: AnswerSight): boolean {
   const cause = outcomeOf(app, release)?.cause;
-  return release.id === app.current && cause !== 'errors' && (cause === 'visitor_errors' || canBreak(visits));
+  const isEarly = (reads?.lastAt ?? 0) - (switchedAt ?? 0) < PAGES_MS.early;
+  return (
+    release.id === app.current &&
+    cause !== 'errors' &&
+    (cause === 'visitor_errors' || canBreak(visits, isEarly))
+  );
 }
 
 /** An app that may never answer well is asked again after 30 seconds, then 2, 8 and 32 minutes. */
@@ -211,21 +295,27 @@ function nextTurn(before: Turns | null, now: number): Turns {
 
 function hasLasted(app: App, { firstAt, lastAt, plain }: Errors, patienceMs: number): boolean {
   // A site goes back without the data, so it must not interrupt a migration.
-  const notReadyMs = app.ordered !== undefined && usesData(app) ? LONG_START_MS : NOT_READY_MS_MAX;
+  const notReadyMs = app.ordered !== undefined && usesData(app) ? LONG_START_MS : WARM_UP_MS.release;
   if (lastAt - firstAt >= Math.max(notReadyMs, patienceMs)) return true;
   return plain !== null && plain.count >= ERRORS_MIN && lastAt - plain.firstAt >= patienceMs;
 }
 
 function withReply(before: Answers, reply: Reply, sight: AnswerSight, now: number): Answers {
+  const { app, release } = sight;
   const { asks, reads, errors, switchedAt } = before;
   if (reply.type === 'read') {
     const servedMs = (reads?.lastAt ?? now) - (switchedAt ?? Infinity);
-    const isExcused = servedMs < NOT_READY_MS_MAX && outcomeOf(sight.app, sight.release)?.state !== 'failed';
-    const visits = withVisits(before.visits, reply.lines, servedMs >= SWITCH_MS, isExcused ? NOT_READY : []);
-    return { ...before, visits, reads: reads && { ...reads, isOut: false } };
+    const isWarm = servedMs >= WARM_UP_MS.release || outcomeOf(app, release)?.state === 'failed';
+    const visits = withVisits(before.visits, reply.lines, servedMs >= SWITCH_MS, {
+      ofFailure: isWarm && !mayBeClosed(app, release) ? [] : NOT_READY,
+      ofWarning: servedMs < PAGES_MS.warmUp ? NOT_READY : [],
+    });
+    const old = reads?.count === 1 ? withLoggedAnswer(before.old, reply.lines, app, release) : before.old;
+    return { ...before, visits, old, reads: reads && { ...reads, isOut: false } };
   }
+  if (reply.type === 'askOld') return { ...before, old: withOldAnswer(before.old, reply.status) };
   const { status } = reply;
-  const state = { ...before, asks: asks && { ...asks, isOut: false } };
+  const state = { ...before, status: status ?? before.status, asks: asks && { ...asks, isOut: false } };
   if (status === null) return state;
   if (isGoodAnswer(status)) return { ...state, hasAnswered: true, errors: null };
   const plain =

@@ -1,6 +1,6 @@
 import { listedDynos } from '../../api/dynos/autosleep.ts';
 import { releaseUuid } from '../../api/ids.ts';
-import type { DynoResource } from '../../api/dynos/dyno.ts';
+import { dynoResource, runningDynos, type DynoResource } from '../../api/dynos/dyno.ts';
 import { checkFailure, describeCrash } from './hopeless-dynos.ts';
 import { describeUnplaced } from '../../api/dynos/slot-dyno.ts';
 import { stepSteadiness, UNSEEN, type Steadiness } from './steadiness.ts';
@@ -9,7 +9,7 @@ import type { CommandOf } from '../../ledger/command.ts';
 import { startLimitMs } from '../../ledger/health-checks/start-limit.ts';
 import { isNews } from '../records/decide-outcome.ts';
 import { outcomeOf, wantedFormation } from '../records/outcome-of.ts';
-import type { Failure, Launch } from '../records/outcome-types.ts';
+import type { Aftermath, Failure, Launch } from '../records/outcome-types.ts';
 import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
 import type { Step } from '../../step.ts';
 import { nameApp } from '../../lib/text/name-app.ts';
@@ -21,23 +21,38 @@ import { awaitingPort, longStarts } from '../../peer/dynos/long-starts.ts';
 import type { DynoFact } from '../../facts.ts';
 import { hasErrors } from '../records/has-errors.ts';
 import {
+  awaitsVisitors,
+  frontPageWarning,
   isUnproven,
   judgeAnswers,
   NO_ANSWERS,
+  pagesWarning,
   stepAnswers,
   type Answers,
   type AnswerSight,
   type Question,
   type Reply,
 } from './step-answers.ts';
-import { holdOf, lastLaunch } from '../records/standing.ts';
-import { readyFallback } from '../records/fallback.ts';
-import { asksNewDynos } from '../records/must-answer.ts';
+import { aftermathOf, holdOf, lastLaunch, standingOf } from '../records/standing.ts';
+import { fallbackOf, readyFallback } from '../records/fallback.ts';
+import { asksNewDynos, hasAnswered } from '../records/must-answer.ts';
 import { planHold } from '../rule.ts';
 import { liveDynos } from '../../peer/dynos/live-dynos.ts';
 import { beginRetry, lacksService, stepRetry, type Retry } from './step-retry.ts';
 import type { WantedSlot } from '../../dynos/placement/types.ts';
 import { runsAsInDocker } from '../../dynos/life/runs-as-in-docker.ts';
+import { isGoodAnswer } from '../../lib/reports/answer-status.ts';
+import { AFTERMATH_MS } from '../limits.ts';
+import { hasAftermath, nextAftermath } from './aftermath.ts';
+import { endingTypes, withHabits, type Habits } from './habits.ts';
+import {
+  crashWarning,
+  hopelessWorker,
+  mayStillCrash,
+  stepLateCrashes,
+  workersOnTrial,
+  type LateCrashes,
+} from './late-crashes.ts';
 import { addDelay } from '../../lib/limits/start-delay.ts';
 
 /** After a longer gap between two looks, this agent has stalled, and its facts are stale. */
@@ -45,8 +60,6 @@ const GAP_MS_MAX = 5_000;
 const REASON_CHARS_MAX = 500;
 /** About as long as the four boot timeouts after which a slug's release fails. */
 const PORT_MS_MAX = 5 * 60_000;
-/** How long a live release may still fail for its answers. */
-const AFTER_LIVE_MS = 3_600_000;
 
 export type LaunchSight = AnswerSight & { readonly unplaced: ReturnType<LocalPeer['unplaced']> };
 
@@ -66,6 +79,13 @@ export type LaunchWatch = {
   /** The last look at which the release was not live. */
   readonly launchingAt: number;
   readonly answers: Answers;
+  readonly habits: Habits;
+  /** The types that have done their work and ended, so they need not stay up. */
+  readonly ended: ReadonlySet<string>;
+  /** Null until the release is live. */
+  readonly late: LateCrashes | null;
+  /** This watch has found broken pages, so it also knows when they work again. */
+  readonly hasSeenPages: boolean;
   /** See `Evidence`. */
   readonly isExcused: boolean;
   /** Null unless the release was held back at the last look. */
@@ -83,6 +103,10 @@ export function beginWatch(now: number): LaunchWatch {
     steadiness: UNSEEN,
     launchingAt: now,
     answers: NO_ANSWERS,
+    habits: new Map(),
+    ended: new Set(),
+    late: null,
+    hasSeenPages: false,
     isExcused: false,
     retry: null,
   };
@@ -126,12 +150,15 @@ function stepRunning(
   const isGuarded = !isCanary && readyFallback(app) !== undefined;
   const hasStarted = isLive || (hasErrors(outcome) && !isGuarded);
   const looked = hasStarted ? { watch: before, failure: null } : lookAtDynos(before, sight, now);
-  const { steadiness } = looked.watch;
-  const { state: answers, effects } = stepAnswers(before.answers, replies, sight, now);
+  const { steadiness, habits } = looked.watch;
+  const { state: answers, effects: questions } = stepAnswers(before.answers, replies, sight, now);
+  const effects = [...questions, ...creditFallback(answers, sight)];
   const isExcused = before.isExcused || (isGuarded && lacksService(sight));
   const state = {
     ...looked.watch,
     answers,
+    late: isLive && hasAftermath(sight) ? stepLateCrashes(before.late, habits, sight, now) : null,
+    hasSeenPages: before.hasSeenPages || pagesWarning(answers, false) !== undefined,
     isExcused,
     lookedAt: now,
     launchingAt: isLive ? before.launchingAt : now,
@@ -145,28 +172,97 @@ function stepRunning(
     asksNewDynos(sight.view, app);
   const verdict = hasStarted || isBlocked || steadiness.tag === 'steady' ? judged : null;
   const failure = verdict?.tag === 'failing' ? verdict.failure : looked.failure;
+  if (isLive && failure === null) return { state, effects: [...effects, ...afterLive(state, sight, now)] };
   if (verdict?.tag !== 'sound' && failure === null) return { state, effects };
   const upMs = (dyno: string): number => now - (steadiness.upSince.get(dyno) ?? Infinity);
   const crashed = steadiness.tag === 'failed' ? steadiness.dyno.type : undefined;
   const hold =
     failure === null
       ? undefined
-      : planHold(sight, { failure, crashed, isExcused, watchedMs: now - state.beganAt, upMs });
+      : planHold(sight, { failure, crashed, isExcused, habits, watchedMs: now - state.beganAt, upMs });
   if (hold === 'wait') return { state, effects };
   const hadErrors =
     !isLive && release.launches?.some((each) => each.isCanary === isCanary && each.isAboutErrors);
+  const workers =
+    hadErrors === true ? [] : workersOnTrial(habits, sight).filter((type) => !state.ended.has(type));
+  const aftermath = failure === null ? aftermathAt(state, workers, sight, now) : undefined;
   const launch: Launch = {
     isCanary,
     failure,
     ...(verdict !== null && answers.hasAnswered && { hasAnswered: true }),
     ...((verdict?.tag === 'failing' || hadErrors === true) && { isAboutErrors: true }),
     ...(hold && { hold }),
+    ...(aftermath && { aftermath }),
   };
   return { state, effects: [...effects, ...recordIfNews(sight, launch)] };
 }
 
-function recordIfNews(
+/** A live release gets a record for its first good answer, for a change of its aftermath, and if a worker sends it back. */
+function afterLive(
+  watch: LaunchWatch,
+  sight: LaunchSight,
+  now: number,
+): readonly CommandOf<'release.outcome'>[] {
+  const { late, answers } = watch;
+  const workers = (aftermathOf(sight.release)?.workers ?? []).filter((type) => !late?.proven.has(type));
+  const back = lateFailure(watch, workers, sight);
+  if (back !== undefined) return recordIfNews(sight, back);
+  const aftermath = aftermathAt(watch, workers, sight, now);
+  return recordIfNews(sight, {
+    isCanary: sight.release.id !== sight.app.current,
+    failure: null,
+    ...(answers.hasAnswered && { hasAnswered: true }),
+    ...(aftermath && { aftermath }),
+  });
+}
+
+/** Undefined unless the release is to be held back. Otherwise the crashes only cause a warning. */
+function lateFailure(
+  { late, habits }: LaunchWatch,
+  workers: readonly string[],
+  sight: LaunchSight,
+): Launch | undefined {
+  const { view, app, release, peers } = sight;
+  const id = late === null ? undefined : hopelessWorker(late, workers, sight)?.dyno;
+  const dyno = runningDynos(app, peers).find((each) => each.dyno === id);
+  if (dyno === undefined) return undefined;
+  const failure = { ...crashFailure(dynoResource(view, app, dyno)), cause: 'crash' };
+  const evidence = { failure, crashed: dyno.type, isExcused: false, habits, watchedMs: 0 };
+  const hold = planHold(sight, { ...evidence, upMs: () => Infinity });
+  if (hold === undefined || hold === 'wait') return undefined;
+  const launch = { isCanary: false, failure, isAboutErrors: true, hold } as const;
+  return standingOf({ ...release, launches: [...(release.launches ?? []), launch] }) === 'held'
+    ? launch
+    : undefined;
+}
+
+function aftermathAt(
+  { answers, late, hasSeenPages, launchingAt }: LaunchWatch,
+  workers: readonly string[],
+  sight: LaunchSight,
+  now: number,
+): Aftermath | undefined {
+  const warnings = {
+    crashes: late === null ? undefined : crashWarning(late, now),
+    front_page: frontPageWarning(answers, sight),
+    pages: pagesWarning(answers, hasSeenPages),
+  };
+  return nextAftermath(sight, { warnings, workers, liveMs: now - launchingAt });
+}
+
+/** Hosts keep visitors from a new dyno's errors only if the ledger says that the app has answered well. */
+function creditFallback(
+  { old }: Answers,
   { app, release }: LaunchSight,
+): readonly CommandOf<'release.outcome'>[] {
+  const fallback = old.statuses.some(isGoodAnswer) ? fallbackOf(app, release) : undefined;
+  if (fallback === undefined || hasAnswered(fallback) || outcomeOf(app, fallback)?.state !== 'live')
+    return [];
+  return recordIfNews({ app, release: fallback }, { isCanary: false, failure: null, hasAnswered: true });
+}
+
+function recordIfNews(
+  { app, release }: Pick<LaunchSight, 'app' | 'release'>,
   launch: Launch,
 ): readonly CommandOf<'release.outcome'>[] {
   return isNews(release, launch)
@@ -175,12 +271,21 @@ function recordIfNews(
 }
 
 /** Whether a peer goes on after its duty has ended. An end of this watch in the ledger would cost every release an op. */
-export function keepsWatching({ answers, lookedAt, launchingAt }: LaunchWatch, sight: LaunchSight): boolean {
+export function keepsWatching(watch: LaunchWatch, sight: LaunchSight): boolean {
   return (
     outcomeOf(sight.app, sight.release)?.state === 'live' &&
-    lookedAt - launchingAt < AFTER_LIVE_MS &&
-    isUnproven(answers, sight)
+    watch.lookedAt - watch.launchingAt < AFTERMATH_MS &&
+    (isUnproven(watch.answers, sight) || awaitsCrashes(watch, sight))
   );
+}
+
+/** Whether only a visit can bring new evidence about a live release. */
+export function mayRest(watch: LaunchWatch, sight: LaunchSight): boolean {
+  return keepsWatching(watch, sight) && awaitsVisitors(watch.answers, sight) && !awaitsCrashes(watch, sight);
+}
+
+function awaitsCrashes({ late, lookedAt }: LaunchWatch, sight: LaunchSight): boolean {
+  return hasAftermath(sight) && (late === null || mayStillCrash(late, lookedAt));
 }
 
 function lookAtDynos(
@@ -202,7 +307,9 @@ function lookAtDynos(
     peers,
     listed.map((dyno) => ({ ...dyno, isUnreachable: silent.has(dyno.peer) })),
   );
-  const formation = wantedFormation(app, release);
+  const habits = withHabits(before.habits, sight);
+  const ended = new Set([...before.ended, ...endingTypes(habits, sight)]);
+  const formation = wantedFormation(app, release).filter(({ type }) => !ended.has(type));
   const goal = { release: releaseUuid(release.id), formation, steadyMs, isPatient: app.group !== null };
   const hasStalled = now - before.lookedAt > GAP_MS_MAX;
   const known = hasStalled ? { ...before.steadiness, upSince: UNSEEN.upSince } : before.steadiness;
@@ -212,6 +319,8 @@ function lookAtDynos(
   const addedMs = delayedMs - before.delayedMs;
   const state = {
     ...before,
+    habits,
+    ended,
     delayedMs,
     beganAt: before.beganAt + addedMs,
     lookedAt: now,
@@ -222,7 +331,12 @@ function lookAtDynos(
     ...(isVariantComing(view, peers, app, release) && { beganAt: now, placedAt: now }),
     // A start that comes after a long wait for a host or a slug gets its full time.
     ...(holdOf(release) !== undefined && (unplaced !== null || !hasBegun(sight)) && { beganAt: now }),
-    steadiness: stepSteadiness(known, dynos, goal, now),
+    steadiness: stepSteadiness(
+      known,
+      dynos.filter(({ type }) => !ended.has(type)),
+      goal,
+      now,
+    ),
   };
   return { watch: state, failure: failureOf(state, sight, unplaced, closed) };
 }

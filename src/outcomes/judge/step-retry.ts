@@ -1,11 +1,11 @@
 /*
  * Gives a release that is held back another chance, since its database may have been away or its host slow.
  *
- * A test dyno shows when that is worth it. A type that stops first cannot have one, and each attempt interrupts it. It is
- * therefore tried again once something else that was broken has recovered. If no visitor would notice, it gets one
- * attempt without that.
+ * A test dyno shows when that is worth it: it fails as the release did, and then stays up. One that never fails proves
+ * nothing, because it has no visitors. A type that stops first cannot have one, and each attempt interrupts it. It is
+ * therefore tried again only once something else that was broken has recovered.
  */
-import { DOUBT_FACTOR } from '../limits.ts';
+import { AFTERMATH_MS, CRASHES_FINAL, DOUBT_FACTOR } from '../limits.ts';
 import { knownSlots } from '../../dynos/placement/wanted.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { isHeldForErrors } from '../records/must-answer.ts';
@@ -18,15 +18,8 @@ import { othersOf } from '../../peer/updates/return-guards.ts';
 import { liveDynos, type LiveDyno } from '../../peer/dynos/live-dynos.ts';
 import type { AnswerSight, Question, Reply } from './step-answers.ts';
 import { outcomeOf } from '../records/outcome-of.ts';
-import { listens } from '../../ledger/apps/generation.ts';
-import type { ProcessType } from '../../ids.ts';
 
-/** Later, nobody expects a deploy that failed to go live. The time counts from the last sign of another fault. */
-const RETRY_MS_MAX = 3_600_000;
 const EXCUSED_MS_MAX = 24 * 3_600_000;
-const BLIND_RETRY_MS = 120_000;
-/** A host avoids a slot after so many crashes in a row, so a higher count may never be seen. */
-const CRASHES_OF_BROKEN = 3;
 const ASK_PAUSE_MS = 10_000;
 
 const servers = valuesWhere((app: App) => !app.destroyed && isKithServer(app));
@@ -41,12 +34,21 @@ export type Retry = {
   /** Infinity while a question is out. */
   readonly askAt: number;
   readonly hasAnswered: boolean;
+  /** The test dyno has crashed, or something else has been broken. */
+  readonly hasSeenFault: boolean;
 };
 
 type RetryStep = { readonly state: Retry; readonly questions: readonly Question[]; readonly hold: Hold };
 
 export function beginRetry(now: number): Retry {
-  return { beganAt: now, troubledAt: now, up: { dynos: '', since: now }, askAt: now, hasAnswered: false };
+  return {
+    beganAt: now,
+    troubledAt: now,
+    up: { dynos: '', since: now },
+    askAt: now,
+    hasAnswered: false,
+    hasSeenFault: false,
+  };
 }
 
 /** Takes one look, and returns the hold that should apply now. */
@@ -72,6 +74,7 @@ export function stepRetry(
   const state: Retry = {
     ...before,
     troubledAt: isTroubled ? now : before.troubledAt,
+    hasSeenFault: before.hasSeenFault || isTroubled || watched.some(({ crashes }) => crashes > 0),
     up: isSame ? before.up : { dynos, since: now },
     askAt: statuses.length > 0 ? now + ASK_PAUSE_MS : before.askAt,
     hasAnswered:
@@ -79,14 +82,10 @@ export function stepRetry(
   };
   const to = (change: Partial<Hold>): RetryStep => ({ state, questions: [], hold: { ...hold, ...change } });
   const again = { round: hold.round + 1, stage: 'trying' } as const;
-  if (now - state.troubledAt >= RETRY_MS_MAX || now - state.beganAt >= EXCUSED_MS_MAX)
+  if (now - state.troubledAt >= AFTERMATH_MS || now - state.beganAt >= EXCUSED_MS_MAX)
     return to({ stage: 'ended' });
   if (isFallbackBroken(serving, hold) && !lacksService(sight)) return to({ ...again, isTolerated: true });
-  if (!hasTest && hold.stage === 'held') {
-    if (isTroubled) return to({ stage: 'excused' });
-    const isUnseen = !listens(app, hold.type as ProcessType) && app.group === null;
-    return to(isUnseen && hold.round === 0 && now - state.beganAt >= BLIND_RETRY_MS ? again : {});
-  }
+  if (!hasTest && hold.stage === 'held') return to(isTroubled ? { stage: 'excused' } : {});
   const [first] = up;
   if (first === undefined) return to({});
   if (hasTest && hold.type === 'web' && !state.hasAnswered && isHeldForErrors(view, app, release)) {
@@ -98,8 +97,9 @@ export function stepRetry(
     };
   }
   // The release has crashed before, even if this dyno has not.
-  const factor = outcomeOf(app, release)?.cause === 'crash' ? DOUBT_FACTOR : 1;
-  return to(now - state.up.since >= steadyMs * factor ? again : {});
+  const hasCrashed = outcomeOf(app, release)?.cause === 'crash';
+  if (now - state.up.since < steadyMs * (hasCrashed ? DOUBT_FACTOR : 1)) return to({});
+  return to(hasCrashed && hold.stage === 'held' && !state.hasSeenFault ? { stage: 'ended' } : again);
 }
 
 /** Whether the release's web dynos are held back for a type that the fallback cannot run either, or for a broken web. */
@@ -108,7 +108,8 @@ function isFallbackBroken(serving: readonly LiveDyno[], hold: Hold): boolean {
   return ['web', hold.type].some((wanted) => {
     const dynos = serving.filter(({ type }) => type === wanted);
     return (
-      dynos.length > 0 && dynos.every(({ phase, crashes }) => phase !== 'up' && crashes >= CRASHES_OF_BROKEN)
+      dynos.length > 0 &&
+      dynos.every(({ phase, crashes }) => phase !== 'up' && crashes >= CRASHES_FINAL.oldDyno)
     );
   });
 }

@@ -14,7 +14,7 @@ const ANSWERED =
   /^at=(?:info|error code=H1[23](?: \w+="[^"]*")+) method=(\S+) path="([^"]*)" host=(\S*) .*" dyno=web\.\S+ \S+ \S+ status=(\d+)/;
 
 export type RouterLine = Pick<LogLine, 'peer' | 'timeUs' | 'text'>;
-type Visit = { readonly page: string; readonly isFront: boolean; readonly status: number };
+type Visit = { readonly page: string; readonly path: string; readonly status: number };
 
 export type Visits = {
   /** The time of each host's last line that was read, by its own clock. */
@@ -25,6 +25,8 @@ export type Visits = {
   readonly owed: ReadonlySet<string>;
   readonly recent: readonly Visit[];
   readonly successes: number;
+  /** How often each owed page has failed, and its latest visit. */
+  readonly failures: ReadonlyMap<string, Visit & { readonly count: number }>;
 };
 
 export const NO_VISITS: Visits = {
@@ -33,38 +35,76 @@ export const NO_VISITS: Visits = {
   owed: new Set(),
   recent: [],
   successes: 0,
+  failures: new Map(),
 };
 
-/** @param excused statuses that say nothing yet */
+/** @param excused the statuses that cannot fail the release yet, and those that do not even cause a warning */
 export function withVisits(
   before: Visits,
   lines: readonly RouterLine[],
   hasSwitched: boolean,
-  excused: readonly number[],
+  excused: { readonly ofFailure: readonly number[]; readonly ofWarning: readonly number[] },
 ): Visits {
   const unread = lines.filter(({ peer, timeUs }) => timeUs > (before.marks.get(peer) ?? 0));
   const marks = new Map([...before.marks, ...unread.map(({ peer, timeUs }) => [peer, timeUs] as const)]);
-  const visits = unread.flatMap(parseVisit).filter(({ status }) => !excused.includes(status));
+  const visits = unread.flatMap(parseVisit);
   const worked = visits.filter(({ status }) => status < 400).map(({ page }) => page);
   if (!before.hasSwitched)
     return { ...before, marks, hasSwitched, owed: new Set([...before.owed, ...worked].slice(-PAGES_MAX)) };
+  const owed = before.owed.difference(new Set(worked));
+  const failures = new Map([...before.failures].filter(([page]) => owed.has(page)));
+  for (const visit of visits)
+    if (owed.has(visit.page) && isBroken(visit) && !excused.ofWarning.includes(visit.status))
+      failures.set(visit.page, { ...visit, count: (failures.get(visit.page)?.count ?? 0) + 1 });
+  // Scanners get 404 from any release.
+  const telling = visits.filter(
+    ({ status }) => (status < 400 || status >= 500) && !excused.ofFailure.includes(status),
+  );
   return {
     ...before,
     marks,
-    owed: before.owed.difference(new Set(worked)),
-    // Scanners get 404 from any release.
-    recent: [...before.recent, ...visits.filter(({ status }) => status < 400 || status >= 500)].slice(
-      -RECENT_MAX,
-    ),
+    owed,
+    failures,
+    recent: [...before.recent, ...telling].slice(-RECENT_MAX),
     successes: before.successes + worked.length,
   };
+}
+
+/** Each build renames its assets, so a missing file says nothing. */
+function isBroken({ status, path }: Visit): boolean {
+  return status >= 500 || (status === 404 && !/\.(?!html?$|php$)\w+$/.test(path));
+}
+
+/** The commonest failure among the pages that have not worked in this release, once there are enough to tell. */
+export function brokenPages({ failures }: Visits): { readonly path: string; readonly status: number } | null {
+  const all = [...failures.values()].sort((a, b) => b.count - a.count);
+  // A client may keep asking for one record that was deleted.
+  const countOf = ({ status, path, count }: (typeof all)[number]): number =>
+    status === 404 && /\d/.test(path) ? 1 : count;
+  return all.reduce((sum, each) => sum + countOf(each), 0) >= ERRORS_MIN ? (all[0] ?? null) : null;
+}
+
+/** What the last visitor of `/` got between these wall times. */
+export function lastFrontStatus(
+  lines: readonly RouterLine[],
+  fromMs: number,
+  untilMs: number,
+): number | null {
+  const visits = lines
+    .filter(({ timeUs }) => timeUs >= fromMs * 1_000 && timeUs < untilMs * 1_000)
+    .flatMap(parseVisit);
+  return visits.findLast((visit) => isFront(visit) && visit.page.startsWith('GET '))?.status ?? null;
+}
+
+function isFront({ page }: Visit): boolean {
+  return page.endsWith(' /');
 }
 
 /** The error that half of the recent visits got, on the front page or on several pages that worked before. */
 export function brokenStatus({ owed, recent }: Visits): number | null {
   const broken = recent.filter(({ page, status }) => status >= 500 && owed.has(page));
-  const paths = new Set(broken.map(({ page }) => page.replace(/^\S+ \S* |\?.*/g, '')));
-  const isWide = paths.size > 1 || broken.some(({ isFront }) => isFront);
+  const paths = new Set(broken.map(({ path }) => path));
+  const isWide = paths.size > 1 || broken.some(isFront);
   return isWide && broken.length >= ERRORS_MIN ? (broken.at(-1)?.status ?? null) : null;
 }
 
@@ -73,13 +113,14 @@ export function haveRecovered({ recent }: Visits): boolean {
   return recent.length >= ERRORS_MIN && errors.length <= recent.length / RECENT_MAX;
 }
 
-export function canBreak({ hasSwitched, owed, successes }: Visits): boolean {
-  return !hasSwitched || (owed.size > 0 && successes < PROOF);
+/** @param isEarly a busy app has its good answers before a rare page has had a visitor */
+export function canBreak({ hasSwitched, owed, successes, failures }: Visits, isEarly: boolean): boolean {
+  return !hasSwitched || (owed.size > 0 && (isEarly || successes < PROOF || failures.size > 0));
 }
 
 function parseVisit({ text }: RouterLine): Visit | [] {
-  const [, method, path, host, status] = ANSWERED.exec(text) ?? [];
+  const [, method, path = '', host, status] = ANSWERED.exec(text) ?? [];
   return status === undefined
     ? []
-    : { page: `${method} ${host} ${path}`, isFront: path === '/', status: Number(status) };
+    : { page: `${method} ${host} ${path}`, path: path.replace(/\?.*/, ''), status: Number(status) };
 }

@@ -1,14 +1,12 @@
 /*
- * The last live release serves until a newer one is live. It is that release's *fallback*.
+ * A release's *fallback* is the last one that served before it. `src/outcomes/rule.ts` says when that runs again.
  *
  * 1. A new release is current at once. While it is unproven, each web slot keeps a dyno of the fallback ready, or starts
  *    one at the first trouble (`src/dynos/placement/renew-unproven.ts`). Routers choose between the two
  *    (`src/outcomes/serving-dynos.ts`). Neither needs an op.
- * 2. If the release fails, the op of its outcome also holds it back (`src/outcomes/rule.ts`). The fold then
- *    makes the fallback `current`, so every later start of any process type uses it.
- * 3. One test dyno without visitors keeps trying the failed release. Once that stays up, step 1 begins again.
- *
- * Invariant: the fallback never becomes current on files that other code may have opened since.
+ * 2. If the release fails, the op of its outcome also holds it back. The fold then makes the fallback `current`, so
+ *    every later start uses it.
+ * 3. One test dyno without visitors keeps trying the failed release. Once its fault has passed, step 1 begins again.
  */
 import { isKithServer } from '../../lib/databases/servers.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -17,6 +15,8 @@ import { currentRelease } from '../../ledger/releases/current-release.ts';
 import { newestReleases } from '../../ledger/releases/release-history.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import { slugKey } from '../../ledger/releases/type-images.ts';
+import { withUnsets } from '../../ledger/releases/shared-config.ts';
+import { isSameSealed } from '../../ledger/same-sealed.ts';
 import { holdOf, standingOf } from './standing.ts';
 
 export function fallbackOf({ releases }: Pick<App, 'releases'>, { fallback }: Release): Release | undefined {
@@ -36,7 +36,8 @@ export function heldRelease({ heldBack, releases }: App): Release | undefined {
 /** The release that is held back, while Kith may still try it again. */
 export function retriedRelease(app: App): Release | undefined {
   const release = heldRelease(app);
-  return release !== undefined && holdOf(release)?.stage !== 'ended' ? release : undefined;
+  if (release === undefined || release.waitsFor === app.current) return undefined;
+  return holdOf(release)?.stage === 'ended' ? undefined : release;
 }
 
 /** Whether the release serves in place of one that is held back. */
@@ -55,7 +56,8 @@ export function isExcused(release: Release): boolean {
 
 /** The app as it would be with its current release held back. */
 export function withFallbackCurrent(app: App, fallback: Release): App {
-  return { ...app, current: fallback.id, ...(app.current !== null && { heldBack: app.current }) };
+  const heldBack = app.heldBack ?? app.current;
+  return { ...app, current: fallback.id, ...(heldBack !== null && { heldBack }) };
 }
 
 /**
@@ -75,8 +77,28 @@ export function* otherCodeSince(app: App, fallback: Release): Generator<Release,
   }
 }
 
-export function hasSameCode(a: Release, b: Release | undefined): boolean {
+export function hasSameCode(a: Pick<Release, 'slug'>, b: Pick<Release, 'slug'> | undefined): boolean {
   return (a.slug && slugKey(a.slug)) === (b?.slug && slugKey(b.slug));
+}
+
+/** Whether two releases differ only in config. One image may be deployed with other commands. */
+export function isConfigChange(release: Pick<Release, 'slug'>, fallback: Pick<Release, 'slug'>): boolean {
+  const commandsOf = ({ slug }: Pick<Release, 'slug'>): string =>
+    JSON.stringify(Object.entries(slug?.processTypes ?? {}).sort());
+  return hasSameCode(release, fallback) && commandsOf(release) === commandsOf(fallback);
+}
+
+/** The vars that people have set or unset since a release. Add-ons' vars reach every release anyway. */
+export function ownersChanges(
+  { releases }: App,
+  newer: Pick<Release, 'config'>,
+  older: Release,
+): readonly { readonly key: string; readonly by: Release }[] {
+  return [...withUnsets(newer.config)].flatMap(([key, write]) => {
+    const isSame = isSameSealed(older.config.get(key)?.value ?? null, write.value);
+    const by = isSame ? undefined : releases.get(write.by);
+    return by?.cause === 'config' && !by.user.endsWith('@addons.heroku.com') ? { key, by } : [];
+  });
 }
 
 /** A volume counts without a mount too, because it may have had one a moment ago. */

@@ -2,30 +2,35 @@ import { fromValues } from '../../lib/collections/from-values.ts';
 import type { AppId, ReleaseId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import type { Duty } from '../../ledger/duty.ts';
-import { FORMAT_WITH_OUTCOMES, FORMAT_WITH_WAYS_BACK, FORMAT_WITH_FALLBACKS } from '../../ledger/format.ts';
+import {
+  FORMAT_WITH_OUTCOMES,
+  FORMAT_WITH_WAYS_BACK,
+  FORMAT_WITH_FALLBACKS,
+  FORMAT_WITH_LAST_WORD,
+} from '../../ledger/format.ts';
 import type { View } from '../../ledger/view.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
 import { outcomeOf, wantedFormation } from './outcome-of.ts';
 import { hasErrors } from './has-errors.ts';
-import { holdOf } from './standing.ts';
+import { aftermathOf, holdOf } from './standing.ts';
 import { retriedRelease } from './fallback.ts';
 
 const dutiesOfApps = fromValues((app: App): readonly Duty[] =>
-  Object.entries({ current: app.heldBack ?? app.current, canary: app.canary?.release ?? null }).flatMap(
-    ([role, id]) => {
-      const release = id === null ? undefined : app.releases.get(id);
-      if (release === undefined || !isLaunching(app, release)) return [];
-      return {
-        kind: 'launch',
-        key: `launch/${app.id}/${id}/${role}`,
-        format: formatFor(app, release),
-        needsDisk: true,
-      };
-    },
-  ),
+  [app.current, app.heldBack ?? null, app.canary?.release ?? null].flatMap((id) => {
+    // A release keeps its duty when it is held back, and gets a new one when its canary is promoted.
+    const role = id === app.canary?.release ? 'canary' : 'current';
+    const release = id === null ? undefined : app.releases.get(id);
+    if (release === undefined || !isLaunching(app, release)) return [];
+    return {
+      kind: 'launch',
+      key: `launch/${app.id}/${id}/${role}`,
+      format: formatFor(app, release),
+      needsDisk: true,
+    };
+  }),
 );
 
-/** One duty per release that should have dynos and is not live yet. */
+/** One duty per release that should have dynos, and is not live yet or has an open aftermath. */
 export function launchDuties(view: View): readonly Duty[] {
   return dutiesOfApps(view.apps);
 }
@@ -43,7 +48,13 @@ export function releaseOfDuty(
 
 function isLaunching(app: App, release: Release): boolean {
   const state = outcomeOf(app, release)?.state;
-  return (state === 'pending' || state === 'failed') && isWanted(app, release);
+  const isOpen = state === 'pending' || state === 'failed' || (state === 'live' && hasOpenAftermath(release));
+  return isOpen && isWanted(app, release);
+}
+
+export function hasOpenAftermath(release: Release): boolean {
+  const { warning, workers } = aftermathOf(release) ?? {};
+  return warning !== undefined || workers !== undefined;
 }
 
 function isWanted(app: App, release: Release): boolean {
@@ -53,6 +64,7 @@ function isWanted(app: App, release: Release): boolean {
 }
 
 function formatFor(app: App, release: Release): number {
+  if (aftermathOf(release) !== undefined) return FORMAT_WITH_LAST_WORD;
   if (holdOf(release) !== undefined) return FORMAT_WITH_FALLBACKS;
   return hasErrors(outcomeOf(app, release)) ? FORMAT_WITH_WAYS_BACK : FORMAT_WITH_OUTCOMES;
 }

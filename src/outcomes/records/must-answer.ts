@@ -14,7 +14,7 @@ export function isChecked({ safeguards }: View, { ordered }: App): boolean {
   return safeguards.has('check-releases') || ordered?.isChecked === true;
 }
 
-/** Whether the fallback or a recent release before this one has answered well. A fix that does not help thus fails too. */
+/** Whether the fallback or a recent release before this one has answered well. The old dyno's answer from now overrules it. */
 export function mustAnswer(app: App, release: Release): boolean {
   const fallback = fallbackOf(app, release);
   if (fallback !== undefined && hasAnswered(fallback)) return true;

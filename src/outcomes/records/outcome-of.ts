@@ -6,7 +6,8 @@
  *    one starts its own watch. The CLI applies the same rules to dynos that it waits for (`src/outcomes/judge/steadiness.ts`).
  * 3. `outcomeOf` reads only the ledger, so pushes, git hosts, promotions and notifications agree on every peer.
  *
- * Invariant: a live release fails only for its first answers, and at most once. A crash next week is not the deploy's fault.
+ * Invariant: a live release fails only for its first answers or its workers' first starts, and at most once. A crash next
+ * week is not the deploy's fault.
  * A failed launch may still become live: dynos recover, and a peer that was cut off may have missed them.
  */
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -14,8 +15,9 @@ import { quantityOf } from '../../ledger/apps/placement-rules.ts';
 import { canaryIndexes } from '../../ledger/traffic/canary-dynos.ts';
 import { newestReleases } from '../../ledger/releases/release-history.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
-import type { Launch, Outcome } from './outcome-types.ts';
-import { lastLaunch } from './standing.ts';
+import type { Launch, Outcome, Warning } from './outcome-types.ts';
+import { isBarred } from './resumed.ts';
+import { aftermathOf, lastLaunch } from './standing.ts';
 
 const PLAIN = { cause: null, reason: null } as const;
 
@@ -31,10 +33,17 @@ export function outcomeOf(app: App, release: Release): Outcome | null {
   const failure = launchOf(app, release)?.failure;
   if (failure === null) return { state: 'live', ...PLAIN };
   if (failure !== undefined) return { state: 'failed', ...failure };
+  if (release.id === app.heldBack && !app.destroyed) return { state: 'pending', ...PLAIN };
   const isReplaced = ![app.current, app.canary?.release].includes(release.id);
   if (app.destroyed || (isReplaced && !hasStayedIdle(app, release))) return { state: 'superseded', ...PLAIN };
   if (wantedFormation(app, release).length > 0) return { state: 'pending', ...PLAIN };
   return { state: 'idle', cause: null, reason: 'No dynos are scaled up' };
+}
+
+/** What Kith has to tell about a release that is live and current. */
+export function warningOf(app: App, release: Release): Warning | undefined {
+  const isLive = release.id === app.current && outcomeOf(app, release)?.state === 'live';
+  return isLive && wantedFormation(app, release).length > 0 ? aftermathOf(release)?.warning : undefined;
 }
 
 export function newestOutcome(app: App): { readonly release: Release; readonly outcome: Outcome } | null {
@@ -46,11 +55,13 @@ export function newestOutcome(app: App): { readonly release: Release; readonly o
 /** The dynos that should run this release now. Types without dynos are left out. */
 export function wantedFormation(
   app: App,
-  { id, slug }: Release,
+  release: Release,
 ): readonly { readonly type: string; readonly quantity: number }[] {
+  const { id, slug } = release;
   if (app.destroyed || ![app.current, app.canary?.release].includes(id)) return [];
   return [...app.formation.keys()]
     .filter((type) => Object.hasOwn(slug?.processTypes ?? {}, type))
+    .filter((type) => app.canary !== null || !isBarred(app, type, release))
     .map((type) => ({
       type,
       quantity: id === app.current ? quantityOf(app, type) : canaryIndexes(app, type).length,

@@ -23,10 +23,33 @@ export type Launch = {
   readonly failure: Failure | null;
   /** Kith's own request got a status below 500. */
   readonly hasAnswered?: true;
-  /** The dynos have stayed up, and this records that errors began or ended. It overrules records without the mark. */
+  /**
+   * The dynos have stayed up, and this records that errors began or ended, or that a worker has crashed at every start
+   * since. It overrules records without the mark.
+   */
   readonly isAboutErrors?: true;
   /** What follows from the failure. Absent if the release has no fallback, or an older agent was a member. */
   readonly hold?: Hold;
+  readonly aftermath?: Aftermath;
+};
+
+/** What is still open about a live release. A peer watches it until neither field is left. */
+export type Aftermath = {
+  /** Counts these records, and the highest applies. */
+  readonly turn: number;
+  readonly warning?: Warning;
+  /** The process types that can still send the release back by crashing at every start. */
+  readonly workers?: readonly string[];
+};
+
+/** Something that Kith tells about a live release, and leaves to the owner. */
+export type Warning = {
+  /** `crashes`, `front_page` or `pages`. Newer agents may record other causes. */
+  readonly cause: string;
+  /** A sentence without a full stop. */
+  readonly reason: string;
+  /** What `/` returns, for the cause `front_page`. */
+  readonly status?: number;
 };
 
 /**

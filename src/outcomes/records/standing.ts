@@ -2,7 +2,7 @@
 import type { ReleaseId } from '../../ids.ts';
 import { compareReleases } from '../../ledger/releases/release-history.ts';
 import type { Release } from '../../ledger/releases/release-types.ts';
-import { HOLD_STAGES, type Hold, type Launch } from './outcome-types.ts';
+import { HOLD_STAGES, type Aftermath, type Hold, type Launch } from './outcome-types.ts';
 
 /**
  * - `proven`: it has served, so it is the fallback of later releases
@@ -22,7 +22,8 @@ export function standingOf(release: Release): Standing {
   if (last === undefined) return 'unproven';
   if (last.failure === null || last.failure.cause === 'visitor_errors') return 'proven';
   // The errors were seen on the other side of a split.
-  if (full.some(({ failure, hasAnswered }) => failure === null && hasAnswered === true)) return 'proven';
+  const hasAnswered = full.some((each) => each.failure === null && each.hasAnswered === true);
+  if (hasAnswered && last.failure.cause !== 'crash') return 'proven';
   const stage = holdOf(release)?.stage;
   if (stage === undefined) return last.isAboutErrors === true ? 'proven' : 'unguarded';
   if (stage === 'accepted') return 'proven';
@@ -32,6 +33,10 @@ export function standingOf(release: Release): Standing {
 /** The latest decision about a failed release. */
 export function holdOf({ launches = [] }: Release): Hold | undefined {
   return launches.map(({ hold }) => hold).sort((a, b) => holdRank(b) - holdRank(a))[0];
+}
+
+export function aftermathOf({ launches = [] }: Release): Aftermath | undefined {
+  return launches.flatMap(({ aftermath }) => aftermath ?? []).sort((a, b) => b.turn - a.turn)[0];
 }
 
 /** The release that runs in place of this one: its fallback if it is held back, or else itself. */

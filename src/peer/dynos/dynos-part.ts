@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { mayBeClosed } from '../../outcomes/answers.ts';
+import type { PeerState } from '../state.ts';
 import { ChunkedMap } from '../../lib/collections/chunked-map.ts';
 import { cycleAt } from '../../dynos/life/cycling.ts';
 import { beginLife, nextDynoWake, stepDyno, wantsRestart } from '../../dynos/life/life.ts';
@@ -200,12 +202,23 @@ export function act(work: Work, action: PlacementAction): void {
       break;
     }
     case 'ask':
-      onDyno(work, action.dyno, { tag: 'ask' });
+      onDyno(work, action.dyno, {
+        tag: 'ask',
+        old: action.old,
+        mayBeClosed: mayCloseApp(state, action.dyno),
+      });
       break;
     case 'warm':
       work.effects.push({ tag: 'warm', slot: action.slot });
       break;
   }
+}
+
+function mayCloseApp({ dynos, fold }: PeerState, dyno: DynoId): boolean {
+  const slot = dynos.get(dyno)?.slot;
+  const app = slot && fold.view.apps.get(slot.app);
+  const release = slot && app?.releases.get(slot.release);
+  return app !== undefined && release !== undefined && mayBeClosed(app, release);
 }
 
 /** Names the replacement if it must wait. */

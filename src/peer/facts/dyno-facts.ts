@@ -86,6 +86,7 @@ function dynoFact(life: DynoLife): DynoFact {
     since: life.since,
     port: life.address?.port ?? null,
     crashes: life.crashes,
+    ...(life.hasEnded && type !== 'web' && { hasEnded: true as const }),
     ...(life.isCycling ? { cycling: true as const } : {}),
     ...(life.slot.root && { root: life.slot.root }),
     ...(life.trial && { trial: life.trial.stage }),

@@ -54,6 +54,7 @@ const dyno = z.object({
   command: z.string().max(32_768),
   port: z.number().int().min(1).max(65_535).nullable(),
   crashes: z.number().int().min(0),
+  hasEnded: z.literal(true).exactOptional(),
   cycling: z.literal(true).exactOptional(),
   root: z.string().max(64).exactOptional(),
   trial: z.string().max(20).exactOptional(),

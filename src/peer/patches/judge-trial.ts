@@ -5,7 +5,7 @@ import { HOLD_REASON_LENGTH_MAX } from '../../ledger/apps/footing.ts';
 import { isPatching, retryMark, type StackChoice } from '../../ledger/cluster/stack-image.ts';
 import { hasAnswered, isChecked, mustAnswer } from '../../outcomes/records/must-answer.ts';
 import { describeAnswer, isGoodAnswer } from '../../lib/reports/answer-status.ts';
-import { NOT_READY } from '../../outcomes/judge/step-answers.ts';
+import { NOT_READY } from '../../outcomes/answers.ts';
 import { choiceHere, servingBeside } from './choose-root.ts';
 import { lastedMs, record, replyTo, tell, type PatchWork } from './patch-work.ts';
 import { bootMs } from '../../dynos/life/boot-limit.ts';

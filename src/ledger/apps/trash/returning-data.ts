@@ -8,7 +8,7 @@ import { findAddonById, isGoing } from '../../addons/attachments.ts';
 import { scheduleBackup } from '../../backups/decide-backup.ts';
 import { scheduleId } from '../../backups/schedule-names.ts';
 import type { Fold } from '../../fold-state.ts';
-import { releaseDraft } from '../../releases/decide-release.ts';
+import { releaseDraft } from '../../releases/release-draft.ts';
 import { holdDraft } from '../../volumes/decide-volume.ts';
 import { writerOf } from '../../volumes/holders.ts';
 import { sharedVolume, shareKey } from '../../volumes/shares.ts';

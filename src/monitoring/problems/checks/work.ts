@@ -3,7 +3,10 @@ import { channelName, lastMessage } from '../../../api/monitoring/channel.ts';
 import { peerRef } from '../../../api/peer-names.ts';
 import type { App } from '../../../ledger/apps/app-types.ts';
 import type { Setup } from '../../../ledger/pipelines/setup-types.ts';
-import { newestOutcome } from '../../../outcomes/records/outcome-of.ts';
+import { currentRelease } from '../../../ledger/releases/current-release.ts';
+import { realName } from '../../../lib/settings/dotted-names.ts';
+import { ownersChanges } from '../../../outcomes/records/fallback.ts';
+import { newestOutcome, warningOf } from '../../../outcomes/records/outcome-of.ts';
 import type { View } from '../../../ledger/view.ts';
 import { hideUrlSecrets } from '../../../lib/names/secret-url.ts';
 import type { Problem } from '../problem-types.ts';
@@ -13,17 +16,39 @@ import { hasErrors, wayBack } from '../../../outcomes/records/has-errors.ts';
 import { storyOf } from '../../../api/deploys/story-of.ts';
 
 const CAUSE_CHARS_MAX = 500;
+const NAMES_MAX = 5;
 const SETUP_SHOWN_MS = 24 * 3_600_000;
 
-/** Reports the app's newest release if it has failed. */
 export function releaseProblems(app: App): readonly Problem[] {
+  return [...failedRelease(app), ...suspectRelease(app)];
+}
+
+function suspectRelease(app: App): readonly Problem[] {
+  const release = currentRelease(app);
+  const warning = release && warningOf(app, release);
+  if (release === undefined || warning === undefined) return [];
+  const { id, label } = release;
+  return [problem('release_suspect', { app: app.name, id: app.id, release: id, label, why: warning.reason })];
+}
+
+/** Names only, because the values are secret. */
+function unusedVars(app: App): readonly string[] {
+  const release = currentRelease(app);
+  const names = release === undefined ? [] : ownersChanges(app, app, release).map(({ key }) => realName(key));
+  if (names.length === 0) return [];
+  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
+  return [`Your change of ${names.sort().slice(0, NAMES_MAX).join(', ')}${more} is not in use`];
+}
+
+/** Reports the app's newest release if it has failed. */
+function failedRelease(app: App): readonly Problem[] {
   const newest = newestOutcome(app);
   if (newest?.outcome.state !== 'failed') return [];
   const { id: release, label, slug } = newest.release;
   const given = { app: app.name, id: app.id, release, label, slug: slug?.id ?? null };
   const { reason, cause } = newest.outcome;
   const story = storyOf(app, newest.release);
-  const why = [reason, ...(story?.state ?? [])].join('. ');
+  const why = [reason, ...unusedVars(app), ...(story?.state ?? [])].join('. ');
   if (story !== null && cause !== 'release_command') {
     const fallback = { steps: story.steps, isKept: release !== app.current };
     return [problem('release_failed', { ...given, why, isCommand: false, fallback })];

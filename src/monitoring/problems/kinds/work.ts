@@ -65,11 +65,25 @@ export const WORK_KINDS = {
         fallback?.steps.map(({ lead, command }) => `${lead}: \`${command}\``).join('. ') ??
         (isCommand
           ? `See \`kith releases:output ${label} -a ${app}\`. Deploy a fix, or run \`kith releases:retry -a ${app}\``
-          : `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`. Deploy a fix, or ${back === undefined ? 'roll back' : `run \`${back}\``}`),
+          : `See \`kith ps -a ${app}\` and \`kith logs -a ${app}\`. Deploy a fix, or run \`${back ?? `kith rollback -a ${app}`}\``),
       remedy:
         isCommand && slug !== null
           ? { type: 'retry_release', app, release: label, slug }
           : { type: 'choose', app, what: 'release' },
+    }),
+  },
+  release_suspect: {
+    subject: 'app',
+    severity: 'warning',
+    // An app may only be warming up.
+    alarm: { event: 'release.suspect', topic: 'suspect', holdMs: 20_000 },
+    describe: ({ app, id, release, label, why }: Given<'app' | 'id' | 'release' | 'label' | 'why'>) => ({
+      about: id,
+      occasion: { id: release, name: label },
+      what: `Release ${label} of "${app}" is live, but may be broken`,
+      why,
+      hint: `See why: \`kith logs -a ${app}\`. To go back: \`kith rollback -a ${app}\`. If you mean it, this ends within a day`,
+      remedy: { type: 'choose', app, what: 'release' },
     }),
   },
   stack_held_back: {

@@ -1,0 +1,120 @@
+/* Counts a release's crashes once it is live. They cause a warning, or send a new worker back if it never stays up. */
+import { knownSlots, stopsFirst } from '../../dynos/placement/wanted.ts';
+import { CRASHES_FORGIVEN_MS } from '../../lib/limits/crashes.ts';
+import { liveDynos, type LiveDyno } from '../../peer/dynos/live-dynos.ts';
+import { CRASHES_FINAL, WORKER_PROVEN_MS } from '../limits.ts';
+import { endangersData, fallbackOf, isConfigChange } from '../records/fallback.ts';
+import { wantedFormation } from '../records/outcome-of.ts';
+import type { Warning } from '../records/outcome-types.ts';
+import { isBarred } from '../records/resumed.ts';
+import type { Habits } from './habits.ts';
+import type { AnswerSight } from './step-answers.ts';
+import { lacksService } from './step-retry.ts';
+
+/** So soon after a release, one crash is worth a warning. Later it takes two. */
+const SOON_MS = 120_000;
+
+/** Times are by the judging peer's monotonic clock. */
+export type LateCrashes = {
+  readonly beganAt: number;
+  /** The count that each host last reported for each slot. A slot that moves starts from zero. */
+  readonly reported: ReadonlyMap<string, number>;
+  /** The crashes of each slot since the first look. */
+  readonly bySlot: ReadonlyMap<string, number>;
+  readonly last: { readonly at: number; readonly name: string; readonly isTold: boolean } | null;
+  readonly upSince: ReadonlyMap<string, number>;
+  /** The types of which a dyno has run for long, or has ended with status 0. */
+  readonly proven: ReadonlySet<string>;
+};
+
+export function stepLateCrashes(
+  before: LateCrashes | null,
+  habits: Habits,
+  sight: AnswerSight,
+  now: number,
+): LateCrashes {
+  const dynos = ownDynos(sight);
+  const beganAt = before?.beganAt ?? now;
+  const reported = new Map(before?.reported);
+  const bySlot = new Map(before?.bySlot);
+  let last = before?.last ?? null;
+  for (const dyno of dynos) {
+    const { peer, slot, type, index, crashes } = dyno;
+    const known = reported.get(`${peer} ${slot}`) ?? 0;
+    reported.set(`${peer} ${slot}`, crashes);
+    const added = crashes < known ? crashes : crashes - known;
+    if (before === null || added === 0 || isUsual(dyno, habits) || lacksService(sight)) continue;
+    bySlot.set(slot, (bySlot.get(slot) ?? 0) + added);
+    last = {
+      at: now,
+      name: `${type}.${index}`,
+      isTold: last !== null || added > 1 || now - beganAt < SOON_MS,
+    };
+  }
+  const up = dynos.filter(({ phase }) => phase === 'up');
+  const upSince = new Map(up.map(({ dyno }) => [dyno, before?.upSince.get(dyno) ?? now]));
+  const proven = dynos.filter(
+    ({ dyno, hasEnded }) => hasEnded || now - (upSince.get(dyno) ?? now) >= WORKER_PROVEN_MS,
+  );
+  return {
+    beganAt,
+    reported,
+    bySlot,
+    last,
+    upSince,
+    proven: new Set([...(before?.proven ?? []), ...proven.map(({ type }) => type)]),
+  };
+}
+
+function isUsual({ type, hasEnded }: LiveDyno, habits: Habits): boolean {
+  return hasEnded ? habits.get(type) !== 'stays' : habits.get(type) === 'crashes';
+}
+
+/** Whether a crash is still possible that the release would be blamed for. */
+export function mayStillCrash({ beganAt, last }: LateCrashes, now: number): boolean {
+  return now - (last?.at ?? beganAt) < CRASHES_FORGIVEN_MS;
+}
+
+/** Null if all is well, and undefined while that is not known. */
+export function crashWarning(crashes: LateCrashes, now: number): Warning | null | undefined {
+  if (!mayStillCrash(crashes, now)) return null;
+  const { last } = crashes;
+  return last?.isTold
+    ? { cause: 'crashes', reason: `${last.name} has crashed since it went live` }
+    : undefined;
+}
+
+/** The types that can send a release back after it is live: those of new code whose old dynos were sound. */
+export function workersOnTrial(habits: Habits, { view, app, release }: AnswerSight): readonly string[] {
+  const fallback = fallbackOf(app, release);
+  if (fallback === undefined || release.cause === 'rollback') return [];
+  if (isConfigChange(release, fallback) || endangersData(app, fallback)) return [];
+  // A dyno that stops first may be gone before the first look.
+  const wasSound = (type: string): boolean =>
+    habits.has(type)
+      ? habits.get(type) !== 'crashes'
+      : knownSlots(view, app).some((slot) => slot.type === type && stopsFirst(slot));
+  return wantedFormation(app, release)
+    .map(({ type }) => type)
+    .filter((type) => type !== 'web' && wasSound(type) && !isBarred(app, type, fallback));
+}
+
+/** A dyno of one of these types, if all of that type have crashed and this one has done so at every start. */
+export function hopelessWorker(
+  { bySlot }: LateCrashes,
+  types: readonly string[],
+  sight: AnswerSight,
+): LiveDyno | undefined {
+  const dynos = ownDynos(sight).filter(({ type }) => types.includes(type));
+  const countOf = ({ slot }: LiveDyno): number => bySlot.get(slot) ?? 0;
+  return dynos.find(
+    (dyno) =>
+      dyno.crashes > 0 &&
+      countOf(dyno) >= CRASHES_FINAL.lateWorker &&
+      dynos.every((other) => other.type !== dyno.type || countOf(other) > 0),
+  );
+}
+
+function ownDynos({ app, release, peers }: AnswerSight): readonly LiveDyno[] {
+  return liveDynos(app, peers).filter((dyno) => dyno.release === release.id);
+}

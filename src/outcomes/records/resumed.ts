@@ -1,0 +1,84 @@
+/*
+ * A process type that the owner has scaled to zero comes back only with the newest release. People stop old code so
+ * that it never meets a migration, and Kith cannot know what happened meanwhile.
+ */
+import type { ProcessType } from '../../ids.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import type { OpDraft } from '../../ledger/op.ts';
+import { currentRelease } from '../../ledger/releases/current-release.ts';
+import { newestReleases } from '../../ledger/releases/release-history.ts';
+import type { Release } from '../../ledger/releases/release-types.ts';
+import { holdOf, lastLaunch, standingOf } from './standing.ts';
+
+export type Scaled = Pick<App, 'heads' | 'releases' | 'formation'>;
+
+/** Whether the type has been scaled up from zero while a newer release than this one existed. */
+export function isBarred(app: Scaled, type: string, { number, standsIn: origin = number }: Release): boolean {
+  const resumedAt = app.formation.get(type as ProcessType)?.resumedAt ?? 0;
+  if (resumedAt <= origin) return false;
+  for (const each of newestReleases(app)) {
+    if (each.number <= origin) break;
+    if (each.number <= resumedAt && each.status !== 'failed' && each.standsIn === undefined) return true;
+  }
+  return false;
+}
+
+/** The types with dynos that must not run this release. */
+export function barredTypes(app: Scaled, release: Release): readonly ProcessType[] {
+  return [...app.formation.values()].flatMap(({ type, quantity }) =>
+    quantity > 0 && isBarred(app, type, release) ? type : [],
+  );
+}
+
+/** Whether any dyno would run this release if it were current. */
+export function canRun(app: Scaled, release: Release): boolean {
+  return app.formation
+    .values()
+    .some(
+      ({ type, quantity }) =>
+        quantity > 0 &&
+        Object.hasOwn(release.slug?.processTypes ?? {}, type) &&
+        !isBarred(app, type, release),
+    );
+}
+
+/** The release that the type's dynos run. Undefined while they wait for its release command. */
+export function releaseOfType(app: App, type: string): Release | undefined {
+  const current = currentRelease(app);
+  // With a canary, the owner has chosen to keep an earlier release.
+  if (current === undefined || app.canary !== null || !isBarred(app, type, current)) return current;
+  const newest = newestReleases(app).find(
+    ({ status, standsIn }) => status === 'succeeded' && standsIn === undefined,
+  );
+  return newest === undefined || isBarred(app, type, newest) ? undefined : newest;
+}
+
+/** The types that this request scales up from zero. A deploy that lacked a type is not the owner's order. */
+export function resumedTypes(
+  { formation }: App,
+  wanted: ReadonlyMap<ProcessType, { readonly quantity: number }>,
+): readonly ProcessType[] {
+  return [...wanted].flatMap(([type, { quantity }]) => {
+    const before = formation.get(type);
+    return quantity > 0 && before?.quantity === 0 && before.beforeDeploy === undefined ? type : [];
+  });
+}
+
+export function newestNumber(app: App): number {
+  return newestReleases(app).next().value?.number ?? 0;
+}
+
+/** A release that is held back for the failure of a type becomes current again if that type can run nothing else. */
+export function endOfHold(app: App, resumed: readonly string[]): readonly OpDraft[] {
+  const release = app.heldBack === undefined ? undefined : app.releases.get(app.heldBack);
+  if (release === undefined || standingOf(release) !== 'held') return [];
+  const [last, hold] = [
+    lastLaunch(release.launches?.filter((each) => !each.isCanary) ?? []),
+    holdOf(release),
+  ];
+  if (last === undefined || hold === undefined || !resumed.includes(hold.type)) return [];
+  const launch = { ...last, hold: { ...hold, round: hold.round + 1, stage: 'trying' } } as const;
+  return [
+    { parents: [release.op], body: { kind: 'release.outcome', app: app.id, release: release.op, launch } },
+  ];
+}

@@ -1,0 +1,152 @@
+/*
+ * A var reaches the code that serves. While newer code is held back, that takes two releases:
+ *
+ * 1. The *stand-in* has the serving code and the newest vars, and runs no release command, because old migrations
+ *    often reject a newer schema. It is judged like any change of config.
+ * 2. The next release has the held code again, so the newest release is still what the owner asked for. It becomes
+ *    current once the stand-in has an outcome.
+ *
+ * Neither writes a slug, so a concurrent deploy wins over both.
+ */
+import type { OpId } from '../../ids.ts';
+import type { AppState } from '../../ledger/apps/app-state.ts';
+import type { App } from '../../ledger/apps/app-types.ts';
+import type { CommandContext } from '../../ledger/command.ts';
+import { draftRef } from '../../ledger/draft-ref.ts';
+import type { OpBodyOf, OpDraft } from '../../ledger/op.ts';
+import { currentRelease } from '../../ledger/releases/current-release.ts';
+import { snapshotOfHeads } from '../../ledger/releases/fold-release.ts';
+import { releaseDraft } from '../../ledger/releases/release-draft.ts';
+import { newestReleases } from '../../ledger/releases/release-history.ts';
+import { isAllOrNothing } from '../../ledger/releases/release-status.ts';
+import { configDescription } from '../../ledger/releases/release-text.ts';
+import type { Release } from '../../ledger/releases/release-types.ts';
+import { isSameSealed } from '../../ledger/same-sealed.ts';
+import { isConfigChange, ownersChanges } from './fallback.ts';
+import type { Launch } from './outcome-types.ts';
+import { canRun } from './resumed.ts';
+
+type OnApp = { readonly state: AppState; readonly app: App };
+type Change = Pick<OpBodyOf<'release'>, 'description' | 'config'>;
+
+/** Older releases are on disk. */
+const RELEASES_MAX = 100;
+
+/** The releases for a change of config vars. */
+export function configDrafts(on: OnApp, config: Change['config'], by: CommandContext): readonly OpDraft[] {
+  const { state, app } = on;
+  const change = { description: configDescription(config), config };
+  const serving = currentRelease(app);
+  const isBehind = app.heldBack !== undefined || serving?.standsIn !== undefined;
+  if (isBehind && serving && mayStandIn(on, serving, by) && wouldDiffer(app, serving, config))
+    return pair(on, serving, change, by, 0, {});
+  const skips = by.hasLastWord === true && followsFailedCommand(app);
+  return [
+    releaseDraft(state, by, { cause: 'config', slug: null, ...change, ...(skips && { skipsCommand: true }) }),
+  ];
+}
+
+/**
+ * The releases that follow when code is held back together with vars that the fallback has never been given.
+ * @param at how many drafts come before these, beginning with that of the launch
+ */
+export function draftsAfterHold(
+  on: OnApp,
+  { held, fallback, launch }: { readonly held: Release; readonly fallback: Release; readonly launch: Launch },
+  by: CommandContext,
+  at: number,
+): readonly OpDraft[] {
+  if (isConfigChange(held, fallback) || !mayStandIn(on, fallback, by) || !hasUntriedVars(on.app, fallback))
+    return [];
+  const isPending = on.app.heads.some((id) => on.app.releases.get(id)?.status === 'pending');
+  // Both sides of a split then write the same two releases.
+  const own = { ...by, request: `stand-in/${held.id}` };
+  const change = { description: 'Use the new config vars', config: {} };
+  return pair(on, fallback, change, own, at, { skipsCommand: true, ...(!isPending && { heldAs: launch }) });
+}
+
+function pair(
+  { state, app }: OnApp,
+  { slug, number, standsIn: origin = number }: Release,
+  { description, config }: Change,
+  by: CommandContext,
+  at: number,
+  again: Pick<OpBodyOf<'release'>, 'skipsCommand' | 'heldAs'>,
+): readonly OpDraft[] {
+  if (slug === null) return [];
+  const plain = { cause: 'config', slug: null } as const;
+  const { slugBy } = snapshotOfHeads(state.releases);
+  const writer = slugBy === null ? undefined : app.releases.get(slugBy);
+  const first = releaseDraft(state, by, {
+    ...plain,
+    description: `${description} with the code of v${origin}`,
+    config,
+    skipsCommand: true,
+    standsIn: { slug, origin },
+  });
+  const second = releaseDraft(state, by, {
+    ...plain,
+    description: `${description} with the code of ${writer?.label}`,
+    config: {},
+    ...again,
+  });
+  const launched: readonly OpId[] = at > 0 ? [draftRef(0)] : [];
+  return [
+    { ...first, parents: [...first.parents, ...launched] },
+    { ...second, parents: [draftRef(at)] },
+  ];
+}
+
+/** A site gets its code and vars together. A deploy whose release command runs is about to get its own try. */
+function mayStandIn({ state, app }: OnApp, serving: Release, { hasLastWord }: CommandContext): boolean {
+  return (
+    hasLastWord === true &&
+    app.ordered === undefined &&
+    app.canary === null &&
+    !isConfigChange(serving, snapshotOfHeads(state.releases)) &&
+    canRun(app, serving) &&
+    !releasesAfter(app, serving.number).some(
+      ({ status, cause }) => status === 'pending' && isAllOrNothing(cause),
+    )
+  );
+}
+
+/** False if the change only returns to the vars that the release has. */
+function wouldDiffer(app: App, release: Release, config: Change['config']): boolean {
+  return (
+    Object.entries(config).some(
+      ([key, value]) => !isSameSealed(release.config.get(key)?.value ?? null, value),
+    ) || ownersChanges(app, app, release).some(({ key }) => !Object.hasOwn(config, key))
+  );
+}
+
+/** Whether the owner has changed a var since the fallback's code was last judged. */
+function hasUntriedVars(app: App, fallback: Release): boolean {
+  const judged = releasesAfter(app, fallback.number).find(
+    (each) => isConfigChange(each, fallback) && (each.launches?.length ?? 0) > 0,
+  );
+  return ownersChanges(app, app, fallback).some(({ by }) => by.number > (judged ?? fallback).number);
+}
+
+function releasesAfter(app: App, number: number): readonly Release[] {
+  const found: Release[] = [];
+  for (const each of newestReleases(app).take(RELEASES_MAX)) {
+    if (each.number <= number) break;
+    found.push(each);
+  }
+  return found;
+}
+
+/** Whether the last deploy's release command failed. It may have migrated some of the data first. */
+function followsFailedCommand(app: App): boolean {
+  const last = newestReleases(app)
+    .take(RELEASES_MAX)
+    .find(({ cause }) => isAllOrNothing(cause));
+  return (
+    last?.status === 'failed' &&
+    last.cause !== 'rollback' &&
+    app.heldBack === undefined &&
+    currentRelease(app)?.standsIn === undefined &&
+    !isConfigChange(last, currentRelease(app) ?? last)
+  );
+}
