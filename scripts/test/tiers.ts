@@ -55,7 +55,7 @@ const CI = [
   'network/router/{ports,process,published,queues,replacements,reuse,service-dns,shortcut,streaming,stress,succession,tls,wire}',
   'sim/{backups,belonging,canaries,error-watch,failover,groups,health,journals,leased-volumes,lived-in,older-home,pledges}',
   'sim/busy-starts',
-  'sim/{fallbacks,long-starts,owner,policy,published-ports,registry,seeds,sim,slug-waits,stalled-agents,stalls,upgrade-steps,upgrades}',
+  'sim/{fallbacks,last-word,long-starts,owner,policy,published-ports,registry,seeds,sim,slug-waits,stalled-agents,stalls,upgrade-steps,upgrades}',
   'sites/apps/follow-orders',
   'hosts/snapshots/snapshots',
   'data/volume-snapshots/{contract,read-in-use}',

@@ -19,6 +19,29 @@ import { Stage } from './stage.ts';
 
 /** Web exits at once, exits 3 s after it listens, never listens, answers 500 or never answers; or the worker exits. */
 export const FLAWS = ['crash', 'late', 'deaf', 'errors', 'silent', 'worker'] as const;
+/** Web crashes at its first visitor; or the worker loads for 15 s and crashes; or it ends with status 0. */
+export const SUBTLE_FLAWS = ['fragile', 'slow-worker', 'ending-worker'] as const;
+/** Values of the config var MODE. With `closed`, web answers 503. A flaw of the code comes first. */
+export const MODES = ['good', 'closed', 'crash', 'errors', 'worker'] as const;
+export const KINDS: readonly FaultKind[] = [
+  'agent-crash',
+  'host-kill',
+  'power-loss',
+  'all-die',
+  'slow-disk',
+  'clock-jump',
+  'stall',
+  'dyno-crashes',
+  'boot-failures',
+  'engine-away',
+  'slow-fetch',
+  'drain',
+  'split',
+  'isolate',
+  'one-way',
+  'flap',
+  'gossip-loss',
+];
 const LOOK_MS = 250;
 
 /**
@@ -36,7 +59,10 @@ export class FallbackStage extends Stage {
   gapMsMax = 0;
   /** Overrides the flaw that a dyno's command names. */
   flawOf: (slot: DynoLife['slot']) => string | undefined = () => undefined;
+  check: (peer: SimPeer, app: App) => void = mustHaveLastLive;
   #deploys = 0;
+  /** Dynos outlive the agents that know their config. */
+  readonly #releases = new Map<string, Release>();
 
   constructor(
     peers: number,
@@ -73,10 +99,32 @@ export class FallbackStage extends Stage {
   }
 
   /** @returns the command of the release's dynos */
-  ship(flaw: (typeof FLAWS)[number] | 'good'): string {
+  ship(flaw: (typeof FLAWS | typeof SUBTLE_FLAWS)[number] | 'good'): string {
     const command = `${flaw} ${(this.#deploys += 1)}`;
     this.deploy(this.at, this.id, command, null, { web: command, worker: command });
     return command;
+  }
+
+  setMode(mode: (typeof MODES)[number]): void {
+    this.set(this.at, this.id, 'MODE', MODES.indexOf(mode));
+  }
+
+  varOf({ release }: Pick<DynoLife['slot'], 'release'>, key: string): number | undefined {
+    const known =
+      this.#releases.get(release) ??
+      this.peers.flatMap(
+        (peer) => (peer.isRunning() && peer.state.fold.view.apps.get(this.id)?.releases.get(release)) || [],
+      )[0];
+    if (known !== undefined) this.#releases.set(release, known);
+    return known?.config.get(key)?.value?.[0];
+  }
+
+  /** The dynos of `running`, each with its value of a var. */
+  runningWith(key: string): readonly string[] {
+    return this.lives()
+      .filter(({ slot, state }) => state.tag === 'up' && !isTestDyno(slot))
+      .map(({ slot }) => `${slot.type}.${slot.index} ${slot.command} ${key}=${this.varOf(slot, key)}`)
+      .sort();
   }
 
   scale(quantities: Readonly<Record<string, number>>, size?: string): void {
@@ -113,8 +161,12 @@ export class FallbackStage extends Stage {
 
   /** The commands of the processes to which a router sends visitors. */
   routed(at = this.at): readonly string[] {
+    return this.routedLives(at).map(({ slot }) => slot.command);
+  }
+
+  routedLives(at = this.at): readonly DynoLife[] {
     const targets = routeTable(at.state, 1, { domain: null, internalHost: null }).apps[this.id]?.up ?? [];
-    return targets.flatMap(({ dyno }) => this.#processOf(dyno)?.slot.command ?? []);
+    return targets.flatMap(({ dyno }) => this.#processOf(dyno) ?? []);
   }
 
   hostOfWeb(): SimPeer {
@@ -132,17 +184,24 @@ export class FallbackStage extends Stage {
   }
 
   #flawOf({ slot }: DynoLife): string {
-    const [flaw = ''] = (this.flawOf(slot) ?? slot.command).split(' ');
-    return !this.isMended && (flaw === 'worker') === (slot.type === 'worker') ? flaw : 'good';
+    const [ofCode = ''] = (this.flawOf(slot) ?? slot.command).split(' ');
+    const flaws = this.isMended ? [] : [ofCode, MODES[this.varOf(slot, 'MODE') ?? 0] ?? 'good'];
+    return (
+      flaws.find((flaw) => flaw !== 'good' && flaw.endsWith('worker') === (slot.type === 'worker')) ?? 'good'
+    );
   }
 
   #statusOf(life: DynoLife): number {
-    return { errors: 500, silent: SILENCE }[this.#flawOf(life)] ?? 200;
+    return { errors: 500, closed: 503, silent: SILENCE }[this.#flawOf(life)] ?? 200;
   }
 
   #endIfFlawed({ runtime }: SimPeer, life: DynoLife): void {
-    const afterMs = { crash: 300, late: 3_500, worker: 2_000 }[this.#flawOf(life)];
-    if (afterMs !== undefined) this.sim.clock.after(afterMs, () => runtime.crash(life.dyno));
+    const flaw = this.#flawOf(life);
+    const afterMs = { crash: 300, late: 3_500, worker: 2_000, 'slow-worker': 15_000, 'ending-worker': 2_000 }[
+      flaw
+    ];
+    if (afterMs !== undefined)
+      this.sim.clock.after(afterMs, () => runtime.crash(life.dyno, flaw === 'ending-worker' ? 0 : 1));
   }
 
   #reply(question: Question): Reply {
@@ -157,9 +216,12 @@ export class FallbackStage extends Stage {
     const app = peer.isRunning() ? peer.state.fold.view.apps.get(this.id) : undefined;
     if (app === undefined) return next(new Map(), 0);
     if (this.sim.clock.now < peer.stalledUntil) return next(before, 0);
-    mustHaveLastLive(peer, app);
-    const routed = this.routed(peer);
-    for (const command of routed) this.visited.add(command);
+    this.check(peer, app);
+    const routed = this.routedLives(peer);
+    for (const life of routed) {
+      this.visited.add(life.slot.command);
+      if (this.#flawOf(life) === 'fragile') for (const { runtime } of this.peers) runtime.crash(life.dyno);
+    }
     this.gapMsMax = Math.max(this.gapMsMax, gapMs);
     next(
       judgeLaunches(this, peer, before, (question) => this.#reply(question)),

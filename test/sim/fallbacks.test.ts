@@ -5,8 +5,7 @@ import type { BlobId, ProcessType } from '../../src/ids.ts';
 import { holdOf } from '../../src/outcomes/records/standing.ts';
 import { isTestDyno } from '../../src/lib/names/test-dyno.ts';
 import { sleepsHere } from '../../src/peer/dynos/sleep-part.ts';
-import { FallbackStage, FLAWS } from './fallback-stage.ts';
-import type { FaultKind } from './faults.ts';
+import { FallbackStage, FLAWS, KINDS } from './fallback-stage.ts';
 import { Random } from './random.ts';
 import { isUndeployed } from '../../src/outcomes/records/is-undeployed.ts';
 import { FEATURES } from './features.ts';
@@ -16,25 +15,6 @@ import { currentRelease } from '../../src/ledger/releases/current-release.ts';
 const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, at) => at + 1);
 const FIRST = ['web.1 good 1', 'worker.1 good 1'];
 const WORKER = 'worker' as ProcessType;
-const KINDS: readonly FaultKind[] = [
-  'agent-crash',
-  'host-kill',
-  'power-loss',
-  'all-die',
-  'slow-disk',
-  'clock-jump',
-  'stall',
-  'dyno-crashes',
-  'boot-failures',
-  'engine-away',
-  'slow-fetch',
-  'drain',
-  'split',
-  'isolate',
-  'one-way',
-  'flap',
-  'gossip-loss',
-];
 
 test('a good release gets the visitors at once, and the old dyno stands by until it is live', () => {
   const stage = new FallbackStage(2);

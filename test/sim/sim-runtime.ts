@@ -188,9 +188,9 @@ export class SimRuntime {
     else if (this.processes.get(dyno)?.isUnheardOf === true) this.processes.delete(dyno);
   }
 
-  crash(dyno: DynoId): void {
+  crash(dyno: DynoId, status = 1): void {
     const process = this.processes.get(dyno);
-    if (process !== undefined) this.#exit(process, 1);
+    if (process !== undefined) this.#exit(process, status);
   }
 
   fetch(slot: WantedSlot, holders: readonly PeerId[], done: (ok: boolean) => void): void {

@@ -1,0 +1,203 @@
+import { expect, test } from 'vitest';
+import { storyOf } from '../../src/api/deploys/story-of.ts';
+import type { ProcessType } from '../../src/ids.ts';
+import { releaseProblems } from '../../src/monitoring/problems/checks/work.ts';
+import { outcomeOf, warningOf } from '../../src/outcomes/records/outcome-of.ts';
+import { FallbackStage, KINDS } from './fallback-stage.ts';
+import { Random } from './random.ts';
+import { ShopOwner } from './shop-owner.ts';
+
+const SEEDS = Array.from({ length: Number(process.env['KITH_SIM_SEEDS'] ?? 4) }, (_, at) => at + 1);
+const FIRST = ['web.1 good 1', 'worker.1 good 1'];
+
+const both = (text: string): string[] => [`web.1 ${text}`, `worker.1 ${text}`];
+const setSecret = (stage: FallbackStage, value: number) => stage.set(stage.at, stage.id, 'SECRET', value);
+
+test.each(['deaf', 'crash'] as const)(
+  'after a scale to zero, old code never covers for a %s release',
+  (flaw) => {
+    const stage = new FallbackStage(1);
+    stage.scale({ web: 0 });
+    stage.run(5_000);
+    stage.visited.clear();
+    stage.ship(flaw);
+    stage.run(1_000);
+    stage.scale({ web: 1 });
+    stage.reach('failed');
+    expect([[...stage.visited], stage.shop.heldBack]).toEqual([[], undefined]);
+    expect(storyOf(stage.shop, stage.newest)?.state.join()).toContain('web was scaled to zero');
+  },
+);
+
+test('a type that was at zero stays on the newest release while the others go back', () => {
+  const stage = new FallbackStage(1);
+  stage.scale({ worker: 0 });
+  stage.ship('crash');
+  stage.reach('held');
+  stage.scale({ worker: 1 });
+  stage.run(5_000);
+  expect(stage.running()).toEqual(['web.1 good 1', 'worker.1 crash 2']);
+});
+
+test('a held release takes over when the owner stops web, mends the cause and starts it', () => {
+  const stage = new FallbackStage(1);
+  stage.ship('fragile');
+  stage.reach('ended');
+  stage.scale({ web: 0 });
+  stage.run(5_000);
+  stage.isMended = true;
+  stage.visited.clear();
+  stage.scale({ web: 1 });
+  stage.reach('live');
+  expect([stage.running(), [...stage.visited]]).toEqual([both('fragile 2'), ['fragile 2']]);
+});
+
+test('a stop and a start before a bad push leave the way back open', () => {
+  const stage = new FallbackStage(1);
+  stage.scale({ web: 0 });
+  stage.scale({ web: 1 });
+  stage.ship('crash');
+  stage.reach('held');
+  expect(stage.running()).toEqual(FIRST);
+});
+
+test('a var reaches the serving code at once, and the held code gets its try with it', () => {
+  const stage = new FallbackStage(2);
+  stage.ship('deaf');
+  stage.reach('held');
+  setSecret(stage, 1);
+  stage.run(5_000);
+  expect(stage.routedLives().map(({ slot }) => stage.varOf(slot, 'SECRET'))).toEqual([1]);
+  expect(outcomeOf(stage.shop, stage.newest)?.state).toBe('pending');
+  stage.reach('held');
+  expect(stage.runningWith('SECRET')).toEqual(both('good 1 SECRET=1'));
+  stage.flawOf = (slot) => (stage.varOf(slot, 'SECRET') === 2 ? 'good' : undefined);
+  setSecret(stage, 2);
+  stage.reach('live');
+  expect([stage.runningWith('SECRET'), stage.gapMsMax]).toEqual([both('deaf 2 SECRET=2'), 0]);
+});
+
+test('a var that was set during a failing push reaches the old code', () => {
+  const stage = new FallbackStage(2);
+  stage.ship('worker');
+  stage.run(1_000);
+  setSecret(stage, 1);
+  stage.run(60_000);
+  expect(stage.runningWith('SECRET')).toEqual(both('good 1 SECRET=1'));
+  expect(storyOf(stage.shop, stage.newest)?.state[0]).toBe('v6 still serves, and v7 is held back');
+});
+
+test('a var with which no code works stays out of use, and a problem names it', () => {
+  const stage = new FallbackStage(1);
+  stage.ship('errors');
+  stage.reach('held');
+  stage.setMode('crash');
+  stage.run(600_000);
+  expect([stage.runningWith('MODE'), stage.newest.label]).toEqual([both('good 1 MODE=undefined'), 'v6']);
+  expect(releaseProblems(stage.shop)[0]?.why).toContain('Your change of MODE is not in use');
+});
+
+test('a var that closes the app closes it, and Kith says so until it opens again', () => {
+  const stage = new FallbackStage(2, { web: 3 });
+  stage.setMode('closed');
+  stage.reach('live', 20_000);
+  expect(stage.routedLives().map(({ slot }) => stage.varOf(slot, 'MODE'))).toEqual([1, 1, 1]);
+  expect(warningOf(stage.shop, stage.newest)?.reason).toBe('GET / returns 503 since a change of config');
+  stage.ship('good');
+  stage.reach('live', 30_000);
+  stage.setMode('good');
+  stage.reach('live', 20_000);
+  expect(releaseProblems(stage.shop)).toEqual([]);
+});
+
+test('config with which web works stays, although the worker crashes', () => {
+  const stage = new FallbackStage(1);
+  stage.setMode('worker');
+  stage.reach('accepted');
+  expect([stage.shop.heldBack, releaseProblems(stage.shop).length]).toEqual([undefined, 1]);
+});
+
+test('without web, the worker decides about config', () => {
+  const stage = new FallbackStage(1);
+  stage.scale({ web: 0 });
+  stage.setMode('worker');
+  stage.reach('held');
+  expect(stage.runningWith('MODE')).toEqual(['worker.1 good 1 MODE=undefined']);
+});
+
+test('a fix goes live on all dynos while the front page fails in the old code too', () => {
+  const stage = new FallbackStage(1, { web: 4 });
+  stage.flawOf = () => 'errors';
+  stage.ship('good');
+  stage.reach('live', 30_000);
+  expect(stage.routed()).toEqual(Array(4).fill('good 2'));
+});
+
+test('a release that crashes only under visitors goes back, and stays there', () => {
+  const stage = new FallbackStage(3);
+  stage.ship('fragile');
+  stage.reach('held', 30_000);
+  stage.visited.clear();
+  stage.run(300_000);
+  expect([stage.running(), [...stage.visited]]).toEqual([FIRST, ['good 1']]);
+});
+
+test.each([false, true])('a worker that loads slowly and then crashes goes back (singleton: %s)', (on) => {
+  const stage = new FallbackStage(1);
+  stage.do(stage.at, { type: 'formation.singleton', app: stage.id, process: 'worker' as ProcessType, on });
+  stage.run(60_000);
+  stage.ship('slow-worker');
+  stage.until('it is live', () => outcomeOf(stage.shop, stage.newest)?.state === 'live', 20_000);
+  stage.at.crash('agent-down');
+  stage.at.start();
+  stage.reach('held', 90_000);
+  stage.run(120_000);
+  expect(stage.running()).toEqual(FIRST);
+});
+
+test('a worker that has run for five minutes no longer sends its release back', () => {
+  const stage = new FallbackStage(1);
+  stage.ship('good');
+  stage.run(330_000);
+  expect(stage.at.duties).toEqual([]);
+  stage.flawOf = () => 'worker';
+  for (const { dyno, slot } of stage.lives()) if (slot.type === 'worker') stage.at.runtime.crash(dyno);
+  stage.run(60_000);
+  expect([stage.shop.heldBack, warningOf(stage.shop, stage.newest)?.cause]).toEqual([undefined, 'crashes']);
+});
+
+test.each([
+  ['ending-worker', 'live'],
+  ['good', 'held'],
+])('after a %s, a worker that ends with 0 is %s', (old, goal) => {
+  const stage = new FallbackStage(2);
+  stage.flawOf = ({ command }) => (command === 'good 1' ? old : undefined);
+  stage.do(stage.at, { type: 'formation.restart', app: stage.id, process: null, index: null });
+  stage.run(30_000);
+  stage.ship('ending-worker');
+  stage.reach(goal, 30_000);
+  stage.run(60_000);
+  expect(releaseProblems(stage.shop)).toHaveLength(goal === 'live' ? 0 : 1);
+});
+
+test.each(SEEDS)("the owner's last word wins at any moment and under any faults (seed %i)", (seed) => {
+  const random = new Random(seed);
+  const kinds = KINDS.filter(() => random.chance(0.2));
+  const stage = new FallbackStage(random.int(1, 3), { seed, kinds });
+  const owner = new ShopOwner(stage, random, seed % 3 === 0);
+  try {
+    stage.sim.faults.run(10_000);
+    for (let count = 0; count < 12; count += 1) {
+      owner.act();
+      stage.run(random.chance(0.5) ? random.between(100, 5_000) : random.between(5_000, 45_000));
+    }
+    stage.sim.faults.end();
+    stage.run(750_000);
+    owner.mustHaveLastWord();
+  } catch (cause) {
+    const releases = [...(stage.at.isRunning() ? stage.shop.releases.values() : [])].map(
+      (each) => `${each.label} ${each.description}: ${each.status} ${JSON.stringify(each.launches)}`,
+    );
+    throw new Error([`Faults: ${kinds.join()}`, ...owner.log, ...releases].join('\n'), { cause });
+  }
+});
