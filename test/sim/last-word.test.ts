@@ -187,13 +187,14 @@ test.each(SEEDS)("the owner's last word wins at any moment and under any faults 
   const owner = new ShopOwner(stage, random, seed % 3 === 0);
   try {
     stage.sim.faults.run(10_000);
-    for (let count = 0; count < 12; count += 1) {
+    for (let tries = 0; owner.log.length < 12 && tries < 200; tries += 1) {
       owner.act();
       stage.run(random.chance(0.5) ? random.between(100, 5_000) : random.between(5_000, 45_000));
     }
     stage.sim.faults.end();
     stage.run(750_000);
     owner.mustHaveLastWord();
+    expect(owner.log).toHaveLength(12);
   } catch (cause) {
     const releases = [...(stage.at.isRunning() ? stage.shop.releases.values() : [])].map(
       (each) => `${each.label} ${each.description}: ${each.status} ${JSON.stringify(each.launches)}`,

@@ -198,5 +198,7 @@ function codeOf({ slug }: Release): string {
 
 function hasApplied({ state, disk }: SimPeer, op: OpId): boolean {
   const stored = disk.get(op)?.op;
-  return stored !== undefined && (vectorOf(state.logs)[stored.author] ?? 0) >= stored.seq;
+  return (
+    stored !== undefined && (vectorOf(state.logs)[`${stored.author}/${stored.epoch}`] ?? -1) >= stored.seq
+  );
 }
