@@ -7,7 +7,7 @@ import type { Duty } from '../../../src/ledger/duty.ts';
 import { appOfImageDuty } from '../../../src/ledger/images/image-duties.ts';
 import { isRestoring } from '../../../src/ledger/images/image-trial.ts';
 import type { ImageTrial } from '../../../src/ledger/images/image-types.ts';
-import { TRIAL_MS } from '../../../src/peer/updates/judge-update.ts';
+import { UPDATE_AGE_MS_MAX } from '../../../src/outcomes/limits.ts';
 import {
   isStopped,
   requestOf,
@@ -34,7 +34,7 @@ export async function watchUpdate(parts: WatchParts, duty: Duty, signal: AbortSi
     app.imageTrial?.point === undefined &&
     isStopped(localPeer.view(), app, peers);
   const isDue = (app = find()): boolean => app !== undefined && (needsBackup(app) || next(app) !== null);
-  while (await localPeer.when(isDue, { withinMs: TRIAL_MS, signal })) {
+  while (await localPeer.when(isDue, { withinMs: UPDATE_AGE_MS_MAX.undo, signal })) {
     // A link that returns makes a step due before the news that another peer has taken it.
     const peers = await localPeer.catchUp(signal);
     signal.throwIfAborted();

@@ -8,6 +8,7 @@ import type { KithPackages } from '../../sites/upgrades/upgrade-part.ts';
 import type { View } from '../view.ts';
 import type { Current, Edition, Rollout, RolloutPlan, Subject } from './rollout-types.ts';
 import type { App } from '../apps/app-types.ts';
+import { SITE_TRIAL_MS } from '../../outcomes/limits.ts';
 
 const PASSED_KEPT = 3;
 
@@ -17,7 +18,7 @@ const NO_PLAN: RolloutPlan = {
   first: [],
   skip: [],
   at: null,
-  waitSeconds: 600,
+  waitSeconds: SITE_TRIAL_MS / 1_000,
   quantities: {},
   attempt: 0,
 };

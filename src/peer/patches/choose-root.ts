@@ -6,6 +6,7 @@ import type { BlobId } from '../../ids.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
 import { choiceOf, isPatching, type StackChoice } from '../../ledger/cluster/stack-image.ts';
 import { readyFallback } from '../../outcomes/records/fallback.ts';
+import { PATCH_BLAMED_MS_MAX } from '../../outcomes/limits.ts';
 import { slugOn } from '../../ledger/releases/variants.ts';
 import type { View } from '../../ledger/view.ts';
 import type { adoptLife } from '../../dynos/life/life.ts';
@@ -16,9 +17,6 @@ import type { PeerState } from '../state.ts';
 
 /** A label never changes, so it tells of a comparison long after that has ended. */
 const RESUMED_MS_MAX = 10 * 60_000;
-
-/** A trial that fails later than this has probably timed out while its host stood still. */
-const BLAMED_MS_MAX = 45 * 60_000;
 
 type AdoptedDyno = Parameters<typeof adoptLife>[0];
 type Host = Pick<PeerState, 'fold' | 'identity'>;
@@ -94,7 +92,7 @@ export function restartOf(state: PeerState, life: DynoLife, now: number): Start 
       isHidden: isCovered && slot.listens,
       ...(isFirst &&
         trial.isExcused !== true &&
-        failedAfterMs < BLAMED_MS_MAX && {
+        failedAfterMs < PATCH_BLAMED_MS_MAX && {
           failure: `${slot.type}.${slot.index} ${lastEnd}`,
           failedAfterMs,
         }),

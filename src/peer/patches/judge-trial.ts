@@ -6,15 +6,12 @@ import { isPatching, retryMark, type StackChoice } from '../../ledger/cluster/st
 import { hasAnswered, isChecked, mustAnswer } from '../../outcomes/records/must-answer.ts';
 import { describeAnswer, isGoodAnswer } from '../../lib/reports/answer-status.ts';
 import { NOT_READY } from '../../outcomes/answers.ts';
+import { PATCH_FACTOR, WARM_UP_MS } from '../../outcomes/limits.ts';
 import { choiceHere, servingBeside } from './choose-root.ts';
 import { lastedMs, record, replyTo, tell, type PatchWork } from './patch-work.ts';
 import { bootMs } from '../../dynos/life/boot-limit.ts';
 import { outcomeOf } from '../../outcomes/records/outcome-of.ts';
 
-/** In multiples of the steady time: until a dyno passes, and until a crash no longer counts. */
-const STEADY = { passed: 2, proven: 6 } as const;
-/** How long a dyno may warm up. */
-const SLOW_MS = 5 * 60_000;
 const ASK_MS = 1_000;
 
 type Health = { readonly tag: 'good' | 'open' } | { readonly tag: 'bad' | 'slow'; readonly why: string };
@@ -37,9 +34,10 @@ export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): 
   if (trial.isHidden === true && old === undefined)
     tell(work, life, { tag: 'trial', trial: { ...trial, isHidden: false } });
   const health = healthOf(work, app, choice, life, old);
-  const forMs = lastedMs(work, `${life.dyno} ${health.tag}`);
+  // The time for which a dyno was kept from visitors does not count as watched.
+  const forMs = lastedMs(work, `${life.dyno} ${trial.stage} ${health.tag}`);
   // Errors that come and go must end the trial too. The time without an agent does not count.
-  const isLate = lastedMs(work, `${life.dyno} is judged`) >= SLOW_MS;
+  const isLate = lastedMs(work, `${life.dyno} is judged`) >= WARM_UP_MS.patch;
   if ('why' in health) {
     if (!isLate && (health.tag === 'slow' || forMs < steadyMs)) return;
     if (trial.stage !== 'comparing') return tell(work, life, { tag: 'unfit', why: health.why });
@@ -47,11 +45,11 @@ export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): 
       ? tell(work, old, { tag: 'uncycle' })
       : tell(work, life, { tag: 'trial', trial: null });
   }
-  if (health.tag !== 'good' || forMs < STEADY.passed * steadyMs) return;
+  if (health.tag !== 'good' || forMs < PATCH_FACTOR.passed * steadyMs) return;
   if (trial.stage === 'comparing') blame(work, app, choice, life, trial);
   else if (trial.stage === 'trying')
     tell(work, life, { tag: 'trial', trial: { image: trial.image, stage: 'watched' } });
-  else if (forMs >= STEADY.proven * steadyMs) tell(work, life, { tag: 'trial', trial: null });
+  else if (forMs >= PATCH_FACTOR.proven * steadyMs) tell(work, life, { tag: 'trial', trial: null });
 }
 
 /** A database has no boot timeout. It gets one here, unless it may be copying or migrating data. */
@@ -67,12 +65,12 @@ function limitStart(work: PatchWork, app: App, life: DynoLife): void {
   if (bootMs(slot) !== Infinity || isNew) return;
   work.next.isBusy = true;
   const why = replica?.problem;
-  if (why !== undefined && lastedMs(work, `${life.dyno} bad`) >= STEADY.passed * work.steadyMs)
+  if (why !== undefined && lastedMs(work, `${life.dyno} bad`) >= PATCH_FACTOR.passed * work.steadyMs)
     tell(work, life, { tag: 'unfit', why });
   else if (
     replica?.state !== 'empty' &&
     lastedMs(work, `${life.dyno} starts`) - (life.delayedMs ?? 0) >=
-      Math.max(SLOW_MS, 3 * (attempt?.bootMs ?? 0))
+      Math.max(WARM_UP_MS.patch, 3 * (attempt?.bootMs ?? 0))
   )
     tell(work, life, { tag: 'unfit', why: 'it never became ready' });
 }
@@ -92,10 +90,10 @@ function blame(work: PatchWork, app: App, choice: StackChoice, life: DynoLife, t
     return tell(work, life, { tag: 'trial', trial: null });
   if (trial.isExcused === true) return tell(work, life, { tag: 'trial', trial: null });
   // It starts slowly on both images. The next attempt allows for that.
-  if (failedAfterMs >= SLOW_MS && 2 * bootTimeMs(life) >= failedAfterMs)
+  if (failedAfterMs >= WARM_UP_MS.patch && 2 * bootTimeMs(life) >= failedAfterMs)
     return tell(work, life, { tag: 'trial', trial: null });
   // An app that always exits after half a minute must get the time to do so again.
-  if (work.now.mono - life.launchedAt.mono < 2 * Math.min(failedAfterMs, STEADY.proven * work.steadyMs))
+  if (work.now.mono - life.launchedAt.mono < 2 * Math.min(failedAfterMs, PATCH_FACTOR.proven * work.steadyMs))
     return;
   const reason = failure.slice(0, HOLD_REASON_LENGTH_MAX).toWellFormed();
   record(work, app.id, choice, { proven: former, held: { image, mark: retryMark(app), reason } });

@@ -25,6 +25,7 @@ import { FORMAT_WITH_LAST_WORD, FORMAT_WITH_PATCHES } from '../../ledger/format.
 import { replicatedFor } from '../../ledger/volumes/roles.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { isGoodAnswer } from '../../lib/reports/answer-status.ts';
+import { CRASHES_FINAL } from '../../outcomes/limits.ts';
 import type { Now, Step } from '../../step.ts';
 import { haveUpgraded } from '../../upgraded.ts';
 import { mayCycle } from '../dynos/cycling-part.ts';
@@ -48,7 +49,6 @@ const PREPARE_AGAIN_MS = 30_000;
 const JOBS_AGAIN_MS = 2_000;
 /** An app that has not run for this long has missed the image. */
 const IDLE_MS = 10 * 60_000;
-const BROKEN_CRASHES = 3;
 
 type Outdated = { readonly life: DynoLife; readonly app: App; readonly choice: StackChoice };
 
@@ -99,7 +99,7 @@ function settle(work: PatchWork, app: App, choice: StackChoice): void {
   const all = dynosOf(work, app);
   const rooted = all
     .filter((dyno) => choiceAt(state, dyno)?.key === key)
-    .filter(({ crashes, trial }) => crashes < BROKEN_CRASHES || trial !== undefined);
+    .filter(({ crashes, trial }) => crashes < CRASHES_FINAL.oldDyno || trial !== undefined);
   const isDone = ({ root, phase, trial }: DynoFact): boolean =>
     root === wanted.id && phase === 'up' && trial === undefined;
   const isComplete = knownSlots(state.fold.view, app).every(
@@ -126,7 +126,7 @@ function settle(work: PatchWork, app: App, choice: StackChoice): void {
   if (move !== undefined && move !== footing.move && rooted.some(hasMoved))
     return record(work, app.id, choice, { ...footing, move });
   if (former === undefined || hold !== undefined || footing.missed === current.id) return;
-  if (rooted.some((dyno) => dyno.crashes < BROKEN_CRASHES && !isDone(dyno))) return;
+  if (rooted.some((dyno) => dyno.crashes < CRASHES_FINAL.oldDyno && !isDone(dyno))) return;
   // Its dynos may be on a host that is away.
   if (!isComplete && app.volumes.size > 0 && peers.some(({ verdict }) => verdict !== 'alive')) return;
   if (lastedMs(work, `${app.id} misses ${current.id}`) < IDLE_MS) return;

@@ -2,7 +2,7 @@ import { dynoResource, runningDynos } from '../../api/dynos/dyno.ts';
 import { releaseUuid } from '../../api/ids.ts';
 import { checkFailure, describeCrash } from '../../outcomes/judge/hopeless-dynos.ts';
 import { failedDynos } from '../../outcomes/judge/steadiness.ts';
-import { STEADY_MS } from '../../outcomes/limits.ts';
+import { STEADY_MS, UPDATE_AGE_MS_MAX } from '../../outcomes/limits.ts';
 import type { OpId, ProcessType } from '../../ids.ts';
 import type { PeerStatus } from '../../interfaces/local-peer.ts';
 import type { App } from '../../ledger/apps/app-types.ts';
@@ -42,9 +42,6 @@ type Sight = {
   readonly peers: readonly PeerStatus[];
   readonly ageMs: number;
 };
-
-/** An update of an app that sleeps or is stopped stays after this time, because its backups grow stale. */
-export const TRIAL_MS = 24 * 3_600_000;
 
 const OLD_HAS_RUN = 'Dynos of the old image have kept running';
 
@@ -102,7 +99,7 @@ export function judgeUpdate(
   const [trial, release] = [app.imageTrial, releaseOfTrial(app)];
   if (trial === null || release === null) return null;
   const sight = { view, app, peers, ageMs: wallMs - release.createdAt };
-  if (isExcused(release) && sight.ageMs <= TRIAL_MS) return null;
+  if (isExcused(release) && sight.ageMs <= UPDATE_AGE_MS_MAX.undo) return null;
   if (isUpdateHeld(app)) return isInTouch(view, app, peers) ? discarded(app, trial, release) : null;
   const errors = errorsOfTrial(app);
   if (errors !== null)
@@ -112,7 +109,7 @@ export function judgeUpdate(
       notes: [`${release.label} answers with errors: ${errors}`],
     });
   if (!isOnTrial(app)) return null;
-  if (!canJudgeUpdates(peers) || sight.ageMs > TRIAL_MS) return { ...trial, state: 'kept' };
+  if (!canJudgeUpdates(peers) || sight.ageMs > UPDATE_AGE_MS_MAX.undo) return { ...trial, state: 'kept' };
   const running = runningDynos(app, peers);
   const dynos = running
     .filter((dyno) => dyno.release === release.id)
@@ -174,7 +171,7 @@ function judgeErrors(
   if (!isInTouch(view, app, peers)) return null;
   const stay = (why: string): ImageTrial => ({ ...trial, notes: [...trial.notes, why] });
   if (!haveUpgraded(peers, FORMAT_WITH_WAYS_BACK)) return stay('A host runs an older agent');
-  if (ageMs > TRIAL_MS) return stay('It is more than a day old');
+  if (ageMs > UPDATE_AGE_MS_MAX.undo) return stay('It is more than a day old');
   const former = app.releases.get(trial.from);
   if (former !== undefined && outcomeOf(app, former)?.cause === 'errors')
     return stay(`${former.label} had errors too`);

@@ -10,9 +10,7 @@ import { findPoint } from '../../ledger/restore-points/points.ts';
 import type { View } from '../../ledger/view.ts';
 import { sharesFrom } from '../../ledger/volumes/shares.ts';
 import { writesHostFolder } from '../../ledger/containers/writes-host-folder.ts';
-
-/** An app whose front page fails may still take uploads or work off a queue. This bounds how much of that is set aside. */
-export const RETURN_WITHIN_MS = 15 * 60_000;
+import { UPDATE_AGE_MS_MAX } from '../../outcomes/limits.ts';
 
 const DATABASE_VAR = /(?:^|_)(?:DB|DATABASE|POSTGRES(?:QL)?|PGHOST|MYSQL|MARIADB|MONGO(?:DB)?)(?:_|$)/i;
 
@@ -41,7 +39,7 @@ export function whyNotReturn(
   point: RestorePoint,
   ageMs: number,
 ): string | null {
-  if (Math.abs(ageMs) > RETURN_WITHIN_MS) return 'It has run long enough to have done real work';
+  if (Math.abs(ageMs) > UPDATE_AGE_MS_MAX.restore) return 'It has run long enough to have done real work';
   const others = othersOf(view, app);
   const apps = [app, ...others];
   const changed = others.find((other) => findPoint(other, point.id)?.release !== other.current);

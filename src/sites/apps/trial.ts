@@ -9,9 +9,8 @@ import {
 } from '../../outcomes/judge/crash-count.ts';
 import { hopelessDynos } from '../../outcomes/judge/hopeless-dynos.ts';
 import { crashFailure } from '../../outcomes/judge/step-launch.ts';
+import { SITE_TRIAL_MS } from '../../outcomes/limits.ts';
 
-/** As long as the office watches its first sites. */
-const TRIAL_MS = 10 * 60_000;
 /** A dyno restarts within a second, so its crash must stay visible for several reports. */
 const RECENT_MS = 20_000;
 
@@ -43,7 +42,7 @@ export function stepTrial(
     calmSince,
     crashes,
     failure: dyno === undefined ? null : crashFailure(dyno).reason,
-    isOver: now - calmSince >= TRIAL_MS,
+    isOver: now - calmSince >= SITE_TRIAL_MS,
   };
 }
 

@@ -19,7 +19,7 @@ import type {
   ReleaseId,
   VolumeId,
 } from '../../../src/ids.ts';
-import { hasServed, judgeUpdate, TRIAL_MS } from '../../../src/peer/updates/judge-update.ts';
+import { hasServed, judgeUpdate } from '../../../src/peer/updates/judge-update.ts';
 import type { PeerStatus } from '../../../src/interfaces/local-peer.ts';
 import type { ImageTrial } from '../../../src/ledger/images/image-types.ts';
 import { wantedSlots } from '../../../src/dynos/placement/wanted.ts';
@@ -45,7 +45,8 @@ import { LONG_START_MS } from '../../../src/dynos/life/timeouts.ts';
 import { mayBeMigrating } from '../../../src/peer/dynos/long-starts.ts';
 import { runPointJob } from '../../../agent/deploys/updates/point-job.ts';
 import type { PointParts } from '../../../agent/deploys/updates/point-steps.ts';
-import { RETURN_WITHIN_MS, whyNotReturn } from '../../../src/peer/updates/return-guards.ts';
+import { UPDATE_AGE_MS_MAX } from '../../../src/outcomes/limits.ts';
+import { whyNotReturn } from '../../../src/peer/updates/return-guards.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import { pointsOf, runningJob } from '../../../src/ledger/restore-points/points.ts';
 import { stepUpdate } from '../../../src/peer/updates/step-update.ts';
@@ -138,7 +139,7 @@ async function build(request: AnyBuildRequest): Promise<BuildOutcome> {
   duringPull();
   const done = new AbortController();
   const hasJob = api.localPeer.when(() => runningJob(app()) !== null, {
-    withinMs: TRIAL_MS,
+    withinMs: UPDATE_AGE_MS_MAX.undo,
     signal: done.signal,
   });
   await Promise.all([
@@ -335,7 +336,7 @@ test('never undoes an update that has served', async () => {
 
 test("keeps an update after a day, on an older host, and after a user's release", async () => {
   const verdict = await failingUpdate();
-  expect(judge(hostWith({}), Date.now() + 2 * TRIAL_MS)?.state).toBe('kept');
+  expect(judge(hostWith({}), Date.now() + 2 * UPDATE_AGE_MS_MAX.undo)?.state).toBe('kept');
   expect(judge(hostWith({}, 9))?.state).toBe('kept');
   await api.call('PATCH', '/apps/wiki/config-vars', { FIX: '1' });
   await saveTrial(api.localPeer, app().id, verdict);
@@ -547,7 +548,7 @@ test.each<[string, (volume: VolumeId) => unknown, string]>([
 });
 
 test.each<[string, () => unknown, number]>([
-  ['real work', () => {}, RETURN_WITHIN_MS + 1],
+  ['real work', () => {}, UPDATE_AGE_MS_MAX.restore + 1],
   ['The disk is full', () => (isDiskFull = true), 0],
   ['lacks some of the data', () => addBackedUpVolume('later', '/app/b'), 0],
 ])('an update stays in spite of its restore point: %s', async (why, arrange, laterMs) => {
