@@ -1,4 +1,4 @@
-import type { StackHoldResource } from '../../src/api/hosts/stack-hold.ts';
+import type { StackHoldResource } from '../../src/api/hosts/kith-stack.ts';
 import { parseDuration } from '../../src/lib/text/duration.ts';
 import { poll } from '../lib/api/poll.ts';
 import { describeAppBehind } from '../lib/deploys/stack-updates.ts';

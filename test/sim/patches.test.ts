@@ -246,6 +246,50 @@ test('an app that answered 500 before takes the image', () => {
   expect(patches.starts).toEqual(['web.1 second', 'worker.1 second']);
 });
 
+test('an old dyno that is only not ready excuses no 500', () => {
+  const { patches, id } = shop(1);
+  patches.statuses.set('first', 503);
+  patches.publish('errors');
+  patches.reach(id, 'held');
+  expect([...patches.visited]).toEqual(['first']);
+});
+
+test('an old dyno that has recovered excuses no errors', () => {
+  const { stage, patches, id } = shop(1);
+  patches.statuses.set('first', 500);
+  patches.publish('errors');
+  stage.run(5_000);
+  patches.statuses.clear();
+  patches.reach(id, 'held');
+  expect([...patches.visited]).toEqual(['first']);
+});
+
+test.each([
+  ['second', 'current', 'second'],
+  ['worker', 'held', 'first'],
+])('with a worker that always ends with status 0, the image %s is %s', (image, standing, ends) => {
+  const { stage, patches, id } = shop(1);
+  patches.workerEndsMs = 8_000;
+  stage.scale({ web: 0 });
+  restart(stage);
+  stage.run(2 * MINUTE);
+  patches.publish(image);
+  patches.reach(id, standing, 9 * MINUTE);
+  stage.run(15 * MINUTE);
+  expect([patches.starts.at(-1), pinned(stage)]).toEqual([`worker.1 ${ends}`, standing === 'held' ? 1 : 0]);
+});
+
+test('a worker that ends with status 0 only on the new image holds it back', () => {
+  const { stage, patches, id } = shop(1);
+  stage.scale({ web: 0 });
+  patches.workerEndsMs = 8_000;
+  patches.publish('second');
+  stage.until('the trial begins', () => patches.starts.length > 0, MINUTE);
+  patches.workerEndsMs = undefined;
+  patches.reach(id, 'held');
+  expect(patches.images()).toEqual(['first']);
+});
+
 test('an app that keeps crashing gives up its former image after two new ones', () => {
   const { stage, patches } = shop(1);
   patches.flaw = 'crash';

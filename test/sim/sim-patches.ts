@@ -9,7 +9,7 @@ import { choiceHere } from '../../src/peer/patches/choose-root.ts';
 import { hasPatchWork } from '../../src/peer/patches/has-patch-work.ts';
 import { NO_PATCHES, type PatchMemory, type PatchReply } from '../../src/peer/patches/patch-work.ts';
 import { stepPatches } from '../../src/peer/patches/step-patches.ts';
-import { mustHaveWayBack, stackHoldResource } from '../../src/api/hosts/stack-hold.ts';
+import { mustHaveWayBack, stackHoldResource } from '../../src/peer/patches/stack-hold.ts';
 import { peerStatusesIn } from '../../src/peer/peer-statuses.ts';
 import { routeTable } from '../../src/peer/routes/route-table.ts';
 import type { SimPeer } from './sim-peer.ts';
@@ -32,6 +32,10 @@ export class SimPatches {
   cyclingMax = 0;
   /** A flaw that dynos have on every image. */
   flaw: string | undefined;
+  /** After this time, a worker without a flaw has done its work, and ends with status 0. */
+  workerEndsMs: number | undefined;
+  /** Overrides what `/` returns on an image. */
+  readonly statuses = new Map<string, number>();
   jobs: readonly string[] = [];
   readonly #stage: Stage;
   readonly #names = new Map<BlobId | undefined, string>();
@@ -47,7 +51,9 @@ export class SimPatches {
       const { runtime } = peer;
       const { onStart } = runtime;
       peer.runtimeKind = 'docker';
-      runtime.statusOf = (life) => (this.#flawOf(life) === 'errors' ? 500 : 200);
+      runtime.statusOf = (life) =>
+        this.statuses.get(this.#names.get(life.slot.root) ?? '') ??
+        (this.#flawOf(life) === 'errors' ? 500 : 200);
       runtime.listens = (life) => !['crash', 'deaf'].includes(this.#flawOf(life));
       runtime.onStart = (life) => {
         onStart(life);
@@ -56,6 +62,8 @@ export class SimPatches {
           this.#flawOf(life)
         ];
         if (afterMs !== undefined) stage.sim.clock.after(afterMs, () => runtime.crash(life.dyno));
+        else if (life.slot.type === 'worker' && this.workerEndsMs !== undefined)
+          stage.sim.clock.after(this.workerEndsMs, () => runtime.crash(life.dyno, 0));
       };
       peer.start();
       this.#look(peer, peer.run, NO_PATCHES, []);

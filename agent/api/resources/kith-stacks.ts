@@ -3,7 +3,12 @@ import { Readable } from 'node:stream';
 import { dequal } from 'dequal';
 import { blobsInReach } from '../../../src/hosts/blobs/reach.ts';
 import { PlatformError } from '../../../src/errors.ts';
-import { appsBehind, stacksResource, type StacksResource } from '../../../src/api/hosts/kith-stack.ts';
+import {
+  appsBehind,
+  stacksResource,
+  type StackHoldResource,
+  type StacksResource,
+} from '../../../src/api/hosts/kith-stack.ts';
 import { defaultStack, runsEverywhere } from '../../../src/deploys/stack/default-stack.ts';
 import {
   DEFAULT_STACK,
@@ -32,11 +37,7 @@ import {
   neededStack,
 } from '../../../src/deploys/stack/stack-order.ts';
 import { isRenewalDue, renewerOf } from '../../../src/deploys/stack/plan-renewal.ts';
-import {
-  mustHaveWayBack,
-  stackHoldResource,
-  type StackHoldResource,
-} from '../../../src/api/hosts/stack-hold.ts';
+import { mustHaveWayBack, stackHoldResource } from '../../../src/peer/patches/stack-hold.ts';
 import { FORMAT_WITH_LAST_WORD, FORMAT_WITH_PATCHES } from '../../../src/ledger/format.ts';
 import { mustBeReal } from '../../../src/ledger/safeguards/standing.ts';
 import { mustHaveUpgraded } from '../../../src/upgraded.ts';

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { del, get, json, post, put } from '../endpoint.ts';
-import type { StacksResource } from '../hosts/kith-stack.ts';
-import type { StackHoldResource } from '../hosts/stack-hold.ts';
+import type { StackHoldResource, StacksResource } from '../hosts/kith-stack.ts';
 
 export const stackEndpoints = {
   list: get('/kith/stacks', { title: 'List stack images', needs: 'user', result: json<StacksResource>() }),

@@ -32,6 +32,17 @@ export type AppBehind = {
   readonly on_hold?: true;
 };
 
+/** Whether a person holds an app on its former stack image. */
+export type StackHoldResource = {
+  readonly on_hold: boolean;
+  /** During a hold, the dynos that still run on another image, and the process types that lack a dyno which is up. */
+  readonly waits_for: readonly string[];
+  /** Null if the app is proven on the current image, or has no dynos. */
+  readonly behind: AppBehind | null;
+  /** The app goes to sites, and each of them has its own hold. */
+  readonly has_sites: boolean;
+};
+
 /** The stack images in the ledger, and the state of the responding peer's Docker Engine. */
 export type StacksResource = {
   readonly stacks: readonly {

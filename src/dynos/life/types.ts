@@ -72,6 +72,8 @@ export type StackTrial = {
   readonly stage: 'trying' | 'watched' | 'comparing';
   /** Another dyno serves the slot, so this one counts as starting. */
   readonly isHidden?: boolean;
+  /** The worker has ended with status 0 on the former image, so that is not a failure. */
+  readonly mayEnd?: true;
   /** The runtime has been away, so a failure says nothing about the image. */
   readonly isExcused?: true;
   /** How the predecessor failed. Absent if the slot was failing already. */

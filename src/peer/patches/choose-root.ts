@@ -68,7 +68,12 @@ export function startOf(state: PeerState, slot: WantedSlot, isPlanned: boolean):
     return { slot: rooted, trial: undefined };
   return {
     slot: rooted,
-    trial: { image: root, stage: 'trying', isHidden: old !== undefined && slot.listens },
+    trial: {
+      image: root,
+      stage: 'trying',
+      isHidden: old !== undefined && slot.listens,
+      ...(old?.hasEnded && { mayEnd: true }),
+    },
   };
 }
 
@@ -76,11 +81,13 @@ export function startOf(state: PeerState, slot: WantedSlot, isPlanned: boolean):
 export function restartOf(state: PeerState, life: DynoLife, now: number): Start & Pick<DynoLife, 'crashes'> {
   const { slot, trial, crashes, lastEnd = 'crashed' } = life;
   const former = choiceHere(state, slot)?.former?.id;
+  const next = life.hasEnded && !slot.listens ? startAfterEnd(state, life) : undefined;
+  if (next !== undefined) return { ...next, crashes };
   if (trial === undefined) return { ...startOf(state, slot, false), crashes };
   const isCovered = servingBeside(state, slot) !== undefined;
   if (trial.stage === 'comparing' || former === undefined || !isAvailable(state, former))
     return { ...startOf(state, slot, isCovered), crashes };
-  const isFirst = crashes === 1;
+  const isFirst = crashes === 1 || trial.mayEnd === true;
   const failedAfterMs = now - life.launchedAt.mono;
   return {
     slot: { ...slot, root: former },
@@ -90,6 +97,7 @@ export function restartOf(state: PeerState, life: DynoLife, now: number): Start 
       image: trial.image,
       stage: 'comparing',
       isHidden: isCovered && slot.listens,
+      ...(trial.mayEnd && { mayEnd: true }),
       ...(isFirst &&
         trial.isExcused !== true &&
         failedAfterMs < PATCH_BLAMED_MS_MAX && {
@@ -98,6 +106,21 @@ export function restartOf(state: PeerState, life: DynoLife, now: number): Start 
         }),
     },
   };
+}
+
+/**
+ * Some workers do their work, end with status 0, and are started again. They never stay up for long enough, so that end
+ * is their proof: on the former image it begins a trial, and on the new one it passes it.
+ */
+function startAfterEnd(state: PeerState, { slot, trial }: DynoLife): Start | undefined {
+  const choice = choiceHere(state, slot);
+  if (choice?.former === undefined || choice.hold !== undefined) return undefined;
+  if (slot.root === choice.current.id)
+    return trial === undefined || trial.mayEnd ? { slot, trial: undefined } : undefined;
+  // It has crashed on the new image, and the ledger has yet to say so.
+  if (trial?.mayEnd && trial.failure !== undefined) return { slot, trial };
+  const start = startOf(state, slot, state.blobs.includes(choice.current.id));
+  return { ...start, trial: start.trial && { ...start.trial, mayEnd: true } };
 }
 
 /** The local dyno that serves the slot while a new one starts. */

@@ -5,7 +5,7 @@ import { HOLD_REASON_LENGTH_MAX } from '../../ledger/apps/footing.ts';
 import { isPatching, retryMark, type StackChoice } from '../../ledger/cluster/stack-image.ts';
 import { hasAnswered, isChecked, mustAnswer } from '../../outcomes/records/must-answer.ts';
 import { describeAnswer, isGoodAnswer } from '../../lib/reports/answer-status.ts';
-import { NOT_READY } from '../../outcomes/answers.ts';
+import { failsToo, NOT_READY } from '../../outcomes/answers.ts';
 import { PATCH_FACTOR, WARM_UP_MS } from '../../outcomes/limits.ts';
 import { choiceHere, servingBeside } from './choose-root.ts';
 import { lastedMs, record, replyTo, tell, type PatchWork } from './patch-work.ts';
@@ -30,6 +30,8 @@ export function judgeTrial(work: PatchWork, life: DynoLife, trial: StackTrial): 
   if (life.state.tag !== 'up') return;
   if (app === undefined || choice === undefined) return tell(work, life, { tag: 'trial', trial: null });
   work.next.isBusy = true;
+  if (trial.stage === 'comparing' && trial.mayEnd && life.hasEnded)
+    return blame(work, app, choice, life, { ...trial, failedAfterMs: 0 });
   const old = trial.isHidden === true ? servingBeside(state, life.slot) : undefined;
   if (trial.isHidden === true && old === undefined)
     tell(work, life, { tag: 'trial', trial: { ...trial, isHidden: false } });
@@ -117,27 +119,31 @@ function healthOf(
   const status = statusOf(work, life);
   if (status === undefined) return { tag: 'open' };
   if (status === null || isGoodAnswer(status)) return { tag: 'good' };
-  const isOwed = owesAnswer(work, app, life, old);
-  if (isOwed !== true) return { tag: isOwed === false ? 'good' : 'open' };
-  // If the old dyno fails too, something that both use is probably down, such as their database.
-  const beside = old && replyTo(work, { type: 'ask', id: `${old.dyno} now`, dyno: old.dyno }, ASK_MS)?.status;
-  const isShared = beside != null && !isGoodAnswer(beside);
+  const isOwed = owesAnswer(work, app, life, old, status);
+  const beside = old && replyTo(work, { type: 'ask', id: `${old.dyno} now`, dyno: old.dyno }, ASK_MS);
+  if (isOwed === undefined || (old !== undefined && beside === undefined)) return { tag: 'open' };
+  const oldStatus = beside?.status;
+  const isShared = oldStatus == null ? !isOwed : failsToo(oldStatus, status);
+  if (isShared && !isOwed) return { tag: 'good' };
+  // If the old dyno has begun to fail too, something that both use is probably down, such as their database.
   return { tag: isShared || NOT_READY.includes(status) ? 'slow' : 'bad', why: describeAnswer(status) };
 }
 
-/** Whether the slot has answered well on the former image. Undefined until that is known. */
+/** Whether the slot did better than `status` just before this start. Undefined until that is known. */
 function owesAnswer(
   work: PatchWork,
   app: App,
   { slot, trial }: DynoLife,
   old: DynoLife | undefined,
+  status: number,
 ): boolean | undefined {
   const attempt = work.before.attempts.get(slot.slot);
-  if (attempt !== undefined && attempt.image === trial?.image) return attempt.hadAnswered;
-  if (old !== undefined) {
-    const status = statusOf(work, old, Infinity);
-    return status === undefined ? undefined : status !== null && isGoodAnswer(status);
+  const isPlanned = attempt !== undefined && attempt.image === trial?.image;
+  if (isPlanned || old !== undefined) {
+    const before = isPlanned ? attempt.status : old && statusOf(work, old, Infinity);
+    return before === undefined ? undefined : before !== null && !failsToo(before, status);
   }
+  // After a crash or a reboot nobody could ask. The start on the former image then has the last word.
   const release = app.releases.get(slot.release);
   return release !== undefined && (hasAnswered(release) || mustAnswer(app, release));
 }

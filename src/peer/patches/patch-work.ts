@@ -45,7 +45,8 @@ export type PatchMemory = {
       readonly at: number;
       readonly count: number;
       readonly bootMs: number;
-      readonly hadAnswered: boolean;
+      /** Of `/`. Null if its host could not ask, or it is not a web dyno. */
+      readonly status: number | null;
     }
   >;
   /** The next step should come within a second. */

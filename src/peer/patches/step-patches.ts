@@ -24,7 +24,6 @@ import { choicesOf, isEnforced, moveOf, type StackChoice } from '../../ledger/cl
 import { FORMAT_WITH_LAST_WORD, FORMAT_WITH_PATCHES } from '../../ledger/format.ts';
 import { replicatedFor } from '../../ledger/volumes/roles.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
-import { isGoodAnswer } from '../../lib/reports/answer-status.ts';
 import { CRASHES_FINAL } from '../../outcomes/limits.ts';
 import type { Now, Step } from '../../step.ts';
 import { haveUpgraded } from '../../upgraded.ts';
@@ -46,6 +45,8 @@ const TURN_MS = 15 * 60_000;
 /** The pause after a replacement that has not brought the image. It doubles for a dyno that need not stop. */
 const AGAIN: BackOff = { firstMs: 5 * 60_000, maxMs: 20 * 3_600_000 };
 const PREPARE_AGAIN_MS = 30_000;
+/** A dyno may wait hours for a job to end, and only its last answer before the stop counts. */
+const ASK_AGAIN_MS = 30_000;
 const JOBS_AGAIN_MS = 2_000;
 /** An app that has not run for this long has missed the image. */
 const IDLE_MS = 10 * 60_000;
@@ -99,9 +100,11 @@ function settle(work: PatchWork, app: App, choice: StackChoice): void {
   const all = dynosOf(work, app);
   const rooted = all
     .filter((dyno) => choiceAt(state, dyno)?.key === key)
-    .filter(({ crashes, trial }) => crashes < CRASHES_FINAL.oldDyno || trial !== undefined);
-  const isDone = ({ root, phase, trial }: DynoFact): boolean =>
-    root === wanted.id && phase === 'up' && trial === undefined;
+    .filter(
+      ({ crashes, trial, hasEnded }) => crashes < CRASHES_FINAL.oldDyno || trial !== undefined || hasEnded,
+    );
+  const isDone = ({ root, phase, trial, hasEnded }: DynoFact): boolean =>
+    root === wanted.id && (phase === 'up' || hasEnded === true) && trial === undefined;
   const isComplete = knownSlots(state.fold.view, app).every(
     (slot) => isTestDyno(slot) || all.some((dyno) => dyno.slot === slot.slot),
   );
@@ -151,7 +154,7 @@ function cycleNext(work: PatchWork): void {
     const prepared = replyTo(work, { type: 'prepare', id: `${life.dyno} ${image}`, slots }, PREPARE_AGAIN_MS);
     if (prepared === undefined) return;
     if (prepared.isPrepared !== true) continue;
-    const status = life.slot.type === 'web' ? statusOf(work, life, AGAIN.firstMs) : null;
+    const status = life.slot.type === 'web' ? statusOf(work, life, ASK_AGAIN_MS) : null;
     if (status === undefined) return;
     if (stopsFirst(life.slot) && !isFree(work, outdated)) continue;
     const last = work.before.attempts.get(life.slot.slot);
@@ -161,7 +164,7 @@ function cycleNext(work: PatchWork): void {
       at: now.mono,
       count,
       bootMs: bootTimeMs(life),
-      hadAnswered: status !== null && isGoodAnswer(status),
+      status,
     });
     return tell(work, life, {
       tag: 'cycle',

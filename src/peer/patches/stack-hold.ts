@@ -8,20 +8,9 @@ import type { View } from '../../ledger/view.ts';
 import { isTestDyno } from '../../lib/names/test-dyno.ts';
 import { processHealth } from '../../monitoring/metrics/process-health.ts';
 import { liveFacts } from '../../monitoring/problems/sight.ts';
-import { liveDynos } from '../../peer/dynos/live-dynos.ts';
+import { liveDynos } from '../dynos/live-dynos.ts';
 import { archOfKey } from '../../stacks.ts';
-import { appsBehind, type AppBehind } from './kith-stack.ts';
-
-/** Whether a person holds an app on its former stack image. */
-export type StackHoldResource = {
-  readonly on_hold: boolean;
-  /** During a hold, the dynos that still run on another image, and the process types that lack a dyno which is up. */
-  readonly waits_for: readonly string[];
-  /** Null if the app is proven on the current image, or has no dynos. */
-  readonly behind: AppBehind | null;
-  /** The app goes to sites, and each of them has its own hold. */
-  readonly has_sites: boolean;
-};
+import { appsBehind, type StackHoldResource } from '../../api/hosts/kith-stack.ts';
 
 export function stackHoldResource(view: View, peers: readonly PeerStatus[], app: App): StackHoldResource {
   const held = choicesOf(view, app).filter(({ hold }) => hold?.isAsked === true);
@@ -35,7 +24,10 @@ export function stackHoldResource(view: View, peers: readonly PeerStatus[], app:
     );
   });
   const lacking = processHealth(app, peers).filter(
-    ({ type, wanted, up }) => held.length > 0 && up < wanted && !left.some((dyno) => dyno.type === type),
+    ({ type, wanted, up, dynos }) =>
+      held.length > 0 &&
+      up + dynos.filter(({ phase, hasEnded }) => phase !== 'up' && hasEnded).length < wanted &&
+      !left.some((dyno) => dyno.type === type),
   );
   const names = [...left.map(({ type, index }) => `${type}.${index}`), ...lacking.map(({ type }) => type)];
   return {
