@@ -254,3 +254,26 @@ test('config vars of a full pipeline can be changed and unset', () => {
   set({ K0: value, K1: null });
   expect(peer.view.pipelines.get(SHOP)?.config.size).toBe(499);
 });
+
+test('a var promotes no code that is held back, neither with its stand-in nor during its next try', () => {
+  const peer = withPipeline(1)[0] as TestPeer;
+  const settle = (launch: object) => {
+    const about = { type: 'release.outcome', app: appId(1), release: peer.app(1).current! } as const;
+    peer.run({ ...about, launch: { isCanary: false, failure: null, ...launch } });
+  };
+  peer.run({ type: 'safeguard.set', changes: { 'strict-deploys': true } });
+  peer.run(deploy('good'));
+  peer.run({ type: 'formation.scale', app: appId(1), updates: [{ type: 'web', quantity: 1 }] });
+  settle({});
+  peer.run(deploy('bad'));
+  const failure = { cause: 'crash', reason: 'web.1 keeps crashing' };
+  settle({ failure, hold: { round: 0, stage: 'held', type: 'web' } });
+  peer.run(setConfig({ A: '1' }), { hasLastWord: true });
+  expect(peer.decide(promotion(2))).toMatchObject({
+    drafts: [{ body: { slug: { id: slugOf('good').id } } }],
+  });
+  settle({});
+  expect(peer.decide(promotion(2))).toMatchObject({
+    error: { message: expect.stringContaining(failure.reason) },
+  });
+});

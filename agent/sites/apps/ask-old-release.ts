@@ -6,7 +6,10 @@ import { writeAll, type OrderParts } from './parts.ts';
 import { isGoodAnswer } from '../../../src/lib/reports/answer-status.ts';
 import { liveDynos } from '../../../src/peer/dynos/live-dynos.ts';
 
-/** Errors count only after a good answer, and a release from before `check-releases` was never asked for one. */
+/**
+ * Errors count only after a good answer, and a release from before `check-releases` was never asked for one. The next
+ * release's judge asks too, but too late for a dyno with a volume: the slug is staged, so that dyno stops at once.
+ */
 export async function askOldRelease(parts: OrderParts, app: App, signal: AbortSignal): Promise<void> {
   const { localPeer, askFrontPage } = parts;
   const release = currentRelease(app);

@@ -169,7 +169,8 @@ function earlierFailure(app: App, release: Release): Release | undefined {
     (slug && slugKey(slug)) === (release.slug && slugKey(release.slug));
   if (fallback === undefined || hasSameCode(fallback) || outcomeOf(app, release)?.state !== 'pending')
     return undefined;
-  return otherCodeSince(app, fallback).find(
+  // A stand-in is newer than the failure that it stands in for.
+  return otherCodeSince(app, { ...fallback, number: fallback.standsIn ?? fallback.number }).find(
     (each) => hasSameCode(each) && outcomeOf(app, each)?.state === 'failed',
   );
 }

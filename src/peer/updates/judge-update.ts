@@ -114,6 +114,9 @@ export function judgeUpdate(
   const dynos = running
     .filter((dyno) => dyno.release === release.id)
     .map((dyno) => dynoResource(view, app, dyno));
+  // A worker that does its work and ends may never run for long enough to count as having served.
+  if (dynos.some(({ ended }) => ended) && outcomeOf(app, release)?.state === 'live')
+    return { ...trial, state: 'kept' };
   // No boot timeout turns these into crashes.
   const overdue = longStarts(view, app, peers).filter(
     ({ type, since }) =>
@@ -142,11 +145,12 @@ export function judgeUpdate(
     : undoWithPoint(sight, { ...trial, notes }, point, oldTypes);
 }
 
-/** The old image has gone on serving, so a restore would lose what it has stored. */
+/** The old image serves, and may have done so all along, so a restore would lose what it has stored. */
 function discarded(app: App, trial: ImageTrial, release: Release): ImageTrial {
   const point = findPoint(app, trial.point ?? null);
   const notes = [`${release.label} failed: ${outcomeOf(app, release)?.reason}`];
-  if (point !== undefined || trial.backups.length > 0) notes.push(`${OLD_HAS_RUN}, so no data was restored`);
+  if (point !== undefined || trial.backups.length > 0)
+    notes.push('The old image is serving, so no data was restored');
   if (point !== undefined) notes.push(rollbackHint(app, point));
   return { ...trial, state: 'undone', notes };
 }

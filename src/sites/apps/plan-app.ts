@@ -168,10 +168,13 @@ export function judgedRelease(app: App): Release | undefined {
 }
 
 function judge(sight: AppSight, app: OrderedApp, { stage, request, fallback }: Attempt): AppStep | null {
-  if (deployedOf(app).request !== request || (stage === 'trial' && sight.isTrialOver))
-    return write(advanced(app, { stage: 'live', fallback: null }));
   const release = judgedRelease(app);
   const outcome = release && outcomeOf(app, release);
+  // A worker can send a live release back. The dynos that then run calmly are those of the old one.
+  const isHeld = release !== undefined && release.id === app.heldBack;
+  const hasFailed = isHeld || outcome?.cause === 'errors';
+  if (deployedOf(app).request !== request || (stage === 'trial' && sight.isTrialOver && !isHeld))
+    return write(advanced(app, { stage: 'live', fallback: null }));
   // A visitor must not cause a rollback. `report-app.ts` holds up the other sites instead.
   const hasStarted =
     outcome?.state === 'live' || outcome?.state === 'idle' || outcome?.cause === 'visitor_errors';
@@ -181,8 +184,7 @@ function judge(sight: AppSight, app: OrderedApp, { stage, request, fallback }: A
   if (absentDataHost(sight.view, app, sight.hosts) !== null) return null;
   // The old code must not wait with settings that were meant for the new.
   if (release && isExcused(release) && hasSettings(sight.view, app, fallback.settings)) return null;
-  const reason =
-    stage === 'trial' && outcome?.cause !== 'errors' ? sight.whyCrashing(app) : (outcome?.reason ?? null);
+  const reason = stage === 'trial' && !hasFailed ? sight.whyCrashing(app) : (outcome?.reason ?? null);
   return reason === null ? null : write(givenUp(sight.view, app, { reason }));
 }
 

@@ -80,6 +80,7 @@ function ofAttempt(sight: AppSight, app: App, { stage, request, reason, fallback
       : ['releasing', whySlow(sight, app) ?? (outcome?.state === 'failed' ? outcome.reason : null)];
   }
   if (deployedOf(app).label === null) return ['changed'];
-  const crash = hasErrors(outcome) ? outcome.reason : sight.whyCrashing(app);
+  const isHeld = outcome?.state === 'failed' && release?.id === app.heldBack;
+  const crash = isHeld || hasErrors(outcome) ? outcome.reason : sight.whyCrashing(app);
   return crash === null ? ['live'] : ['crashing', crash];
 }

@@ -28,10 +28,12 @@ export type Trial = {
  */
 export function stepTrial(
   before: Trial | null,
-  dynos: readonly DynoResource[],
+  all: readonly DynoResource[],
   isPatient: boolean,
   now: number,
 ): Trial {
+  // The release's judge has accepted that these end with status 0.
+  const dynos = all.filter(({ ended }) => ended !== true);
   const crashes = countCrashes(before?.crashes ?? NO_CRASHES, dynos, now);
   const calmSince = before === null || totalOf(crashes) > totalOf(before.crashes) ? now : before.calmSince;
   const [dyno] = (isPatient ? failedDynos : hopelessDynos)(
@@ -49,8 +51,8 @@ export function stepTrial(
 /** Even one crash is reported, because it makes the office wait again before the next wave. */
 export function recentCrash(dynos: readonly DynoResource[], wall: number): string | null {
   const dyno = dynos.find(
-    ({ crashes = 0, state, updated_at: at }) =>
-      crashes > 0 && (state !== 'up' || Math.abs(wall - Date.parse(at)) < RECENT_MS),
+    ({ crashes = 0, state, ended, updated_at: at }) =>
+      crashes > 0 && ended !== true && (state !== 'up' || Math.abs(wall - Date.parse(at)) < RECENT_MS),
   );
   return dyno === undefined ? null : `${dyno.name} has crashed`;
 }

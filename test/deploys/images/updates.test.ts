@@ -49,6 +49,7 @@ import { UPDATE_AGE_MS_MAX } from '../../../src/outcomes/limits.ts';
 import { whyNotReturn } from '../../../src/peer/updates/return-guards.ts';
 import type { Command } from '../../../src/ledger/command.ts';
 import { pointsOf, runningJob } from '../../../src/ledger/restore-points/points.ts';
+import { saveApp, type PointWork } from '../../../agent/deploys/updates/point-steps.ts';
 import { stepUpdate } from '../../../src/peer/updates/step-update.ts';
 import { appId, blobId, slugOf } from '../../ledger/builders.ts';
 import { listEvents } from '../../../src/api/events/list-events.ts';
@@ -322,6 +323,15 @@ test('undoes an update that keeps crashing once, reports it, and skips its image
   await check();
   expect([running(), app().current]).toEqual(['["one"]', current]);
   expect(pastSubjects(api.localPeer.view())).toEqual([`update/${verdict.request}`]);
+});
+
+test('keeps a live update whose worker does its work and ends', async () => {
+  await failingUpdate();
+  const ending = () => judge(hostWith({ type: 'worker', hasEnded: true }))?.state;
+  expect(ending()).toBe('undone');
+  const launch = { isCanary: false, failure: null };
+  write({ type: 'release.outcome', app: app().id, release: app().current as ReleaseId, launch });
+  expect(ending()).toBe('kept');
 });
 
 test('never undoes an update that has served', async () => {
@@ -703,3 +713,62 @@ test.each(['watching', 'kept'] as const)(
     expect([running(), app().heldBack, app().imageTrial?.state]).toEqual(['["one"]', undefined, 'undone']);
   },
 );
+
+test('a var that is set while an update is held back reaches the old image, and updates go on', async () => {
+  await deploy({ auto_update: true });
+  const settle = (launch: object) =>
+    write({
+      type: 'release.outcome',
+      app: app().id,
+      release: app().current as ReleaseId,
+      launch: { isCanary: false, failure: null, ...launch },
+    });
+  const held = {
+    failure: { cause: 'crash', reason: 'web.1 keeps crashing' },
+    hold: { round: 0, stage: 'excused', type: 'web' },
+  };
+  write({ type: 'formation.scale', app: app().id, updates: [{ type: 'web', quantity: 1 }] });
+  settle({});
+  await publish('two');
+  await check();
+  settle(held);
+  const config = { A: api.localPeer.seal(app().id, 'A', '1') };
+  api.localPeer.write({ type: 'config.patch', app: app().id, config }, { ...ANN, hasLastWord: true });
+  expect([running(), judge()]).toEqual(['["one"]', null]);
+  settle({});
+  expect([running(), judge()]).toEqual(['["two"]', null]);
+  settle(held);
+  await check();
+  expect([running(), mayUpdate(api.localPeer.view(), app(), api.localPeer.peers())]).toEqual([
+    '["one"]',
+    true,
+  ]);
+  await publish('three');
+  await check();
+  expect([running(), app().config.get('A')?.value]).toEqual(['["three"]', config.A]);
+});
+
+test('a restore point names the held release if only that one runs', async () => {
+  const old = await deploy({ process_types: { web: null, worker: 'work' } });
+  const scale = (type: string, quantity: number) =>
+    api.localPeer.write(
+      { type: 'formation.scale', app: app().id, updates: [{ type, quantity }] },
+      { ...ANN, hasLastWord: true },
+    );
+  const about = () =>
+    ({ type: 'release.outcome', app: app().id, release: app().current as ReleaseId }) as const;
+  const work = { localPeer: api.localPeer, job: { isEmpty: true } } as unknown as PointWork;
+  for (const type of ['web', 'worker']) scale(type, 1);
+  write({ ...about(), launch: { isCanary: false, failure: null } });
+  await publish('two');
+  const held = await deploy({ process_types: { web: null, worker: 'work' } });
+  const failure = { cause: 'crash', reason: 'worker.1 keeps crashing' };
+  write({
+    ...about(),
+    launch: { isCanary: false, failure, hold: { round: 0, stage: 'held', type: 'worker' } },
+  });
+  expect((await saveApp(work, app())).release).toBe(old);
+  for (const type of ['web', 'worker']) scale(type, 0);
+  scale('web', 1);
+  expect([app().heldBack, (await saveApp(work, app())).release]).toEqual([held, held]);
+});

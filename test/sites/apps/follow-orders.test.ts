@@ -215,6 +215,22 @@ test.each([
   },
 );
 
+test('a site discards an order whose live release a worker has sent back', async () => {
+  const office = newOffice();
+  const site = new TestSite();
+  await site.send(withCode(orderOf(office), { web: 'old' })).until('live');
+  const before = stateOf(site);
+  await site.send(withCode(orderOf(furnish(office)), { web: 'new' })).until('live');
+  await vi.waitUntil(() => site.app.ordered?.attempt?.stage === 'trial');
+  const failure = { cause: 'crash', reason: 'worker.1 keeps crashing' };
+  const hold = { round: 0, stage: 'held', type: 'worker' } as const;
+  const launch = { isCanary: false, failure, isAboutErrors: true, hold } as const;
+  site.run({ type: 'release.outcome', app: site.app.id, release: site.app.current!, launch });
+  expect(site.report).toMatchObject({ state: 'crashing', reason: failure.reason });
+  await site.until('failed');
+  expect([stateOf(site), site.report?.reason]).toEqual([before, failure.reason]);
+});
+
 function sightAt(site: TestSite, order: ReturnType<typeof orderOf>): Parameters<typeof planApp>[0] {
   return {
     view: site.ledger.view,

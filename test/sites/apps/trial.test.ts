@@ -34,3 +34,11 @@ test('a single crash is reported for a while after the restart', () => {
   ]);
   expect(recentCrash(web('a', 'starting', 0), 0)).toBeNull();
 });
+
+test('a worker that ends with status 0 neither fails a trial nor holds up the next wave', () => {
+  const ending = (crashes: number) =>
+    web('a', 'crashed', crashes).map((dyno) => ({ ...dyno, name: 'worker.1', ended: true as const }));
+  const first = stepTrial(null, ending(1), false, 0);
+  expect(stepTrial(first, ending(9), false, 10 * MINUTE)).toMatchObject({ failure: null, isOver: true });
+  expect(recentCrash(ending(9), 0)).toBeNull();
+});
